@@ -27,6 +27,7 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr std::size_t kFaultsShown = 20;
+constexpr char kDeadLettersFolder[] = "dead-letters";
 
 // Files that hold no data.
 bool IsLeftOut(const fs::path& file) {
@@ -106,6 +107,23 @@ class Copier {
     DAYBOOK_RETURN_IF_ERROR(CreateFolders((to_ / file.path).parent_path()));
     if (file.path.ends_with(".sst")) return AddTable(file);
     return Copy(file);
+  }
+  // A checkpoint has only stores, so these come from the data directory. A gateway writes a letter before it moves past
+  // the record: copied after the checkpoint, none is missing.
+  absl::Status AddDeadLetters(const fs::path& data, std::vector<BackedUpFile>& files) {
+    std::error_code error;
+    if (!fs::exists(data / kDeadLettersFolder, error) && !error) return absl::OkStatus();
+    DAYBOOK_ASSIGN_OR_RETURN(std::vector<BackedUpFile> letters, FilesIn(data / kDeadLettersFolder));
+    for (BackedUpFile& file : letters) {
+      file.path = absl::StrCat(kDeadLettersFolder, "/", file.path);
+      DAYBOOK_RETURN_IF_ERROR(CreateFolders((to_ / file.path).parent_path()));
+      DAYBOOK_ASSIGN_OR_RETURN(file.bytes, CopyWholeLines(data / file.path, to_ / file.path));
+      Progress progress("checked", file.bytes);
+      DAYBOOK_ASSIGN_OR_RETURN(file.checksum, ChecksumOf(to_ / file.path, progress));
+      copied_ += file.bytes;
+      files.push_back(std::move(file));
+    }
+    return absl::OkStatus();
   }
   std::uint64_t copied_bytes() const { return copied_; }
 
@@ -191,7 +209,8 @@ absl::StatusOr<Backup> MakeBackup(const DataSource& source, const std::string& n
   }
   const fs::path folder = fs::weakly_canonical(fs::absolute(to));
   fs::path data = fs::weakly_canonical(source.directory());
-  if (data.parent_path().filename() == store::kCheckpointsFolder) data = data.parent_path().parent_path();
+  const bool is_checkpoint = data.parent_path().filename() == store::kCheckpointsFolder;
+  if (is_checkpoint) data = data.parent_path().parent_path();
   const fs::path inside = folder.lexically_relative(data);
   if (!inside.empty() && *inside.begin() != "..") {
     return absl::FailedPreconditionError(absl::StrCat(to.string(), " is inside ", data.string(),
@@ -217,6 +236,7 @@ absl::StatusOr<Backup> MakeBackup(const DataSource& source, const std::string& n
   Copier copier(source, unfinished, earlier.empty() ? nullptr : &earlier.back(), made.backup.list.bytes());
   DAYBOOK_RETURN_IF_ERROR(CreateFolders(unfinished));
   for (BackedUpFile& file : made.backup.list.files) DAYBOOK_RETURN_IF_ERROR(copier.Add(file));
+  if (is_checkpoint) DAYBOOK_RETURN_IF_ERROR(copier.AddDeadLetters(data, made.backup.list.files));
   DAYBOOK_RETURN_IF_ERROR(WriteBackupList(made.backup.list, unfinished));
   DAYBOOK_RETURN_IF_ERROR(SyncFolders(unfinished));
   DAYBOOK_RETURN_IF_ERROR(Rename(unfinished, made.backup.path));

@@ -116,6 +116,25 @@ absl::StatusOr<std::string> CopyWithChecksum(const fs::path& from, const fs::pat
   return checksum;
 }
 
+absl::StatusOr<std::uint64_t> CopyWholeLines(const fs::path& from, const fs::path& to) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Descriptor in, Descriptor::Open(from, O_RDONLY));
+  DAYBOOK_ASSIGN_OR_RETURN(const Descriptor out, Descriptor::Open(to, O_WRONLY | O_CREAT | O_EXCL));
+  std::uint64_t bytes = 0;
+  std::string unwritten;
+  std::string piece;
+  do {
+    DAYBOOK_RETURN_IF_ERROR(in.Read(piece));
+    unwritten += piece;
+    const std::size_t last = unwritten.rfind('\n');
+    const std::size_t whole = last == std::string::npos ? 0 : last + 1;
+    DAYBOOK_RETURN_IF_ERROR(out.Write(std::string_view(unwritten).substr(0, whole)));
+    unwritten.erase(0, whole);
+    bytes += whole;
+  } while (piece.size() == kPieceBytes);
+  DAYBOOK_RETURN_IF_ERROR(out.Sync());
+  return bytes;
+}
+
 std::uint64_t BytesIn(const fs::path& folder) {
   std::uint64_t bytes = 0;
   std::error_code error;

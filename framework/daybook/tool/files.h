@@ -26,6 +26,10 @@ absl::StatusOr<std::string> ChecksumOf(const std::filesystem::path& file, Progre
 absl::StatusOr<std::string> CopyWithChecksum(const std::filesystem::path& from, const std::filesystem::path& to,
                                              Progress& progress);
 
+// Copies a file to which another process may be adding lines, without a last line that is not finished. Returns the
+// size of the copy. `to` must not exist yet.
+absl::StatusOr<std::uint64_t> CopyWholeLines(const std::filesystem::path& from, const std::filesystem::path& to);
+
 // The size of all files below a folder together.
 std::uint64_t BytesIn(const std::filesystem::path& folder);
 

@@ -24,6 +24,13 @@ set_tests_properties(ProcessTest.SettingsReadinessOwnershipAndEnd ProcessTest.Ev
                      ScreeningTest.EachIsScreenedOrLeftToPeopleWhateverTheProviderDoes
                      PROPERTIES TIMEOUT 300 LABELS system)
 
+if(TARGET daybook_tool)
+  add_test(NAME BackupTest.OfARunningServiceHasItsDeadLetters
+           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/backup_test.py $<TARGET_FILE:beneficiary>
+                   $<TARGET_FILE:daybook_tool>)
+  set_tests_properties(BackupTest.OfARunningServiceHasItsDeadLetters PROPERTIES TIMEOUT 300 LABELS system)
+endif()
+
 # kill -9 under load. CI runs few kills, ./dev test --long many.
 add_test(NAME KillTest.KillsUnderLoadLoseNothing
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/kill_test.py $<TARGET_FILE:beneficiary>)

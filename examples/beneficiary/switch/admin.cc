@@ -68,8 +68,8 @@ http::Response ShowStatus(const AdminContext& context, const http::Request&) {
   document["sides"] = json::object{{"bos", SideJson(options.bos, stats.bos, stats.bos_suspended)},
                                    {"daybook", SideJson(options.daybook, stats.daybook, stats.daybook_suspended)}};
   document["fallback"] = JsonText(FallbackName(options.fallback));
-  document["conflicts"] =
-      JsonText(absl::StrCat(options.daybook.tls ? "https://" : "http://", options.daybook.address, "/v1/conflicts"));
+  document["conflicts"] = JsonText(absl::StrCat(options.daybook.tls ? "https://" : "http://",
+                                                WriteAddressOf(options, Side::kDaybook), "/v1/conflicts"));
   document["comparer"] = json::object{
       {"in_flight", stats.comparer.in_flight},
       {"in_flight_max", options.comparer.in_flight_max},

@@ -91,6 +91,14 @@ class ProcessTest(unittest.TestCase):
 
     # --- the operator's side ------------------------------------------------------------------------------------------
 
+    def test_overwritten_values_are_linked_where_daybook_takes_writes(self):
+        writer = Upstream(b"[]")
+        self.addCleanup(writer.close)
+        for flags, side in (([], self.daybook), ([f"--daybook_write_address={writer.address}"], writer)):
+            with self.start(*flags) as switch:
+                status = switch.admin("GET", "/api/status")[1]
+                self.assertEqual(status["conflicts"], f"http://{side.address}/v1/conflicts")
+
     def test_the_operators_pages_and_metrics(self):
         self.daybook.body = self.bos.body
         with self.start("--initial_mode=shadow") as switch:

@@ -456,7 +456,7 @@ function showWrites(writes) {
   const own = Object.entries(writes.clients);
   draw("writes-now", [writes.for_all, own.length, writes.moving, writes.held], () => {
     const words = ["Writes go to ", sideKey(writes.for_all),
-      own.length ? `, but for ${whole(own.length)} ${own.length === 1 ? "client" : "clients"} listed below.` : "."];
+      own.length ? `, except for ${whole(own.length)} ${own.length === 1 ? "client" : "clients"} listed below.` : "."];
     if (!writes.moving) return words;
     const { client, to, compared, to_compare: all } = writes.moving;
     return [...words, ` Those of ${client || "all clients"} are moving to ${SIDE_WORDS[to ?? writes.for_all]}: ` +

@@ -34,7 +34,7 @@ LIMIT = 240  # seconds for anything that must happen: generous, for the machine 
 FACTOR = 20  # by which everything that Prometheus waits for is shorter than in production
 SERVICES = {"gateway": "beneficiary-gateway", "command service": "beneficiary-command",
             "query service": "beneficiary-query"}
-SLOW_PROCESS = {"stands": 0.6, "runs": 0.004}
+SLOW_PROCESS = {"stands": 0.6, "runs": 0.004, "works": 0.004}
 SLOW_QUERIES = {"stands": 0.6, "runs": 0.004, "works": 0.01}  # with less it answers nobody, and looks dead
 SLOW_CONNECTOR = {"stands": 7, "runs": 0.7}  # shorter than it takes to be called silent
 SLOW_BROKER = {"stands": 4, "runs": 0.4}  # so that the gateway's session does not end

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <set>
+#include <map>
 #include <variant>
 
 #include "daybook/base/clock.h"
@@ -58,33 +58,20 @@ absl::StatusOr<OwnerSearch::Records> OwnerSearch::Read(const bus::TopicPartition
   return all;
 }
 
-// The first record of the last owner that is among them; nullopt: they do not prove who it is. The journal begins at
-// `begin`.
+// A record of the last owner; nullopt: these records do not prove who it is. The journal begins at `begin`.
 //
-// Nobody writes a batch before its own term has counted, so the newest epoch of a batch is that of an owner. It may be
-// a former one that does not know it yet. But then it writes this one batch and no other.
+// Any number of late records may lie at the end, so the search needs one that has surely counted. A writer continues
+// only after its term, or its last batch, has counted. From such a record on, each higher epoch begins a term.
 std::optional<OwnerSearch::Seen> OwnerSearch::LastOwnerIn(const Records& records, std::int64_t begin) {
-  WriterEpoch newest;
-  for (const Seen& one : records) newest = std::max(newest, one.epoch);
-  const auto is_newest = [&](const Seen& one) { return one.epoch == newest; };
-  const auto first = std::find_if(records.begin(), records.end(), is_newest);
-  if (first == records.end()) return std::nullopt;
-  const auto batch = std::find_if(records.begin(), records.end(),
-                                  [&](const Seen& one) { return is_newest(one) && one.number != RecordNumber(); });
-  if (batch == records.end()) {
-    // Of several that wanted to begin the same term, the first one did.
-    const bool has_earlier = first != records.begin() || first->offset == begin;
-    return has_earlier ? std::optional(*first) : std::nullopt;
-  }
-  const auto begun = std::find_if(records.begin(), records.end(), [&](const Seen& one) {
-    return one.number == RecordNumber() && one.writer == batch->writer;
-  });
-  if (begun != records.end()) return *begun;
-  std::set<std::uint64_t> batches;
+  std::map<Uuid, RecordNumber> highest;  // by writer
+  for (const Seen& one : records) highest[one.writer] = std::max(highest[one.writer], one.number);
+  std::optional<Seen> owner;
   for (const Seen& one : records) {
-    if (one.writer == batch->writer && one.is_last) batches.insert(one.number.value());
+    const bool opens = one.number == RecordNumber();
+    const bool has_counted = one.offset == begin || ((opens || one.is_last) && one.number < highest[one.writer]);
+    if (owner ? one.epoch > owner->epoch : has_counted) owner = one;
   }
-  return batches.size() > 1 ? std::optional(*batch) : std::nullopt;
+  return owner;
 }
 
 absl::StatusOr<Term> OwnerSearch::Find(const bus::TopicPartition& journal, absl::Duration timeout) {

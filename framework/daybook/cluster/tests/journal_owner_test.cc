@@ -81,6 +81,28 @@ TEST_F(JournalOwnerTest, ItIsFoundWhereverItsTermHasBegun) {
   ExpectFound();
 }
 
+TEST_F(JournalOwnerTest, ALateAttemptBehindAVoidBatchIsNotTakenForTheOwner) {
+  Writer first = Open(WriterEpoch(1));
+  Open(WriterEpoch(2));
+  Write(first, 3);
+  Open(WriterEpoch(2));
+  ExpectFound();
+}
+
+// As when a network is repaired: each instance that was cut off still had a record to send.
+TEST_F(JournalOwnerTest, LateRecordsOfEarlierTermsDoNotHideTheOwner) {
+  Writer first = Open(WriterEpoch(1));
+  Writer second = Open(WriterEpoch(2));
+  Open(WriterEpoch(3));
+  Writer fourth = Open(WriterEpoch(4));
+  for (int i = 0; i < 100; ++i) Write(fourth);
+  Write(first);
+  Write(second);
+  Open(WriterEpoch(2));
+  Open(WriterEpoch(3));
+  ExpectFound();
+}
+
 TEST_F(JournalOwnerTest, ItIsWhoReadsEverythingTakesForTheOwner) {
   const std::uint64_t seed = std::random_device()();
   std::cout << "seed " << seed << "\n";
@@ -98,7 +120,7 @@ TEST_F(JournalOwnerTest, ItIsWhoReadsEverythingTakesForTheOwner) {
     } else {
       Write(owners.back(), chance < 20 ? 12 : 1);
     }
-    if (step % 5 == 0) ExpectFound();
+    ExpectFound();
   }
 }
 

@@ -559,6 +559,11 @@ absl::StatusOr<Offset> KafkaConsumer::AskOffset(const TopicPartition& partition,
                                                 absl::Duration timeout) {
   Offset found;
   DAYBOOK_RETURN_IF_ERROR(AskAgain(timeout, [&](absl::Duration left) {
+    if (doubts_leader_) {  // librdkafka looks for new leaders only in topics that it reads
+      const absl::Duration begun = MonotonicNow();
+      [[maybe_unused]] const auto count = PartitionCount(partition.topic, std::min(left / 2, kAskTimeout));
+      left -= MonotonicNow() - begun;
+    }
     const ListHandle list(rd_kafka_topic_partition_list_new(1));
     rd_kafka_topic_partition_t* one =
         rd_kafka_topic_partition_list_add(list.get(), partition.topic.c_str(), partition.partition.value());
@@ -566,6 +571,7 @@ absl::StatusOr<Offset> KafkaConsumer::AskOffset(const TopicPartition& partition,
     rd_kafka_resp_err_t error =
         rd_kafka_offsets_for_times(client_->get(), list.get(), ToMilliseconds(std::min(left, kAskTimeout)));
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = one->err;
+    doubts_leader_ = error != RD_KAFKA_RESP_ERR_NO_ERROR;
     found = Offset(one->offset);
     return RdStatus(error, "offsets of " + partition.ToString());
   }));

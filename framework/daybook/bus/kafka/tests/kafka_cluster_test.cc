@@ -139,6 +139,25 @@ TEST(KafkaClusterTest, OffsetsAreFoundEvenIfTheLeaderDies) {
   cluster.AwaitSync(topic);
 }
 
+TEST(KafkaClusterTest, AConsumerThatOnlyAsksForOffsetsFindsTheNewLeader) {
+  BrokerCluster& cluster = SharedCluster();
+  const auto bus = Open();
+  const std::string topic = NewReplicatedTopic(*bus);
+  Send(*bus, topic, 3);
+  auto consumer = *bus->NewConsumer({.name = "test"});
+  const auto finds_end = [&] {
+    return consumer->Offsets({topic, BusPartition(0)}, absl::Seconds(1)).value_or(OffsetRange()).end == Offset(3);
+  };
+  ASSERT_TRUE(Eventually(finds_end));
+  const int leader = cluster.Show(topic).leader;
+  cluster.Kill(leader);
+  cluster.AwaitOtherLeader(leader, topic);
+  EXPECT_TRUE(Eventually(finds_end)) << "while the former leader is dead";
+  cluster.Start(leader);
+  cluster.AwaitSync(topic);
+  EXPECT_TRUE(Eventually(finds_end)) << "when it is back as a replica";
+}
+
 // Two brokers that are never up together have different records at the same offsets. The reader's connection to the
 // one that it has read from stays.
 TEST(KafkaClusterTest, AReaderNoticesThatTheNewLeaderLacksWhatItHasRead) {

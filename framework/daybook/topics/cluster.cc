@@ -1,6 +1,7 @@
 #include "daybook/topics/cluster.h"
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/app/engine.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -20,6 +22,7 @@
 #include "daybook/cluster/journal_topic.h"
 #include "daybook/cluster/moving_store.h"
 #include "daybook/forwarding/command_links.h"
+#include "daybook/observe/lag_watch.h"
 #include "daybook/topics/bus_figures.h"
 #include "daybook/topics/cluster_import.h"
 #include "daybook/topics/cluster_page.h"
@@ -140,6 +143,19 @@ absl::StatusOr<std::size_t> EnsureJournal(bus::Admin& admin, const std::string& 
   return static_cast<std::size_t>(found.partitions);
 }
 
+// Whether the copies here stay up to date. An instance that is cut off does not even learn who has taken over.
+// Each partition has its own watch, so that busy ones do not hide one that is stuck.
+absl::Status CheckFollowsJournal(const cluster::Instance& instance, std::deque<observe::LagWatch>& watches) {
+  absl::Status follows;
+  for (const cluster::PartitionState& known : instance.Partitions()) {
+    if (known.kind == forwarding::CopyState::Kind::kNone) continue;
+    const auto read = static_cast<std::uint64_t>(known.copy.next.value());
+    follows.Update(known.copy.connection);
+    follows.Update(watches[known.partition.value()].Check(read, read + known.copy.lag(), MonotonicNow()));
+  }
+  return follows;
+}
+
 class ClusterExtension final : public app::Extension {
  public:
   absl::Status ReadSettings(const app::Settings& settings) override {
@@ -210,6 +226,9 @@ class ClusterExtension final : public app::Extension {
     const cluster::Instance& instance = *log_->instance();
     folders_->Open(engine.directory().path, engine.stores(), [&instance] { return instance.health(); });
     host.health().AddCheck("cluster", [&instance] { return instance.health(); });
+    const auto lags = std::make_shared<std::deque<observe::LagWatch>>();
+    for (std::size_t i = 0; i < log_->partitions(); ++i) lags->emplace_back(absl::StrCat("records of partition ", i));
+    host.health().AddCheck("follows", [&instance, lags] { return CheckFollowsJournal(instance, *lags); });
     DAYBOOK_ASSIGN_OR_RETURN(auto links, forwarding::CommandLinks::Open({.tls = options_.tls}));
     ClusterWatch& watch = host.Keep(std::make_unique<ClusterWatch>(instance, std::move(links)));
     host.AtStop([&watch] { watch.Stop(); });

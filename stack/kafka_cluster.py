@@ -76,7 +76,7 @@ class Cluster:
     def start(self) -> Cluster:
         """Returns when all of them serve."""
         new = [broker for broker in self.brokers.values() if not broker.ports]
-        ports = free_ports(2 * len(new))
+        ports = free_ports(2 * len(new)) if new else []
         for broker in new:
             broker.use_ports(ports.pop(), ports.pop())
         voters = {node: broker.ports["CONTROLLER"] for node, broker in self.brokers.items()}

@@ -55,6 +55,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests/system/cluster/take_over_test.py",
         [CLUSTER / "journal_instance", CLUSTER / "journal_witness", "--rounds", 100],
     ),
+    "network": (
+        "30 cut networks, frozen instances and dead brokers while a cluster takes writes: 15 minutes",
+        "tests/system/cluster/faults_test.py",
+        [BENEFICIARY, CLUSTER / "journal_witness", "--rounds", 6],
+    ),
     "queries": (
         "40 kills of beneficiary-query while changes come: 2 minutes",
         "tests/system/beneficiary-query/kill_test.py",

@@ -13,8 +13,14 @@ if(TARGET daybook_cluster AND TARGET daybook_kafka AND NOT DAYBOOK_SANITIZE)
                    $<TARGET_FILE:journal_instance> $<TARGET_FILE:journal_witness>)
   set_tests_properties(cluster.take_over PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
 
-  # Instances that keep only some copies.
   if(TARGET beneficiary)
+    add_test(NAME cluster.faults
+             COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/faults_test.py
+                     $<TARGET_FILE:beneficiary> $<TARGET_FILE:journal_witness>)
+    set_tests_properties(cluster.faults PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000
+                                                   SKIP_RETURN_CODE 77)
+
+    # Instances that keep only some copies.
     add_executable(beneficiary_intake commands_main.cc)
     target_link_libraries(beneficiary_intake PRIVATE daybook_warnings beneficiary::domain daybook::topics)
     add_test(NAME cluster.copies_move

@@ -2,6 +2,7 @@
 #define DAYBOOK_OBSERVE_LAG_WATCH_H_
 
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <utility>
 
@@ -34,11 +35,15 @@ class LagWatch {
   absl::Status Check(std::uint64_t reached, std::uint64_t end, absl::Duration now);
 
  private:
+  struct End {
+    std::uint64_t position = 0;
+    absl::Duration seen_at;
+  };
+
   const std::string what_;
   const absl::Duration patience_;
   absl::Mutex mu_;
-  std::uint64_t target_ ABSL_GUARDED_BY(mu_) = 0;  // what was the end at `since_`
-  absl::Duration since_ ABSL_GUARDED_BY(mu_);
+  std::deque<End> unreached_ ABSL_GUARDED_BY(mu_);  // the oldest first
 };
 
 }  // namespace daybook::observe

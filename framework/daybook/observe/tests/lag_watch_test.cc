@@ -28,6 +28,14 @@ TEST(LagWatchTest, OneThatDoesNotReachWhatWasTheEndIsBehindUntilItDoes) {
   EXPECT_EQ(watch.Check(300, 310, 8 * kStep), absl::OkStatus());
 }
 
+TEST(LagWatchTest, OneThatFallsFurtherBehindNeverLooksWellInBetween) {
+  LagWatch watch("events", absl::Seconds(3));
+  for (std::uint64_t i = 1; i < 10'000; ++i) {
+    ASSERT_EQ(watch.Check(5 * i, 10 * i, kStep * static_cast<int>(i)).ok(), i < 9) << i;
+  }
+  EXPECT_EQ(watch.Check(100'000, 100'005, 10'000 * kStep), absl::OkStatus());
+}
+
 TEST(LagWatchTest, AQuietSourceIsNotBehind) {
   LagWatch watch("events", absl::Seconds(3));
   EXPECT_EQ(watch.Check(7, 7, 1 * kStep), absl::OkStatus());

@@ -2,6 +2,9 @@
 # Its parts as processes, with your own brokers:   KAFKA_BROKERS=kafka-1:9092 podman compose --profile topics up
 #
 # The ports for operators (admin_address) can only be reached from this machine.
+#
+# For writes through "query", add --writes_address=0.0.0.0:9097 to "command" and --writes_address=command:9097 to
+# "query". Do not publish that port.
 services:
   beneficiary:
     image: beneficiary

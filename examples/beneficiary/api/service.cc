@@ -86,9 +86,11 @@ runtime::Executor<Beneficiary>::Guard GuardOf(const app::ClientSet& writable, bo
 }  // namespace
 
 absl::Status Service::NotServedHere() {
-  return WithReason(absl::UnimplementedError("This process only answers queries. Send writes, and questions about "
-                                             "operations, to the process beneficiary."),
-                    "NOT_SERVED_HERE");
+  return WithReason(
+      absl::UnimplementedError(
+          "This process only answers queries. Send writes, and questions about "
+          "operations, to the process beneficiary, or start this one and beneficiary-command with --writes_address."),
+      "NOT_SERVED_HERE");
 }
 
 std::vector<std::string> Service::AllModels() const { return app::NamesForCallers(models_); }

@@ -11,5 +11,8 @@ int main(int argc, char** argv) {
        .version = BENEFICIARY_VERSION,
        .env_prefix = "QUERY"},
       beneficiary::BeneficiaryApp(),
-      {.events_topics = {beneficiary::kBeneficiaryEvents, beneficiary::kClientEvents}, .captured = "bos"});
+      {.events_topics = {beneficiary::kBeneficiaryEvents, beneficiary::kClientEvents},
+       .captured = "bos",
+       .writes_note = "Beneficiaries are not screened, and changes are not written back to BOS: both need the program "
+                      "beneficiary."});
 }

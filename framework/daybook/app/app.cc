@@ -174,6 +174,12 @@ absl::StatusOr<std::unique_ptr<app::Engine>> App::Open(app::EngineOptions option
   return app::Engine::Open(parts_, std::move(options));
 }
 
+absl::StatusOr<std::unique_ptr<app::Engine>> App::OpenAggregates(app::EngineOptions options) const {
+  app::internal::ServiceParts parts;
+  parts.aggregates = parts_.aggregates;
+  return app::Engine::Open(parts, std::move(options));
+}
+
 absl::StatusOr<PartitionId> App::PartitionOf(const StreamId& stream, std::size_t partitions) const {
   const auto found = std::find_if(parts_.aggregates.begin(), parts_.aggregates.end(),
                                   [&](const auto& aggregate) { return aggregate.category == stream.category(); });

@@ -165,6 +165,8 @@ class App {
 
   // Log, aggregates, read models and process managers, without edges.
   absl::StatusOr<std::unique_ptr<app::Engine>> Open(app::EngineOptions options) const;
+  // The same without read models and process managers.
+  absl::StatusOr<std::unique_ptr<app::Engine>> OpenAggregates(app::EngineOptions options) const;
   // In which of so many partitions a stream is. kInternal: PlacementOf of its aggregate threw.
   absl::StatusOr<PartitionId> PartitionOf(const StreamId& stream, std::size_t partitions) const;
   // The aggregates whose events have tags.

@@ -2,6 +2,7 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -159,13 +160,23 @@ class Service final : public v1::Forwarding::CallbackService {
   ::grpc::ServerUnaryReactor* Read(::grpc::CallbackServerContext* context, const v1::ReadRequest* question,
                                    v1::ReadAnswer* answer) override {
     const auto copy = copy_of_ ? copy_of_(PartitionId(question->partition())) : nullptr;
-    const absl::Status read = copy == nullptr ? NoCopy(question->partition()) : ReadCopy(*copy, *question, *answer);
+    const absl::Status read =
+        copy == nullptr ? NoCopy(question->partition()) : ReadCopy(*copy, WithinRetention(*question), *answer);
     ::grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     reactor->Finish(read.ok() ? ::grpc::Status::OK : rpc::ToGrpc(read, "daybook"));
     return reactor;
   }
 
  private:
+  // The one who asks may not know how long outcomes are kept here.
+  v1::ReadRequest WithinRetention(v1::ReadRequest question) const {
+    if (!question.has_outcome()) return question;
+    const runtime::PartitionOptions& options = partition_.options();
+    const Timestamp oldest = FromAbslTime(ToAbslTime(options.clock->Now()) - options.outcome_retention);
+    question.mutable_outcome()->set_not_before_us(std::max(question.outcome().not_before_us(), oldest.micros()));
+    return question;
+  }
+
   const bus::CommandRouter& router_;
   runtime::Partition& partition_;
   const std::function<std::vector<CopyState>()> copies_;

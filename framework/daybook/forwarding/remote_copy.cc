@@ -40,6 +40,7 @@ absl::Status RemoteCopy::Asked::Read(const v1::ReadRequest& question, v1::ReadAn
   }
   if (!absl::IsUnavailable(read) && !absl::IsDeadlineExceeded(read) && !absl::IsCancelled(read)) return read;
   if (place.is_wrong) place.is_wrong();
+  DAYBOOK_RETURN_IF_ERROR(place.if_silent);
   return WithReason(absl::UnavailableError(absl::StrCat("this instance has no copy of partition ", partition.value(),
                                                         ", and cannot ask another one: ", read.message())),
                     "LINK_BROKEN");

@@ -19,8 +19,9 @@ namespace daybook::forwarding {
 
 // Where the copy of a partition is that can be read.
 struct CopyPlace {
-  std::function<std::string()> address;      // "" = nobody knows
-  std::function<void()> is_wrong = nullptr;  // is called when the instance there does not answer, or has no copy
+  std::function<std::string()> address;       // "" = nobody knows
+  std::function<void()> is_wrong = nullptr;   // is called when the instance there does not answer, or has no copy
+  absl::Status if_silent = absl::OkStatus();  // the error in that case; OK = LINK_BROKEN
 };
 
 // A partition as another instance has it, for an instance without a copy: single streams and outcomes. What concerns

@@ -1,14 +1,14 @@
 daybook_module(runtime
   HEADERS command.h command_batch.h command_carrier.h command_source.h commit_point.h executor.h forwarding_partition.h
           input_progress.h last_recorded_at.h moving_partition.h noted_processes.h partition.h partition_set.h
-          placement.h snapshot_policy.h standing_partition.h stored_tags.h internal/aggregate_ops.h
+          placement.h remote_partition.h snapshot_policy.h standing_partition.h stored_tags.h internal/aggregate_ops.h
           internal/load_state.h
   SOURCES command_batch.cc command_carrier.cc forwarding_partition.cc last_recorded_at.cc moving_partition.cc
           noted_processes.cc partition.cc partition_set.cc placement.cc standing_partition.cc stored_tags.cc
           internal/aggregate_ops.cc internal/answer.cc internal/answerer.cc internal/committer.cc internal/decider.cc
           internal/find_outcome.cc internal/load_state.cc internal/outcome_codec.cc internal/request_queue.cc
           internal/snapshot_writer.cc internal/staged_tags.cc internal/state_cache.cc internal/stream_reader.cc
-          internal/trace_request.cc command_source.cc
+          internal/trace_request.cc command_source.cc remote_partition.cc
   PUBLIC daybook::store daybook::codec
   PRIVATE daybook::proto)
 

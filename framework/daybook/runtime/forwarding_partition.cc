@@ -26,11 +26,11 @@ constexpr absl::Duration kSameOwnerAgain = absl::Milliseconds(100);
 constexpr absl::Duration kQueueFullRetryAfter = absl::Milliseconds(250);
 
 // Errors of an attempt that say nothing about the command: another owner, or the same one later, may carry it out.
-constexpr std::array<std::string_view, 8> kAttemptFailed = {"NOT_OWNER",    "NO_OWNER",           "COPY_STOPPED",
-                                                            "STOPPING",     "PARTITION_POISONED", "TERM_OVER",
-                                                            "FATE_UNKNOWN", "LINK_BROKEN"};
+constexpr std::array<std::string_view, 9> kAttemptFailed = {
+    "NOT_OWNER",          "NO_OWNER",  "COPY_STOPPED", "COMMAND_SERVICE_AWAY", "STOPPING",
+    "PARTITION_POISONED", "TERM_OVER", "FATE_UNKNOWN", "LINK_BROKEN"};
 // Of these, the ones after which nothing can have been written.
-constexpr std::size_t kSurelyNotDone = 4;
+constexpr std::size_t kSurelyNotDone = 5;
 
 std::size_t PlaceOf(const absl::Status& status) {
   const std::string reason = status.ok() ? "" : ReasonOf(status);

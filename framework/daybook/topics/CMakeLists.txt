@@ -4,13 +4,13 @@ daybook_module(topics
           command_program.h command_side.h copy_folders.h kafka_settings.h query_program.h store_folders.h
   SOURCES bus_figures.cc cluster.cc cluster_import.cc cluster_page.cc cluster_report.cc cluster_watch.cc
           command_metrics.cc command_program.cc command_side.cc copy_folders.cc kafka_settings.cc query_program.cc
-          store_folders.cc
+          store_folders.cc internal/command_service_watch.cc internal/remote_writes.cc internal/writes_settings.cc
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store
   PRIVATE daybook::cluster daybook::cluster_data daybook::forwarding daybook::rocks daybook::topic_source
           absl::synchronization)
 # A program has the settings of the objects that it links. Each of these is an object of its own, so that a program can
 # have other settings under the same names.
-set_source_files_properties(cluster.cc command_program.cc kafka_settings.cc query_program.cc
+set_source_files_properties(cluster.cc command_program.cc internal/writes_settings.cc kafka_settings.cc query_program.cc
                             PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 if(DAYBOOK_BUILD_TESTS)

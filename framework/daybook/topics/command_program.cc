@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/app/first_load.h"
 #include "daybook/app/host.h"
@@ -17,10 +18,12 @@
 #include "daybook/bus/dead_letter_replay.h"
 #include "daybook/bus/dead_letter_topics.h"
 #include "daybook/bus/kafka/kafka_bus.h"
+#include "daybook/forwarding/command_server.h"
 #include "daybook/observe/lag_watch.h"
 #include "daybook/observe/program.h"
 #include "daybook/topics/bus_figures.h"
 #include "daybook/topics/command_metrics.h"
+#include "daybook/topics/internal/writes_settings.h"
 #include "daybook/topics/kafka_settings.h"
 
 DAYBOOK_FLAG(std::string, data_dir, "Data", "", "where the log is stored; created if it does not exist");
@@ -66,6 +69,7 @@ struct CommandSettings {
   absl::Duration drain_timeout;
   std::string replay_dead_letters;  // of this topic, instead of serving
   bus::KafkaOptions kafka;
+  internal::WritesSettings writes;
 };
 
 absl::Status CheckNumbers(const CommandSideOptions& side, int in_flight_max) {
@@ -92,6 +96,7 @@ absl::StatusOr<CommandSettings> ReadCommandSettings(const std::string& program) 
   settings.drain_timeout = FlagValue(FLAGS_drain_timeout);
   settings.replay_dead_letters = FlagValue(FLAGS_replay_dead_letters);
   DAYBOOK_ASSIGN_OR_RETURN(settings.kafka, ReadKafkaSettings(program));
+  DAYBOOK_ASSIGN_OR_RETURN(settings.writes, internal::ReadWritesSettings());
   if (settings.admin_address.empty()) return absl::InvalidArgumentError("--admin_address must not be empty");
   if (settings.kafka.brokers.empty()) return absl::InvalidArgumentError("--kafka_brokers is missing");
   CommandSideOptions& side = settings.side;
@@ -143,6 +148,22 @@ void AddFollowingChecks(std::unique_ptr<app::FirstLoad> first_load, const Comman
   });
 }
 
+// Takes the writes that query services pass on, and lets them read single streams and outcomes.
+absl::Status ServeWrites(internal::WritesSettings writes, CommandSide& side, app::Host& host) {
+  forwarding::CommandServerOptions options;
+  options.address = writes.address;
+  options.tls = writes.tls;
+  options.copies = [&side] { return std::vector{forwarding::CopyState{.health = side.partition().health()}}; };
+  // The pointer owns nothing: the side outlives the server.
+  options.copy_of = [log = std::shared_ptr<store::EventStore>(std::shared_ptr<void>(), &side.store())](
+                        PartitionId partition) { return partition == PartitionId(0) ? log : nullptr; };
+  auto server = forwarding::CommandServer::Start(options, side.router(), side.partition());
+  if (!server.ok()) return Annotate(server.status(), "--writes_address");
+  writes.address = absl::StrCat(writes.host(), ":", host.Keep(*std::move(server)).port());
+  internal::LogWrites(writes, "");
+  return absl::OkStatus();
+}
+
 absl::Status Start(const CommandSettings& settings, const std::string& captured, app::Host& host) {
   const app::NewDirectory if_new = settings.must_exist ? app::NewDirectory::kRefuse : app::NewDirectory::kCreate;
   // The log of a service with several partitions is not for this process.
@@ -184,6 +205,7 @@ absl::Status Start(const CommandSettings& settings, const std::string& captured,
                                            StatusOf(side, letters, directory));
                    }));
   AddFollowingChecks(std::move(first_load), side, host);
+  if (!settings.writes.address.empty()) DAYBOOK_RETURN_IF_ERROR(ServeWrites(settings.writes, side, host));
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.admin_address));
   Log(LogLevel::kInfo, "serving",
       {{"admin", host.admin_address()}, {"brokers", settings.kafka.brokers}, {"data_dir", settings.data_dir}});

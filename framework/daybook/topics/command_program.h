@@ -7,7 +7,8 @@
 namespace daybook::topics {
 
 // The main of a process that executes the commands on a service's topics and publishes every event. It has an address
-// for operators and no other. docs/reference/command-service.md lists its settings.
+// for operators and, with --writes_address, one for the writes that query services pass on.
+// docs/reference/command-service.md lists its settings.
 //
 //   int main(int argc, char** argv) {
 //     return daybook::topics::RunCommands(argc, argv, {.program = "payee-command", .env_prefix = "PAYEE_COMMAND"},

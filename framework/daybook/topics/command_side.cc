@@ -165,6 +165,7 @@ void CommandSide::Stop(absl::Duration grace) {
 
 store::EventStore& CommandSide::store() { return *impl_->events; }
 runtime::Partition& CommandSide::partition() { return *impl_->partition; }
+const bus::CommandRouter& CommandSide::router() const { return impl_->router; }
 const bus::CommandConsumer& CommandSide::consumer() const { return *impl_->consumer; }
 const bus::EventPublisher& CommandSide::publisher() const { return *impl_->publisher; }
 

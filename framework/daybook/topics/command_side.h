@@ -107,6 +107,8 @@ class CommandSide {
 
   store::EventStore& store();
   runtime::Partition& partition();
+  // Takes every command of the service's aggregates, by its type.
+  const bus::CommandRouter& router() const;
   const bus::CommandConsumer& consumer() const;
   const bus::EventPublisher& publisher() const;
 

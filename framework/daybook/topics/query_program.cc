@@ -28,6 +28,8 @@
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/topics/bus_figures.h"
 #include "daybook/topics/command_metrics.h"
+#include "daybook/topics/internal/remote_writes.h"
+#include "daybook/topics/internal/writes_settings.h"
 #include "daybook/topics/kafka_settings.h"
 
 DAYBOOK_FLAG(std::string, data_dir, "Data", "",
@@ -44,6 +46,9 @@ DAYBOOK_FLAG(
     "the admin address of the command service: on its first start, this process is not ready until that one is, "
     "because events may still be missing; empty = it is not asked");
 
+DAYBOOK_FLAG(absl::Duration, writes_timeout, "Writes", absl::Seconds(10),
+             "how long a write waits for the answer of the command service");
+
 namespace daybook::topics {
 
 namespace {
@@ -56,6 +61,8 @@ struct QuerySettings {
   std::vector<std::string> upstream_admin;
   app::EdgeSettings edges;
   bus::KafkaOptions kafka;
+  internal::WritesSettings writes;
+  absl::Duration writes_timeout;
 };
 
 // What reads the events, on its way to the read models.
@@ -79,6 +86,11 @@ absl::StatusOr<QuerySettings> ReadQuerySettings(const std::string& program, cons
   DAYBOOK_ASSIGN_OR_RETURN(settings.edges, app::ReadEdgeSettings());
   DAYBOOK_ASSIGN_OR_RETURN(settings.kafka, ReadKafkaSettings(program));
   if (settings.kafka.brokers.empty()) return absl::InvalidArgumentError("--kafka_brokers is missing");
+  DAYBOOK_ASSIGN_OR_RETURN(settings.writes, internal::ReadWritesSettings());
+  settings.writes_timeout = FlagValue(FLAGS_writes_timeout);
+  if (settings.writes_timeout <= absl::ZeroDuration() || settings.writes_timeout > absl::Seconds(30)) {
+    return absl::InvalidArgumentError("--writes_timeout must be more than 0s, and at most 30s");
+  }
   app::Settings shared;
   shared.data_dir = settings.data_dir;
   shared.must_exist = settings.must_exist;
@@ -163,7 +175,7 @@ std::function<absl::Status()> AddFollowingChecks(app::FirstLoad& first, const pr
 }
 
 absl::Status Start(const std::string& program, const QuerySettings& settings, const App& app,
-                   const std::string& captured, app::Host& host) {
+                   const QueryService& service, app::Host& host) {
   if (app.HasProcesses()) {
     return absl::FailedPreconditionError(
         "process managers run only in the program that holds the log: start the service with App::Main, or leave them "
@@ -179,12 +191,17 @@ absl::Status Start(const std::string& program, const QuerySettings& settings, co
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<app::FirstLoad> first_load,
                            app::FirstLoad::Start(directory, settings.upstream_admin, DurablePositionIn));
   app::FirstLoad& first = host.Keep(std::move(first_load));
-  app::LagBoard& lags = host.Keep(std::make_unique<app::LagBoard>(host.metrics(), captured));
+  app::LagBoard& lags = host.Keep(std::make_unique<app::LagBoard>(host.metrics(), service.captured));
   DAYBOOK_ASSIGN_OR_RETURN(Reading* const reading, StartReading(program, settings, app, lags.handler(), host));
   host.AddStore(directory.path, {.folder = "read-models", .rows = reading->read_models.get()});
   projection::ProjectionRunner& models = *reading->models;
   http::AddPages(std::vector{app::StatusPage(models, lags, Clock::System(), ToJson(directory))}, host.pages());
   const std::function<absl::Status()> is_complete = AddFollowingChecks(first, models, lags, host);
+  app::Engine* engine = nullptr;
+  if (!settings.writes.address.empty()) {
+    internal::LogWrites(settings.writes, service.writes_note);
+    DAYBOOK_ASSIGN_OR_RETURN(engine, internal::StartRemoteWrites(settings.writes, settings.writes_timeout, app, host));
+  }
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.edges.admin_address));
   http::Router router;
   std::vector<rpc::ServiceEntry> services;
@@ -193,7 +210,7 @@ absl::Status Start(const std::string& program, const QuerySettings& settings, co
     return caught_up.ok() ? is_complete() : caught_up;
   };
   DAYBOOK_RETURN_IF_ERROR(
-      app.ServeExtensions({models, nullptr, app::MakeAdmission(settings.edges, opens_when, host)}, router, services));
+      app.ServeExtensions({models, engine, app::MakeAdmission(settings.edges, opens_when, host)}, router, services));
   DAYBOOK_ASSIGN_OR_RETURN(const app::Edges* const edges,
                            app::Edges::Serve(settings.edges, std::move(router), std::move(services), host));
   Log(LogLevel::kInfo, "serving",
@@ -217,7 +234,7 @@ int RunQueries(int argc, char** argv, ConfigOptions about, const App& app, const
         return app::ServeUntilShutdown(
             {about.program, about.version, ""},
             {settings.wait_for_data ? settings.data_dir : "", settings.edges.admin_address, {}},
-            [&](app::Host& host) { return Start(about.program, settings, app, service.captured, host); });
+            [&](app::Host& host) { return Start(about.program, settings, app, service, host); });
       });
 }
 

@@ -5,5 +5,9 @@ if(TARGET beneficiary-query AND TARGET beneficiary-command AND NOT DAYBOOK_SANIT
   add_test(NAME query_service.kill
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/kill_test.py $<TARGET_FILE:beneficiary>
                    $<TARGET_FILE:beneficiary-command> $<TARGET_FILE:beneficiary-query> $<TARGET_FILE:dump_tables>)
-  set_tests_properties(query_service.kill PROPERTIES TIMEOUT 300 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
+  add_test(NAME query_service.writes
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/writes_test.py $<TARGET_FILE:beneficiary>
+                   $<TARGET_FILE:beneficiary-command> $<TARGET_FILE:beneficiary-query>)
+  set_tests_properties(query_service.kill query_service.writes
+                       PROPERTIES TIMEOUT 300 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
 endif()

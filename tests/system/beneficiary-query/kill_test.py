@@ -184,7 +184,7 @@ class Run:
                                ("DELETE", "/v1/beneficiaries/3f0e28f5-9d43-4d0e-8c6a-0b7f3a5c1d20"),
                                ("GET", "/v1/operations/0-3f0e28f5-9d43-4d0e-8c6a-0b7f3a5c1d20")]:
             status, _, body = query.request(method, target)
-            if status != 501 or b"not-served-here" not in body:
+            if status != 501 or b"not-served-here" not in body or b"--writes_address" not in body:
                 self.wrong.append(f"{method} {target}: {status} {body}")
 
     def check_tokens(self, query, position):

@@ -1,0 +1,97 @@
+#include "daybook/topics/internal/remote_writes.h"
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/app/shared_log.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+#include "daybook/forwarding/command_links.h"
+#include "daybook/forwarding/remote_copy.h"
+#include "daybook/runtime/remote_partition.h"
+#include "daybook/topics/internal/command_service_watch.h"
+
+namespace daybook::topics::internal {
+namespace {
+
+// The command service applies its own --outcome_retention.
+constexpr absl::Duration kAnyRetention = absl::Hours(24 * 365 * 30);
+
+// For callers, who are not told internal addresses.
+absl::Status CommandServiceAway() {
+  return WithRetryAfter(WithReason(absl::UnavailableError("The command service is not available, so this request was "
+                                                          "not carried out. Try again later."),
+                                   "COMMAND_SERVICE_AWAY"),
+                        absl::Seconds(1));
+}
+
+// The log of the command service, for the engine. Nothing of it is stored here.
+class CommandServiceLog final : public app::SharedLog {
+ public:
+  CommandServiceLog(std::shared_ptr<forwarding::CommandLinks> links, std::string address, absl::Duration timeout)
+      : address_(std::move(address)),
+        timeout_(timeout),
+        links_(std::move(links)),
+        watch_(*links_, address_),
+        copy_(links_, PartitionId(0),
+              {.address = [this] { return health().ok() ? address_ : ""; }, .if_silent = CommandServiceAway()}) {}
+
+  std::size_t partitions() const override { return 1; }
+  absl::StatusOr<runtime::Partition*> Open(const runtime::PartitionOptions& each,
+                                           const std::vector<store::EventStore*>& /*stores*/) override {
+    const auto takes_commands = [this] { return health().ok() ? absl::OkStatus() : CommandServiceAway(); };
+    partition_ = runtime::NewRemotePartition(each, {address_, takes_commands, timeout_}, copy_, *links_);
+    return partition_.get();
+  }
+  absl::Status Start(const bus::CommandRouter& /*router*/) override { return absl::OkStatus(); }
+  void Leave() override {}
+  void Stop(absl::Duration grace) override {
+    if (partition_ != nullptr) partition_->Stop(grace);
+  }
+
+  absl::Status health() const { return watch_.health(); }
+
+ private:
+  const std::string address_;
+  const absl::Duration timeout_;
+  // Stopped first, but destroyed after the links: they answer their open calls when they end.
+  std::unique_ptr<runtime::Partition> partition_;
+  const std::shared_ptr<forwarding::CommandLinks> links_;
+  CommandServiceWatch watch_;
+  forwarding::RemoteCopy copy_;
+};
+
+// Not a check of readiness: reads do not need the command service.
+void ExposeCommandService(const CommandServiceLog& log, const runtime::Partition& partition, app::Host& host) {
+  host.health().AddNote("writes", [&log] {
+    const absl::Status health = log.health();
+    return health.ok() ? "" : absl::StrCat("refused, because ", health.message());
+  });
+  host.metrics().AddCallback("command_service_away",
+                             "1 while writes are refused because the command service is not available", {},
+                             [&log] { return log.health().ok() ? 0.0 : 1.0; });
+  host.metrics().AddCallback("command_service_waiting", "Writes that wait for an answer of the command service", {},
+                             [&partition] { return static_cast<double>(partition.stats().queue_commands); });
+}
+
+}  // namespace
+
+absl::StatusOr<app::Engine*> StartRemoteWrites(const WritesSettings& settings, absl::Duration timeout, const App& app,
+                                               app::Host& host) {
+  DAYBOOK_ASSIGN_OR_RETURN(auto links, forwarding::CommandLinks::Open({.tls = settings.tls}));
+  const auto log = std::make_shared<CommandServiceLog>(std::move(links), settings.address, timeout);
+  app::EngineOptions options;
+  options.shared_log = log;
+  options.outcome_retention = kAnyRetention;
+  DAYBOOK_ASSIGN_OR_RETURN(auto opened, app.OpenAggregates(std::move(options)));
+  app::Engine& engine = host.Keep(std::move(opened));
+  host.AtStop([&engine] { engine.Stop(absl::ZeroDuration()); });  // the edges have drained by then
+  ExposeCommandService(*log, engine.partition(), host);
+  return &engine;
+}
+
+}  // namespace daybook::topics::internal

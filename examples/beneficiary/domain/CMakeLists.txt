@@ -29,4 +29,5 @@ if(DAYBOOK_BUILD_TESTS)
       tests/two_writers_test.cc tests/typed_text_test.cc tests/validation_test.cc
     DEPS beneficiary::domain daybook::testing
     SLOW BosSyncPropertyTest.*:SoundnessTest.*)
+  daybook_test(beneficiary_long_lists_test SOURCES tests/long_lists_test.cc DEPS beneficiary::domain)
 endif()

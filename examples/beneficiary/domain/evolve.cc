@@ -1,5 +1,4 @@
 // How events change the state. Every overload is total: it takes any event in any state.
-#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -61,7 +60,7 @@ void Beneficiary::Evolve(State& s, const events::v1::AddressChanged& e) {
 }
 
 void Beneficiary::Evolve(State& s, const events::v1::EmailAddressesChanged& e) {
-  internal::NoteList("/email_addresses", internal::TextsOf(s.emails()), HereOf(e), s);
+  internal::NoteEmails(HereOf(e), s);
   *s.mutable_emails() = e.emails();
 }
 
@@ -75,17 +74,13 @@ void Beneficiary::Evolve(State& s, const events::v1::RegulatoryDetailsChanged& e
 }
 
 void Beneficiary::Evolve(State& s, const events::v1::AliasAdded& e) {
-  internal::NoteList("/aliases", internal::TextsOf(s.aliases()), HereOf(e), s);
+  internal::NoteAliases(HereOf(e), s);
   internal::InsertInOrder(*s.mutable_aliases(), e.alias());
 }
 
 void Beneficiary::Evolve(State& s, const events::v1::AliasRemoved& e) {
-  internal::NoteList("/aliases", internal::TextsOf(s.aliases()), HereOf(e), s);
-  auto* aliases = s.mutable_aliases();
-  const auto it = std::find_if(aliases->begin(), aliases->end(), [&](const types::v1::Alias& a) {
-    return a.alias() == e.alias().alias() && a.legacy_id() == e.alias().legacy_id();
-  });
-  if (it != aliases->end()) aliases->erase(it);
+  internal::NoteAliases(HereOf(e), s);
+  internal::RemoveAlias(s, e.alias());
 }
 
 void Beneficiary::Evolve(State& s, const events::v1::BankAccountAdded& e) {

@@ -52,6 +52,17 @@ void NoteTexts(const Fields& fields, const M& before, const M& after, const Chan
   }
 }
 
+// One command can have thousands of events for a list, so the list is read only if it is noted.
+template <class Rows>
+void NoteList(const std::string& field, const Rows& before, const ChangedHere* here, State& s) {
+  if (here == nullptr) return;
+  const auto& changes = s.changes_here();
+  const bool is_of_same_command = std::any_of(changes.begin(), changes.end(), [&](const ChangeHere& change) {
+    return change.field() == field && change.here().after_revision() == here->after_revision();
+  });
+  if (!is_of_same_command) Note(field, TextsOf(before), here, s);
+}
+
 }  // namespace
 
 std::string AccountPointer(std::string_view account_id, std::string_view name) {
@@ -110,14 +121,9 @@ void NoteFlag(std::string_view field, bool before, bool after, const ChangedHere
   if (before != after && IsToBeNoted(here, s)) Note(std::string(field), WordOf(before), here, s);
 }
 
-void NoteList(const std::string& field, std::string_view before, const ChangedHere* here, State& s) {
-  if (here == nullptr) return;
-  const auto& changes = s.changes_here();
-  const bool is_of_same_command = std::any_of(changes.begin(), changes.end(), [&](const ChangeHere& change) {
-    return change.field() == field && change.here().after_revision() == here->after_revision();
-  });
-  if (!is_of_same_command) Note(field, before, here, s);
-}
+void NoteAliases(const ChangedHere* here, State& s) { NoteList("/aliases", s.aliases(), here, s); }
+
+void NoteEmails(const ChangedHere* here, State& s) { NoteList("/email_addresses", s.emails(), here, s); }
 
 void ForgetChangesUpTo(std::int64_t revision, State& s) {
   auto& changes = *s.mutable_changes_here();

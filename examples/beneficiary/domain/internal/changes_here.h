@@ -26,9 +26,9 @@ void NoteChanges(const types::v1::Screening& after, const types::v1::ChangedHere
 void NoteFlag(std::string_view field, bool before, bool after, const types::v1::ChangedHere* here,
               state::v1::BeneficiaryState& s);
 
-// The same of a list, as TextsOf it. BOS changes single rows, so what was noted stays.
-void NoteList(const std::string& field, std::string_view before, const types::v1::ChangedHere* here,
-              state::v1::BeneficiaryState& s);
+// Each notes a list that is about to change. BOS changes single rows, so what was noted stays.
+void NoteAliases(const types::v1::ChangedHere* here, state::v1::BeneficiaryState& s);
+void NoteEmails(const types::v1::ChangedHere* here, state::v1::BeneficiaryState& s);
 
 // BOS was told what there was when the stream was at this revision. Of what was changed before, only the last change of
 // each field still counts: BOS may have refused it.

@@ -39,6 +39,22 @@ void InsertInOrder(google::protobuf::RepeatedPtrField<Row>& rows, const Row& row
   std::rotate(rows.pointer_begin() + place, rows.pointer_end() - 1, rows.pointer_end());
 }
 
+// Looks first at the place that the order gives it, because BOS may remove thousands at once.
+inline void RemoveAlias(state::v1::BeneficiaryState& s, const types::v1::Alias& alias) {
+  auto& rows = *s.mutable_aliases();
+  const auto is_it = [&](const types::v1::Alias& row) {
+    return row.alias() == alias.alias() && row.legacy_id() == alias.legacy_id();
+  };
+  auto it = rows.begin();
+  if (!alias.legacy_id().empty()) {
+    it = std::partition_point(rows.begin(), rows.end(), [&](const types::v1::Alias& row) {
+      return !row.legacy_id().empty() && CompareLegacyIds(row.legacy_id(), alias.legacy_id()) < 0;
+    });
+  }
+  if (it == rows.end() || !is_it(*it)) it = std::find_if(rows.begin(), rows.end(), is_it);
+  if (it != rows.end()) rows.erase(it);
+}
+
 // nullptr if there is none.
 inline types::v1::BankAccount* FindAccount(state::v1::BeneficiaryState& s, std::string_view id) {
   for (types::v1::BankAccount& account : *s.mutable_bank_accounts()) {

@@ -8,7 +8,7 @@ daybook_module(runtime
           internal/aggregate_ops.cc internal/answer.cc internal/answerer.cc internal/committer.cc internal/decider.cc
           internal/find_outcome.cc internal/load_state.cc internal/outcome_codec.cc internal/request_queue.cc
           internal/snapshot_writer.cc internal/staged_tags.cc internal/state_cache.cc internal/stream_reader.cc
-          internal/trace_request.cc command_source.cc remote_partition.cc
+          internal/spare_rows.cc internal/trace_request.cc command_source.cc remote_partition.cc
   PUBLIC daybook::store daybook::codec
   PRIVATE daybook::proto)
 

@@ -42,7 +42,7 @@ class StateBox {
 struct Decided {
   enum class Kind { kEvents, kUnchanged, kRejected };
   Kind kind = Kind::kUnchanged;
-  std::vector<store::EventData> events;  // type and data
+  std::vector<store::EventData> events;  // of kEvents: type, data and tags. Old ones are overwritten
   std::optional<Reject> rejection;
 };
 
@@ -85,10 +85,10 @@ class Request {
   std::size_t followers = 0;  // commands of the same batch that come right after it
   // What the store holds for the id; null until the decider has asked.
   const std::optional<store::OutcomeRow>* stored_outcome = nullptr;
-  CachedState* cached_state = nullptr;  // the decider's, while it decides a chunk
-  absl::StatusOr<CommandOutcome> result = absl::InternalError("not decided");  // handed to `done`
-  Returns* returns = nullptr;                                                  // null = nobody takes it back
-  bool may_be_done = false;                                                    // by an earlier attempt
+  CachedState* cached_state = nullptr;    // the decider's, while it decides a chunk
+  absl::StatusOr<CommandOutcome> result;  // handed to `done`
+  Returns* returns = nullptr;             // null = nobody takes it back
+  bool may_be_done = false;               // by an earlier attempt
 };
 
 class InputRequest final : public Request {
@@ -257,9 +257,12 @@ class TypedRequest final : public Request {
   static absl::Status Encode(const codec::EventCodec<typename A::Event>& codec,
                              const std::vector<typename A::Event>& events, Decided& decided) {
     if (absl::Status limits = CheckEventLimits(events.size(), A::kCategory); !limits.ok()) return limits;
-    decided.events.reserve(events.size());
+    decided.events.resize(events.size());
+    auto next = decided.events.begin();
     for (const auto& event : events) {
-      store::EventData& data = decided.events.emplace_back();
+      store::EventData& data = *next++;
+      data.data.clear();
+      data.tags.clear();
       data.type = codec.TypeOf(event);
       codec.EncodeTo(event, data.data);
       absl::Status checked = std::visit([&](const auto& message) { return CheckEvent(message, data.data); }, event);

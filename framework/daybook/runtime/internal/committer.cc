@@ -209,7 +209,9 @@ void Committer::Stop(absl::Duration grace) {
 }
 
 void Committer::Answer(std::vector<std::unique_ptr<Request>>& requests) {
-  for (std::unique_ptr<Request>& request : requests) {
+  for (std::size_t i = 0; i < requests.size(); ++i) {
+    if (i + 2 < requests.size()) PrefetchRequest(requests[i + 2].get());
+    std::unique_ptr<Request>& request = requests[i];
     Count(*request);
     absl::StatusOr<CommandOutcome> result = std::move(request->result);
     internal::Answer(std::move(request), std::move(result));
@@ -423,6 +425,7 @@ void Committer::Finish(Work& work) {
   }
   snapshot_writer_.Queue(work.snapshots);
   AnswerInOrder(work.answers);
+  decider_.Reuse(work.batch);
 }
 
 void Committer::AnswerInOrder(std::vector<std::unique_ptr<Request>>& requests) {

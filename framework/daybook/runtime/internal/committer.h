@@ -14,6 +14,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/prefetch.h"
 #include "daybook/runtime/internal/answerer.h"
 #include "daybook/runtime/internal/decider.h"
 #include "daybook/runtime/internal/request_queue.h"
@@ -54,7 +55,10 @@ class Committer final : public Partition {
   static absl::Status CheckRequest(const Request& request);
 
  private:
-  struct Counters {
+  // What different threads write for every command is kept in different cache lines.
+  static constexpr std::size_t kApart = daybook::internal::kCacheLineBytes;
+
+  struct alignas(kApart) Counters {
     std::atomic<std::uint64_t> committed{0}, unchanged{0}, rejected{0}, duplicate{0}, failed{0}, events{0}, batches{0};
   };
 
@@ -110,7 +114,7 @@ class Committer final : public Partition {
   absl::Mutex stop_mu_;  // held by the one who joins
 
   // Queue and mailbox.
-  mutable absl::Mutex mu_;
+  alignas(kApart) mutable absl::Mutex mu_;
   absl::CondVar decider_wakeup_;
   absl::CondVar writer_wakeup_;
   absl::CondVar decider_ended_;
@@ -131,12 +135,12 @@ class Committer final : public Partition {
   std::optional<absl::Duration> commit_began_ ABSL_GUARDED_BY(mu_);  // of the one that is under way
 
   // Used by the decider's thread only.
-  Decider decider_;
+  alignas(kApart) Decider decider_;
   std::uint64_t chunk_ = 0;
   Work chunk_work_;
 
   // The writer's and the snapshot writer's threads take turns at the store.
-  absl::Mutex store_mu_;
+  alignas(kApart) absl::Mutex store_mu_;
   SnapshotWriter snapshot_writer_;
   Answerer answerer_;
   std::jthread decider_thread_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/prefetch.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
@@ -16,6 +17,8 @@
 namespace daybook::runtime::internal {
 namespace {
 
+using daybook::internal::Access;
+using daybook::internal::Prefetch;
 using daybook::internal::SeededBug;
 
 absl::Status IdReused(CommandId id) {
@@ -45,6 +48,7 @@ void Decider::BeginChunk(std::uint64_t chunk, std::uint64_t durable_chunk) {
   ForgetStaged(durable_chunk);
   tags_.Forget(durable_chunk);
   cache_.Shrink(durable_chunk);
+  spare_.Refill();
 }
 
 void Decider::ForgetStaged(std::uint64_t durable_chunk) {
@@ -61,15 +65,26 @@ const Decider::StagedOutcome* Decider::FindStaged(CommandId id) const {
   return it == staged_at_.end() ? nullptr : &staged_[it->second - forgotten_];
 }
 
+// One step at a time for all requests, so that the processor fetches what the next step needs for many at once.
+void Decider::LookUpStates(absl::Span<const std::unique_ptr<Request>> requests) {
+  for (const std::unique_ptr<Request>& request : requests) PrefetchRequest(request.get());
+  for (const std::unique_ptr<Request>& request : requests) Prefetch(request->stream.text());
+  for (const std::unique_ptr<Request>& request : requests) cache_.ExpectPlace(request->stream);
+  for (const std::unique_ptr<Request>& request : requests) cache_.ExpectEntry(request->stream);
+  for (const std::unique_ptr<Request>& request : requests) {
+    request->cached_state = cache_.Find(request->stream);
+    if (request->cached_state == nullptr) continue;
+    Prefetch<Access::kWrite>(request->cached_state->state.get(), daybook::internal::kCacheLineBytes);
+  }
+}
+
 void Decider::LookUp(absl::Span<const std::unique_ptr<Request>> requests) {
+  LookUpStates(requests);
   looked_up_.clear();
   for (const std::unique_ptr<Request>& request : requests) {
     request->stored_outcome = nullptr;
-    request->cached_state = nullptr;
-    cache_.Expect(request->stream);
     if (request->options.id != CommandId()) looked_up_.push_back(request->options.id);
   }
-  for (const std::unique_ptr<Request>& request : requests) request->cached_state = cache_.Find(request->stream);
   if (looked_up_.empty()) return;
   absl::StatusOr<std::vector<std::optional<store::OutcomeRow>>> found =
       store_.FindOutcomes(looked_up_, OutcomesKeptFrom());
@@ -136,7 +151,9 @@ absl::StatusOr<CommandOutcome> Decider::DecideOne(Request& request, Work& work) 
   context.tagged = &tags_;
   tags_.BeginCommand();
   Decided decided;
+  decided.events.swap(spare_.NextAppend().events);
   absl::Status status = request.Decide(*state->state, context, decided);
+  if (decided.kind != Decided::Kind::kEvents) decided.events.swap(spare_.NextAppend().events);
   if (status.ok()) status = CheckTags(decided);
   request.stream = std::move(context.stream);
   if (!status.ok()) {
@@ -275,6 +292,7 @@ void Decider::StageEvents(const Request& request, CachedState& state, std::vecto
   const std::size_t bytes_before = work.bytes;
   for (store::EventData& event : events) {
     fields.event_id = codec::EventIdOf(options.id, fields.event_index);
+    event.envelope.clear();
     codec::EncodeEnvelope(fields, event.envelope);
     tags_.Stage(event, request.stream, log_end_.Plus(fields.event_index + 1), chunk_);
     ++fields.event_index;
@@ -284,7 +302,7 @@ void Decider::StageEvents(const Request& request, CachedState& state, std::vecto
   if (work.batch.first_position == Position() && !SeededBug("position_taken_before_commit")) {
     work.batch.first_position = log_end_.Next();
   }
-  store::StreamAppend& append = work.batch.appends.emplace_back();
+  store::StreamAppend& append = work.batch.appends.emplace_back(spare_.TakeAppend());
   append.stream = request.stream;
   append.expected = Exactly(state.revision);
   append.events = std::move(events);
@@ -297,7 +315,8 @@ void Decider::StageEvents(const Request& request, CachedState& state, std::vecto
 }
 
 void Decider::StageOutcome(const Request& request, const CommandOutcome& outcome, Work& work) {
-  store::OutcomeRow& row = work.batch.outcomes.emplace_back();
+  store::OutcomeRow& row = work.batch.outcomes.emplace_back(spare_.TakeOutcome());
+  row.value.clear();
   row.command_id = outcome.id;
   row.decided_at = now_;
   EncodeOutcome(outcome, request.fingerprint, now_, row.value);

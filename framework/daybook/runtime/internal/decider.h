@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
+#include "daybook/runtime/internal/spare_rows.h"
 #include "daybook/runtime/internal/staged_tags.h"
 #include "daybook/runtime/internal/state_cache.h"
 #include "daybook/runtime/internal/work.h"
@@ -24,7 +25,7 @@ namespace daybook::runtime::internal {
 // Turns commands into rows: looks each id up, loads the state, decides, and stages what came of it, so that the next
 // command sees it. Knows nothing of threads, queues or durability beyond the number of the last durable chunk.
 //
-// Thread safety: one thread; the figures from any.
+// Thread safety: one thread; Reuse and the figures from any.
 // Invariants:
 //   1. A command that is not staged has changed nothing: no position, no revision, no state that is used again.
 //   2. Positions are handed out densely from the log's end, in the order of the commands.
@@ -52,6 +53,9 @@ class Decider {
   // Ends the chunk: adds the snapshots that are due.
   void EndChunk(Work& work);
 
+  // Takes rows of a committed batch, to reuse their memory.
+  void Reuse(store::Batch& batch) { spare_.Keep(batch); }
+
   // Forgets everything, after a commit that failed.
   void DropEverything();
 
@@ -72,6 +76,7 @@ class Decider {
     std::unique_ptr<Reject> rejection;
   };
 
+  void LookUpStates(absl::Span<const std::unique_ptr<Request>> requests);
   // The stream as it is, for a command that is not to be decided.
   CommandOutcome LookedUp(const Request& request, const CachedState& state) const;
   // Whether what a command looked up, and the tags of its events, are good.
@@ -110,6 +115,7 @@ class Decider {
   std::vector<CommandId> looked_up_;
   std::vector<std::optional<store::OutcomeRow>> stored_outcomes_;  // of looked_up_
   StagedTags tags_;
+  SpareRows spare_;
   std::vector<CachedState*> snapshots_due_;             // of this chunk
   std::vector<std::shared_ptr<InputProgress>> inputs_;  // of this chunk's commands, each once
 

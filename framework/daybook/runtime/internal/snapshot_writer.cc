@@ -1,5 +1,6 @@
 #include "daybook/runtime/internal/snapshot_writer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "daybook/base/log.h"
@@ -9,6 +10,8 @@ namespace daybook::runtime::internal {
 namespace {
 
 constexpr std::size_t kRowsPerWrite = 64;
+// Each write holds up a commit, so a snapshot waits this long for others.
+constexpr absl::Duration kWaitForMore = absl::Milliseconds(20);
 
 }  // namespace
 
@@ -21,6 +24,7 @@ SnapshotWriter::SnapshotWriter(CommitPoint& commit_point, store::EventStore& sto
 void SnapshotWriter::Queue(std::vector<SnapshotJob>& jobs) {
   if (jobs.empty()) return;
   absl::MutexLock lock(&mu_);
+  const bool was_empty = queue_.empty();
   for (SnapshotJob& job : jobs) {
     if (stopping_ || queue_.size() >= queue_max_) {
       skipped_.fetch_add(1, std::memory_order_relaxed);
@@ -28,8 +32,10 @@ void SnapshotWriter::Queue(std::vector<SnapshotJob>& jobs) {
       queue_.push_back(std::move(job));
     }
   }
-  wakeup_.Signal();
+  if (was_empty || HasEnough()) wakeup_.Signal();
 }
+
+bool SnapshotWriter::HasEnough() const { return stopping_ || queue_.size() >= std::min(kRowsPerWrite, queue_max_ / 2); }
 
 void SnapshotWriter::Stop() {
   {
@@ -48,6 +54,7 @@ void SnapshotWriter::Run() {
       absl::MutexLock lock(&mu_);
       while (queue_.empty() && !stopping_) wakeup_.Wait(&mu_);
       if (queue_.empty()) return;
+      if (!HasEnough()) wakeup_.WaitWithTimeout(&mu_, kWaitForMore);
       for (; !queue_.empty() && jobs.size() < kRowsPerWrite; queue_.pop_front()) {
         jobs.push_back(std::move(queue_.front()));
       }

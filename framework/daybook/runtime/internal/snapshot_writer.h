@@ -36,6 +36,7 @@ class SnapshotWriter {
   std::uint64_t skipped() const { return skipped_.load(std::memory_order_relaxed); }
 
  private:
+  bool HasEnough() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Run();
   void Write(const std::vector<store::SnapshotRow>& rows);
 

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "daybook/base/internal/prefetch.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/store/event_store.h"
 
@@ -24,8 +25,15 @@ struct SnapshotJob {
 
 template <class T>
 void MoveBehind(std::vector<T>& to, std::vector<T>& from) {
+  if (to.empty()) return to.swap(from);
   to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
   from.clear();
+}
+
+// Starts to fetch a request that another thread has written, with the beginning of its command.
+inline void PrefetchRequest(const Request* request) {
+  daybook::internal::Prefetch<daybook::internal::Access::kWrite>(request,
+                                                                 sizeof(Request) + daybook::internal::kCacheLineBytes);
 }
 
 // What was decided and is not durable yet: the rows, and the commands to answer once they are.

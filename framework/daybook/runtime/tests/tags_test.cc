@@ -46,6 +46,23 @@ TEST_F(TagsTest, ANameIsTakenOnceUntilItIsFreed) {
   EXPECT_EQ(OpenFor("4", "ada")->rejection->reason, "OWNER_TAKEN");
 }
 
+// The memory of stored events is reused for later ones.
+TEST_F(TagsTest, AnEventInheritsNothingFromAnEarlierOne) {
+  for (int i = 0; i < 20; ++i) {
+    const std::string owner = absl::StrCat("owner-", i);
+    const Outcome tagged = named_->ExecuteAndWait(owner, runtime::Open(owner), {.actor = "somebody"});
+    ASSERT_TRUE(tagged.ok());
+    ASSERT_EQ(OpenFor("other", owner)->event_count, 0u);
+    const Outcome plain = accounts_->ExecuteAndWait(owner, runtime::Open("x"), {});
+    ASSERT_TRUE(plain.ok());
+    EXPECT_EQ(*store_->FindTag(Named::TagOf(owner)), tagged->position);
+    const std::unique_ptr<store::EventCursor> last = store_->ReadAll(plain->position);
+    ASSERT_TRUE(*last->Next());
+    EXPECT_EQ(last->event().envelope.find("somebody"), std::string_view::npos);
+    EXPECT_EQ(last->event().data.find("owner-"), std::string_view::npos);
+  }
+}
+
 TEST_F(TagsTest, TwoCommandsOfOneBatchCannotBothTakeIt) {
   {
     const CommandBatch batch(*partition_);

@@ -8,6 +8,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/prefetch.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -19,6 +20,7 @@
 namespace daybook::store::internal {
 namespace {
 
+using daybook::internal::Prefetch;
 using daybook::internal::SeededBug;
 
 constexpr Revision kLastRevision(std::numeric_limits<std::uint64_t>::max());
@@ -35,11 +37,27 @@ bool HasTags(const Batch& batch) {
   });
 }
 
+// Another thread has just written the batch.
+void PrefetchBatch(const Batch& batch) {
+  for (const StreamAppend& append : batch.appends) {
+    Prefetch(append.stream.text());
+    Prefetch(append.events.data(), append.events.size() * sizeof(EventData));
+  }
+  for (const OutcomeRow& row : batch.outcomes) Prefetch(row.value);
+}
+
+void PrefetchEvent(const EventData& event) {
+  Prefetch(event.type);
+  Prefetch(event.envelope);
+  Prefetch(event.data);
+}
+
 }  // namespace
 
 // --- Appending -------------------------------------------------------------------------------------------------------
 
 absl::StatusOr<Appended> RocksEventStore::Append(const Batch& batch) {
+  PrefetchBatch(batch);
   DAYBOOK_RETURN_IF_ERROR(CheckBatch(batch));
   if (memory_ == nullptr && HasTags(batch)) return CheckTags();
   absl::MutexLock lock(&write_mu_);
@@ -83,6 +101,7 @@ absl::Status RocksEventStore::StageAppends(const Batch& batch, Appended& appende
   appended.last = log_end_;
   for (std::size_t i = 0; i < batch.appends.size(); ++i) {
     const StreamAppend& append = batch.appends[i];
+    if (i + kLookUpsAhead < batch.appends.size()) PrefetchEvent(batch.appends[i + kLookUpsAhead].events.front());
     HeadCache::Entry& entry = *entries_[i];
     const Revision before = entry.current().revision;
     DAYBOOK_RETURN_IF_ERROR(CheckExpected(append, before));
@@ -119,9 +138,10 @@ absl::Status RocksEventStore::StageEvents(const StreamAppend& append, Revision b
 // All of them before anything else is done: the processor then waits for several at a time.
 absl::Status RocksEventStore::FindEntries(const Batch& batch) {
   entries_.reserve(batch.appends.size());
-  for (std::size_t i = 0; i < batch.appends.size(); ++i) {
-    if (i + kLookUpsAhead < batch.appends.size()) heads_.Expect(batch.appends[i + kLookUpsAhead].stream.text());
-    DAYBOOK_ASSIGN_OR_RETURN(HeadCache::Entry* const entry, EntryOf(batch.appends[i].stream));
+  for (const StreamAppend& append : batch.appends) heads_.ExpectPlace(append.stream.text());
+  for (const StreamAppend& append : batch.appends) heads_.ExpectEntry(append.stream.text());
+  for (const StreamAppend& append : batch.appends) {
+    DAYBOOK_ASSIGN_OR_RETURN(HeadCache::Entry* const entry, EntryOf(append.stream));
     entries_.push_back(entry);
   }
   return absl::OkStatus();

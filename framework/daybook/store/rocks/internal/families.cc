@@ -112,6 +112,7 @@ void UsePrefix(rocksdb::ColumnFamilyOptions& options, const rocksdb::SliceTransf
 
 rocksdb::ColumnFamilyOptions RecentFamily(const FamilySettings& settings) {
   rocksdb::ColumnFamilyOptions options = OrderedFamily(settings.cache, 16 * 1024);
+  options.compression = rocksdb::kNoCompression;  // its rows are removed within moments
   options.compaction_filter_factory = std::make_shared<IngestedBatchesFactory>(settings.ingested);
   return options;
 }
@@ -125,10 +126,16 @@ void TolerateMoreFiles(rocksdb::ColumnFamilyOptions& options) {
   options.hard_pending_compaction_bytes_limit = 0;
 }
 
-// For tables that are written by ingests only. A run is small, and its keys lie between all others: merged at RocksDB's
-// usual pace, four at a time with all there is, the rows of a busy store are written ten times and more.
+// For tables that are written by ingests only. A run is small, and its keys are spread among all others. Merged
+// level by level, each row would be written ten times and more. So only runs of similar size are merged.
 void MergeManyRuns(rocksdb::ColumnFamilyOptions& options) {
   options.level0_file_num_compaction_trigger = 12;
+  options.compaction_style = rocksdb::kCompactionStyleUniversal;
+  rocksdb::CompactionOptionsUniversal& merges = options.compaction_options_universal;
+  merges.stop_style = rocksdb::kCompactionStopStyleSimilarSize;
+  merges.size_ratio = 100;
+  merges.min_merge_width = 4;
+  merges.max_size_amplification_percent = 1000;  // few rows replace older ones
   options.compression = rocksdb::kNoCompression;
   options.bottommost_compression = rocksdb::kLZ4Compression;
 }
@@ -155,11 +162,7 @@ rocksdb::ColumnFamilyOptions OutcomesFamily(const FamilySettings& settings) {
   // Files that nothing else touches are looked through this often.
   const std::int64_t period_s = absl::ToInt64Seconds(settings.outcome_retention / 4);
   options.periodic_compaction_seconds = static_cast<std::uint64_t>(std::max<std::int64_t>(period_s, 3600));
-  if (settings.format == 1) return options;
-  MergeManyRuns(options);
-  // Rows are removed after the retention, and looked up by their whole key: fewer merges are worth a few more filters.
-  options.compaction_style = rocksdb::kCompactionStyleUniversal;
-  options.compaction_options_universal.size_ratio = 50;
+  if (settings.format > 1) MergeManyRuns(options);
   return options;
 }
 
@@ -174,6 +177,7 @@ rocksdb::DBOptions CommonOptions() {
   options.max_bgerror_resume_count = 0;
   options.max_total_wal_size = 128 * 1024 * 1024;
   options.max_background_jobs = 2;
+  options.bytes_per_sync = 512 * 1024;  // commits would wait behind a whole file that goes to the disk at once
   options.max_open_files = 512;
   options.stats_dump_period_sec = 0;  // nobody reads them, and they cost a thread
   options.stats_persist_period_sec = 0;

@@ -8,7 +8,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/container/node_hash_map.h"
-#include "daybook/base/strings.h"
+#include "daybook/base/internal/prefetch.h"
 #include "daybook/store/event_store.h"
 #include "daybook/store/rocks/internal/memory_run.h"
 
@@ -61,8 +61,13 @@ class HeadCache {
   }
   std::uint64_t batch() const { return batch_; }
 
-  // Starts to fetch what Find will need from memory.
-  void Expect(std::string_view stream) const { young_.prefetch(stream); }
+  // These start to fetch what Find will need from memory: first the place in the table, and later the entry.
+  void ExpectPlace(std::string_view stream) const { young_.prefetch(stream); }
+  void ExpectEntry(std::string_view stream) const {
+    const auto likely = young_.find(daybook::internal::LikelyKey{stream});
+    if (likely == young_.end()) return;
+    daybook::internal::Prefetch<daybook::internal::Access::kWrite>(&*likely, sizeof(*likely));
+  }
 
   // The pointer is valid until the next batch.
   Entry* Find(std::string_view stream) {
@@ -87,7 +92,7 @@ class HeadCache {
    private:
     absl::InlinedVector<char, 56> text_;
   };
-  using Entries = absl::node_hash_map<Name, Entry, daybook::internal::StringHash, daybook::internal::StringEq>;
+  using Entries = absl::node_hash_map<Name, Entry, daybook::internal::LikelyHash, daybook::internal::LikelyEq>;
 
   const std::size_t entries_max_;
   Entries young_;

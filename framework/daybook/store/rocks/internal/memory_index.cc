@@ -59,8 +59,8 @@ std::vector<std::optional<std::string>> MemoryIndex::FindOutcomes(const std::vec
   for (const MemoryRun* run : {static_cast<const MemoryRun*>(current_.get()), sealed_.get()}) {
     if (run == nullptr) continue;
     for (std::size_t i = 0; i < ids.size(); ++i) {
+      if (values[i] || ids[i].uuid() > run->last_outcome()) continue;
       if (i + kLookUpsAhead < ids.size()) run->ExpectOutcome(ids[i + kLookUpsAhead].uuid());
-      if (values[i]) continue;
       const std::optional<std::string_view> value = run->FindOutcome(ids[i].uuid());
       if (value) values[i].emplace(*value);
     }

@@ -34,11 +34,11 @@ std::string_view TextArena::Copy(std::string_view text) {
   return copy;
 }
 
-MemoryRun::MemoryRun() : number_(NextNumber()) {}
+MemoryRun::MemoryRun() : number_(NextNumber()), outcome_of_(0, ById{&outcomes_}, ById{&outcomes_}) {}
 
 void MemoryRun::ReserveAs(const MemoryRun& other) {
   streams_.reserve(other.streams_.size());
-  outcomes_.reserve(other.outcomes_.size());
+  outcomes_.reserve(other.outcomes_.size() * 9 / 8);  // the last batch may be larger
   outcome_of_.reserve(other.outcome_of_.size());
 }
 
@@ -75,7 +75,8 @@ absl::Status MemoryRun::EndBatch(RecentRow row) {
   }
   for (std::size_t i = begin; i < outcomes_.size(); ++i) {
     if (i + kLookUpsAhead < outcomes_.size()) ExpectOutcome(outcomes_[i + kLookUpsAhead].id);
-    outcome_of_.insert_or_assign(outcomes_[i].id, i);
+    const auto [place, is_new] = outcome_of_.insert(static_cast<std::uint32_t>(i));
+    if (!is_new) outcomes_[*place].value = outcomes_[i].value;
     last_outcome_ = std::max(last_outcome_, outcomes_[i].id);
   }
   TagRow tag;
@@ -94,7 +95,7 @@ const MemoryRun::Stream* MemoryRun::FindStream(std::string_view stream) const {
 std::optional<std::string_view> MemoryRun::FindOutcome(const Uuid& id) const {
   const auto found = outcome_of_.find(id);
   if (found == outcome_of_.end()) return std::nullopt;
-  return outcomes_[found->second].value;
+  return outcomes_[*found].value;
 }
 
 // Most ids are ordered by time, so they are nearly sorted already.

@@ -9,9 +9,12 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/container/node_hash_map.h"
+#include "absl/hash/hash.h"
 #include "absl/status/status.h"
+#include "daybook/base/internal/prefetch.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/uuid.h"
 #include "daybook/store/event_store.h"
@@ -85,7 +88,7 @@ class MemoryRun {
 
   // Starts to fetch what a look-up will need from memory, which takes longer than the look-up itself.
   void Expect(const Place& place) const {
-    if (place.run == number_) __builtin_prefetch(place.stream);
+    if (place.run == number_) daybook::internal::Prefetch(place.stream, sizeof(Stream));
   }
   void ExpectOutcome(const Uuid& id) const { outcome_of_.prefetch(id); }
 
@@ -109,13 +112,24 @@ class MemoryRun {
   std::size_t size() const;
 
  private:
+  // Hashes and compares places in `outcomes_` by their ids. A table of places is small enough for the processor's cache.
+  struct ById {
+    using is_transparent = void;
+    const std::vector<Outcome>* outcomes;
+
+    const Uuid& IdOf(std::uint32_t place) const { return (*outcomes)[place].id; }
+    const Uuid& IdOf(const Uuid& id) const { return id; }
+    std::size_t operator()(const auto& key) const { return absl::Hash<Uuid>()(IdOf(key)); }
+    bool operator()(const auto& a, const auto& b) const { return IdOf(a) == IdOf(b); }
+  };
+
   Stream& FindOrAdd(std::string_view stream, Revision first);
 
   const std::uint64_t number_;  // no other run in the process has it
   TextArena texts_;
   Streams streams_;
-  std::vector<Outcome> outcomes_;                      // in the order in which they came; the last one of an id counts
-  absl::flat_hash_map<Uuid, std::size_t> outcome_of_;  // places in `outcomes_`
+  std::vector<Outcome> outcomes_;  // in the order in which they came; the last one of an id counts
+  absl::flat_hash_set<std::uint32_t, ById, ById> outcome_of_;
   Tags tags_;
   Uuid last_outcome_;
   CommitRow end_;

@@ -1,6 +1,7 @@
 #include "daybook/store/rocks/internal/run_files.h"
 
 #include <rocksdb/env.h>
+#include <rocksdb/snapshot.h>
 #include <rocksdb/sst_file_writer.h>
 
 #include <algorithm>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/prefetch.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/store/rocks/internal/format.h"
@@ -22,7 +24,8 @@ namespace {
 class SortedFile {
  public:
   SortedFile(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family, std::string name)
-      : name_(std::move(name)), writer_(rocksdb::EnvOptions(), OptionsOf(db, family), family, kKeepInPageCache) {}
+      : name_(std::move(name)),
+        writer_(rocksdb::EnvOptions(db.GetDBOptions()), OptionsOf(db, family), family, kKeepInPageCache) {}
 
   absl::Status Open() { return FromRocks(writer_.Open(name_), name_); }
   absl::Status Put(std::string_view key, std::string_view value) {
@@ -86,6 +89,9 @@ absl::Status RunFiles::Ingest(const MemoryRun& run) {
     DAYBOOK_RETURN_IF_ERROR(WriteTags(run, name + ".tags"));
     files.push_back(Argument(tags_, name + ".tags"));
   }
+  // While a snapshot exists, RocksDB gives ingested rows a new sequence number. Otherwise it may borrow that of a level,
+  // which can be lower than that of an older row if an earlier release has merged the table level by level.
+  const rocksdb::ManagedSnapshot newest(&db_);
   return FromRocks(db_.IngestExternalFiles(files), absl::StrCat(name, ": ingest"));
 }
 
@@ -108,7 +114,13 @@ absl::Status RunFiles::WriteIndex(const MemoryRun& run, const std::string& name)
   std::string value;
   SetCommitValue(run.end(), value, kIndexMark);
   DAYBOOK_RETURN_IF_ERROR(file.Put(kIndexMark, value));
-  for (const auto& [stream, rows] : SortedByKey(run.streams())) {
+  const auto sorted = SortedByKey(run.streams());
+  for (std::size_t i = 0; i < sorted.size(); ++i) {
+    if (i + 2 < sorted.size()) {
+      daybook::internal::Prefetch(sorted[i + 2].second, sizeof(MemoryRun::Stream));
+      daybook::internal::Prefetch(sorted[i + 1].second->positions.data(), daybook::internal::kCacheLineBytes);
+    }
+    const auto& [stream, rows] = sorted[i];
     SetIndexKey(stream, Revision(), key);
     SetHeadValue(key, rows->head(), value);
     DAYBOOK_RETURN_IF_ERROR(file.Put(key, value));
@@ -126,7 +138,10 @@ absl::Status RunFiles::WriteIndex(const MemoryRun& run, const std::string& name)
 absl::Status RunFiles::WriteOutcomes(const std::vector<MemoryRun::Outcome>& outcomes, const std::string& name) const {
   SortedFile file(db_, outcomes_, name);
   DAYBOOK_RETURN_IF_ERROR(file.Open());
-  for (const MemoryRun::Outcome& one : outcomes) DAYBOOK_RETURN_IF_ERROR(file.Put(one.id.raw(), one.value));
+  for (std::size_t i = 0; i < outcomes.size(); ++i) {
+    if (i + kLookUpsAhead < outcomes.size()) daybook::internal::Prefetch(outcomes[i + kLookUpsAhead].value);
+    DAYBOOK_RETURN_IF_ERROR(file.Put(outcomes[i].id.raw(), outcomes[i].value));
+  }
   return file.Finish();
 }
 

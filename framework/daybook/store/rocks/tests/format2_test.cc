@@ -54,6 +54,27 @@ TEST(Format2Test, ADirectoryOfFormat1IsChangedAndStaysSo) {
   EXPECT_EQ(WholeBatches(rig.store(), wrong), 50) << wrong;
 }
 
+// Format 1 merges the index level by level, and format 2 merges runs of similar size.
+TEST(Format2Test, TheLatestHeadsCountHoweverTheIndexWasMerged) {
+  Rig rig(kSmallRuns);
+  std::string wrong;
+  int batches = 0;
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_EQ(rig.Open(1), absl::OkStatus());
+    ASSERT_TRUE(rig.Append(batches + 1, batches + 10).ok());
+    batches += 10;
+    ASSERT_EQ(rig.store().CompactAll(), absl::OkStatus());
+    ASSERT_EQ(rig.Open(2), absl::OkStatus());
+    for (int run = 0; run < 30; ++run, batches += 2) {
+      ASSERT_TRUE(rig.Append(batches + 1, batches + 2).ok());
+      ASSERT_EQ(rig.store().IngestAll(), absl::OkStatus());
+      ASSERT_EQ(WholeBatches(rig.store(), wrong), batches + 2) << wrong << DataFault("the index differs from the log");
+    }
+    rig.Close();
+    ASSERT_EQ(rig.ChangeToFormat1(), absl::OkStatus());
+  }
+}
+
 // RocksDB sleeps for a second after a failed flush, so this one takes only some of the steps.
 TEST(Format2Test, ACrashWhileADirectoryIsChangedLosesNothing) {
   Rig whole;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <string_view>
 #include <utility>
 
@@ -91,6 +92,8 @@ void EnsureId(const PartitionOptions& options, internal::Request& request) {
   request.options.id = CommandId(options.ids->New(options.clock->Now()));
 }
 
+bool HasConditions(const internal::Request& request) { return request.IsGuarded() || request.options.admits; }
+
 CommandMessage MessageOf(const internal::Request& request) {
   CommandMessage message;
   message.stream = request.stream;
@@ -150,11 +153,7 @@ void ForwardingPartition::Stop(absl::Duration grace) {
   Requests open;
   {
     absl::MutexLock lock(&mu_);
-    const auto is_idle = [this] {
-      mu_.AssertReaderHeld();
-      return away_.empty() && waiting_.empty();
-    };
-    mu_.AwaitWithTimeout(absl::Condition(&is_idle), grace);
+    mu_.AwaitWithTimeout(absl::Condition(this, &ForwardingPartition::IsIdle), grace);
     is_stopping_ = true;
     has_work_.Signal();
     stops_.Signal();
@@ -165,6 +164,9 @@ void ForwardingPartition::Stop(absl::Duration grace) {
     away_.clear();
     for (std::unique_ptr<internal::Request>& request : waiting_) open.push_back(std::move(request));
     waiting_.clear();
+    for (auto& [stream, line] : lines_) std::move(line.begin(), line.end(), std::back_inserter(open));
+    lines_.clear();
+    in_lines_ = 0;
   }
   for (std::unique_ptr<internal::Request>& request : open) FinishStopping(std::move(request));
   if (thread_.joinable()) thread_.join();
@@ -185,12 +187,12 @@ void ForwardingPartition::Submit(std::unique_ptr<internal::Request> request) {
   EnsureId(options(), *request);
   const absl::Status room = CheckRoom();
   if (!room.ok()) return Finish(std::move(request), room);
-  Route(std::move(request));
+  if (!WaitsItsTurn(request)) Route(std::move(request));
 }
 
 absl::Status ForwardingPartition::CheckRoom() const {
   absl::MutexLock lock(&mu_);
-  const std::size_t open = away_.size() + waiting_.size();
+  const std::size_t open = away_.size() + waiting_.size() + in_lines_;
   if (open < options().queue_commands_max) return absl::OkStatus();
   return WithRetryAfter(
       WithReason(absl::ResourceExhaustedError(
@@ -253,7 +255,7 @@ void ForwardingPartition::SendAway(const Owner& owner, std::unique_ptr<internal:
   sent.request = std::move(request);
   sent.term = owner.term;
   CommandMessage message = MessageOf(*sent.request);
-  if (sent.request->IsGuarded() || sent.request->options.admits) {
+  if (HasConditions(*sent.request)) {
     const absl::Status asked = AskConditions(sent);
     if (AttemptFailed(asked)) {  // there is no copy here, and nobody who has one answers
       if (!Wait(sent.request)) FinishStopping(std::move(sent.request));
@@ -270,6 +272,61 @@ void ForwardingPartition::SendAway(const Owner& owner, std::unique_ptr<internal:
                    [this, number](absl::StatusOr<CommandOutcome> outcome) { Arrived(number, std::move(outcome)); });
   absl::MutexLock lock(&mu_);
   --callers_;
+}
+
+// --- Keeping the order -----------------------------------------------------------------------------------------------
+
+bool ForwardingPartition::WaitsItsTurn(std::unique_ptr<internal::Request>& request) {
+  const bool holds_up_others = HasConditions(*request) && !shared_.owner().is_here;
+  absl::MutexLock lock(&mu_);
+  if (is_stopping_) return false;
+  if (const auto line = lines_.find(request->stream.text()); line != lines_.end()) {
+    next_deadline_ = std::min(next_deadline_, request->options.deadline);
+    line->second.push_back(std::move(request));
+    ++in_lines_;
+    has_work_.Signal();
+    return true;
+  }
+  if (holds_up_others) {
+    lines_.try_emplace(request->stream.text());
+    ReleaseLineAtAnswer(*request);
+  }
+  return false;
+}
+
+void ForwardingPartition::ReleaseLineAtAnswer(internal::Request& request) {
+  request.done = [this, stream = request.stream.text(),
+                  done = std::move(request.done)](absl::StatusOr<CommandOutcome> outcome) mutable {
+    {
+      absl::MutexLock lock(&mu_);
+      if (is_stopping_ || lines_.at(stream).empty()) {
+        lines_.erase(stream);
+      } else {
+        released_.push_back(std::move(stream));
+      }
+    }
+    done(std::move(outcome));
+  };
+}
+
+void ForwardingPartition::SendLine(const std::string& stream) {
+  bool holds_up_others = false;
+  while (!holds_up_others) {
+    std::unique_ptr<internal::Request> request;
+    {
+      absl::MutexLock lock(&mu_);
+      if (is_stopping_ || lines_.at(stream).empty()) {
+        lines_.erase(stream);
+        return;
+      }
+      request = std::move(lines_.at(stream).front());
+      lines_.at(stream).pop_front();
+      --in_lines_;
+    }
+    holds_up_others = HasConditions(*request) && !shared_.owner().is_here;
+    if (holds_up_others) ReleaseLineAtAnswer(*request);
+    Route(std::move(request));
+  }
 }
 
 // --- Answers ---------------------------------------------------------------------------------------------------------
@@ -340,6 +397,16 @@ void ForwardingPartition::TakeDue(const Owner& owner, Requests& again, Requests&
     (request->options.deadline <= now ? late : again).push_back(std::move(request));
   }
   waiting_.clear();
+  for (auto& [stream, line] : lines_) {
+    for (std::unique_ptr<internal::Request>& request : line) {
+      if (request->options.deadline <= now) {
+        late.push_back(std::move(request));
+      } else {
+        next_deadline_ = std::min(next_deadline_, request->options.deadline);
+      }
+    }
+    in_lines_ -= line.remove(nullptr);
+  }
 }
 
 bool ForwardingPartition::HasDue() const {
@@ -352,9 +419,11 @@ void ForwardingPartition::Run() {
     const Owner owner = shared_.owner();
     Requests again;
     Requests late;
+    std::vector<std::string> released;
     {
       absl::MutexLock lock(&mu_);
       if (is_stopping_) return;
+      released.swap(released_);
       const absl::Duration now = MonotonicNow();
       if (owner.term != known_term_ || (now >= next_try && HasDue())) {
         known_term_ = owner.term;
@@ -364,9 +433,10 @@ void ForwardingPartition::Run() {
     }
     for (std::unique_ptr<internal::Request>& request : late) FinishTooLate(std::move(request));
     for (std::unique_ptr<internal::Request>& request : again) Route(std::move(request));
+    for (const std::string& stream : released) SendLine(stream);
     // A condition that the lock knows would be asked by everybody who lets go of it.
     absl::MutexLock lock(&mu_);
-    while (!is_stopping_ && away_.empty() && waiting_.empty()) has_work_.Wait(&mu_);
+    while (!is_stopping_ && IsIdle()) has_work_.Wait(&mu_);
     if (!is_stopping_) stops_.WaitWithTimeout(&mu_, kLook);
   }
 }
@@ -382,7 +452,7 @@ absl::Status ForwardingPartition::health() const {
 PartitionStats ForwardingPartition::stats() const {
   PartitionStats stats = here_.stats();
   absl::MutexLock lock(&mu_);
-  stats.queue_commands += waiting_.size() + away_.size();
+  stats.queue_commands += waiting_.size() + away_.size() + in_lines_;
   return stats;
 }
 

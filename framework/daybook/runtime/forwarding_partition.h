@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -49,13 +50,14 @@ class SharedPartition {
 //   Executor<Payee> payees(partition);
 //
 // Conditions that are code (guards, CommandOptions::admits) run here, on this instance's copy. The owner then decides
-// only if the stream is still at the revision that they saw. It also has to confirm a refusal.
+// only if the stream is still at the revision that they saw. It also has to confirm a refusal. Such a command may have
+// to be sent again, so later ones on the same aggregate wait for its answer.
 //
 // Thread safety: every method from any thread.
 // Invariants:
 //   1. A command is done once, however often it was sent: its id has one outcome.
 //   2. "Nothing was written" is said only if no attempt can have written. Otherwise: kUnavailable, OUTCOME_UNKNOWN.
-//   3. Commands of one thread on one aggregate keep their order while the partition does not change hands.
+//   3. Commands of one thread on one aggregate keep their order, unless the owner changes or cannot be reached.
 class ForwardingPartition final : public Partition {
  public:
   // `here` takes commands while this instance is the owner. All of them outlive this object.
@@ -96,6 +98,13 @@ class ForwardingPartition final : public Partition {
 
   // QUEUE_FULL if too many commands wait for an owner or its answers.
   absl::Status CheckRoom() const;
+  // True: the request waits for an earlier one on its stream, and is moved from.
+  bool WaitsItsTurn(std::unique_ptr<internal::Request>& request);
+  // Has later commands on its stream sent once it is answered.
+  void ReleaseLineAtAnswer(internal::Request& request);
+  // Sends what has waited on this stream, up to the next command with conditions.
+  void SendLine(const std::string& stream);
+  bool IsIdle() const ABSL_SHARED_LOCKS_REQUIRED(mu_) { return away_.empty() && waiting_.empty() && lines_.empty(); }
   void Route(std::unique_ptr<internal::Request> request);
   // The number under which its answer will arrive. 0, and nothing is moved: this object is stopping.
   std::uint64_t NoteSent(Sent& sent);
@@ -129,6 +138,10 @@ class ForwardingPartition final : public Partition {
   bool has_strays_ ABSL_GUARDED_BY(mu_) = false;
   absl::Time next_deadline_ ABSL_GUARDED_BY(mu_) = absl::InfiniteFuture();  // or earlier, if that one is back
   std::deque<std::unique_ptr<internal::Request>> waiting_ ABSL_GUARDED_BY(mu_);
+  // For each stream on which a command with conditions is under way: the commands behind it.
+  std::map<std::string, std::list<std::unique_ptr<internal::Request>>> lines_ ABSL_GUARDED_BY(mu_);
+  std::size_t in_lines_ ABSL_GUARDED_BY(mu_) = 0;
+  std::vector<std::string> released_ ABSL_GUARDED_BY(mu_);  // streams whose lines the thread has to send
 
   absl::CondVar has_work_;
   absl::CondVar stops_;

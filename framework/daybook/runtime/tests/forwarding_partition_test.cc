@@ -36,9 +36,9 @@ class Others final : public SharedPartition, public CommandCarrier {
   }
   std::uint64_t AskForAll() override { return 0; }
   bool HasArrived(std::uint64_t) const override { return true; }
-  void Execute(const std::string& address, CommandMessage, OutcomeHandler done) override {
+  void Execute(const std::string& address, CommandMessage command, OutcomeHandler done) override {
     absl::MutexLock lock(&mu_);
-    sent_.append(address).append(" ");
+    sent_.append(address).append(command.options.actor).append(" ");
     open_.push_back(std::move(done));
   }
 
@@ -47,18 +47,19 @@ class Others final : public SharedPartition, public CommandCarrier {
     owner_ = owner;
     seen_by_test_ = seen_by_test;
   }
-  // The addresses to which commands went.
+  // The addresses to which commands went, each followed by the actor.
   std::string sent() const {
     absl::MutexLock lock(&mu_);
     return sent_;
   }
-  void BreakLinks() {
+  void BreakLinks() { AnswerAll(WithReason(absl::UnavailableError("the test ends"), "LINK_BROKEN")); }
+  void AnswerAll(const absl::StatusOr<CommandOutcome>& outcome) {
     std::vector<OutcomeHandler> open;
     {
       absl::MutexLock lock(&mu_);
       open.swap(open_);
     }
-    for (OutcomeHandler& done : open) done(WithReason(absl::UnavailableError("the test ends"), "LINK_BROKEN"));
+    for (OutcomeHandler& done : open) done(outcome);
   }
 
  private:
@@ -108,6 +109,36 @@ TEST_F(ForwardingPartitionTest, WhatAFormerOwnerHasGoesToTheNextOne) {
   // This thread has not heard of the new owner yet.
   Send("after");
   EXPECT_TRUE(testing::Eventually([&] { return others_.sent() == "b1 b2 b1 b2 "; })) << others_.sent();
+}
+
+bool AnyRevision(Revision) { return true; }
+
+TEST_F(ForwardingPartitionTest, NoCommandOvertakesOneWhoseConditionIsAskedAgain) {
+  others_.SetOwner(OwnerNumber(1), OwnerNumber(1));
+  Send("first", {.actor = "A", .admits = AnyRevision});
+  Send("second", {.actor = "B"});
+  Send("third", {.actor = "C", .admits = AnyRevision});
+  Send("fourth", {.actor = "D"});
+  accounts_.Execute("2", Open(), {.actor = "X"}, answers_.Named("another aggregate"));
+  ASSERT_EQ(others_.sent(), "b1A b1X ");
+  const auto comes_to = [&](const char* sent) { return testing::Eventually([&] { return others_.sent() == sent; }); };
+  others_.AnswerAll(WithReason(absl::AbortedError("the copy was behind"), "REVISION_MISMATCH"));
+  ASSERT_TRUE(comes_to("b1A b1X b1A ")) << others_.sent();
+  others_.AnswerAll(CommandOutcome());
+  ASSERT_TRUE(comes_to("b1A b1X b1A b1B b1C ")) << others_.sent();
+  others_.AnswerAll(CommandOutcome());
+  ASSERT_TRUE(comes_to("b1A b1X b1A b1B b1C b1D ")) << others_.sent();
+}
+
+TEST_F(ForwardingPartitionTest, ACommandThatWaitsItsTurnIsAnsweredAtItsDeadlineOrAtTheStop) {
+  others_.SetOwner(OwnerNumber(1), OwnerNumber(1));
+  Send("first", {.admits = AnyRevision});
+  Send("late", {.deadline = ToAbslTime(kStart) + absl::Seconds(1)});
+  Send("has time");
+  clock_.Advance(absl::Seconds(2));
+  EXPECT_TRUE(absl::IsDeadlineExceeded(answers_.Wait(1).front().second.status()));
+  partition_.Stop(absl::ZeroDuration());
+  EXPECT_EQ(ReasonOf(answers_.Wait(3).back().second.status()), "STOPPING");
 }
 
 }  // namespace

@@ -132,6 +132,15 @@ groups:
           do: "See what waits at http://{{ $labels.instance }}/write-back. If BOS answers, look for lost deletions with daybook prune-missing."
           runbook_url: docs/how-to/monitor.md#changeswaitforbos
 
+      - alert: CommandServiceAway
+        expr: command_service_away == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The query service {{ $labels.instance }} cannot reach the command service, and refuses writes"
+          do: "Check that the command service runs, and that both have the same --writes_address and matching certificates."
+          runbook_url: docs/how-to/monitor.md#commandserviceaway
+
       - alert: EventsParked
         expr: projection_parked_events > 0
         for: 5m

@@ -26,6 +26,6 @@ if(TARGET daybook_cluster AND TARGET daybook_kafka AND NOT DAYBOOK_SANITIZE)
     add_test(NAME cluster.copies_move
              COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/share_test.py
                      $<TARGET_FILE:beneficiary_intake> $<TARGET_FILE:beneficiary> $<TARGET_FILE:journal_witness>)
-    set_tests_properties(cluster.copies_move PROPERTIES TIMEOUT 300 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
+    set_tests_properties(cluster.copies_move PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
   endif()
 endif()

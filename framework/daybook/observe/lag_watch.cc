@@ -16,7 +16,7 @@ constexpr int kEndsPerLag = 20;
 absl::Status LagWatch::Check(std::uint64_t reached, std::uint64_t end, absl::Duration now) {
   absl::MutexLock lock(&mu_);
   // An end beyond the present one is that of another count: the reader was restarted.
-  std::erase_if(unreached_, [&](const End& one) { return one.position <= reached || one.position > end; });
+  std::erase_if(unreached_, [&](const End& one) { return one.count <= reached || one.count > end; });
   if (reached >= end) return absl::OkStatus();
   if (unreached_.empty()) unreached_.push_back({end, now});
   const absl::Duration behind = now - unreached_.front().seen_at;

@@ -36,7 +36,7 @@ class LagWatch {
 
  private:
   struct End {
-    std::uint64_t position = 0;
+    std::uint64_t count = 0;
     absl::Duration seen_at;
   };
 

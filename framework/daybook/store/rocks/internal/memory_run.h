@@ -112,7 +112,7 @@ class MemoryRun {
   std::size_t size() const;
 
  private:
-  // Hashes and compares places in `outcomes_` by their ids. A table of places is small enough for the processor's cache.
+  // Hashes and compares places in `outcomes_` by their ids. A table of places fits into the processor's cache.
   struct ById {
     using is_transparent = void;
     const std::vector<Outcome>* outcomes;

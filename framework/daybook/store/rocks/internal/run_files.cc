@@ -89,8 +89,8 @@ absl::Status RunFiles::Ingest(const MemoryRun& run) {
     DAYBOOK_RETURN_IF_ERROR(WriteTags(run, name + ".tags"));
     files.push_back(Argument(tags_, name + ".tags"));
   }
-  // While a snapshot exists, RocksDB gives ingested rows a new sequence number. Otherwise it may borrow that of a level,
-  // which can be lower than that of an older row if an earlier release has merged the table level by level.
+  // While a snapshot exists, RocksDB gives ingested rows a new sequence number. Otherwise it may borrow that of a
+  // level, which can be lower than that of an older row if an earlier release has merged the table level by level.
   const rocksdb::ManagedSnapshot newest(&db_);
   return FromRocks(db_.IngestExternalFiles(files), absl::StrCat(name, ": ingest"));
 }

@@ -33,6 +33,18 @@ tests:
               do: "Start it if it does not run, and restart it if it hangs. Its log says why it ended."
               runbook_url: docs/how-to/monitor.md#processdown
 
+  - name: the whole service in one process, which is gone
+    interval: 15s
+    input_series:
+      - series: 'up{job="beneficiary", instance="a:1"}'
+        values: '1x8 0x20'
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="ProcessDown", alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - labels: '{job="beneficiary"}'
+            value: 1
+
   - name: a healthy service in which nothing happens
     interval: 15s
     input_series:

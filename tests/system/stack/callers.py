@@ -1,5 +1,6 @@
 """The callers of the long test with two writers: each changes beneficiaries at random, in one of three ways."""
 
+import contextlib
 import dataclasses
 import json
 import random
@@ -11,11 +12,11 @@ from typing import Any
 
 from stack import web
 from stack.bos import daybook_id
-from written import BOS, DAYBOOK, Person, Written
+from written import BOS, DAYBOOK, FIELDS, Person, Written
 
 SWITCH = "switch"  # the third way: it gives a write to the side where the client's writes go
-FIELDS = ("name", "reference_information", "purpose_code")  # both sides change these
 NO_ANSWER = (0, 408, 429, 500, 502, 503, 504)
+SILENCE_MAX = 900  # seconds: no fault lasts so long
 FORBIDDEN = "never"  # BOS refuses a reason for trade that begins so
 ACCOUNT = {"currency": "EUR", "iban": "ES9121000418450200051332", "bank": {"name": "CaixaBank", "country_code": "ES"}}
 
@@ -67,30 +68,30 @@ class Caller:
         headers = {"Idempotency-Key": str(uuid.UUID(int=self.rng.getrandbits(128)))}
         if method == "PATCH" and self.way == DAYBOOK:
             headers["If-Match"] = "*"
-        was_silent = False
+        was_silent, deadline = False, time.monotonic() + SILENCE_MAX
         while True:
             answer = web.ask(self.world.addresses[self.way]() + path, method, body, 60, headers)
             if answer.status not in NO_ANSWER or once:
                 return answer, was_silent
+            assert time.monotonic() < deadline, f"{method} {path} by way of {self.way}: {answer}"
             was_silent = True
             time.sleep(0.2)
 
     def change(self, person: Person, method: str, path: str, body: Any, values: dict[str, str]) -> bool:
-        """Whether it was accepted. values: those of `body` that the other side changes, too."""
-        sides = (BOS, DAYBOOK) if self.way == SWITCH else (self.way,)
-        for side in sides:
-            person.locks[side].acquire()
-        try:
+        """Whether it was accepted. values: those of `body` that are looked for at the end, by field."""
+        with contextlib.ExitStack() as locks:
+            for side in (BOS, DAYBOOK) if self.way == SWITCH else (self.way,):
+                # A caller that waits for BOS keeps its locks. The others must go on meanwhile.
+                if not person.locks[side].acquire(timeout=0.5):
+                    return False
+                locks.callback(person.locks[side].release)
             answer, was_silent = self.ask(method, path, body)
             if answer.status >= 300:
-                self.world.written.refuse(values, was_silent)
+                self.world.written.refuse(person, values, was_silent)
                 return False
             side = answer.headers["X-Answered-By"] if self.way == SWITCH else self.way
-            self.world.written.add(person, side, values)
+            self.world.written.add(person, side, values, was_silent)
             return True
-        finally:
-            for side in sides:
-                person.locks[side].release()
 
     # --- what is done ---
 
@@ -120,7 +121,8 @@ class Caller:
             person.accounts.append(holder)
 
     def move_house(self, person: Person) -> None:
-        self.change(person, "PATCH", self.path(person), {"address": {"city": self.world.written.new_value()}}, {})
+        city = self.world.written.new_value()
+        self.change(person, "PATCH", self.path(person), {"address": {"city": city}}, {"address": city})
 
     def notify(self, person: Person) -> None:
         """Often there and back before BOS hears of it."""
@@ -144,13 +146,15 @@ class Caller:
             answer, _was = self.ask("POST", f"/v1/clients/{client}/beneficiaries", {"name": name, "type": "business"})
         else:
             answer, _was = self.ask("POST", "/beneficiaries", {"client_id": client, "name": name}, once=True)
-        if answer.status in NO_ANSWER:
+        if not 200 <= answer.status < 300:
             return
+        side = answer.headers["X-Answered-By"] if self.way == SWITCH else self.way
         made = json.loads(answer.body)
         shown = str(made.get("beneficiary_id") or made["resource"].rpartition("/")[2])
         is_key = shown.isdecimal()
+        if is_key and side == DAYBOOK:  # it was back from BOS before the answer left: the key does not tell its id
+            return
         here = daybook_id("uk", "beneficiary", shown) if is_key else shown
         person = Person(here, shown if is_key else "", name)
-        side = answer.headers["X-Answered-By"] if self.way == SWITCH else self.way
         self.world.written.add(person, side, {"name": name})
         self.world.people.append(person)

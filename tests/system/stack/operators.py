@@ -94,7 +94,7 @@ class Decider:
                 return
             answer = web.ask(f"{self.service('admin')}/write-back/{person.id}:{verb}", "POST")
             self.told[f"refused changes: {verb}, {answer.status or 'no answer'}"] += 1
-            if verb == "undo" and answer.status == 200:
+            if verb == "undo" and answer.status in (0, 200):  # without an answer, it may have been taken as well
                 self.world.written.undo(person, refused["parts"])
                 assert wait_until(lambda: self.is_undone(person), LIMIT, 0.1), f"{refused} was not undone"
 

@@ -9,7 +9,7 @@ from typing import Any
 import compare
 import definitive
 from stack.bos import daybook_id
-from written import BOS, Conflict, Person, Seen, values_in
+from written import BOS, DAYBOOK, FIELDS, Conflict, Person, Seen, values_in
 
 INSTANCE = "uk"
 # Daybook has these from the moment and the place where the beneficiary was created.
@@ -17,19 +17,27 @@ OWN = ("origin", "created_at")
 
 WATCH = """
 CREATE SCHEMA proof;
-CREATE TABLE proof.changes (number bigserial, tx bigint, key bigint, revision bigint, before text, after text);
+CREATE TABLE proof.changes (number bigserial, tx bigint, before text, after text);
+CREATE TABLE proof.write_backs (number bigserial, tx bigint, key bigint, revision bigint, parts text);
 CREATE FUNCTION proof.note() RETURNS trigger LANGUAGE plpgsql AS $$
 DECLARE before text := '';
 BEGIN
   IF NEW.reason_for_trade LIKE 'FORBIDDEN%' THEN RAISE EXCEPTION 'BOS does not take this'; END IF;
   IF TG_OP = 'UPDATE' THEN before := concat_ws(' ', OLD.name, OLD.reference_information, OLD.purpose_code); END IF;
-  INSERT INTO proof.changes (tx, key, revision, before, after) VALUES (txid_current(), NEW.id,
-    CASE WHEN TG_OP = 'UPDATE' AND NEW.daybook_revision IS DISTINCT FROM OLD.daybook_revision
-         THEN NEW.daybook_revision END,
-    before, concat_ws(' ', NEW.name, NEW.reference_information, NEW.purpose_code));
+  INSERT INTO proof.changes (tx, before, after)
+    VALUES (txid_current(), before, concat_ws(' ', NEW.name, NEW.reference_information, NEW.purpose_code));
   RETURN NEW;
 END $$;
 CREATE TRIGGER note BEFORE INSERT OR UPDATE ON beneficiaries_beneficiary FOR EACH ROW EXECUTE FUNCTION proof.note();
+CREATE FUNCTION proof.note_write_back() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+  INSERT INTO proof.write_backs (tx, key, revision, parts)
+    VALUES (txid_current(), NEW.id, NEW.daybook_revision, coalesce(NEW.daybook_parts, ''));
+  RETURN NEW;
+END $$;
+-- It also fires if the revision is set to what it was.
+CREATE TRIGGER note_write_back AFTER UPDATE OF daybook_revision ON beneficiaries_beneficiary
+  FOR EACH ROW EXECUTE FUNCTION proof.note_write_back();
 """
 
 
@@ -83,38 +91,59 @@ def differences(postgres: Any, database: str, address: str) -> list[Any]:
 
 
 def held(postgres: Any, database: str) -> dict[tuple[str, str], str]:
-    """What BOS has, and so both sides, of the fields that callers of both change: {(id, field): value}."""
+    """What BOS has, and so both sides, of the fields that callers change: {(id, field): value}."""
     found = {}
     for one, row in rows(postgres, database).items():
-        for field in ("name", "reference_information", "purpose_code"):
+        for field in FIELDS:
             found[one, field] = row[field] or ""
         found[one, "email"] = next(iter(row["email_addresses"]), "").partition("@")[0]
+        found[one, "address"] = (row["address"] or {}).get("city") or ""
     return found
 
 
-def history(postgres: Any, database: str, service: Any, sides: dict[str, str]) -> tuple[Seen, list[str]]:
-    """Where each value has been, and what BOS was told that it should not have been. sides: where each was accepted."""
+def _noted(postgres: Any, database: str, table: str) -> list[dict[str, Any]]:
+    sql = f"SELECT coalesce(json_agg(t ORDER BY number), '[]') FROM proof.{table} t"
+    return list(json.loads(postgres.sql(sql, database)))
+
+
+def _new_values(change: dict[str, Any]) -> set[str]:
+    return values_in([change["after"].encode()]) - values_in([change["before"].encode()])
+
+
+def history(postgres: Any, database: str, service: Any) -> Seen:
+    """Where each value has been."""
     at_bos: dict[str, int] = {}
-    problems: list[str] = []
-    by_transaction: dict[int, set[str]] = defaultdict(set)
-    told = json.loads(postgres.sql("SELECT coalesce(json_agg(c ORDER BY number), '[]') FROM proof.changes c", database))
-    for change in told:
-        written = values_in([change["after"].encode()]) - values_in([change["before"].encode()])
-        for value in written:
+    for change in _noted(postgres, database, "changes"):
+        for value in _new_values(change):
             at_bos.setdefault(value, change["number"])
-        by_transaction[change["tx"]] |= written
-    applied = [(change["key"], change["revision"]) for change in told if change["revision"] is not None]
-    problems += [f"BOS has applied revision {revision} of {key} twice" for key, revision in _repeated(applied)]
-    for change in told:
-        if change["revision"] is not None:
-            problems += [f"{value} came from BOS, and was sent back to it as revision {change['revision']}"
-                         for value in by_transaction[change["tx"]] if sides.get(value) == BOS]
     here: dict[str, int] = {}
     for position, kind, data in _events(service):
         if kind not in ("SyncedFromBos", "ConflictResolved"):
             for value in values_in([data]):
                 here.setdefault(value, position)
-    return Seen(at_bos, here, list(_conflicts(service.address("http")))), problems
+    return Seen(at_bos, here, list(_conflicts(service.address("http"))))
+
+
+def wrong_write_backs(postgres: Any, database: str, sides: dict[str, str]) -> list[str]:
+    """What BOS has applied twice or out of order, or had itself sent. sides: where each value was accepted."""
+    by_transaction: dict[int, set[str]] = defaultdict(set)
+    for change in _noted(postgres, database, "changes"):
+        by_transaction[change["tx"]] |= _new_values(change)
+    problems: list[str] = []
+    revisions: dict[int, int] = {}
+    sent: Counter[str] = Counter()
+    for one in _noted(postgres, database, "write_backs"):
+        key, revision, parts = one["key"], one["revision"], one["parts"].split(",")
+        if revision <= revisions.get(key, 0):
+            problems.append(f"BOS has applied revision {revision} of {key} after revision {revisions.get(key, 0)}")
+        revisions[key] = revision
+        if "emails" in parts and "client_id" not in parts:  # only BOS changes them; a creation has all parts
+            problems.append(f"the e-mails of {key} came from BOS, and were sent back to it as revision {revision}")
+        problems += [f"{value} came from BOS, and was sent back to it as revision {revision} of {key}"
+                     for value in by_transaction[one["tx"]] if sides.get(value) == BOS]
+        sent.update(by_transaction[one["tx"]])
+    problems += [f"BOS has applied {value} {count} times" for value, count in sent.items() if count > 1]
+    return problems if sent else ["BOS has applied no change from Daybook"]
 
 
 def _conflicts(address: str) -> Iterable[Conflict]:
@@ -126,7 +155,10 @@ def _conflicts(address: str) -> Iterable[Conflict]:
             assert status == 200, f"the conflicts are not listed: {status} {body[:300]!r}"
             page = json.loads(body)
             for one in page["items"]:
-                yield Conflict(one["beneficiary_id"], one["field"], one["bos_value"] or "", one["daybook_value"] or "")
+                at_bos, here = one["bos_changed_at"], one["daybook_changed_at"]
+                later = (BOS if at_bos > here else DAYBOOK) if at_bos and here else ""
+                yield Conflict(one["beneficiary_id"], one["field"], one["bos_value"] or "", one["daybook_value"] or "",
+                               one["winner"], one["rule"], later)
             cursor = page["next_cursor"]
 
 
@@ -146,10 +178,6 @@ def _events(service: Any) -> Iterable[tuple[int, str, bytes]]:
         position = found[-1]["position"] + 1
 
 
-def _repeated(values: list[Any]) -> list[Any]:
-    return [value for value, count in Counter(values).items() if count > 1]
-
-
 def wrong_parts(postgres: Any, database: str, people: list[Person]) -> list[str]:
     """Beneficiaries, accounts and aliases that are not there once, or that are there although they were removed."""
     accounts = Counter(postgres.sql("SELECT account_holder FROM core_bankaccount", database).splitlines())
@@ -163,6 +191,8 @@ def wrong_parts(postgres: Any, database: str, people: list[Person]) -> list[str]
         if person.id not in found:
             problems.append(f"BOS does not have {person.id}")
             continue
+        if person.is_removed and found[person.id]["status"] != "deleted":
+            problems.append(f"{person.id} was removed, and is {found[person.id]['status']}")
         if made[person.made_as] > 1:
             problems.append(f"{person.id} was created {made[person.made_as]} times at BOS")
         problems += [f"account {one} of {person.id} is there {accounts[one]} times" for one in person.accounts

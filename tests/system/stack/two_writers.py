@@ -35,7 +35,8 @@ PAUSES = (0, 10, 30, 90)  # seconds between two faults
 CALLERS = (BOS, BOS, DAYBOOK, DAYBOOK, SWITCH)
 # Without these, a run shows little.
 NEEDED = ("moves of a client to bos", "moves of a client to daybook", "refused changes: accept, 200",
-          "refused changes: undo, 200", "refused changes: repeat, 200")
+          "refused changes: undo, 200", "refused changes: repeat, 200", "changes in Daybook while BOS was down",
+          "conflicts with the rule later", "conflicts with the rule owner", "new beneficiaries")
 
 
 class Run:
@@ -43,17 +44,20 @@ class Run:
         self.directory = ROOT / "build" / "two-writers"
         shutil.rmtree(self.directory, ignore_errors=True)
         self.directory.mkdir(parents=True)
+        # Copies: a build during the run must not replace what is started again after a kill.
+        service, switch = (shutil.copy(binaries / name, self.directory / f"{name}.bin")
+                           for name in ("beneficiary", "beneficiary-switch"))
         self.rng = random.Random(seed)
         self.begin = time.monotonic()
         self.minutes = minutes
         self.told: Counter[str] = Counter()
         self.stack = Stack(self.directory / "stack")
         self.bos = self.stack.bos[0]
-        self.service = Service(self.directory / "beneficiary", "beneficiary", binaries / "beneficiary", lambda: {
+        self.service = Service(self.directory / "beneficiary", "beneficiary", service, lambda: {
             "bos": "uk:bos", "kafka_brokers": self.stack.kafka.bootstrap, "write_back_address": self.bos_address(),
             "write_back_instance": "uk", "switch_admin": self.switch_admin()}, ("http", "grpc", "admin"))
         self.switch = Service(
-            self.directory / "switch", "beneficiary-switch", binaries / "beneficiary-switch", lambda: {
+            self.directory / "switch", "beneficiary-switch", switch, lambda: {
                 "bos_address": self.bos_address(), "daybook_address": self.service.address("http")})
         self.world = World({BOS: lambda: str(self.bos.url), DAYBOOK: lambda: f"http://{self.service.address('http')}",
                             SWITCH: lambda: f"http://{self.switch.address('http')}"})
@@ -65,7 +69,7 @@ class Run:
             # Killed, it may lose how far it was. What is deleted before its next snapshot then needs an operator.
             "stop the connector": lambda: self.restart(self.stack.connect, clean=True),
             "stop BOS": lambda: self.restart(self.bos, clean=True),
-            "stop BOS for a long time": lambda: self.restart(self.bos, clean=True, seconds=min(150, 5 * minutes)),
+            "stop BOS for a long time": self.stop_bos_for_long,
             "stop BOS and kill the service": self.stop_both,
         }
 
@@ -124,10 +128,17 @@ class Run:
 
     # --- faults ---
 
-    def restart(self, component: Any, clean: bool = False, seconds: float | None = None) -> None:
+    def restart(self, component: Any, clean: bool = False) -> None:
         component.stop(clean=clean)
-        time.sleep(self.rng.choice((0, 1, 5, 20)) if seconds is None else seconds)
+        time.sleep(self.rng.choice((0, 1, 5, 20)))
         component.start()
+
+    def stop_bos_for_long(self) -> None:
+        self.bos.stop()
+        before = self.world.written.counts[DAYBOOK]
+        time.sleep(min(150, 5 * self.minutes))
+        self.told["changes in Daybook while BOS was down"] += self.world.written.counts[DAYBOOK] - before
+        self.bos.start()
 
     def stop_both(self) -> None:
         self.bos.stop()
@@ -137,18 +148,18 @@ class Run:
 
     def change_refused(self) -> None:
         """What BOS has refused, and what was accepted as different, gets a value that BOS takes: a new one, or the one
-        that BOS has."""
+        that BOS has. It is called until both sides are equal, because what Daybook shows may be behind."""
         rows = two_sides.rows(self.stack.postgres, self.bos.database)
         for person in self.world.people:
             if FORBIDDEN not in (self.decider.reason(person) or ""):
                 continue
             path = f"http://{self.service.address('http')}/v1/beneficiaries/{person.id}"
-            if person.is_removed:
-                web.ask(f"{path}:restore", "POST", headers={"Idempotency-Key": "restored"})
             held = rows[person.id]["reason_for_trade"] if person.id in rows else None
             accepted = {"reason_for_trade": self.rng.choice((self.world.written.new_value(), held))}
             answer = web.ask(path, "PATCH", accepted, headers={"If-Match": "*"})
-            assert answer.status < 300, f"{person.id} does not change: {answer}"
+            if answer.status >= 300:  # it is removed, perhaps by a request whose answer was lost
+                person.is_removed = False
+                web.ask(f"{path}:restore", "POST", headers={"Idempotency-Key": self.world.written.new_value()})
 
     # --- at rest ---
 
@@ -160,24 +171,31 @@ class Run:
         found = two_sides.differences(self.stack.postgres, self.bos.database, self.service.address("http"))
         return found or compare.compat_differences(self.stack.postgres, self.bos, self.service.address("http"))[1]
 
+    def is_equal(self) -> bool:
+        self.change_refused()
+        return self.waiting() == 0 and not self.differences()
+
     def await_equal(self) -> None:
-        if not wait_until(lambda: self.waiting() == 0 and not self.differences(), LIMIT, 1):
+        if not wait_until(self.is_equal, LIMIT, 1):
             found = self.differences()
             raise AssertionError(f"{self.waiting():.0f} changes wait, and {len(found)} places differ, such as\n"
                                  f"{found[:2]}\nrefused: {list(self.decider.refused().values())[:5]}")
 
     def check(self) -> list[str]:
         self.say("the callers have ended")
-        self.change_refused()
         self.await_equal()
         self.say("both sides are equal again")
-        seen, problems = two_sides.history(self.stack.postgres, self.bos.database, self.service,
-                                           self.world.written.sides)
+        seen = two_sides.history(self.stack.postgres, self.bos.database, self.service)
+        self.told.update(f"conflicts with the rule {one.rule}" for one in seen.conflicts)
+        self.told["new beneficiaries"] = sum(1 for person in self.world.people if person.made_as)
+        problems = two_sides.wrong_write_backs(self.stack.postgres, self.bos.database, self.world.written.sides)
         held = two_sides.held(self.stack.postgres, self.bos.database)
         problems += self.world.written.vanished(held, seen)
+        problems += self.world.written.vanished_earlier(seen)
         problems += self.world.written.unreal(seen)
         problems += two_sides.wrong_parts(self.stack.postgres, self.bos.database, self.world.people)
         problems += [f"there were no {what}" for what in NEEDED if not self.told[what]]
+        problems += [f"there was no time to {fault}" for fault in self.faults if not self.told[fault]]
         self.say(f"{len(seen.conflicts)} conflicts are listed")
         for what, count in sorted(self.told.items()):
             print(f"{count:6} {what}", file=sys.stderr)

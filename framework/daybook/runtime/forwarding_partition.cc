@@ -46,6 +46,17 @@ bool SaysNothing(const internal::Request& request, const absl::Status& status) {
   return AttemptFailed(status) || (request.may_be_done && undecided);
 }
 
+// For an attempt whose fate is unknown. If the conditions refused, the owner was only asked, and has written nothing.
+void NoteUnanswered(internal::Request& request, const absl::Status& refusal) {
+  if (refusal.ok()) request.may_be_done = true;
+}
+
+// Whether the answer to a look-up shows that the conditions have seen an earlier state.
+bool WasBehind(const internal::Request& request, Revision seen, const CommandOutcome& answer) {
+  if (!answer.duplicate) return answer.revision != seen;
+  return answer.stream == request.stream && answer.revision > seen;
+}
+
 // For a command that nobody will send again.
 absl::Status GiveUp(const internal::Request& request, std::string_view why, const absl::Status& if_not_done) {
   if (!request.may_be_done) return if_not_done;
@@ -158,7 +169,7 @@ void ForwardingPartition::Stop(absl::Duration grace) {
     has_work_.Signal();
     stops_.Signal();
     for (auto& [number, sent] : away_) {
-      sent.request->may_be_done = true;
+      NoteUnanswered(*sent.request, sent.refusal);
       open.push_back(std::move(sent.request));
     }
     away_.clear();
@@ -214,7 +225,10 @@ void ForwardingPartition::SubmitTogether(Requests requests) {
 
 void ForwardingPartition::Route(std::unique_ptr<internal::Request> request) {
   const Owner owner = shared_.owner();
-  if (owner.is_here) {
+  // `here` asks a guard before it looks for the id, so the guard could refuse the effect of an earlier attempt. Such a
+  // command is sent to this instance's own address.
+  const bool needs_look_up = request->may_be_done && request->IsGuarded() && !owner.address.empty();
+  if (owner.is_here && !needs_look_up) {
     request->returns = returns_.get();
     return here_.Submit(std::move(request));
   }
@@ -349,12 +363,12 @@ void ForwardingPartition::Arrived(std::uint64_t number, absl::StatusOr<CommandOu
 void ForwardingPartition::Conclude(Sent sent, absl::StatusOr<CommandOutcome> outcome) {
   internal::Request& request = *sent.request;
   bool again = SaysNothing(request, outcome.status());
-  request.may_be_done = request.may_be_done || MayBeDone(outcome.status());
+  if (MayBeDone(outcome.status())) NoteUnanswered(request, sent.refusal);
   if (!sent.refusal.ok() && outcome.ok()) {
     // The owner was only asked. The outcome of the same id counts, whatever `admits` says now. If the guard refuses, it
     // counts only if it is of an earlier attempt: that one has changed the aggregate.
     const bool done_before = outcome->duplicate && (request.may_be_done || !sent.guard_refuses);
-    again = !done_before && !outcome->duplicate && outcome->revision != *sent.seen;
+    again = !done_before && WasBehind(request, *sent.seen, *outcome);
     if (!done_before && !again) outcome = sent.refusal;
   } else if (sent.seen && ReasonOf(outcome.status()) == "REVISION_MISMATCH") {
     again = true;  // this instance's copy was behind
@@ -389,7 +403,7 @@ void ForwardingPartition::TakeDue(const Owner& owner, Requests& again, Requests&
       ++at;
       continue;
     }
-    sent.request->may_be_done = true;
+    NoteUnanswered(*sent.request, sent.refusal);
     (is_late ? late : again).push_back(std::move(sent.request));
     at = away_.erase(at);
   }

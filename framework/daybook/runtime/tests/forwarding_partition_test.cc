@@ -39,7 +39,7 @@ class Others final : public SharedPartition, public CommandCarrier {
   void Execute(const std::string& address, CommandMessage command, OutcomeHandler done) override {
     absl::MutexLock lock(&mu_);
     sent_.append(address).append(command.options.actor).append(" ");
-    open_.push_back(std::move(done));
+    open_.push_back({std::move(command.options), std::move(done)});
   }
 
   void SetOwner(const Owner& owner, const Owner& seen_by_test) {
@@ -54,21 +54,30 @@ class Others final : public SharedPartition, public CommandCarrier {
   }
   void BreakLinks() { AnswerAll(WithReason(absl::UnavailableError("the test ends"), "LINK_BROKEN")); }
   void AnswerAll(const absl::StatusOr<CommandOutcome>& outcome) {
-    std::vector<OutcomeHandler> open;
-    {
-      absl::MutexLock lock(&mu_);
-      open.swap(open_);
-    }
-    for (OutcomeHandler& done : open) done(outcome);
+    for (Call& call : TakeOpen()) call.done(outcome);
+  }
+  // Lets `owner` answer. Each command is taken to be `command`, on the account 1.
+  void PassAllTo(Executor<Account>& owner, const Account::Command& command) {
+    for (Call& call : TakeOpen()) call.done(owner.ExecuteAndWait("1", command, std::move(call.options)));
   }
 
  private:
+  struct Call {
+    CommandOptions options;
+    OutcomeHandler done;
+  };
+
+  std::vector<Call> TakeOpen() {
+    absl::MutexLock lock(&mu_);
+    return std::exchange(open_, {});
+  }
+
   const std::thread::id test_ = std::this_thread::get_id();
   mutable absl::Mutex mu_;
   Owner owner_ ABSL_GUARDED_BY(mu_);
   Owner seen_by_test_ ABSL_GUARDED_BY(mu_);
   std::string sent_ ABSL_GUARDED_BY(mu_);
-  std::vector<OutcomeHandler> open_ ABSL_GUARDED_BY(mu_);
+  std::vector<Call> open_ ABSL_GUARDED_BY(mu_);
 };
 
 class ForwardingPartitionTest : public ::testing::Test {
@@ -139,6 +148,80 @@ TEST_F(ForwardingPartitionTest, ACommandThatWaitsItsTurnIsAnsweredAtItsDeadlineO
   EXPECT_TRUE(absl::IsDeadlineExceeded(answers_.Wait(1).front().second.status()));
   partition_.Stop(absl::ZeroDuration());
   EXPECT_EQ(ReasonOf(answers_.Wait(3).back().second.status()), "STOPPING");
+}
+
+// The owner decides on the store that is also this instance's copy. The command is a deposit with a fixed id.
+class ForwardedGuardTest : public ForwardingPartitionTest {
+ protected:
+  void SetUp() override {
+    auto term = Partition::Start({.clock = &clock_}, *store_);
+    ASSERT_TRUE(term.ok()) << term.status();
+    ASSERT_TRUE(here_.Begin(*std::move(term)).ok());
+    others_.SetOwner(OwnerNumber(1), OwnerNumber(1));
+  }
+
+  void OpenAtOwner() { ASSERT_TRUE(owner_.ExecuteAndWait("1", Open("ada"), {}).ok()); }
+  void DepositAtOwner() { ASSERT_TRUE(owner_.ExecuteAndWait("1", Deposit(5), {.id = IdOf(1)}).ok()); }
+  void SendDeposit(bool (*admits)(const pb::AccountState&)) {
+    const auto guard = [admits](const pb::AccountState& state) {
+      return admits(state) ? absl::OkStatus() : absl::PermissionDeniedError("not yours");
+    };
+    accounts_.ExecuteGuarded("1", Deposit(5), {.id = IdOf(1)}, guard, answers_.Named("deposit"));
+  }
+  Outcome AwaitAnswer() {
+    const auto is_answered = [&] {
+      others_.PassAllTo(owner_, Deposit(5));
+      return answers_.size() > 0;
+    };
+    if (!testing::Eventually(is_answered)) return absl::InternalError("not answered");
+    return answers_.Wait(1).front().second;
+  }
+
+  Executor<Account> owner_{here_};
+};
+
+bool IsAdas(const pb::AccountState& state) { return state.owner() == "ada"; }
+bool IsEves(const pb::AccountState& state) { return state.owner() == "eve"; }
+bool IsEmpty(const pb::AccountState& state) { return state.balance() == 0; }
+
+TEST_F(ForwardedGuardTest, ABrokenLinkDoesNotGiveAnEarlierOutcomeToWhomTheGuardRefuses) {
+  OpenAtOwner();
+  DepositAtOwner();
+  SendDeposit(IsEves);
+  others_.BreakLinks();
+  EXPECT_EQ(AwaitAnswer().status(), absl::PermissionDeniedError("not yours"));
+}
+
+TEST_F(ForwardedGuardTest, ANewOwnerDoesNotGiveAnEarlierOutcomeToWhomTheGuardRefuses) {
+  OpenAtOwner();
+  DepositAtOwner();
+  SendDeposit(IsEves);
+  others_.SetOwner(OwnerNumber(2), OwnerNumber(2));
+  ASSERT_TRUE(testing::Eventually([&] { return others_.sent() == "b1 b2 "; })) << others_.sent();
+  EXPECT_EQ(AwaitAnswer().status(), absl::PermissionDeniedError("not yours"));
+}
+
+TEST_F(ForwardedGuardTest, ACopyThatIsBehindDoesNotRefuseARepeatedCommand) {
+  SendDeposit(IsAdas);  // the copy does not have the account yet
+  OpenAtOwner();
+  DepositAtOwner();
+  const Outcome outcome = AwaitAnswer();
+  ASSERT_TRUE(outcome.ok()) << outcome.status();
+  EXPECT_TRUE(outcome->duplicate);
+}
+
+TEST_F(ForwardedGuardTest, WhoTakesOverDoesNotRefuseACommandBecauseOfItsOwnEffect) {
+  OpenAtOwner();
+  SendDeposit(IsEmpty);
+  DepositAtOwner();  // which then dies without an answer
+  Owner here = OwnerNumber(2);
+  here.is_here = true;
+  others_.SetOwner(here, here);
+  ASSERT_TRUE(testing::Eventually([&] { return answers_.size() > 0 || others_.sent() != "b1 "; }));
+  const Outcome outcome = AwaitAnswer();
+  ASSERT_TRUE(outcome.ok()) << outcome.status();
+  EXPECT_EQ(outcome->revision, Revision(2));
+  EXPECT_FALSE(outcome->duplicate);
 }
 
 }  // namespace

@@ -8,12 +8,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/copy_range.h"
 #include "daybook/cluster/internal/joint_consumer.h"
+#include "daybook/cluster/journal_owner.h"
 #include "daybook/forwarding/remote_copy.h"
 #include "daybook/runtime/forwarding_partition.h"
 #include "daybook/runtime/partition_set.h"
@@ -26,6 +28,8 @@ constexpr absl::Duration kLogEvery = absl::Seconds(5);
 constexpr std::size_t kQueueBytes = 16 * 1024 * 1024;
 constexpr absl::Duration kBrokerTimeout = absl::Seconds(5);
 constexpr absl::Duration kDescribeTimeout = absl::Seconds(1);
+constexpr absl::Duration kSearchTimeout = absl::Seconds(30);
+constexpr absl::Duration kSearchAgain = absl::Milliseconds(100);
 
 // "10.0.0.1:0" with the port that was taken.
 std::string WithPort(const std::string& address, int port) {
@@ -33,13 +37,44 @@ std::string WithPort(const std::string& address, int port) {
 }
 
 // Half a log would be served as if it was all.
-absl::Status CheckComplete(const Replica& replica) {
-  if (replica.follower().term().generation != kImportGeneration) return absl::OkStatus();
+absl::Status CheckComplete(const bus::TopicPartition& journal, const Term& term) {
+  if (term.generation != kImportGeneration) return absl::OkStatus();
   return WithReason(absl::FailedPreconditionError(absl::StrCat(
-                        "the journal ", replica.follower().journal().ToString(),
+                        "the journal ", journal.ToString(),
                         " does not hold the whole log yet: the import is still running, or was interrupted. Wait until "
                         "it ends, or run it again")),
                     "IMPORT_UNFINISHED");
+}
+
+// The same without copies. An import closes the partitions in their order, and opens them again in the same order: as
+// long as it has not ended, the first or the last one is closed.
+absl::Status CheckComplete(bus::Bus& bus, const std::string& topic, std::size_t partitions) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<OwnerSearch> search, OwnerSearch::Open(bus));
+  const absl::Duration until = MonotonicNow() + kSearchTimeout;
+  for (const std::size_t partition : {std::size_t{0}, partitions - 1}) {
+    const bus::TopicPartition journal = {topic, bus::BusPartition(static_cast<std::int32_t>(partition))};
+    absl::StatusOr<Term> term = search->Find(journal, kBrokerTimeout);
+    while (!term.ok() && !absl::IsDataLoss(term.status()) && MonotonicNow() < until) {  // it may have no leader yet
+      absl::Notification().WaitForNotificationWithTimeout(kSearchAgain);
+      term = search->Find(journal, kBrokerTimeout);
+    }
+    if (!term.ok()) return Annotate(term.status(), absl::StrCat("journal ", journal.ToString()));
+    DAYBOOK_RETURN_IF_ERROR(CheckComplete(journal, *term));
+  }
+  return absl::OkStatus();
+}
+
+// It is kept by a store, which may outlive the bus. So it must not keep the watch, which reads from the bus.
+forwarding::CopyPlace PlaceOfOwner(const std::weak_ptr<OwnerWatch>& owners, PartitionId partition) {
+  forwarding::CopyPlace place;
+  place.address = [owners, partition] {
+    const std::shared_ptr<OwnerWatch> watch = owners.lock();
+    return watch == nullptr ? std::string() : watch->TermOf(partition).address;
+  };
+  place.is_wrong = [owners, partition] {
+    if (const std::shared_ptr<OwnerWatch> watch = owners.lock()) watch->Doubt(partition);
+  };
+  return place;
 }
 
 // Looks for another owner when the present one does not carry out a command.
@@ -79,7 +114,9 @@ absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& 
   DAYBOOK_RETURN_IF_ERROR(
       instance->JoinPartitions(std::vector<runtime::CommandCarrier*>(stores.size(), instance->links_.get())));
   DAYBOOK_RETURN_IF_ERROR(Annotate(instance->CatchUp(), options.journal));
-  for (const Replica* const replica : instance->replicas_) DAYBOOK_RETURN_IF_ERROR(CheckComplete(*replica));
+  for (const Replica* const replica : instance->replicas_) {
+    DAYBOOK_RETURN_IF_ERROR(CheckComplete(replica->follower().journal(), replica->follower().term()));
+  }
   return instance;
 }
 
@@ -87,6 +124,7 @@ absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& 
                                                          const std::vector<MovingStore*>& stores) {
   std::unique_ptr<Instance> instance(new Instance(options));
   DAYBOOK_RETURN_IF_ERROR(instance->Connect(bus));
+  DAYBOOK_RETURN_IF_ERROR(CheckComplete(bus, options.journal, stores.size()));
   DAYBOOK_RETURN_IF_ERROR(instance->OpenMovingCopies(stores));
   std::vector<runtime::CommandCarrier*> carriers;
   for (std::size_t i = 0; i < stores.size(); ++i) {
@@ -157,10 +195,7 @@ absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores)
     options.copies = options_.copies;
     options.move_after = options_.copies_move_after;
     options.copies_elsewhere = [this, partition] { return CopiesElsewhere(partition); };
-    options.elsewhere = std::make_shared<forwarding::RemoteCopy>(
-        remote_, partition,
-        forwarding::CopyPlace{.address = [owners = owners_, partition] { return owners->TermOf(partition).address; },
-                              .is_wrong = [owners = owners_, partition] { owners->Doubt(partition); }});
+    options.elsewhere = std::make_shared<forwarding::RemoteCopy>(remote_, partition, PlaceOfOwner(owners_, partition));
     hosted_.push_back(std::make_unique<MovingCopy>(std::move(options), *bus_, *producer_, owners_, *stores[i]));
   }
   return absl::OkStatus();

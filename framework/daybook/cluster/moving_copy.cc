@@ -232,13 +232,15 @@ absl::Status MovingCopy::Use(const std::shared_ptr<Copy>& copy) {
 
 absl::Status MovingCopy::Remove() {
   if (options_.copies_elsewhere() < options_.copies) return absl::OkStatus();  // later
+  // Without the copy, reads go to the owner that the watch knows. It has not looked since the copy was made.
+  owners_->Watch(number());
+  if (owners_->TermOf(number()).writer != owner().term) return absl::OkStatus();  // later
   std::shared_ptr<Copy> copy;
   {
     absl::MutexLock lock(&mu_);
     if (need_ != Need::kNone || assigned_ || (copy_ != nullptr && copy_->replica->is_owner())) return absl::OkStatus();
     copy.swap(copy_);
   }
-  owners_->Watch(number());
   store_.Use(options_.elsewhere);
   DAYBOOK_RETURN_IF_ERROR(partition_.Use(nullptr));
   if (copy != nullptr) Close(std::move(copy));

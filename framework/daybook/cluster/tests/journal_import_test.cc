@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <map>
 #include <memory>
 #include <string>
@@ -134,6 +135,17 @@ class JournalImportTest : public ::testing::TestWithParam<std::size_t> {
     options.drain_timeout = absl::ZeroDuration();
     return Instance::Open(options, *bus_, stores);
   }
+  // What an instance that keeps only some copies says when it is opened.
+  absl::Status OpenWithSomeCopies() {
+    std::array<MovingStore, kPartitions> moving;
+    std::vector<MovingStore*> stores;
+    for (MovingStore& store : moving) stores.push_back(&store);
+    InstanceOptions options;
+    options.journal = kJournal;
+    options.copies = 2;
+    options.folders.has = [](PartitionId) { return false; };
+    return Instance::Open(options, *bus_, stores).status();
+  }
   void ExpectTheSameFromTheJournal();
 
   const std::unique_ptr<bus::Bus> bus_ = bus::NewMemoryBus();
@@ -198,6 +210,7 @@ TEST_P(JournalImportTest, AnInterruptedImportContinuesWithItsCopiesOrWithEmptyOn
     const absl::StatusOr<std::unique_ptr<Instance>> early = OpenInstance();
     stores_.clear();
     EXPECT_EQ(ReasonOf(early.status()), "IMPORT_UNFINISHED") << early.status();
+    EXPECT_EQ(ReasonOf(OpenWithSomeCopies()), "IMPORT_UNFINISHED");
     if (written == Events()) {
       for (auto& copy : copies_) copy = store::NewMemoryEventStore();
     }
@@ -208,6 +221,7 @@ TEST_P(JournalImportTest, AnInterruptedImportContinuesWithItsCopiesOrWithEmptyOn
     ASSERT_TRUE(done.ok()) << done.status();
     EXPECT_EQ(done->events, Events());
   }
+  EXPECT_EQ(OpenWithSomeCopies(), absl::OkStatus());
   ExpectTheSameFromTheJournal();
 }
 

@@ -17,14 +17,17 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/synchronization/notification.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/status.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/journal_topic.h"
+#include "daybook/cluster/tests/instance.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/forwarding_bus.h"
 
 namespace daybook::cluster {
 namespace {
@@ -273,6 +276,79 @@ TEST_F(MovingCopyTest, NothingIsRemovedBeforeTheGroupHasSettled) {
   };
   EXPECT_TRUE(testing::Eventually(is_free));
   EXPECT_EQ(nodes_[0]->folders(), kPartitions);
+}
+
+// Knows whether any of its consumers still exists.
+class CountingBus final : public testing::ForwardingBus {
+ public:
+  using ForwardingBus::ForwardingBus;
+  absl::StatusOr<std::unique_ptr<bus::Consumer>> NewConsumer(const bus::ConsumerOptions& options) override {
+    DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<bus::Consumer> inner, ForwardingBus::NewConsumer(options));
+    return std::make_unique<Counted>(std::move(inner), token_);
+  }
+  bool has_consumers() const { return token_.use_count() > 1; }
+
+ private:
+  class Counted final : public testing::ForwardingConsumer {
+   public:
+    Counted(std::unique_ptr<bus::Consumer> inner, std::shared_ptr<int> token)
+        : ForwardingConsumer(std::move(inner)), token_(std::move(token)) {}
+
+   private:
+    const std::shared_ptr<int> token_;
+  };
+
+  const std::shared_ptr<int> token_ = std::make_shared<int>();
+};
+
+// A journal with one partition, which the test writes to.
+class OneMovingCopyTest : public ::testing::Test {
+ protected:
+  void SetUp() override { MakeJournal(bus_); }
+
+  void BeginTermAt(std::string address) {
+    JournalCommitPointOptions options;
+    options.address = std::move(address);
+    OnePartition(bus_, options).Begin();
+  }
+
+  const std::unique_ptr<bus::Bus> memory_ = bus::NewMemoryBus();
+  CountingBus bus_{*memory_};
+  MemoryFolders folders_;
+  MovingStore store_;
+};
+
+TEST_F(OneMovingCopyTest, TheStoresNeedNoBusOnceTheInstanceIsGone) {
+  InstanceOptions options;
+  options.journal = Journal().topic;
+  options.copies = 2;
+  options.folders = folders_.Folders();
+  ASSERT_TRUE(Instance::Open(options, bus_, std::vector{&store_}).ok());
+  EXPECT_FALSE(bus_.has_consumers());
+  EXPECT_EQ(ReasonOf(store_.Head(StreamId("payee", "1")).status()), "LINK_BROKEN");
+}
+
+TEST_F(OneMovingCopyTest, TheOwnerIsNotForgottenWithTheCopy) {
+  BeginTermAt("former");
+  MovingCopyOptions options;
+  options.replica.follower.journal = Journal();
+  options.folders = folders_.Folders();
+  options.move_after = absl::ZeroDuration();
+  options.copies_elsewhere = [] { return 2; };
+  options.elsewhere = store::NewMemoryEventStore();
+  const std::unique_ptr<bus::Producer> producer = *bus_.NewProducer({.name = "journal"});
+  MovingCopy copy(options, bus_, *producer, *OwnerWatch::Start(bus_, Journal().topic, 1), store_);
+  copy.SetNeed(MovingCopy::Need::kSoon);
+  ASSERT_TRUE(testing::Eventually([&] { return copy.copy() != nullptr; }));
+  BeginTermAt("present");
+  ASSERT_TRUE(testing::Eventually([&] { return copy.owner().address == "present"; }));
+  copy.SetNeed(MovingCopy::Need::kNone);
+  std::set<std::string> owners;
+  EXPECT_TRUE(testing::Eventually([&] {
+    owners.insert(copy.owner().address);
+    return folders_.count() == 0;
+  }));
+  EXPECT_EQ(owners, std::set<std::string>{"present"});
 }
 
 }  // namespace

@@ -13,7 +13,6 @@ import pathlib
 import random
 import re
 import signal
-import subprocess
 import sys
 import tempfile
 import threading
@@ -25,6 +24,7 @@ from stack.daybook import Service as Component
 from stack.kafka_cluster import Cluster
 from stack.tls import Authority
 from tests.data_fault import data_fault
+from tests.system.beneficiary.grpc_calls import field, grpc_status
 from tests.system.service import Service
 
 ARGUMENTS = argparse.Namespace()
@@ -51,22 +51,6 @@ def ask(service, method, path, key="", headers=None, body=None):
     sent = CALLER | ({"Idempotency-Key": key} if key else {}) | (headers or {})
     status, answered, text = service.request(method, path, sent, body and json.dumps(body), timeout=90)
     return status, answered, json.loads(text or "null")
-
-
-def field(number, value):
-    """A protobuf field of fewer than 128 bytes."""
-    data = value.encode() if isinstance(value, str) else value
-    return bytes([number << 3 | 2, len(data)]) + data
-
-
-def grpc_status(service, method, message):
-    headers = CALLER | {"content-type": "application/grpc", "te": "trailers"}
-    done = subprocess.run(
-        ["curl", "-s", "--noproxy", "*", "--http2-prior-knowledge", "-D-", "-o", os.devnull, "--data-binary", "@-",
-         *(f"-H{name}: {value}" for name, value in headers.items()),
-         f"http://127.0.0.1:{service.ports['grpc']}/beneficiary.api.v1.{method}"],
-        input=len(message).to_bytes(5, "big") + message, capture_output=True, timeout=90, check=False)
-    return int(re.findall(rb"grpc-status: (\d+)", done.stdout)[0])
 
 
 def conversation(service):
@@ -100,8 +84,8 @@ def conversation(service):
     say(200, "PATCH", path.removeprefix("/v1"), "g", {}, {"name": "As at BOS"})
     for etag, expected in (('"1"', 10), ('"15"', 0)):
         delete = field(1, path.rsplit("/")[-1]) + field(2, field(2, etag))
-        assert grpc_status(service, "BeneficiaryCommands/DeleteBeneficiary", delete) == expected
-    assert grpc_status(service, "BeneficiaryQueries/GetOperation", field(1, operation.rsplit("/")[-1])) == 0
+        assert grpc_status(service, "BeneficiaryCommands/DeleteBeneficiary", delete, CALLER) == expected
+    assert grpc_status(service, "BeneficiaryQueries/GetOperation", field(1, operation.rsplit("/")[-1]), CALLER) == 0
     say(404, "GET", path.removeprefix("/v1"), "", EVERY_CLIENT)
     return answers
 

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import itertools
 import pathlib
 import random
 import sys
@@ -16,7 +17,8 @@ import unittest
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault
-from tests.system.beneficiary.cluster_clients import Clients, names
+from tests.system.beneficiary.cluster_clients import Clients, beneficiaries, names
+from tests.system.beneficiary.grpc_calls import field, grpc_status
 from tests.system.service import Service
 
 BINARY = ""
@@ -51,12 +53,24 @@ class ClusterTest(unittest.TestCase):
         self.kill(clients, random.Random(seed).randrange(INSTANCES))
         clients.end()
         self.assertEqual(clients.errors, [])
-        expected = sorted(clients.created)
+        self.await_names(sorted(clients.created))
+        deleted = self.delete_over_grpc()
+        self.await_names(sorted(set(clients.created) - deleted))
+
+    def await_names(self, expected: list[str]) -> None:
         for service in self.services:
             end = time.monotonic() + 60
             while names(service) != expected:
                 self.assertLess(time.monotonic(), end, data_fault("an instance does not show exactly what was created"))
                 time.sleep(0.1)
+
+    def delete_over_grpc(self) -> set[str]:
+        """Some beneficiaries through each instance, whoever decides them. Returns their names."""
+        chosen = beneficiaries(self.services[0])[:10 * INSTANCES]
+        for service, one in zip(itertools.cycle(self.services), chosen):
+            request = field(1, one["id"]) + field(2, field(2, '"1"'))
+            self.assertEqual(grpc_status(service, "BeneficiaryCommands/DeleteBeneficiary", request), 0)
+        return {one["name"] for one in chosen}
 
     def restart(self, clients: Clients, number: int) -> None:
         """As in a deployment: the load balancer stops sending requests to it first."""

@@ -77,11 +77,17 @@ void TellRow(const Told& told, std::string_view part, const BosImage& theirs, co
   }
 }
 
-// Of a list that has changed here since, it is not known which of its rows BOS had. The next change tells.
+// Only a hash is kept of what a list was. If both sides have changed it since, it is found again only if all changes
+// here have added rows at its end.
 template <class Rows>
 void TellList(const BeneficiaryState& state, std::int64_t revision, std::string_view field, const Rows& theirs,
               const Rows& ours, Rows& out) {
-  if (HadAt(state, revision, field, TextsOf(theirs), TextsOf(ours)) == Had::kOurs) out = ours;
+  const std::string at_bos = TextsOf(theirs);
+  for (Rows told = ours;; told.RemoveLast()) {
+    const Had had = HadAt(state, revision, field, at_bos, TextsOf(told));
+    if (had == Had::kOurs) out = told;
+    if (had != Had::kNeither || told.empty() || !told.rbegin()->legacy_id().empty()) return;
+  }
 }
 
 void TellAddress(const Told& told, const BosImage& theirs, const BeneficiaryState& ours, BosImage& out) {

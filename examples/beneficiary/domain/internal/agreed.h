@@ -11,8 +11,8 @@ namespace beneficiary::internal {
 // from it has changed since. It is the last image before, with the parts of that change as BOS was told them. Where
 // both sides have changed such a text since, it has a value that neither of them has.
 //
-// If aliases or e-mails have changed here since, they are those of the last image: BosImage::written_rows says which
-// rows BOS has from here.
+// Aliases and e-mails that have changed here since may be those of the last image: BosImage::written_rows then says
+// which rows BOS has from here.
 types::v1::BosImage AgreedOn(const state::v1::BeneficiaryState& ours, const types::v1::BosImage& theirs);
 
 }  // namespace beneficiary::internal

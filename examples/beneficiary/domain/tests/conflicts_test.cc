@@ -254,6 +254,16 @@ TEST(ConflictSpec, AnAliasThatBosRemovesRightAfterAWriteFromHereGoes) {
   EXPECT_EQ(spec.state().aliases_size(), 2);
 }
 
+TEST(ConflictSpec, AnAliasThatBosRemovesGoesAlthoughOthersWereAddedHereSinceTheWrite) {
+  BeneficiarySpec spec = AfterChangeHere(Make<commands::v1::AddAlias>("alias: 'written'"));
+  spec.When(Make<commands::v1::AddAlias>("alias: 'later'"));
+  spec.When(Make<commands::v1::AddAlias>("alias: 'last'"));
+  spec.When(CommittedAt(kChangedHereMs, Echo("written_parts: 'aliases'")));
+  std::vector<std::string> aliases;
+  for (const types::v1::Alias& row : spec.state().aliases()) aliases.push_back(row.alias());
+  EXPECT_EQ(aliases, (std::vector<std::string>{"a", "b", "later", "last"}));
+}
+
 // BOS keeps the row of a text that was taken away here and given again.
 TEST(ConflictSpec, WhatWasWrittenHasTheRowsOfBos) {
   BeneficiarySpec spec = AfterChangeHere(Make<AmendBeneficiary>("email_addresses {}"));

@@ -147,6 +147,7 @@ void BosDesk::Ask(const std::string& beneficiary, const v1::Question& question, 
   if (change->legacy_id().empty()) change->set_legacy_id(question.legacy_id());
   change->set_set_aside(question.set_aside());
   change->set_known_revision(std::max(seen_revision, question.written_revision()));
+  change->set_follows_unanswered(question.follows_unanswered());
   Send(beneficiary, *change, std::move(done));
 }
 

@@ -38,6 +38,7 @@ void Ask(write_back::v1::State& state, Reaction& out) {
   question.set_written_revision(state.written_revision());
   question.set_legacy_id(state.legacy_id());
   question.set_set_aside(state.set_aside());
+  question.set_follows_unanswered(state.follows_unanswered());
   out.Call(WriteBack::kBos, question);
 }
 
@@ -159,6 +160,7 @@ void WriteBack::React(State& state, const CallAnswered& answered, Reaction& out)
     case Answer::RESULT_APPLIED:
     case Answer::RESULT_REPEAT:
       state.set_written_revision(answer.revision());
+      state.clear_follows_unanswered();
       break;
     case Answer::RESULT_NOTHING:
     case Answer::RESULT_REFUSED:
@@ -167,6 +169,7 @@ void WriteBack::React(State& state, const CallAnswered& answered, Reaction& out)
       state.set_written_revision(std::max(state.written_revision(), answer.revision()));
       return TryAgain(before, state, out);
     default:
+      if (TroubleOf(answer) == Trouble::kNoResult) state.set_follows_unanswered(true);
       return TryAgain(before, state, out);
   }
   // If BOS refuses again what is left without the parts that it has refused, nothing else can be left out.

@@ -71,10 +71,10 @@ class WriteBackTest(unittest.TestCase):
         return answer.status, json.loads(text) if text else None
 
     def change(self, daybook_id: str, revision: int, replaces: Image | None, wanted: Image, key: str = "",
-               aside: str = "", known: int | None = None) -> Any:
+               aside: str = "", known: int | None = None, **more: object) -> Any:
         status, answer = self.ask("/internal/daybook/changes", "POST", {
             "daybook_id": daybook_id, "revision": revision, "legacy_id": key, "replaces": replaces, "with": wanted,
-            "set_aside": aside, **({} if known is None else {"known_revision": known})})
+            "set_aside": aside, **({} if known is None else {"known_revision": known}), **more})
         self.assertEqual(status, 200, answer)
         return answer
 
@@ -143,6 +143,16 @@ class WriteBackTest(unittest.TestCase):
         self.assertEqual(self.sql(f"SELECT count(*) FROM core_bankaccount WHERE beneficiary_id = {key}"), "1")
         self.assertEqual(self.shown(key)["name"], "Changed")
         self.assertEqual(self.change(daybook_id, 4, lost, lost, key, known=3), {"result": "nothing"})
+
+    def test_a_change_that_comes_late_does_not_bring_back_what_was_taken_back(self) -> None:
+        daybook_id, key = self.create(image())
+        modified = f"SELECT modified FROM beneficiaries_beneficiary WHERE id = {key}"
+        before = self.sql(modified)
+        self.change(daybook_id, 4, image(), image(), key, known=1, follows_unanswered=True)
+        late = self.change(daybook_id, 3, image(), image(aliases=[{"alias": "late", "legacy_id": ""}]), key, known=1)
+        self.assertEqual((late["result"], late["revision"]), ("repeat", 4))
+        self.assertEqual(self.sql(f"SELECT count(*) FROM beneficiaries_alias WHERE beneficiary_id = {key}"), "0")
+        self.assertEqual(self.sql(modified), before)
 
     def test_where_bos_holds_other_values_nothing_changes(self) -> None:
         daybook_id, key = self.create(image(address=ADDRESS))

@@ -125,7 +125,9 @@ def apply_locked(change: dict[str, Any], before: Parts, after: Parts, changed: l
     # The answer to a change was lost. Until it has come back, Daybook does not know what this one replaces.
     if applied > change.get("known_revision", applied):
         return {"result": "conflict", "revision": applied, "legacy_id": str(key)}
-    if not changed and not is_later(change):
+    # A change that got no answer may still come. Once a later revision is stored, it counts as a repeat.
+    must_store = key is not None and change.get("follows_unanswered")
+    if not changed and not is_later(change) and not must_store:
         return {"result": "nothing"}
     beneficiary = Beneficiary()
     if key is not None:

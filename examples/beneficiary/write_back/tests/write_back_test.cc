@@ -72,13 +72,23 @@ TEST(WriteBackSpec, ItTriesAgainForEverWithLongerPauses) {
   const daybook::Reject failure{daybook::Code::kFailedPrecondition, "NO_ANSWER_IN_TIME", "", {}};
   Spec spec = Asked();
   spec.WhenAnswered(kBos, Make<Answer>("reason: 'NO_ANSWER'")).ThenWaits("ask", milliseconds(100));
-  spec.WhenDeadline("ask").ThenCalls(kBos, Asks("tries: 1"));
+  spec.WhenDeadline("ask").ThenCalls(kBos, Asks("tries: 1 follows_unanswered: true"));
   spec.WhenAnswered(kBos, Make<Answer>("reason: 'NO_ANSWER'")).ThenWaits("ask", milliseconds(200));
   for (int i = 0; i < 20; ++i) spec.WhenDeadline("ask").WhenCallFails(kBos, failure);
   spec.ThenWaits("ask", seconds(30));
   EXPECT_EQ(spec.state().last().reason(), "NO_ANSWER_IN_TIME");
   spec.When(kOne, AliasAdded()).ThenNothing();  // what is sent next has this change, too
   spec.WhenDeadline("ask").WhenAnswered(kBos, Make<Answer>("result: RESULT_APPLIED revision: 9")).ThenNothing();
+}
+
+// A slow BOS may still apply it, although it has been taken back here since.
+TEST(WriteBackSpec, BosIsToldOfAChangeWithoutAnswerUntilItHasStoredALaterOne) {
+  Spec spec = Asked();
+  spec.WhenAnswered(kBos, Make<Answer>("reason: 'NO_ANSWER'")).WhenDeadline("ask");
+  spec.WhenAnswered(kBos, Make<Answer>("result: RESULT_CONFLICT"));
+  spec.WhenDeadline("ask").ThenCalls(kBos, Asks("tries: 1 follows_unanswered: true"));
+  spec.WhenAnswered(kBos, Make<Answer>("result: RESULT_APPLIED revision: 7"));
+  spec.When(kOne, AliasAdded()).ThenCalls(kBos, Asks("written_revision: 7"));
 }
 
 // BOS was down for long. Once it answers, the change must not wait as long again.

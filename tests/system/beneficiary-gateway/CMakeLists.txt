@@ -12,6 +12,13 @@ if(TARGET beneficiary AND NOT DAYBOOK_SANITIZE MATCHES "thread")
   set_tests_properties(live_gateway_kafka_test PROPERTIES
                        TIMEOUT 900 LABELS "stack;kafka" RESOURCE_LOCK kafka COST 1000)
 endif()
+if(TARGET beneficiary-gateway AND TARGET daybook_tool AND NOT DAYBOOK_SANITIZE)
+  add_test(NAME PruneMissingTest.ARowIsShownAndForgottenOnlyOnDemand
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/prune_missing_test.py
+                   $<TARGET_FILE:beneficiary-gateway> $<TARGET_FILE:daybook_tool>)
+  set_tests_properties(PruneMissingTest.ARowIsShownAndForgottenOnlyOnDemand PROPERTIES
+                       TIMEOUT 300 LABELS stack RESOURCE_LOCK kafka COST 1000)
+endif()
 # The same rule for each process that takes records from a broker.
 if(TARGET beneficiary-gateway AND TARGET beneficiary-command AND TARGET beneficiary-query)
   add_test(NAME ProcessTest.ADirectoryWithoutDataIsNamedOrRefused

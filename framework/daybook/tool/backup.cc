@@ -68,7 +68,7 @@ absl::StatusOr<std::vector<BackedUpLog>> LogsIn(const DataSource& source) {
       DAYBOOK_RETURN_IF_ERROR(store::ReadRocksKeyValue(path).status());
       continue;
     }
-    DAYBOOK_ASSIGN_OR_RETURN(const auto log, store::RocksEventReader::Open(path));
+    DAYBOOK_ASSIGN_OR_RETURN(const auto log, OpenLog(path));
     logs.push_back({store.folder, log->end().value()});
   }
   return logs;
@@ -128,11 +128,17 @@ class Copier {
   std::uint64_t copied_bytes() const { return copied_; }
 
  private:
+  // Whether the last backup still has this file as it was written. If not, all later backups would share the damage.
+  bool IsUnchanged(const BackedUpFile& file) {
+    const absl::StatusOr<std::string> checksum = ChecksumOf(last_ / file.path, progress_);
+    return checksum.ok() && *checksum == file.checksum;
+  }
   // A table never changes, and its name is never used again.
   absl::Status AddTable(BackedUpFile& file) {
     std::error_code error;
     const auto known = known_.find(file.path);
-    if (known != known_.end() && known->second->bytes == file.bytes && known->second->modified == file.modified) {
+    if (known != known_.end() && known->second->bytes == file.bytes && known->second->modified == file.modified &&
+        IsUnchanged(*known->second)) {
       fs::create_hard_link(last_ / file.path, to_ / file.path, error);
       file.checksum = known->second->checksum;
       if (!error) return absl::OkStatus();
@@ -161,6 +167,18 @@ class Copier {
   Progress progress_;
   std::uint64_t copied_ = 0;
 };
+
+bool HasEvents(const BackupList& list) {
+  return std::any_of(list.logs.begin(), list.logs.end(), [](const BackedUpLog& log) { return log.last > 0; });
+}
+
+// Otherwise the backups of another service, or of one that has lost its data, would take the place of those that count.
+absl::Status CheckCanFollow(const FoundBackup& last, const BackupList& next) {
+  if (HasEvents(next) || !HasEvents(last.list)) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      next.source, " has no events, but ", last.path.string(), " has ", last.list.Describe(),
+      ". No backup was made. If the service has lost its data, restore it. Otherwise choose another folder"));
+}
 
 // Only for those who hold the folder's lock.
 absl::Status RemoveUnfinished(const fs::path& folder) {
@@ -203,10 +221,7 @@ absl::Status CheckEmpty(const fs::path& into) {
 }  // namespace
 
 absl::StatusOr<Backup> MakeBackup(const DataSource& source, const std::string& name, const fs::path& to) {
-  if (source.stores().size() == 1 && source.stores().front().folder == ".") {
-    return absl::FailedPreconditionError(
-        absl::StrCat(name, " is one store of a service. Name the data directory that it is in"));
-  }
+  DAYBOOK_RETURN_IF_ERROR(CheckIsWholeService(source.stores(), name));
   const fs::path folder = fs::weakly_canonical(fs::absolute(to));
   fs::path data = fs::weakly_canonical(source.directory());
   const bool is_checkpoint = data.parent_path().filename() == store::kCheckpointsFolder;
@@ -233,6 +248,7 @@ absl::StatusOr<Backup> MakeBackup(const DataSource& source, const std::string& n
     fs::remove_all(unfinished, ignored);
   };
   const std::vector<FoundBackup> earlier = BackupsIn(folder);
+  if (!earlier.empty()) DAYBOOK_RETURN_IF_ERROR(CheckCanFollow(earlier.back(), made.backup.list));
   Copier copier(source, unfinished, earlier.empty() ? nullptr : &earlier.back(), made.backup.list.bytes());
   DAYBOOK_RETURN_IF_ERROR(CreateFolders(unfinished));
   for (BackedUpFile& file : made.backup.list.files) DAYBOOK_RETURN_IF_ERROR(copier.Add(file));

@@ -189,6 +189,10 @@ absl::StatusOr<FoundBackup> FindBackup(const fs::path& name) {
 }
 
 absl::StatusOr<FoundBackup> FindBackupBefore(const fs::path& folder, Timestamp time) {
+  if (ReadBackupList(folder).ok()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(folder.string(), " is a single backup. Leave out --before, or name the folder that it is in"));
+  }
   const std::string text = FormatTimestamp(time);  // as in the lists, so that it can be compared
   absl::StatusOr<FoundBackup> last = LastIn(folder, text);
   if (!absl::IsNotFound(last.status())) return last;

@@ -8,6 +8,7 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
@@ -107,6 +108,12 @@ class Checkpoint : public DataSource {
   const std::shared_ptr<void> lock_;
 };
 
+// "events/0" or "events/1-of-2", even if it has lost all its files.
+bool IsFolderOfALog(const fs::path& path) {
+  return path.parent_path().filename() == "events" && absl::ascii_isdigit(path.filename().string().front()) &&
+         !path.has_extension();
+}
+
 // A folder above a data directory would be backed up with whatever else is there, and restored one level too deep.
 absl::Status CheckIsDataDirectory(const fs::path& directory, const std::vector<StoreFolder>& stores) {
   for (const StoreFolder& store : stores) {
@@ -130,7 +137,8 @@ absl::Status DataSource::FindStores() {
     if (entry.depth() == 0 && entry->path().filename() == store::kCheckpointsFolder) entry.disable_recursion_pending();
     const std::string file = entry->path().filename().string();
     // RocksDB's. A store that lacks one of them is damaged.
-    if (file == "CURRENT" || file.starts_with("MANIFEST-")) AddStore(entry->path().parent_path());
+    if (file == "CURRENT" || file == "IDENTITY" || file.starts_with("MANIFEST-")) AddStore(entry->path().parent_path());
+    if (entry.depth() == 1 && IsFolderOfALog(entry->path())) AddStore(entry->path());
     folder = entry->path();
     entry.increment(error);
   }
@@ -183,16 +191,32 @@ absl::StatusOr<std::unique_ptr<DataSource>> DataSource::Open(const std::string& 
   return stopped;
 }
 
+absl::StatusOr<std::unique_ptr<store::RocksEventReader>> OpenLog(const fs::path& folder,
+                                                                 std::vector<absl::Status>* faults) {
+  absl::StatusOr<std::unique_ptr<store::RocksEventReader>> log = store::RocksEventReader::Open(folder.string(), faults);
+  if (!absl::IsNotFound(log.status())) return log;
+  return absl::DataLossError(absl::StrCat(folder.string(), ": the files of the log are missing. Restore a backup"));
+}
+
 absl::StatusOr<std::vector<std::unique_ptr<store::RocksEventReader>>> OpenLogs(const DataSource& source,
                                                                                std::vector<absl::Status>* faults) {
   std::vector<std::unique_ptr<store::RocksEventReader>> logs;
   for (const StoreFolder& store : source.stores()) {
     if (!store.is_log) continue;
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<store::RocksEventReader> log,
-                             store::RocksEventReader::Open((source.directory() / store.folder).string(), faults));
+                             OpenLog(source.directory() / store.folder, faults));
     logs.push_back(std::move(log));
   }
   return logs;
+}
+
+absl::Status CheckIsWholeService(const std::vector<StoreFolder>& stores, const std::string& name) {
+  for (const StoreFolder& store : stores) {
+    if (store.folder != "." && (!store.is_log || *fs::path(store.folder).begin() == "events")) continue;
+    return absl::FailedPreconditionError(absl::StrCat(name, store.folder == "." ? " is one store" : " is only a part",
+                                                      " of a service. Name the data directory that it is in"));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<StoreFolder>> StoresToChange(const std::string& directory) {

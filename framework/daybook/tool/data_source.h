@@ -55,9 +55,16 @@ class DataSource {
   const std::string taken_at_;
 };
 
-// The event logs of a source, to read. With `faults`, damage that leaves something to read is added there.
+// An event log, to read. With `faults`, damage that leaves something to read is added there. kDataLoss also if the
+// folder holds no log any more.
+absl::StatusOr<std::unique_ptr<store::RocksEventReader>> OpenLog(const std::filesystem::path& folder,
+                                                                 std::vector<absl::Status>* faults = nullptr);
+// The same for all logs of a source.
 absl::StatusOr<std::vector<std::unique_ptr<store::RocksEventReader>>> OpenLogs(
     const DataSource& source, std::vector<absl::Status>* faults = nullptr);
+
+// kFailedPrecondition if `name`, which has these stores, is a folder inside a data directory.
+absl::Status CheckIsWholeService(const std::vector<StoreFolder>& stores, const std::string& name);
 
 // The stores in the data directory of a stopped service, for a command that changes them.
 //   kFailedPrecondition   it is an address, a backup, or no data directory; or a service uses it

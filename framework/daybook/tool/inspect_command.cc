@@ -70,8 +70,7 @@ void AddRows(const store::StoredRows& rows, json::object& shown) {
 // Adds what can be read. An error says why something is missing.
 absl::Status InspectLog(const fs::path& path, json::object& shown) {
   std::vector<absl::Status> faults;
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::RocksEventReader> log,
-                           store::RocksEventReader::Open(path.string(), &faults));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::RocksEventReader> log, OpenLog(path, &faults));
   const json::object head = {{"kind", "events"},
                              {"format", log->format()},
                              {"partition", log->partition().value()},

@@ -137,6 +137,7 @@ absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& 
     Checked checked;
     Check(*source, store, progress, checked);
     faults += checked.fault_count;
+    if (!files.empty()) checked.advice.clear();  // it is about the service, whose data may well be sound
     if (call.Has("json")) {
       stores.push_back(JsonOf(checked));
     } else {
@@ -152,7 +153,9 @@ absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& 
         << "\n";
   }
   if (faults == 0) return absl::OkStatus();
-  return absl::DataLossError(absl::StrCat(name, " is damaged in ", faults, faults == 1 ? " place" : " places"));
+  return absl::DataLossError(
+      absl::StrCat(name, " is damaged in ", faults, faults == 1 ? " place" : " places",
+                   files.empty() ? "" : ", and cannot be restored. Make a new backup, or use another one"));
 }
 
 }  // namespace

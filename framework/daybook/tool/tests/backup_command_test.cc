@@ -20,6 +20,7 @@
 #include "daybook/tool/backup_list.h"
 #include "daybook/tool/downgrade_command.h"
 #include "daybook/tool/models_command.h"
+#include "daybook/tool/verify_command.h"
 
 namespace daybook::tool {
 namespace {
@@ -27,6 +28,7 @@ namespace {
 namespace fs = std::filesystem;
 using ::testing::AllOf;
 using ::testing::HasSubstr;
+using ::testing::Not;
 
 // Backups of running services are tested in tests/system/parcels.
 class BackupCommandTest : public ::testing::Test {
@@ -131,6 +133,8 @@ TEST_F(BackupCommandTest, TheLastBackupBeforeATimeCanBeRestored) {
   };
   EXPECT_THAT(std::string(restore("2000-01-01T00:00:00Z").message()), HasSubstr("no finished backup from before 2000"));
   EXPECT_EQ(restore("yesterday").code(), absl::StatusCode::kInvalidArgument);
+  EXPECT_THAT(std::string(FindBackupBefore(FindBackup(backups_)->path, Timestamp()).status().message()),
+              HasSubstr("is a single backup"));
   ASSERT_EQ(restore(first), absl::OkStatus());
   EXPECT_EQ(EndsOf(restored_), std::vector<std::uint64_t>({1, 1}));
 }
@@ -180,6 +184,45 @@ TEST_F(BackupCommandTest, DamagedDataDoesNotTakeThePlaceOfASoundBackup) {
     ++refused;
   }
   EXPECT_GE(refused, 3) << "the events of both partitions, and the read model";
+}
+
+TEST_F(BackupCommandTest, ALogThatHasLostItsFilesIsDamaged) {
+  Work(data_, 2);
+  const std::string log = data_ + "/events/1-of-2";
+  fs::remove_all(log);
+  fs::create_directory(log);
+  EXPECT_TRUE(absl::IsDataLoss(VerifyCommand().run({data_}, out_)));
+  EXPECT_THAT(out_.str(), AllOf(HasSubstr("events/1-of-2: DAMAGED"), HasSubstr("Restore a backup")));
+  EXPECT_THAT(std::string(Backup().message()), AllOf(HasSubstr("events/1-of-2"), HasSubstr("No backup was made")));
+}
+
+TEST_F(BackupCommandTest, DataWithoutEventsDoesNotTakeThePlaceOfABackupThatHasSome) {
+  Work(data_, 2);
+  ASSERT_EQ(Backup(), absl::OkStatus());
+  const fs::path sound = FindBackup(backups_)->path;
+  fs::remove_all(data_ + "/events");  // or it is a query service
+  EXPECT_THAT(std::string(Backup({data_, backups_, "--keep=1"}).message()), HasSubstr("has no events, but"));
+  Work(data_, 0);  // as after a start without its disk
+  EXPECT_THAT(std::string(Backup({data_, backups_, "--keep=1"}).message()), HasSubstr("has no events, but"));
+  EXPECT_EQ(FindBackup(backups_)->path, sound);
+  EXPECT_EQ(Backup({data_, directory_.path() + "/others"}), absl::OkStatus());
+}
+
+TEST_F(BackupCommandTest, ANewBackupSharesNoDamagedFileWithTheLastOne) {
+  Work(data_, 200);
+  Work(data_, 1);  // the events before are now in tables
+  ASSERT_EQ(Backup(), absl::OkStatus());
+  const FoundBackup last = *FindBackup(backups_);
+  for (const BackedUpFile& file : last.list.files) {
+    if (!file.path.ends_with(".sst")) continue;
+    fs::remove(last.path / file.path);  // as on another disk, it must not be a link to the service's file
+    fs::copy_file(fs::path(data_) / file.path, last.path / file.path);
+    Flip(last.path / file.path);
+  }
+  EXPECT_THAT(std::string(VerifyCommand().run({backups_}, out_).message()), HasSubstr("Make a new backup"));
+  EXPECT_THAT(out_.str(), Not(HasSubstr("Stop the service")));
+  ASSERT_EQ(Backup(), absl::OkStatus());
+  EXPECT_EQ(Restore(backups_, restored_), absl::OkStatus());
 }
 
 TEST_F(BackupCommandTest, NoOlderBackupIsTakenInSilence) {
@@ -256,6 +299,7 @@ TEST_F(BackupCommandTest, ARefusalSaysWhatToDo) {
   EXPECT_THAT(std::string(Backup({data_, data_ + "/backups"}).message()), HasSubstr("if possible on another disk"));
   EXPECT_THAT(std::string(Backup({directory_.path(), backups_}).message()), HasSubstr(data_ + " may be one"));
   EXPECT_THAT(std::string(Backup({data_ + "/events/0-of-2", backups_}).message()), HasSubstr("is one store"));
+  EXPECT_THAT(std::string(Backup({data_ + "/events", backups_}).message()), HasSubstr("Name the data directory"));
   EXPECT_THAT(std::string(Backup({data_, backups_, "--keep=0"}).message()), HasSubstr("from 1 on"));
   EXPECT_EQ(Backup({data_}).code(), absl::StatusCode::kInvalidArgument);
   const auto models = store::OpenRocksKeyValue({.path = data_ + "/read-models"});

@@ -22,7 +22,7 @@ absl::StatusOr<Arguments> Arguments::Parse(std::string_view command, const std::
     const std::size_t equals = argument.find('=');
     const std::string name = argument.substr(2, equals == std::string::npos ? equals : equals - 2);
     const std::string help = absl::StrCat("see daybook ", ToAbsl(command), " --help");
-    if (equals == std::string::npos && knows(name + "=")) {
+    if ((equals == std::string::npos || equals + 1 == argument.size()) && knows(name + "=")) {
       return absl::InvalidArgumentError(absl::StrCat("--", name, " needs a value, as in --", name, "=…; ", help));
     }
     if (!knows(equals == std::string::npos ? name : name + "=")) {

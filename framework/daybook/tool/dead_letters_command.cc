@@ -147,16 +147,17 @@ absl::Status DecideAll(const std::string& address, const std::string& command, c
     Move(answer->at("left"), left);
     progress.Add(count);
   }
-  const std::size_t waiting = ids.size() - done.size();
+  const std::size_t undone = ids.size() - done.size();
+  const std::string verb = command == "resend" ? "sent back" : "discarded";
   if (call.Has("json")) {
     out << json::serialize(json::object{{"done", std::move(done)}, {"left", std::move(left)}}) << "\n";
   } else {
     PrintLeft(left, out);
-    out << done.size() << (command == "resend" ? " sent back\n" : " discarded\n");
+    out << done.size() << " " << verb << "\n";
   }
   DAYBOOK_RETURN_IF_ERROR(stopped);
-  if (waiting == 0) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(waiting, " of ", ids.size(), " dead letters still wait"));
+  if (undone == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(undone, " of ", ids.size(), " were not ", verb));
 }
 
 absl::Status NeedsService(const std::string& name) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <filesystem>
+#include <iostream>
 #include <memory>
 #include <optional>
 #include <string>
@@ -177,10 +178,18 @@ absl::StatusOr<Amount> AmountOf(const Arguments& call) {
 
 absl::StatusOr<std::unique_ptr<MessageReader>> MessagesOf(const DataSource& source, const Arguments& call) {
   const std::string schemas = call.Value("schemas").value_or((source.directory() / codec::kSchemasFile).string());
-  if (call.Has("schemas") && !std::filesystem::exists(schemas)) {
-    return absl::NotFoundError(absl::StrCat("--schemas=", schemas, ": there is no such file"));
+  const bool exists = std::filesystem::exists(schemas);
+  absl::StatusOr<std::unique_ptr<MessageReader>> reader = MessageReader::Open(schemas);
+  if (call.Has("schemas") && (!exists || !reader.ok())) {
+    return absl::NotFoundError(absl::StrCat("--schemas=", schemas,
+                                            exists ? ": no schemas can be read from it" : ": there is no such file",
+                                            ". Name the file ", codec::kSchemasFile, " of a data directory"));
   }
-  return MessageReader::Open(schemas);
+  if (!exists) {
+    std::cerr << call.words()[0] << " has no " << codec::kSchemasFile
+              << ". To see what the events hold, name that file of another data directory with --schemas" << std::endl;
+  }
+  return reader;
 }
 
 absl::Status RunEvents(const std::vector<std::string>& arguments, std::ostream& out) {

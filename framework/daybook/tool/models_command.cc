@@ -165,7 +165,11 @@ absl::StatusOr<Action> ActionOf(const Call& call) {
 absl::Status RunStored(const Call& call, std::ostream& out) {
   if (call.words.size() == 2 && call.words[0] == "rebuild") {
     DAYBOOK_RETURN_IF_ERROR(RemoveStoredModel(call.service, call.words[1]));
-    out << call.words[1] << " is removed. The service builds it again when it starts.\n";
+    if (call.json) {
+      out << json::serialize(json::object{{"removed", call.words[1]}}) << "\n";
+    } else {
+      out << call.words[1] << " is removed. The service builds it again when it starts.\n";
+    }
     return absl::OkStatus();
   }
   if (!call.words.empty()) {
@@ -191,6 +195,9 @@ absl::Status RunModels(const std::vector<std::string>& arguments, std::ostream& 
   const absl::StatusOr<json::value> answer = AskAdminForJson(call.service, action->method, action->target);
   if (absl::IsNotFound(answer.status()) && call.words.empty()) {
     return absl::FailedPreconditionError(absl::StrCat("the service at ", call.service, " has no read models"));
+  }
+  if (absl::IsNotFound(answer.status())) {
+    return absl::NotFoundError(absl::StrCat(answer.status().message(), "; see daybook models ", call.service));
   }
   DAYBOOK_RETURN_IF_ERROR(answer.status());
   if (call.json) {

@@ -36,6 +36,7 @@ absl::Status RunState(const std::vector<std::string>& arguments, std::ostream& o
   if (call.words().size() != 2) {
     return absl::InvalidArgumentError("name a service and a stream, as in: daybook state 127.0.0.1:9091 payee/7");
   }
+  if (call.Value("at") == "0") return absl::InvalidArgumentError("--at=0: the first revision is 1");
   std::string target = "/state?stream=" + http::PercentEncode(call.words()[1]);
   if (const std::optional<std::string> at = call.Value("at")) target += "&at=" + http::PercentEncode(*at);
   if (!IsAdminAddress(call.words()[0])) {

@@ -36,23 +36,32 @@ bool HasModels(const std::vector<StoreFolder>& stores) {
   return std::any_of(stores.begin(), stores.end(), [](const StoreFolder& store) { return store.folder == kFolder; });
 }
 
+// A store advises to restore a backup, which would lose the newest events for nothing.
+absl::StatusOr<std::unique_ptr<store::KeyValue>> WithAdvice(absl::StatusOr<std::unique_ptr<store::KeyValue>> opened,
+                                                            const std::string& name) {
+  if (!absl::IsDataLoss(opened.status())) return opened;
+  return absl::DataLossError(absl::StrCat("the read models of ", name, " are damaged. Delete the folder ", kFolder,
+                                          " in the data directory: the service builds them again when it starts"));
+}
+
 }  // namespace
 
 absl::StatusOr<json::value> StoredModels(const std::string& name) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<DataSource> source, DataSource::Open(name));
+  DAYBOOK_RETURN_IF_ERROR(CheckIsWholeService(source->stores(), name));
   json::array models;
   if (!HasModels(source->stores())) return json::object{{"models", std::move(models)}};
   // A query service has no log.
   DAYBOOK_ASSIGN_OR_RETURN(const auto logs, OpenLogs(*source));
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::KeyValue> store,
-                           store::ReadRocksKeyValue((source->directory() / kFolder).string()));
+                           WithAdvice(store::ReadRocksKeyValue((source->directory() / kFolder).string()), name));
   for (const std::string& table : ModelsIn(*store)) {
     DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, projection::ReadModel::Open(*store, table));
     DAYBOOK_ASSIGN_OR_RETURN(const Position position, model.ReachedPosition());  // in the first log
     DAYBOOK_ASSIGN_OR_RETURN(const std::uint64_t parked, model.ParkedEvents());
     json::value end = nullptr;
     json::value lag = nullptr;
-    if (!logs.empty()) {
+    if (logs.size() == 1 && logs.front()->partition() == PartitionId()) {
       end = logs.front()->end().value();
       lag = logs.front()->end() > position ? logs.front()->end().value() - position.value() : 0;
     }
@@ -68,15 +77,17 @@ absl::StatusOr<json::value> StoredModels(const std::string& name) {
 
 absl::Status RemoveStoredModel(const std::string& directory, const std::string& model) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<StoreFolder> stores, StoresToChange(directory));
+  DAYBOOK_RETURN_IF_ERROR(CheckIsWholeService(stores, directory));
   if (!HasModels(stores)) return absl::NotFoundError(absl::StrCat(directory, " holds no read models"));
   for (const StoreFolder& store : stores) {
     if (!store.is_log) continue;  // a damaged log cannot build the read model again
     const std::filesystem::path path = std::filesystem::path(directory) / store.folder;
-    DAYBOOK_RETURN_IF_ERROR(store::RocksEventReader::Open(path.string()).status());
+    DAYBOOK_RETURN_IF_ERROR(OpenLog(path).status());
   }
   const ActingAsOwner owner(directory);
   const std::string path = (std::filesystem::path(directory) / kFolder).string();
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::KeyValue> store, store::OpenRocksKeyValue({.path = path}));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::KeyValue> store,
+                           WithAdvice(store::OpenRocksKeyValue({.path = path}), directory));
   const std::vector<std::string> names = ModelsIn(*store);
   if (std::find(names.begin(), names.end(), model) != names.end()) return store->DropTable(model);
   return absl::NotFoundError(

@@ -42,7 +42,9 @@ class CommandsTest(case.ParcelsCase):
             self.assertEqual("--json" in text, name not in commands.WITHOUT_JSON, text)
 
     def test_on_a_stopped_service(self) -> None:
-        self.check("stopped", self.unpack("kept"), "client/EBPCLI000001")
+        data = self.unpack("kept")
+        self.check("stopped", data, "client/EBPCLI000001")
+        self.assertIn("--schemas", self.call(["events", data, "--first=1"]).stderr, "it says how to see contents")
 
     def test_on_a_damaged_one(self) -> None:
         data = self.unpack("damaged")
@@ -60,6 +62,9 @@ class CommandsTest(case.ParcelsCase):
         self.check("running", self.admin, "parcel/" + json.loads(body)["id"])
         for command in ("inspect", "models", "dead-letters", "prune-missing"):
             self.assertIn("is not the admin address", self.daybook(command, self.rest, code=1))
+        self.assertIn("the first revision is 1", self.daybook("state", self.admin, "parcel/1", "--at=0", code=2))
+        self.assertIn(f"daybook models {self.admin}", self.daybook("models", self.admin, "parked", "nothing", code=1))
+        self.assertIn("1 of 1 were not discarded", self.daybook("dead-letters", self.admin, "discard", "abc", code=1))
         inside = os.path.join(self.data_dir, "backups")
         self.assertIn("if possible on another disk", self.daybook("backup", self.admin, inside, code=1))
 

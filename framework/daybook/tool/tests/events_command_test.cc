@@ -93,6 +93,15 @@ TEST_F(EventsCommandTest, ShowsThoseThatAreAskedFor) {
   EXPECT_THAT(Events({"--first=1", "--last=1"}), HasSubstr("either --first or --last"));
 }
 
+TEST_F(EventsCommandTest, AnEmptyValueIsNotTakenForAll) {
+  EXPECT_THAT(Events({"--stream="}), HasSubstr("--stream needs a value"));
+}
+
+TEST_F(EventsCommandTest, NobodyIsToldToRemoveAFileThatWasNamedByMistake) {
+  std::ofstream(data_ + "/notes") << "no schemas";
+  EXPECT_THAT(Events({"--schemas=" + data_ + "/notes"}), AllOf(HasSubstr("schemas.binpb"), Not(HasSubstr("Remove"))));
+}
+
 TEST_F(EventsCommandTest, InspectCountsWhatIsThere) {
   std::ostringstream out;
   EXPECT_EQ(InspectCommand().run({data_}, out), absl::OkStatus());

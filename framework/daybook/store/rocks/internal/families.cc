@@ -140,6 +140,19 @@ void MergeManyRuns(rocksdb::ColumnFamilyOptions& options) {
   options.bottommost_compression = rocksdb::kLZ4Compression;
 }
 
+// The files of the log never overlap, so they only have to be moved to the last level. Level by level, RocksDB would
+// write each of them again when an ingest releases its snapshot, merely to clear their sequence numbers.
+rocksdb::ColumnFamilyOptions EventsFamily(const FamilySettings& settings) {
+  rocksdb::ColumnFamilyOptions options = OrderedFamily(settings.cache, 16 * 1024);
+  if (settings.format == 1) return options;
+  options.compaction_style = rocksdb::kCompactionStyleUniversal;
+  options.compaction_options_universal.allow_trivial_move = true;
+  options.compaction_options_universal.max_size_amplification_percent = 0;  // always all files, to the last level
+  options.ttl = 0;                                                          // or it rewrites the whole log every month
+  options.periodic_compaction_seconds = 0;
+  return options;
+}
+
 rocksdb::ColumnFamilyOptions IndexFamily(const FamilySettings& settings) {
   rocksdb::ColumnFamilyOptions options = OrderedFamily(settings.cache, 4096);
   rocksdb::BlockBasedTableOptions table = TableOptions(settings.cache, 4096);
@@ -203,7 +216,7 @@ rocksdb::ColumnFamilyOptions OrderedFamily(const std::shared_ptr<rocksdb::Cache>
 
 std::vector<rocksdb::ColumnFamilyDescriptor> EventStoreFamilies(const FamilySettings& settings) {
   std::vector<rocksdb::ColumnFamilyDescriptor> families = {{kFamilyNames[0], OrderedFamily(settings.cache, 4096)},
-                                                           {kFamilyNames[1], OrderedFamily(settings.cache, 16 * 1024)},
+                                                           {kFamilyNames[1], EventsFamily(settings)},
                                                            {kFamilyNames[2], IndexFamily(settings)},
                                                            {kFamilyNames[3], OutcomesFamily(settings)},
                                                            {kFamilyNames[4], OrderedFamily(settings.cache, 4096)},

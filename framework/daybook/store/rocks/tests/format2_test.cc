@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 #include <memory>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -19,6 +20,7 @@
 #include "daybook/store/rocks/tests/crash_everywhere.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
 #include "daybook/testing/data_fault.h"
+#include "daybook/testing/eventually.h"
 #include "daybook/testing/seeded_bug.h"
 
 namespace daybook::store {
@@ -73,6 +75,47 @@ TEST(Format2Test, TheLatestHeadsCountHoweverTheIndexWasMerged) {
     rig.Close();
     ASSERT_EQ(rig.ChangeToFormat1(), absl::OkStatus());
   }
+}
+
+// The names of the files of the log, once RocksDB has nothing left to merge or to move.
+std::set<std::string> SettledLogFiles(internal::RocksEventStore& store) {
+  const auto is_zero = [&](const std::string& property) {
+    std::uint64_t number = 0;
+    return store.database().GetIntProperty(store.family(Family::kEvents), property, &number) && number == 0;
+  };
+  EXPECT_TRUE(testing::Eventually([&] {
+    return is_zero(rocksdb::DB::Properties::kCompactionPending) &&
+           is_zero(rocksdb::DB::Properties::kNumRunningCompactions);
+  }));
+  rocksdb::ColumnFamilyMetaData log;
+  store.database().GetColumnFamilyMetaData(store.family(Family::kEvents), &log);
+  std::set<std::string> names;
+  for (const rocksdb::LevelMetaData& level : log.levels) {
+    for (const rocksdb::SstFileMetaData& file : level.files) names.insert(file.name);
+  }
+  return names;
+}
+
+// A file that is written again takes processor time from commands, and the next backup has to copy it.
+TEST(Format2Test, AFileOfTheLogIsWrittenOnce) {
+  Rig rig(kSmallRuns);
+  std::set<std::string> before;
+  for (int flushes = 0; flushes < 24; ++flushes) {
+    if (flushes % 6 == 0) {
+      ASSERT_EQ(rig.Open(flushes == 0 ? 1 : 2), absl::OkStatus());
+    }
+    ASSERT_TRUE(rig.Append(2 * flushes + 1, 2 * flushes + 2).ok());
+    ASSERT_EQ(rig.store().FlushAll(), absl::OkStatus());
+    const std::set<std::string> now = SettledLogFiles(rig.store());
+    ASSERT_TRUE(std::includes(now.begin(), now.end(), before.begin(), before.end())) << "after flush " << flushes;
+    before = now;
+  }
+  std::string files;
+  ASSERT_TRUE(
+      rig.store().database().GetProperty(rig.store().family(Family::kEvents), "rocksdb.num-files-at-level0", &files));
+  EXPECT_LT(std::stoi(files), 4) << "each of these is searched by every read";
+  std::string wrong;
+  EXPECT_EQ(WholeBatches(rig.store(), wrong), 48) << wrong << DataFault("batches are missing");
 }
 
 // RocksDB sleeps for a second after a failed flush, so this one takes only some of the steps.

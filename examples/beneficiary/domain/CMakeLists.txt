@@ -30,4 +30,5 @@ if(DAYBOOK_BUILD_TESTS)
     DEPS beneficiary::domain daybook::testing
     SLOW BosSyncPropertyTest.*:SoundnessTest.*)
   daybook_test(beneficiary_long_lists_test SOURCES tests/long_lists_test.cc DEPS beneficiary::domain)
+  target_link_options(beneficiary_long_lists_test PRIVATE LINKER:--wrap=memcmp)
 endif()

@@ -85,13 +85,12 @@ void Beneficiary::Evolve(State& s, const events::v1::AliasRemoved& e) {
 
 void Beneficiary::Evolve(State& s, const events::v1::BankAccountAdded& e) {
   internal::ForgetChangesOf("/bank_accounts/" + e.bank_account().id(), s);
-  internal::RemoveAccount(s, e.bank_account().id());
-  internal::InsertInOrder(*s.mutable_bank_accounts(), e.bank_account());
+  internal::AddAccount(s, e.bank_account());
 }
 
 void Beneficiary::Evolve(State& s, const events::v1::BankAccountAmended& e) {
   internal::NoteChanges(e.bank_account(), HereOf(e), s);
-  types::v1::BankAccount* account = internal::FindAccount(s, e.bank_account().id());
+  types::v1::BankAccount* account = internal::FindAccountLike(s, e.bank_account());
   if (account != nullptr && account->legacy_id() == e.bank_account().legacy_id()) {
     *account = e.bank_account();
     return;

@@ -4,7 +4,6 @@
 #include <array>
 #include <cstddef>
 #include <unordered_set>
-#include <utility>
 
 #include "beneficiary/domain/internal/fields.h"
 #include "beneficiary/domain/internal/hash.h"
@@ -101,7 +100,7 @@ void NoteChanges(const types::v1::Regulatory* after, const ChangedHere* here, St
 
 void NoteChanges(const types::v1::BankAccount& after, const ChangedHere* here, State& s) {
   if (!IsToBeNoted(here, s)) return;
-  const types::v1::BankAccount* const found = FindAccount(std::as_const(s), after.id());
+  const types::v1::BankAccount* const found = FindAccountLike(s, after);
   if (found == nullptr) return;
   const types::v1::BankAccount& before = *found;
   const auto pointer_of = [&](std::string_view name) { return AccountPointer(after.id(), name); };

@@ -39,18 +39,21 @@ void InsertInOrder(google::protobuf::RepeatedPtrField<Row>& rows, const Row& row
   std::rotate(rows.pointer_begin() + place, rows.pointer_end() - 1, rows.pointer_end());
 }
 
+// The first row that does not come before `legacy_id`. For "", the first row without a legacy id.
+template <class Rows>
+auto PlaceOf(Rows& rows, std::string_view legacy_id) {
+  return std::partition_point(rows.begin(), rows.end(), [&](const auto& row) {
+    return !row.legacy_id().empty() && (legacy_id.empty() || CompareLegacyIds(row.legacy_id(), legacy_id) < 0);
+  });
+}
+
 // Looks first at the place that the order gives it, because BOS may remove thousands at once.
 inline void RemoveAlias(state::v1::BeneficiaryState& s, const types::v1::Alias& alias) {
   auto& rows = *s.mutable_aliases();
   const auto is_it = [&](const types::v1::Alias& row) {
     return row.alias() == alias.alias() && row.legacy_id() == alias.legacy_id();
   };
-  auto it = rows.begin();
-  if (!alias.legacy_id().empty()) {
-    it = std::partition_point(rows.begin(), rows.end(), [&](const types::v1::Alias& row) {
-      return !row.legacy_id().empty() && CompareLegacyIds(row.legacy_id(), alias.legacy_id()) < 0;
-    });
-  }
+  auto it = PlaceOf(rows, alias.legacy_id());
   if (it == rows.end() || !is_it(*it)) it = std::find_if(rows.begin(), rows.end(), is_it);
   if (it != rows.end()) rows.erase(it);
 }
@@ -69,11 +72,41 @@ inline const types::v1::BankAccount* FindAccount(const state::v1::BeneficiarySta
   return nullptr;
 }
 
+// The account with the id and the legacy id of `like`, found without reading the others; nullptr if it is not at the
+// place that the order gives it. One change in BOS, such as a new name of a bank, may concern thousands.
+inline types::v1::BankAccount* AccountAtPlaceOf(state::v1::BeneficiaryState& s, const types::v1::BankAccount& like) {
+  auto& rows = *s.mutable_bank_accounts();
+  const auto it = PlaceOf(rows, like.legacy_id());
+  return it != rows.end() && it->id() == like.id() && it->legacy_id() == like.legacy_id() ? &*it : nullptr;
+}
+
+// The account with the id of `like`; nullptr if there is none.
+inline types::v1::BankAccount* FindAccountLike(state::v1::BeneficiaryState& s, const types::v1::BankAccount& like) {
+  types::v1::BankAccount* const at_place = AccountAtPlaceOf(s, like);
+  return at_place != nullptr ? at_place : FindAccount(s, like.id());
+}
+
 inline void RemoveAccount(state::v1::BeneficiaryState& s, std::string_view id) {
   auto* accounts = s.mutable_bank_accounts();
   const auto it = std::find_if(accounts->begin(), accounts->end(),
                                [&](const types::v1::BankAccount& account) { return account.id() == id; });
   if (it != accounts->end()) accounts->erase(it);
+}
+
+// Replaces an account with the same id. For one from BOS, those with other legacy ids are not read: an account that
+// gets another legacy id is amended, not added.
+inline void AddAccount(state::v1::BeneficiaryState& s, const types::v1::BankAccount& account) {
+  auto& rows = *s.mutable_bank_accounts();
+  if (types::v1::BankAccount* const same = AccountAtPlaceOf(s, account);
+      same != nullptr && !same->legacy_id().empty()) {
+    *same = account;
+    return;
+  }
+  const auto from = account.legacy_id().empty() ? rows.begin() : PlaceOf(rows, "");
+  const auto it =
+      std::find_if(from, rows.end(), [&](const types::v1::BankAccount& row) { return row.id() == account.id(); });
+  if (it != rows.end()) rows.erase(it);
+  InsertInOrder(rows, account);
 }
 
 inline bool HasActiveAccount(const state::v1::BeneficiaryState& s) {

@@ -92,13 +92,7 @@ absl::StatusOr<std::optional<LoadedState>> LoadFromSnapshot(store::EventStore& s
   return loaded;
 }
 
-}  // namespace
-
-absl::StatusOr<LoadedState> LoadState(store::EventStore& store, const AggregateOps& ops, const StreamId& stream) {
-  if (!stream.IsValid()) {
-    return WithReason(absl::InvalidArgumentError(absl::StrCat("\"", stream.text(), "\" is not a valid stream")),
-                      "BAD_STREAM_KEY");
-  }
+absl::StatusOr<LoadedState> LoadOnce(store::EventStore& store, const AggregateOps& ops, const StreamId& stream) {
   LoadedState loaded;
   DAYBOOK_ASSIGN_OR_RETURN(store::StreamHead head, store.Head(stream));
   if (head.revision != Revision()) {
@@ -121,6 +115,19 @@ absl::StatusOr<LoadedState> LoadState(store::EventStore& store, const AggregateO
     return absl::DataLossError(absl::StrCat("stream ", stream.text(), " ends at revision ", loaded.revision.value(),
                                             ", but its head says ", head.revision.value()));
   }
+  return loaded;
+}
+
+}  // namespace
+
+absl::StatusOr<LoadedState> LoadState(store::EventStore& store, const AggregateOps& ops, const StreamId& stream) {
+  if (!stream.IsValid()) {
+    return WithReason(absl::InvalidArgumentError(absl::StrCat("\"", stream.text(), "\" is not a valid stream")),
+                      "BAD_STREAM_KEY");
+  }
+  absl::StatusOr<LoadedState> loaded = LoadOnce(store, ops, stream);
+  // In a cluster, the store can switch between two reads to a copy that is a little behind. Real damage shows again.
+  if (absl::IsDataLoss(loaded.status())) return LoadOnce(store, ops, stream);
   return loaded;
 }
 

@@ -103,6 +103,28 @@ TEST_F(WrongSnapshotTest, AGoodOneIsUsed) {
   EXPECT_EQ(ignored_, 0u);
 }
 
+// Reports a head that is one event ahead of the stream, so many times.
+class StoreWithLaterHead final : public PassingStore {
+ public:
+  StoreWithLaterHead(store::EventStore& real, int times) : PassingStore(real), times_(times) {}
+
+  absl::StatusOr<store::StreamHead> Head(const StreamId& stream) override {
+    absl::StatusOr<store::StreamHead> head = PassingStore::Head(stream);
+    if (head.ok() && times_-- > 0) head->revision = head->revision.Next();
+    return head;
+  }
+
+ private:
+  int times_;
+};
+
+TEST_F(WrongSnapshotTest, AChangeToACopyThatIsBehindIsNotTakenForDamage) {
+  StoreWithLaterHead moved(*store_, 1);
+  EXPECT_EQ(LoadFrom(moved, ops_).revision, Revision(kEvents));
+  StoreWithLaterHead damaged(*store_, 100);
+  EXPECT_TRUE(absl::IsDataLoss(internal::LoadState(damaged, ops_, kStream).status()));
+}
+
 TEST_F(WrongSnapshotTest, AFlippedFingerprintIsIgnored) {
   for (int bit = 0; bit < 64; ++bit) {
     store::SnapshotRow row = good_;

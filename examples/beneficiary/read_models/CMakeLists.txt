@@ -3,7 +3,8 @@ add_library(beneficiary_read_models STATIC
   compat.cc compat_query.cc compat_v1.cc conflicts.cc detail.cc list.cc list_query.cc list_v1.cc queries.cc
   render.cc
   internal/compat_order.cc internal/compat_place.cc internal/compat_rows.cc internal/cursor.cc
-  internal/list_filter.cc internal/list_rows.cc internal/list_v1_rows.cc internal/row_counts.cc internal/text.cc)
+  internal/iban_set.cc internal/list_filter.cc internal/list_rows.cc internal/list_v1_rows.cc internal/row_counts.cc
+  internal/text.cc)
 add_library(beneficiary::read_models ALIAS beneficiary_read_models)
 target_compile_features(beneficiary_read_models PUBLIC cxx_std_20)
 target_include_directories(beneficiary_read_models PUBLIC ${PROJECT_SOURCE_DIR}/examples)

@@ -1,9 +1,10 @@
 #include "beneficiary/read_models/list.h"
 
-#include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "beneficiary/domain/typed_text.h"
+#include "beneficiary/read_models/internal/iban_set.h"
 #include "beneficiary/read_models/internal/list_filter.h"
 #include "beneficiary/read_models/internal/list_rows.h"
 #include "beneficiary/read_models/render.h"
@@ -21,7 +22,7 @@ struct ListPlace {
   ListFilter::Status status;
   bool has_review = false;
   std::string client_id;
-  std::vector<std::string> ibans;  // of active accounts in the form in which they are compared, sorted, each once
+  internal::IbanSet ibans;  // of active accounts, in the form in which they are compared
 
   static ListPlace Of(const State& s);
   // nullopt: damaged.
@@ -34,17 +35,19 @@ struct ListPlace {
   std::string IbanKey(std::string_view iban, std::string_view id) const {
     return internal::ListIbanPrefix(status, client_id, iban).append(id);
   }
-  bool Has(std::string_view iban) const { return std::binary_search(ibans.begin(), ibans.end(), iban); }
+  // All of them if `other` is nullptr.
+  std::vector<std::string_view> IbansNotIn(const ListPlace* other) const {
+    return other == nullptr ? ibans.All() : ibans.Without(other->ibans);
+  }
 };
 
 ListPlace ListPlace::Of(const State& s) {
   ListPlace out{internal::ListStatusOf(s), !s.removed() && !s.screening().review().empty(), s.client_id(), {}};
+  std::vector<std::string> ibans;
   for (const types::v1::BankAccount& account : s.bank_accounts()) {
-    std::string iban = account.active() ? NormaliseIban(account.iban()) : "";
-    if (!iban.empty()) out.ibans.push_back(std::move(iban));
+    if (account.active()) ibans.push_back(NormaliseIban(account.iban()));
   }
-  std::sort(out.ibans.begin(), out.ibans.end());
-  out.ibans.erase(std::unique(out.ibans.begin(), out.ibans.end()), out.ibans.end());
+  out.ibans = internal::IbanSet::Of({ibans.begin(), ibans.end()});
   return out;
 }
 
@@ -52,7 +55,7 @@ std::string ListPlace::Encode() const {
   std::string out(1, static_cast<char>(status));
   out.push_back(has_review ? '\1' : '\0');
   daybook::AppendLengthPrefixed(out, client_id);
-  for (const std::string& iban : ibans) daybook::AppendLengthPrefixed(out, iban);
+  out.append(ibans.bytes());
   return out;
 }
 
@@ -63,10 +66,9 @@ std::optional<ListPlace> ListPlace::Decode(std::string_view memo) {
   std::string_view text;
   if (!daybook::ConsumeLengthPrefixed(memo, text)) return std::nullopt;
   out.client_id = text;
-  while (!memo.empty()) {
-    if (!daybook::ConsumeLengthPrefixed(memo, text)) return std::nullopt;
-    out.ibans.emplace_back(text);
-  }
+  std::optional<internal::IbanSet> ibans = internal::IbanSet::Decode(memo);
+  if (!ibans) return std::nullopt;
+  out.ibans = *std::move(ibans);
   return out;
 }
 
@@ -78,9 +80,7 @@ void DeleteOld(const ListPlace& before, const ListPlace* same, std::string_view 
     out.Delete(before.Key(ListRow::kItem, id));
     out.Delete(before.Key(ListRow::kFilter, id));
   }
-  for (const std::string& iban : before.ibans) {
-    if (same == nullptr || !same->Has(iban)) out.Delete(before.IbanKey(iban, id));
-  }
+  for (const std::string_view iban : before.IbansNotIn(same)) out.Delete(before.IbanKey(iban, id));
 }
 
 // `same`: what was written before with the same status and client; nullptr if there was nothing.
@@ -94,9 +94,7 @@ void PutNew(const daybook::projection::Folded<State>& folded, const ListPlace& n
   std::string filters;
   internal::AppendFilterRow(folded.state, internal::AccountIbans::kWithout, filters);
   out.Put(now.Key(ListRow::kFilter, id), filters);
-  for (const std::string& iban : now.ibans) {
-    if (same == nullptr || !same->Has(iban)) out.Put(now.IbanKey(iban, id), "");
-  }
+  for (const std::string_view iban : now.IbansNotIn(same)) out.Put(now.IbanKey(iban, id), "");
 }
 
 }  // namespace

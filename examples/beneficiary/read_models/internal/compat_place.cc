@@ -1,8 +1,8 @@
 #include "beneficiary/read_models/internal/compat_place.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <utility>
+#include <vector>
 
 #include "beneficiary/read_models/internal/compat_order.h"
 #include "beneficiary/read_models/internal/compat_rows.h"
@@ -18,10 +18,6 @@ using daybook::ConsumeLengthPrefixed;
 
 std::string IbanKey(const CompatPlace& place, std::string_view iban) {
   return CompatIbanPrefix(place.instance, place.client_id, iban).append(place.order);
-}
-
-bool Has(const CompatPlace& place, std::string_view iban) {
-  return std::binary_search(place.ibans.begin(), place.ibans.end(), iban);
 }
 
 void CountInstance(std::string_view instance, int by, daybook::ViewWriter& out) {
@@ -42,11 +38,11 @@ CompatPlace CompatPlace::Of(const state::v1::BeneficiaryState& state, std::strin
   out.order = std::move(order);
   if (KeyOf(state).system() == "bos") out.instance = KeyOf(state).instance();
   out.client_id = state.client_id();
+  std::vector<std::string_view> ibans;
   for (const types::v1::BankAccount& account : state.bank_accounts()) {
-    if (account.active() && !account.iban().empty()) out.ibans.push_back(account.iban());
+    if (account.active()) ibans.push_back(account.iban());
   }
-  std::sort(out.ibans.begin(), out.ibans.end());
-  out.ibans.erase(std::unique(out.ibans.begin(), out.ibans.end()), out.ibans.end());
+  out.ibans = IbanSet::Of(std::move(ibans));
   return out;
 }
 
@@ -55,22 +51,19 @@ std::string CompatPlace::Encode() const {
   AppendLengthPrefixed(out, order);
   AppendLengthPrefixed(out, instance);
   AppendLengthPrefixed(out, client_id);
-  for (const std::string& iban : ibans) AppendLengthPrefixed(out, iban);
+  out.append(ibans.bytes());
   return out;
 }
 
 std::optional<CompatPlace> CompatPlace::Decode(std::string_view memo) {
-  std::string_view order, instance, client_id, iban;
+  std::string_view order, instance, client_id;
   if (!ConsumeLengthPrefixed(memo, order) || !ConsumeLengthPrefixed(memo, instance) ||
       !ConsumeLengthPrefixed(memo, client_id)) {
     return std::nullopt;
   }
-  CompatPlace out{std::string(order), std::string(instance), std::string(client_id), {}};
-  while (!memo.empty()) {
-    if (!ConsumeLengthPrefixed(memo, iban)) return std::nullopt;
-    out.ibans.emplace_back(iban);
-  }
-  return out;
+  std::optional<IbanSet> ibans = IbanSet::Decode(memo);
+  if (!ibans) return std::nullopt;
+  return CompatPlace{std::string(order), std::string(instance), std::string(client_id), *std::move(ibans)};
 }
 
 std::string CompatPlace::RowKey() const { return CompatRowPrefix(instance, client_id).append(order); }
@@ -82,12 +75,10 @@ bool CompatPlace::IsSameRow(const CompatPlace& other) const {
 void PutCompatRows(const state::v1::BeneficiaryState& state, const CompatPlace& now, const CompatPlace* before,
                    daybook::ViewWriter& out) {
   if (before != nullptr) {
-    for (const std::string& iban : before->ibans) {
-      if (!Has(now, iban)) out.Delete(IbanKey(now, iban));
-    }
+    for (const std::string_view iban : before->ibans.Without(now.ibans)) out.Delete(IbanKey(now, iban));
   }
-  for (const std::string& iban : now.ibans) {
-    if (before == nullptr || !Has(*before, iban)) out.Put(IbanKey(now, iban), "");
+  for (const std::string_view iban : before == nullptr ? now.ibans.All() : now.ibans.Without(before->ibans)) {
+    out.Put(IbanKey(now, iban), "");
   }
   std::string element;
   element.reserve(2048);
@@ -97,7 +88,7 @@ void PutCompatRows(const state::v1::BeneficiaryState& state, const CompatPlace& 
 
 void DeleteCompatRows(const CompatPlace& place, daybook::ViewWriter& out) {
   out.Delete(place.RowKey());
-  for (const std::string& iban : place.ibans) out.Delete(IbanKey(place, iban));
+  for (const std::string_view iban : place.ibans.All()) out.Delete(IbanKey(place, iban));
 }
 
 void FollowListing(const daybook::projection::Folded<state::v1::ClientState>& folded, daybook::ViewWriter& out,

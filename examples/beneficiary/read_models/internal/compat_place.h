@@ -4,9 +4,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "beneficiary/read_models/internal/iban_set.h"
 #include "beneficiary/state/v1/state.pb.h"
 #include "daybook/core/projection.h"
 #include "daybook/projection/folding.h"
@@ -19,7 +19,7 @@ struct CompatPlace {
   std::string order;
   std::string instance;  // "" = created here
   std::string client_id;
-  std::vector<std::string> ibans;  // of active accounts, sorted, each once
+  IbanSet ibans;  // of active accounts
 
   static CompatPlace Of(const state::v1::BeneficiaryState& state, std::string order);
   // nullopt: damaged.

@@ -338,6 +338,7 @@ void MergeAccounts(const ThreeWay& w, std::vector<Event>& out) {
     }
     events::v1::BankAccountRemoved e;
     e.set_account_id(base.id());
+    e.set_legacy_id(ours->legacy_id());
     out.emplace_back(std::move(e));
   }
   for (const BankAccount& theirs : w.theirs.bank_accounts()) {

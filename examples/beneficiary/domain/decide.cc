@@ -347,7 +347,10 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::AddAlias& c, co
   e.mutable_alias()->set_alias(c.alias());
   std::vector<Event> out;
   out.emplace_back(std::move(e));
-  return Validated(s, std::move(out));
+  State aliases;  // no rule for them looks at anything else, and the accounts may be thousands
+  aliases.set_lifecycle(s.lifecycle());
+  *aliases.mutable_aliases() = s.aliases();
+  return Validated(aliases, std::move(out));
 }
 
 Decision Beneficiary::Decide(const State& s, const commands::v1::RemoveAlias& c, const Context& context) {

@@ -95,15 +95,16 @@ void Beneficiary::Evolve(State& s, const events::v1::BankAccountAmended& e) {
     *account = e.bank_account();
     return;
   }
-  internal::RemoveAccount(s, e.bank_account().id());
+  internal::RemoveAccount(s, e.bank_account());
   internal::InsertInOrder(*s.mutable_bank_accounts(), e.bank_account());
 }
 
 void Beneficiary::Evolve(State& s, const events::v1::BankAccountRemoved& e) {
   types::v1::BankAccount none;
   none.set_id(e.account_id());
+  none.set_legacy_id(e.legacy_id());
   internal::NoteChanges(none, HereOf(e), s);
-  internal::RemoveAccount(s, e.account_id());
+  internal::RemoveAccount(s, none);
 }
 
 void Beneficiary::Evolve(State& s, const events::v1::BankAccountMadeDefault& e) {

@@ -4,6 +4,7 @@
 #include <google/protobuf/repeated_ptr_field.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <string>
 #include <string_view>
 
@@ -39,6 +40,13 @@ void InsertInOrder(google::protobuf::RepeatedPtrField<Row>& rows, const Row& row
   std::rotate(rows.pointer_begin() + place, rows.pointer_end() - 1, rows.pointer_end());
 }
 
+// Moves the later rows in one step. RepeatedPtrField::erase moves them one by one.
+template <class Row>
+void Erase(google::protobuf::RepeatedPtrField<Row>& rows, std::ptrdiff_t place) {
+  std::rotate(rows.pointer_begin() + place, rows.pointer_begin() + place + 1, rows.pointer_end());
+  rows.DeleteSubrange(rows.size() - 1, 1);
+}
+
 // The first row that does not come before `legacy_id`. For "", the first row without a legacy id.
 template <class Rows>
 auto PlaceOf(Rows& rows, std::string_view legacy_id) {
@@ -47,15 +55,18 @@ auto PlaceOf(Rows& rows, std::string_view legacy_id) {
   });
 }
 
-// Looks first at the place that the order gives it, because BOS may remove thousands at once.
-inline void RemoveAlias(state::v1::BeneficiaryState& s, const types::v1::Alias& alias) {
-  auto& rows = *s.mutable_aliases();
-  const auto is_it = [&](const types::v1::Alias& row) {
-    return row.alias() == alias.alias() && row.legacy_id() == alias.legacy_id();
-  };
-  auto it = PlaceOf(rows, alias.legacy_id());
+// Looks first at the place that the order gives `legacy_id`, because BOS may remove thousands at once.
+template <class Rows, class IsIt>
+void RemoveRow(Rows& rows, std::string_view legacy_id, IsIt is_it) {
+  auto it = PlaceOf(rows, legacy_id);
   if (it == rows.end() || !is_it(*it)) it = std::find_if(rows.begin(), rows.end(), is_it);
-  if (it != rows.end()) rows.erase(it);
+  if (it != rows.end()) Erase(rows, it - rows.begin());
+}
+
+inline void RemoveAlias(state::v1::BeneficiaryState& s, const types::v1::Alias& alias) {
+  RemoveRow(*s.mutable_aliases(), alias.legacy_id(), [&](const types::v1::Alias& row) {
+    return row.alias() == alias.alias() && row.legacy_id() == alias.legacy_id();
+  });
 }
 
 // nullptr if there is none.
@@ -86,11 +97,10 @@ inline types::v1::BankAccount* FindAccountLike(state::v1::BeneficiaryState& s, c
   return at_place != nullptr ? at_place : FindAccount(s, like.id());
 }
 
-inline void RemoveAccount(state::v1::BeneficiaryState& s, std::string_view id) {
-  auto* accounts = s.mutable_bank_accounts();
-  const auto it = std::find_if(accounts->begin(), accounts->end(),
-                               [&](const types::v1::BankAccount& account) { return account.id() == id; });
-  if (it != accounts->end()) accounts->erase(it);
+// Removes the account with the id of `like`.
+inline void RemoveAccount(state::v1::BeneficiaryState& s, const types::v1::BankAccount& like) {
+  RemoveRow(*s.mutable_bank_accounts(), like.legacy_id(),
+            [&](const types::v1::BankAccount& account) { return account.id() == like.id(); });
 }
 
 // Replaces an account with the same id. For one from BOS, those with other legacy ids are not read: an account that

@@ -213,7 +213,7 @@ TEST(SyncSpec, AccountsComeGoAndChange) {
       Make<types::v1::BankAccount>("id: 'acc-31' legacy_id: '31' currency: 'EUR' active: true");
   AfterFirstSync()
       .When(Sync(image))
-      .Then(Make<BankAccountRemoved>("account_id: 'acc-7'"),
+      .Then(Make<BankAccountRemoved>("account_id: 'acc-7' legacy_id: '7'"),
             Make<BankAccountAmended>(
                 R"(bank_account { id: "acc-30" legacy_id: "30" currency: "USD" account_number: "2"
                                   daily_limit: "10.5000" bank { name: "JPMorgan" country_code: "US" }

@@ -110,6 +110,41 @@ TEST(LongListsTest, AnAccountFromBosIsAmendedWithoutReadingAllOthers) {
   EXPECT_LE(ComparisonsToAmend(1000), 25 * ComparisonsToAmend(100));
 }
 
+// The later half, which a search from the front would find last.
+std::size_t ComparisonsToRemove(int accounts) {
+  Beneficiary::State state;
+  ApplyToAccounts<events::v1::BankAccountAdded>(accounts, state);
+  state.add_changes_here()->set_field("/name");  // so that changes are noted, too
+  const std::size_t before = Comparisons();
+  for (int id = 100'001 + accounts / 2; id <= 100'000 + accounts; ++id) {
+    events::v1::BankAccountRemoved event;
+    event.set_account_id("account " + std::to_string(id));
+    event.set_legacy_id(std::to_string(id));
+    Beneficiary::Evolve(state, event);
+  }
+  EXPECT_EQ(state.bank_accounts_size(), accounts / 2);
+  return Comparisons() - before;
+}
+
+TEST(LongListsTest, AnAccountFromBosIsRemovedWithoutReadingAllOthers) {
+  EXPECT_LE(ComparisonsToRemove(1000), 25 * ComparisonsToRemove(100));
+}
+
+std::size_t BytesToDecideOnAnAlias(int accounts) {
+  Beneficiary::State state;
+  state.set_lifecycle(Beneficiary::State::LIFECYCLE_REGISTERED);
+  ApplyToAccounts<events::v1::BankAccountAdded>(accounts, state);
+  commands::v1::AddAlias command;
+  command.set_alias("rent");
+  const std::size_t before = AllocatedBytes();
+  EXPECT_EQ(Beneficiary::Decide(state, command, daybook::Context()).events().size(), 1U);
+  return AllocatedBytes() - before;
+}
+
+TEST(LongListsTest, AnAliasIsCheckedWithoutCopyingTheAccounts) {
+  EXPECT_LT(BytesToDecideOnAnAlias(1000), 2 * BytesToDecideOnAnAlias(100));
+}
+
 TEST(LongListsTest, AnAccountThatIsAddedAgainIsThereOnce) {
   Beneficiary::State state;
   events::v1::BankAccountAdded made_here;

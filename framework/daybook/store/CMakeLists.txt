@@ -16,7 +16,8 @@ daybook_module(rocks
           rocks/internal/live_files.cc rocks/internal/log_check.cc rocks/internal/log_end.cc rocks/internal/log_file.cc
           rocks/internal/log_pages.cc rocks/internal/log_tail.cc rocks/internal/manifest_journal.cc
           rocks/internal/memory_index.cc rocks/internal/memory_run.cc rocks/internal/open.cc
-          rocks/internal/range_deletes.cc rocks/internal/rebuild.cc rocks/internal/recent_row.cc
+          rocks/internal/range_deletes.cc rocks/internal/read_ahead.cc rocks/internal/rebuild.cc
+          rocks/internal/recent_row.cc
           rocks/internal/rocks_event_store_open.cc rocks/internal/rocks_key_value_open.cc
           rocks/internal/rocks_status.cc rocks/internal/run_files.cc rocks/internal/spare_logs.cc
           rocks/internal/synced_marker.cc rocks/internal/tags.cc rocks/internal/verification.cc
@@ -35,6 +36,7 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(rocks_store_test
     SOURCES rocks/tests/checkpoint_test.cc rocks/tests/crc32c_test.cc rocks/tests/fault_file_system_test.cc
             rocks/tests/format_test.cc rocks/tests/log_file_test.cc rocks/tests/memory_index_test.cc
+            rocks/tests/read_ahead_test.cc
             rocks/tests/rocks_crash_test.cc rocks/tests/rocks_event_store_test.cc rocks/tests/rocks_faults_test.cc
             rocks/tests/rocks_key_value_test.cc rocks/tests/tested_format_1.cc rocks/tests/verification_test.cc
     DEPS ${rocks_store_deps} SLOW ${rocks_store_slow})

@@ -12,6 +12,7 @@
 #include "daybook/store/rocks/internal/families.h"
 #include "daybook/store/rocks/internal/format.h"
 #include "daybook/store/rocks/internal/log_pages.h"
+#include "daybook/store/rocks/internal/read_ahead.h"
 #include "daybook/store/rocks/internal/rocks_status.h"
 
 namespace daybook::store::internal {
@@ -22,6 +23,8 @@ constexpr std::uint64_t kBackwardsChunk = 64;  // revisions looked up at once
 // RocksDB begins each file with small reads. A scan of at least so many events reads more at once.
 constexpr std::uint64_t kLongScanEvents = 256;
 constexpr std::size_t kReadAheadBytes = 64 * 1024;
+// Most cursors are dropped after a few events. One that has read so many, and has as many left, gets a thread.
+constexpr std::uint64_t kEventsBeforeThread = 4096;
 
 // A scan of the whole log must not push what commands read out of the block cache.
 rocksdb::ReadOptions ScanOptions(Position from, Position to) {
@@ -54,38 +57,50 @@ class EmptyCursor : public EventCursor {
 class LogCursor : public EventCursor {
  public:
   LogCursor(const LogFamilies& families, Position from, Position to)
-      : path_(families.db->GetName()),
+      : families_(families),
+        path_(families.db->GetName()),
         pages_(*families.db, families.events, ScanOptions(from, to)),
+        first_(from),
         from_(from),
         to_(to) {}
 
   absl::StatusOr<bool> Next() override {
     if (!error_.ok()) return error_;
     if (from_ > to_) return false;
-    absl::Status read = Read();
+    if (from_ == first_.Plus(kEventsBeforeThread) && to_ >= from_.Plus(kEventsBeforeThread)) [[unlikely]] {
+      ahead_ = std::make_unique<ReadAhead>([this] { return NewLogReader(families_); }, from_, to_);
+    }
+    absl::Status read = ahead_ == nullptr ? Read() : TakeFromThread();
     if (!read.ok()) [[unlikely]]
       return error_ = std::move(read);
     from_ = from_.Next();
     return true;
   }
-  const EventView& event() const override { return event_; }
+  const EventView& event() const override { return *current_; }
 
  private:
+  absl::Status TakeFromThread() {
+    DAYBOOK_ASSIGN_OR_RETURN(current_, ahead_->Next());
+    return absl::OkStatus();
+  }
+
   absl::Status Read() {
-    if (pages_.page().at_end()) DAYBOOK_RETURN_IF_ERROR(started_ ? pages_.Follow(from_) : pages_.Seek(from_));
-    started_ = true;
+    if (pages_.page().at_end()) DAYBOOK_RETURN_IF_ERROR(from_ == first_ ? pages_.Seek(from_) : pages_.Follow(from_));
     absl::Status read = pages_.page().Read(event_);
     if (!read.ok()) [[unlikely]]
       return Annotate(read, path_);
     return read;
   }
 
+  const LogFamilies families_;
   const std::string path_;
   LogPages pages_;
+  const Position first_;
   Position from_;
   const Position to_;
-  bool started_ = false;
+  std::unique_ptr<ReadAhead> ahead_;  // null until the scan turns out to be long
   EventView event_;
+  const EventView* current_ = &event_;
   absl::Status error_;
 };
 

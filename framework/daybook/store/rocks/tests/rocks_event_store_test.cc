@@ -196,6 +196,31 @@ TEST_F(RocksEventStoreTest, AMissingPageIsDataLossAndNotAGap) {
             absl::StatusCode::kDataLoss);
 }
 
+// Long enough for a thread that reads ahead.
+TEST_F(RocksEventStoreTest, ALongScanGivesEveryEventUpToAMissingPage) {
+  ASSERT_TRUE(Open().ok());
+  for (int i = 0; i < 20; ++i) Append(kA, 1000);
+  ASSERT_TRUE(store_->FlushAll().ok());
+  Append(kA, 2);
+  Append(kA, 100);
+  const std::unique_ptr<EventCursor> all = store_->ReadAll(Position(7));
+  for (std::uint64_t position = 7; position <= 20'102; ++position) {
+    ASSERT_TRUE(all->Next().value_or(false));
+    ASSERT_EQ(all->event().position, Position(position));
+    ASSERT_EQ(all->event().revision, Revision(position));
+    ASSERT_EQ(all->event().data, std::string(50, 'x'));
+  }
+  EXPECT_EQ(Count(*all), std::pair(0, absl::OkStatus()));
+
+  ASSERT_TRUE(store_->database()
+                  .Delete(rocksdb::WriteOptions(), store_->family(Family::kEvents),
+                          internal::ToSlice(internal::PositionKey(Position(20'002))))
+                  .ok());
+  const auto [events, status] = Count(*store_->ReadAll(Position(1)));
+  EXPECT_EQ(events, 20'000);
+  EXPECT_TRUE(absl::IsDataLoss(status) && Says(status, "position 20001")) << status;
+}
+
 TEST_F(RocksEventStoreTest, AMisdirectedIndexIsDataLoss) {
   ASSERT_TRUE(Open().ok());
   Append(kA, 1);

@@ -77,16 +77,18 @@ void TellRow(const Told& told, std::string_view part, const BosImage& theirs, co
   }
 }
 
-// Only a hash is kept of what a list was. If both sides have changed it since, it is found again only if all changes
-// here have added rows at its end.
+// If the list has changed here since, `out` stays the last image. It gets the rows that BOS was told and has removed.
 template <class Rows>
 void TellList(const BeneficiaryState& state, std::int64_t revision, std::string_view field, const Rows& theirs,
               const Rows& ours, Rows& out) {
-  const std::string at_bos = TextsOf(theirs);
-  for (Rows told = ours;; told.RemoveLast()) {
-    const Had had = HadAt(state, revision, field, at_bos, TextsOf(told));
-    if (had == Had::kOurs) out = told;
-    if (had != Had::kNeither || told.empty() || !told.rbegin()->legacy_id().empty()) return;
+  if (HadAt(state, revision, field, TextsOf(theirs), TextsOf(ours)) == Had::kOurs) {
+    out = ours;
+    return;
+  }
+  for (auto row = PlaceOf(ours, ""); row != ours.end(); ++row) {
+    if (!HadRowFromHere(state, revision, field, TextOf(*row))) continue;
+    const auto is_same = [&](const auto& other) { return TextOf(other) == TextOf(*row); };
+    if (std::none_of(theirs.begin(), theirs.end(), is_same)) *out.Add() = *row;
   }
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <optional>
 #include <unordered_set>
 
 #include "beneficiary/domain/internal/fields.h"
@@ -59,7 +60,20 @@ void NoteList(const std::string& field, const Rows& before, const ChangedHere* h
   const bool is_of_same_command = std::any_of(changes.begin(), changes.end(), [&](const ChangeHere& change) {
     return change.field() == field && change.here().after_revision() == here->after_revision();
   });
-  if (!is_of_same_command) Note(field, TextsOf(before), here, s);
+  if (is_of_same_command) return;
+  Note(field, TextsOf(before), here, s);
+  ChangeHere& noted = *s.mutable_changes_here()->rbegin();
+  for (auto row = PlaceOf(before, ""); row != before.end(); ++row) noted.add_rows_from_here(HashOf(TextOf(*row)));
+}
+
+// The first change of `field` after `revision`; nullptr if there is none. nullopt: it may have been dropped.
+std::optional<const ChangeHere*> NextChange(const State& s, std::int64_t revision, std::string_view field) {
+  const auto& changes = s.changes_here();
+  const auto is_later = [&](const ChangeHere& change) { return change.here().after_revision() >= revision; };
+  if (changes.size() >= kChangesMax && is_later(changes[0])) return std::nullopt;
+  const auto next = std::find_if(changes.begin(), changes.end(),
+                                 [&](const ChangeHere& change) { return is_later(change) && change.field() == field; });
+  return next == changes.end() ? nullptr : &*next;
 }
 
 }  // namespace
@@ -147,14 +161,17 @@ std::int64_t ChangedAt(const State& s, std::string_view field) {
 
 Had HadAt(const State& s, std::int64_t revision, std::string_view field, std::string_view theirs,
           std::string_view ours) {
-  const auto& changes = s.changes_here();
-  const auto is_later = [&](const ChangeHere& change) { return change.here().after_revision() >= revision; };
-  // The changes before these may have been dropped.
-  if (changes.size() >= kChangesMax && is_later(changes[0])) return Had::kNeither;
-  const auto next = std::find_if(changes.begin(), changes.end(),
-                                 [&](const ChangeHere& change) { return is_later(change) && change.field() == field; });
-  if (next == changes.end() || next->before_hash() == HashOf(ours)) return Had::kOurs;
-  return next->before_hash() == HashOf(theirs) ? Had::kTheirs : Had::kNeither;
+  const std::optional<const ChangeHere*> next = NextChange(s, revision, field);
+  if (!next) return Had::kNeither;
+  if (*next == nullptr || (*next)->before_hash() == HashOf(ours)) return Had::kOurs;
+  return (*next)->before_hash() == HashOf(theirs) ? Had::kTheirs : Had::kNeither;
+}
+
+bool HadRowFromHere(const State& s, std::int64_t revision, std::string_view field, std::string_view text) {
+  const ChangeHere* const next = NextChange(s, revision, field).value_or(nullptr);
+  if (next == nullptr) return false;
+  const auto& rows = next->rows_from_here();
+  return std::find(rows.begin(), rows.end(), HashOf(text)) != rows.end();
 }
 
 }  // namespace beneficiary::internal

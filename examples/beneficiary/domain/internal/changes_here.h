@@ -43,6 +43,9 @@ std::int64_t ChangedAt(const state::v1::BeneficiaryState& s, std::string_view fi
 enum class Had { kTheirs, kOurs, kNeither };
 Had HadAt(const state::v1::BeneficiaryState& s, std::int64_t revision, std::string_view field, std::string_view theirs,
           std::string_view ours);
+// Of a list that has changed here since the revision: whether it then had this row, which was added here.
+bool HadRowFromHere(const state::v1::BeneficiaryState& s, std::int64_t revision, std::string_view field,
+                    std::string_view text);
 
 }  // namespace beneficiary::internal
 

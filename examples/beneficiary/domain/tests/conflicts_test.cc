@@ -264,6 +264,16 @@ TEST(ConflictSpec, AnAliasThatBosRemovesGoesAlthoughOthersWereAddedHereSinceTheW
   EXPECT_EQ(aliases, (std::vector<std::string>{"a", "b", "later", "last"}));
 }
 
+TEST(ConflictSpec, AnAliasThatBosRemovesGoesAlthoughAnotherWasRemovedHereSinceTheWrite) {
+  BeneficiarySpec spec = AfterChangeHere(Make<commands::v1::AddAlias>("alias: 'written'"));
+  spec.When(Make<commands::v1::RemoveAlias>("alias: 'a'"));
+  spec.When(Make<commands::v1::AddAlias>("alias: 'later'"));
+  spec.When(CommittedAt(kChangedHereMs, Echo("written_parts: 'aliases'")));
+  std::vector<std::string> aliases;
+  for (const types::v1::Alias& row : spec.state().aliases()) aliases.push_back(row.alias());
+  EXPECT_EQ(aliases, (std::vector<std::string>{"b", "later"}));
+}
+
 // BOS keeps the row of a text that was taken away here and given again.
 TEST(ConflictSpec, WhatWasWrittenHasTheRowsOfBos) {
   BeneficiarySpec spec = AfterChangeHere(Make<AmendBeneficiary>("email_addresses {}"));

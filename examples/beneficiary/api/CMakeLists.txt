@@ -49,15 +49,17 @@ if(DAYBOOK_BUILD_TESTS)
       tests/limits_test.cc
       tests/overload_test.cc
       tests/reads_test.cc
+      tests/refusal_test.cc
       tests/stopped_model_test.cc
       tests/writes_test.cc
-    DEPS beneficiary::api beneficiary::service daybook::http_testing daybook::testing Boost::json)
+    DEPS beneficiary::api beneficiary::service beneficiary::write_back daybook::http_testing daybook::testing
+         Boost::json)
   daybook_test(beneficiary_grpc_test
     SOURCES
       tests/grpc_access_test.cc
       tests/grpc_overload_test.cc
       tests/grpc_test.cc
       tests/masked_values_test.cc
-    DEPS beneficiary::api beneficiary::api_proto beneficiary::service daybook::http_testing daybook::testing
-         Boost::json)
+    DEPS beneficiary::api beneficiary::api_proto beneficiary::service beneficiary::write_back daybook::http_testing
+         daybook::testing Boost::json)
 endif()

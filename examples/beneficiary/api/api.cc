@@ -30,6 +30,9 @@ constexpr std::size_t kCountedAtMost = 10'000;
 
 class BeneficiaryApi final : public app::Extension {
  public:
+  explicit BeneficiaryApi(StartRefusalFinder start_refusal_finder)
+      : start_refusal_finder_(std::move(start_refusal_finder)) {}
+
   absl::Status ReadSettings(const app::Settings&) override {
     options_.compat_instance = daybook::FlagValue(FLAGS_compat_instance);
     if (!options_.compat_instance.empty()) return absl::OkStatus();
@@ -38,6 +41,7 @@ class BeneficiaryApi final : public app::Extension {
   }
 
   absl::Status Start(app::Engine& engine, app::Host& host) override {
+    if (start_refusal_finder_ != nullptr) options_.find_refusal = start_refusal_finder_(engine, host);
     const auto queries = std::make_shared<const Queries>(engine.models());
     host.metrics().AddCallback("screening_reviews_waiting",
                                "Beneficiaries whose screening a person has to decide, counted up to 10000", {},
@@ -69,6 +73,7 @@ class BeneficiaryApi final : public app::Extension {
   }
 
  private:
+  const StartRefusalFinder start_refusal_finder_;
   Service::Options options_;
   std::unique_ptr<Service> service_;
   std::unique_ptr<GrpcApi> grpc_;
@@ -76,6 +81,8 @@ class BeneficiaryApi final : public app::Extension {
 
 }  // namespace
 
-std::unique_ptr<app::Extension> Api() { return std::make_unique<BeneficiaryApi>(); }
+std::unique_ptr<app::Extension> Api(StartRefusalFinder start_refusal_finder) {
+  return std::make_unique<BeneficiaryApi>(std::move(start_refusal_finder));
+}
 
 }  // namespace beneficiary::api

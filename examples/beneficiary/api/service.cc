@@ -12,6 +12,7 @@
 #include "daybook/app/conditions.h"
 #include "daybook/app/identifiers.h"
 #include "daybook/app/read_model_status.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 
@@ -239,6 +240,22 @@ absl::StatusOr<std::string> Service::Validation(const app::Caller& caller, std::
   const std::string client_id = found.ok() ? found->client_id : "";
   DAYBOOK_ASSIGN_OR_RETURN(Warnings allowed, IfAllowed(caller.readable, std::move(found), client_id));
   return std::move(allowed.json);
+}
+
+void Service::FindRefusal(const app::Caller& caller, std::string_view id, const LogPlaces& places,
+                          absl::Duration timeout, RefusalHandler done) {
+  if (options_.find_refusal == nullptr) {
+    return done(WithReason(
+        absl::UnimplementedError("This process does not know what BOS has refused. Ask the process beneficiary."),
+        "NOT_SERVED_HERE"));
+  }
+  const absl::Duration until = daybook::MonotonicNow() + timeout;
+  auto find = [this, caller, id = std::string(id), until, done = std::move(done)](const absl::Status& fresh) mutable {
+    const absl::Status shown = fresh.ok() ? Get(caller, id).status() : fresh;
+    if (!shown.ok()) return done(shown);
+    options_.find_refusal(api::CanonicalUuid(id).value_or(id), until - daybook::MonotonicNow(), std::move(done));
+  };
+  WhenFresh(DetailProjection::kName, places, timeout, std::move(find));
 }
 
 absl::StatusOr<ListPage> Service::AppendList(const app::Caller& caller, const ListRequest& request,

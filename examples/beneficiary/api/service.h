@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +15,7 @@
 #include "absl/time/time.h"
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/read_models/queries.h"
+#include "beneficiary/write_back/v1/write_back.pb.h"
 #include "daybook/app/caller.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/long_reads.h"
@@ -59,6 +61,11 @@ struct ShownDetail : Detail {
   std::string tag;
 };
 
+// Gets the change that BOS has refused and that waits for a person; nullopt: there is none.
+using RefusalHandler = absl::AnyInvocable<void(absl::StatusOr<std::optional<write_back::v1::Refusal>>)>;
+// Looks for it, as write_back::RefusalReader::Find does. `id` is canonical UUID text.
+using RefusalFinder = std::function<void(const std::string& id, absl::Duration timeout, RefusalHandler done)>;
+
 // What the edges have in common: every rule of a write or a read that is not one of their wire. The one way to the data
 // of a client, and what it tells or changes, it does for a caller.
 //
@@ -75,7 +82,8 @@ struct ShownDetail : Detail {
 class Service {
  public:
   struct Options {
-    std::string compat_instance;  // "" = the only BOS instance there is
+    std::string compat_instance;           // "" = the only BOS instance there is
+    RefusalFinder find_refusal = nullptr;  // null = this program cannot write back to BOS
   };
 
   // Reads and writes. The engine outlives it.
@@ -119,6 +127,11 @@ class Service {
   // no client: only callers who may read every client get it.
   absl::StatusOr<Operation> FindOperation(const daybook::app::Caller& caller, daybook::PartitionId partition,
                                           daybook::CommandId id);
+
+  // What BOS has refused of a beneficiary, for whom Get shows it once detail.v2 has reached `places`. Errors as
+  // WhenFresh, Get and Options::find_refusal; without that one, kUnimplemented (reason NOT_SERVED_HERE).
+  void FindRefusal(const daybook::app::Caller& caller, std::string_view id, const daybook::LogPlaces& places,
+                   absl::Duration timeout, RefusalHandler done);
 
   // The BOS instance that the compatibility endpoint serves; "" while there is none. kFailedPrecondition: there are
   // several, and none was chosen.

@@ -1,13 +1,27 @@
 // beneficiary: the whole service in one process, with BOS as its source.
+#include <functional>
+#include <memory>
+
 #include "beneficiary/capture/bos.h"
 #include "beneficiary/processes/beneficiary_app.h"
 #include "beneficiary/screening/add_screening.h"
 #include "beneficiary/write_back/add_write_back.h"
+#include "beneficiary/write_back/refusal_reader.h"
 #include "daybook/capture/capture.h"
 #include "daybook/topics/cluster.h"
 
+namespace {
+
+// Also without --write_back_address: the log may have refusals of an earlier run, or of another instance.
+beneficiary::RefusalFinder StartRefusalReader(daybook::app::Engine& engine, daybook::app::Host& host) {
+  using beneficiary::write_back::RefusalReader;
+  return std::bind_front(&RefusalReader::Find, &host.Keep(std::make_unique<RefusalReader>(engine)));
+}
+
+}  // namespace
+
 int main(int argc, char** argv) {
-  daybook::App app = beneficiary::BeneficiaryApp();
+  daybook::App app = beneficiary::BeneficiaryApp(StartRefusalReader);
   app.With(daybook::topics::Cluster());
   app.With(daybook::capture::Capture(beneficiary::Bos()));
   beneficiary::AddScreening(app);

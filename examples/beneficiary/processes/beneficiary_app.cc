@@ -14,7 +14,7 @@
 
 namespace beneficiary {
 
-daybook::App BeneficiaryApp() {
+daybook::App BeneficiaryApp(api::StartRefusalFinder start_refusal_finder) {
   daybook::App app(
       {.name = "beneficiary",
        .about = "Serves the beneficiaries of clients over REST and gRPC, in one process.",
@@ -30,7 +30,7 @@ daybook::App BeneficiaryApp() {
   app.Project<CompatProjection, Beneficiary, Client>().Replaces<CompatProjectionV1>();
   app.Project<ConflictProjection, Beneficiary>();
   app.Replaced("detail.v1");
-  app.With(api::Api());
+  app.With(api::Api(std::move(start_refusal_finder)));
   return app;
 }
 

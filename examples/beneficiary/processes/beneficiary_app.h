@@ -1,12 +1,14 @@
 #ifndef BENEFICIARY_PROCESSES_BENEFICIARY_APP_H_
 #define BENEFICIARY_PROCESSES_BENEFICIARY_APP_H_
 
+#include "beneficiary/api/api.h"
 #include "daybook/app/app.h"
 
 namespace beneficiary {
 
 // The service without its sources: aggregates, read models and API. Every process that has them gets them here.
-daybook::App BeneficiaryApp();
+// Only one that can write back to BOS has `start_refusal_finder`.
+daybook::App BeneficiaryApp(api::StartRefusalFinder start_refusal_finder = nullptr);
 
 }  // namespace beneficiary
 

@@ -4,7 +4,7 @@ if(NOT DAYBOOK_BUILD_API)
 endif()
 
 add_library(beneficiary_write_back STATIC add_write_back.cc bos_desk.cc change.cc history.cc html.cc queue.cc
-  queue_page.cc write_back.cc)
+  queue_page.cc refusal_reader.cc write_back.cc)
 add_library(beneficiary::write_back ALIAS beneficiary_write_back)
 target_link_libraries(beneficiary_write_back
   PUBLIC beneficiary::domain daybook::app daybook::http

@@ -13,13 +13,13 @@
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/domain/bos_image.h"
 #include "beneficiary/write_back/change.h"
+#include "beneficiary/write_back/refusal_reader.h"
 #include "beneficiary/write_back/write_back.h"
 #include "daybook/app/json_text.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/http/types.h"
-#include "daybook/process/process_aggregate.h"
 
 namespace beneficiary::write_back {
 
@@ -63,9 +63,8 @@ Queue::Processes ProcessesOf(daybook::app::Engine& engine) {
     return partition.ok() && parts[parts.size() == 1 ? 0 : partition->value()]->term() != 0;
   };
   const auto is_refused = [&engine](const std::string& beneficiary) {
-    const auto process = engine.executor<daybook::process::ProcessAggregate<WriteBack>>().Load(beneficiary);
-    v1::State state;
-    return process.ok() && state.ParseFromString(process->state.state()) && state.has_refused();
+    const auto refusal = LoadRefusal(engine, beneficiary);
+    return refusal.ok() && refusal->has_value();
   };
   const auto mark_of = [&engine](const std::string& beneficiary, const v1::Refusal& refusal) {
     const auto loaded = engine.executor<Beneficiary>().Load(beneficiary);

@@ -127,6 +127,8 @@ class WritesTest(unittest.TestCase):
                 self.assertEqual(have, want)
         with self.start_query("unknown", Authority(self.directory / "other")) as unknown:
             self.assert_unavailable(ask(unknown, "POST", CREATE, "unknown", {}, PAYEE), "command-service-away")
+        created = ask(query, "POST", CREATE, "refusal", WAIT, PAYEE)[1]["Location"]
+        self.assertEqual(ask(query, "GET", f"{created}/refusal")[0], 501)
         self.kill_under_writes(query)
         self.freeze()
         self.command.stop()

@@ -148,6 +148,8 @@ class WriteBackLiveTest(unittest.TestCase):
         refused = json.loads(self.service.admin("/write-back")[1])["refused"]
         self.assertEqual([(one["beneficiary"], one["reason"], one["parts"]) for one in refused],
                          [(beneficiary, "BREAKS_A_RULE", ["purpose_code"])])
+        self.assertEqual(self.ask("GET", f"{path}/refusal")["refusal"],
+                         {"reason": "BREAKS_A_RULE", "parts": ["purpose_code"], "changed_at": refused[0]["since"]})
         self.ask("PATCH", path, {"name": "Goes on"})
         self.until(lambda: self.sql("SELECT count(*) FROM beneficiaries_beneficiary WHERE name = 'Goes on'") == "1",
                    "the next change waits, too")

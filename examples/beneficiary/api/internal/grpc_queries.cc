@@ -1,3 +1,5 @@
+#include <google/protobuf/util/time_util.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <functional>
@@ -83,6 +85,12 @@ absl::StatusOr<ListRequest> ToListRequest(const v1::ListBeneficiariesRequest& re
   return list;
 }
 
+void FillRefusal(const write_back::v1::Refusal& refusal, v1::Refusal& out) {
+  out.set_reason(refusal.reason());
+  *out.mutable_parts() = refusal.parts();
+  *out.mutable_changed_at() = google::protobuf::util::TimeUtil::MicrosecondsToTimestamp(refusal.since_us());
+}
+
 class Queries : public v1::BeneficiaryQueries::CallbackService {
  public:
   Queries(::beneficiary::Service& service, GrpcOptions options) : service_(service), options_(std::move(options)) {}
@@ -138,6 +146,21 @@ class Queries : public v1::BeneficiaryQueries::CallbackService {
                          });
   }
 
+  ServerUnaryReactor* GetBeneficiaryRefusal(CallbackServerContext* context, const v1::GetBeneficiaryRequest* request,
+                                            v1::BeneficiaryRefusal* response) override {
+    return Admitted(options_, context, [&](rpc::UnaryCall call, const app::Caller& caller) {
+      const absl::StatusOr<daybook::LogPlaces> places = PlacesOf(request->consistency_token());
+      if (!places.ok()) return call.Finish(places.status(), kErrorDomain);
+      const absl::Duration wait = WaitOf(call);
+      auto answer = [response, call = std::move(call)](
+                        const absl::StatusOr<std::optional<write_back::v1::Refusal>>& found) mutable {
+        if (found.ok() && found->has_value()) FillRefusal(**found, *response->mutable_refusal());
+        call.Finish(found.status(), kErrorDomain);
+      };
+      service_.FindRefusal(caller, request->id(), *places, wait, std::move(answer));
+    });
+  }
+
   ServerUnaryReactor* ListRequirements(CallbackServerContext* context, const v1::ListRequirementsRequest* request,
                                        v1::ListRequirementsResponse* response) override {
     return Admitted(options_, context, [&](rpc::UnaryCall call, const app::Caller&) {  // no client's
@@ -173,17 +196,25 @@ class Queries : public v1::BeneficiaryQueries::CallbackService {
     if (missing > 0) context->AddTrailingMetadata("missing-changes", std::to_string(missing));
   }
 
+  absl::StatusOr<daybook::LogPlaces> PlacesOf(const std::string& token) const {
+    return service_.PlacesOf(std::vector<std::string_view>(token.empty() ? 0 : 1, token));
+  }
+
+  // How long a read may wait until it is fresh.
+  absl::Duration WaitOf(const rpc::UnaryCall& call) const {
+    const absl::Duration left = call.deadline() - daybook::ToAbslTime(options_.clock->Now());
+    return std::clamp(left, absl::ZeroDuration(), options_.freshness_wait);
+  }
+
   // Ends the call with what `read` gives, once `model` shows what the token asks for.
   ServerUnaryReactor* ReadWhenFresh(
       CallbackServerContext* context, std::string_view model, const std::string& token,
       std::function<absl::Status(const app::Caller&)> read,
       ::beneficiary::Service::ReadLength length = ::beneficiary::Service::ReadLength::kShort) {
     return Admitted(options_, context, [&](rpc::UnaryCall call, const app::Caller& caller) {
-      const std::vector<std::string_view> tokens(token.empty() ? 0 : 1, token);
-      const absl::StatusOr<daybook::LogPlaces> places = service_.PlacesOf(tokens);
+      const absl::StatusOr<daybook::LogPlaces> places = PlacesOf(token);
       if (!places.ok()) return call.Finish(places.status(), kErrorDomain);
-      const absl::Duration left = call.deadline() - daybook::ToAbslTime(options_.clock->Now());
-      const absl::Duration wait = std::clamp(left, absl::ZeroDuration(), options_.freshness_wait);
+      const absl::Duration wait = WaitOf(call);
       service_.WhenFresh(
           model, *places, wait,
           [caller, call = std::move(call), read = std::move(read)](const absl::Status& fresh) mutable {

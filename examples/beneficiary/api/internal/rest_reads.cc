@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -14,6 +15,7 @@
 #include "daybook/app/caller.h"
 #include "daybook/app/conditions.h"
 #include "daybook/app/identifiers.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -180,6 +182,33 @@ Answer GetValidation(const Service& service, const app::Caller& caller, const ht
   return http::Response(http::StatusCode::kOk, http::kJson, *std::move(warnings));
 }
 
+std::string RenderRefusal(const std::optional<write_back::v1::Refusal>& refusal) {
+  if (!refusal) return R"({"refusal":null})";
+  std::string out = R"({"refusal":{"reason":)";
+  AppendJsonString(refusal->reason(), LineSeparators::kRaw, out);
+  out.append(R"(,"parts":[)");
+  for (int i = 0; i < refusal->parts_size(); ++i) {
+    if (i > 0) out.push_back(',');
+    AppendJsonString(refusal->parts(i), LineSeparators::kRaw, out);
+  }
+  const std::string changed_at = daybook::FormatTimestamp(daybook::Timestamp::FromMicros(refusal->since_us()));
+  return absl::StrCat(out, R"(],"changed_at":")", changed_at, R"("}})");
+}
+
+void GetRefusal(const RestContext& context, const app::Caller& caller, const http::Request& request,
+                http::Responder responder) {
+  const absl::StatusOr<daybook::LogPlaces> token = TokenOf(context, request);
+  const absl::Status understood = token.ok() ? ReadQuery(request, {}).status() : token.status();
+  if (!understood.ok()) return SendAnswer(responder, request.path(), ProblemOfStatus(understood));
+  auto answer = [path = std::string(request.path()), responder = std::move(responder)](
+                    const absl::StatusOr<std::optional<write_back::v1::Refusal>>& found) mutable {
+    if (!found.ok()) return SendAnswer(responder, path, ProblemOfStatus(found.status()));
+    SendAnswer(responder, path, http::Response(http::StatusCode::kOk, http::kJson, RenderRefusal(*found)));
+  };
+  context.service.FindRefusal(caller, request.PathParam("id"), *token, context.options.freshness_wait,
+                              std::move(answer));
+}
+
 Answer GetOperation(Service& service, const app::Caller& caller, const http::Request& request) {
   if (const auto query = ReadQuery(request, {}); !query.ok()) return ProblemOfStatus(query.status());
   const std::optional<app::OperationId> id = app::OperationId::Parse(request.PathParam("operation_id"));
@@ -224,6 +253,10 @@ void AddReads(const SharedContext& context, std::vector<Route>& out) {
   add("/v1/beneficiaries/{id}", DetailProjection::kName, GetBeneficiary);
   add("/v1/beneficiaries/{id}/bank-accounts/{account_id}", DetailProjection::kName, GetBankAccount);
   add("/v1/beneficiaries/{id}/validation", DetailProjection::kName, GetValidation);
+  out.push_back({http::Method::kGet, "/v1/beneficiaries/{id}/refusal",
+                 [context](const app::Caller& caller, const http::Request& request, http::Responder responder) {
+                   GetRefusal(*context, caller, request, std::move(responder));
+                 }});
   // Operations come from the log itself, where a token can only name what is there.
   out.push_back({http::Method::kGet, "/v1/operations/{operation_id}",
                  [context](const app::Caller& caller, const http::Request& request, http::Responder responder) {

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +14,8 @@
 #include "beneficiary/api/rest.h"
 #include "beneficiary/api/service.h"
 #include "beneficiary/processes/beneficiary_app.h"
+#include "beneficiary/write_back/add_write_back.h"
+#include "beneficiary/write_back/refusal_reader.h"
 #include "daybook/http/server.h"
 #include "daybook/http/testing/client.h"
 
@@ -36,9 +39,12 @@ class ApiTest : public ::testing::Test {
   virtual daybook::app::EngineOptions Options() const { return {}; }
 
   void SetUp() override {
-    auto engine = BeneficiaryApp().Open(Options());
+    daybook::App app = BeneficiaryApp();
+    AddWriteBack(app);  // as without --write_back_address
+    auto engine = app.Open(Options());
     ASSERT_TRUE(engine.ok()) << engine.status();
     engine_ = *std::move(engine);
+    refusals_ = std::make_unique<write_back::RefusalReader>(*engine_);
     Serve({});
   }
 
@@ -51,6 +57,7 @@ class ApiTest : public ::testing::Test {
   void Serve(Service::Options options, const api::RestOptions& rest = {}) {
     client_.reset();
     server_.reset();
+    options.find_refusal = std::bind_front(&write_back::RefusalReader::Find, refusals_.get());
     service_ = std::make_unique<Service>(*engine_, std::move(options));
     daybook::http::ServerOptions server_options;
     server_options.address = "127.0.0.1:0";
@@ -106,6 +113,7 @@ class ApiTest : public ::testing::Test {
   }
 
   std::unique_ptr<daybook::app::Engine> engine_;
+  std::unique_ptr<write_back::RefusalReader> refusals_;
   std::unique_ptr<Service> service_;
   std::unique_ptr<daybook::http::Server> server_;
   std::unique_ptr<daybook::http::testing::Client> client_;

@@ -219,7 +219,7 @@ TEST_F(GrpcAccessTest, EveryMethodServesWhoMayHaveItsClient) {
 
 TEST_F(GrpcAccessTest, AnUnknownIdAndAnotherClientsAreTheSame) {
   const auto* queries = v1::GetBeneficiaryRequest::descriptor()->file()->FindServiceByName("BeneficiaryQueries");
-  for (const char* method : {"GetBeneficiary", "GetBeneficiaryValidation"}) {
+  for (const char* method : {"GetBeneficiary", "GetBeneficiaryValidation", "GetBeneficiaryRefusal"}) {
     v1::GetBeneficiaryRequest theirs;
     theirs.set_id(kId);
     v1::GetBeneficiaryRequest nobodys;

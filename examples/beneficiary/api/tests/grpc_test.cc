@@ -10,6 +10,7 @@
 #include "beneficiary/api/grpc_api.h"
 #include "beneficiary/api/identifiers.h"
 #include "beneficiary/api/tests/api_fixture.h"
+#include "beneficiary/api/tests/refusal_kit.h"
 #include "beneficiary/api/v1/commands.grpc.pb.h"
 #include "beneficiary/api/v1/queries.grpc.pb.h"
 #include "daybook/app/identifiers.h"
@@ -381,6 +382,27 @@ TEST_F(GrpcTest, OperationsRequirementsAndValidationAreTold) {
   v1::BeneficiaryValidation validation;
   ASSERT_TRUE(Call(*queries_, &Stub::GetBeneficiaryValidation, get, validation).ok());
   EXPECT_EQ(validation.warnings_size(), 0);
+}
+
+TEST_F(GrpcTest, WhatBosHasRefusedIsShown) {
+  using Stub = v1::BeneficiaryQueries::Stub;
+  v1::GetBeneficiaryRequest get;
+  get.set_id(CreateAcme().id());
+  v1::BeneficiaryRefusal shown;
+  ASSERT_TRUE(Call(*queries_, &Stub::GetBeneficiaryRefusal, get, shown).ok());
+  EXPECT_FALSE(shown.has_refusal());
+
+  StoreWriteBack(*engine_, get.id(), Refused("BREAKS_A_RULE", {"name", "address"}));
+  ASSERT_TRUE(Call(*queries_, &Stub::GetBeneficiaryRefusal, get, shown).ok());
+  EXPECT_EQ(shown.refusal().reason(), "BREAKS_A_RULE");
+  EXPECT_THAT(shown.refusal().parts(), ElementsAre("name", "address"));
+  EXPECT_EQ(shown.refusal().changed_at().seconds(), 1'767'323'045);
+  EXPECT_EQ(shown.refusal().changed_at().nanos(), 123'456'000);
+
+  StoreWriteBack(*engine_, get.id(), "\xff\xff");
+  EXPECT_FALSE(Call(*queries_, &Stub::GetBeneficiaryRefusal, get, shown).ok());
+  get.set_consistency_token("nonsense");
+  EXPECT_EQ(ReasonOf(Call(*queries_, &Stub::GetBeneficiaryRefusal, get, shown)), "CONSISTENCY_TOKEN_MALFORMED");
 }
 
 TEST_F(GrpcTest, ATokenIsHonouredWithinTheCallsDeadline) {

@@ -24,6 +24,7 @@ TEST_F(ReadsTest, AnUnknownBeneficiaryIs404AsAProblem) {
     EXPECT_EQ(At(reply.body, "/status"), "404");
     EXPECT_EQ(At(reply.body, "/instance"), "\"/v1/beneficiaries/" + id + "\"");
     EXPECT_EQ(Get("/v1/beneficiaries/" + id + "/validation").status, 404);
+    EXPECT_EQ(Get("/v1/beneficiaries/" + id + "/refusal").status, 404);
   }
   EXPECT_EQ(Get("/v1/operations/nonsense").status, 404);
   EXPECT_EQ(Get("/v1/operations/0-157402e8-078d-5764-bea8-198235e56fd6").status, 404);
@@ -61,8 +62,9 @@ TEST_F(ReadsTest, ABankAccountIsReadWithTheBeneficiarysTag) {
 TEST_F(ReadsTest, WhatIsForOneCallerIsForNoCache) {
   const std::string path = Create();
   for (const std::string& target :
-       {path, path + "/validation", std::string(kCollection), path + "x", std::string(kCollection) + "?limit=0",
-        "/client/beneficiaries?client_id=" + std::string(kClientId), std::string("/client/beneficiaries")}) {
+       {path, path + "/validation", path + "/refusal", std::string(kCollection), path + "x",
+        std::string(kCollection) + "?limit=0", "/client/beneficiaries?client_id=" + std::string(kClientId),
+        std::string("/client/beneficiaries")}) {
     const Reply reply = Get(target);
     EXPECT_EQ(reply.Header("Cache-Control"), "private, no-store") << target;
     EXPECT_EQ(reply.Header("Vary"), "*") << target;
@@ -77,8 +79,8 @@ TEST_F(ReadsTest, ATokenIsHonouredAndAStrangeOneRefused) {
   const daybook::app::ConsistencyToken here{"beneficiary", daybook::PartitionId(0), daybook::Position(1)};
   const daybook::app::ConsistencyToken ahead{"beneficiary", daybook::PartitionId(0), daybook::Position(999)};
   const daybook::app::ConsistencyToken other{"client", daybook::PartitionId(0), daybook::Position(1)};
-  for (const std::string& target :
-       {path, path + "/validation", std::string(kCollection), std::string("/client/beneficiaries?client_id=x")}) {
+  for (const std::string& target : {path, path + "/validation", path + "/refusal", std::string(kCollection),
+                                    std::string("/client/beneficiaries?client_id=x")}) {
     EXPECT_NE(Get(target, {{"Consistency-Token", here.Encode()}}).status, 400) << target;
     EXPECT_EQ(Get(target, {{"Consistency-Token", "nonsense"}}).status, 400) << target;
     EXPECT_EQ(Get(target, {{"Consistency-Token", other.Encode()}}).status, 400) << target;

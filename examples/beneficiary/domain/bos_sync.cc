@@ -519,7 +519,14 @@ Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::Un
     return daybook::Reject{
         daybook::Code::kFailedPrecondition, "CHANGED_SINCE", "What was to be undone has changed since.", {}};
   }
-  if (!s.has_bos_image()) return daybook::Emit(events::v1::BeneficiaryPurged());
+  if (!s.has_bos_image()) {
+    const bool is_whole = c.parts().empty() || std::count(c.parts().begin(), c.parts().end(), "client_id") > 0;
+    if (is_whole) return daybook::Emit(events::v1::BeneficiaryPurged());
+    return daybook::Reject{daybook::Code::kFailedPrecondition,
+                           "NOT_AT_BOS",
+                           "BOS does not have this beneficiary, so it can only be undone as a whole.",
+                           {}};
+  }
   // As if BOS had had these parts as they are here, and had changed them to what it has: no conflict.
   BosImage before = ImageForBos(s);
   if (!c.parts().empty()) {

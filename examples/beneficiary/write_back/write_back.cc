@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "beneficiary/commands/v1/commands.pb.h"
@@ -67,14 +68,18 @@ void TryAgain(const Answer& before, write_back::v1::State& state, Reaction& out)
   out.SetDeadline(kAsk, std::min(pause, kPauseMax));
 }
 
-// The parts that BOS has refused and nobody has accepted.
+// The parts that BOS has refused and nobody has accepted. Of a beneficiary that BOS does not have, these are all parts
+// or none, because an undo deletes it. Only its creation has the part `client_id`.
 std::vector<std::string> Undecided(const write_back::v1::State& state) {
   const std::set<absl::string_view> accepted = absl::StrSplit(state.accepted(), ',');
+  std::vector<std::string> all;
   std::vector<std::string> parts;
   for (const absl::string_view part : absl::StrSplit(state.set_aside(), ',', absl::SkipEmpty())) {
-    if (!accepted.contains(part)) parts.emplace_back(part.substr(0, part.find('=')));
+    all.emplace_back(part.substr(0, part.find('=')));
+    if (!accepted.contains(part)) parts.push_back(all.back());
   }
-  return parts;
+  const bool is_creation = absl::c_linear_search(all, "client_id");
+  return is_creation && !parts.empty() ? all : parts;
 }
 
 // After BOS has answered: a person is asked about what it refuses, and no more about what it has taken since.
@@ -91,6 +96,9 @@ void NoteRefusal(const Answer& answer, write_back::v1::State& state, Reaction& o
   } else if (state.has_refused() && parts.empty()) {
     state.clear_refused();
     out.CancelCall(WriteBack::kPerson);
+  } else if (state.has_refused() && !absl::c_equal(parts, state.refused().parts())) {
+    state.mutable_refused()->mutable_parts()->Assign(parts.begin(), parts.end());
+    out.Call(WriteBack::kPerson, state.refused());
   }
 }
 

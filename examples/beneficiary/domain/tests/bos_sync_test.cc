@@ -671,6 +671,8 @@ TEST(UndoSpec, WhatBosNeverHadIsGone) {
   BeneficiarySpec spec;
   spec.When(Make<commands::v1::RegisterBeneficiary>(
       "client_id: 'EBPCLI000042' details { name: 'Acme' type: ENTITY_TYPE_BUSINESS }"));
+  spec.When(Make<commands::v1::UndoHere>("parts: 'name'"))
+      .ThenRejected(daybook::Code::kFailedPrecondition, "NOT_AT_BOS");
   spec.When(commands::v1::UndoHere()).Then(BeneficiaryPurged()).ThenRetryIsUnchanged();
 }
 

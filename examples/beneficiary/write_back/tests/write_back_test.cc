@@ -162,6 +162,27 @@ TEST(WriteBackSpec, AnAcceptedDifferenceIsNoQuestionAgain) {
                  Asks("set_aside: 'name=1,aliases=2'"));
 }
 
+// An undo deletes such a beneficiary, so the person must not believe that it is about one part.
+TEST(WriteBackSpec, ABeneficiaryThatBosDoesNotHaveIsRefusedAsAWhole) {
+  Spec spec = Asked();
+  spec.WhenAnswered(kBos, Make<Answer>("result: RESULT_REFUSED reason: 'X' set_aside: 'name=1,client_id=2'"));
+  spec.WhenAnswered(kBos, Make<Answer>("result: RESULT_NOTHING set_aside: 'name=1,client_id=2'"));
+  spec.WhenAnswered(kPerson, Make<Decision>("what: WHAT_ACCEPT")).ThenNothing();
+  spec.When(kOne, DetailsAmended());
+  spec.WhenAnswered(kBos, Make<Answer>("result: RESULT_REFUSED reason: 'X' set_aside: 'name=3,client_id=2'"));
+  spec.ThenCalls(kPerson, Make<Refusal>("reason: 'X' since_us: 1 parts: 'name' parts: 'client_id'"), kBos,
+                 Asks("set_aside: 'name=3,client_id=2'"));
+}
+
+TEST(WriteBackSpec, APartThatBosHasTakenSinceIsNoQuestionAgain) {
+  Spec spec = Asked();
+  spec.WhenAnswered(kBos, Make<Answer>("result: RESULT_REFUSED reason: 'X' set_aside: 'name=1,aliases=2'"));
+  spec.WhenAnswered(kBos, Make<Answer>("result: RESULT_NOTHING set_aside: 'name=1,aliases=2'")).ThenNothing();
+  spec.When(kOne, DetailsAmended());
+  spec.WhenAnswered(kBos, Make<Answer>("result: RESULT_APPLIED revision: 7 set_aside: 'aliases=2'"));
+  spec.ThenCalls(kPerson, Make<Refusal>("reason: 'X' since_us: 1 parts: 'aliases'"));
+}
+
 TEST(WriteBackSpec, APersonIsAskedAgainAfterALongTime) {
   const daybook::Reject late{daybook::Code::kFailedPrecondition, "NO_ANSWER_IN_TIME", "", {}};
   Refused()

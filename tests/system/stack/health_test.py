@@ -53,16 +53,16 @@ class Cell:
         self.busy, self.options = busy, options
 
 
-def of_service(name, full, slow, busy=False):
+def of_service(name, full, slow):
     silent = f"Daybook has not followed BOS for .*: the {name} does not answer.* Do: Start"
     unready = f"Daybook has not followed BOS for .*: the {name} is not ready"
     return {
         "killed": Cell(parts.killed, "ProcessDown", name, "^0 ", silent),
         "stopped": Cell(parts.stopped, "ProcessDown", name, "^0 ", silent),
         "disk full": Cell(parts.disk_full, "NotReady", name, f"^503 .*({full})", f"{unready}.* Do: .*restart it",
-                          busy=busy),
+                          busy=True),
         "behind": Cell(parts.too_slow, "DoesNotFollow", name, "^503 .*FALLEN_BEHIND",
-                       f"{unready}.*FALLEN_BEHIND.* Do: Wait", busy=busy, **slow),
+                       f"{unready}.*FALLEN_BEHIND.* Do: Wait", busy=True, **slow),
     }
 
 
@@ -96,7 +96,7 @@ MATRIX = {
         "disk full": Cell(parts.disk_full, "DoesNotFollow", "gateway", brokers["killed"].readyz,
                           brokers["killed"].sentence),
     },
-    "gateway": of_service("gateway", "No space left", SLOW_PROCESS, busy=True),
+    "gateway": of_service("gateway", "No space left", SLOW_PROCESS),
     "command service": of_service("command service", "No space left|PARTITION_POISONED", SLOW_PROCESS),
     "query service": of_service("query service", "No space left", SLOW_QUERIES),
 }

@@ -7,6 +7,9 @@ import threading
 from stack import process, web
 
 QUIET, BUSY = 25, 400  # transactions a second
+# Quiet times have only changes of one beneficiary. A change of a bank concerns ever more of them as BOS grows, so with
+# all kinds of changes, the load would rise for as long as the test runs, until a slow machine could not catch up.
+QUIET_OPERATIONS = "edit,edit_address,edit_account,edit_aliases,edit_emails,screen"
 
 
 class Traffic:
@@ -46,7 +49,8 @@ class Traffic:
         while not self._ending.is_set():
             rate = self._rate
             argv, environment = self._bos.manage_command(
-                "change", "--count=100000", f"--rate={rate}", "--writers=2", f"--seed={self._rng.randrange(1 << 30)}")
+                "change", "--count=100000", f"--rate={rate}", "--writers=2", f"--seed={self._rng.randrange(1 << 30)}",
+                f"--only={QUIET_OPERATIONS if rate == QUIET else ''}")
             with process.start(argv, os.devnull, attached=True, env=environment) as child:  # ends with this test
                 while child.poll() is None and rate == self._rate and not self._ending.wait(0.2):
                     pass

@@ -516,7 +516,9 @@ void KafkaConsumer::TakeError(const rd_kafka_message_t& message) {
 // A broker says that it does not know a partition: it is gone, or the broker has just started.
 void KafkaConsumer::LookForMissing() {
   const Start missing = *std::exchange(missing_, std::nullopt);
-  const absl::StatusOr<std::int32_t> count = AskCount(missing.partition.topic, {&missing, 1}, kCheckTimeout);
+  // It was there when it was assigned, even if nothing has been read of it.
+  const absl::StatusOr<std::int32_t> count = AskKnownPartitionCount(
+      client_->get(), missing.partition.topic, missing.partition.partition.value() + 1, kCheckTimeout);
   const bool is_gone =
       absl::IsNotFound(count.status()) || (count.ok() && *count <= missing.partition.partition.value());
   if (is_gone) {

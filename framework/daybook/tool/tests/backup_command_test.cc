@@ -174,7 +174,7 @@ TEST_F(BackupCommandTest, DamagedDataDoesNotTakeThePlaceOfASoundBackup) {
   const fs::path last = FindBackup(backups_)->path;
   int refused = 0;
   for (const auto& entry : fs::recursive_directory_iterator(data_)) {
-    const fs::path file = entry.path();
+    const fs::path& file = entry.path();
     if (file.extension() != ".sst" || fs::exists(last / file.lexically_relative(data_))) continue;
     Flip(file);
     const std::string answer(Backup().message());

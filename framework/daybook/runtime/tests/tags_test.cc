@@ -113,9 +113,11 @@ TEST_F(TagsTest, AStoreWithoutTagsTakesNoEventThatHasSome) {
   class Without final : public PassingStore {
    public:
     using PassingStore::PassingStore;
+    // NOLINTBEGIN(bugprone-parent-virtual-call): the defaults are what a store without tags does
     absl::StatusOr<Position> FindTag(std::string_view tag) override { return EventStore::FindTag(tag); }
     absl::Status AddTags(const store::TagPositions& tags) override { return EventStore::AddTags(tags); }
     absl::Status CheckTags() const override { return EventStore::CheckTags(); }
+    // NOLINTEND(bugprone-parent-virtual-call)
   };
   Without without(*store_);
   auto partition = Partition::Start(Options(), without);

@@ -90,7 +90,8 @@ std::string NewReplicatedTopic(bus::Bus& bus, const std::map<std::string, std::s
   const std::string topic = UniqueName("topic");
   const absl::Status made = bus.admin().CreateTopic(
       {.topic = topic, .partitions = partitions, .replication = 3, .config = all}, kBrokerLimit);
-  EXPECT_TRUE(made.ok()) << made;
+  // If the answer of a slow broker comes too late, the request is repeated and finds its own topic.
+  EXPECT_TRUE(made.ok() || absl::IsAlreadyExists(made)) << made;
   return topic;
 }
 

@@ -128,7 +128,7 @@ class Service {
   absl::StatusOr<Operation> FindOperation(const daybook::app::Caller& caller, daybook::PartitionId partition,
                                           daybook::CommandId id);
 
-  // What BOS has refused of a beneficiary, for whom Get shows it once detail.v2 has reached `places`. Errors as
+  // What BOS has refused of a beneficiary. It waits for `places`, and allows the same callers as Get. Errors as
   // WhenFresh, Get and Options::find_refusal; without that one, kUnimplemented (reason NOT_SERVED_HERE).
   void FindRefusal(const daybook::app::Caller& caller, std::string_view id, const daybook::LogPlaces& places,
                    absl::Duration timeout, RefusalHandler done);

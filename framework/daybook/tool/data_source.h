@@ -56,7 +56,7 @@ class DataSource {
 };
 
 // An event log, to read. With `faults`, damage that leaves something to read is added there. kDataLoss also if the
-// folder holds no log any more.
+// folder has lost its log.
 absl::StatusOr<std::unique_ptr<store::RocksEventReader>> OpenLog(const std::filesystem::path& folder,
                                                                  std::vector<absl::Status>* faults = nullptr);
 // The same for all logs of a source.

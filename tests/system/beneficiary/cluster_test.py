@@ -65,7 +65,7 @@ class ClusterTest(unittest.TestCase):
                 time.sleep(0.1)
 
     def delete_over_grpc(self) -> set[str]:
-        """Some beneficiaries through each instance, whoever decides them. Returns their names."""
+        """Some beneficiaries through each instance, whichever is the owner. Returns their names."""
         chosen = beneficiaries(self.services[0])[:10 * INSTANCES]
         for service, one in zip(itertools.cycle(self.services), chosen):
             request = field(1, one["id"]) + field(2, field(2, '"1"'))

@@ -1,6 +1,7 @@
 """PostgreSQL 15 on loopback, set up for logical decoding. Its only user is bos, without a password: nothing but this
 machine reaches it, and nothing in it is real."""
 
+import contextlib
 import hashlib
 import os
 import pathlib
@@ -98,13 +99,27 @@ class Postgres(Component):
 
         psql leaves out of a text what is no character to it (U+10FFFF, say): ask for hex where that matters.
         """
-        done = subprocess.run(
-            [BINARIES / "psql", "-h", HOST, "-p", str(self.port), "-U", USER, "-d", database, "-v", "ON_ERROR_STOP=1",
-             "-X", "-q", "-A", "-t", "-f", "-"], input=text, capture_output=True, encoding="utf-8", check=False,
-            env={**os.environ, "PGCLIENTENCODING": "UTF8"})
+        done = subprocess.run(self._psql(database), input=text, capture_output=True, encoding="utf-8", check=False,
+                              env={**os.environ, "PGCLIENTENCODING": "UTF8"})
         if done.returncode != 0:
             raise Problem(f"SQL failed in {database}: {done.stderr.strip()}", f"See also {self.log}.")
         return done.stdout
+
+    @contextlib.contextmanager
+    def session(self, database):
+        """A function that runs statements in one session, and waits for them. A transaction can stay open meanwhile."""
+        with subprocess.Popen(self._psql(database), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                              encoding="utf-8") as psql:
+            def run(text):
+                print(f"{text};\n\\echo done", file=psql.stdin, flush=True)
+                if "done\n" not in iter(psql.stdout.readline, ""):
+                    raise Problem(f"SQL failed in {database}: {text}", f"See {self.log}.")
+
+            yield run
+
+    def _psql(self, database):
+        return [BINARIES / "psql", "-h", HOST, "-p", str(self.port), "-U", USER, "-d", database,
+                "-v", "ON_ERROR_STOP=1", "-X", "-q", "-A", "-t", "-f", "-"]
 
     def ensure_database(self, name):
         if not self.sql(f"SELECT 1 FROM pg_database WHERE datname = '{name}'").strip():

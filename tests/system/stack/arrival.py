@@ -7,6 +7,7 @@ import time
 import uuid
 
 from stack import records
+from stack.base import wait_until
 
 ALL = r"^(__debezium-heartbeat\.)?bos.*"
 
@@ -22,6 +23,17 @@ def everything(stack, source, seconds=120):
         seen = len(messages)
         if time.monotonic() > deadline:
             raise AssertionError(f"the marker did not arrive in {seconds} s")
+
+
+def end_of(stack, source, transaction, seconds=120):
+    """Waits for the END of a transaction. Unlike `everything`, it writes nothing to the database."""
+    def has_ended():
+        read = records.read(["--bootstrap", stack.kafka.bootstrap, f"{source.prefix}.transaction"])
+        values = (json.loads(record["value"]) for record in read)
+        return any(value["status"] == "END" and value["id"].startswith(f"{transaction}:") for value in values)
+
+    if not wait_until(has_ended, seconds):
+        raise AssertionError(f"transaction {transaction} did not end in {seconds} s")
 
 
 def content_of(record):

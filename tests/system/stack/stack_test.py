@@ -186,6 +186,21 @@ class StackTest(unittest.TestCase):
         arrival.everything(self.stack, source)
         self.assert_topics_hold_the_database(source)
 
+    def test_a_transaction_that_is_open_while_the_connector_stops_arrives_whole(self):
+        """The connector's position is the end of a commit. The next change in the log has the same number."""
+        source = self.stack.sources[0]
+        rename = "UPDATE clients_client SET name = '{}' WHERE client_ref = 'EBPCLI00000{}'".format
+        with self.stack.postgres.session(source.database) as long_one:
+            long_one(f"BEGIN; {rename('before the commit', 1)}")
+            short = self.stack.postgres.sql(f"{rename('committed', 2)} RETURNING txid_current()", source.database)
+            long_one(f"{rename('right after the commit', 3)}; {rename('last', 4)}")
+            arrival.end_of(self.stack, source, int(short))
+            self.stack.connect.stop()
+            long_one("COMMIT")
+        self.stack.connect.start()
+        arrival.everything(self.stack, source)
+        self.assert_topics_hold_the_database(source)
+
     def test_starting_over_reads_everything_again(self):
         source = self.stack.sources[1]
         topic = f"{source.prefix}.public.clients_client"

@@ -156,5 +156,5 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $value }} settings of the connector of {{ $labels.bos }} are not as the gateway needs them"
-          do: "The gateway's log and /status name each setting and its value."
+          do: "The gateway's log names each setting and its value, or the version of Debezium to upgrade to."
           runbook_url: docs/how-to/monitor.md#connectorsettings

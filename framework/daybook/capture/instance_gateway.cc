@@ -80,6 +80,7 @@ absl::StatusOr<std::unique_ptr<InstanceGateway>> InstanceGateway::Open(InstanceG
   engine.role = options.role;
   engine.dead_letters = options.dead_letters;
   engine.replay_topic = options.replay_topic;
+  engine.checks_connector_version = options.checks_connector_version;
   engine.describe = database.describe;
   DAYBOOK_ASSIGN_OR_RETURN(impl->gateway, cdc::Gateway::Open(std::move(engine), kv, sink));
   return std::unique_ptr<InstanceGateway>(new InstanceGateway(std::move(impl)));

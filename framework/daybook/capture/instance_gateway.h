@@ -27,6 +27,7 @@ struct InstanceGatewayOptions {
   cdc::Role role = cdc::Role::kActive;
   cdc::GatewayOptions::DeadLetters dead_letters = cdc::GatewayOptions::DeadLetters::kDirectory;
   std::string replay_topic;
+  bool checks_connector_version = false;
 };
 
 // How far an ingestion is; given to the caller's progress function.

@@ -75,6 +75,7 @@ struct Envelope {
   std::string table_name;
   std::string snapshot;
   std::string connector;
+  std::string version;
   std::string database;
   std::optional<std::uint64_t> lsn;
   std::optional<std::uint64_t> committed_before;
@@ -220,6 +221,8 @@ absl::Status ChangeParser::Impl::ReadSource(json::value value) {
       if (field.value().get_string().get(text) == simdjson::SUCCESS) envelope.table_name = std::string(text);
     } else if (name == "connector") {
       if (field.value().get_string().get(text) == simdjson::SUCCESS) envelope.connector = std::string(text);
+    } else if (name == "version") {
+      if (field.value().get_string().get(text) == simdjson::SUCCESS) envelope.version = std::string(text);
     } else if (name == "db") {
       if (field.value().get_string().get(text) == simdjson::SUCCESS) envelope.database = std::string(text);
     } else if (name == "sequence") {
@@ -338,6 +341,8 @@ absl::Status ChangeParser::Impl::ReadCloudEventMember(json::field& field, int ta
   } else if (name == "iodebeziumtable") {
     if (field.value().get_string().get(text) == simdjson::SUCCESS) envelope.table_name = std::string(text);
     envelope.has_source = true;
+  } else if (name == "iodebeziumversion") {
+    if (field.value().get_string().get(text) == simdjson::SUCCESS) envelope.version = std::string(text);
   } else if (name == "iodebeziumdb") {
     if (field.value().get_string().get(text) == simdjson::SUCCESS) envelope.database = std::string(text);
   } else if (name == "iodebeziumsequence") {
@@ -562,6 +567,7 @@ absl::Status ChangeParser::Impl::ParseTombstone(const Record& record, Change& ch
 absl::Status ChangeParser::Impl::Finish(const Record& record, Change& change) {
   change.source_time_us = envelope.time_us ? *envelope.time_us : envelope.time_ms.value_or(0) * 1000;
   change.database = envelope.database;
+  change.connector_version = envelope.version;
   if (envelope.transaction) {
     change.mark = TransactionMark{TransactionNumber(*envelope.transaction), envelope.collection_order};
   }
@@ -654,6 +660,7 @@ absl::Status ChangeParser::Parse(const Record& record, Change& change) {
   change.mark.reset();
   change.source_time_us = 0;
   change.database.clear();
+  change.connector_version.clear();
   change.snapshot = SnapshotPhase::kNone;
   change.new_key.reset();
   change.old_key.reset();

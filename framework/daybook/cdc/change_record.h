@@ -74,7 +74,8 @@ struct Change {
   // kRow, where the last transaction ended that was committed before this one. Transactions overlap, so that of two
   // changes this tells, before the lsn, which one is the later.
   std::optional<std::uint64_t> committed_before;
-  std::string database;  // kRow and kTruncate: that it was read from; "" = absent
+  std::string database;           // kRow and kTruncate: that it was read from; "" = absent
+  std::string connector_version;  // kRow and kTruncate: "3.7.1.Final"; "" = absent
 };
 
 struct ChangeParserOptions {

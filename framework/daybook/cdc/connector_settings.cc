@@ -4,10 +4,13 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <set>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -150,6 +153,15 @@ std::vector<std::string> TablesLeftOut(const Catalog& catalog, const ConnectorCo
   return missing;
 }
 
+std::optional<std::pair<int, int>> MajorAndMinor(std::string_view version) {
+  const std::vector<absl::string_view> parts = absl::StrSplit(ToAbsl(version), absl::MaxSplits('.', 2));
+  std::pair<int, int> numbers;
+  if (parts.size() < 2 || !absl::SimpleAtoi(parts[0], &numbers.first) || !absl::SimpleAtoi(parts[1], &numbers.second)) {
+    return std::nullopt;
+  }
+  return numbers;
+}
+
 }  // namespace
 
 std::span<const ConnectorSetting> ConnectorSettings() { return kSettings; }
@@ -192,6 +204,11 @@ std::vector<SettingProblem> CheckRecord(const Catalog& catalog, const Record& re
     problems.push_back(ProblemWith(is_json || !record.key ? "message.key.columns" : kKeyConverter));
   }
   return problems;
+}
+
+bool CanLoseChanges(std::string_view connector_version) {
+  const auto version = MajorAndMinor(connector_version);
+  return version && version < MajorAndMinor(kFirstSafeConnectorVersion);
 }
 
 std::vector<std::string> LeftToTheWorker(const ConnectorConfiguration& configuration) {

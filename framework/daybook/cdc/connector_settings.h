@@ -38,6 +38,13 @@ struct SettingProblem {
 // Thread safety: pure functions. Parses the record once more: for the first records of a topic, not for all.
 std::vector<SettingProblem> CheckRecord(const Catalog& catalog, const Record& record);
 
+// The first release of Debezium that resumes without losing changes. Earlier ones can skip the beginning of a
+// transaction that was open when they stopped. They count only what they send, so no record shows the loss.
+inline constexpr std::string_view kFirstSafeConnectorVersion = "3.7.0";
+
+// Whether a version such as "3.2.3.Final" is earlier than that. False if it is not a version.
+bool CanLoseChanges(std::string_view connector_version);
+
 // A connector's settings by name, as Kafka Connect's GET /connectors/NAME/config shows them.
 using ConnectorConfiguration = std::map<std::string, std::string>;
 

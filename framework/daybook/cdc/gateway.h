@@ -74,6 +74,8 @@ struct GatewayOptions {
   // Of the letters that other gateways published and whose records are still to be read, how many are remembered, by
   // their id: the records of those before them are published as letters again.
   std::size_t letters_seen_max = 100'000;
+  // Whether a connector that can lose changes counts as a setting problem. Off for recordings: no upgrade changes them.
+  bool checks_connector_version = false;
 };
 
 // What the gateway counted since it was opened, and gauges of its state.

@@ -79,6 +79,7 @@ absl::Status Gateway::Impl::Handle(const Record& record) {
       if (change.operation == Operation::kDelete) place.deleted_key = Hash64(*record.key);
       NoteDatabase(change);
       CheckSettings(record, change);
+      CheckConnectorVersion(change);
       return ApplyRow(change);
   }
   return absl::OkStatus();
@@ -109,6 +110,25 @@ void Gateway::Impl::CheckSettings(const Record& record, const Change& c) {
          {"topic", std::string(record.topic)},
          {"setting", problem.setting},
          {"what", problem.what}});
+  }
+  count.setting_problems = setting_problems.size();
+}
+
+// The newest change decides, because the topics still hold records from before an upgrade.
+void Gateway::Impl::CheckConnectorVersion(const Change& c) {
+  if (!options.checks_connector_version || replayed || c.source_time_us < newest_source_time_us) return;
+  if (c.connector_version == connector_version) return;
+  connector_version = c.connector_version;
+  if (CanLoseChanges(connector_version)) {
+    setting_problems.emplace("version");
+    Log(LogLevel::kWarning,
+        "this version of Debezium can lose changes when it restarts: upgrade it, then take a snapshot",
+        {{"gateway", options.name},
+         {"version", connector_version},
+         {"needed", std::string(kFirstSafeConnectorVersion)}});
+  } else if (setting_problems.erase("version") > 0) {
+    Log(LogLevel::kInfo, "the newest changes come from an upgraded Debezium",
+        {{"gateway", options.name}, {"version", connector_version}});
   }
   count.setting_problems = setting_problems.size();
 }

@@ -99,6 +99,7 @@ absl::Status LiveInputs::OpenLane(const Source& source, TopicPublisher* publishe
   gateway.instance = source.instance;
   gateway.clock = options_.clock;
   gateway.replay_topic = ReplayTopic(source);
+  gateway.checks_connector_version = true;
   cdc::CommandSink* sink = options_.sink;
   if (publisher != nullptr) {
     gateway.role = cdc::Role::kStandby;

@@ -90,6 +90,32 @@ TEST_F(ConnectorSettingsTest, TheGatewayChecksTheFirstRecordsOfEachTopic) {
   EXPECT_EQ(counters().setting_problems, 2u);
 }
 
+TEST_F(ConnectorSettingsTest, VersionsAreComparedAsNumbers) {
+  for (const char* version : {"1.9.7.Final", "2.10.0.Final", "3.2.3.Final", "3.6.4.Final-redhat-00001"}) {
+    EXPECT_TRUE(CanLoseChanges(version)) << version;
+  }
+  for (const char* version : {"3.7.0.Final", "3.10.0.Final", "4.0.0.Final", "", "3", "nightly"}) {
+    EXPECT_FALSE(CanLoseChanges(version)) << version;
+  }
+}
+
+TEST_F(ConnectorSettingsTest, AConnectorThatCanLoseChangesIsAProblemUntilItIsUpgraded) {
+  const auto from = [this](const std::string& version, int time_ms) {
+    return make_.Raw("bos.public.owner", "{\"id\":1}",
+                     absl::StrCat(R"({"after":{"id":1,"name":"Ann"},"op":"r","source":{"version":")", version,
+                                  R"(","schema":"public","table":"owner","snapshot":"true","ts_ms":)", time_ms, "}}"));
+  };
+  options_.checks_connector_version = true;
+  EXPECT_EQ(Ingest({from("3.2.3.Final", 10)}), absl::OkStatus());
+  EXPECT_EQ(counters().setting_problems, 1u);
+  EXPECT_EQ(Ingest({from("3.7.1.Final", 20)}), absl::OkStatus());
+  EXPECT_EQ(counters().setting_problems, 0u);
+  EXPECT_EQ(Ingest({from("3.2.3.Final", 15)}), absl::OkStatus());  // of a partition that is read later
+  EXPECT_EQ(counters().setting_problems, 0u);
+  EXPECT_EQ(Ingest({from("3.2.3.Final", 30)}), absl::OkStatus());
+  EXPECT_EQ(counters().setting_problems, 1u);
+}
+
 TEST_F(ConnectorSettingsTest, ADatabaseOfAnotherNameIsNoticedAlsoAfterARestart) {
   const auto from = [this](const std::string& database) {
     return make_.Raw("bos.public.owner", "{\"id\":1}",

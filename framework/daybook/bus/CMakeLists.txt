@@ -2,12 +2,12 @@
 daybook_module(bus
   HEADERS admin.h bus.h command_record.h consumer.h dead_letter.h dead_letter_box.h dead_letter_mark.h
           dead_letter_replay.h dead_letter_topics.h dead_letter_writer.h event_record.h kept_topic.h membership.h
-          memory/memory_bus.h producer.h record.h send_and_wait.h transaction.h
+          memory/memory_bus.h new_topic.h producer.h record.h send_and_wait.h transaction.h
   SOURCES admin.cc command_record.cc dead_letter.cc dead_letter_mark.cc dead_letter_replay.cc dead_letter_topics.cc
           dead_letter_writer.cc event_record.cc internal/record_context.cc internal/sending.cc kept_topic.cc
           memory/internal/broker.cc memory/internal/groups.cc
           memory/internal/memory_consumer.cc memory/internal/memory_producer.cc memory/internal/topics.cc
-          memory/memory_bus.cc record.cc send_and_wait.cc tail.cc transaction.cc
+          memory/memory_bus.cc new_topic.cc record.cc send_and_wait.cc tail.cc transaction.cc
   PUBLIC daybook::base daybook::cloudevents daybook::store absl::any_invocable
   PRIVATE absl::str_format absl::synchronization)
 
@@ -37,6 +37,7 @@ daybook_module(kafka
   PRIVATE Boost::json RdKafka::rdkafka Threads::Threads absl::synchronization)
 
 if(DAYBOOK_BUILD_TESTS)
+  daybook_test(bus_admin_test SOURCES tests/admin_test.cc DEPS daybook::bus)
   daybook_test(command_record_test SOURCES tests/command_record_test.cc DEPS daybook::bus)
   daybook_test(memory_bus_test SOURCES tests/memory_contract_test.cc DEPS daybook::testing_bus)
   daybook_test(dead_letter_test

@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/new_topic.h"
 
 namespace daybook::bus {
 namespace {
@@ -28,7 +29,7 @@ absl::Status EnsureTopics(Admin& admin, std::span<const TopicSpec> specs, absl::
     const absl::Status created = admin.CreateTopic(spec, timeout);
     if (created.ok()) continue;
     if (!absl::IsAlreadyExists(created)) return Annotate(created, "topic " + spec.topic);
-    DAYBOOK_ASSIGN_OR_RETURN(const TopicSpec present, admin.DescribeTopic(spec.topic, timeout));
+    DAYBOOK_ASSIGN_OR_RETURN(const TopicSpec present, DescribeNewTopic(admin, spec.topic, timeout));
     AppendDifferences(spec, present, differences);
   }
   if (differences.empty()) return absl::OkStatus();

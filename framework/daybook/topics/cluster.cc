@@ -17,6 +17,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/kafka/kafka_bus.h"
+#include "daybook/bus/new_topic.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/instance_copy.h"
 #include "daybook/cluster/journal_topic.h"
@@ -130,7 +131,7 @@ absl::StatusOr<std::size_t> EnsureJournal(bus::Admin& admin, const std::string& 
   const bus::TopicSpec made = cluster::JournalTopic(topic, wanted, static_cast<std::int16_t>(replication));
   const absl::Status created = admin.CreateTopic(made, kTopicTimeout);
   if (!created.ok() && !absl::IsAlreadyExists(created)) return created;
-  DAYBOOK_ASSIGN_OR_RETURN(const bus::TopicSpec found, admin.DescribeTopic(topic, kTopicTimeout));
+  DAYBOOK_ASSIGN_OR_RETURN(const bus::TopicSpec found, bus::DescribeNewTopic(admin, topic, kTopicTimeout));
   if (partitions > 1 && found.partitions != wanted) {
     return absl::FailedPreconditionError(absl::StrCat("the topic ", topic, " has ", found.partitions,
                                                       " partitions, and --partitions says ", partitions,

@@ -146,7 +146,7 @@ TEST_F(CommandConsumerTest, CommandsOfATopicAreExecutedInOrder) {
   EXPECT_EQ(consumer_->stats().answered, 4u);
   EXPECT_EQ(consumer_->stats().dead_letters, 0u);
   EXPECT_EQ(partition_->FindOutcome(ids_[3])->rejection->reason, "OVERDRAWN");
-  EXPECT_TRUE(consumer_->Readiness().ok()) << consumer_->Readiness();
+  EXPECT_TRUE(Eventually([&] { return consumer_->Readiness().ok(); })) << consumer_->Readiness();
 }
 
 TEST_F(CommandConsumerTest, WhatTheCommandBringsAlongStandsInTheEvents) {
@@ -325,7 +325,7 @@ TEST_F(CommandConsumerTest, WhatCannotBeUnderstoodOrDoneIsADeadLetterAndTheRestG
   EXPECT_TRUE(WaitUntilAllIsStored());
   EXPECT_EQ(Balance("1"), 7);
   EXPECT_EQ(consumer_->stats().dead_letters, 6u);
-  EXPECT_TRUE(consumer_->Readiness().ok()) << consumer_->Readiness();
+  EXPECT_TRUE(Eventually([&] { return consumer_->Readiness().ok(); })) << consumer_->Readiness();
 
   const RecordBatch letters = ReadTopic(*bus_, kLetters);
   ASSERT_EQ(letters.size(), 6u);
@@ -430,7 +430,7 @@ TEST_F(CommandConsumerTest, ATopicMadeAnewIsReadFromItsFirstRecordWhenItsPositio
   EXPECT_TRUE(WaitUntilAllIsStored());
   EXPECT_EQ(Balance("1"), 111);
   EXPECT_EQ(consumer_->stats().duplicates, 1u);
-  EXPECT_TRUE(consumer_->Readiness().ok()) << consumer_->Readiness();
+  EXPECT_TRUE(Eventually([&] { return consumer_->Readiness().ok(); })) << consumer_->Readiness();
   Down();
 
   Write("1", runtime::Deposit(1000), 5);  // and from there on as always

@@ -43,7 +43,7 @@ STYLE = """
 @media (prefers-color-scheme: dark) { :root { --ink: #e6e9ee; --soft: #9aa3b0; --line: #38404c; --page: #14181d;
   --bar: #5f6c7d; --ours: #2fb58e; } }
 body { font: 15px/1.5 system-ui, sans-serif; color: var(--ink); background: var(--page); margin: 2rem auto;
-  max-width: 62rem; padding: 0 1rem; }
+  max-width: 68rem; padding: 0 1rem; }
 h1 { font-size: 1.5rem; } h2 { font-size: 1.1rem; margin-top: 2.2rem; }
 p, figcaption { color: var(--soft); } figure { margin: .6rem 0; overflow-x: auto; }
 svg { width: 100%; min-width: 40rem; height: auto; } svg text { fill: var(--ink); font-size: 13px; }

@@ -51,7 +51,7 @@ constexpr Field kFields[] = {
      &Counters::rows_missing_from_snapshot},
     {"source_restarts", "How often the source's log positions began again, as after a move to another server",
      &Counters::source_restarts},
-    {"setting_problems", "Settings of the connector that are not what the gateway needs", &Counters::setting_problems},
+    {"setting_problems", "Wrong settings of the connector, or a Debezium that is too old", &Counters::setting_problems},
 };
 
 // Asked for at every scrape, of one instance.

@@ -10,6 +10,7 @@ import time
 from stack import daybook, trace_tree
 from stack.base import ROOT, Problem, say
 from stack.bos import Bos
+from stack.component import Component
 from stack.connect import Connect, Source
 from stack.kafka import Broker, Options
 from stack.postgres import Postgres
@@ -53,7 +54,7 @@ class Stack:
         self.connect = Connect(self.directory / "connect", self.kafka, self.postgres, self.sources, attached, **connect)
 
         # Every process of the stack, in the order in which they start, and the ones that must serve before it starts.
-        self.components = [(self.kafka, [])]
+        self.components: list[tuple[Component, list[Component]]] = [(self.kafka, [])]
         if self.cluster:
             self.components += daybook.cluster(self, self.cluster, self.binaries, attached)
             return

@@ -195,7 +195,7 @@ absl::Status Engine::StartPartitions(const ServiceParts& parts, const EngineOpti
     clock_ = std::make_unique<RisingClock>(*options.clock, last);
     each.event_clock = clock_.get();  // not for deadlines: it can be ahead of the time of day
   }
-  DAYBOOK_RETURN_IF_ERROR(JoinPartitions(parts, std::move(each)));
+  DAYBOOK_RETURN_IF_ERROR(JoinPartitions(parts, each));
   partitions_ = partition_->parts();
   return absl::OkStatus();
 }

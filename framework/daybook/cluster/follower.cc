@@ -79,7 +79,7 @@ absl::StatusOr<std::unique_ptr<Follower>> Follower::Open(const FollowerOptions& 
   }
   const absl::Status assigned = consumer->Assign({&start, 1}, options.broker_timeout);
   if (!assigned.ok()) return CannotContinue(assigned, options.journal.ToString());
-  return std::unique_ptr<Follower>(new Follower(options, store, std::move(consumer), start.next, std::move(term)));
+  return std::unique_ptr<Follower>(new Follower(options, store, std::move(consumer), start.next, term));
 }
 
 absl::Status Follower::health() const {

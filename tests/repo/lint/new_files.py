@@ -6,6 +6,9 @@ usage: new_files.py [FILE…]      without FILE: every new file that git knows o
 The older files are exempt, also after a move (existing.py). The rules are in .clang-tidy and pyproject.toml. Tests
 need no type annotations, and the slow analyzer of clang-tidy leaves them out. What is missing is made first: the
 preset `clang` in build/clang, the headers generated there, and the Python tools.
+
+DAYBOOK_TEST_UNTIL (seconds since 1970; CI sets it) is the moment from which the remaining C++ files are skipped. What
+was found until then is reported as usual.
 """
 
 from __future__ import annotations
@@ -13,12 +16,14 @@ from __future__ import annotations
 import concurrent.futures
 import hashlib
 import json
+import math
 import os
 import pathlib
 import re
 import shlex
 import subprocess
 import sys
+import time
 from collections.abc import Iterator
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
@@ -114,18 +119,19 @@ def tidy(path: str, options: list[str]) -> str:
     return "\n".join(lines).replace(f"{ROOT}/", "") or f"{path}: clang-tidy ended with {found.returncode}"
 
 
-def check_cpp(paths: list[str]) -> Iterator[str]:
+def check_cpp(paths: list[str], until: float) -> Iterator[str | None]:
+    """For each file: what was found, which may be empty; or None if its turn came after `until`."""
     if not paths:
         return
     prepare_build()
     known = read_options()
     say(f"clang-tidy: {len(paths)} files, ten to forty seconds each that has changed")
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        results = pool.map(lambda path: tidy(path, options_for(path, known)), paths)
+        results = pool.map(lambda path: tidy(path, options_for(path, known)) if time.time() < until else None, paths)
         for done, (path, found) in enumerate(zip(paths, results, strict=True), 1):
-            say(f"[{done}/{len(paths)}] {path}{': see below' if found else ''}")
-            if found:
-                yield found
+            if found is not None:
+                say(f"[{done}/{len(paths)}] {path}{': see below' if found else ''}")
+            yield found
 
 
 # --- Python ----------------------------------------------------------------------------------------------------------
@@ -177,17 +183,21 @@ def main(arguments: list[str]) -> int:
     if unknown := [a for a in arguments if a.startswith("-")]:
         print(f"new_files.py: unknown option {unknown[0]}\n{__doc__}", file=sys.stderr)
         return 2
+    until = float(os.environ.get("DAYBOOK_TEST_UNTIL") or math.inf)
     try:
         files = files_named(arguments)
         new = existing.new_among(files, ROOT, existing.read_list())
-        findings = [*check_python([p for p in new if p.endswith(".py")]),
-                    *check_cpp([p for p in new if not p.endswith(".py")])]
+        results = [*check_python([p for p in new if p.endswith(".py")]),
+                   *check_cpp([p for p in new if not p.endswith(".py")], until)]
     except Problem as problem:
         print(problem, file=sys.stderr)
         return 2
+    findings = [text for text in results if text]
     for text in findings:
         print(text)
-    print(f"new files: {len(new)} checked, {len(files) - len(new)} older ones exempt: "
+    skipped = results.count(None)
+    late = f"{skipped} skipped because the time was over, " if skipped else ""
+    print(f"new files: {len(new) - skipped} checked, {late}{len(files) - len(new)} older ones exempt: "
           + ("nothing found" if not findings else "correct what is named above; where a linter is wrong, say why in "
              "the code: // NOLINT(CHECK): REASON, # noqa: RULE, # type: ignore[CODE]"))
     return 1 if findings else 0

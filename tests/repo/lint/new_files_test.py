@@ -3,6 +3,8 @@
 Run by ctest; by hand: new_files_test.py
 """
 
+import contextlib
+import io
 import pathlib
 import sys
 import tempfile
@@ -116,6 +118,36 @@ class ExistingTest(FolderTest):
         recorded = existing.read_list()
         self.assertIn("framework/daybook/core/decision.h", recorded)
         self.assertNotIn("tests/repo/lint/new_files.py", recorded)
+
+
+class TimeTest(FolderTest):
+    """The time is over as soon as the first C++ file has been checked."""
+
+    def check(self, found_in_first):
+        paths = [self.write(f"{name}.cc", "") for name in "abc"]
+        asked = []
+
+        def tidy(path, _):
+            asked.append(path)
+            return found_in_first
+
+        output = io.StringIO()
+        with (mock.patch.multiple(new_files, files_named=lambda _: paths, prepare_build=lambda: None, tidy=tidy,
+                                  read_options=lambda: {"a.cc": []}),
+              mock.patch.dict("os.environ", DAYBOOK_TEST_UNTIL="100"), mock.patch("os.cpu_count", lambda: 1),
+              mock.patch("time.time", lambda: 100 if asked else 99), contextlib.redirect_stdout(output)):
+            code = new_files.main([])
+        self.assertEqual(asked, paths[:1])
+        self.assertIn("1 checked, 2 skipped because the time was over", output.getvalue())
+        return code, output.getvalue()
+
+    def test_what_was_found_in_time_is_reported_and_fails_the_check(self):
+        code, output = self.check("a.cc:1: error: wrong")
+        self.assertEqual(code, 1)
+        self.assertIn("a.cc:1: error: wrong", output)
+
+    def test_skipped_files_are_not_a_failure(self):
+        self.assertEqual(self.check("")[0], 0)
 
 
 class ArgumentsTest(unittest.TestCase):

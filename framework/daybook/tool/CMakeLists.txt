@@ -24,11 +24,11 @@ add_library(daybook_tool_parts STATIC
   backup_command.h backup_list.cc backup_list.h cmake_option.cc cmake_option.h data_source.cc data_source.h
   dead_letters_command.cc dead_letters_command.h downgrade_command.cc downgrade_command.h event_follower.cc
   event_follower.h event_selection.cc event_selection.h events_command.cc events_command.h files.cc files.h
-  inspect_command.cc inspect_command.h message_reader.cc message_reader.h models_command.cc models_command.h
-  new_command.cc new_command.h new_project.cc new_project.h owner.cc owner.h pause.cc pause.h plain_text.cc
-  plain_text.h progress.cc progress.h project_names.cc project_names.h prune_missing_command.cc
-  prune_missing_command.h state_command.cc state_command.h stored_models.cc stored_models.h subcommand.cc subcommand.h
-  template_files.h text_table.cc text_table.h verify_command.cc verify_command.h)
+  inspect_command.cc inspect_command.h message_reader.cc message_reader.h missing_logs.cc missing_logs.h
+  models_command.cc models_command.h new_command.cc new_command.h new_project.cc new_project.h owner.cc owner.h
+  pause.cc pause.h plain_text.cc plain_text.h progress.cc progress.h project_names.cc project_names.h
+  prune_missing_command.cc prune_missing_command.h state_command.cc state_command.h stored_models.cc stored_models.h
+  subcommand.cc subcommand.h template_files.h text_table.cc text_table.h verify_command.cc verify_command.h)
 target_link_libraries(daybook_tool_parts PUBLIC daybook::base daybook::http daybook::rocks
   PRIVATE daybook_warnings daybook::codec daybook::projection absl::cleanup absl::str_format Boost::json
           protobuf::libprotobuf)
@@ -45,8 +45,8 @@ endif()
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(tool_test
     SOURCES tests/backup_command_test.cc tests/cmake_option_test.cc tests/downgrade_command_test.cc
-            tests/earlier_release_test.cc tests/events_command_test.cc tests/models_command_test.cc
-            tests/new_command_test.cc tests/project_names_test.cc tests/subcommand_test.cc
+            tests/earlier_release_test.cc tests/events_command_test.cc tests/missing_logs_test.cc
+            tests/models_command_test.cc tests/new_command_test.cc tests/project_names_test.cc tests/subcommand_test.cc
     DEPS daybook_tool_parts daybook::codec protobuf::libprotobuf)
   target_compile_definitions(tool_test PRIVATE DAYBOOK_KEPT_DIR="${PROJECT_SOURCE_DIR}/tests/repo/promise/kept")
 endif()

@@ -222,6 +222,11 @@ absl::Status CheckEmpty(const fs::path& into) {
 
 absl::StatusOr<Backup> MakeBackup(const DataSource& source, const std::string& name, const fs::path& to) {
   DAYBOOK_RETURN_IF_ERROR(CheckIsWholeService(source.stores(), name));
+  if (!source.logs_elsewhere().empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(name, " belongs to an instance of a cluster, and lacks ",
+                                                      absl::StrJoin(source.logs_elsewhere(), ", "),
+                                                      ". No backup was made. Back up an instance without --copies"));
+  }
   const fs::path folder = fs::weakly_canonical(fs::absolute(to));
   fs::path data = fs::weakly_canonical(source.directory());
   const bool is_checkpoint = data.parent_path().filename() == store::kCheckpointsFolder;

@@ -19,6 +19,7 @@
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/backup_list.h"
 #include "daybook/tool/files.h"
+#include "daybook/tool/missing_logs.h"
 #include "daybook/tool/owner.h"
 
 namespace daybook::tool {
@@ -142,19 +143,26 @@ absl::Status DataSource::FindStores() {
     folder = entry->path();
     entry.increment(error);
   }
-  if (error) return CannotRead(folder, error);
-  std::sort(stores_.begin(), stores_.end(),
-            [](const StoreFolder& a, const StoreFolder& b) { return a.folder < b.folder; });
-  return absl::OkStatus();
+  return error ? CannotRead(folder, error) : absl::OkStatus();
 }
 
 void DataSource::AddStore(const fs::path& path) {
   const std::string folder = path.lexically_relative(directory_).string();
-  if (std::any_of(stores_.begin(), stores_.end(), [&](const auto& one) { return one.folder == folder; })) return;
+  const auto at = std::find_if(stores_.begin(), stores_.end(), [&](const auto& one) { return one.folder >= folder; });
+  if (at != stores_.end() && at->folder == folder) return;
   // Older releases have the log of the only partition in "events".
   std::error_code unknown;
   const bool is_log = fs::exists(path / "ACKNOWLEDGED", unknown) || folder == "events" || folder.starts_with("events/");
-  stores_.push_back({folder, is_log});
+  stores_.insert(at, {folder, is_log});
+}
+
+void DataSource::AddMissingLogs() {
+  MissingLogs missing = FindMissingLogs(*this);
+  if (missing.are_in_cluster) {
+    logs_elsewhere_ = std::move(missing.folders);
+    return;
+  }
+  for (const std::string& folder : missing.folders) AddStore(directory_ / folder);
 }
 
 DataSource::DataSource(fs::path directory, std::string taken_at)
@@ -177,6 +185,7 @@ absl::StatusOr<std::unique_ptr<DataSource>> DataSource::Open(const std::string& 
   if (backup.ok()) {
     source = std::make_unique<BackupData>(*backup);
     DAYBOOK_RETURN_IF_ERROR(source->FindStores());
+    source->AddMissingLogs();
     return source;
   }
   if (!absl::IsNotFound(backup.status())) return backup.status();
@@ -188,6 +197,7 @@ absl::StatusOr<std::unique_ptr<DataSource>> DataSource::Open(const std::string& 
   }
   DAYBOOK_RETURN_IF_ERROR(CheckIsDataDirectory(stopped->directory(), stopped->stores()));
   DAYBOOK_RETURN_IF_ERROR(stopped->Lock(if_in_use));
+  stopped->AddMissingLogs();
   return stopped;
 }
 

@@ -38,8 +38,11 @@ class DataSource {
   virtual ~DataSource() = default;
 
   const std::filesystem::path& directory() const { return directory_; }
-  // The stores below it, sorted; without those in checkpoints of a running service.
+  // The stores below it, sorted; without those in checkpoints of a running service. A log that is lost is listed even
+  // if its folder is gone.
   const std::vector<StoreFolder>& stores() const { return stores_; }
+  // The logs that this instance of a cluster has no copy of.
+  const std::vector<std::string>& logs_elsewhere() const { return logs_elsewhere_; }
   // RFC 3339. Everything that was acknowledged before is there.
   const std::string& taken_at() const { return taken_at_; }
 
@@ -49,9 +52,11 @@ class DataSource {
  private:
   absl::Status FindStores();
   void AddStore(const std::filesystem::path& path);
+  void AddMissingLogs();
 
   const std::filesystem::path directory_;
   std::vector<StoreFolder> stores_;
+  std::vector<std::string> logs_elsewhere_;
   const std::string taken_at_;
 };
 

@@ -42,7 +42,9 @@ absl::Status Downgrade(const std::vector<std::string>& arguments, std::ostream& 
   }
   const ActingAsOwner owner(directory);
   const std::string path = (directory / stores.front().folder).lexically_normal().string();
-  DAYBOOK_RETURN_IF_ERROR(store::ChangeToFormat1({.path = path}));
+  const absl::Status changed = store::ChangeToFormat1({.path = path});
+  if (absl::IsNotFound(changed)) DAYBOOK_RETURN_IF_ERROR(OpenLog(path).status());  // says what to do
+  DAYBOOK_RETURN_IF_ERROR(changed);
   out << path << " has format 1.\n";
   return absl::OkStatus();
 }

@@ -37,7 +37,8 @@ class JournalOwnerTest : public ::testing::Test {
   void Send(const JournalRecord& record) {
     rules_.Judge(record);
     const std::string value = EncodeRecord(record);
-    const bus::OutgoingRecord sent = {.topic = Journal().topic, .partition = Journal().partition, .value = value};
+    const bus::TopicPartition journal = Journal();
+    const bus::OutgoingRecord sent = {.topic = journal.topic, .partition = journal.partition, .value = value};
     const absl::Status answer = bus::SendAndWait(*bus_, "journal", {&sent, 1}, kLong);
     ASSERT_TRUE(answer.ok()) << answer;
   }

@@ -107,8 +107,9 @@ void ADeliveryTellsTheTimeThatReadersSee(BusUnderTest& bus) {
     auto producer = *bus->NewProducer({.name = "test", .topics = {topic}});
     std::vector<std::int64_t> told;
     for (int i = 0; i < 3; ++i) {
+      const std::string value = absl::StrCat(i);
       const OutgoingRecord record{
-          .topic = topic, .value = absl::StrCat(i), .timestamp = Timestamp::FromMillis(kProducersTime + i)};
+          .topic = topic, .value = value, .timestamp = Timestamp::FromMillis(kProducersTime + i)};
       EXPECT_OK(producer->Send(record, [&](absl::StatusOr<Delivery> delivery) {
         EXPECT_TRUE(delivery.ok()) << delivery.status();
         if (delivery.ok()) told.push_back(delivery->timestamp.millis());

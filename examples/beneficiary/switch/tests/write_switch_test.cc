@@ -64,7 +64,7 @@ TEST_F(WriteSwitchTest, ARetryGoesWhereItsFirstAttemptWent) {
 
 TEST_F(WriteSwitchTest, AKeyCountsForOneCaller) {
   const auto rename = [this](const std::string& caller) {
-    return Rename("11", {{"Idempotency-Key", "1"}, {"X-Caller-Identity", caller}}).Header("X-Answered-By");
+    return std::string(Rename("11", {{"Idempotency-Key", "1"}, {"X-Caller-Identity", caller}}).Header("X-Answered-By"));
   };
   EXPECT_EQ(rename("ebo"), "bos");
   ASSERT_EQ(Move(kAna, "daybook").status, 200);

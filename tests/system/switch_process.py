@@ -26,6 +26,11 @@ class SwitchProcess:
         if not self.serving.wait(60) or not self.ports:
             self.kill()
             raise RuntimeError("the switch did not start:\n" + "".join(self.lines[-20:]))
+        try:  # it names its ports a moment before it is ready
+            self.wait_for(lambda: self.request("GET", "/readyz", edge="admin")[0] == 200, "the switch is ready")
+        except BaseException:
+            self.kill()
+            raise
 
     def _read(self):
         for line in self.process.stderr:

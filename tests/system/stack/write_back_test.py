@@ -2,6 +2,7 @@
 """BOS takes changes that were made in Daybook: once, as a whole, and only where it holds what they replace."""
 
 import concurrent.futures
+import contextlib
 import copy
 import http.client
 import json
@@ -63,11 +64,12 @@ class WriteBackTest(unittest.TestCase):
         cls.bos.seed(2, 4)
 
     def ask(self, path: str, method: str = "GET", body: object = None) -> tuple[int, Any]:
-        connection = http.client.HTTPConnection(HOST, self.bos.port, timeout=60)
-        self.addCleanup(connection.close)
-        connection.request(method, path, json.dumps(body), {"Content-Type": "application/json"})
-        answer = connection.getresponse()
-        text = answer.read()
+        """If BOS does not read a body, the connection can hold one of gunicorn's few threads until it is closed."""
+        with contextlib.closing(http.client.HTTPConnection(HOST, self.bos.port, timeout=60)) as connection:
+            sent = None if body is None else json.dumps(body)
+            connection.request(method, path, sent, {"Content-Type": "application/json"})
+            answer = connection.getresponse()
+            text = answer.read()
         return answer.status, json.loads(text) if text else None
 
     def change(self, daybook_id: str, revision: int, replaces: Image | None, wanted: Image, key: str = "",

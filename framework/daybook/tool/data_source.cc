@@ -213,10 +213,16 @@ absl::StatusOr<std::vector<std::unique_ptr<store::RocksEventReader>>> OpenLogs(c
   std::vector<std::unique_ptr<store::RocksEventReader>> logs;
   for (const StoreFolder& store : source.stores()) {
     if (!store.is_log) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<store::RocksEventReader> log,
-                             OpenLog(source.directory() / store.folder, faults));
-    logs.push_back(std::move(log));
+    absl::StatusOr<std::unique_ptr<store::RocksEventReader>> log = OpenLog(source.directory() / store.folder, faults);
+    if (log.ok()) {
+      logs.push_back(*std::move(log));
+    } else if (faults != nullptr && absl::IsDataLoss(log.status())) {
+      faults->push_back(log.status());
+    } else {
+      return log.status();
+    }
   }
+  if (logs.empty() && faults != nullptr && !faults->empty()) return faults->back();
   return logs;
 }
 

@@ -64,7 +64,7 @@ class DataSource {
 // folder has lost its log.
 absl::StatusOr<std::unique_ptr<store::RocksEventReader>> OpenLog(const std::filesystem::path& folder,
                                                                  std::vector<absl::Status>* faults = nullptr);
-// The same for all logs of a source.
+// The same for all logs of a source. With `faults`, a lost log is added there too, if another one can be read.
 absl::StatusOr<std::vector<std::unique_ptr<store::RocksEventReader>>> OpenLogs(
     const DataSource& source, std::vector<absl::Status>* faults = nullptr);
 

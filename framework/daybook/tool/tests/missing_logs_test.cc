@@ -79,6 +79,9 @@ TEST_F(MissingLogsTest, APartitionWhoseFolderIsGoneIsLost) {
   AddLog(2, {OneEvent()});
   AddModel(0, "");
   ExpectIsLost("events/1-of-3");
+  std::ostringstream events;
+  EXPECT_THAT(std::string(EventsCommand().run({data_}, events).message()), HasSubstr("events/1-of-3"));
+  EXPECT_THAT(events.str(), HasSubstr("payee/a")) << "the other partitions can still be read";
 }
 
 TEST_F(MissingLogsTest, ReadModelsShowThatThereWasALog) {

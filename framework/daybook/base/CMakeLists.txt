@@ -16,7 +16,7 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
 endif()
 
 if(DAYBOOK_SANITIZE MATCHES "thread")
-  target_sources(daybook_base PRIVATE internal/tsan_mutex.cc)
+  target_sources(daybook_base PRIVATE internal/abseil_original.h internal/tsan_mutex.cc internal/tsan_signals.cc)
 endif()
 
 target_compile_definitions(daybook_base PRIVATE $<$<CONFIG:Debug>:DAYBOOK_DEBUG_BUILD>)  # as in its test
@@ -25,7 +25,8 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(base_test
     SOURCES tests/clock_test.cc tests/config_test.cc tests/hash_test.cc tests/log_test.cc
             tests/quick_mutexes_test.cc tests/rate_limiter_test.cc tests/reason_test.cc tests/shape_test.cc
-            tests/strings_test.cc tests/tls_test.cc tests/trace_test.cc tests/uuid_source_test.cc
+            tests/strings_test.cc tests/tls_test.cc tests/trace_test.cc tests/tsan_signals_test.cc
+            tests/uuid_source_test.cc
     DEPS daybook::base daybook::testing absl::flags_reflection Boost::json)
   target_compile_definitions(base_test PRIVATE $<$<CONFIG:Debug>:DAYBOOK_DEBUG_BUILD>)
 endif()

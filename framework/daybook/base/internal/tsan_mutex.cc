@@ -1,15 +1,11 @@
 // Compiled into base/ under ThreadSanitizer only. Debian's Abseil is not instrumented: the sanitizer does not see
-// absl::Mutex synchronise, and calls whatever it guards a race. These definitions stand before the library's own: they
-// tell the sanitizer, and call the library's.
-#include <dlfcn.h>
+// absl::Mutex synchronise, and calls whatever it guards a race. These definitions replace the library's own: they
+// tell the sanitizer, and call the original.
 #include <sanitizer/tsan_interface.h>
 
-#include <string>
-#include <string_view>
-
-#include "absl/base/options.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "daybook/base/internal/abseil_original.h"
 
 extern "C" {
 void AnnotateIgnoreReadsBegin(const char* file, int line);
@@ -21,20 +17,6 @@ namespace {
 enum class Mode { kWrite, kRead };
 
 unsigned FlagsOf(Mode mode) { return mode == Mode::kRead ? __tsan_mutex_read_lock : 0u; }
-
-#define DAYBOOK_TEXT_(x) #x
-#define DAYBOOK_TEXT(x) DAYBOOK_TEXT_(x)
-
-// The library's function behind ours: `begin` _ZN or _ZNK, then absl, its inline name space, and `what`, as mangled.
-template <class Function>
-Function* Next(std::string_view begin, std::string_view what) {
-  const std::string name_space = DAYBOOK_TEXT(ABSL_OPTION_INLINE_NAMESPACE_NAME);
-  const std::string symbol =
-      std::string(begin) + "4absl" + std::to_string(name_space.size()) + name_space + std::string(what);
-  void* found = dlsym(RTLD_NEXT, symbol.c_str());
-  if (found == nullptr) __builtin_trap();
-  return reinterpret_cast<Function*>(found);
-}
 
 // The library's functions call each other through these definitions: only the outermost one tells the sanitizer.
 thread_local int depth = 0;
@@ -88,7 +70,8 @@ bool Waiting(void* mu, Call call) {
 
 }  // namespace
 
-#define DAYBOOK_NEXT(Result, what, ...) static auto* const next = Next<Result(__VA_ARGS__)>("_ZN", what)
+#define DAYBOOK_NEXT(Result, what, ...) \
+  static auto* const next = daybook::internal::AbseilOriginal<Result(__VA_ARGS__)>("_ZN", what)
 
 namespace absl {
 ABSL_NAMESPACE_BEGIN
@@ -173,7 +156,7 @@ bool CondVar::WaitWithDeadline(Mutex* mu, absl::Time deadline) {
 // A thread that unlocks evaluates the waiters' conditions for them, with the mutex still held, but already given up in
 // the sanitizer's eyes.
 bool Condition::Eval() const {
-  static auto* const next = Next<bool(const Condition*)>("_ZNK", "9Condition4EvalEv");
+  static auto* const next = daybook::internal::AbseilOriginal<bool(const Condition*)>("_ZNK", "9Condition4EvalEv");
   AnnotateIgnoreReadsBegin(__FILE__, __LINE__);
   const bool holds = next(this);
   AnnotateIgnoreReadsEnd(__FILE__, __LINE__);

@@ -1,8 +1,9 @@
+#include "daybook/runtime/replay.h"
+
 #include <chrono>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "absl/container/flat_hash_set.h"
 #include "daybook/base/check.h"
@@ -58,8 +59,23 @@ struct NoteEq {
   }
 };
 
-// Folds the whole log into the states of all aggregates, as a rebuild does: read, check, decode, evolve.
-double Replay(store::EventStore& store) {
+double EventsPerSecondSince(std::chrono::steady_clock::time_point began) {
+  return static_cast<double>(kEvents) / std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
+}
+
+// Folds the whole log into the states of all aggregates: read, check, decode, evolve.
+double ReplayAll(store::EventStore& store) {
+  const auto began = std::chrono::steady_clock::now();
+  const auto notes = runtime::Replay<Notes>(*store.ReadAll(Position(1)));
+  DAYBOOK_CHECK(notes.ok(), notes.status().ToString());
+  std::uint64_t events = 0;
+  for (const auto& [key, note] : *notes) events += note.revision.value();
+  DAYBOOK_CHECK(events == kEvents && notes->size() == kAggregates, "not every event was there");
+  return EventsPerSecondSince(began);
+}
+
+// The same work in a plain loop over the cursor, one event at a time.
+double ReplayOneByOne(store::EventStore& store) {
   const auto began = std::chrono::steady_clock::now();
   const codec::EventCodec<Notes::Event> codec;
   absl::flat_hash_set<std::unique_ptr<Note>, NoteHash, NoteEq> notes;
@@ -78,7 +94,7 @@ double Replay(store::EventStore& store) {
     ++events;
   }
   DAYBOOK_CHECK(events == kEvents && notes.size() == kAggregates, "not every event was there");
-  return static_cast<double>(events) / std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
+  return EventsPerSecondSince(began);
 }
 
 }  // namespace
@@ -89,19 +105,21 @@ void BenchReplay(const Settings& settings, Report& report) {
   Fill(**store);
   BareWriter bare(NewDirectory(settings), kAggregates);
   bare.Fill(kEvents, std::string(kEventBytes, 'x'));
+  const auto scan = [&] {
+    const auto began = std::chrono::steady_clock::now();
+    bare.ScanLog();
+    return EventsPerSecondSince(began);
+  };
   Row row;
   row.scenario = "replay, 256 B events";
   row.unit = "events/s";
   row.floor = "raw scan of the log";
   row.target = 0.5;
   report.Add(MeasurePairs(
-      std::move(row), settings.rounds, [&] { return Replay(**store); },
-      [&] {
-        const auto began = std::chrono::steady_clock::now();
-        bare.ScanLog();
-        return static_cast<double>(kEvents) /
-               std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
-      }));
+      row, settings.rounds, [&] { return ReplayAll(**store); }, scan));
+  row.scenario = "replay in a plain loop";
+  report.Add(MeasurePairs(
+      row, settings.rounds, [&] { return ReplayOneByOne(**store); }, scan));
 }
 
 }  // namespace daybook::bench

@@ -1,14 +1,14 @@
 daybook_module(runtime
   HEADERS command.h command_batch.h command_carrier.h command_source.h commit_point.h executor.h forwarding_partition.h
           input_progress.h last_recorded_at.h moving_partition.h noted_processes.h partition.h partition_set.h
-          placement.h remote_partition.h snapshot_policy.h standing_partition.h stored_tags.h internal/aggregate_ops.h
-          internal/load_state.h
+          placement.h remote_partition.h replay.h snapshot_policy.h standing_partition.h stored_tags.h
+          internal/aggregate_ops.h internal/load_state.h internal/replayer.h
   SOURCES command_batch.cc command_carrier.cc forwarding_partition.cc last_recorded_at.cc moving_partition.cc
           noted_processes.cc partition.cc partition_set.cc placement.cc standing_partition.cc stored_tags.cc
           internal/aggregate_ops.cc internal/answer.cc internal/answerer.cc internal/committer.cc internal/decider.cc
           internal/find_outcome.cc internal/load_state.cc internal/outcome_codec.cc internal/request_queue.cc
           internal/snapshot_writer.cc internal/staged_tags.cc internal/state_cache.cc internal/stream_reader.cc
-          internal/spare_rows.cc internal/trace_request.cc command_source.cc remote_partition.cc
+          internal/spare_rows.cc internal/trace_request.cc command_source.cc remote_partition.cc internal/replayer.cc
   PUBLIC daybook::store daybook::codec
   PRIVATE daybook::proto)
 
@@ -17,9 +17,9 @@ if(DAYBOOK_BUILD_TESTS)
     SOURCES tests/answerer_test.cc tests/command_batch_test.cc tests/command_done_twice_test.cc
             tests/commit_point_test.cc tests/executor_test.cc tests/failed_commit_test.cc
             tests/forwarding_partition_test.cc tests/golden_test.cc tests/guard_test.cc tests/input_test.cc
-            tests/partition_set_test.cc tests/position_gaps_test.cc tests/random_test.cc tests/request_queue_test.cc
-            tests/standing_partition_test.cc tests/tags_test.cc tests/tested_store_embedded.cc
-            tests/wrong_snapshot_test.cc
+            tests/partition_set_test.cc tests/position_gaps_test.cc tests/random_test.cc tests/replay_test.cc
+            tests/request_queue_test.cc tests/standing_partition_test.cc tests/tags_test.cc
+            tests/tested_store_embedded.cc tests/wrong_snapshot_test.cc
     DEPS daybook::runtime daybook::testing daybook_test_proto)
   target_compile_definitions(runtime_test PRIVATE
     DAYBOOK_GOLDEN_DIR="${CMAKE_CURRENT_SOURCE_DIR}/../codec/tests/golden")

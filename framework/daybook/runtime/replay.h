@@ -27,7 +27,7 @@ struct Replayed {
 //   DAYBOOK_ASSIGN_OR_RETURN(const auto payees, Replay<Payee>(*log->ReadAll(Position(1))));
 //   for (const auto& [key, payee] : payees) std::cout << key << ' ' << payee.state.name() << '\n';
 //
-// `events` starts at the beginning of the log. An aggregate stays in one partition, so replay each log by itself.
+// An aggregate stays in one partition, so replay each log by itself. kInvalidArgument: `events` skips a position.
 //
 // An error about an event names its position and its stream. kDataLoss: the log is damaged, a stream lacks a revision,
 // or a type is unknown (reason UNKNOWN_EVENT_TYPE). kInternal: Evolve threw. Upcasters must pass

@@ -7,6 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/runtime/command_source.h"
 
@@ -29,6 +31,12 @@ void AppendCommand(const google::protobuf::Message& command, std::string& out) {
 }
 
 }  // namespace
+
+absl::Status FoldError(const absl::Status& error, std::string_view place) {
+  absl::Status placed = Annotate(error, place);
+  if (!absl::IsNotFound(placed)) return placed;
+  return WithReason(absl::DataLossError(placed.message()), "UNKNOWN_EVENT_TYPE");
+}
 
 absl::Status GuardUserCode(std::string_view what, absl::FunctionRef<void()> code) {
   try {

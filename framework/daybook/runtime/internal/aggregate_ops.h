@@ -122,6 +122,9 @@ class AggregateOps {
 // Runs user code; what it throws becomes kInternal: "`what` threw: …".
 absl::Status GuardUserCode(std::string_view what, absl::FunctionRef<void()> code);
 
+// Why the stored event at `place` could not be folded. An unknown type becomes kDataLoss (reason UNKNOWN_EVENT_TYPE).
+absl::Status FoldError(const absl::Status& error, std::string_view place);
+
 // kInternal if the events cannot be stored: too many, too large, or with a string that could not be read back.
 absl::Status CheckEventLimits(std::size_t events, std::string_view category);
 absl::Status CheckEvent(const google::protobuf::Message& message, std::string_view data);

@@ -52,9 +52,7 @@ absl::Status FoldRest(store::EventStore& store, const AggregateOps& ops, const S
                                               " at position ", loaded.position.value(), ": the stream is damaged"));
     }
     if (absl::Status folded = ops.Fold(event.type, event.data, *loaded.state); !folded.ok()) {
-      folded = Annotate(folded, Place(stream, event));
-      if (folded.code() != absl::StatusCode::kNotFound) return folded;
-      return WithReason(absl::DataLossError(folded.message()), "UNKNOWN_EVENT_TYPE");
+      return FoldError(folded, Place(stream, event));
     }
     loaded.revision = event.revision;
     loaded.position = event.position;

@@ -1,20 +1,22 @@
 #include "daybook/runtime/internal/replayer.h"
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/reason.h"
 
 namespace daybook::runtime::internal {
 
 absl::Status ReplayError(const absl::Status& error, std::string_view category, const ReplayPlace& place) {
-  absl::Status placed = Annotate(error, absl::StrCat("position ", place.position.value(), " (stream ", ToAbsl(category),
-                                                     "/", place.key, " revision ", place.revision.value(), ")"));
-  if (!absl::IsNotFound(placed)) return placed;
-  return WithReason(absl::DataLossError(placed.message()), "UNKNOWN_EVENT_TYPE");
+  return FoldError(error, absl::StrCat("position ", place.position.value(), " (stream ", ToAbsl(category), "/",
+                                       place.key, " revision ", place.revision.value(), ")"));
 }
 
 absl::Status RevisionGap(Revision last) {
-  return absl::DataLossError(absl::StrCat("expected revision ", last.Next().value(),
-                                          ". Replay from position 1; if you did, check the log with daybook verify"));
+  return absl::DataLossError(
+      absl::StrCat("expected revision ", last.Next().value(), ". Check the log with daybook verify"));
+}
+
+absl::Status PositionGap(Position expected, Position found) {
+  return absl::InvalidArgumentError(absl::StrCat("expected position ", expected.value(), ", but got ", found.value(),
+                                                 ". Replay needs the whole log: pass it ReadAll(Position(1))"));
 }
 
 }  // namespace daybook::runtime::internal

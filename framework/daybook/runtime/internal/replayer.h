@@ -24,9 +24,9 @@ struct ReplayPlace {
   Position position;
 };
 
-// `error` with the place in front. An unknown type becomes kDataLoss, as it does when a command loads its aggregate.
 absl::Status ReplayError(const absl::Status& error, std::string_view category, const ReplayPlace& place);
 absl::Status RevisionGap(Revision last);
+absl::Status PositionGap(Position expected, Position found);
 
 // The loop behind Replay. It decodes a group of events, then finds their states, then evolves them. The states rarely
 // fit into the processor's cache, and in short loops the waits for memory overlap.
@@ -39,10 +39,12 @@ class Replayer {
   absl::Status Run(store::EventCursor& events) {
     std::vector<Pending> group(kGroupEvents);
     std::size_t size = 0;
-    while (true) {
+    for (Position expected(1);; expected = expected.Next()) {
       DAYBOOK_ASSIGN_OR_RETURN(const bool more, events.Next());
       if (!more) return Fold(std::span(group).first(size));
       const store::EventView& event = events.event();
+      if (event.position != expected) [[unlikely]]
+        return PositionGap(expected, event.position);
       if (!IsOfCategory(event.stream)) continue;
       DAYBOOK_RETURN_IF_ERROR(Decode(event, group[size]));
       if (++size < kGroupEvents) continue;

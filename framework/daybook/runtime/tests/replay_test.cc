@@ -34,6 +34,25 @@ class CursorWithDamagedEnd final : public store::EventCursor {
   const std::unique_ptr<store::EventCursor> events_;
 };
 
+// Shows the events of another cursor with the revisions 1, 3, 5, and so on.
+class CursorWithRevisionGaps final : public store::EventCursor {
+ public:
+  explicit CursorWithRevisionGaps(std::unique_ptr<store::EventCursor> events) : events_(std::move(events)) {}
+
+  absl::StatusOr<bool> Next() override {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool more, events_->Next());
+    if (!more) return false;
+    event_ = events_->event();
+    event_.revision = Revision(2 * event_.revision.value() - 1);
+    return true;
+  }
+  const store::EventView& event() const override { return event_; }
+
+ private:
+  const std::unique_ptr<store::EventCursor> events_;
+  store::EventView event_;
+};
+
 class ReplayTest : public ::testing::Test {
  protected:
   void Append(const StreamId& stream, const std::string& type, const std::string& data) {
@@ -117,12 +136,21 @@ TEST_F(ReplayTest, NamesTheEventOnWhichEvolveThrew) {
   EXPECT_THAT(refused.ToString(), ::testing::HasSubstr("position 2 (stream account/ada revision 1): Evolve threw"));
 }
 
-TEST_F(ReplayTest, RefusesAStreamThatLacksItsBeginning) {
-  AppendDeposit(ada_, 1);
+TEST_F(ReplayTest, RefusesACursorThatSkipsTheBeginningOfTheLog) {
+  AppendDeposit(StreamId("account", "bob"), 1);
   AppendDeposit(ada_, 2);
   const absl::Status refused = Replay<Account>(*log_->ReadAll(Position(2))).status();
+  EXPECT_TRUE(absl::IsInvalidArgument(refused)) << refused;
+  EXPECT_THAT(refused.ToString(), ::testing::HasSubstr("ReadAll(Position(1))"));
+}
+
+TEST_F(ReplayTest, RefusesAStreamThatLacksARevision) {
+  AppendDeposit(ada_, 1);
+  AppendDeposit(ada_, 2);
+  CursorWithRevisionGaps events(log_->ReadAll(Position(1)));
+  const absl::Status refused = Replay<Account>(events).status();
   EXPECT_TRUE(absl::IsDataLoss(refused)) << refused;
-  EXPECT_THAT(refused.ToString(), ::testing::HasSubstr("expected revision 1. Replay from position 1"));
+  EXPECT_THAT(refused.ToString(), ::testing::HasSubstr("(stream account/ada revision 3): expected revision 2"));
 }
 
 TEST_F(ReplayTest, ReturnsNoStatesFromADamagedLog) {

@@ -3,7 +3,7 @@
 
 usage: new_files.py [FILE…]      without FILE: every new file that git knows or does not ignore
 
-The older files are exempt, also after a move (existing.py). The rules are in .clang-tidy and pyproject.toml. Tests
+The older files, listed in existing_files.txt, are exempt. The rules are in .clang-tidy and pyproject.toml. Tests
 need no type annotations, and the slow analyzer of clang-tidy leaves them out. What is missing is made first: the
 preset `clang` in build/clang, the headers generated there, and the Python tools.
 
@@ -27,7 +27,6 @@ import time
 from collections.abc import Iterator
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import existing
 import lint
 from stack import python
 from stack.base import Problem, say
@@ -36,6 +35,8 @@ from tests import ROOT
 BUILD = ROOT / "build" / "clang"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "daybook-clang-tidy"
 BY_HAND = "./dev build --clang"
+EXEMPT = pathlib.Path(__file__).with_name("existing_files.txt")
+SUFFIXES = (".cc", ".h", ".py")
 
 
 def run(argv: list[str], **environment: str) -> subprocess.CompletedProcess[str]:
@@ -165,6 +166,10 @@ def check_python(paths: list[str]) -> Iterator[str]:
 # --- all -------------------------------------------------------------------------------------------------------------
 
 
+def read_exempt() -> set[str]:
+    return {line for line in EXEMPT.read_text("utf-8").splitlines() if not line.startswith("#")}
+
+
 def files_named(arguments: list[str]) -> list[str]:
     """The files to look at, relative to the root."""
     files = lint.files_of_git()
@@ -173,7 +178,7 @@ def files_named(arguments: list[str]) -> list[str]:
         if strange := sorted(set(named) - set(files)):
             raise Problem(f"Not a file of this project: {', '.join(strange)}", "It is missing, or git ignores it.")
         files = named
-    return [path for path in files if path.endswith(existing.SUFFIXES) and lint.is_linted(path)]
+    return [path for path in files if path.endswith(SUFFIXES) and lint.is_linted(path)]
 
 
 def main(arguments: list[str]) -> int:
@@ -186,7 +191,8 @@ def main(arguments: list[str]) -> int:
     until = float(os.environ.get("DAYBOOK_TEST_UNTIL") or math.inf)
     try:
         files = files_named(arguments)
-        new = existing.new_among(files, ROOT, existing.read_list())
+        exempt = read_exempt()
+        new = [path for path in files if path not in exempt]
         results = [*check_python([p for p in new if p.endswith(".py")]),
                    *check_cpp([p for p in new if not p.endswith(".py")], until)]
     except Problem as problem:

@@ -12,7 +12,6 @@ import unittest
 from unittest import mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
-import existing  # noqa: E402
 import new_files  # noqa: E402
 
 USE_AFTER_MOVE = """#include <string>
@@ -97,27 +96,15 @@ class PythonTest(FolderTest):
         self.assertEqual(list(new_files.check_python(right)), [])
 
 
-class ExistingTest(FolderTest):
-    TEXT = "".join(f"constexpr int kNumber{n} = {n};\n" for n in range(40))
+class ExemptTest(unittest.TestCase):
+    def test_the_list_names_older_files_only(self):
+        exempt = new_files.read_exempt()
+        self.assertIn("framework/daybook/core/decision.h", exempt)
+        self.assertNotIn("tests/repo/lint/new_files.py", exempt)
 
-    def new(self, recorded, *paths):
-        return existing.new_among(paths, self.folder, {path: existing.sketch(text) for path, text in recorded.items()})
-
-    def test_recorded_and_moved_files_are_exempt_and_others_are_not(self):
-        self.write("new.h", "int Unheard(int of);\n")
-        self.write("moved.h", '#include "other.h"\n' + self.TEXT.replace("kNumber1 ", "kOne "))
-        self.write("old.h", "int ChangedAltogether();\n")
-        self.assertEqual(self.new({"old.h": "", "gone.h": self.TEXT}, "old.h", "moved.h", "new.h"), ["new.h"])
-
-    def test_a_copy_is_a_new_file(self):
-        self.write("old.h", self.TEXT)
-        self.write("copy.h", self.TEXT)
-        self.assertEqual(self.new({"old.h": self.TEXT}, "old.h", "copy.h"), ["copy.h"])
-
-    def test_the_list_names_the_files_that_are_older_than_it(self):
-        recorded = existing.read_list()
-        self.assertIn("framework/daybook/core/decision.h", recorded)
-        self.assertNotIn("tests/repo/lint/new_files.py", recorded)
+    def test_every_listed_file_exists(self):
+        missing = sorted(path for path in new_files.read_exempt() if not (new_files.ROOT / path).is_file())
+        self.assertEqual(missing, [], "update or remove these paths in existing_files.txt")
 
 
 class TimeTest(FolderTest):

@@ -48,9 +48,9 @@ def by_key(entries: Iterable[Entry]) -> dict[tuple[str, str], list[Entry]]:
 
 
 def fields_by_type(entries: Iterable[Entry]) -> dict[str, list[str]]:
-    found = defaultdict(list)
+    found: dict[str, list[str]] = defaultdict(list)
     for entry in entries:
-        if entry["kind"] == "field":
+        if entry["kind"] == "field" and entry["name"] not in found[scope_of(entry)]:  # one that moved is recorded twice
             found[scope_of(entry)].append(entry["name"])
     return found
 

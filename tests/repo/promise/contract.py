@@ -5,6 +5,7 @@ Allowed are new paths, methods, fields and answers, and requests that may be mor
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from typing import Any
 
@@ -12,6 +13,25 @@ Finding = tuple[str, str]
 
 # They tell people something, and clients nothing.
 PROSE = {"description", "summary", "title", "example", "tags", "operationId"}
+# The keys in these objects are names, so one of them may be called `title`.
+NAMED = {"properties", "parameters", "schemas"}
+
+
+def without_prose(document: dict[str, Any]) -> str:
+    """The part of a document that is compared, as JSON with a line for each path and each component."""
+
+    def strip(value: Any, parent: str = "") -> Any:
+        if isinstance(value, dict):
+            return {key: strip(inner, key) for key, inner in value.items() if key not in PROSE or parent in NAMED}
+        return [strip(inner) for inner in value] if isinstance(value, list) else value
+
+    def text(value: Any, depth: int) -> str:
+        if depth == 0:
+            return json.dumps(value, separators=(",", ":"))
+        return "{\n" + ",\n".join(f"{json.dumps(key)}:{text(inner, depth - 1)}" for key, inner in value.items()) + "\n}"
+
+    paths, components = strip(document["paths"]), strip(document.get("components", {}))
+    return f'{{"paths":{text(paths, 1)},\n"components":{text(components, 2)}}}\n'
 
 
 class Comparison:

@@ -1,17 +1,19 @@
-// Prints what other programs rely on, a line each: the gRPC methods and every field of their messages, and the topics
-// with their settings. surface.py compares it with recorded/contracts.txt.
+// Prints what other programs rely on, a line each: gRPC methods, the fields of messages, and topics with their
+// settings. surface.py compares it with recorded/contracts.txt.
+//
+// usage: protoc --include_imports --descriptor_set_out=/dev/stdout FILE… | promise_contracts
 #include <iostream>
-#include <set>
 #include <string>
 
-#include "beneficiary/api/v1/commands.pb.h"
-#include "beneficiary/api/v1/queries.pb.h"
 #include "beneficiary/domain/topics.h"
 #include "beneficiary/processes/commands.h"
+#include "daybook/cluster/journal_topic.h"
 #include "google/protobuf/descriptor.h"
+#include "google/protobuf/descriptor.pb.h"
 
 namespace {
 
+using daybook::bus::TopicSpec;
 using google::protobuf::Descriptor;
 using google::protobuf::EnumDescriptor;
 using google::protobuf::FieldDescriptor;
@@ -40,10 +42,7 @@ void Print(const Descriptor& message) {
   for (int i = 0; i < message.enum_type_count(); ++i) Print(*message.enum_type(i));
 }
 
-// The file and all that it imports, each once.
-void Print(const FileDescriptor& file, std::set<std::string>& printed) {
-  if (!printed.insert(file.name()).second) return;
-  for (int i = 0; i < file.dependency_count(); ++i) Print(*file.dependency(i), printed);
+void Print(const FileDescriptor& file) {
   for (int i = 0; i < file.message_type_count(); ++i) Print(*file.message_type(i));
   for (int i = 0; i < file.enum_type_count(); ++i) Print(*file.enum_type(i));
   for (int i = 0; i < file.service_count(); ++i) {
@@ -57,16 +56,27 @@ void Print(const FileDescriptor& file, std::set<std::string>& printed) {
   }
 }
 
+void Print(const TopicSpec& topic) {
+  std::cout << "topic " << topic.topic << " = partitions " << topic.partitions;
+  for (const auto& [name, value] : topic.config) std::cout << ", " << name << " " << value;
+  std::cout << "\n";
+}
+
 }  // namespace
 
 int main() {
-  std::set<std::string> printed;
-  Print(*beneficiary::api::v1::CreateBeneficiaryRequest::descriptor()->file(), printed);
-  Print(*beneficiary::api::v1::GetBeneficiaryRequest::descriptor()->file(), printed);
-  for (const daybook::bus::TopicSpec& topic : daybook::topics::TopicsOf(beneficiary::BeneficiaryCommands(), 1)) {
-    std::cout << "topic " << topic.topic << " = partitions " << topic.partitions;
-    for (const auto& [name, value] : topic.config) std::cout << ", " << name << " " << value;
-    std::cout << "\n";
+  google::protobuf::FileDescriptorSet files;
+  if (!files.ParseFromIstream(&std::cin)) {
+    std::cerr << "The standard input is not a FileDescriptorSet.\n";
+    return 1;
   }
+  google::protobuf::DescriptorPool pool;
+  for (const google::protobuf::FileDescriptorProto& proto : files.file()) {
+    const FileDescriptor* const file = pool.BuildFile(proto);
+    if (file == nullptr) return 1;
+    Print(*file);
+  }
+  for (const TopicSpec& topic : daybook::topics::TopicsOf(beneficiary::BeneficiaryCommands(), 1)) Print(topic);
+  Print(daybook::cluster::JournalTopic("beneficiary.journal", 4, 3));
   return 0;
 }

@@ -38,3 +38,10 @@ def broken(surface: str, findings: Iterable[tuple[str, str]], text: str | None =
             left.append(f"{name}: {what}")
     return left + [f"{LIST.name}: {surface} {name} is as it was recorded: remove the line" for name in reasons
                    if name not in used]
+
+
+def report(findings: list[str], success: str) -> int:
+    """Prints the result of a comparison, and returns the exit code."""
+    advice = f"Keep the old form next to the new one. If it gave a wrong result, say so in {LIST.name}."
+    print("\n".join([*findings, advice] if findings else [success]))
+    return 1 if findings else 0

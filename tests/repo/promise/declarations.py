@@ -1,6 +1,7 @@
 """The declarations that the installed headers promise, as the compiler sees them.
 
 read() gives an entry for each: its header, its kind, its full name, and what a user's source depends on.
+The entries are the same with every version of clang.
 """
 
 from __future__ import annotations
@@ -8,6 +9,7 @@ from __future__ import annotations
 import json
 import pathlib
 import re
+import shutil
 import subprocess
 import tempfile
 from collections.abc import Iterator
@@ -22,6 +24,26 @@ PARAMETERS = {"TemplateTypeParmDecl", "NonTypeTemplateParmDecl", "TemplateTempla
 # Attributes that the compiler warns by.
 WARNING = {"DeprecatedAttr": "deprecated", "WarnUnusedResultAttr": "nodiscard"}
 MACRO = re.compile(r"^#define (DAYBOOK_\w+)(\([^)]*\))?", re.MULTILINE)
+QUALIFIED = re.compile(r"(?:(?<![\w>])::)?\b((?:\w+::)+)(\w+)")
+LIBRARIES = ("std::", "absl::", "boost::", "google::")
+BLANKS = re.compile(r"\s*")
+
+
+def compiler() -> str:
+    """The installed clang: that without a version in its name, or else the newest."""
+    for name in ("clang++", *(f"clang++-{version}" for version in range(40, 13, -1))):
+        if shutil.which(name):
+            return name
+    raise RuntimeError("clang++ is not installed; version 14 or later is needed")
+
+
+def spelling(text: str) -> str:
+    """A type without the scopes of our own names. Clang 14 adds them; from version 16 on, clang prints the source."""
+    return QUALIFIED.sub(lambda name: name[1] + name[2] if name[1].startswith(LIBRARIES) else name[2], text)
+
+
+def type_of(node: Node) -> str:
+    return spelling(node["type"]["qualType"])
 
 
 def words(text: str) -> str:
@@ -57,6 +79,8 @@ class Header:
 
     def one(self, kind: str, node: Node, scope: str) -> Iterator[Entry]:
         name = f"{scope}{node.get('name', '')}"
+        if kind in FUNCTIONS and "parentDeclContextId" in node and "previousDecl" in node:
+            return  # the definition of a member, outside its class
         if kind == "NamespaceDecl":
             yield from self.inside(node.get("inner", []), f"{name}::")
         elif kind in CLASSES:
@@ -66,19 +90,24 @@ class Header:
         elif kind == "EnumDecl":
             yield from self.enumeration(node, name)
         elif kind == "FieldDecl":
-            yield self.entry("field", name, type=node["type"]["qualType"], default=self.after_name(node))
+            yield self.entry("field", name, type=type_of(node), default=self.after_name(node))
         elif kind == "VarDecl":
-            yield self.entry("constant", name, type=node["type"]["qualType"], default=self.after_name(node))
+            yield self.entry("constant", name, type=type_of(node), default=self.after_name(node))
+        elif kind == "VarTemplateDecl":
+            yield self.entry("constant", name, template=self.parameters(node))  # its value depends on the arguments
+        elif kind == "FriendDecl":
+            yield from self.inside([n for n in node.get("inner", []) if n.get("kind") in FUNCTIONS], f"{scope}friend-")
         elif kind in ("TypeAliasDecl", "TypeAliasTemplateDecl", "UsingDecl"):
             yield self.entry("alias", name, means=self.after_name(node))
         elif kind == "ConceptDecl":
             yield self.entry("concept", name)  # what satisfies it is for the consumer to show
 
+    def parameters(self, node: Node) -> list[str]:
+        return [words(self.whole(p)) for p in node["inner"] if p["kind"] in PARAMETERS]
+
     def template(self, node: Node) -> tuple[list[str], Node]:
         """The parameters of a template, and what it is a template of."""
-        inner = node["inner"]
-        parameters = [words(self.whole(p)) for p in inner if p["kind"] in PARAMETERS]
-        return parameters, next(n for n in inner if n["kind"] in CLASSES | FUNCTIONS)
+        return self.parameters(node), next(n for n in node["inner"] if n["kind"] in CLASSES | FUNCTIONS)
 
     def whole(self, node: Node) -> str:
         # Where a macro such as ABSL_LOCKS_EXCLUDED stands, if one is at an end.
@@ -94,7 +123,7 @@ class Header:
         data = node["definitionData"]
         marks = [mark for mark, key in (("aggregate", "isAggregate"), ("abstract", "isAbstract")) if data.get(key)]
         marks += ["final" for inner in node["inner"] if inner.get("kind") == "FinalAttr"] + warnings(node)
-        bases = [base["type"]["qualType"] for base in node.get("bases", []) if base["access"] == "public"]
+        bases = [type_of(base) for base in node.get("bases", []) if base["access"] == "public"]
         yield self.entry("type", name, template=parameters, bases=bases, marks=marks)
         yield from self.inside(node["inner"], f"{name}::", "private" if node["tagUsed"] == "class" else "public")
 
@@ -111,8 +140,8 @@ class Header:
         template: list[str] = []
         if node["kind"] == "FunctionTemplateDecl":
             template, node = self.template(node)
-        returns, qualifiers = parts(node["type"]["qualType"])
-        takes = [words(f"{p['type']['qualType']} {self.after_name(p)}") for p in node.get("inner", [])
+        returns, qualifiers = parts(type_of(node))
+        takes = [words(f"{type_of(p)} {self.after_name(p)}") for p in node.get("inner", [])
                  if p["kind"] == "ParmVarDecl"]
         marks = [mark for mark, key in (("static", "storageClass"), ("virtual", "virtual"), ("pure", "pure"),
                                         ("deleted", "explicitlyDeleted")) if node.get(key)]
@@ -138,7 +167,7 @@ def parts(signature: str) -> tuple[str, str]:
 
 def documents(text: str) -> Iterator[Node]:
     decoder, at = json.JSONDecoder(), 0
-    while (at := len(text) - len(text[at:].lstrip())) < len(text):
+    while (blanks := BLANKS.match(text, at)) and (at := blanks.end()) < len(text):
         node, at = decoder.raw_decode(text, at)
         yield node
 
@@ -150,7 +179,7 @@ def read(include: pathlib.Path, headers: list[str], protos: pathlib.Path | None 
         if protos:
             files = [str(path) for path in sorted(protos.rglob("*.proto"))]
             subprocess.run(["protoc", f"-I{protos}", f"--cpp_out={generated}", *files], check=True)
-        command = ["clang++-14", "-std=c++20", f"-I{include}", f"-I{generated}", "-fsyntax-only", "-Wno-everything",
+        command = [compiler(), "-std=c++20", f"-I{include}", f"-I{generated}", "-fsyntax-only", "-Wno-everything",
                    "-Xclang", "-ast-dump=json", "-Xclang", "-ast-dump-filter=daybook", "-x", "c++", "-"]
         dumped = subprocess.run(command, input=source, capture_output=True, text=True, check=False)
     if dumped.returncode != 0:
@@ -164,7 +193,8 @@ def read(include: pathlib.Path, headers: list[str], protos: pathlib.Path | None 
             header = Header(name, (include / name).read_bytes())
             entries.extend(header.inside([node], ""))
     for name in headers:
+        entries.append({"in": name, "kind": "header", "name": name})
         for macro in MACRO.finditer((include / name).read_text("utf-8")):
             if not macro[1].endswith("_"):  # include guards, and what other macros are made of
                 entries.append({"in": name, "kind": "macro", "name": macro[1] + words(macro[2] or "")})
-    return entries
+    return sorted(entries, key=lambda entry: entry["in"])

@@ -1,12 +1,16 @@
 #!/usr/bin/env python3
-"""The installed headers' side of the promise: recorded/headers.ndjson has every public declaration of a release.
+"""Compares today's installed headers with recorded/headers.ndjson, which has every public declaration of every release.
 
-usage: headers.py            compares today's headers with it
-       headers.py --record   records today's instead, at a release; refused while something is broken
+In that file, a line with a string names a header, and the lines with objects after it are its declarations. Each
+release appends what is not there yet, so the declarations of earlier releases stay as they were recorded.
+
+usage: headers.py
 """
 
 from __future__ import annotations
 
+import functools
+import itertools
 import json
 import pathlib
 import re
@@ -15,6 +19,7 @@ import sys
 import compatible
 import corrections
 import declarations
+from declarations import Entry
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
@@ -22,7 +27,6 @@ from tests import ROOT
 INCLUDE = ROOT / "framework"
 PROTOS = ROOT / "proto"
 RECORDED = pathlib.Path(__file__).parent / "recorded" / "headers.ndjson"
-NEXT_STEP = "Keep the old name or form next to the new one. If it gave a wrong result, say so in corrections.txt."
 
 
 def public_headers() -> list[str]:
@@ -30,6 +34,7 @@ def public_headers() -> list[str]:
     return [name for name in names if not {"internal", "tests", "tool"} & set(pathlib.PurePath(name).parts)]
 
 
+@functools.cache
 def brought_by(header: str, include: pathlib.Path = INCLUDE) -> set[str]:
     """The header, and all of ours that it includes, directly or not."""
     found, left = set(), [header]
@@ -41,28 +46,51 @@ def brought_by(header: str, include: pathlib.Path = INCLUDE) -> set[str]:
     return found
 
 
-def findings() -> list[str]:
-    recorded = [json.loads(line) for line in RECORDED.read_text("utf-8").splitlines()]
-    today = declarations.read(INCLUDE, public_headers(), PROTOS)
-    breaks = compatible.breaks(recorded, today, lambda header, other: other in brought_by(header))
-    return corrections.broken("HEADERS", breaks)
+def parse(text: str) -> list[Entry]:
+    entries, header = [], ""
+    for value in map(json.loads, text.splitlines()):
+        if isinstance(value, str):
+            header = value
+        else:
+            entries.append({"in": header, **value})
+    return entries
+
+
+def serialize(entries: list[Entry]) -> str:
+    values: list[object] = []
+    for header, group in itertools.groupby(entries, lambda entry: entry["in"]):
+        values += [header, *({key: value for key, value in entry.items() if key != "in"} for entry in group)]
+    return "".join(json.dumps(value, separators=(",", ":")) + "\n" for value in values)
+
+
+def recorded() -> list[Entry]:
+    return parse(RECORDED.read_text("utf-8"))
+
+
+def today() -> list[Entry]:
+    return declarations.read(INCLUDE, public_headers(), PROTOS)
+
+
+def breaks(old: list[Entry], new: list[Entry]) -> list[tuple[str, str]]:
+    return list(compatible.breaks(old, new, lambda header, other: other in brought_by(header)))
+
+
+def findings(entries: list[Entry]) -> list[str]:
+    return corrections.broken("HEADERS", breaks(recorded(), entries))
+
+
+def merged(old: list[Entry], new: list[Entry]) -> list[Entry]:
+    """What was recorded, without what has been corrected since, and then what is new."""
+    corrected = {name for name, _ in breaks(old, new)}
+    kept = [entry for entry in old if not {entry["name"], compatible.scope_of(entry)} & corrected]
+    return list({json.dumps(entry, sort_keys=True): entry for entry in kept + new}.values())
 
 
 def main(arguments: list[str]) -> int:
-    if arguments not in ([], ["--record"]):
+    if arguments:
         print(__doc__)
         return 0 if "--help" in arguments or "-h" in arguments else 2
-    found = findings() if RECORDED.is_file() else []
-    for line in found:
-        print(line)
-    if found:
-        print(f"{len(found)} declarations of {RECORDED.name} broken. {NEXT_STEP}")
-        return 1
-    if arguments:
-        entries = declarations.read(INCLUDE, public_headers(), PROTOS)
-        RECORDED.write_text("".join(f"{json.dumps(entry)}\n" for entry in entries), "utf-8")
-        print(f"{len(entries)} declarations recorded")
-    return 0
+    return corrections.report(findings(today()), f"{len(recorded())} recorded declarations are compatible")
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@ import pathlib
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 import compatible  # noqa: E402
@@ -29,11 +30,18 @@ class Store {
   virtual int Read(const char* key, int limit = 10) = 0;
   virtual void Sync() {}
   long Count() const;
+  template <class T>
+  Store& Add(Options options = {});
+  friend bool operator==(const Store& a, const Store& b);
  protected:
   void Note();
  private:
   int hidden_;
 };
+template <class T>
+Store& Store::Add(Options options) { return *this; }
+template <class T>
+constexpr bool kIsBig = sizeof(T) > 8;
 template <class T>
 struct Box { T value; };
 constexpr int kMax = 100;
@@ -76,9 +84,32 @@ class RulesTest(unittest.TestCase):
             ("int size = 7;", "", "daybook::Options::size"), ("constexpr int kMax = 100;", "", "daybook::kMax"),
             ("using Name =", "using Title =", "daybook::Name"), ("concept Small", "concept Tiny", "daybook::Small"),
             ("DAYBOOK_TWICE(x)", "DAYBOOK_TWICE(x, y)", "DAYBOOK_TWICE(x)"),
-            ("struct Box", "struct Bag", "daybook::Box"),
+            ("struct Box", "struct Bag", "daybook::Box"), ("kIsBig", "kIsLarge", "daybook::kIsBig"),
+            ("operator==", "operator<", "daybook::Store::friend-operator=="),
         ]:
             self.assertIn(name, self.broken_by((before, after)), before)
+
+    def test_a_member_template_is_recorded_once(self):
+        self.assertEqual(self.broken_by(("Add(", "Insert(")), ["daybook::Store::Add"])
+
+    def test_types_are_spelled_the_same_by_every_clang(self):
+        self.assertIn(["Options"], [entry.get("takes") for entry in self.old])
+        self.assertEqual(self.broken_by(("Store(Options options)", "Store(::daybook::Options options)")), [])
+        self.assertEqual(declarations.spelling("const std::vector<daybook::http::Router::Route> &"),
+                         "const std::vector<Route> &")
+
+    def test_recording_a_release_keeps_what_earlier_ones_promised(self):
+        constant = "constexpr int kMax = 100;"
+        moved = self.read(OLD.replace(constant, ""), f"namespace daybook {{ {constant} }}")
+        with mock.patch.object(headers, "brought_by", lambda header: {"daybook/a.h", "daybook/b.h"}):
+            both = headers.parse(headers.serialize(headers.merged(self.old, moved)))
+        self.assertEqual(both[:-1], self.old)
+        self.assertEqual((both[-1]["in"], both[-1]["name"]), ("daybook/b.h", "daybook::kMax"))
+
+    def test_recording_a_release_replaces_what_was_corrected(self):
+        corrected = self.read(OLD.replace("kMax = 100", "kMax = 99"))
+        with mock.patch.object(headers, "brought_by", lambda header: {header}):
+            self.assertCountEqual(headers.merged(self.old, corrected), corrected)
 
     def test_other_types_values_and_defaults_are_seen(self):
         for before, after, name in [
@@ -119,6 +150,14 @@ class RulesTest(unittest.TestCase):
 
     def test_headers_bring_what_they_include(self):
         self.assertIn("daybook/core/uuid.h", headers.brought_by("daybook/runtime/executor.h"))
+
+
+class RecordingTest(unittest.TestCase):
+    def test_removing_a_method_of_app_or_a_header_is_reported(self):
+        recorded = headers.recorded()
+        for name in ("daybook::App::Main", "daybook::App::Project", "daybook/cluster/replica.h"):
+            without = [entry for entry in recorded if entry["name"] != name]
+            self.assertEqual([found for found, _ in compatible.breaks(recorded, without, lambda *_: True)], [name])
 
 
 class CorrectionsTest(unittest.TestCase):

@@ -1,12 +1,20 @@
-"""What the tests of kept data share: unpacking it, and asking again what was answered then.
+"""What the tests of kept data share: unpacking it, and repeating the requests that its release responded to.
 
-kept/ has data that release 0.1.0 wrote, with its answers. `/v1/` may have more fields today; `/client/` stays equal
-byte for byte.
+kept/ has data that releases wrote. answers.ndjson.gz has GET requests with their responses: `/v1/` may have more fields
+today, and `/client/` stays equal byte for byte. retries.ndjson.gz has the requests that created forty beneficiaries,
+with their idempotency keys and outcomes.
 
-    one-process/  a data directory of `beneficiary`, killed after it had taken in tests/fixtures/bos-b and forty
-                  beneficiaries over the API. retries.ndjson.gz has the requests that made them, and their outcomes.
-    processes/    the directories of `beneficiary-command`, `-gateway` and `-query`, and the topics of their broker
-    switch/       the modes that `beneficiary-switch` kept
+Release 0.1.0:
+    one-process/      a data directory of `beneficiary`, killed after it had ingested tests/fixtures/bos-b and the forty
+    processes/        the directories of `beneficiary-command`, `-gateway` and `-query`, and the topics of their broker
+    switch/           the modes that `beneficiary-switch` kept
+Release 0.2.0, with screening:
+    0.2.0/embedded/   like one-process/; some screenings wait for a person, others for their next try
+    0.2.0/backup/     two backups of a service with four partitions, after twenty beneficiaries and after forty
+    0.2.0/cluster/    the directory of one of three killed instances, that of their broker, and the journal's records
+
+No test may depend on the date. So services run with OUTCOME_RETENTION and without --screening_url, and brokers with
+BROKER_RETENTION.
 """
 
 import gzip
@@ -21,11 +29,17 @@ from tests.data_fault import data_fault
 HERE = pathlib.Path(__file__).resolve().parent
 # Outcomes are kept for a week, and what is kept here is older than that: a hundred years.
 OUTCOME_RETENTION = "876000h"
+BROKER_RETENTION = {"log.retention.ms": "-1"}
 
 
 def lines_of(file):
     with gzip.open(HERE / "kept" / file, "rt", encoding="utf-8") as lines:
         return [json.loads(line) for line in lines]
+
+
+def created(folder):
+    """The paths of the forty beneficiaries, in the order of their creation."""
+    return [json.loads(then["body"])["resource"] for then in lines_of(f"{folder}/retries.ndjson.gz")]
 
 
 def lost(old, new, place=""):
@@ -58,12 +72,47 @@ class KeptTest(unittest.TestCase):
         folder = tempfile.TemporaryDirectory(prefix="daybook-kept-")
         self.addCleanup(folder.cleanup)
         with tarfile.open(HERE / "kept" / archive) as data:
+            data.extraction_filter = getattr(tarfile, "data_filter", None)  # Python 3.11.2 has no filters
             data.extractall(folder.name)
         return pathlib.Path(folder.name)
 
     def assert_answers(self, service, answers):
         """Asks again what was asked then."""
-        self.assertGreater(len(answers), 100)
+        self.assertGreater(len(answers), 50)
         found = [f"{then['request']}: {what}" for then in answers
                  for what in differences(then, *service.request("GET", then["request"]))]
         self.assertEqual(found[:20], [], data_fault(f"{len(found)} answers from kept data differ"))
+
+    def assert_retries(self, service, file):
+        """Each request that was sent then still has its first outcome."""
+        retries = lines_of(file)
+        self.assertEqual(len(retries), 40)
+        for then in retries:
+            status, _, body = service.request("POST", then["request"], {"Idempotency-Key": then["key"]},
+                                              json.dumps(then["sent"]))
+            different = lost(json.loads(then["body"]), json.loads(body))
+            self.assertEqual((status, different), (then["status"], []), data_fault(f"{then['key']} is forgotten"))
+
+    def change(self, service, path):
+        status, headers, body = service.request("PATCH", path, {"If-Match": "*", "Prefer": "wait=30"},
+                                                '{"name":"Written later"}')
+        self.assertEqual((status, json.loads(body).get("name")), (200, "Written later"), body)
+        return headers["ETag"], body
+
+    def assert_continues(self, start, folder):
+        """The service that start() returns responds as recorded in `folder`, and its new writes survive a kill."""
+        answers = lines_of(f"{folder}/answers.ndjson.gz")
+        # All of the forty that were not removed, so that every partition gets writes.
+        bodies = {then["request"]: then["body"] for then in answers}
+        paths = [path for path in created(folder) if json.loads(bodies[path])["status"] != "deleted"]
+        self.assertGreater(len(paths), 30)
+        with start() as service:
+            self.assert_retries(service, f"{folder}/retries.ndjson.gz")
+            self.assert_answers(service, answers)
+            written = {path: self.change(service, path) for path in paths}
+            service.kill()
+        with start() as service:
+            for path, expected in written.items():
+                _, headers, body = service.request("GET", path)
+                self.assertEqual((headers["ETag"], body), expected, data_fault("a later write is lost"))
+            self.assertEqual(service.stop(), 0)

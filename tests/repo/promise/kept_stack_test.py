@@ -49,7 +49,7 @@ class StackTest(kept.KeptTest):
     def test_every_store_and_topic_is_taken_over(self):
         self.folder = self.unpack("processes/data.tar.xz")
         # The topics' records are older than a broker keeps them by itself.
-        self.broker = self.started(Broker(self.folder / "kafka", Options(extra={"log.retention.ms": "-1"})))
+        self.broker = self.started(Broker(self.folder / "kafka", Options(extra=kept.BROKER_RETENTION)))
         command = self.daybook("beneficiary-command", COMMAND, outcome_retention=kept.OUTCOME_RETENTION)
         # No connector runs here.
         gateway = self.daybook("beneficiary-gateway", GATEWAY, bos="uk:bos", heartbeat_timeout="0s")

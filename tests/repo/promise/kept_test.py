@@ -1,11 +1,12 @@
-"""Data that release 0.1.0 wrote is opened whole by today's processes, which answer as that release did, and go on.
+"""Today's programs open the directories and backups of earlier releases, respond as those did, and accept writes.
 
-Run by ctest; by hand: kept_test.py BENEFICIARY SWITCH
+Run by ctest; by hand: kept_test.py BENEFICIARY SWITCH DAYBOOK
 """
 
 import json
 import pathlib
 import shutil
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -19,34 +20,22 @@ from tests.system.service import Service, verify
 from tests.system.switch_process import SwitchProcess
 from tests.system.upstream import Upstream
 
-BENEFICIARY = SWITCH = ""
+BENEFICIARY = SWITCH = DAYBOOK = ""
 RECORDS = FIXTURES / "bos-b" / "records.ndjson.gz"
 NEW_MODELS = ("list.v2", "compat.v2")  # they replace those of 0.1.0
 FLAGS = (f"--outcome_retention={kept.OUTCOME_RETENTION}",)
-# Of every process. Those of the API are in recorded/openapi.json.
+# Of every process.
 ADMIN_PATHS = ("/livez", "/readyz", "/metrics", "/version")
 SWITCH_PATHS = ("/", "/api/status", "/api/evidence", "/api/modes")
 
 
-class OneProcessTest(kept.KeptTest):
+class DirectoryTest(kept.KeptTest):
     def assert_sound(self, folder):
         code, said = verify(BENEFICIARY, folder)
         self.assertEqual(code, 0, data_fault(f"kept data is not sound after it was used: {said}"))
 
-    def assert_retries(self, service):
-        """Each request that was sent then has its first outcome still."""
-        for then in kept.lines_of("one-process/retries.ndjson.gz"):
-            status, _, body = service.request("POST", then["request"], {"Idempotency-Key": then["key"]},
-                                              json.dumps(then["sent"]))
-            different = kept.lost(json.loads(then["body"]), json.loads(body))
-            self.assertEqual((status, different), (then["status"], []), data_fault(f"{then['key']} is forgotten"))
 
-    def change(self, service, path):
-        status, headers, body = service.request("PATCH", path, {"If-Match": "*", "Prefer": "wait=30"},
-                                                '{"name":"Written later"}')
-        self.assertEqual((status, json.loads(body).get("name")), (200, "Written later"), body)
-        return headers["ETag"], body
-
+class Release1Test(DirectoryTest):
     def test_answers_outcomes_and_input_positions_are_kept_and_it_goes_on(self):
         folder = self.unpack("one-process/data.tar.gz")
         answers = kept.lines_of("one-process/answers.ndjson.gz")
@@ -57,14 +46,14 @@ class OneProcessTest(kept.KeptTest):
             for path in (*ADMIN_PATHS, "/status"):
                 self.assertEqual(service.request("GET", path, edge="admin")[0], 200, path)
             self.assert_answers(service, answers)
-            self.assert_retries(service)
+            self.assert_retries(service, "one-process/retries.ndjson.gz")
             written = self.change(service, changed)
             service.kill()
         with Service(BENEFICIARY, folder, *FLAGS) as service:
             _, headers, body = service.request("GET", changed)
             self.assertEqual((headers["ETag"], body), written, data_fault("what was written later is lost"))
             self.assert_answers(service, [then for then in answers if "Kept 15 Ltd" not in then["body"]])
-            self.assert_retries(service)
+            self.assert_retries(service, "one-process/retries.ndjson.gz")
             self.assertEqual(service.stop(), 0)
         self.assert_sound(folder)
 
@@ -100,6 +89,39 @@ class OneProcessTest(kept.KeptTest):
         self.assert_sound(folder)
 
 
+class Release2Test(DirectoryTest):
+    def daybook(self, *arguments):
+        done = subprocess.run([DAYBOOK, *arguments], capture_output=True, text=True, timeout=120, check=False)
+        self.assertEqual(done.returncode, 0, data_fault(done.stdout + done.stderr))
+
+    def test_a_killed_service_keeps_its_responses_outcomes_and_input_positions(self):
+        folder = self.unpack("0.2.0/embedded/data.tar.xz") / "data"
+
+        def start():
+            service = Service(BENEFICIARY, folder, *FLAGS, "--bos_instance=eu", f"--bos_records={RECORDS}")
+            self.addCleanup(service.__exit__)
+            again = service.wait_line('"message":"recorded changes were read"')
+            self.assertEqual((again["applied"], again["commands"]), (0, 0), data_fault("known changes came in again"))
+            return service
+
+        self.assert_continues(start, "0.2.0/embedded")
+        self.assert_sound(folder)
+
+    def test_the_newest_backup_is_restored(self):
+        folder = self.unpack("0.2.0/backup/backups.tar.xz")
+        self.daybook("verify", folder / "backups")
+        self.daybook("restore", folder / "backups", folder / "data")
+        self.assert_continues(lambda: Service(BENEFICIARY, folder / "data", *FLAGS, "--partitions=4"), "0.2.0/backup")
+        self.daybook("verify", folder / "data")
+
+    def test_an_earlier_backup_is_restored(self):
+        folder = self.unpack("0.2.0/backup/backups.tar.xz")
+        self.daybook("restore", folder / "backups", folder / "data", "--before=2026-12-26T09:37:55Z")
+        created = kept.created("0.2.0/backup")
+        with Service(BENEFICIARY, folder / "data", *FLAGS, "--partitions=4") as service:
+            self.assertEqual([service.request("GET", path)[0] for path in created], [200] * 20 + [404] * 20)
+
+
 class SwitchTest(unittest.TestCase):
     def test_each_client_keeps_its_mode(self):
         folder = tempfile.TemporaryDirectory()
@@ -117,6 +139,6 @@ class SwitchTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    BENEFICIARY, SWITCH = sys.argv[1:3]
-    del sys.argv[1:3]
+    BENEFICIARY, SWITCH, DAYBOOK = sys.argv[1:4]
+    del sys.argv[1:4]
     unittest.main(verbosity=2)

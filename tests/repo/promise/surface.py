@@ -1,12 +1,9 @@
 #!/usr/bin/env python3
-"""What people type and programs call: settings with their defaults, HTTP routes, gRPC, topics, CMake components.
+"""What people type and programs call: settings, subcommands, OpenAPI, gRPC, topics, error reasons, CMake components.
 
-usage: surface.py CMAKE-PACKAGE CONTRACTS PROGRAM…            compares today's with recorded/
-       surface.py --record CMAKE-PACKAGE CONTRACTS PROGRAM…   records today's instead, at a release; refused while one
-                                                              is broken
+usage: surface.py CMAKE-PACKAGE CONTRACTS PROGRAM…   compares today's with recorded/
 
 CMAKE-PACKAGE is the DaybookConfig.cmake of a build, CONTRACTS the program promise_contracts.
-recorded/help/ has what each PROGRAM said to --help.
 """
 
 from __future__ import annotations
@@ -16,22 +13,27 @@ import pathlib
 import re
 import subprocess
 import sys
-import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 import corrections
-from contract import Comparison, Finding
+import routes
+from contract import Comparison, Finding, without_prose
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from stack import web
 from tests import ROOT
 
 RECORDED = pathlib.Path(__file__).parent / "recorded"
 OPENAPI = ROOT / "examples" / "beneficiary" / "api" / "openapi.json"
 ERRORS = ROOT / "docs" / "reference" / "errors.md"
-REASON = re.compile(r"`([A-Z]+(?:_[A-Z]+)+)`")
-FIRST_VERSION = "0.1"
+EXAMPLES = ("payee", "transfers")
+# With those in proto/daybook and in the examples. Stored messages are left to schema_compat_test.
+API_PROTOS = ROOT / "proto" / "beneficiary" / "api"
+REASON = re.compile(r"`([A-Z]{2}[A-Z0-9_]*)`")
 SETTING = re.compile(r"^  --(\w+)(?:=\w+)?(?:  \(default (.*)\))?$", re.MULTILINE)
 ENVIRONMENT = re.compile(r"Environment: (\w+)_NAME\b")
+# The files with one name a line, and what corrections.txt calls them.
+NAME_LISTS = {"components.txt": "COMPONENTS", "reasons.txt": "REASONS", "subcommands.txt": "SUBCOMMANDS"}
 
 
 def settings(program: str, old: str, new: str) -> Iterator[Finding]:
@@ -61,72 +63,117 @@ def contracts(old: str, new: str) -> Iterator[Finding]:
             yield name.replace(" ", ":"), f"was {value}, is {values.get(name, 'gone')}"
 
 
-def reasons_of(page: str) -> list[str]:
-    """The error reasons in the page's tables; a test compares the page with the code."""
-    return sorted(set(REASON.findall("\n".join(line for line in page.splitlines() if line.startswith("|")))))
+def reasons() -> list[str]:
+    """The error reasons in the tables of errors.md, which a test compares with the code, and those of the examples."""
+    rows = [line for line in ERRORS.read_text("utf-8").splitlines() if line.startswith("|")]
+    # A word without an underscore is a reason only in the first column.
+    found = {name for row in rows for name in REASON.findall(row) if "_" in name or f"`{name}`" in row.split("|")[1]}
+    for example in EXAMPLES:
+        for file in (ROOT / "examples" / example).glob("*.cc"):
+            found |= {f"{example}:{name}" for name in re.findall(r'"([A-Z][A-Z_]{4,})"', file.read_text("utf-8"))}
+    return sorted(found)
 
 
 def gone(old: str, new: str) -> list[Finding]:
     return [(name, "is gone") for name in old.split() if name not in new.split()]
 
 
-def accepts(package: str, version: str) -> bool:
-    """Whether find_package(Daybook VERSION) takes this release."""
-    major, minor = version.split(".")
-    asked = f"set(PACKAGE_FIND_VERSION {version})\nset(PACKAGE_FIND_VERSION_MAJOR {major})\n" \
-            f"set(PACKAGE_FIND_VERSION_MINOR {minor})\n"
-    file = pathlib.Path(package).with_name("DaybookConfigVersion.cmake").resolve()
-    with tempfile.NamedTemporaryFile("w", suffix=".cmake") as script:
-        script.write(f'{asked}include("{file}")\nmessage(STATUS "${{PACKAGE_VERSION_COMPATIBLE}}")\n')
-        script.flush()
-        return output_of("cmake", "-P", script.name).strip() == "-- TRUE"
+def output_of(*command: str, given: bytes = b"") -> bytes:
+    return subprocess.run(command, input=given, stdout=subprocess.PIPE, timeout=60, check=True).stdout
 
 
-def output_of(*command: str) -> str:
-    return subprocess.run(command, capture_output=True, text=True, timeout=60, check=True).stdout
+def settings_of(program: str) -> str:
+    """The parts of --help that are promised."""
+    text = output_of(program, "--help").decode()
+    return lines(found[0] for pattern in (ENVIRONMENT, SETTING) for found in pattern.finditer(text))
+
+
+def takes_option(tool: str, command: str, option: str) -> bool:
+    """The tool names the first option that it does not know, and executes nothing."""
+    given = f"{option}1" if option.endswith("=") else option
+    done = subprocess.run([tool, command, given, "--unknown"], capture_output=True, text=True, timeout=60, check=False)
+    return "--unknown" in done.stderr
+
+
+def subcommands_of(tool: str) -> Iterator[str]:
+    """Each subcommand of `daybook`, the actions in its examples, and the options that it documents and accepts."""
+    overview = output_of(tool, "--help").decode()
+    for command in re.findall(r"^  ([a-z-]+)  ", overview, re.MULTILINE):
+        usage = output_of(tool, command, "--help").decode()
+        actions = set(re.findall(rf"^  daybook {command} \S+ ([a-z][a-z-]*) ", usage, re.MULTILINE))
+        options = {option for option in re.findall(r"--[a-z][a-z_-]*=?", usage) if takes_option(tool, command, option)}
+        yield f"daybook:{command}"
+        yield from (f"daybook:{command}:{word}" for word in sorted(actions) + sorted(options))
+    if output_of(tool, "--version").startswith(b"daybook "):
+        yield "daybook:--version"
+
+
+def contracts_of(program: str) -> str:
+    roots = [ROOT / "proto", *(ROOT / "examples" / example / "proto" for example in EXAMPLES)]
+    folders = [API_PROTOS, ROOT / "proto" / "daybook", *roots[1:]]
+    files = [str(file) for folder in folders for file in sorted(folder.rglob("*.proto"))]
+    described = output_of("protoc", *(f"-I{root}" for root in roots), "--include_imports",
+                          "--descriptor_set_out=/dev/stdout", *files)
+    return output_of(program, given=described).decode()
+
+
+def openapi_of(name: str, program: str) -> bytes:
+    if name not in EXAMPLES:
+        return OPENAPI.read_bytes()
+    with routes.running(name, program) as example:
+        return web.ask(f"http://{example.address('http')}/openapi.json").body
+
+
+def lines(names: Iterable[str]) -> str:
+    return "".join(f"{name}\n" for name in names)
 
 
 def today(package: str, contracts_program: str, programs: list[str]) -> dict[str, str]:
     """The text of each file in recorded/ as it would be now."""
-    texts = {"components.txt": "".join(f"{name}\n" for name in components_of(pathlib.Path(package).read_text("utf-8"))),
-             "contracts.txt": output_of(contracts_program), "openapi.json": OPENAPI.read_text("utf-8")}
-    texts["reasons.txt"] = "".join(f"{name}\n" for name in reasons_of(ERRORS.read_text("utf-8")))
-    return texts | {f"help/{pathlib.Path(program).name}.txt": output_of(program, "--help") for program in programs}
+    texts = {"components.txt": lines(components_of(pathlib.Path(package).read_text("utf-8"))),
+             "contracts.txt": contracts_of(contracts_program), "reasons.txt": lines(reasons())}
+    for program in programs:
+        name = pathlib.Path(program).name
+        if name == "daybook":
+            texts["subcommands.txt"] = lines(subcommands_of(program))
+            continue
+        texts[f"help/{name}.txt"] = settings_of(program)
+        if name in ("beneficiary", *EXAMPLES):
+            texts[f"openapi/{name}.json"] = without_prose(json.loads(openapi_of(name, program)))
+    return texts
+
+
+def recorded() -> dict[str, str]:
+    files = [*RECORDED.glob("*/*"), *(RECORDED / name for name in (*NAME_LISTS, "contracts.txt"))]
+    return {str(file.relative_to(RECORDED)): file.read_text("utf-8") for file in sorted(files)}
 
 
 def findings(texts: dict[str, str]) -> list[str]:
-    recorded = {name: (RECORDED / name).read_text("utf-8") for name in texts if (RECORDED / name).is_file()}
-    programs = [name for name in texts if name.startswith("help/")]
-    flags = [finding for name in programs
-             for finding in settings(pathlib.Path(name).stem, recorded.get(name, ""), texts[name])]
-    routes = Comparison(json.loads(recorded["openapi.json"]), json.loads(texts["openapi.json"])).findings()
-    programs_gone = {path.name for path in (RECORDED / "help").iterdir()} - {pathlib.Path(n).name for n in programs}
-    return [*corrections.broken("SETTINGS", flags), *corrections.broken("ROUTES", routes),
-            *corrections.broken("CONTRACTS", contracts(recorded["contracts.txt"], texts["contracts.txt"])),
-            *corrections.broken("REASONS", gone(recorded["reasons.txt"], texts["reasons.txt"])),
-            *corrections.broken("COMPONENTS", gone(recorded["components.txt"], texts["components.txt"])),
-            *(f"{name}: the program is gone" for name in sorted(programs_gone))]
+    found: dict[str, list[Finding]] = {name: [] for name in ("SETTINGS", "ROUTES", "CONTRACTS", *NAME_LISTS.values())}
+    missing = []
+    for file, old in recorded().items():
+        program = pathlib.Path(file).stem
+        if file not in texts:
+            missing.append(f"{file}: the program is gone")
+        elif file.startswith("help/"):
+            found["SETTINGS"] += settings(program, old, texts[file])
+        elif file.startswith("openapi/"):
+            changes = Comparison(json.loads(old), json.loads(texts[file])).findings()
+            found["ROUTES"] += [(f"{program}:{place}", what) for place, what in changes]
+        elif file in NAME_LISTS:
+            found[NAME_LISTS[file]] += gone(old, texts[file])
+        else:
+            found["CONTRACTS"] += contracts(old, texts[file])
+    return missing + [line for surface, changes in found.items() for line in corrections.broken(surface, changes)]
 
 
 def main(arguments: list[str]) -> int:
-    record = arguments[:1] == ["--record"]
-    if len(arguments) < record + 3 or arguments[record].startswith("-"):
+    if len(arguments) < 3 or arguments[0].startswith("-"):
         print(__doc__)
         return 0 if "--help" in arguments or "-h" in arguments else 2
-    package, contracts_program, *programs = arguments[record:]
-    texts = today(package, contracts_program, programs)
-    found = findings(texts)
-    if not accepts(package, FIRST_VERSION):
-        found.append(f"find_package(Daybook {FIRST_VERSION}) refuses this release: see COMPATIBILITY in "
-                     "cmake/DaybookInstall.cmake")
-    if found:
-        print("\n".join(found))
-        print("Keep what was there next to the new. If it gave a wrong result, say so in corrections.txt.")
-        return 1
-    for name, text in texts.items() if record else ():
-        (RECORDED / name).write_text(text, "utf-8")
-    print(f"{len(programs)} programs, the routes, the contracts and the components are as recorded")
-    return 0
+    package, contracts_program, *programs = arguments
+    return corrections.report(findings(today(package, contracts_program, programs)),
+                              f"{len(programs)} programs, the contracts and the components are compatible")
 
 
 if __name__ == "__main__":

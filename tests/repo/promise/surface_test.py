@@ -4,12 +4,18 @@ Run by ctest; by hand: surface_test.py
 """
 
 import copy
+import json
 import pathlib
+import re
 import sys
 import unittest
+from unittest import mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
-from contract import Comparison  # noqa: E402
+import corrections  # noqa: E402
+import routes  # noqa: E402
+import surface  # noqa: E402
+from contract import Comparison, without_prose  # noqa: E402
 from surface import contracts, settings  # noqa: E402
 
 HELP = """tool: Does things.
@@ -53,6 +59,37 @@ class SettingsTest(unittest.TestCase):
         self.assertEqual(self.broken("Edges:\n", "Edges:\n  --more  (default 1)\n      more\n"), [])
 
 
+class RecordingTest(unittest.TestCase):
+    """Takes the recording for today's state, with one line removed."""
+
+    def setUp(self):
+        self.enterContext(mock.patch.object(corrections, "read", return_value={}))
+
+    def without(self, file, line):
+        texts = surface.recorded()
+        texts[file], removed = re.subn(rf"^{line}\n", "", texts[file], flags=re.MULTILINE)
+        self.assertEqual(removed, 1, line)
+        return surface.findings(texts)
+
+    def test_a_removed_flag_is_reported(self):
+        self.assertEqual(self.without("help/beneficiary.txt", "  --cluster .*"), ["beneficiary:--cluster: is gone"])
+        self.assertEqual(self.without("help/payee.txt", "  --data_dir .*"), ["payee:--data_dir: is gone"])
+
+    def test_a_removed_subcommand_action_or_option_is_reported(self):
+        for name in ("daybook:backup", "daybook:backup:--keep=", "daybook:models:rebuild"):
+            self.assertEqual(self.without("subcommands.txt", name), [f"{name}: is gone"])
+
+    def test_a_removed_program_is_reported(self):
+        texts = surface.recorded()
+        del texts["help/transfers.txt"]
+        self.assertEqual(surface.findings(texts), ["help/transfers.txt: the program is gone"])
+
+    def test_a_removed_admin_route_is_reported(self):
+        route = "beneficiary+cluster:admin:GET:/cluster"
+        self.assertEqual(routes.findings([other for other in routes.recorded() if other != route]),
+                         [f"{route}: is gone"])
+
+
 class ContractsTest(unittest.TestCase):
     def test_each_line_stays_and_more_may_come(self):
         old = "field a.B.c = 1 int32\ntopic t = partitions 1\n"
@@ -78,6 +115,10 @@ class RoutesTest(unittest.TestCase):
         self.thing["properties"]["more"] = {"type": "string"}
         self.thing["properties"]["name"]["enum"].append("c")
         self.assertEqual(self.broken(), [])
+
+    def test_the_recording_leaves_out_prose_but_not_a_field_called_title(self):
+        del self.put["summary"]
+        self.assertEqual(json.loads(without_prose(DOCUMENT)), self.new)
 
     def test_a_parameter_may_lose_its_pattern_and_get_no_other(self):
         patterned = copy.deepcopy(DOCUMENT)

@@ -4,10 +4,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 #include <string_view>
-
-#include "daybook/base/strings.h"
 
 // Asks the processor for memory before it is needed. A command passes through three threads, and each would spend half
 // of its time waiting for what the one before has written. A prefetch has no other effect, whatever the address.
@@ -46,22 +43,6 @@ template <Access kAccess = Access::kRead>
 void Prefetch(std::string_view text) {
   Prefetch<kAccess>(text.data(), text.size());
 }
-
-// Finds the entry of a hash table that probably has this key, without reading the entry. It can then be prefetched.
-struct LikelyKey {
-  std::string_view text;
-};
-struct LikelyHash : StringHash {
-  using StringHash::operator();
-  std::size_t operator()(LikelyKey key) const { return (*this)(key.text); }
-};
-struct LikelyEq : StringEq {
-  using StringEq::operator();
-  template <class Key>
-  bool operator()(const Key&, LikelyKey) const {
-    return true;
-  }
-};
 
 }  // namespace daybook::internal
 

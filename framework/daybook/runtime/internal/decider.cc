@@ -70,10 +70,10 @@ void Decider::LookUpStates(absl::Span<const std::unique_ptr<Request>> requests) 
   for (const std::unique_ptr<Request>& request : requests) PrefetchRequest(request.get());
   for (const std::unique_ptr<Request>& request : requests) Prefetch(request->stream.text());
   for (const std::unique_ptr<Request>& request : requests) cache_.ExpectPlace(request->stream);
-  for (const std::unique_ptr<Request>& request : requests) cache_.ExpectEntry(request->stream);
+  for (const std::unique_ptr<Request>& request : requests) request->cached_state = cache_.Find(request->stream);
   for (const std::unique_ptr<Request>& request : requests) {
-    request->cached_state = cache_.Find(request->stream);
     if (request->cached_state == nullptr) continue;
+    Prefetch<Access::kWrite>(request->cached_state, sizeof(CachedState));
     Prefetch<Access::kWrite>(request->cached_state->state.get(), daybook::internal::kCacheLineBytes);
   }
 }

@@ -14,13 +14,6 @@ constexpr std::size_t kEstimatedBytesMax = 4096;               // or an eighth o
 
 }  // namespace
 
-void StateCache::ExpectEntry(const StreamId& stream) const {
-  const auto it = by_stream_.find(daybook::internal::LikelyKey{stream.text()});
-  if (it == by_stream_.end()) return;
-  daybook::internal::Prefetch(it->first);
-  daybook::internal::Prefetch<daybook::internal::Access::kWrite>(&*it->second, sizeof(CachedState));
-}
-
 CachedState* StateCache::Find(const StreamId& stream) {
   const auto it = by_stream_.find(std::string_view(stream.text()));
   if (it == by_stream_.end()) return nullptr;

@@ -11,7 +11,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/time/time.h"
-#include "daybook/base/internal/prefetch.h"
+#include "daybook/base/strings.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/core/strong.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
@@ -46,9 +46,8 @@ class StateCache {
  public:
   explicit StateCache(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  // These start to fetch what Find will need from memory: first the place in the table, and later the entry.
+  // Prefetches the table slot that Find will read.
   void ExpectPlace(const StreamId& stream) const { by_stream_.prefetch(std::string_view(stream.text())); }
-  void ExpectEntry(const StreamId& stream) const;
   // Marks it as used. nullptr if it is not here. The pointer lives until Erase, Clear, or Shrink.
   CachedState* Find(const StreamId& stream);
   // Precondition: the stream is not here.
@@ -71,7 +70,7 @@ class StateCache {
 
   const std::size_t bytes_max_;
   List by_age_;  // the one to look at next last
-  absl::flat_hash_map<std::string_view, List::iterator, daybook::internal::LikelyHash, daybook::internal::LikelyEq>
+  absl::flat_hash_map<std::string_view, List::iterator, daybook::internal::StringHash, daybook::internal::StringEq>
       by_stream_;
   std::atomic<std::size_t> bytes_{0};
 };

@@ -20,6 +20,7 @@
 namespace daybook::store::internal {
 namespace {
 
+using daybook::internal::Access;
 using daybook::internal::Prefetch;
 using daybook::internal::SeededBug;
 
@@ -139,9 +140,9 @@ absl::Status RocksEventStore::StageEvents(const StreamAppend& append, Revision b
 absl::Status RocksEventStore::FindEntries(const Batch& batch) {
   entries_.reserve(batch.appends.size());
   for (const StreamAppend& append : batch.appends) heads_.ExpectPlace(append.stream.text());
-  for (const StreamAppend& append : batch.appends) heads_.ExpectEntry(append.stream.text());
   for (const StreamAppend& append : batch.appends) {
     DAYBOOK_ASSIGN_OR_RETURN(HeadCache::Entry* const entry, EntryOf(append.stream));
+    Prefetch<Access::kWrite>(entry, sizeof(*entry));
     entries_.push_back(entry);
   }
   return absl::OkStatus();

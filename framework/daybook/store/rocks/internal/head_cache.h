@@ -8,7 +8,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/container/node_hash_map.h"
-#include "daybook/base/internal/prefetch.h"
+#include "daybook/base/strings.h"
 #include "daybook/store/event_store.h"
 #include "daybook/store/rocks/internal/memory_run.h"
 
@@ -61,13 +61,8 @@ class HeadCache {
   }
   std::uint64_t batch() const { return batch_; }
 
-  // These start to fetch what Find will need from memory: first the place in the table, and later the entry.
+  // Prefetches the table slot that Find will read.
   void ExpectPlace(std::string_view stream) const { young_.prefetch(stream); }
-  void ExpectEntry(std::string_view stream) const {
-    const auto likely = young_.find(daybook::internal::LikelyKey{stream});
-    if (likely == young_.end()) return;
-    daybook::internal::Prefetch<daybook::internal::Access::kWrite>(&*likely, sizeof(*likely));
-  }
 
   // The pointer is valid until the next batch.
   Entry* Find(std::string_view stream) {
@@ -92,7 +87,7 @@ class HeadCache {
    private:
     absl::InlinedVector<char, 56> text_;
   };
-  using Entries = absl::node_hash_map<Name, Entry, daybook::internal::LikelyHash, daybook::internal::LikelyEq>;
+  using Entries = absl::node_hash_map<Name, Entry, daybook::internal::StringHash, daybook::internal::StringEq>;
 
   const std::size_t entries_max_;
   Entries young_;

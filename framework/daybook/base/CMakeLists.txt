@@ -22,6 +22,7 @@ endif()
 target_compile_definitions(daybook_base PRIVATE $<$<CONFIG:Debug>:DAYBOOK_DEBUG_BUILD>)  # as in its test
 
 if(DAYBOOK_BUILD_TESTS)
+  target_compile_definitions(daybook_base PUBLIC $<BUILD_INTERFACE:DAYBOOK_SEEDED_BUGS>)
   daybook_test(base_test
     SOURCES tests/clock_test.cc tests/config_test.cc tests/hash_test.cc tests/log_test.cc
             tests/quick_mutexes_test.cc tests/rate_limiter_test.cc tests/reason_test.cc tests/shape_test.cc

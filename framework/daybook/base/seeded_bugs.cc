@@ -4,9 +4,13 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/log.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::internal {
+
+#ifdef DAYBOOK_SEEDED_BUGS
+
 namespace {
 
 struct Bugs {
@@ -42,5 +46,16 @@ void RemoveSeededBug(std::string_view name) {
   bugs.names.erase(std::string(name));
   seeded_bugs_on.store(!bugs.names.empty());
 }
+
+#else
+
+void AddSeededBug(std::string_view name) {
+  Log(LogLevel::kWarning, "the seeded bug has no effect: build Daybook with DAYBOOK_BUILD_TESTS=ON to enable it",
+      {{"bug", name}});
+}
+
+void RemoveSeededBug(std::string_view /*name*/) {}
+
+#endif
 
 }  // namespace daybook::internal

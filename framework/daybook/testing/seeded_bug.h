@@ -13,6 +13,8 @@ namespace daybook::testing {
 //   const SeededBug bug("ack_before_sync");
 //   EXPECT_FALSE(AckedWritesSurvive());
 //
+// If Daybook was built without its own tests, the bugs are compiled out, and this only logs a warning.
+//
 // Thread safety: as any value; the bug is on for the whole process.
 class SeededBug {
  public:

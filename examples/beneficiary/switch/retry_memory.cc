@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cstdio>
 #include <optional>
 #include <utility>
@@ -69,9 +70,8 @@ absl::StatusOr<RetryMemory::Part> RetryMemory::Read(const std::string& path) con
   for (std::size_t i = 1; i < lines.size(); ++i) {
     const absl::string_view line = lines[i];
     if (line.size() != kKeyDigits + 1) continue;  // cut off before its write was sent
-    const std::string bytes = absl::HexStringToBytes(line.substr(0, kKeyDigits));
-    Key key;
-    std::copy_n(bytes.begin(), std::min(bytes.size(), key.size()), key.begin());
+    Key key = {};
+    for (std::size_t at = 0; at < key.size(); ++at) std::from_chars(&line[2 * at], &line[2 * at + 2], key[at], 16);
     part.sides.emplace(key, line.back() == 'b' ? Side::kBos : Side::kDaybook);
   }
   return part;

@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/hex.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/dead_letter.h"
@@ -75,7 +76,7 @@ absl::StatusOr<std::optional<ReadBack>> ReadBackCommand(const Database& database
   for (auto& [name, value] : command->extensions) {
     if (name == instance_name) read.instance = std::move(value);
     if (name == kWriter) read.writer = std::move(value);
-    if (name == kAggregate) read.aggregate = absl::HexStringToBytes(value);
+    if (name == kAggregate) read.aggregate = daybook::internal::DecodeHex(value).value_or("");
     if (name == kEmission) has_emission = absl::SimpleAtoi(value, &read.emission);
   }
   if (read.writer.empty()) return std::optional<ReadBack>();

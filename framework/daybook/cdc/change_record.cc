@@ -11,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/internal/hex.h"
 #include "daybook/base/shape.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -108,11 +109,9 @@ std::string MessageContent(std::string_view text) {
   if (!absl::Base64Unescape(ToAbsl(text), &content) && !absl::WebSafeBase64Unescape(ToAbsl(text), &content)) {
     content.clear();
   }
-  const bool is_hex = !text.empty() && text.size() % 2 == 0 &&
-                      text.find_first_not_of("0123456789abcdefABCDEF") == std::string_view::npos;
-  if (!is_hex || (!content.empty() && IsValidUtf8(content))) return content;
-  const std::string bytes = absl::HexStringToBytes(ToAbsl(text));
-  return IsValidUtf8(bytes) ? bytes : content;
+  if (!content.empty() && IsValidUtf8(content)) return content;
+  const std::optional<std::string> bytes = daybook::internal::DecodeHex(text);
+  return bytes && IsValidUtf8(*bytes) ? *bytes : content;
 }
 
 }  // namespace

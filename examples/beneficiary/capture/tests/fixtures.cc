@@ -146,10 +146,10 @@ std::vector<cdc::Record> Views(const std::vector<OwnedRecord>& records) {
   return views;
 }
 
-const Fixture& GetFixture(const std::string& name) {
-  static auto& loaded = *new std::map<std::string, Fixture>();
+const Fixture& GetFixture(std::string_view name) {
+  static auto& loaded = *new std::map<std::string, Fixture, std::less<>>();
   auto found = loaded.find(name);
-  if (found == loaded.end()) found = loaded.emplace(name, Load(name)).first;
+  if (found == loaded.end()) found = loaded.emplace(name, Load(std::string(name))).first;
   return found->second;
 }
 

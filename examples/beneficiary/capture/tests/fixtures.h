@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -44,7 +45,7 @@ struct Fixture {
 };
 
 // "sample", "bos-a" or "bos-b"; read once. Aborts if it cannot be read.
-const Fixture& GetFixture(const std::string& name);
+const Fixture& GetFixture(std::string_view name);
 
 // Of its random cases a test tries one in so many: 1, or 10 where what it tests is compiled without optimisation or for
 // a sanitizer, and takes ten times as long. A test's own source is never optimised: it must not ask its own compiler.

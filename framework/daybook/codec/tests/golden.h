@@ -9,6 +9,7 @@
 
 #include "absl/strings/escaping.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/internal/hex.h"
 
 namespace daybook {
 
@@ -20,7 +21,7 @@ inline std::string ReadGolden(const std::string& name) {
   for (std::string line; std::getline(file, line);) {
     if (!line.empty() && line[0] != '#') hex += line;
   }
-  return absl::HexStringToBytes(hex);
+  return internal::DecodeHex(hex).value();
 }
 
 // Fails unless `bytes` are the committed ones. They change only with a new format version, never by the way: programs

@@ -5,6 +5,7 @@
 #include <rocksdb/memtablerep.h>
 #include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
+#include <rocksdb/version.h>
 
 #include <algorithm>
 #include <optional>
@@ -196,6 +197,11 @@ rocksdb::DBOptions CommonOptions() {
   options.stats_persist_period_sec = 0;
   options.enable_pipelined_write = false;
   options.unordered_write = false;
+#if ROCKSDB_MAJOR < 10
+  // Nothing reads the OPTIONS file. If its errors counted, creating or dropping a table could report a failure after it
+  // has taken effect.
+  options.fail_if_options_file_error = false;
+#endif
   return options;
 }
 
@@ -210,6 +216,7 @@ rocksdb::ColumnFamilyOptions OrderedFamily(const std::shared_ptr<rocksdb::Cache>
   options.compression = rocksdb::kLZ4Compression;
   options.write_buffer_size = kWriteBufferBytes;
   options.max_write_buffer_number = 4;
+  options.level_compaction_dynamic_level_bytes = false;  // the default differs between RocksDB 7.8 and 9.10
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(TableOptions(cache, block_bytes)));
   return options;
 }

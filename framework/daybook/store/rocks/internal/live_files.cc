@@ -1,5 +1,7 @@
 #include "daybook/store/rocks/internal/live_files.h"
 
+#include <rocksdb/version.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <cstdint>
@@ -97,7 +99,11 @@ LiveFiles::LiveFiles(LiveFiles&& other) noexcept
 
 LiveFiles::~LiveFiles() {
   if (!holds_) return;
-  const rocksdb::Status status = db_->EnableFileDeletions(/*force=*/false);
+#if ROCKSDB_MAJOR >= 9
+  const rocksdb::Status status = db_->EnableFileDeletions();
+#else
+  const rocksdb::Status status = db_->EnableFileDeletions(/*force=*/false);  // the default would release every hold
+#endif
   if (!status.ok()) Log(LogLevel::kWarning, "old files are not deleted", {{"error", status.ToString()}});
 }
 

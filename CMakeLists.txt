@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(Daybook VERSION 0.1.0 LANGUAGES CXX
+project(Daybook VERSION 0.3.0 LANGUAGES CXX
         DESCRIPTION "Event-sourced aggregates for C++20")
 
 option(DAYBOOK_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
@@ -9,6 +9,7 @@ option(DAYBOOK_BUILD_BENCH "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})
 option(DAYBOOK_INSTALL "Install what is built with cmake --install" ${PROJECT_IS_TOP_LEVEL})
 option(DAYBOOK_WERROR "Treat warnings as errors" ${PROJECT_IS_TOP_LEVEL})
 option(DAYBOOK_DELAYS "Let threads wait at the entry of functions, at random: tests/repo/delays" OFF)
+option(DAYBOOK_ALLOW_UNTESTED_ROCKSDB "Build with a RocksDB version that the crash tests have not passed on" OFF)
 set(DAYBOOK_SANITIZE "" CACHE STRING "Sanitizers for every target, e.g. address,undefined or thread")
 
 if(NOT PROJECT_IS_TOP_LEVEL AND NOT DAYBOOK_INSTALL)
@@ -21,6 +22,7 @@ include(DaybookToolchain)
 include(DaybookDependencies)
 include(DaybookProto)
 include(DaybookModule)
+include(DaybookHeaders)
 
 if(DAYBOOK_BUILD_TESTS)
   enable_testing()
@@ -52,7 +54,10 @@ endif()
 if(DAYBOOK_BUILD_BENCH)
   add_subdirectory(bench)
 endif()
-if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT DAYBOOK_SANITIZE)
-  include(DaybookHeaders)
-  daybook_use_library_headers(${PROJECT_SOURCE_DIR})
+# With GCC only: the build with Clang shows what a source has forgotten to include.
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # Through a precompiled header, GCC's flow analysis mistakes inlined library code for ours, and warns about it.
+  daybook_precompile(daybook_library_headers
+    OPTIONS -Wno-array-bounds -Wno-maybe-uninitialized -Wno-stringop-overflow -Wno-stringop-overread)
+  daybook_use_precompiled_below(${PROJECT_SOURCE_DIR} daybook_library_headers)
 endif()

@@ -33,3 +33,8 @@ endif()
 if(DAYBOOK_BUILD_BENCH)
   find_package(benchmark CONFIG REQUIRED)
 endif()
+
+include(DaybookRocksDB)
+if(RocksDB_FOUND)
+  daybook_check_rocksdb_version("${RocksDB_VERSION}")
+endif()

@@ -1,31 +1,45 @@
-# What most sources of libraries include, compiled once: a good third of the time that they take is these headers.
-# With GCC only. Clang shows what a source has forgotten to include.
-file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/library_headers.cc
-     CONTENT "// The libraries' precompiled headers need a source.\n")
-add_library(daybook_library_headers OBJECT ${PROJECT_BINARY_DIR}/library_headers.cc)
-# What changes a macro must be the same in all sources that use them.
-target_compile_options(daybook_library_headers PRIVATE -pthread)
-target_link_libraries(daybook_library_headers PRIVATE daybook_warnings absl::status absl::statusor absl::strings
-                      absl::synchronization absl::time)
-target_precompile_headers(daybook_library_headers PRIVATE
-  <algorithm> <functional> <map> <memory> <optional> <string> <string_view> <utility> <vector>
-  <absl/status/status.h> <absl/status/statusor.h> <absl/strings/str_cat.h> <absl/synchronization/mutex.h>
-  <absl/time/time.h>)
+# Precompiled headers for this repository's own build. Parsing them is a third of the time that a source takes.
 
-# Lets every static library of `directory` and below use them, but those of generated code.
-function(daybook_use_library_headers directory)
+# daybook_precompile(NAME [HEADERS …] [OPTIONS …] [DEPS …])
+#
+# Precompiles the third-party headers that most sources include, and HEADERS, with the compiler options OPTIONS.
+function(daybook_precompile name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "HEADERS;OPTIONS;DEPS")
+  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/${name}.cc CONTENT "// Precompiled headers need a source.\n")
+  add_library(${name} OBJECT ${PROJECT_BINARY_DIR}/${name}.cc)
+  target_link_libraries(${name} PRIVATE daybook_warnings absl::status Boost::json protobuf::libprotobuf ${arg_DEPS})
+  # Options that define a macro must be the same in every source that uses the headers. gRPC adds -pthread.
+  set_target_properties(${name} PROPERTIES DAYBOOK_OPTIONS "-pthread;-fPIC;${arg_OPTIONS}")
+  target_compile_options(${name} PRIVATE -pthread -fPIC ${arg_OPTIONS})
+  target_precompile_headers(${name} PRIVATE
+    <algorithm> <array> <atomic> <deque> <filesystem> <fstream> <functional> <map> <memory> <optional> <set> <span>
+    <string> <string_view> <thread> <utility> <variant> <vector>
+    <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h> <absl/functional/any_invocable.h>
+    <absl/status/status.h> <absl/status/statusor.h> <absl/strings/str_cat.h> <absl/synchronization/mutex.h>
+    <absl/time/time.h> <boost/json.hpp> <google/protobuf/generated_message_reflection.h> <google/protobuf/message.h>
+    <google/protobuf/wire_format.h> ${arg_HEADERS})
+endfunction()
+
+# Compiles `target` with the headers and the options of daybook_precompile(`headers`).
+function(daybook_use_precompiled target headers)
+  get_target_property(options ${headers} DAYBOOK_OPTIONS)
+  target_compile_options(${target} PRIVATE ${options})
+  target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:Boost::json,INTERFACE_COMPILE_DEFINITIONS>)
+  target_precompile_headers(${target} REUSE_FROM ${headers})
+endfunction()
+
+# Gives `headers` to each library and program in `directory` and below that has no precompiled headers yet.
+function(daybook_use_precompiled_below directory headers)
   get_property(targets DIRECTORY ${directory} PROPERTY BUILDSYSTEM_TARGETS)
   foreach(target IN LISTS targets)
     get_target_property(type ${target} TYPE)
-    if(type STREQUAL "STATIC_LIBRARY" AND NOT target MATCHES "_proto$")
-      target_precompile_headers(${target} REUSE_FROM daybook_library_headers)
-      # Through a precompiled header GCC 12 takes what it inlines of libraries for ours: its flow analysis warns of it.
-      target_compile_options(${target} PRIVATE -pthread -Wno-array-bounds -Wno-maybe-uninitialized
-                             -Wno-stringop-overflow -Wno-stringop-overread)
+    get_target_property(has_headers ${target} PRECOMPILE_HEADERS_REUSE_FROM)
+    if(type MATCHES "^(STATIC_LIBRARY|EXECUTABLE)$" AND NOT has_headers)
+      daybook_use_precompiled(${target} ${headers})
     endif()
   endforeach()
   get_property(below DIRECTORY ${directory} PROPERTY SUBDIRECTORIES)
   foreach(one IN LISTS below)
-    daybook_use_library_headers(${one})
+    daybook_use_precompiled_below(${one} ${headers})
   endforeach()
 endfunction()

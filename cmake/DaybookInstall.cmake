@@ -77,6 +77,13 @@ _daybook_describe(proto "protobuf::libprotobuf" description)
 string(APPEND daybook_descriptions "${description}")
 list(APPEND daybook_modules proto)
 
+# Builds what `cmake --install` copies, and no tests or benchmarks.
+if(PROJECT_IS_TOP_LEVEL)
+  list(TRANSFORM daybook_modules PREPEND daybook_ OUTPUT_VARIABLE daybook_libraries)
+  add_custom_target(daybook_installable)
+  add_dependencies(daybook_installable ${daybook_libraries} daybook_tool)
+endif()
+
 foreach(module IN LISTS daybook_modules)
   install(EXPORT Daybook_${module} FILE Daybook_${module}.cmake NAMESPACE daybook:: DESTINATION ${daybook_cmake_dir})
 endforeach()
@@ -84,10 +91,11 @@ endforeach()
 configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/DaybookConfig.cmake.in
   ${PROJECT_BINARY_DIR}/package/DaybookConfig.cmake
   INSTALL_DESTINATION ${daybook_cmake_dir} PATH_VARS daybook_proto_dir NO_CHECK_REQUIRED_COMPONENTS_MACRO)
+# A program written against any release builds with every later one: docs/reference/promise.md.
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/package/DaybookConfigVersion.cmake
-  COMPATIBILITY SameMinorVersion)
+  COMPATIBILITY AnyNewerVersion)
 install(FILES ${PROJECT_BINARY_DIR}/package/DaybookConfig.cmake ${PROJECT_BINARY_DIR}/package/DaybookConfigVersion.cmake
               ${CMAKE_CURRENT_LIST_DIR}/DaybookProto.cmake ${CMAKE_CURRENT_LIST_DIR}/FindRdKafka.cmake
-              ${CMAKE_CURRENT_LIST_DIR}/Findxxhash.cmake
+              ${CMAKE_CURRENT_LIST_DIR}/Findre2.cmake ${CMAKE_CURRENT_LIST_DIR}/Findxxhash.cmake
         DESTINATION ${daybook_cmake_dir})
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})

@@ -5,6 +5,7 @@ install(TARGETS ${daybook_services} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} 
 if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
+add_dependencies(daybook_installable ${daybook_services})
 
 # What only the packages have: units, settings, and what Debian requires. `cmake --install` leaves it out.
 set(packaging ${PROJECT_SOURCE_DIR}/packaging)

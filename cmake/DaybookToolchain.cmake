@@ -28,9 +28,12 @@ if(PROJECT_IS_TOP_LEVEL)
     add_link_options(-fuse-ld=mold -lstdc++)
   endif()
 elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT DEFINED CMAKE_UNITY_BUILD)
-  # Part of another project, whose author waits for Daybook once: compiled together, its sources take 40 % of the time.
+  # Part of another project, whose author waits for Daybook once: a unity build takes a third of the time.
   set(CMAKE_UNITY_BUILD ON)
 endif()
+
+# In a unity build, each target is one translation unit: its sources then share the work of instantiating templates.
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 
 if(DAYBOOK_SANITIZE)
   add_compile_options(-fsanitize=${DAYBOOK_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all -O1)

@@ -36,30 +36,23 @@ target_link_libraries(beneficiary_api
 add_library(beneficiary::api ALIAS beneficiary_api)
 
 if(DAYBOOK_BUILD_TESTS)
-  daybook_test(beneficiary_api_parts_test
-    SOURCES
-      tests/write_body_test.cc
-    DEPS beneficiary::api daybook::testing Boost::json)
   # The edges over an engine in memory: every rule of the API, seen from its clients.
   daybook_test(beneficiary_api_test
     SOURCES
       tests/access_test.cc
       tests/compat_writes_test.cc
       tests/conflicts_test.cc
+      tests/grpc_access_test.cc
+      tests/grpc_overload_test.cc
+      tests/grpc_test.cc
       tests/limits_test.cc
+      tests/masked_values_test.cc
       tests/overload_test.cc
       tests/reads_test.cc
       tests/refusal_test.cc
       tests/stopped_model_test.cc
+      tests/write_body_test.cc
       tests/writes_test.cc
-    DEPS beneficiary::api beneficiary::service beneficiary::write_back daybook::http_testing daybook::testing
-         Boost::json)
-  daybook_test(beneficiary_grpc_test
-    SOURCES
-      tests/grpc_access_test.cc
-      tests/grpc_overload_test.cc
-      tests/grpc_test.cc
-      tests/masked_values_test.cc
     DEPS beneficiary::api beneficiary::api_proto beneficiary::service beneficiary::write_back daybook::http_testing
          daybook::testing Boost::json)
 endif()

@@ -30,6 +30,7 @@ if(DAYBOOK_BUILD_TESTS)
   target_link_libraries(live_gateway_kit
     PUBLIC cdc_fixtures beneficiary::capture daybook::bus daybook::testing absl::synchronization
     PRIVATE daybook_warnings GTest::gtest)
+  daybook_test_code(live_gateway_kit)
   daybook_test(live_gateway_memory_test
     SOURCES tests/live_memory_test.cc tests/live_health_test.cc
     DEPS live_gateway_kit daybook::testing_bus

@@ -15,7 +15,7 @@ using types::v1::BosImage;
 
 namespace {
 
-constexpr std::string_view kAccount = "account ";  // and its key at BOS, or its id here
+constexpr std::string_view kAccountPrefix = "account ";  // and its key at BOS, or its id here
 
 void TakeAccount(std::string_view key, const BosImage& other, BosImage& image) {
   const auto is_it = [key](const BankAccount& account) { return account.legacy_id() == key || account.id() == key; };
@@ -54,8 +54,8 @@ BosImage ImageForBos(const state::v1::BeneficiaryState& state) {
 
 void TakeParts(const google::protobuf::RepeatedPtrField<std::string>& parts, BosImage other, BosImage& image) {
   for (const std::string& part : parts) {
-    if (part.starts_with(kAccount)) {
-      TakeAccount(std::string_view(part).substr(kAccount.size()), other, image);
+    if (part.starts_with(kAccountPrefix)) {
+      TakeAccount(std::string_view(part).substr(kAccountPrefix.size()), other, image);
     } else if (!SwapField(part, image, other)) {
       SwapField(part, *image.mutable_details(), *other.mutable_details());
     }

@@ -81,13 +81,13 @@ void Move(const WriteAdminContext& context, absl::StatusOr<ModeChangeRequest> ch
                      });
 }
 
-enum class Scope { kAll, kClient };
+enum class WriteScope { kAll, kClient };
 
-http::Handler Putting(const SharedContext& context, Scope scope) {
+http::Handler Putting(const SharedContext& context, WriteScope scope) {
   return [context, scope](const http::Request& request, http::Responder responder) {
     const absl::Status allowed = internal::CheckOrigin(context->host_names, request);
     absl::StatusOr<ModeChangeRequest> change = allowed.ok() ? internal::ReadChange(request) : allowed;
-    if (change.ok() && scope == Scope::kClient) change->client = std::string(request.PathParam("client"));
+    if (change.ok() && scope == WriteScope::kClient) change->client = std::string(request.PathParam("client"));
     Move(*context, std::move(change), std::move(responder));
   };
 }
@@ -111,8 +111,8 @@ void AddWriteAdmin(const WriteAdminContext& context, http::Router& router) {
   router
       .Add(http::Method::kGet, "/api/writes",
            http::Answering([shared](const http::Request& request) { return Show(*shared, request); }))
-      .Add(http::Method::kPut, "/api/writes/all", Putting(shared, Scope::kAll), small)
-      .Add(http::Method::kPut, "/api/writes/clients/{client}", Putting(shared, Scope::kClient), small)
+      .Add(http::Method::kPut, "/api/writes/all", Putting(shared, WriteScope::kAll), small)
+      .Add(http::Method::kPut, "/api/writes/clients/{client}", Putting(shared, WriteScope::kClient), small)
       .Add(http::Method::kDelete, "/api/writes/clients/{client}", Deleting(shared), small);
 }
 

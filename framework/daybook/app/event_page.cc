@@ -42,7 +42,7 @@ absl::StatusOr<std::string> NextEvents(store::EventStore& log, Position from) {
   return body + "]}\n";
 }
 
-absl::StatusOr<http::Response> Answer(const std::vector<store::OpenStore>& stores, const http::Request& request) {
+absl::StatusOr<http::Response> EventPage(const std::vector<store::OpenStore>& stores, const http::Request& request) {
   DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
                            http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
   const std::string_view folder = query.Last("log").value_or("");
@@ -63,7 +63,7 @@ absl::StatusOr<http::Response> Answer(const std::vector<store::OpenStore>& store
 
 void AddEventPage(const std::vector<store::OpenStore>& stores, http::Router& router) {
   router.Add(http::Method::kGet, "/events",
-             LocalOnly(http::Answering([stores](const http::Request& request) { return Answer(stores, request); })));
+             LocalOnly(http::Answering([stores](const http::Request& request) { return EventPage(stores, request); })));
 }
 
 }  // namespace daybook::app

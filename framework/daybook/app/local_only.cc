@@ -10,7 +10,7 @@ namespace daybook::app {
 namespace {
 
 // "127.0.0.1:80", "[::1]:80" and "localhost", without port and brackets.
-std::string HostOf(std::string_view authority) {
+std::string AuthorityHost(std::string_view authority) {
   if (authority.starts_with('[')) return std::string(authority.substr(1, authority.find(']') - 1));
   return absl::AsciiStrToLower(std::string(authority.substr(0, authority.rfind(':'))));
 }
@@ -24,11 +24,11 @@ bool IsThisMachine(std::string_view host) {
 }  // namespace
 
 absl::Status CheckLocal(std::string_view peer, std::string_view host, std::string_view origin) {
-  if (!IsThisMachine(HostOf(peer))) {
+  if (!IsThisMachine(AuthorityHost(peer))) {
     return absl::PermissionDeniedError("This shows stored data, so it answers only on the machine of the service.");
   }
   // A web page can make a browser send requests here, or let its own host name point here.
-  if (!origin.empty() || !IsThisMachine(HostOf(host))) {
+  if (!origin.empty() || !IsThisMachine(AuthorityHost(host))) {
     return absl::PermissionDeniedError(
         "This shows stored data, so it answers only to http://localhost and 127.0.0.1, "
         "and not to pages in a browser.");

@@ -31,7 +31,7 @@ std::string Quoted(const std::optional<Timestamp>& time) {
   return time ? absl::StrCat("\"", FormatTimestamp(*time), "\"") : "null";
 }
 
-http::Response Json(std::string body) {
+http::Response JsonLine(std::string body) {
   body.push_back('\n');
   return http::Response(http::StatusCode::kOk, http::kJson, std::move(body));
 }
@@ -46,7 +46,7 @@ http::Response Models(const ProjectionRunner& runner) {
         ",\"parked_events\":", status.parked.events, ",\"parked_keys\":", status.parked.keys,
         ",\"oldest_parked_at\":", Quoted(status.parked.oldest), ",\"error\":", ToJson(status.error), "}"));
   }
-  return Json(absl::StrCat("{\"models\":[", absl::StrJoin(models, ","), "]}"));
+  return JsonLine(absl::StrCat("{\"models\":[", absl::StrJoin(models, ","), "]}"));
 }
 
 absl::StatusOr<http::Response> ParkedPage(const ProjectionRunner& runner, const http::Request& request) {
@@ -61,8 +61,8 @@ absl::StatusOr<http::Response> ParkedPage(const ProjectionRunner& runner, const 
                                 ",\"error\":", QuotedJson(key.why), "}"));
   }
   const bool more = parked.size() == kKeysOfPage;
-  return Json(absl::StrCat("{\"keys\":[", absl::StrJoin(keys, ","),
-                           "],\"next\":", more ? QuotedJson(parked.back().key) : "null", "}"));
+  return JsonLine(absl::StrCat("{\"keys\":[", absl::StrJoin(keys, ","),
+                               "],\"next\":", more ? QuotedJson(parked.back().key) : "null", "}"));
 }
 
 // Of which key; no value: of all.
@@ -82,9 +82,9 @@ http::Handler Releasing(ProjectionRunner& runner, Unpark how) {
     if (!key.ok()) return responder.Send(key.status());
     auto answer = [responder = std::move(responder)](absl::StatusOr<projection::Unparked> done) mutable {
       if (!done.ok()) return responder.Send(done.status());
-      responder.Send(Json(absl::StrCat("{\"applied\":", done->applied, ",\"dropped\":", done->dropped,
-                                       ",\"parked\":", done->parked,
-                                       ",\"error\":", done->why.empty() ? "null" : QuotedJson(done->why), "}")));
+      responder.Send(JsonLine(absl::StrCat("{\"applied\":", done->applied, ",\"dropped\":", done->dropped,
+                                           ",\"parked\":", done->parked,
+                                           ",\"error\":", done->why.empty() ? "null" : QuotedJson(done->why), "}")));
     };
     runner.Release(request.PathParam("model"), how, *std::move(key), std::move(answer));
   };
@@ -94,13 +94,13 @@ void ServeVersion(ProjectionRunner& runner, const http::Request& request, http::
   runner.Serve(request.PathParam("model"), kSwitchMax,
                [responder = std::move(responder)](const absl::Status& done) mutable {
                  if (!done.ok()) return responder.Send(done);
-                 responder.Send(Json("{\"served\":true}"));
+                 responder.Send(JsonLine("{\"served\":true}"));
                });
 }
 
 absl::StatusOr<http::Response> RemoveVersion(ProjectionRunner& runner, const http::Request& request) {
   DAYBOOK_RETURN_IF_ERROR(runner.RemoveVersion(request.PathParam("model")));
-  return Json("{\"removed\":true}");
+  return JsonLine("{\"removed\":true}");
 }
 
 }  // namespace

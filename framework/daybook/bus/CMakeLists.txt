@@ -37,13 +37,11 @@ daybook_module(kafka
   PRIVATE Boost::json RdKafka::rdkafka Threads::Threads absl::synchronization)
 
 if(DAYBOOK_BUILD_TESTS)
-  daybook_test(bus_admin_test SOURCES tests/admin_test.cc DEPS daybook::bus)
-  daybook_test(command_record_test SOURCES tests/command_record_test.cc DEPS daybook::bus)
-  daybook_test(memory_bus_test SOURCES tests/memory_contract_test.cc DEPS daybook::testing_bus)
-  daybook_test(dead_letter_test
-    SOURCES tests/dead_letter_replay_test.cc tests/dead_letter_topics_test.cc tests/dead_letter_writer_test.cc
+  daybook_test(bus_test
+    SOURCES tests/admin_test.cc tests/command_record_test.cc tests/dead_letter_replay_test.cc
+            tests/dead_letter_topics_test.cc tests/dead_letter_writer_test.cc tests/event_record_test.cc
+            tests/memory_contract_test.cc
     DEPS daybook::bus daybook::testing_bus)
-  daybook_test(event_record_test SOURCES tests/event_record_test.cc DEPS daybook::bus)
   daybook_test(topic_source_test
     SOURCES tests/merged_log_test.cc tests/shared_tail_test.cc tests/topic_event_source_test.cc
     DEPS daybook::topic_source daybook::testing_bus daybook_test_proto absl::synchronization
@@ -75,6 +73,7 @@ if(DAYBOOK_BUILD_TESTS)
     target_link_libraries(kafka_cluster_test PRIVATE daybook_warnings daybook::kafka daybook::testing Boost::json
       absl::strings absl::synchronization GTest::gtest GTest::gtest_main)
     target_compile_definitions(kafka_cluster_test PRIVATE DAYBOOK_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+    daybook_test_code(kafka_bus_worker kafka_bus_test kafka_cluster_test)
     foreach(name kafka_bus_test kafka_cluster_test)
       add_test(NAME ${name} COMMAND ${name})
       set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS "stack;kafka" RESOURCE_LOCK kafka COST 1000)

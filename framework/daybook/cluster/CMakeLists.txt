@@ -19,45 +19,17 @@ daybook_module(cluster_data
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(cluster_test
-    SOURCES tests/copy_range_test.cc tests/follower_test.cc tests/journal_batch_test.cc
-            tests/journal_commit_point_test.cc tests/journal_owner_test.cc tests/journal_record_test.cc
-            tests/journal_rules_test.cc tests/simulated_journal.cc
-    DEPS daybook::cluster daybook::testing daybook::testing_bus)
+    SOURCES tests/copy_range_test.cc tests/follower_test.cc tests/instance_copy_test.cc tests/instance_test.cc
+            tests/joint_consumer_test.cc tests/journal_batch_test.cc tests/journal_commit_point_test.cc
+            tests/journal_import_test.cc tests/journal_owner_test.cc tests/journal_record_test.cc
+            tests/journal_rules_test.cc tests/member_test.cc tests/moving_copy_test.cc tests/process_simulation_test.cc
+            tests/simulated_journal.cc tests/simulation_test.cc
+    DEPS daybook::cluster_data daybook::process daybook::testing daybook::testing_bus daybook_test_proto
+    SLOW SimulationTest.Nothing*:*LeftOutRuleTest.*:ProcessSimulationTest.*)
 
-  daybook_test(cluster_simulation_test SOURCES tests/simulated_journal.cc tests/simulation_test.cc
-    DEPS daybook::cluster daybook::testing daybook::testing_bus daybook_test_proto
-    SLOW SimulationTest.Nothing*:*LeftOutRuleTest.*)
-
-  daybook_test(cluster_process_test SOURCES tests/process_simulation_test.cc tests/simulated_journal.cc
-    DEPS daybook::cluster daybook::process daybook::testing daybook::testing_bus daybook_test_proto
-    SLOW *)
-
-  daybook_test(cluster_member_test SOURCES tests/joint_consumer_test.cc tests/member_test.cc
-    DEPS daybook::cluster daybook::testing daybook_test_proto)
-
-  daybook_test(cluster_instance_test SOURCES tests/instance_test.cc
-    DEPS daybook::cluster daybook::testing daybook_test_proto)
-
-  daybook_test(cluster_moving_copy_test SOURCES tests/moving_copy_test.cc
-    DEPS daybook::cluster daybook::testing daybook_test_proto)
-
-  # The tests of partitions, with a journal behind them.
-  set(runtime_tests ../runtime/tests)
-  daybook_test(cluster_runtime_test
-    SOURCES tests/tested_store_clustered.cc ${runtime_tests}/command_batch_test.cc
-            ${runtime_tests}/command_done_twice_test.cc ${runtime_tests}/executor_test.cc
-            ${runtime_tests}/failed_commit_test.cc ${runtime_tests}/guard_test.cc ${runtime_tests}/input_test.cc
-            ${runtime_tests}/position_gaps_test.cc ${runtime_tests}/random_test.cc
-            ${runtime_tests}/request_queue_test.cc ${runtime_tests}/tags_test.cc ${runtime_tests}/wrong_snapshot_test.cc
+  # The tests of partitions and the contract of stores, with a journal behind them.
+  daybook_test(cluster_runtime_test SOURCES tests/store_contract_test.cc tests/tested_store_clustered.cc
+    SHARED partition_tests
     PREFIX clustered.
-    DEPS daybook::cluster daybook::testing daybook_test_proto)
-
-  if(TARGET daybook_rocks)
-    daybook_test(cluster_store_test SOURCES tests/store_contract_test.cc PREFIX clustered.
-      DEPS daybook::cluster daybook::rocks daybook::testing_store)
-    daybook_test(cluster_copy_test SOURCES tests/instance_copy_test.cc
-      DEPS daybook::cluster daybook::rocks daybook::testing daybook_test_proto)
-    daybook_test(cluster_import_test SOURCES tests/journal_import_test.cc
-      DEPS daybook::cluster_data daybook::testing daybook_test_proto)
-  endif()
+    DEPS daybook::cluster daybook::rocks daybook::testing_store)
 endif()

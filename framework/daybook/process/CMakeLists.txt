@@ -17,10 +17,6 @@ daybook_module(process_testing
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(process_test
     SOURCES tests/call_test.cc tests/due_deadlines_test.cc tests/growth_test.cc tests/list_front_test.cc
-            tests/partitions_test.cc tests/process_test.cc
-    DEPS daybook::process daybook::testing daybook_test_proto)
-  if(TARGET daybook_rocks)
-    daybook_test(process_power_loss_test SOURCES tests/power_loss_test.cc
-      DEPS daybook::process daybook::rocks daybook::testing daybook::testing_faults daybook_test_proto)
-  endif()
+            tests/partitions_test.cc tests/power_loss_test.cc tests/process_test.cc
+    DEPS daybook::process daybook::rocks daybook::testing daybook::testing_faults daybook_test_proto)
 endif()

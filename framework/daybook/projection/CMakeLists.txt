@@ -12,11 +12,8 @@ daybook_module(projection
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(projection_test
     SOURCES tests/follower_test.cc tests/format_test.cc tests/large_values_test.cc tests/parking_test.cc
-            tests/projector_test.cc tests/read_model_faults_test.cc tests/several_logs_test.cc tests/versions_test.cc
-    DEPS daybook::projection daybook_test_proto absl::synchronization)
-  if(TARGET daybook_rocks)
-    daybook_test(projection_power_loss_test SOURCES tests/power_loss_test.cc
-      DEPS daybook::projection daybook::rocks daybook::testing daybook::testing_faults daybook::testing_store
-           daybook_test_proto)
-  endif()
+            tests/power_loss_test.cc tests/projector_test.cc tests/read_model_faults_test.cc tests/several_logs_test.cc
+            tests/versions_test.cc
+    DEPS daybook::projection daybook::rocks daybook::testing daybook::testing_faults daybook::testing_store
+         daybook_test_proto absl::synchronization)
 endif()

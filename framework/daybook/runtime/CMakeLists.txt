@@ -13,21 +13,18 @@ daybook_module(runtime
   PRIVATE daybook::proto)
 
 if(DAYBOOK_BUILD_TESTS)
-  daybook_test(runtime_test
-    SOURCES tests/answerer_test.cc tests/command_batch_test.cc tests/command_done_twice_test.cc
-            tests/commit_point_test.cc tests/executor_test.cc tests/failed_commit_test.cc
-            tests/forwarding_partition_test.cc tests/golden_test.cc tests/guard_test.cc tests/input_test.cc
-            tests/partition_set_test.cc tests/position_gaps_test.cc tests/random_test.cc tests/replay_test.cc
-            tests/request_queue_test.cc tests/standing_partition_test.cc tests/tags_test.cc
-            tests/tested_store_embedded.cc tests/wrong_snapshot_test.cc
+  # cluster/ runs these with a journal behind the partitions.
+  daybook_shared_tests(partition_tests
+    SOURCES tests/command_batch_test.cc tests/command_done_twice_test.cc tests/executor_test.cc
+            tests/failed_commit_test.cc tests/guard_test.cc tests/input_test.cc tests/position_gaps_test.cc
+            tests/random_test.cc tests/request_queue_test.cc tests/tags_test.cc tests/wrong_snapshot_test.cc
     DEPS daybook::runtime daybook::testing daybook_test_proto)
+  daybook_test(runtime_test
+    SOURCES tests/answerer_test.cc tests/commit_point_test.cc tests/forwarding_partition_test.cc tests/golden_test.cc
+            tests/partition_set_test.cc tests/power_loss_test.cc tests/replay_test.cc tests/standing_partition_test.cc
+            tests/tags_power_loss_test.cc tests/tested_store_embedded.cc
+    SHARED partition_tests
+    DEPS daybook::rocks daybook::testing_faults daybook::testing_store)
   target_compile_definitions(runtime_test PRIVATE
     DAYBOOK_GOLDEN_DIR="${CMAKE_CURRENT_SOURCE_DIR}/../codec/tests/golden")
-
-  if(TARGET daybook_rocks)
-    daybook_test(runtime_power_loss_test
-      SOURCES tests/power_loss_test.cc tests/tags_power_loss_test.cc tests/tested_store_embedded.cc
-      DEPS daybook::runtime daybook::rocks daybook::testing daybook::testing_faults daybook::testing_store
-           daybook_test_proto)
-  endif()
 endif()

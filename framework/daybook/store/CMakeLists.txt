@@ -33,21 +33,21 @@ if(DAYBOOK_BUILD_TESTS)
   string(CONCAT rocks_store_slow "Format2Test.ACrash*:IndexRepairTest.*:IngestCrashTest.*:KeptDirectoryTest.*:"
                                  "RocksCrashTest.*:RocksFaultsTest.*:SmallFilesTest.*:*.ExpectedRevisionsHold*:"
                                  "*.APowerCut*:SpareLogsTest.AnEventStore*")
+  # These run on both formats of the event store.
+  daybook_shared_tests(rocks_event_store_tests
+    SOURCES rocks/tests/checkpoint_test.cc rocks/tests/rocks_crash_test.cc rocks/tests/rocks_event_store_test.cc
+            rocks/tests/rocks_faults_test.cc rocks/tests/verification_test.cc
+    DEPS ${rocks_store_deps})
   daybook_test(rocks_store_test
-    SOURCES rocks/tests/checkpoint_test.cc rocks/tests/crc32c_test.cc rocks/tests/fault_file_system_test.cc
-            rocks/tests/format_test.cc rocks/tests/log_file_test.cc rocks/tests/memory_index_test.cc
-            rocks/tests/read_ahead_test.cc
-            rocks/tests/rocks_crash_test.cc rocks/tests/rocks_event_store_test.cc rocks/tests/rocks_faults_test.cc
-            rocks/tests/rocks_key_value_test.cc rocks/tests/tested_format_1.cc rocks/tests/verification_test.cc
-    DEPS ${rocks_store_deps} SLOW ${rocks_store_slow})
-  # The same tests of the event store on format 2.
+    SOURCES rocks/tests/crc32c_test.cc rocks/tests/fault_file_system_test.cc rocks/tests/format_test.cc
+            rocks/tests/log_file_test.cc rocks/tests/memory_index_test.cc rocks/tests/read_ahead_test.cc
+            rocks/tests/rocks_key_value_test.cc rocks/tests/tested_format_1.cc
+    SHARED rocks_event_store_tests SLOW ${rocks_store_slow})
   daybook_test(rocks_store_format2_test
-    SOURCES rocks/tests/checkpoint_test.cc rocks/tests/format2_test.cc rocks/tests/index_repair_test.cc
-            rocks/tests/ingest_crash_test.cc rocks/tests/kept_directory_test.cc rocks/tests/rocks_crash_test.cc
-            rocks/tests/rocks_event_store_test.cc rocks/tests/rocks_faults_test.cc rocks/tests/spare_logs_test.cc
-            rocks/tests/tested_format_2.cc rocks/tests/verification_test.cc
+    SOURCES rocks/tests/format2_test.cc rocks/tests/index_repair_test.cc rocks/tests/ingest_crash_test.cc
+            rocks/tests/kept_directory_test.cc rocks/tests/spare_logs_test.cc rocks/tests/tested_format_2.cc
     PREFIX format2.
-    DEPS ${rocks_store_deps} SLOW ${rocks_store_slow})
+    SHARED rocks_event_store_tests SLOW ${rocks_store_slow})
   target_compile_definitions(rocks_store_format2_test PRIVATE
     DAYBOOK_KEPT_DIR="${PROJECT_SOURCE_DIR}/tests/repo/promise/kept")
   # Takes minutes, so that CTest does not know it: ./dev test --long store.

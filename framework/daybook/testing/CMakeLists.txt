@@ -26,6 +26,7 @@ daybook_module(testing_faults
   PRIVATE RocksDB::rocksdb-shared absl::synchronization)
 
 if(DAYBOOK_BUILD_TESTS)
+  daybook_test_code(daybook_testing_store daybook_testing_bus)
   daybook_test(testing_spec_test SOURCES tests/data_fault_test.cc tests/fakes_test.cc tests/process_spec_test.cc
             tests/spec_test.cc
     DEPS daybook::testing protobuf::libprotobuf)

@@ -26,7 +26,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr std::size_t kFaultsShown = 20;
+constexpr std::size_t kBackupFaultsShown = 20;
 constexpr char kDeadLettersFolder[] = "dead-letters";
 
 // Files that hold no data.
@@ -283,7 +283,7 @@ absl::Status RestoreBackup(const FoundBackup& backup, const fs::path& into) {
   DAYBOOK_RETURN_IF_ERROR(CheckEmpty(into));
   DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> faults, CheckBackup(backup));
   if (!faults.empty()) {
-    const std::size_t more = faults.size() - std::min(faults.size(), kFaultsShown);
+    const std::size_t more = faults.size() - std::min(faults.size(), kBackupFaultsShown);
     faults.resize(faults.size() - more);
     return absl::DataLossError(
         absl::StrCat(backup.path.string(), " is damaged, and nothing was restored:\n  ", absl::StrJoin(faults, "\n  "),

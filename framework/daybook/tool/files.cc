@@ -79,7 +79,7 @@ class Descriptor {
 };
 
 // Reads `from` to its end, writes it to `to` unless that is null, and returns the checksum.
-absl::StatusOr<std::string> Walk(const Descriptor& from, const Descriptor* to, Progress& progress) {
+absl::StatusOr<std::string> ReadThrough(const Descriptor& from, const Descriptor* to, Progress& progress) {
   std::string hashes;
   std::string piece;
   while (true) {
@@ -105,13 +105,13 @@ absl::Status CannotRead(const fs::path& path, const std::error_code& error) {
 
 absl::StatusOr<std::string> ChecksumOf(const fs::path& file, Progress& progress) {
   DAYBOOK_ASSIGN_OR_RETURN(const Descriptor from, Descriptor::Open(file, O_RDONLY));
-  return Walk(from, nullptr, progress);
+  return ReadThrough(from, nullptr, progress);
 }
 
 absl::StatusOr<std::string> CopyWithChecksum(const fs::path& from, const fs::path& to, Progress& progress) {
   DAYBOOK_ASSIGN_OR_RETURN(const Descriptor in, Descriptor::Open(from, O_RDONLY));
   DAYBOOK_ASSIGN_OR_RETURN(const Descriptor out, Descriptor::Open(to, O_WRONLY | O_CREAT | O_EXCL));
-  DAYBOOK_ASSIGN_OR_RETURN(std::string checksum, Walk(in, &out, progress));
+  DAYBOOK_ASSIGN_OR_RETURN(std::string checksum, ReadThrough(in, &out, progress));
   DAYBOOK_RETURN_IF_ERROR(out.Sync());
   return checksum;
 }

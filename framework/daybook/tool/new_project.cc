@@ -24,7 +24,7 @@ absl::Status CannotWrite(const fs::path& path, const std::string& why) {
                                              ". Nothing was created. Choose another folder, or remove the cause."));
 }
 
-absl::Status CheckEmpty(const fs::path& folder) {
+absl::Status CheckFolderIsFree(const fs::path& folder) {
   std::error_code error;
   const fs::file_status status = fs::status(folder, error);
   if (status.type() == fs::file_type::not_found) return absl::OkStatus();
@@ -78,7 +78,7 @@ fs::path FirstMissing(fs::path folder) {
 }  // namespace
 
 absl::Status WriteProject(const fs::path& folder, const ProjectNames& names) {
-  DAYBOOK_RETURN_IF_ERROR(CheckEmpty(folder));
+  DAYBOOK_RETURN_IF_ERROR(CheckFolderIsFree(folder));
   const fs::path created = FirstMissing(folder);
   const absl::Status written = WriteFiles(folder, names);
   if (written.ok()) return written;

@@ -7,6 +7,7 @@ if(TARGET beneficiary AND NOT DAYBOOK_SANITIZE MATCHES "thread")
   target_compile_definitions(live_gateway_kafka_test PRIVATE
     DAYBOOK_SOURCE_DIR="${PROJECT_SOURCE_DIR}" BENEFICIARY_GATEWAY="$<TARGET_FILE:beneficiary-gateway>"
     BENEFICIARY="$<TARGET_FILE:beneficiary>")
+  daybook_test_code(live_gateway_kafka_test)
   add_dependencies(live_gateway_kafka_test beneficiary beneficiary-gateway)
   add_test(NAME live_gateway_kafka_test COMMAND live_gateway_kafka_test)
   set_tests_properties(live_gateway_kafka_test PROPERTIES

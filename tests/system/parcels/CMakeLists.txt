@@ -2,6 +2,7 @@
 if(TARGET daybook_tool AND TARGET daybook_app_test_proto)
   add_executable(parcels parcels.cc)
   target_link_libraries(parcels PRIVATE daybook_warnings daybook::app daybook_app_test_proto)
+  daybook_test_code(parcels)
   add_test(NAME ReadModelsTest.AreRepairedAndReplacedWhileTheServiceRuns
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/models_test.py $<TARGET_FILE:parcels>
                    $<TARGET_FILE:daybook_tool>)

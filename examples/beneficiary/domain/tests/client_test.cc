@@ -12,7 +12,7 @@ namespace {
 
 using ClientSpec = daybook::testing::Spec<Client>;
 
-commands::v1::SyncClient Sync(std::string client_id, std::string name, std::string status) {
+commands::v1::SyncClient SyncOfClient(std::string client_id, std::string name, std::string status) {
   commands::v1::SyncClient c;
   c.set_instance("uk");
   c.set_legacy_id("42");
@@ -46,25 +46,25 @@ events::v1::ClientChanged Changed(std::string client_id, std::string name, std::
 const auto kAcme = Listed("EBPCLI000042", "Acme", "active");
 
 TEST(ClientSpec, AClientIsListedOnce) {
-  ClientSpec().When(Sync("EBPCLI000042", "Acme", "active")).Then(kAcme).ThenRetryIsUnchanged();
+  ClientSpec().When(SyncOfClient("EBPCLI000042", "Acme", "active")).Then(kAcme).ThenRetryIsUnchanged();
 }
 
 TEST(ClientSpec, AChangeNamesWhatDiffers) {
   ClientSpec()
       .Given(kAcme)
-      .When(Sync("EBPCLI000042", "Acme Ltd", "active"))
+      .When(SyncOfClient("EBPCLI000042", "Acme Ltd", "active"))
       .Then(Changed("EBPCLI000042", "Acme Ltd", "active", "EBPCLI000042", {"name"}))
       .ThenRetryIsUnchanged();
   ClientSpec()
       .Given(kAcme)
-      .When(Sync("EBPCLI000043", "Acme", "closed"))
+      .When(SyncOfClient("EBPCLI000043", "Acme", "closed"))
       .Then(Changed("EBPCLI000043", "Acme", "closed", "EBPCLI000042", {"client_id", "status"}));
 }
 
 TEST(ClientSpec, AForgottenClientIsRemovedAndListedAnewWhenItComesAgain) {
   const events::v1::ClientRemoved removed;
   ClientSpec().Given(kAcme).When(commands::v1::ForgetClient()).Then(removed).ThenRetryIsUnchanged();
-  ClientSpec().Given(kAcme, removed).When(Sync("EBPCLI000042", "Acme", "active")).Then(kAcme);
+  ClientSpec().Given(kAcme, removed).When(SyncOfClient("EBPCLI000042", "Acme", "active")).Then(kAcme);
   ClientSpec().When(commands::v1::ForgetClient()).ThenNothing();
 }
 

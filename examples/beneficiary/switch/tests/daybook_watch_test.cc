@@ -18,7 +18,7 @@ namespace {
 using daybook::MonotonicNow;
 using daybook::testing::Eventually;
 using ::testing::HasSubstr;
-using State = Following::State;
+using WatchState = Following::State;
 
 constexpr char kStatus[] =
     R"({"at":"2026-03-01T10:00:09Z","models":[{"last_shown_at":"2026-03-01T10:00:00Z","stages":[)"
@@ -51,13 +51,13 @@ TEST(DaybookWatchTest, ItNamesTheFirstStageThatDoesNotFollow) {
   auto watch = DaybookWatch::Start({{gateway.address(), standby.address()}, {}, {query.address()}});
   ASSERT_TRUE(watch.ok()) << watch.status();
   const auto now = [&] { return (*watch)->Now(MonotonicNow()); };
-  ASSERT_TRUE(Eventually([&] { return now().state == State::kFollows; }));
+  ASSERT_TRUE(Eventually([&] { return now().state == WatchState::kFollows; }));
   EXPECT_EQ(now().behind, absl::Microseconds(120'500));
 
   gateway.Set(absl::UnavailableError("the connector is silent"));
   standby.Set(absl::OkStatus());
   query.Set(absl::UnavailableError("no broker answers"));
-  ASSERT_TRUE(Eventually([&] { return now().state == State::kDoesNot; }));
+  ASSERT_TRUE(Eventually([&] { return now().state == WatchState::kDoesNot; }));
   EXPECT_EQ(now().why, "the query service is not ready (follows: no broker answers)") << "one gateway is enough";
 
   standby.Set(absl::UnavailableError("the connector is silent"));
@@ -75,12 +75,12 @@ TEST(DaybookWatchTest, GatewaysThatOnlyWaitForEachOtherDoNotFollow) {
   auto watch = DaybookWatch::Start({{one.address(), publishing->address()}, {}, {}});
   ASSERT_TRUE(watch.ok()) << watch.status();
   const absl::Duration begin = MonotonicNow();
-  ASSERT_TRUE(Eventually([&] { return (*watch)->Now(begin).state == State::kFollows; }));
+  ASSERT_TRUE(Eventually([&] { return (*watch)->Now(begin).state == WatchState::kFollows; }));
   publishing.reset();
-  EXPECT_EQ((*watch)->Now(begin + absl::Seconds(10)).state, State::kFollows) << "it may take over yet";
+  EXPECT_EQ((*watch)->Now(begin + absl::Seconds(10)).state, WatchState::kFollows) << "it may take over yet";
   absl::Duration now = begin;
   const auto later = [&] { return (*watch)->Now(now += absl::Minutes(1)); };
-  ASSERT_TRUE(Eventually([&] { return later().state == State::kDoesNot; }));
+  ASSERT_TRUE(Eventually([&] { return later().state == WatchState::kDoesNot; }));
   EXPECT_EQ(later().why, "no gateway publishes, and those that run wait to take over");
   EXPECT_THAT(later().next_step, HasSubstr("Restart a gateway that hangs"));
 }
@@ -102,7 +102,7 @@ TEST(DaybookWatchTest, OfSeveralReasonsItTellsTheCauseBriefly) {
 TEST(DaybookWatchTest, WithoutAddressesNothingIsKnown) {
   auto watch = DaybookWatch::Start({});
   ASSERT_TRUE(watch.ok()) << watch.status();
-  EXPECT_EQ((*watch)->Now(MonotonicNow()).state, State::kUnknown);
+  EXPECT_EQ((*watch)->Now(MonotonicNow()).state, WatchState::kUnknown);
 }
 
 TEST(DaybookWatchTest, AnOldChangeOrNoStatusSaysNothing) {

@@ -49,7 +49,7 @@ struct Logged {
   store::EventView view;
 };
 
-Record AsRead(const OutgoingRecord& sent) {
+Record AsConsumed(const OutgoingRecord& sent) {
   return {.topic = sent.topic,
           .partition = *sent.partition,
           .offset = Offset(41),
@@ -66,7 +66,7 @@ TEST(EventRecordTest, AReaderSeesWhatTheLogsOwnReadersSee) {
     HeaderList headers;
     const auto sent = EncodeEvent("payee.events.v1", {&logged->view, PartitionId(3), Position(9)}, headers);
     ASSERT_TRUE(sent.ok()) << sent.status();
-    const Record record = AsRead(*sent);
+    const Record record = AsConsumed(*sent);
     const auto read = DecodeEvent(record);
     ASSERT_TRUE(read.ok()) << read.status();
     EXPECT_EQ(read->previous, Position(9));
@@ -126,7 +126,7 @@ TEST(EventRecordTest, WhatIsNoEventOfTheLogIsRefusedWithItsPlace) {
       if (header.name != name) changed.push_back(header);
     }
     if (!value.empty()) changed.push_back({name, value});
-    Record record = AsRead(*sent);
+    Record record = AsConsumed(*sent);
     record.headers = changed;
     refused(record, why);
   };
@@ -141,10 +141,10 @@ TEST(EventRecordTest, WhatIsNoEventOfTheLogIsRefusedWithItsPlace) {
   without("ce_eventcount", "1", "eventindex");
   without("ce_previoussequence", "nine", "previoussequence is not a number");
   without("ce_previoussequence", "17", "not before its sequence");
-  Record tombstone = AsRead(*sent);
+  Record tombstone = AsConsumed(*sent);
   tombstone.value.reset();
   refused(tombstone, "no value");
-  Record elsewhere = AsRead(*sent);
+  Record elsewhere = AsConsumed(*sent);
   elsewhere.partition = BusPartition(0);
   refused(elsewhere, "is not this partition");
 }

@@ -26,7 +26,7 @@
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/testing/temporary_directory.h"
 
-namespace daybook::cluster {
+namespace daybook::cluster::instance_copy_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -192,4 +192,4 @@ TEST_F(InstanceCopyTest, AnInstanceOfAnotherClusterRefuses) {
 }
 
 }  // namespace
-}  // namespace daybook::cluster
+}  // namespace daybook::cluster::instance_copy_test

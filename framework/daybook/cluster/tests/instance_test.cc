@@ -22,7 +22,7 @@
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 
-namespace daybook::cluster {
+namespace daybook::cluster::instance_test {
 namespace {
 
 using runtime::Account;
@@ -201,4 +201,4 @@ TEST_F(InstanceTest, ARollingRestartRefusesNothing) {
 }
 
 }  // namespace
-}  // namespace daybook::cluster
+}  // namespace daybook::cluster::instance_test

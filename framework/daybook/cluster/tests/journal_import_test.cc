@@ -24,7 +24,7 @@
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/testing/temporary_directory.h"
 
-namespace daybook::cluster {
+namespace daybook::cluster::journal_import_test {
 namespace {
 
 using runtime::Account;
@@ -312,4 +312,4 @@ INSTANTIATE_TEST_SUITE_P(Logs, JournalImportTest, ::testing::Values(1, 3),
                          [](const auto& info) { return absl::StrCat("From", info.param); });
 
 }  // namespace
-}  // namespace daybook::cluster
+}  // namespace daybook::cluster::journal_import_test

@@ -23,7 +23,7 @@
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 
-namespace daybook::cluster {
+namespace daybook::cluster::member_test {
 namespace {
 
 using runtime::Account;
@@ -183,4 +183,4 @@ TEST(ReplicaTest, ATermThatCannotBePreparedIsTriedAgainAfterLongerAndLongerPause
 }
 
 }  // namespace
-}  // namespace daybook::cluster
+}  // namespace daybook::cluster::member_test

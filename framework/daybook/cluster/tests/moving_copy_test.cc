@@ -29,7 +29,7 @@
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/forwarding_bus.h"
 
-namespace daybook::cluster {
+namespace daybook::cluster::moving_copy_test {
 namespace {
 
 using forwarding::CopyState;
@@ -352,4 +352,4 @@ TEST_F(OneMovingCopyTest, TheOwnerIsNotForgottenWithTheCopy) {
 }
 
 }  // namespace
-}  // namespace daybook::cluster
+}  // namespace daybook::cluster::moving_copy_test

@@ -36,7 +36,7 @@
 #include "daybook/testing/fake_clock.h"
 #include "daybook/testing/fake_ids.h"
 
-namespace daybook::cluster {
+namespace daybook::cluster::process_simulation_test {
 namespace {
 
 using process::From;
@@ -272,4 +272,4 @@ TEST_F(ProcessSimulationTest, KilledAnywhereEachCommandAndDeadlineTakesEffectOnc
 }
 
 }  // namespace
-}  // namespace daybook::cluster
+}  // namespace daybook::cluster::process_simulation_test

@@ -32,7 +32,7 @@
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/seeded_bug.h"
 
-namespace daybook::cluster {
+namespace daybook::cluster::simulation_test {
 namespace {
 
 using runtime::Account;
@@ -400,4 +400,4 @@ INSTANTIATE_TEST_SUITE_P(Rules, LeftOutRuleTest,
                          [](const auto& info) { return std::string(info.param); });
 
 }  // namespace
-}  // namespace daybook::cluster
+}  // namespace daybook::cluster::simulation_test

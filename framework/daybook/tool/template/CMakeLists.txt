@@ -16,6 +16,8 @@ daybook_add_protos(my_service_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto PROTO
 add_library(my_service_parts STATIC item.cc items.cc service.cc)
 target_include_directories(my_service_parts PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(my_service_parts PUBLIC my_service_proto daybook::app)
+# Parsing Daybook's headers is half of the compile time. Precompiled, they are not parsed again after each change.
+target_precompile_headers(my_service_parts PRIVATE <daybook/app/app.h>)
 
 add_executable(my-service main.cc)
 target_link_libraries(my-service PRIVATE my_service_parts)
@@ -24,4 +26,6 @@ enable_testing()
 add_executable(my_service_test tests/item_test.cc tests/service_test.cc)
 target_link_libraries(my_service_test PRIVATE my_service_parts daybook::testing daybook::http_testing
                       daybook::testing_store GTest::gtest_main)
+target_precompile_headers(my_service_test PRIVATE <daybook/app/app.h> <daybook/testing/spec.h> <gtest/gtest.h>)
+target_compile_options(my_service_test PRIVATE -O0)  # tests run once, so compile time is what they cost
 add_test(NAME my_service_test COMMAND my_service_test)

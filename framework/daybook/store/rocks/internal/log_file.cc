@@ -24,11 +24,11 @@ constexpr char kMiddle = 3;
 constexpr char kLast = 4;
 constexpr char kLogDataTag = 3;
 
-std::uint8_t Byte(std::string_view bytes, std::size_t at) { return static_cast<std::uint8_t>(bytes[at]); }
+std::uint8_t ByteAt(std::string_view bytes, std::size_t at) { return static_cast<std::uint8_t>(bytes[at]); }
 
 std::uint64_t LittleEndian(std::string_view bytes, std::size_t at, std::size_t size) {
   std::uint64_t value = 0;
-  for (std::size_t i = size; i-- > 0;) value = value << 8 | Byte(bytes, at + i);
+  for (std::size_t i = size; i-- > 0;) value = value << 8 | ByteAt(bytes, at + i);
   return value;
 }
 
@@ -79,7 +79,7 @@ BatchHead ReadBatchHead(std::string_view batch) {
   head.changes = static_cast<std::uint32_t>(LittleEndian(batch, 8, 4));
   batch.remove_prefix(kBatchHeader);
   if (batch.size() < kMarkerEntry + kSyncedMarker.size() || batch[0] != kLogDataTag) return head;
-  const std::size_t size = Byte(batch, 1);
+  const std::size_t size = ByteAt(batch, 1);
   const std::string_view marker = batch.substr(kMarkerEntry, size);
   head.synced = marker.starts_with(kSyncedMarker);
   if ((head.synced || marker.starts_with(kUnsyncedMarker)) && marker.size() == kSyncedMarkerSize) {

@@ -25,7 +25,7 @@ constexpr std::string_view kBeingCleared = ".clearing";
 constexpr std::size_t kSparesMax = 2;
 constexpr std::uint64_t kBytesMax = 64 * 1024 * 1024;
 // Synced one after the other, so that a commit does not wait for long.
-constexpr std::uint64_t kPieceBytes = 256 * 1024;
+constexpr std::uint64_t kFillPieceBytes = 256 * 1024;
 
 std::string WithEnding(std::string_view file, std::string_view ending) {
   return absl::StrCat(ToAbsl(file.substr(0, file.rfind('.'))), ToAbsl(ending));
@@ -34,7 +34,7 @@ std::string WithEnding(std::string_view file, std::string_view ending) {
 IOStatus FillWithZeros(rocksdb::FileSystem& file_system, const std::string& path, std::uint64_t size) {
   std::unique_ptr<rocksdb::FSRandomRWFile> file;
   IOStatus status = file_system.NewRandomRWFile(path, rocksdb::FileOptions(), &file, nullptr);
-  const std::string zeros(std::min(size, kPieceBytes), '\0');
+  const std::string zeros(std::min(size, kFillPieceBytes), '\0');
   for (std::uint64_t at = 0; status.ok() && at < size; at += zeros.size()) {
     const std::size_t piece = std::min<std::uint64_t>(zeros.size(), size - at);
     status = file->Write(at, rocksdb::Slice(zeros.data(), piece), IOOptions(), nullptr);

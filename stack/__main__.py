@@ -12,7 +12,7 @@ from stack.stack import DIRECTORY, Stack
 
 BINARIES = ROOT / "build" / "release" / "examples" / "beneficiary"
 
-DESCRIPTION = """Runs the systems around Daybook, without containers: PostgreSQL 15, Kafka, Kafka Connect with Debezium,
+DESCRIPTION = """Runs the systems around Daybook, without containers: PostgreSQL, Kafka, Kafka Connect with Debezium,
 and BOS, the Django application whose changes they carry. Only this machine can reach them. Their data is in
 build/stack. The jars and packages that they need are fetched once, into build/stack-cache."""
 

@@ -16,7 +16,7 @@ LOGGING = ROOT / "stack" / "config" / "log4j.properties"
 def java():
     found = shutil.which("java")
     if not found:
-        raise Problem("java is not installed", "Install it: apt-get install openjdk-17-jre-headless")
+        raise Problem("java is not installed", "Install it: apt-get install default-jre-headless")
     return pathlib.Path(found).resolve()
 
 

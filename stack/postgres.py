@@ -1,4 +1,4 @@
-"""PostgreSQL 15 on loopback, set up for logical decoding. Its only user is bos, without a password: nothing but this
+"""PostgreSQL on loopback, set up for logical decoding. Its only user is bos, without a password: nothing but this
 machine reaches it, and nothing in it is real."""
 
 import contextlib
@@ -15,7 +15,9 @@ from stack import process
 from stack.base import HOST, Problem, accepts, free_ports
 from stack.component import Component
 
-BINARIES = pathlib.Path("/usr/lib/postgresql/15/bin")
+# The oldest installed version, so that installing a newer one does not strand the data of a stack.
+BINARIES = min(pathlib.Path("/usr/lib/postgresql").glob("*/bin/initdb"), key=lambda path: float(path.parts[-3]),
+               default=pathlib.Path("/usr/lib/postgresql/bin/initdb")).parent
 USER = "bos"
 
 SETTINGS = """
@@ -52,9 +54,9 @@ class Postgres(Component):
 
     def prepare(self):
         if not (BINARIES / "initdb").exists():
-            raise Problem("PostgreSQL 15 is not installed", "Install it: apt-get install postgresql-15")
+            raise Problem("PostgreSQL is not installed", "Install it: apt-get install postgresql")
         if os.geteuid() == 0 and not self.user:
-            raise Problem("PostgreSQL does not run as root, and there is no user postgres", "Install postgresql-15.")
+            raise Problem("PostgreSQL does not run as root, and there is no user postgres", "Install postgresql.")
         if not (self.data / "PG_VERSION").exists():
             shutil.rmtree(self.data, ignore_errors=True)
             self.data.mkdir(mode=0o700, parents=True)

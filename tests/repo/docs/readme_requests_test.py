@@ -29,7 +29,7 @@ def requests_of(document):
             yield shlex.split(command.replace("\\\n", " "), comments=True)
 
 
-class ReadmeTest(unittest.TestCase):
+class ReadmeRequests(unittest.TestCase):
     def send(self, service, arguments):
         local = list(arguments)
         for i, argument in enumerate(arguments):
@@ -42,17 +42,22 @@ class ReadmeTest(unittest.TestCase):
         self.assertEqual(sent.returncode, 0, f"{shlex.join(arguments)}\n{sent.stdout}{sent.stderr}")
         return sent.stdout
 
-    def test_each_request_succeeds_and_a_repeated_one_changes_nothing(self):
+    def assert_requests_succeed(self, service):
         requests = list(requests_of((ROOT / "README.md").read_text("utf-8")))
         self.assertGreaterEqual(len(requests), 3)
+        answers = [self.send(service, arguments) for arguments in requests]
+        self.assertTrue(json.loads(answers[0]), "the first request shows data")
+        for arguments, answer in zip(requests, answers, strict=True):
+            if "POST" in arguments:
+                self.assertEqual(self.send(service, arguments), answer)
+
+
+class ReadmeTest(ReadmeRequests):
+    def test_each_request_succeeds_and_a_repeated_one_changes_nothing(self):
         with tempfile.TemporaryDirectory() as folder:
             service = Service(BINARY, folder, f"--bos_records={RECORDS}", "--bos_instance=uk")
             try:
-                answers = [self.send(service, arguments) for arguments in requests]
-                self.assertTrue(json.loads(answers[0]), "the first request shows data")
-                for arguments, answer in zip(requests, answers, strict=True):
-                    if "POST" in arguments:
-                        self.assertEqual(self.send(service, arguments), answer)
+                self.assert_requests_succeed(service)
             finally:
                 self.assertEqual(service.stop(), 0)
 

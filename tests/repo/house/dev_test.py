@@ -66,7 +66,8 @@ class HelpTest(unittest.TestCase):
             self.assertRegex(dev("test", "--long", "--help").stdout, rf"(?m)^  {name} ")
 
     def test_an_unknown_command_or_option_is_a_usage_error_that_names_it(self):
-        for args, named in [(["walk"], "walk"), (["test", "--fast"], "--fast"), (["run", "--data_dir=x"], "--")]:
+        for args, named in [(["walk"], "walk"), (["test", "--fast"], "--fast"), (["run", "--data_dir=x"], "--"),
+                            (["test", "--all", "--quick"], "not both")]:
             result = dev(*args)
             self.assertEqual(result.returncode, 2)
             self.assertIn(named, result.stderr)
@@ -76,11 +77,17 @@ class PackagesTest(unittest.TestCase):
     PACKAGES = """# all of them
 # build: for a build
 bash
-no-such-package-1
-# test: for tests
+no-such-package-0 | bash
+no-such-package-1 | no-such-package-1a
+# clang: the second compiler
 no-such-package-2
+# system: for tests
+no-such-package-3
+# browser: for pages
+no-such-package-4
 # stack: for the real systems
 no-such-package-3
+no-such-package-5
 """
 
     def missing_for(self, *command):
@@ -96,17 +103,21 @@ no-such-package-3
             result = subprocess.run([folder + "/dev", *command], capture_output=True, text=True, timeout=60, cwd="/",
                                     user=65534, group=65534, extra_groups=[])
         self.assertEqual(result.returncode, 3, result.stderr)
-        self.assertRegex(result.stderr, r"apt-get install .* no-such-package-1( .*)?\n")
+        self.assertRegex(result.stderr, r"apt-get satisfy .* 'no-such-package-1 \| no-such-package-1a(, .*)?'\n")
         self.assertNotIn("bash", result.stderr)
-        return re.findall(r"no-such-package-(\d)", result.stderr)
+        return re.findall(r"no-such-package-(\d)\b", result.stderr)
 
     def test_without_root_a_command_names_what_it_needs_and_exits_3(self):
         for command in (["run"], ["build"], ["test", "--quick"], ["test", "-R", "Name"]):
             self.assertEqual(self.missing_for(*command), ["1"], command)
         for command in (["build", "--clang"], ["lint"]):
             self.assertEqual(self.missing_for(*command), ["1", "2"], command)
-        self.assertEqual(self.missing_for("demo"), ["1", "3"])
+        self.assertEqual(self.missing_for("demo"), ["1", "3", "5"])
+
+    def test_only_the_second_tier_needs_a_browser_and_kafka(self):
         self.assertEqual(self.missing_for("test"), ["1", "2", "3"])
+        for tier in ("--all", "--rest"):
+            self.assertEqual(self.missing_for("test", tier), ["1", "2", "3", "4", "5"])
 
 
 class RunTest(unittest.TestCase):

@@ -1,4 +1,4 @@
-"""Checks that every test has one of the labels unit, system and stack: ./dev test --quick runs those of the first.
+"""Checks that every test has exactly one of the labels that say what it needs: ./dev test selects by them.
 
 usage: labels.py [BUILD-FOLDER]      without it: the working directory
 """
@@ -11,7 +11,7 @@ from typing import Any
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 from listed_tests import listed_tests  # noqa: E402
 
-LABELS = {"unit", "system", "stack"}
+LABELS = {"unit", "system", "browser", "rebuild", "stack"}
 
 
 def wrong(tests: Sequence[dict[str, Any]]) -> Iterator[str]:
@@ -25,7 +25,7 @@ def main(build: str = ".") -> int:
     found = list(wrong(listed_tests(pathlib.Path(build))))
     if found:
         print(*found, sep="\n")
-        print("Give each of them LABELS unit, system or stack: docs/how-to/work-on-daybook.md says which.")
+        print("Give each of them LABELS unit, system, browser, rebuild or stack: see docs/how-to/work-on-daybook.md.")
     return 1 if found else 0
 
 

@@ -23,7 +23,7 @@ TRANSFERS = ROOT / "build" / "release" / "examples" / "transfers" / "transfers"
 WITNESS = ROOT / "build" / "release" / "tests" / "system" / "transfers" / "transfers_witness"
 DUMP_TABLES = ROOT / "build" / "release" / "tests" / "system" / "beneficiary-query" / "dump_tables"
 
-# name: (what it does, script, arguments). Each script takes --seed; CI runs all but the last one with fewer kills.
+# name: (what it does, script, arguments). Each script takes --seed; CI runs most of them with fewer kills.
 RUNS: dict[str, tuple[str, str, list[object]]] = {
     "store": (
         "crashes, full disks and damaged files of the event store, and a store of 10 million events: 20 minutes",
@@ -34,6 +34,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "50 kills of the service while clients write: 1 minute",
         "tests/system/beneficiary/kill_test.py",
         [BENEFICIARY, "--rounds", 50],
+    ),
+    "api": (
+        "generated requests against the OpenAPI document: 2 minutes",
+        "tests/system/beneficiary/schemathesis_test.py",
+        [BENEFICIARY, ROOT / "build" / "release" / "schemathesis-venv"],
     ),
     "processes": (
         "50 kills of the service while it screens beneficiaries: 4 minutes",
@@ -74,6 +79,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "every fault of every part, and what alerts, /readyz and the switch say of it: 15 minutes",
         "tests/system/stack/health_test.py",
         [BINARIES, "--all"],
+    ),
+    "debian13": (
+        "the README's commands in a fresh Debian 13, and data moved between RocksDB versions; needs root: 30 minutes",
+        "tests/repo/house/debian13.py",
+        [BENEFICIARY],
     ),
     "two-writers": (
         "changes in BOS and in Daybook at the same time, with kills, and clients that move between them: 1 hour",

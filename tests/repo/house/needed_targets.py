@@ -1,6 +1,6 @@
 """Prints what some of the tests need: their labels in one line, then what must be built, one target a line.
 
-usage: needed_targets.py BUILD-FOLDER [--name REGEX] [--quick]
+usage: needed_targets.py BUILD-FOLDER [--name REGEX] [--label REGEX] [--label-exclude REGEX]
 
 CTest knows the tests of what was built before, and the scripts. Tests in sources that have changed, or were never
 built, are found by their names in the sources; CMake lists those in BUILD-FOLDER/test_sources.txt. If no test has such
@@ -14,7 +14,6 @@ import re
 import subprocess
 import sys
 from collections.abc import Iterator, Sequence
-from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 from listed_tests import listed_tests  # noqa: E402
@@ -71,13 +70,13 @@ def outputs_of(build: pathlib.Path) -> dict[str, str]:
 
 
 def behind_argument(argument: str, build: pathlib.Path, outputs: dict[str, str]) -> Iterator[str]:
-    """What the build makes and a test's command names: a file, the programs in a folder, or the whole build."""
+    """What the build makes and a test's command names: a file, the programs in a folder, or all that installs."""
     path = pathlib.Path(argument.partition("=")[2] if argument.startswith("--") else argument)
     if not path.is_absolute() or not path.is_relative_to(build):
         return
     name = str(path.relative_to(build))
     if name == ".":
-        yield "all"
+        yield "daybook_installable"
     elif name in outputs:
         yield name
     else:
@@ -85,18 +84,28 @@ def behind_argument(argument: str, build: pathlib.Path, outputs: dict[str, str])
                     if file.startswith(f"{name}/") and "EXECUTABLE_LINKER" in rule and not file.endswith("_test"))
 
 
-def known_tests(build: pathlib.Path, name: str, quick: bool) -> list[dict[str, Any]]:
-    options = ["--exclude-regex", "_NOT_BUILT$"]
-    options += ["--tests-regex", name] if name else []
-    options += ["--label-regex", "^unit$", "--label-exclude", "^slow$"] if quick else []
-    return listed_tests(build, *options)
+@dataclasses.dataclass(frozen=True)
+class Selection:
+    """Regular expressions, as CTest takes them. An empty one selects every test."""
+
+    name: str = ""
+    label: str = ""
+    label_exclude: str = ""
+
+    def options(self) -> list[str]:
+        given = {"--tests-regex": self.name, "--label-regex": self.label, "--label-exclude": self.label_exclude}
+        return [word for option, regex in given.items() if regex for word in (option, regex)]
+
+    def admits(self, labels: list[str]) -> bool:
+        excluded = self.label_exclude and any(re.search(self.label_exclude, label) for label in labels)
+        return not excluded and any(re.search(self.label, label) for label in labels)
 
 
-def needed(build: pathlib.Path, name: str, quick: bool) -> tuple[set[str], set[str]]:
+def needed(build: pathlib.Path, selection: Selection) -> tuple[set[str], set[str]]:
     """Labels and targets."""
-    candidates = [one for one in executables(build) if not quick or one.labels == ["unit"]]
-    known = known_tests(build, name, quick)
-    chosen = [one for one in candidates if one.may_have(name)]
+    candidates = [one for one in executables(build) if selection.admits(one.labels)]
+    known = listed_tests(build, "--exclude-regex", "_NOT_BUILT$", *selection.options())
+    chosen = [one for one in candidates if one.may_have(selection.name)]
     if not known and not chosen:
         chosen = candidates
     labels, targets = {label for one in chosen for label in one.labels}, {one.target for one in chosen}
@@ -112,10 +121,10 @@ def needed(build: pathlib.Path, name: str, quick: bool) -> tuple[set[str], set[s
 def main(arguments: Sequence[str]) -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=pathlib.Path)
-    parser.add_argument("--name", default="", metavar="REGEX")
-    parser.add_argument("--quick", action="store_true", help="only the unit tests that are not slow")
+    for option in ("--name", "--label", "--label-exclude"):
+        parser.add_argument(option, default="", metavar="REGEX")
     given = parser.parse_args(arguments)
-    labels, targets = needed(given.build.resolve(), given.name, given.quick)
+    labels, targets = needed(given.build.resolve(), Selection(given.name, given.label, given.label_exclude))
     print(*sorted(labels))
     for target in sorted(targets):
         print(target)

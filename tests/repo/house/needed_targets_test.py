@@ -61,8 +61,9 @@ class NeededTargetsTest(unittest.TestCase):
             lines.append(f"{name}_test|unit|{prefix}|{self.build}/{name}.cc\n")
         (self.build / "test_sources.txt").write_text("".join(lines))
 
-    def needed(self, name="", quick=False):
-        found, targets = needed_targets.needed(self.build, name, quick)
+    def needed(self, name="", quick=False, label_exclude=""):
+        labels_selected = ("^unit$", "^slow$") if quick else ("", label_exclude)
+        found, targets = needed_targets.needed(self.build, needed_targets.Selection(name, *labels_selected))
         return sorted(found), sorted(targets)
 
     def test_a_test_that_was_never_built_is_found_in_its_source(self):
@@ -85,7 +86,7 @@ class NeededTargetsTest(unittest.TestCase):
     def test_a_script_needs_the_programs_in_its_arguments(self):
         self.assertEqual(self.needed("Process.Starts"), (["system"], ["service/service"]))
         self.assertEqual(self.needed("Process.All"), (["slow", "system"], ["service/service", "service/worker"]))
-        self.assertEqual(self.needed("Package"), (["stack"], ["all"]))
+        self.assertEqual(self.needed("Package"), (["stack"], ["daybook_installable"]))
         self.assertEqual(self.needed("lint"), (["unit"], []))
 
     def test_a_program_that_is_a_test_and_not_built_has_the_tests_name(self):
@@ -97,6 +98,13 @@ class NeededTargetsTest(unittest.TestCase):
         self.assertEqual(self.needed(quick=True)[1],
                          ["plain/plain_test", "plain_test", "sets_test", "stores_test", "tls_test"])
         self.assertEqual(self.needed("TwoIsTwo", quick=True), (["unit"], ["plain_test", "tls_test"]))
+
+    def test_the_first_tier_needs_nothing_of_the_second(self):
+        with (self.build / "test_sources.txt").open("a") as more:
+            more.write(f"kafka_test|stack||{self.build}/plain.cc\n")
+        self.assertEqual(self.needed(label_exclude="^(stack|browser)$"),
+                         (["slow", "system", "unit"], ["plain/plain_test", "plain_test", "service/service",
+                                                       "service/worker", "sets_test", "stores_test", "tls_test"]))
 
     def test_a_test_without_a_label_or_with_two_is_named(self):
         self.assertEqual(self.check_labels(), (0, ""))

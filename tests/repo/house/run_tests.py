@@ -1,16 +1,16 @@
 """Runs CTest, and runs each test that failed again by itself: is it broken, or only unstable?
 
-usage: run_tests.py BUILD-FOLDER [--until SECONDS-SINCE-1970] [-- CTEST-OPTIONS…]
+usage: run_tests.py BUILD-FOLDER [--results FOLDER] [--until SECONDS-SINCE-1970] [-- CTEST-OPTIONS…]
 
 A test that fails runs again with no other test next to it, up to twice. If it passes then, it is unstable: the run does
 not fail, but the report names the test. A test is never repeated if it found a data fault (tests/data_fault.py),
 crashed, or has a sanitizer's report in its output. If more than 10 tests fail, something is broken, and none is
-repeated. Repeating ends 10 minutes after the first run. BUILD-FOLDER/failures/ keeps what each test printed when it
+repeated. Repeating ends 10 minutes after the first run. FOLDER/failures/ keeps what each test printed when it
 failed.
 
 --until: no test starts after this moment, and those that are running are cut off. Neither is a failure.
 
-BUILD-FOLDER/verdicts.json says all this to totals.py, which reports it.
+FOLDER/verdicts.json says all this to totals.py, which reports it. FOLDER is BUILD-FOLDER unless --results is given.
 """
 
 import argparse
@@ -119,16 +119,16 @@ def escaped(name: str) -> str:
     return re.sub(r"([.\[\]*+?^$()|\\])", r"\\\1", name)
 
 
-def keep(build: pathlib.Path, failure: Failure, verdicts: Verdicts) -> None:
+def keep(results: pathlib.Path, failure: Failure, verdicts: Verdicts) -> None:
     """Adds what the test printed to its file."""
-    file = build / "failures" / (re.sub(r"[^\w.-]", "_", failure.name) + ".txt")
+    file = results / "failures" / (re.sub(r"[^\w.-]", "_", failure.name) + ".txt")
     file.parent.mkdir(exist_ok=True)
     with file.open("a", encoding="utf-8") as output:
         output.write(f"=== {failure.name}: {failure.how}\n{failure.output}\n")
     verdicts.outputs[failure.name] = str(file)
 
 
-def repeat(build: pathlib.Path, failure: Failure, until: float, verdicts: Verdicts) -> str:
+def repeat(build: pathlib.Path, results: pathlib.Path, failure: Failure, until: float, verdicts: Verdicts) -> str:
     """Runs the test again. Gives "" if it passes, else why it counts as failed."""
     for attempt in range(1, REPEATS + 1):
         if time.time() >= until:
@@ -138,42 +138,42 @@ def repeat(build: pathlib.Path, failure: Failure, until: float, verdicts: Verdic
         if again.code == 0:
             return ""
         for one in again.failures:
-            keep(build, one, verdicts)
+            keep(results, one, verdicts)
             if why := one.why_not_repeated():
                 return f"{why}, when it was repeated"
     return f"it failed {REPEATS + 1} times"
 
 
-def judge(build: pathlib.Path, failures: Sequence[Failure], verdicts: Verdicts) -> None:
+def judge(build: pathlib.Path, results: pathlib.Path, failures: Sequence[Failure], verdicts: Verdicts) -> None:
     """Repeats what may be repeated."""
     until = time.time() + REPEATING_SECONDS_MAX
     if len(failures) > REPEATED_MAX:
         print(f"\n=== {len(failures)} tests failed, more than {REPEATED_MAX}: something is broken, none is repeated")
     for failure in failures:
-        keep(build, failure, verdicts)
+        keep(results, failure, verdicts)
         why = failure.why_not_repeated()
         if not why and len(failures) > REPEATED_MAX:
             why = f"more than {REPEATED_MAX} tests failed"
-        why = f"not repeated: {why}" if why else repeat(build, failure, until, verdicts)
+        why = f"not repeated: {why}" if why else repeat(build, results, failure, until, verdicts)
         if why:
             verdicts.failed[failure.name] = why
         else:
             verdicts.unstable.append(failure.name)
 
 
-def run(build: pathlib.Path, options: Sequence[str], until: float | None) -> int:
-    shutil.rmtree(build / "failures", ignore_errors=True)
-    results = build / "test-results.xml"
-    results.unlink(missing_ok=True)
+def run(build: pathlib.Path, results: pathlib.Path, options: Sequence[str], until: float | None) -> int:
+    shutil.rmtree(results / "failures", ignore_errors=True)
+    junit = results / "test-results.xml"
+    junit.unlink(missing_ok=True)
     verdicts = Verdicts()
     outcome = Outcome(0, [], set())
     if until is None or until > time.time():
-        outcome = run_ctest(build, ["--output-junit", str(results.resolve()), *options], until)
+        outcome = run_ctest(build, ["--output-junit", str(junit.resolve()), *options], until)
     if until is not None and until <= time.time() + STOP_SECONDS:
         verdicts.skipped = not_started(build, options, outcome.started)
         verdicts.skipped += [failure.name for failure in outcome.failures if failure.was_cut_off]
-    judge(build, [failure for failure in outcome.failures if not failure.was_cut_off], verdicts)
-    (build / "verdicts.json").write_text(json.dumps(dataclasses.asdict(verdicts), indent=1), "utf-8")
+    judge(build, results, [failure for failure in outcome.failures if not failure.was_cut_off], verdicts)
+    (results / "verdicts.json").write_text(json.dumps(dataclasses.asdict(verdicts), indent=1), "utf-8")
     if verdicts.failed:
         return TESTS_FAILED
     return 0 if outcome.failures or verdicts.skipped else outcome.code
@@ -183,9 +183,10 @@ def main(arguments: Sequence[str]) -> int:
     end = arguments.index("--") if "--" in arguments else len(arguments)
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=pathlib.Path)
+    parser.add_argument("--results", type=pathlib.Path)
     parser.add_argument("--until", type=float)
     mine = parser.parse_args(arguments[:end])
-    return run(mine.build, arguments[end + 1 :], mine.until)
+    return run(mine.build, mine.results or mine.build, arguments[end + 1 :], mine.until)
 
 
 if __name__ == "__main__":

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Compiles each public header by itself, as the target all_verify_interface_header_sets does, but without optimising
-and debug information: only whether it compiles is asked, and that takes half the time. One that a source of the library
-includes before anything else compiles by itself if the build does, and is left out. What takes longest in most of the
-others, absl::StatusOr, is compiled once, for those that include it themselves or by what they include.
+"""Checks that each installed header compiles by itself, with the include paths of its component.
 
     headers_alone.py BUILD_FOLDER
+
+Nearly all of the time would go into parsing the same few headers again and again. So these are precompiled, and each
+header gets the largest one that it includes anyway. Clang does the work, because it loads only the parts of a
+precompiled header that a source uses.
 """
 
 import concurrent.futures
@@ -13,29 +14,20 @@ import os
 import pathlib
 import re
 import shlex
-import shutil
 import subprocess
 import sys
+import tempfile
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
 
 MARK = "_verify_interface_header_sets"
 INCLUDE = re.compile(r'^#include ["<]([^">]+)[">]', re.MULTILINE)
-SHARED = "absl/status/statusor.h"
-QUICK = ["-O0", "-g0", "-pthread"]  # the last changes macros, which must be the same for what is shared
-
-
-def compiled_first(entries):
-    """Headers that a source of the build begins with, and nothing before it: tests have a precompiled header."""
-    first = set()
-    for entry in entries:
-        source = pathlib.Path(entry["file"])
-        if MARK in entry["file"] or "cmake_pch" in entry["command"] or not source.is_relative_to(ROOT / "framework"):
-            continue
-        if found := INCLUDE.search(source.read_text("utf-8")):
-            first.add(found.group(1))
-    return first
+COMPILER = ["clang++", "-std=c++20", "-pthread"]
+# The largest first.
+SHARED = ["daybook/app/host.h", "daybook/runtime/partition.h", "daybook/codec/event_codec.h", "daybook/base/strings.h",
+          "google/protobuf/message.h", "gtest/gtest.h", "absl/status/statusor.h", "absl/status/status.h",
+          "absl/time/time.h"]
 
 
 def includes(header, seen):
@@ -48,62 +40,50 @@ def includes(header, seen):
     return seen
 
 
-def share(build, argv, folder):
-    """Compiles SHARED as `argv` compiles a header; the options to use it by."""
-    header = build / "headers_alone" / "shared.h"
-    header.parent.mkdir(parents=True, exist_ok=True)
-    header.write_text(f"#include <{SHARED}>\n", "utf-8")
-    options = argv[:argv.index("-o")]
-    command = [*options, *QUICK, "-x", "c++-header", "-c", str(header), "-o", f"{header}.gch"]
-    subprocess.run(command, cwd=folder, check=True)
-    return ["-include", str(header), "-Winvalid-pch"]
+def include_paths(build):
+    """{header: options}, from the sources that CMake generates for its own check of headers."""
+    found = {}
+    for entry in json.loads((build / "compile_commands.json").read_text("utf-8")):
+        _, mark, header = entry["file"].rpartition(MARK)
+        if mark:
+            words = shlex.split(entry["command"].replace("-isystem ", "-isystem"))
+            found[header.strip("/").removesuffix(".cxx")] = [w for w in words if w.startswith(("-I", "-isystem"))]
+    return found
 
 
-def commands(build):
-    """[(header, argv, folder)] of the sources that CMake made for its own check, without those that need none."""
-    entries = json.loads((build / "compile_commands.json").read_text("utf-8"))
-    shown, made = compiled_first(entries), []
-    for entry in entries:
-        folder, found, header = entry["file"].rpartition(MARK)
-        if not found or header.strip("/").removesuffix(".cxx") in shown:
-            continue
-        argv = shlex.split(entry["command"])
-        output = argv.index("-o") + 1
-        argv[output] = str(build / "headers_alone" / f"{pathlib.Path(folder).name}{header}.o")
-        made.append((header.strip("/").removesuffix(".cxx"), [*argv, *QUICK], entry["directory"]))
-    return made
-
-
-def with_shared(build, work):
-    """The same commands; those of headers that include SHARED get it compiled."""
-    sharing = {header for header, _, _ in work if SHARED in includes(header, set())}
-    options = next((share(build, argv, folder) for header, argv, folder in work if header in sharing), [])
-    return [(header, [*argv, *options] if header in sharing else argv, folder) for header, argv, folder in work]
-
-
-def compile_one(header, argv, folder):
+def compile_header(header, options):
     """What the compiler says; "" if it compiles."""
-    output = pathlib.Path(argv[argv.index("-o") + 1])
-    output.parent.mkdir(parents=True, exist_ok=True)
-    launcher = [found] if (found := shutil.which("ccache")) else []
-    done = subprocess.run([*launcher, *argv], cwd=folder, capture_output=True, text=True, check=False,
-                          env={**os.environ, "CCACHE_BASEDIR": str(ROOT), "CCACHE_NOHASHDIR": "1",
-                               "CCACHE_SLOPPINESS": "time_macros,pch_defines"})
-    output.unlink(missing_ok=True)
+    done = subprocess.run([*COMPILER, *options], input=f"#include <{header}>\n", capture_output=True, text=True,
+                          check=False)
     return "" if done.returncode == 0 else f"{header} does not compile by itself:\n{done.stderr}"
 
 
+def check(headers, folder, pool):
+    """The findings for {header: options}. Precompiled headers go into `folder`."""
+    def precompile(header):
+        source = pathlib.Path(folder, header.replace("/", "_"))
+        source.write_text(f"#include <{header}>\n", "utf-8")
+        options = [*headers.get(header, []), "-fpch-instantiate-templates", "-xc++-header", source, f"-o{source}.pch"]
+        return [] if compile_header(header, options) else ["-include-pch", f"{source}.pch"]
+
+    def check_one(header):
+        included = includes(header, set())
+        shared = next((options for name, options in precompiled.items() if name in included), [])
+        return compile_header(header, [*headers[header], *shared, "-fsyntax-only", "-xc++", "-"])
+
+    precompiled = dict(zip(SHARED, pool.map(precompile, SHARED)))
+    return [said for said in pool.map(check_one, headers) if said]
+
+
 def main(build):
-    build = pathlib.Path(build).resolve()
-    work = commands(build)
-    if not work:
+    headers = include_paths(pathlib.Path(build))
+    if not headers:
         print(f"{build} has no sources that include one header each: configure it again", file=sys.stderr)
         return 1
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        said = [one for one in pool.map(lambda each: compile_one(*each), with_shared(build, work)) if one]
-    said.append(f"{len(work)} headers that no source begins with, {len(said)} of them do not compile by themselves")
-    print("\n".join(said))
-    return 1 if len(said) > 1 else 0
+    with tempfile.TemporaryDirectory() as folder, concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        said = check(headers, folder, pool)
+    print(*said, f"{len(headers)} headers, {len(said)} of them do not compile by themselves", sep="\n")
+    return 1 if said else 0
 
 
 if __name__ == "__main__":

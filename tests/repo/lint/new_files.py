@@ -8,7 +8,9 @@ need no type annotations, and the slow analyzer of clang-tidy leaves them out. W
 preset `clang` in build/clang, the headers generated there, and the Python tools.
 
 DAYBOOK_TEST_UNTIL (seconds since 1970; CI sets it) is the moment from which the remaining C++ files are skipped. What
-was found until then is reported as usual.
+was found until then is reported as usual. The files changed last are checked first.
+
+Other versions of clang-tidy have other findings. Without version 14, the C++ files are skipped.
 """
 
 from __future__ import annotations
@@ -21,6 +23,7 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import time
@@ -120,10 +123,21 @@ def tidy(path: str, options: list[str]) -> str:
     return "\n".join(lines).replace(f"{ROOT}/", "") or f"{path}: clang-tidy ended with {found.returncode}"
 
 
+def newest_first(paths: list[str]) -> list[str]:
+    """Uncommitted changes, then by the last commit that changed the file."""
+    changed = "".join(run(["git", *words, "--name-only"]).stdout for words in (["diff", "HEAD"], ["log", "--format="]))
+    age = {path: rank for rank, path in enumerate(dict.fromkeys(changed.splitlines()))}
+    return sorted(paths, key=lambda path: age.get(path, -1))
+
+
 def check_cpp(paths: list[str], until: float) -> Iterator[str | None]:
-    """For each file: what was found, which may be empty; or None if its turn came after `until`."""
+    """For each file: what was found, which may be empty; or None if it was skipped."""
     if not paths:
         return
+    if not shutil.which("clang-tidy-14"):
+        yield from (None for _ in paths)
+        return
+    paths = newest_first(paths)
     prepare_build()
     known = read_options()
     say(f"clang-tidy: {len(paths)} files, ten to forty seconds each that has changed")
@@ -202,7 +216,8 @@ def main(arguments: list[str]) -> int:
     for text in findings:
         print(text)
     skipped = results.count(None)
-    late = f"{skipped} skipped because the time was over, " if skipped else ""
+    why = "the time was over" if shutil.which("clang-tidy-14") else "clang-tidy-14 is not installed"
+    late = f"{skipped} skipped because {why}, " if skipped else ""
     print(f"new files: {len(new) - skipped} checked, {late}{len(files) - len(new)} older ones exempt: "
           + ("nothing found" if not findings else "correct what is named above; where a linter is wrong, say why in "
              "the code: // NOLINT(CHECK): REASON, # noqa: RULE, # type: ignore[CODE]"))

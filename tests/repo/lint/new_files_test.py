@@ -6,6 +6,7 @@ Run by ctest; by hand: new_files_test.py
 import contextlib
 import io
 import pathlib
+import shutil
 import sys
 import tempfile
 import unittest
@@ -13,6 +14,8 @@ from unittest import mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 import new_files  # noqa: E402
+
+needs_clang_tidy = unittest.skipUnless(shutil.which("clang-tidy-14"), "clang-tidy-14 is not installed")
 
 USE_AFTER_MOVE = """#include <string>
 #include <utility>
@@ -40,6 +43,7 @@ class FolderTest(unittest.TestCase):
         return str(path.relative_to(new_files.ROOT))
 
 
+@needs_clang_tidy
 class CppTest(FolderTest):
     def setUp(self):
         super().setUp()
@@ -96,6 +100,21 @@ class PythonTest(FolderTest):
         self.assertEqual(list(new_files.check_python(right)), [])
 
 
+class OrderTest(unittest.TestCase):
+    def test_the_files_changed_last_come_first(self):
+        said = [mock.Mock(stdout="edited.cc\n"), mock.Mock(stdout="recent.cc\nold.cc\nrecent.cc\nedited.cc\n")]
+        with mock.patch.object(new_files, "run", side_effect=said):
+            self.assertEqual(new_files.newest_first(["old.cc", "recent.cc", "edited.cc", "untracked.cc"]),
+                             ["untracked.cc", "edited.cc", "recent.cc", "old.cc"])
+
+    def test_without_the_linter_the_report_says_that_files_were_skipped(self):
+        output = io.StringIO()
+        with (mock.patch.object(new_files, "files_named", lambda _: ["new.cc"]),
+              mock.patch("shutil.which", lambda _: None), contextlib.redirect_stdout(output)):
+            self.assertEqual(new_files.main([]), 0)
+        self.assertIn("0 checked, 1 skipped because clang-tidy-14 is not installed", output.getvalue())
+
+
 class ExemptTest(unittest.TestCase):
     def test_the_list_names_older_files_only(self):
         exempt = new_files.read_exempt()
@@ -107,6 +126,7 @@ class ExemptTest(unittest.TestCase):
         self.assertEqual(missing, [], "update or remove these paths in existing_files.txt")
 
 
+@needs_clang_tidy
 class TimeTest(FolderTest):
     """The time is over as soon as the first C++ file has been checked."""
 

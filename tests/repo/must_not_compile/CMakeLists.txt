@@ -2,7 +2,7 @@
 if(DAYBOOK_SANITIZE)
   return()
 endif()
-foreach(compiler gcc=g++ clang=clang++-14)
+foreach(compiler gcc=g++ clang=clang++)
   string(REGEX REPLACE "=.*" "" family ${compiler})
   add_test(NAME must_not_compile.${family}
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/must_not_compile_test.py

@@ -6,11 +6,16 @@ set(compiler --compiler=${CMAKE_CXX_COMPILER} "--launcher=${DAYBOOK_CCACHE}")
 add_test(NAME packaging.consumers
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/packaging_test.py --source=${PROJECT_SOURCE_DIR}
                  --build=${PROJECT_BINARY_DIR} ${compiler} PackagingTest)
-# Needs the program `daybook` alone, so that it is quick to run by hand.
-add_test(NAME packaging.fetched_from_git
-         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/packaging_test.py --source=${PROJECT_SOURCE_DIR}
-                 --build=${CMAKE_CURRENT_BINARY_DIR} --tool=$<TARGET_FILE:daybook_tool> ${compiler} FetchedTest)
-set_tests_properties(packaging.consumers packaging.fetched_from_git PROPERTIES TIMEOUT 1200 LABELS system COST 450)
+set_tests_properties(packaging.consumers PROPERTIES TIMEOUT 1200 LABELS system COST 2000)
+# These compile the framework again. They need the program `daybook` alone.
+foreach(pair fetched_from_git=FetchedTest subdirectory=SubdirectoryTest)
+  string(REPLACE "=" ";" pair ${pair})
+  list(POP_FRONT pair name class)
+  add_test(NAME packaging.${name}
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/packaging_test.py --source=${PROJECT_SOURCE_DIR}
+                   --build=${CMAKE_CURRENT_BINARY_DIR} --tool=$<TARGET_FILE:daybook_tool> ${compiler} ${class})
+  set_tests_properties(packaging.${name} PROPERTIES TIMEOUT 1200 LABELS rebuild COST 450)
+endforeach()
 
 if(NOT TARGET beneficiary)
   return()

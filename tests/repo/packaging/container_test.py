@@ -89,12 +89,15 @@ class ContainerTest(unittest.TestCase):
             for sources, target in re.findall(r"^COPY (?!--)(.*) (/daybook\S*)$", text, re.MULTILINE):
                 for source in sources.split():
                     copy = shutil.copytree if (ROOT / source).is_dir() else shutil.copy
-                    pathlib.Path(root, "daybook").mkdir(exist_ok=True)
+                    pathlib.Path(f"{root}{target.rpartition('/')[0]}").mkdir(parents=True, exist_ok=True)
                     copy(ROOT / source, f"{root}{target}")
             configure = [f"{root}{word}" if word.startswith("/") else word for word in command[1].split()]
             done = subprocess.run(configure, capture_output=True, text=True, check=False)
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertNotIn("not used by the project", done.stderr)
+            script = pathlib.Path(root, "build/cmake_install.cmake").read_text("utf-8")
+            installed = re.findall(rf'"({root}/daybook/[^"]+)"', script)
+            self.assertEqual([file for file in installed if not pathlib.Path(file).exists()], [], "cpack needs these")
 
     def test_the_composed_services_have_the_flags_ports_and_volumes_that_they_use(self) -> None:
         compose = parse((CONTAINER / "compose.yaml").read_text("utf-8"))

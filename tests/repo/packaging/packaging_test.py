@@ -18,6 +18,12 @@ ARGS = None
 # What the kernel alone must not need.
 PACKAGES = ["absl", "Protobuf", "gRPC", "RocksDB", "Boost", "simdjson", "prometheus-cpp", "spdlog", "OpenSSL", "ICU",
             "ZLIB", "GTest", "xxhash", "RdKafka"]
+QUICK_TO_COMPILE = ["-DCMAKE_BUILD_TYPE=", "-DCMAKE_UNITY_BUILD=ON"]
+
+
+def cache_settings(base):
+    """Lets ccache reuse what another clone has compiled."""
+    return {"CCACHE_BASEDIR": str(base), "CCACHE_NOHASHDIR": "1", "CCACHE_SLOPPINESS": "time_macros,pch_defines"}
 
 
 def run(*command, check=True, **options):
@@ -42,7 +48,7 @@ class NewProject:
         """Runs the commands that `daybook new` printed. `options` are for the first cmake."""
         change_folder, configure, *others = self.commands
         environment = {**os.environ, "CXX": ARGS.compiler, "CMAKE_CXX_COMPILER_LAUNCHER": ARGS.launcher,
-                       "CCACHE_BASEDIR": str(self.folder.parent), "CCACHE_NOHASHDIR": "1"}
+                       **cache_settings(self.folder.parent)}
         script = "\n".join(["set -e", change_folder, " ".join([configure, *options]), *others])
         return run("bash", "-c", script, env=environment).stdout
 
@@ -62,7 +68,27 @@ class NewProject:
                 service.send_signal(signal.SIGTERM)
 
 
-class PackagingTest(unittest.TestCase):
+class ProjectTest(unittest.TestCase):
+    """Builds the projects next to this file in `work`, against what is installed in `prefix`."""
+
+    prefix = ""
+
+    def configure(self, project, *options, check=True):
+        build = self.work / project
+        shutil.rmtree(build, ignore_errors=True)
+        common = [f"-DCMAKE_CXX_COMPILER={ARGS.compiler}", f"-DCMAKE_CXX_COMPILER_LAUNCHER={ARGS.launcher}",
+                  *QUICK_TO_COMPILE, f"-DCMAKE_PREFIX_PATH={self.prefix}"]
+        source = pathlib.Path(__file__).resolve().parent / project
+        return build, run("cmake", "-G", "Ninja", "-S", source, "-B", build, *common, *options, check=check)
+
+    def build(self, project, *options):
+        build, _ = self.configure(project, *options)
+        run("cmake", "--build", build, "--parallel", "2",
+            env={**os.environ, **cache_settings(ARGS.source)})
+        return build
+
+
+class PackagingTest(ProjectTest):
     @classmethod
     def setUpClass(cls):
         cls.work = pathlib.Path(ARGS.build) / "packaging"
@@ -70,19 +96,6 @@ class PackagingTest(unittest.TestCase):
         shutil.rmtree(cls.prefix, ignore_errors=True)
         run("cmake", "--install", ARGS.build, "--prefix", cls.prefix)
         cls.package = next(cls.prefix.glob("lib*/**/DaybookConfig.cmake")).parent
-
-    def configure(self, project, *options, check=True):
-        build = self.work / project
-        shutil.rmtree(build, ignore_errors=True)
-        common = [f"-DCMAKE_CXX_COMPILER={ARGS.compiler}", f"-DCMAKE_CXX_COMPILER_LAUNCHER={ARGS.launcher}",
-                  "-DCMAKE_BUILD_TYPE=Debug", f"-DCMAKE_PREFIX_PATH={self.prefix}"]
-        source = pathlib.Path(__file__).resolve().parent / project
-        return build, run("cmake", "-G", "Ninja", "-S", source, "-B", build, *common, *options, check=check)
-
-    def build(self, project, *options):
-        build, _ = self.configure(project, *options)
-        run("cmake", "--build", build, "--parallel", "2")
-        return build
 
     def test_an_installed_package_serves_an_aggregate_with_its_own_messages(self):
         build = self.build("consumer")
@@ -122,10 +135,6 @@ class PackagingTest(unittest.TestCase):
             self.assertEqual(sorted(str(f.relative_to(alone)) for f in alone.rglob("*") if f.is_file()),
                              [f"bin/{program}" for program in programs])
 
-    def test_a_subdirectory_serves_it_too_also_where_sources_are_compiled_together(self):
-        build = self.build("subdirectory", f"-DDAYBOOK_SOURCE_DIR={ARGS.source}", "-DCMAKE_UNITY_BUILD=ON")
-        self.assertEqual(run(build / "subdirectory").stdout, "meter.v1.ReadingTaken 42\n")
-
     def test_the_core_needs_no_other_package(self):
         disabled = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{package}=ON" for package in PACKAGES]
         build = self.build("core_only", "-DCOMPONENTS=core", *disabled)
@@ -137,6 +146,25 @@ class PackagingTest(unittest.TestCase):
                                        f"-DCMAKE_DISABLE_FIND_PACKAGE_{package}=ON", check=False)
             self.assertNotEqual(result.returncode, 0, component)
             self.assertIn(package, result.stdout)
+
+    def test_an_untested_rocksdb_needs_an_explicit_option(self):
+        def check(version, *options):
+            script = self.work / "rocksdb.cmake"
+            script.write_text("cmake_minimum_required(VERSION 3.25)\n"
+                              f'include("{ARGS.source}/cmake/DaybookRocksDB.cmake")\n'
+                              f'daybook_check_rocksdb_version("{version}")\n', "utf-8")
+            result = run("cmake", *options, "-P", script, check=False)
+            return result.returncode, re.sub(r"\s+", " ", result.stdout)
+
+        for version in ("7.8.3", "9.10.0"):
+            self.assertEqual(check(version), (0, ""))
+        for version in ("7.80.0", "9.1.0", "10.4.2", ""):
+            code, said = check(version)
+            self.assertEqual(code, 1)
+            self.assertRegex(said, "RocksDB 7.8 and 9.10, .* -DDAYBOOK_ALLOW_UNTESTED_ROCKSDB=ON")
+        code, said = check("10.4.2", "-DDAYBOOK_ALLOW_UNTESTED_ROCKSDB=ON")
+        self.assertEqual(code, 0)
+        self.assertIn("CMake Warning", said)
 
     def test_an_unknown_component_is_refused_with_those_that_there_are(self):
         _, result = self.configure("core_only", "-DCOMPONENTS=core;sql", check=False)
@@ -159,6 +187,17 @@ class PackagingTest(unittest.TestCase):
                 self.assertTrue((include / name).is_file(), f"{file.relative_to(include)} includes {name}")
 
 
+class SubdirectoryTest(ProjectTest):
+    def setUp(self):
+        self.work = pathlib.Path(ARGS.build)
+
+    def test_a_subdirectory_serves_it_too_also_where_sources_are_compiled_together(self):
+        build = self.build("subdirectory", f"-DDAYBOOK_SOURCE_DIR={ARGS.source}")
+        warning, result = run(build / "subdirectory").stdout.splitlines()
+        self.assertIn("the seeded bug has no effect", warning)
+        self.assertEqual(result, "meter.v1.ReadingTaken 42")
+
+
 class FetchedTest(unittest.TestCase):
     """Daybook as a part of a project's build, from a git repository."""
 
@@ -178,6 +217,7 @@ class FetchedTest(unittest.TestCase):
         self.assertIn("100% tests passed", said)
         self.assertNotIn("cdc", said, "only what the project links is compiled")
         self.assertIn('"status":"STATUS_CLOSED"', project.serve_and_try())
+        self.assertFalse(b"ack_before_sync" in project.program.read_bytes(), "seeded bugs are compiled out")
 
 
 if __name__ == "__main__":

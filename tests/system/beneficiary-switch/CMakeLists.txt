@@ -13,14 +13,13 @@ if(TARGET beneficiary-switch)
                    ${CMAKE_CURRENT_BINARY_DIR}/screenshots)
   set_tests_properties(SwitchProcessTest.ModesFallbackComparisonAndEnd
                        SwitchProcessTest.RealSidesPassThroughByteForByte
-                       SwitchProcessTest.SpeaksTlsToItsSidesAndToNoStranger
-                       SwitchPageTest.LoadsShowsTheNumbersAndFlips PROPERTIES TIMEOUT 600 LABELS system)
-  set_tests_properties(SwitchPageTest.LoadsShowsTheNumbersAndFlips PROPERTIES COST 400)
+                       SwitchProcessTest.SpeaksTlsToItsSidesAndToNoStranger PROPERTIES TIMEOUT 600 LABELS system)
+  set_tests_properties(SwitchPageTest.LoadsShowsTheNumbersAndFlips PROPERTIES TIMEOUT 600 LABELS browser COST 400)
 endif()
 # With the real BOS of stack/, in Python that no sanitizer sees.
 if(TARGET beneficiary-switch AND NOT DAYBOOK_SANITIZE)
   add_test(NAME SwitchLiveTest.BosDoesNotDifferFromItselfWhileItChanges
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/live_bos_test.py $<TARGET_FILE:beneficiary-switch>)
   set_tests_properties(SwitchLiveTest.BosDoesNotDifferFromItselfWhileItChanges
-                       PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK stack COST 1000)
+                       PROPERTIES TIMEOUT 600 LABELS "system;slow" RESOURCE_LOCK stack COST 1000)
 endif()

@@ -67,6 +67,6 @@ endif()
 # A property-based client. Its environment is created once, below the build directory.
 add_test(NAME SchemathesisTest.NoServerErrorAndNoUndocumentedAnswer
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/schemathesis_test.py $<TARGET_FILE:beneficiary>
-                 ${CMAKE_BINARY_DIR}/schemathesis-venv)
+                 ${CMAKE_BINARY_DIR}/schemathesis-venv --seconds=30)
 set_tests_properties(SchemathesisTest.NoServerErrorAndNoUndocumentedAnswer
                      PROPERTIES TIMEOUT 900 LABELS "system;slow" COST 500)

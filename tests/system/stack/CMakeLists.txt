@@ -2,23 +2,25 @@
 # each other on two cores; tests that need no more than a broker have one of their own. One after the other they are the
 # longest way through all tests, so they begin first (COST).
 if(NOT DAYBOOK_SANITIZE)
-  foreach(name failures kafka bos write_back stack)
+  foreach(name kafka stack bos write_back failures demo trace_tree)
     add_test(NAME stack.${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
-    set_tests_properties(stack.${name} PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK stack COST 1000)
   endforeach()
+  set_tests_properties(stack.kafka stack.stack PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK stack COST 1000)
+  # PostgreSQL and BOS, without Kafka.
+  set_tests_properties(stack.bos stack.write_back
+                       PROPERTIES TIMEOUT 600 LABELS "system;slow" RESOURCE_LOCK stack COST 1000)
   # Against stand-ins: they need no real system, and so no lock.
-  foreach(name demo trace_tree)
-    add_test(NAME stack.${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
-    set_tests_properties(stack.${name} PROPERTIES TIMEOUT 120 LABELS stack)
-  endforeach()
+  set_tests_properties(stack.failures stack.demo stack.trace_tree PROPERTIES TIMEOUT 600 LABELS system)
 endif()
 # With the real binary: a process as a component; all the way from BOS to the API.
 if(TARGET beneficiary AND NOT DAYBOOK_SANITIZE)
   foreach(name service ingest write_back_live)
     add_test(NAME stack.${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
                                         $<TARGET_FILE:beneficiary>)
-    set_tests_properties(stack.${name} PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK stack COST 1000)
   endforeach()
+  set_tests_properties(stack.service PROPERTIES TIMEOUT 600 LABELS system)
+  set_tests_properties(stack.ingest stack.write_back_live
+                       PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK stack COST 1000)
 endif()
 if(TARGET beneficiary AND TARGET beneficiary-switch AND NOT DAYBOOK_SANITIZE)
   add_test(NAME stack.move_writes_live COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/move_writes_live_test.py

@@ -56,7 +56,7 @@ class FailuresTest(unittest.TestCase):
 
     def test_missing_programs_are_named_with_their_package(self):
         with mock.patch.dict(os.environ, {"PATH": str(self.path)}):
-            with self.assertRaisesRegex(Problem, "apt-get install openjdk-17-jre-headless"):
+            with self.assertRaisesRegex(Problem, "apt-get install default-jre-headless"):
                 java.java()
             with self.assertRaisesRegex(Problem, "apt-get install maven"):
                 java.jars("kafka")

@@ -11,13 +11,17 @@ function(daybook_precompile name)
   # Options that define a macro must be the same in every source that uses the headers. gRPC adds -pthread.
   set_target_properties(${name} PROPERTIES DAYBOOK_OPTIONS "-pthread;-fPIC;${arg_OPTIONS}")
   target_compile_options(${name} PRIVATE -pthread -fPIC ${arg_OPTIONS})
+  set(large)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # clang-tidy would analyze them again for each file
+    set(large <boost/json.hpp> <google/protobuf/generated_message_reflection.h> <google/protobuf/message.h>
+              <google/protobuf/wire_format.h>)
+  endif()
   target_precompile_headers(${name} PRIVATE
     <algorithm> <array> <atomic> <deque> <filesystem> <fstream> <functional> <map> <memory> <optional> <set> <span>
     <string> <string_view> <thread> <utility> <variant> <vector>
     <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h> <absl/functional/any_invocable.h>
     <absl/status/status.h> <absl/status/statusor.h> <absl/strings/str_cat.h> <absl/synchronization/mutex.h>
-    <absl/time/time.h> <boost/json.hpp> <google/protobuf/generated_message_reflection.h> <google/protobuf/message.h>
-    <google/protobuf/wire_format.h> ${arg_HEADERS})
+    <absl/time/time.h> ${large} ${arg_HEADERS})
 endfunction()
 
 # Compiles `target` with the headers and the options of daybook_precompile(`headers`).

@@ -83,10 +83,18 @@ def options_in(command: str) -> list[str]:
     return arguments
 
 
+def sources_in(file: str) -> list[str]:
+    """The sources that a unity file includes; any other file is its own source."""
+    if "/Unity/" not in file:
+        return [file]
+    return re.findall(r'^#include "(.*)"', pathlib.Path(file).read_text("utf-8"), re.MULTILINE)
+
+
 def read_options() -> dict[str, list[str]]:
     """The options of each source that the build compiles."""
     entries = json.loads((BUILD / "compile_commands.json").read_text("utf-8"))
-    return {os.path.relpath(entry["file"], ROOT): options_in(entry["command"]) for entry in entries}
+    return {os.path.relpath(source, ROOT): options_in(entry["command"])
+            for entry in entries for source in sources_in(entry["file"])}
 
 
 def options_for(path: str, known: dict[str, list[str]]) -> list[str]:
@@ -98,8 +106,7 @@ def mark_of(path: str, options: list[str]) -> pathlib.Path | None:
     """The file that is there if nothing was found in the same text with the same headers; None if it does not compile.
 
     Next to the compiler's cache, so that a new clone finds it too."""
-    whole = subprocess.run(["clang++-14", "-E", "-P", "-xc++", *options, path], cwd=ROOT, capture_output=True,
-                           check=False)
+    whole = subprocess.run(["clang++", "-E", "-P", "-xc++", *options, path], cwd=ROOT, capture_output=True, check=False)
     if whole.returncode != 0:
         return None
     parts = [path.encode(), (ROOT / path).read_bytes(), whole.stdout, (ROOT / ".clang-tidy").read_bytes()]

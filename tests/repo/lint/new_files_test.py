@@ -85,6 +85,13 @@ class CppTest(FolderTest):
         self.assertEqual(new_files.options_for("x/b.h", {"a/b.cc": ["-Db"], "x/a.cc": options}), options)
 
 
+class UnityTest(FolderTest):
+    def test_each_source_of_a_unity_file_has_its_options(self):
+        unity = new_files.ROOT / self.write("Unity/unity_0_cxx.cxx", '#include "/a.cc"\n#include "/b.cc"\n')
+        self.assertEqual(new_files.sources_in(str(unity)), ["/a.cc", "/b.cc"])
+        self.assertEqual(new_files.sources_in("/c.cc"), ["/c.cc"])
+
+
 class PythonTest(FolderTest):
     def test_wrong_names_and_types_and_missing_annotations_are_found(self):
         wrong = [self.write("name.py", "print(unknown)\n"), self.write("type.py", 'x: int = "one"\n'),

@@ -51,7 +51,7 @@ void RemoveSeededBug(std::string_view name) {
 
 void AddSeededBug(std::string_view name) {
   Log(LogLevel::kWarning, "the seeded bug has no effect: build Daybook with DAYBOOK_BUILD_TESTS=ON to enable it",
-      {{"bug", name}});
+      {{"bug", std::string(name)}});
 }
 
 void RemoveSeededBug(std::string_view /*name*/) {}

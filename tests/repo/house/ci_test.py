@@ -92,6 +92,7 @@ class CiTest(unittest.TestCase):
     def test_a_run_without_a_single_test_fails(self):
         result, calls = self.run_ci(DAYBOOK_CI_SECONDS="0")
         self.assertEqual((result.returncode, calls), (1, []))
+        self.assertIn("remaining tests: skipped, no time was left", result.stdout)
         self.assertEqual(result.stdout.splitlines()[-1], "0 passed, 0 failed")
 
     def test_a_few_tests_can_be_run_alone(self):

@@ -139,8 +139,6 @@ if __name__ == "__main__":
     parser.add_argument("beneficiary", type=os.path.abspath)
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 31))
     ARGS, rest = parser.parse_known_args()
-    if os.geteuid() != 0:
-        sys.exit("debootstrap and chroot need root. Run: sudo ./dev test --long debian13")
     print(f"seed {ARGS.seed}", flush=True)
     os.chdir(ROOT)
     unittest.main(argv=[sys.argv[0], *rest], verbosity=2, failfast=True)

@@ -67,7 +67,8 @@ class HelpTest(unittest.TestCase):
 
     def test_an_unknown_command_or_option_is_a_usage_error_that_names_it(self):
         for args, named in [(["walk"], "walk"), (["test", "--fast"], "--fast"), (["run", "--data_dir=x"], "--"),
-                            (["test", "--all", "--quick"], "not both")]:
+                            (["test", "--all", "--quick"], "not both"), (["test", "--asan", "--tsan"], "not both"),
+                            (["test", "--long", "nosuch"], "nosuch")]:
             result = dev(*args)
             self.assertEqual(result.returncode, 2)
             self.assertIn(named, result.stderr)

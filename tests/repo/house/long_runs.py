@@ -4,6 +4,7 @@ usage: ./dev test --long [NAME…] [--seed N] [--minutes N] [--transfers N]
 """
 
 import argparse
+import os
 import pathlib
 import random
 import subprocess
@@ -127,13 +128,23 @@ def main(given: Sequence[str]) -> int:
     parser.add_argument("--seed", type=int, help="the seed that an earlier run printed (default: a random one)")
     parser.add_argument("--transfers", type=int, default=1_000_000, help="of that run (default: a million)")
     parser.add_argument("--minutes", type=float, help="of two-writers and soak (default: 60)")
+    parser.add_argument("--list", action="store_true", help="print the names of the chosen runs, and run none")
     arguments = parser.parse_args(given)
     unknown = [name for name in arguments.name if name not in RUNS]
     if unknown:
         parser.error(f"there is no long run {unknown[0]!r}: choose from {', '.join(RUNS)}")
+    names = arguments.name or list(RUNS)
+    if "debian13" in names and os.geteuid() != 0:
+        if arguments.name:
+            parser.error("debian13 needs root, for debootstrap and chroot: run it with sudo")
+        print("debian13 is skipped, because it needs root", file=sys.stderr)
+        names.remove("debian13")
+    if arguments.list:
+        print(*names)
+        return 0
     seed = random.SystemRandom().randrange(1 << 31) if arguments.seed is None else arguments.seed
     options = {name: getattr(arguments, name) for name in OPTIONS}
-    failed = [name for name in arguments.name or RUNS if not run(name, seed, options)]
+    failed = [name for name in names if not run(name, seed, options)]
     print(f"\nfailed: {', '.join(failed)}" if failed else "\nall passed")
     return 1 if failed else 0
 

@@ -99,6 +99,15 @@ class ContainerTest(unittest.TestCase):
             installed = re.findall(rf'"({root}/daybook/[^"]+)"', script)
             self.assertEqual([file for file in installed if not pathlib.Path(file).exists()], [], "cpack needs these")
 
+    @unittest.skipUnless(shutil.which("apt-get"), "needs apt")
+    def test_apt_understands_the_packages_of_the_image(self) -> None:
+        text = (CONTAINER / "Containerfile").read_text("utf-8").replace("\\\n", "")
+        found = re.search(r"^RUN apt-get update +&& (sed .*)$", text, re.MULTILINE)
+        assert found
+        script = found[1].replace(" /packages.txt", " cmake/packages.txt") + " --simulate"
+        done = subprocess.run(["sh", "-c", script], cwd=ROOT, capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
     def test_the_composed_services_have_the_flags_ports_and_volumes_that_they_use(self) -> None:
         compose = parse((CONTAINER / "compose.yaml").read_text("utf-8"))
         published: list[str] = []

@@ -1,4 +1,4 @@
-# Precompiled headers for this repository's own build. Parsing them is a third of the time that a source takes.
+# Precompiled headers for this repository's own build.
 
 # daybook_precompile(NAME [HEADERS …] [OPTIONS …] [DEPS …])
 #

@@ -1,9 +1,14 @@
 include(GoogleTest)
 
 # A test's own code runs once, so its cost is compile time. It gets no optimisation, and no line tables, because
-# assertions name their lines. The code under test has both.
+# assertions name their lines. The code under test has both. ThreadSanitizer keeps its -O1, because inlining
+# decides which frames the suppressions in tests/tsan.supp see.
+set(daybook_test_options $<$<CONFIG:Release>:-g0>)
+if(NOT DAYBOOK_SANITIZE MATCHES "thread")
+  list(PREPEND daybook_test_options -O0)
+endif()
 daybook_precompile(daybook_test_headers HEADERS <gmock/gmock.h> <gtest/gtest.h> <random> DEPS GTest::gmock GTest::gtest
-  OPTIONS -O0 $<$<CONFIG:Release>:-g0>)
+  OPTIONS ${daybook_test_options})
 
 # daybook_test_code(TARGET…)
 #

@@ -28,7 +28,7 @@ if(PROJECT_IS_TOP_LEVEL)
     add_link_options(-fuse-ld=mold -lstdc++)
   endif()
 elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT DEFINED CMAKE_UNITY_BUILD)
-  # Part of another project, whose author waits for Daybook once: a unity build takes a third of the time.
+  # Part of another project, whose author waits for Daybook once: a unity build takes less than half the time.
   set(CMAKE_UNITY_BUILD ON)
 endif()
 

@@ -82,7 +82,7 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         [BINARIES, "--all"],
     ),
     "debian13": (
-        "the README's commands in a fresh Debian 13, and data moved between RocksDB versions; needs root: 30 minutes",
+        "the README's commands in a fresh Debian 13, and data moved between RocksDB versions; needs root: 35 minutes",
         "tests/repo/house/debian13.py",
         [BENEFICIARY],
     ),

@@ -94,6 +94,16 @@ absl::Status Service::NotServedHere() {
       "NOT_SERVED_HERE");
 }
 
+const app::History& Service::history() const {
+  static const auto* const original = new app::History();
+  if (options_.history != nullptr) return *options_.history;
+  return engine_ != nullptr ? engine_->history() : *original;
+}
+
+std::string Service::TagOf(std::string_view id, daybook::Revision revision) const {
+  return history().TagOf(StreamId(Beneficiary::kCategory, id), revision);
+}
+
 std::vector<std::string> Service::AllModels() const { return app::NamesForCallers(models_); }
 
 void Service::Write(const app::Caller& caller, WriteRequest request, WriteHandler done) {
@@ -111,10 +121,10 @@ void Service::Write(const app::Caller& caller, WriteRequest request, WriteHandle
         return done(WithReason(absl::NotFoundError("There is no such beneficiary."), "NOT_REGISTERED"));
       }
       if (!head.ok()) return done(head.status());
-      return done(
-          WithReason(absl::AbortedError(absl::StrCat("The beneficiary's ETag is now ", app::EntityTag(head->revision),
-                                                     ", which does not meet the request's If-Match or If-None-Match.")),
-                     "REVISION_CONFLICT"));
+      return done(WithReason(
+          absl::AbortedError(absl::StrCat("The beneficiary's ETag is now ", TagOf(stream.key(), head->revision),
+                                          ", which does not meet the request's If-Match or If-None-Match.")),
+          "REVISION_CONFLICT"));
     }
     done(std::move(outcome).status());
   };
@@ -126,6 +136,7 @@ void Service::Write(const app::Caller& caller, WriteRequest request, WriteHandle
 void Service::AnswerShown(runtime::CommandOutcome outcome, std::optional<ShowWait> wait, WriteRequest::Answer answer,
                           WriteHandler done) {
   WriteReply reply;
+  reply.token = history().TokenOf(Beneficiary::kCategory, outcome.place()).Encode();
   reply.outcome = std::move(outcome);
   if (reply.outcome.rejection) return done(std::move(reply));
   const LogPlaces place = {reply.outcome.place()};
@@ -169,7 +180,7 @@ Service::ReadLength Service::LengthOf(const CompatRequest& request) const {
 }
 
 absl::StatusOr<LogPlaces> Service::PlacesOf(const std::vector<std::string_view>& tokens) const {
-  return app::PlacesOfTokens(Beneficiary::kCategory, models_.partitions(), tokens);
+  return history().PlacesOf(Beneficiary::kCategory, models_.partitions(), tokens);
 }
 
 void Service::WhenFresh(std::string_view model, const LogPlaces& places, absl::Duration timeout,
@@ -217,6 +228,7 @@ absl::StatusOr<Operation> Service::FindAnyOperation(PartitionId partition, Comma
   if (outcome->stream.category() != Beneficiary::kCategory) return unknown;
   Operation operation;
   if (!outcome->rejection) operation.pending = models_.Pending(AllModels(), LogPlaces{outcome->place()});
+  operation.token = history().TokenOf(Beneficiary::kCategory, outcome->place()).Encode();
   operation.outcome = *std::move(outcome);
   return operation;
 }
@@ -229,7 +241,9 @@ absl::StatusOr<ShownDetail> Service::Get(const app::Caller& caller, std::string_
     if (models_.ServedVersion(DetailProjection::kName) != model) continue;  // switched meanwhile
     const std::string client_id = found.ok() ? found->client_id : "";
     DAYBOOK_ASSIGN_OR_RETURN(Detail allowed, IfAllowed(caller.readable, std::move(found), client_id));
-    std::string tag = app::EntityTag(allowed.revision, model, kFirstTaggedVersion);
+    std::vector<StreamId> stream;  // needed only after a restore
+    if (history().timeline() != 0) stream.emplace_back(Beneficiary::kCategory, api::CanonicalUuid(id).value_or(""));
+    std::string tag = history().TagOf(stream, allowed.revision, model, kFirstTaggedVersion);
     return ShownDetail{std::move(allowed), std::move(tag)};
   }
 }

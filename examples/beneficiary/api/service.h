@@ -18,6 +18,7 @@
 #include "beneficiary/write_back/v1/write_back.pb.h"
 #include "daybook/app/caller.h"
 #include "daybook/app/engine.h"
+#include "daybook/app/history.h"
 #include "daybook/app/long_reads.h"
 #include "daybook/core/strong.h"
 #include "daybook/projection/projector.h"
@@ -45,6 +46,7 @@ struct WriteRequest {
 // What a write came to. `outcome` may be a rejection.
 struct WriteReply {
   daybook::runtime::CommandOutcome outcome;
+  std::string token;                 // the outcome's consistency token
   bool shown = false;                // every awaited read model has reached it
   std::vector<std::string> pending;  // those that have not, of all
 };
@@ -54,6 +56,7 @@ using WriteHandler = absl::AnyInvocable<void(absl::StatusOr<WriteReply>)>;
 struct Operation {
   daybook::runtime::CommandOutcome outcome;
   std::vector<std::string> pending;  // read models that do not show it yet; empty for a rejection
+  std::string token;                 // the outcome's consistency token
 };
 
 // A beneficiary with the ETag of its answer.
@@ -82,8 +85,9 @@ using RefusalFinder = std::function<void(const std::string& id, absl::Duration t
 class Service {
  public:
   struct Options {
-    std::string compat_instance;           // "" = the only BOS instance there is
-    RefusalFinder find_refusal = nullptr;  // null = this program cannot write back to BOS
+    std::string compat_instance;                     // "" = the only BOS instance there is
+    RefusalFinder find_refusal = nullptr;            // null = this program cannot write back to BOS
+    const daybook::app::History* history = nullptr;  // outlives the service; null = the engine's
   };
 
   // Reads and writes. The engine outlives it.
@@ -92,6 +96,11 @@ class Service {
   // NOT_SERVED_HERE). Models and engine outlive it.
   Service(daybook::projection::ProjectionRunner& models, daybook::app::Engine* engine, Options options)
       : models_(models), queries_(models), engine_(engine), options_(std::move(options)) {}
+
+  // Issues and checks ETags and consistency tokens.
+  const daybook::app::History& history() const;
+  // The ETag of a beneficiary's revision, without the version of a read model.
+  std::string TagOf(std::string_view id, daybook::Revision revision) const;
 
   enum class Serves { kReadsAndWrites, kReads };
   Serves serves() const { return engine_ != nullptr ? Serves::kReadsAndWrites : Serves::kReads; }
@@ -114,7 +123,7 @@ class Service {
   ReadLength LengthOf(const ListFilter& filter) const;
   ReadLength LengthOf(const CompatRequest& request) const;
 
-  // What the consistency tokens of a request ask for. kInvalidArgument: one is not a token of this service.
+  // What the consistency tokens of a request ask for. Errors as History::PlacesOf.
   absl::StatusOr<daybook::LogPlaces> PlacesOf(const std::vector<std::string_view>& tokens) const;
 
   // Calls `done` when `model` has reached `places`: OK, or kUnavailable (reason NOT_YET_SHOWN) after `timeout`; (reason

@@ -89,6 +89,7 @@ absl::Status RunningApp::Impl::StartEngine() {
   }
   app::ExposeReadModels(engine->models(), host.metrics());
   app::ExposeProcesses(engine->processes(), host.metrics());
+  host.health().AddCheck("history", [this] { return engine->conflict(); });
   host.health().AddCheck("partition", [this] { return engine->partition().health(); });
   host.health().AddCheck("read_models", [this] { return app::ReadinessForCallers(engine->models()); });
   host.health().AddNote("read_models", [this] { return app::DescribeParked(engine->models()); });
@@ -113,7 +114,8 @@ absl::Status RunningApp::Impl::StartEdges() {
     services = app::internal::MakeServices(api);
     for (const auto& service : services) entries.push_back(service->entry());
   }
-  DAYBOOK_RETURN_IF_ERROR(ServeAll(extensions, {engine->models(), engine, admission}, router, entries));
+  const app::ApiContext context = {engine->models(), engine, admission, &engine->history()};
+  DAYBOOK_RETURN_IF_ERROR(ServeAll(extensions, context, router, entries));
   DAYBOOK_ASSIGN_OR_RETURN(edges, app::Edges::Serve(settings.edges, std::move(router), std::move(entries), host));
   return absl::OkStatus();
 }

@@ -9,12 +9,14 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "daybook/base/strings.h"
+#include "daybook/store/internal/history.h"
 
 namespace daybook::app {
 
 namespace {
 
 constexpr std::string_view kVersion = ".v";  // of a read model, in front of its number
+constexpr std::string_view kTimeline = ".t";
 
 std::string_view Trim(std::string_view s) { return ToStd(absl::StripAsciiWhitespace(ToAbsl(s))); }
 
@@ -70,13 +72,6 @@ std::optional<std::uint64_t> VersionIn(std::string_view text) {
   return at == std::string_view::npos ? std::nullopt : ParseTagNumber(text.substr(at + kVersion.size()));
 }
 
-// The revision whose tag has these characters between its quotes.
-std::optional<Revision> RevisionOf(std::string_view tag) {
-  if (VersionIn(tag)) tag = tag.substr(0, tag.rfind(kVersion));
-  const std::optional<std::uint64_t> number = ParseTagNumber(tag);
-  return number ? std::optional<Revision>(Revision(*number)) : std::nullopt;
-}
-
 // Reads the entity tags of one header into `out`. False: something else is there.
 bool ReadTags(std::string_view rest, EntityTags& out) {
   while (true) {
@@ -86,8 +81,8 @@ bool ReadTags(std::string_view rest, EntityTags& out) {
     if (weak) rest.remove_prefix(2);
     const std::size_t end = rest.starts_with('"') ? rest.find('"', 1) : std::string_view::npos;
     if (end == std::string_view::npos) return false;
-    if (const auto revision = RevisionOf(rest.substr(1, end - 1))) (weak ? out.weak : out.strong).push_back(*revision);
-    out.all.emplace_back(rest.substr(0, end + 1));
+    const std::string& text = out.all.emplace_back(rest.substr(0, end + 1));
+    if (const auto tag = TaggedRevision::Parse(text)) (weak ? out.weak : out.strong).push_back(tag->revision);
     rest.remove_prefix(end + 1);
     rest.remove_prefix(std::min(rest.find_first_not_of(" \t"), rest.size()));
     if (!rest.empty() && rest.front() != ',') return false;
@@ -105,12 +100,30 @@ bool Has(const std::vector<Revision>& revisions, Revision revision) {
 
 }  // namespace
 
-std::string EntityTag(Revision revision) { return absl::StrCat("\"", revision.value(), "\""); }
+std::string EntityTag(Revision revision) { return TaggedRevision{revision}.Encode(); }
 
 std::string EntityTag(Revision revision, std::string_view model, std::uint64_t first) {
+  return TaggedRevision{revision}.Encode(model, first);
+}
+
+std::string TaggedRevision::Encode(std::string_view model, std::uint64_t first) const {
+  std::string tag = absl::StrCat("\"", revision.value());
+  if (timeline != 0) absl::StrAppend(&tag, ToAbsl(kTimeline), store::internal::FormatTimeline(timeline));
   const std::uint64_t version = VersionIn(model).value_or(first);
-  if (version <= first) return EntityTag(revision);
-  return absl::StrCat("\"", revision.value(), ToAbsl(kVersion), version, "\"");
+  if (version > first) absl::StrAppend(&tag, ToAbsl(kVersion), version);
+  tag.push_back('"');
+  return tag;
+}
+
+std::optional<TaggedRevision> TaggedRevision::Parse(std::string_view tag) {
+  tag = Unquote(tag).value_or("");
+  if (VersionIn(tag)) tag = tag.substr(0, tag.rfind(kVersion));
+  const std::size_t at = tag.find(kTimeline);
+  const std::optional<std::uint64_t> number = ParseTagNumber(tag.substr(0, at));
+  const std::optional<std::uint64_t> timeline =
+      at == std::string_view::npos ? 0 : store::internal::ParseTimeline(tag.substr(at + kTimeline.size()));
+  if (!number || !timeline) return std::nullopt;
+  return TaggedRevision{Revision(*number), *timeline};
 }
 
 absl::StatusOr<EntityTags> EntityTags::Parse(const std::vector<std::string_view>& headers) {
@@ -146,7 +159,11 @@ std::optional<std::string> Preconditions::WhyNever() const {
                                     [this](Revision revision) { return AllowRevision(revision); });
   if (possible) return std::nullopt;
   if (if_match->strong.empty() && !if_match->weak.empty()) {
-    const std::string tag = EntityTag(if_match->weak.back());
+    TaggedRevision newest = {if_match->weak.back()};
+    for (const std::string& text : if_match->all) {
+      if (const auto sent = TaggedRevision::Parse(text); sent && sent->revision == newest.revision) newest = *sent;
+    }
+    const std::string tag = newest.Encode();
     return absl::StrCat("If-Match contains the weak ETag W/", tag,
                         ", and weak ETags never match. A proxy that compresses ", "answers makes ETags weak: send ",
                         tag, ".");

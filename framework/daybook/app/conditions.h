@@ -19,6 +19,17 @@ std::string EntityTag(Revision revision);
 // directory.v2. So an answer of one version is never taken for that of another. `first` is the version without a name.
 std::string EntityTag(Revision revision, std::string_view model, std::uint64_t first = 1);
 
+// What an entity tag names. A change made after a restore has its timeline in the tag: "7.t1f00ba5e2" (history.h).
+struct TaggedRevision {
+  Revision revision;
+  std::uint64_t timeline = 0;  // 0 = the original one
+
+  // As EntityTag.
+  std::string Encode(std::string_view model = "", std::uint64_t first = 1) const;
+  // `tag` has its quotes. nullopt: no revision has this tag.
+  static std::optional<TaggedRevision> Parse(std::string_view tag);
+};
+
 // What If-Match and If-None-Match hold (RFC 9110 sections 13.1.1 and 13.1.2): * or a list of entity tags.
 struct EntityTags {
   bool anything = false;  // *

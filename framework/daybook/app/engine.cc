@@ -7,14 +7,18 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/app/internal/model_lineage.h"
 #include "daybook/base/check.h"
+#include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/rising_clock.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/runtime/last_recorded_at.h"
 #include "daybook/runtime/partition_set.h"
+#include "daybook/runtime/standing_partition.h"
 #include "daybook/runtime/stored_tags.h"
+#include "daybook/store/internal/history_file.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
 #include "daybook/store/rocks/rocks_event_store.h"
@@ -85,6 +89,23 @@ absl::Status OpenTogether(const std::vector<store::RocksEventStoreOptions>& logs
   }
   for (const absl::Status& result : results) DAYBOOK_RETURN_IF_ERROR(result);
   return absl::OkStatus();
+}
+
+std::vector<store::internal::ClaimedLog> WithEpochs(const std::vector<std::unique_ptr<store::EventStore>>& logs,
+                                                    const std::vector<WriterEpoch>& epochs) {
+  std::vector<store::internal::ClaimedLog> claimed;
+  for (std::size_t i = 0; i < epochs.size(); ++i) claimed.push_back({logs[i].get(), epochs[i]});
+  return claimed;
+}
+
+// Refuses every command. Its message is for callers, who are not told the paths.
+std::unique_ptr<runtime::Partition> PartitionInConflict(const runtime::PartitionOptions& options,
+                                                        store::EventStore& log) {
+  auto partition = std::make_unique<runtime::StandingPartition>(options, log);
+  partition->Refuse(WithReason(absl::UnavailableError("The service's log lacks changes that its read models have. It "
+                                                      "takes no writes until an operator has resolved this."),
+                               "HISTORY_CONFLICT"));
+  return partition;
 }
 
 }  // namespace
@@ -197,6 +218,39 @@ absl::Status Engine::StartPartitions(const ServiceParts& parts, const EngineOpti
   }
   DAYBOOK_RETURN_IF_ERROR(JoinPartitions(parts, each));
   partitions_ = partition_->parts();
+  return FollowTimelines();
+}
+
+absl::Status Engine::FollowTimelines() {
+  for (std::uint32_t i = 0; i < events_.size(); ++i) {
+    const absl::StatusOr<store::internal::Timelines> timelines = store::internal::ReadTimelines(*events_[i]);
+    if (!timelines.ok() && is_shared() && !shared_log_->has_all_partitions()) continue;  // no copy is here
+    DAYBOOK_RETURN_IF_ERROR(timelines.status());
+    history_.Follow(PartitionId(i), *timelines, events_[i].get());
+  }
+  return absl::OkStatus();
+}
+
+// Writes nothing to logs that conflict with their read models.
+absl::Status Engine::ClaimLogs(const ServiceParts& parts) {
+  conflict_ = internal::CheckModelLineage(parts, *read_models_, events_, directory_.path);
+  if (ReasonOf(conflict_) == "HISTORY_CONFLICT") {
+    Log(LogLevel::kError, "the log and the read models do not share a history", {{"error", conflict_.ToString()}});
+    return absl::OkStatus();
+  }
+  DAYBOOK_RETURN_IF_ERROR(conflict_);
+  std::vector<runtime::TaggedCategory> tagged;
+  for (const AggregatePart& aggregate : parts.aggregates) {
+    if (aggregate.tags) tagged.push_back(*aggregate.tags);
+  }
+  std::vector<WriterEpoch> epochs;
+  for (const auto& log : events_) {
+    DAYBOOK_ASSIGN_OR_RETURN(epochs.emplace_back(), runtime::TagStoredEvents(*log, tagged));
+  }
+  if (!folders_.empty()) {
+    DAYBOOK_RETURN_IF_ERROR(store::internal::ResumeHistory(directory_.path, WithEpochs(events_, epochs)));
+  }
+  epochs_ = std::move(epochs);
   return absl::OkStatus();
 }
 
@@ -205,16 +259,18 @@ absl::Status Engine::JoinPartitions(const ServiceParts& parts, runtime::Partitio
     std::vector<store::EventStore*> copies;
     for (const auto& log : events_) copies.push_back(log.get());
     DAYBOOK_ASSIGN_OR_RETURN(partition_, shared_log_->Open(each, copies));
-    return absl::OkStatus();
+    // The copies are up to date now. An instance in conflict ends, and leaves its share of the work to the others.
+    return internal::CheckModelLineage(parts, *read_models_, events_, directory_.path);
   }
-  std::vector<runtime::TaggedCategory> tagged;
-  for (const AggregatePart& aggregate : parts.aggregates) {
-    if (aggregate.tags) tagged.push_back(*aggregate.tags);
-  }
+  DAYBOOK_RETURN_IF_ERROR(ClaimLogs(parts));
   std::vector<std::unique_ptr<runtime::Partition>> started;
   for (const auto& log : events_) {
     each.partition = PartitionId(static_cast<std::uint32_t>(started.size()));
-    DAYBOOK_ASSIGN_OR_RETURN(each.epoch, runtime::TagStoredEvents(*log, tagged));
+    if (!conflict_.ok()) {
+      started.push_back(PartitionInConflict(each, *log));
+      continue;
+    }
+    each.epoch = epochs_[started.size()];
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<runtime::Partition> partition, runtime::Partition::Start(each, *log));
     started.push_back(std::move(partition));
   }
@@ -257,6 +313,10 @@ void Engine::Stop(absl::Duration grace) {
   if (processes_ != nullptr) processes_->Stop();
   if (!is_shared() && partition_ != nullptr) partition_->Stop(grace);
   if (models_ != nullptr) models_->Stop();
+  if (epochs_.empty() || folders_.empty()) return;
+  const absl::Status recorded =
+      store::internal::RecordLogEnds(directory_.path, WithEpochs(events_, std::exchange(epochs_, {})));
+  if (!recorded.ok()) Log(LogLevel::kWarning, "the end of the log was not recorded", {{"error", recorded.ToString()}});
 }
 
 Commander& Engine::commander(std::string_view category) {
@@ -264,6 +324,12 @@ Commander& Engine::commander(std::string_view category) {
                                   [&](const Named& named) { return named.category == category; });
   DAYBOOK_CHECK(found != commanders_.end(), "the service has such an aggregate");
   return *found->commander;
+}
+
+std::vector<std::string> Engine::categories() const {
+  std::vector<std::string> all;
+  for (const Named& named : commanders_) all.push_back(named.category);
+  return all;
 }
 
 absl::Status Engine::CheckModel(std::string_view name) {

@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/app/data_directory.h"
+#include "daybook/app/history.h"
 #include "daybook/app/internal/service_parts.h"
 #include "daybook/app/shared_log.h"
 #include "daybook/base/clock.h"
@@ -78,6 +79,11 @@ class Engine {
   runtime::Partition& partition() { return *partition_; }
   // Each partition on its own, by its number.
   const std::vector<runtime::Partition*>& partitions() const { return partitions_; }
+  // Issues and checks the ETags and consistency tokens of this log.
+  History& history() { return history_; }
+  // OK, or kFailedPrecondition (reason HISTORY_CONFLICT): the read models have changes that the log lacks. All commands
+  // are then refused, and the message tells an operator what to do.
+  const absl::Status& conflict() const { return conflict_; }
   // Where the logs end now.
   LogPlaces LogEnds() const;
   // kNotFound if the partition does not exist, or has no outcome for this id.
@@ -103,6 +109,8 @@ class Engine {
   static absl::StatusOr<std::unique_ptr<Engine>> Open(const internal::ServiceParts& parts, EngineOptions options);
   // For this module. Precondition (checked): the service has such an aggregate.
   internal::Commander& commander(std::string_view category);
+  // For this module: the categories of all aggregates.
+  std::vector<std::string> categories() const;
 
  private:
   struct Named {
@@ -119,12 +127,17 @@ class Engine {
   absl::Status OpenLogs(const EngineOptions& options, const std::vector<std::string>& logs);
   absl::Status StartPartitions(const internal::ServiceParts& parts, const EngineOptions& options);
   absl::Status JoinPartitions(const internal::ServiceParts& parts, runtime::PartitionOptions each);
+  absl::Status ClaimLogs(const internal::ServiceParts& parts);
+  absl::Status FollowTimelines();
 
   // Each uses those above it.
   DataDirectory directory_;
   std::vector<std::string> folders_;                        // of the logs, by partition; none in memory
   std::vector<std::unique_ptr<store::EventStore>> events_;  // by partition
+  std::vector<WriterEpoch> epochs_;                         // by partition, while this process is the only writer
   std::unique_ptr<store::KeyValue> read_models_;
+  absl::Status conflict_;
+  History history_;
   std::unique_ptr<const Clock> clock_;  // of several partitions
   std::shared_ptr<SharedLog> shared_log_;
   std::unique_ptr<runtime::Partition> own_partition_;  // of several: a PartitionSet; null if the log is shared

@@ -20,6 +20,7 @@ class App;
 namespace daybook::app {
 
 class Engine;
+class History;
 struct EngineOptions;
 
 // What the routes of an extension work with. All of it outlives the edges.
@@ -27,6 +28,7 @@ struct ApiContext {
   projection::ProjectionRunner& models;
   Engine* engine;  // nullptr: this process only answers queries
   std::shared_ptr<Admission> admission;
+  const History* history = nullptr;  // for ETags and consistency tokens; Daybook's programs always set it
 };
 
 // Something that a service does besides what App declares: an API of its own form, the capture of a database, work in

@@ -1,5 +1,6 @@
 #include "daybook/app/identifiers.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 
@@ -11,12 +12,14 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/base/uuid_source.h"
+#include "daybook/store/internal/history.h"
 
 namespace daybook::app {
 
 namespace {
 
-constexpr std::string_view kTokenPrefix = "1:";  // the token's own format version
+constexpr std::string_view kTokenPrefix = "1:";          // the token's own format version
+constexpr std::string_view kTimelineTokenPrefix = "2:";  // followed by the timeline and a colon
 constexpr std::size_t kTokenSizeMax = 4096;
 
 // Digits only, no sign, no leading zero but in "0" itself.
@@ -67,10 +70,13 @@ void ConsistencyToken::Merge(const ConsistencyToken& token) {
   partition = all.front().partition;
   position = all.front().position;
   others.assign(all.begin() + 1, all.end());
+  timeline = std::max(timeline, token.timeline);
 }
 
 std::string ConsistencyToken::Encode() const {
-  std::string text = absl::StrCat(ToAbsl(kTokenPrefix), category);
+  std::string text = timeline == 0 ? absl::StrCat(ToAbsl(kTokenPrefix), category)
+                                   : absl::StrCat(ToAbsl(kTimelineTokenPrefix),
+                                                  store::internal::FormatTimeline(timeline), ":", category);
   for (const LogPlace& place : places()) {
     absl::StrAppend(&text, ":", place.partition.value(), ":", place.position.value());
   }
@@ -80,10 +86,10 @@ std::string ConsistencyToken::Encode() const {
 std::optional<ConsistencyToken> ConsistencyToken::Parse(std::string_view encoded) {
   std::string decoded;
   if (encoded.size() > kTokenSizeMax || !absl::WebSafeBase64Unescape(ToAbsl(encoded), &decoded)) return std::nullopt;
-  std::string_view text = decoded;
-  if (text.substr(0, kTokenPrefix.size()) != kTokenPrefix) return std::nullopt;
-  text.remove_prefix(kTokenPrefix.size());
-  const std::vector<std::string> fields = absl::StrSplit(ToAbsl(text), ':');
+  std::vector<std::string> fields = absl::StrSplit(decoded, ':');
+  const bool has_timeline = decoded.starts_with(kTimelineTokenPrefix);
+  const std::uint64_t timeline = has_timeline ? store::internal::ParseTimeline(fields[1]).value_or(0) : 0;
+  fields.erase(fields.begin(), fields.begin() + (has_timeline ? 2 : 1));
   if (fields.size() < 3 || fields.size() % 2 == 0) return std::nullopt;
   LogPlaces places;
   for (std::size_t i = 1; i < fields.size(); i += 2) {
@@ -94,7 +100,8 @@ std::optional<ConsistencyToken> ConsistencyToken::Parse(std::string_view encoded
     places.push_back({PartitionId(*partition), Position(*position)});
   }
   ConsistencyToken token{fields[0], places[0].partition, places[0].position, {places.begin() + 1, places.end()}};
-  // One spelling only: base64 with stray bits or padding is not ours.
+  token.timeline = timeline;
+  // One spelling only: another prefix, or base64 with stray bits or padding, is not ours.
   if (token.category.empty() || token.Encode() != encoded) return std::nullopt;
   return token;
 }

@@ -2,6 +2,7 @@
 #define DAYBOOK_APP_IDENTIFIERS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -31,18 +32,19 @@ std::string RequestFingerprint(std::string_view method, std::string_view path, s
 // A place in the log that a caller has seen: a read that carries it never shows anything older. Where there are several
 // partitions, it may name a place in each.
 //
-//   response.AddHeader("Consistency-Token", ConsistencyToken{.position = outcome.position}.Encode());
+//   response.AddHeader("Consistency-Token", history.TokenOf("payee", outcome.place()).Encode());
 //
 // Thread safety: a value type. Invariant: Parse(Encode(t)) == t; opaque to callers.
 struct ConsistencyToken {
   std::string category = "beneficiary";
   PartitionId partition;
   Position position;
-  LogPlaces others = {};  // in partitions behind that one
+  LogPlaces others = {};       // in partitions behind that one
+  std::uint64_t timeline = 0;  // that has all of the places (history.h); 0 = the original one
 
   // All of them.
   LogPlaces places() const;
-  // Takes over what another token names: of each partition the higher position.
+  // Merges a token of the same history: the higher position of each partition, and the later timeline.
   void Merge(const ConsistencyToken& token);
 
   std::string Encode() const;
@@ -56,6 +58,7 @@ struct ConsistencyToken {
 absl::StatusOr<Position> PositionOfToken(std::string_view category, std::string_view text);
 
 // What the tokens of a request ask for together, of a service with so many partitions. Errors as PositionOfToken.
+// History::PlacesOf also refuses the tokens of changes that a restore has lost.
 absl::StatusOr<LogPlaces> PlacesOfTokens(std::string_view category, std::size_t partitions,
                                          const std::vector<std::string_view>& tokens);
 

@@ -3,9 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/hash.h"
 #include "daybook/base/status.h"
-#include "daybook/base/strings.h"
+#include "daybook/store/internal/history.h"
 
 namespace daybook::projection {
 namespace {
@@ -29,38 +28,25 @@ class StoreEventFeed final : public EventFeed {
 
 absl::Status CheckLogHolds(store::EventStore& store, const FeedStart& start) {
   if (start.after == Position(0)) return absl::OkStatus();
-  if (!start.cursor.empty()) {
-    return absl::FailedPreconditionError(
-        "it was built from topics, not from this log. Delete the read models to build them again");
+  const auto refuse = [](const std::string& why) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        why, ". `daybook promote` keeps the read models in another folder, and has them rebuilt from this log"));
+  };
+  if (!start.cursor.empty()) return refuse("it was built from topics, not from this log");
+  DAYBOOK_ASSIGN_OR_RETURN(const auto lineage, store::internal::LineageOf(store, {start.after, start.tip}));
+  if (lineage == store::internal::Lineage::kContinues) return absl::OkStatus();
+  if (lineage == store::internal::Lineage::kBehind) {
+    return refuse(absl::StrCat("it is at position ", start.after.value(), ", but the log ends at ",
+                               store.DurableWatermark().value(),
+                               ": it is newer than the log, which may have been restored from a backup"));
   }
-  const Position log_end = store.DurableWatermark();
-  if (start.after > log_end) {
-    return absl::FailedPreconditionError(absl::StrCat("it is at position ", start.after.value(),
-                                                      ", but the log ends at ", log_end.value(),
-                                                      ": it is newer than the log, which may have been restored from a "
-                                                      "backup. Delete the read models to build them again"));
-  }
-  const std::unique_ptr<store::EventCursor> cursor = store.ReadAll(start.after);
-  DAYBOOK_ASSIGN_OR_RETURN(const bool found, cursor->Next());
-  if (!found || TipOf(cursor->event()) != start.tip) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("it was built from another log: the event at position ", start.after.value(),
-                     " is not the one that it holds. Delete the read models to build them again"));
-  }
-  return absl::OkStatus();
+  return refuse(absl::StrCat("it was built from another log: the event at position ", start.after.value(),
+                             " is not the one that it holds"));
 }
 
 }  // namespace
 
-LogTip TipOf(const store::EventView& event) {
-  std::string bytes;
-  bytes.reserve(event.stream.size() + event.envelope.size() + 32);
-  AppendLengthPrefixed(bytes, event.stream);
-  AppendBigEndian64(bytes, event.revision.value());
-  AppendBigEndian64(bytes, event.position.value());
-  bytes.append(event.envelope);
-  return Hash128(bytes);
-}
+LogTip TipOf(const store::EventView& event) { return store::internal::TipOf(event); }
 
 absl::StatusOr<std::unique_ptr<EventFeed>> StoreEventSource::Open(const FeedStart& start) {
   DAYBOOK_RETURN_IF_ERROR(CheckLogHolds(store_, start));

@@ -30,7 +30,8 @@ LAYERS = {
 # Internal headers that other modules of the framework may include too.
 SHARED_INTERNAL = {
     "daybook/base/internal/hex.h", "daybook/base/internal/prefetch.h", "daybook/base/internal/seeded_bugs.h",
-    "daybook/store/internal/batch_checks.h",
+    "daybook/store/internal/batch_checks.h", "daybook/store/internal/history.h",
+    "daybook/store/internal/history_file.h", "daybook/projection/internal/model_marks.h",
 }
 
 # A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.

@@ -14,9 +14,9 @@ void WriteIf(Service& service, const daybook::app::Caller& caller, WriteRequest 
     return done(daybook::WithReason(absl::AbortedError(*why), "REVISION_CONFLICT"));
   }
   if (conditions.if_match || conditions.if_none_match) {
-    write.options.admits = [conditions = std::move(conditions)](daybook::Revision now) {
-      return conditions.AllowRevision(now);
-    };
+    const daybook::StreamId stream(Beneficiary::kCategory, write.beneficiary_id);
+    write.options.admits = [valid = service.history().WithoutLostTags(std::move(conditions), stream)](
+                               daybook::Revision now) { return valid.AllowRevision(now); };
   }
   service.Write(caller, std::move(write), std::move(done));
 }

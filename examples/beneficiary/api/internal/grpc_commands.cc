@@ -192,12 +192,12 @@ class Commands : public v1::BeneficiaryCommands::CallbackService {
 
   absl::Status Answer(const app::Caller& caller, const WriteReply& reply, const Method& method,
                       v1::WriteResponse& response) {
-    FillOperation(Operation{reply.outcome, reply.pending}, *response.mutable_operation());
+    FillOperation(Operation{reply.outcome, reply.pending, reply.token}, *response.mutable_operation());
     if (!reply.shown || method.answer == WriteRequest::Answer::kNothing) return absl::OkStatus();
     const absl::StatusOr<ShownDetail> detail = service_.Get(caller, reply.outcome.stream.key());
     // Gone again, or of a client that the caller may write and not read: what was stored stays stored.
     if (!detail.ok()) return absl::OkStatus();
-    return BeneficiaryFromJson(detail->json, *response.mutable_beneficiary());
+    return BeneficiaryFromJson(service_, detail->json, *response.mutable_beneficiary());
   }
 
   // Everything of the write but id and command.

@@ -16,8 +16,8 @@
 namespace beneficiary::api::internal {
 
 // From what the read models hold, the definitive JSON, to messages. kInternal: it is not that.
-absl::Status BeneficiaryFromJson(std::string_view json, v1::Beneficiary& out);
-absl::Status PageFromJson(std::string_view json, v1::ListBeneficiariesResponse& out);
+absl::Status BeneficiaryFromJson(const Service& service, std::string_view json, v1::Beneficiary& out);
+absl::Status PageFromJson(const Service& service, std::string_view json, v1::ListBeneficiariesResponse& out);
 absl::Status WarningsFromJson(std::string_view json, v1::BeneficiaryValidation& out);
 
 void FillOperation(const Operation& operation, v1::Operation& out);

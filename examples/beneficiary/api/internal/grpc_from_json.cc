@@ -81,11 +81,11 @@ void FillScreening(const json::object& object, v1::Beneficiary& out) {
       object, "checked_at", [](v1::Beneficiary& b) { return b.mutable_screening()->mutable_checked_at(); }, out);
 }
 
-void FillBeneficiary(const json::object& object, v1::Beneficiary& out) {
+void FillBeneficiary(const Service& service, const json::object& object, v1::Beneficiary& out) {
   FillTexts(object, out);
   if (const json::value* version = object.if_contains("version"); version != nullptr && version->is_int64()) {
     out.set_version(static_cast<std::uint64_t>(version->get_int64()));
-    out.set_etag("\"" + std::to_string(out.version()) + "\"");
+    out.set_etag(service.TagOf(out.id(), daybook::Revision(out.version())));
   }
   out.set_status(StatusOf(Text(object, "status")));
   const std::string type = Text(object, "type");
@@ -118,18 +118,18 @@ absl::StatusOr<json::value> ParseObject(std::string_view text) {
 
 }  // namespace
 
-absl::Status BeneficiaryFromJson(std::string_view text, v1::Beneficiary& out) {
+absl::Status BeneficiaryFromJson(const Service& service, std::string_view text, v1::Beneficiary& out) {
   const absl::StatusOr<json::value> value = ParseObject(text);
   if (!value.ok()) return value.status();
-  FillBeneficiary(value->get_object(), out);
+  FillBeneficiary(service, value->get_object(), out);
   return absl::OkStatus();
 }
 
-absl::Status PageFromJson(std::string_view text, v1::ListBeneficiariesResponse& out) {
+absl::Status PageFromJson(const Service& service, std::string_view text, v1::ListBeneficiariesResponse& out) {
   const absl::StatusOr<json::value> value = ParseObject(text);
   if (!value.ok()) return value.status();
   for (const json::value& item : Array(value->get_object(), "items")) {
-    if (item.is_object()) FillBeneficiary(item.get_object(), *out.add_beneficiaries());
+    if (item.is_object()) FillBeneficiary(service, item.get_object(), *out.add_beneficiaries());
   }
   out.set_next_page_token(Text(value->get_object(), "next_cursor"));
   return absl::OkStatus();
@@ -150,9 +150,7 @@ void FillOperation(const Operation& operation, v1::Operation& out) {
   out.set_state(outcome.rejection ? v1::Operation::STATE_FAILED : v1::Operation::STATE_SUCCEEDED);
   out.set_beneficiary_id(std::string(outcome.stream.key()));
   out.set_version(outcome.revision.value());
-  out.set_consistency_token(
-      daybook::app::ConsistencyToken{std::string(Beneficiary::kCategory), outcome.partition, outcome.position}
-          .Encode());
+  out.set_consistency_token(operation.token);
   for (const std::string& model : operation.pending) out.add_pending(model);
   if (!outcome.rejection) return;
   out.set_error_reason(outcome.rejection->reason);

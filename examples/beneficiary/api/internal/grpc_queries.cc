@@ -100,7 +100,7 @@ class Queries : public v1::BeneficiaryQueries::CallbackService {
     return ReadWhenFresh(context, DetailProjection::kName, request->consistency_token(),
                          [=, this](const app::Caller& caller) -> absl::Status {
                            DAYBOOK_ASSIGN_OR_RETURN(const ShownDetail detail, service_.Get(caller, request->id()));
-                           return BeneficiaryFromJson(detail.json, *response);
+                           return BeneficiaryFromJson(service_, detail.json, *response);
                          });
   }
 
@@ -115,7 +115,7 @@ class Queries : public v1::BeneficiaryQueries::CallbackService {
           std::string page;
           TellMissing(context);
           DAYBOOK_RETURN_IF_ERROR(service_.AppendList(caller, *wanted, page).status());
-          return PageFromJson(page, *response);
+          return PageFromJson(service_, page, *response);
         },
         length);
   }
@@ -131,7 +131,7 @@ class Queries : public v1::BeneficiaryQueries::CallbackService {
           std::string page;
           TellMissing(context);
           DAYBOOK_RETURN_IF_ERROR(service_.AppendReviews(caller, std::move(reviews), page).status());
-          return PageFromJson(page, *response);
+          return PageFromJson(service_, page, *response);
         },
         ::beneficiary::Service::ReadLength::kLong);
   }

@@ -22,10 +22,10 @@ absl::StatusOr<daybook::LogPlaces> TokenOf(const RestContext& context, const htt
 
 namespace {
 
-app::OperationLinks LinksOf(const runtime::CommandOutcome& outcome) {
+app::OperationLinks LinksOf(const runtime::CommandOutcome& outcome, std::string token) {
   return {.operations = "/v1/operations/",
           .resource = absl::StrCat("/v1/beneficiaries/", ToAbsl(outcome.stream.key())),
-          .token = TokenFor(outcome).Encode()};
+          .token = std::move(token)};
 }
 
 }  // namespace
@@ -43,14 +43,10 @@ void ReadWhenFresh(const SharedContext& context, std::string_view model, const a
       length);
 }
 
-app::ConsistencyToken TokenFor(const runtime::CommandOutcome& outcome) {
-  return app::ConsistencyToken{std::string(Beneficiary::kCategory), outcome.partition, outcome.position};
-}
-
-std::string OperationPath(const runtime::CommandOutcome& outcome) { return app::PathOf(outcome, LinksOf(outcome)); }
+std::string OperationPath(const runtime::CommandOutcome& outcome) { return app::PathOf(outcome, LinksOf(outcome, "")); }
 
 std::string RenderOperation(const Operation& operation) {
-  return app::RenderOperation({operation.outcome, operation.pending}, LinksOf(operation.outcome));
+  return app::RenderOperation({operation.outcome, operation.pending}, LinksOf(operation.outcome, operation.token));
 }
 
 }  // namespace beneficiary::api::internal

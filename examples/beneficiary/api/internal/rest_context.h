@@ -60,7 +60,6 @@ void ReadWhenFresh(const SharedContext& context, std::string_view model, const d
 // {"id":…,"status":…,"resource":…,"version":…,"consistency_token":…,"pending":[…],"error":…}
 std::string RenderOperation(const Operation& operation);
 
-daybook::app::ConsistencyToken TokenFor(const daybook::runtime::CommandOutcome& outcome);
 std::string OperationPath(const daybook::runtime::CommandOutcome& outcome);
 
 }  // namespace beneficiary::api::internal

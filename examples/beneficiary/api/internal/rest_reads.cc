@@ -216,7 +216,7 @@ Answer GetOperation(Service& service, const app::Caller& caller, const http::Req
   const absl::StatusOr<Operation> operation = service.FindOperation(caller, id->partition, id->command_id);
   if (!operation.ok()) return ProblemOfStatus(operation.status());
   http::Response response(http::StatusCode::kOk, http::kJson, RenderOperation(*operation));
-  response.AddHeader("Consistency-Token", TokenFor(operation->outcome).Encode());
+  response.AddHeader("Consistency-Token", operation->token);
   return response;
 }
 

@@ -39,7 +39,7 @@ void PointIntoAccount(std::vector<Violation>& violations) {
 
 http::Response Accepted(const WriteReply& reply) {
   http::Response response(http::StatusCode::kAccepted, http::kJson,
-                          RenderOperation(Operation{reply.outcome, reply.pending}));
+                          RenderOperation(Operation{reply.outcome, reply.pending, reply.token}));
   response.AddHeader("Operation-Location", OperationPath(reply.outcome));
   return response;
 }
@@ -115,7 +115,7 @@ void Execute(const SharedContext& context, const app::Caller& caller, WriteReque
             http::Response response = reply->outcome.rejection ? Refused(*reply, kind)
                                       : reply->shown           ? Shown(context->service, caller, *reply, success, kind)
                                                                : Accepted(*reply);
-            response.AddHeader("Consistency-Token", TokenFor(reply->outcome).Encode());
+            response.AddHeader("Consistency-Token", reply->token);
             if (!applied.empty() && !reply->outcome.rejection) response.AddHeader("Preference-Applied", applied);
             SendAnswer(responder, path, std::move(response));
           });

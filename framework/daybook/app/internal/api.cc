@@ -104,7 +104,7 @@ absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const 
 OperationLinks Api::LinksOf(const runtime::CommandOutcome& outcome) const {
   OperationLinks links;
   links.operations = "/operations/";
-  links.token = ConsistencyToken{service, outcome.partition, outcome.position}.Encode();
+  links.token = engine.history().TokenOf(service, outcome.place()).Encode();
   const std::string id(outcome.stream.key());
   for (const CommandRoute& command : commands) {
     if (command.part->category != outcome.stream.category() || command.path.variables().size() != 1) continue;

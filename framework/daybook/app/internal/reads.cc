@@ -115,6 +115,16 @@ absl::StatusOr<StoredRow> ReadStored(Engine& engine, const ViewPart& view, std::
   }
 }
 
+// A view does not name its aggregate. If its key is an aggregate's id, each stream with that id is a candidate.
+std::string TagOfRow(Engine& engine, const ViewPart& view, std::string_view key, Revision revision,
+                     std::string_view model) {
+  std::vector<StreamId> streams;
+  if (engine.history().timeline() != 0 && ShowsOneAggregate(view)) {
+    for (const std::string& category : engine.categories()) streams.emplace_back(category, key);
+  }
+  return engine.history().TagOf(streams, revision, model);
+}
+
 }  // namespace
 
 std::uint64_t MissingChanges(Engine& engine, const ViewPart& view) {
@@ -133,7 +143,7 @@ absl::StatusOr<ShownRow> ReadRow(Engine& engine, const ViewPart& view, const Cal
   ShownRow row;
   DAYBOOK_ASSIGN_OR_RETURN(row.message, Parse(view, *stored.bytes));
   if (!IsAllowed(caller.readable, *row.message)) return Denied();
-  if (const auto revision = RevisionOf(*row.message)) row.tag = EntityTag(*revision, stored.model);
+  if (const auto revision = RevisionOf(*row.message)) row.tag = TagOfRow(engine, view, key, *revision, stored.model);
   return row;
 }
 
@@ -170,7 +180,7 @@ absl::StatusOr<Page> ReadPage(Engine& engine, const ViewPart& view, const Caller
 
 void WhenFresh(Engine& engine, std::string_view service, std::string_view model,
                const std::vector<std::string_view>& tokens, absl::AnyInvocable<void(absl::Status)> done) {
-  const absl::StatusOr<LogPlaces> newest = PlacesOfTokens(service, engine.models().partitions(), tokens);
+  const absl::StatusOr<LogPlaces> newest = engine.history().PlacesOf(service, engine.models().partitions(), tokens);
   if (!newest.ok() || newest->empty()) return done(newest.status());
   engine.models().WhenReached(
       {std::string(model)}, *newest, kFreshnessWait,

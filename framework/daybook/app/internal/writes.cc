@@ -22,12 +22,12 @@ absl::Status Conflict(std::string_view why) {
 }
 
 // In place of "the revision did not hold": what the caller can do about it. `now`: what the command found.
-absl::Status ExplainConflict(Revision now, bool names_revision) {
+absl::Status ExplainConflict(const History& history, const StreamId& stream, Revision now, bool names_revision) {
   if (now == Revision() && names_revision) {
     return WithReason(absl::NotFoundError("There is nothing under this id."), "NOT_FOUND");
   }
   if (now == Revision()) return Conflict("If-Match needs something that exists, but there is nothing yet.");
-  return Conflict(absl::StrCat("The ETag is now ", EntityTag(now),
+  return Conflict(absl::StrCat("The ETag is now ", history.TagOf(stream, now),
                                ", which does not meet the request's If-Match or If-None-Match."));
 }
 
@@ -76,16 +76,21 @@ void ExecuteWrite(Engine& engine, const Uuid& service, const Caller& caller, Wri
     request.id = NameBasedUuid(service, options.id.ToString()).ToString();
   }
   const auto found = std::make_shared<Revision>();
+  StreamId stream;
   if (conditions.if_match || conditions.if_none_match) {
-    options.admits = [conditions, found](Revision now) {
+    stream = StreamId(request.part->category, request.id);
+    options.admits = [valid = engine.history().WithoutLostTags(conditions, stream), found](Revision now) {
       *found = now;
-      return conditions.AllowRevision(now);
+      return valid.AllowRevision(now);
     };
   }
   const bool names_revision = conditions.if_match && !conditions.if_match->anything;
-  auto decided = [&engine, found, names_revision, prefer = request.head.prefer, shown_by = request.shown_by,
+  auto decided = [&engine, stream = std::move(stream), found, names_revision, prefer = request.head.prefer,
+                  shown_by = request.shown_by,
                   done = std::move(done)](absl::StatusOr<runtime::CommandOutcome> outcome) mutable {
-    if (ReasonOf(outcome.status()) == "REVISION_MISMATCH") return done(ExplainConflict(*found, names_revision));
+    if (ReasonOf(outcome.status()) == "REVISION_MISMATCH") {
+      return done(ExplainConflict(engine.history(), stream, *found, names_revision));
+    }
     if (!outcome.ok()) return done(std::move(outcome).status());
     WriteReply reply;
     reply.created = outcome->event_count > 0 && outcome->revision == Revision(outcome->event_count);

@@ -1,0 +1,163 @@
+#include "daybook/app/history.h"
+
+#include <algorithm>
+#include <atomic>
+#include <optional>
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+#include "daybook/store/event_store.h"
+#include "daybook/store/internal/history.h"
+
+namespace daybook::app {
+namespace {
+
+using store::internal::TimelineId;
+
+// nullopt: the log does not have the event, or cannot read it.
+std::optional<Position> PositionOfRevision(store::EventStore& log, const StreamId& stream, Revision revision) {
+  const absl::StatusOr<store::StreamHead> head = log.Head(stream);
+  if (!head.ok() || revision == Revision() || head->revision < revision) return std::nullopt;
+  if (head->revision == revision) return head->position;
+  const std::unique_ptr<store::EventCursor> events = log.ReadStream(stream, revision, store::Direction::kForwards);
+  if (!events->Next().value_or(false)) return std::nullopt;
+  return events->event().position;
+}
+
+absl::Status TokenLost() {
+  return WithReason(
+      absl::InvalidArgumentError("The change that the consistency token names is not in the service's data, "
+                                 "which was restored from an older state. Read without the token, and send "
+                                 "the write again if it is missing."),
+      "CONSISTENCY_TOKEN_LOST");
+}
+
+absl::Status TimelineNotSeen() {
+  return WithReason(absl::UnavailableError("This process has not seen the timeline of the consistency token yet. "
+                                           "Try again."),
+                    "NOT_YET_SHOWN");
+}
+
+}  // namespace
+
+struct History::Impl {
+  struct Log {
+    store::internal::Timelines timelines;
+    store::EventStore* store = nullptr;
+  };
+
+  // Where a revision is stored.
+  struct Origin {
+    const Log* log = nullptr;
+    Position position;
+  };
+
+  std::optional<Origin> Find(const StreamId& stream, Revision revision) const ABSL_SHARED_LOCKS_REQUIRED(mu) {
+    for (const Log& log : logs) {
+      if (log.store == nullptr) continue;
+      if (const auto position = PositionOfRevision(*log.store, stream, revision)) return Origin{&log, *position};
+    }
+    return std::nullopt;
+  }
+
+  bool Holds(const StreamId& stream, const TaggedRevision& tag) const {
+    if (tag.timeline == current) return true;
+    const absl::ReaderMutexLock lock(&mu);
+    const std::optional<Origin> origin = Find(stream, tag.revision);
+    return origin && origin->log->timelines.Contains(tag.timeline, origin->position);
+  }
+
+  absl::Status Check(const ConsistencyToken& token) const {
+    if (token.timeline == current) return absl::OkStatus();
+    const absl::ReaderMutexLock lock(&mu);
+    const bool has_log = std::any_of(logs.begin(), logs.end(), [](const Log& log) { return log.store != nullptr; });
+    if (!has_log && token.timeline >> 32U > current >> 32U) return TimelineNotSeen();
+    for (const LogPlace& place : token.places()) {
+      const std::size_t partition = place.partition.value();
+      if (partition >= logs.size() || !logs[partition].timelines.Contains(token.timeline, place.position)) {
+        return TokenLost();
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  std::atomic<TimelineId> current = 0;
+  mutable absl::Mutex mu;
+  std::vector<Log> logs ABSL_GUARDED_BY(mu);  // by partition
+};
+
+History::History() : impl_(std::make_unique<Impl>()) {}
+History::~History() = default;
+
+std::uint64_t History::timeline() const { return impl_->current; }
+
+void History::Follow(PartitionId partition, const store::internal::Timelines& timelines, store::EventStore* log) {
+  const absl::MutexLock lock(&impl_->mu);
+  if (impl_->logs.size() <= partition.value()) impl_->logs.resize(std::size_t{partition.value()} + 1);
+  impl_->logs[partition.value()] = {timelines, log};
+  TimelineId current = 0;
+  for (const Impl::Log& one : impl_->logs) current = std::max(current, one.timelines.current());
+  impl_->current = current;
+}
+
+ConsistencyToken History::TokenOf(std::string_view category, const LogPlace& place) const {
+  ConsistencyToken token{std::string(category), place.partition, place.position};
+  token.timeline = impl_->current;
+  if (token.timeline == 0) return token;
+  // The timeline of the event itself, so that a duplicate command gets the token of its first response.
+  const absl::ReaderMutexLock lock(&impl_->mu);
+  if (place.partition.value() < impl_->logs.size()) {
+    token.timeline = impl_->logs[place.partition.value()].timelines.At(place.position);
+  }
+  return token;
+}
+
+absl::StatusOr<LogPlaces> History::PlacesOf(std::string_view category, std::size_t partitions,
+                                            const std::vector<std::string_view>& tokens) const {
+  DAYBOOK_ASSIGN_OR_RETURN(LogPlaces places, PlacesOfTokens(category, partitions, tokens));
+  for (const std::string_view text : tokens) {
+    if (const auto token = ConsistencyToken::Parse(text)) DAYBOOK_RETURN_IF_ERROR(impl_->Check(*token));
+  }
+  return places;
+}
+
+std::string History::TagOf(const StreamId& stream, Revision revision, std::string_view model,
+                           std::uint64_t first) const {
+  return TagOf(std::span(&stream, 1), revision, model, first);
+}
+
+std::string History::TagOf(std::span<const StreamId> streams, Revision revision, std::string_view model,
+                           std::uint64_t first) const {
+  const TimelineId current = impl_->current;
+  std::optional<TimelineId> latest;
+  if (current != 0) {
+    const absl::ReaderMutexLock lock(&impl_->mu);
+    for (const StreamId& stream : streams) {
+      const std::optional<Impl::Origin> origin = impl_->Find(stream, revision);
+      if (origin) latest = std::max(latest.value_or(0), origin->log->timelines.At(origin->position));
+    }
+  }
+  return TaggedRevision{revision, latest.value_or(current)}.Encode(model, first);
+}
+
+Preconditions History::WithoutLostTags(Preconditions conditions, const StreamId& stream) const {
+  for (std::optional<EntityTags>* const header : {&conditions.if_match, &conditions.if_none_match}) {
+    if (!header->has_value()) continue;
+    EntityTags& tags = **header;
+    std::vector<Revision> held;
+    for (const std::string& text : tags.all) {
+      const std::optional<TaggedRevision> tag = TaggedRevision::Parse(text);
+      if (tag && impl_->Holds(stream, *tag)) held.push_back(tag->revision);
+    }
+    std::sort(held.begin(), held.end());
+    const auto is_lost = [&](Revision revision) { return !std::binary_search(held.begin(), held.end(), revision); };
+    std::erase_if(tags.strong, is_lost);
+    std::erase_if(tags.weak, is_lost);
+  }
+  return conditions;
+}
+
+}  // namespace daybook::app

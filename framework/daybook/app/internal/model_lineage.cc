@@ -1,0 +1,53 @@
+#include "daybook/app/internal/model_lineage.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+#include "daybook/projection/internal/model_marks.h"
+#include "daybook/store/internal/history.h"
+
+namespace daybook::app::internal {
+namespace {
+
+// What the log has instead of the model's last event; empty if it has that event.
+absl::StatusOr<std::string> DescribeLogAt(const projection::internal::ModelMark& model,
+                                          const std::vector<std::unique_ptr<store::EventStore>>& logs) {
+  if (model.partition >= logs.size()) return "the service has no such partition";
+  store::EventStore& log = *logs[model.partition];
+  const absl::StatusOr<store::internal::Lineage> lineage = store::internal::LineageOf(log, model.mark);
+  if (absl::IsDataLoss(lineage.status())) return "";  // damage is no conflict; the projection reports it
+  DAYBOOK_RETURN_IF_ERROR(lineage.status());
+  if (*lineage == store::internal::Lineage::kContinues) return "";
+  return absl::StrCat("the log ", *lineage == store::internal::Lineage::kDiverged ? "has another event there and " : "",
+                      "ends at position ", log.DurableWatermark().value());
+}
+
+}  // namespace
+
+absl::Status CheckModelLineage(const ServiceParts& parts, store::KeyValue& read_models,
+                               const std::vector<std::unique_ptr<store::EventStore>>& logs,
+                               const std::string& directory) {
+  DAYBOOK_ASSIGN_OR_RETURN(auto models, projection::internal::ReadModelMarks(read_models));
+  std::stable_sort(models.begin(), models.end(),
+                   [](const auto& left, const auto& right) { return left.mark.position > right.mark.position; });
+  for (const projection::internal::ModelMark& model : models) {
+    const auto is_it = [&](const ModelPart& part) { return part.name == model.model; };
+    if (std::none_of(parts.models.begin(), parts.models.end(), is_it)) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const std::string instead, DescribeLogAt(model, logs));
+    if (instead.empty()) continue;
+    const bool is_partitioned = logs.size() > 1 || model.partition > 0;
+    return WithReason(
+        absl::FailedPreconditionError(absl::StrCat(
+            "the read model ", model.model, " has reached position ", model.mark.position.value(),
+            is_partitioned ? absl::StrCat(" of partition ", model.partition) : "", ", but ", instead,
+            ". The folder events or read-models was deleted, rolled back or replaced, so writes are refused. Stop the "
+            "service. If you have the matching folder, put it back. Otherwise run `daybook promote ",
+            directory, "`: it continues from this log, and keeps the read models in the folder superseded")),
+        "HISTORY_CONFLICT");
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace daybook::app::internal

@@ -1,0 +1,32 @@
+#include "daybook/projection/internal/model_marks.h"
+
+#include <memory>
+#include <string_view>
+
+#include "daybook/base/status.h"
+#include "daybook/projection/internal/checkpoint.h"
+#include "daybook/projection/internal/keys.h"
+
+namespace daybook::projection::internal {
+
+absl::StatusOr<std::vector<ModelMark>> ReadModelMarks(store::KeyValue& read_models) {
+  std::vector<ModelMark> marks;
+  for (const std::string& name : read_models.TableNames()) {
+    if (name == kVersionsTable) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, read_models.OpenTable(name));
+    const std::unique_ptr<store::KeyValueCursor> rows =
+        read_models.Scan(table, kCheckpointKey, store::PrefixEnd(kCheckpointKey));
+    while (rows->Next().value_or(false)) {
+      const absl::StatusOr<Checkpoint> checkpoint = DecodeCheckpoint(rows->value());
+      if (!checkpoint.ok() || checkpoint->position == Position()) continue;
+      std::size_t partition = 0;
+      for (const char byte : rows->key().substr(kCheckpointKey.size())) {
+        partition = partition << 8U | static_cast<unsigned char>(byte);
+      }
+      marks.push_back({name, partition, {checkpoint->position, checkpoint->tip}});
+    }
+  }
+  return marks;
+}
+
+}  // namespace daybook::projection::internal

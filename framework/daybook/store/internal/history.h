@@ -1,0 +1,117 @@
+#ifndef DAYBOOK_STORE_INTERNAL_HISTORY_H_
+#define DAYBOOK_STORE_INTERNAL_HISTORY_H_
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "daybook/base/status.h"
+#include "daybook/core/strong.h"
+#include "daybook/store/event_store.h"
+
+// A position identifies an event only within one history. This file has the two checks of that history:
+//
+//   1. A copy of the data (a backup, a read model, a topic) is compared with the log by a LogMark. Marks are computed
+//      from the events, so the data of every release has them.
+//   2. A reference that a caller holds (an ETag, a consistency token) is too short for a mark. It names a timeline.
+//      A log starts a new timeline whenever it may have lost acknowledged events.
+//
+// docs/reference/formats/history.md describes the stored forms. Thread safety: value types and free functions.
+namespace daybook::store::internal {
+
+// A hash of an event's stream, revision, position and envelope, which holds its unique id and its time.
+using LogTip = std::array<std::uint8_t, 16>;
+LogTip TipOf(const EventView& event);
+
+// Identifies a log up to a position. The mark at position 1 identifies the log itself; position 0 fits every log.
+struct LogMark {
+  Position position;
+  LogTip tip = {};
+
+  // "258:" and 32 hexadecimal digits.
+  std::string ToString() const;
+  static std::optional<LogMark> Parse(std::string_view text);
+
+  friend bool operator==(const LogMark&, const LogMark&) = default;
+};
+
+// The mark at `position` of an EventStore or a RocksEventReader; nullopt if the log ends before it.
+template <class Log>
+absl::StatusOr<std::optional<LogMark>> MarkAt(Log& log, Position position) {
+  if (position == Position()) return std::optional(LogMark());
+  const std::unique_ptr<EventCursor> cursor = log.ReadAll(position);
+  DAYBOOK_ASSIGN_OR_RETURN(const bool found, cursor->Next());
+  if (!found) return std::optional<LogMark>();
+  return std::optional(LogMark{position, TipOf(cursor->event())});
+}
+
+// How a log relates to the copy that a mark was taken from.
+enum class Lineage : std::uint8_t {
+  kContinues,  // the log has all events of the copy
+  kBehind,     // the log ends before the mark
+  kDiverged,   // the log has another event at the mark
+};
+
+template <class Log>
+absl::StatusOr<Lineage> LineageOf(Log& log, const LogMark& mark) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<LogMark> own, MarkAt(log, mark.position));
+  if (!own) return Lineage::kBehind;
+  return mark.position == Position() || *own == mark ? Lineage::kContinues : Lineage::kDiverged;
+}
+
+// 0 is the original timeline. Otherwise the upper half counts the forks, so a timeline is greater than its ancestors,
+// and the lower half is random, so two restores of one backup differ. All partitions of a service share the id.
+using TimelineId = std::uint64_t;
+TimelineId NewTimelineAfter(TimelineId parent);
+// Lower-case hexadecimal digits. The parser accepts this one spelling, and not 0.
+std::string FormatTimeline(TimelineId timeline);
+std::optional<TimelineId> ParseTimeline(std::string_view text);
+
+// The timelines that the events of one partition's log belong to.
+//
+//   DAYBOOK_ASSIGN_OR_RETURN(Timelines timelines, ReadTimelines(log));
+//   timelines.Fork(NewTimelineAfter(timelines.current()), log.DurableWatermark());
+//   batch.inputs.push_back(timelines.ToInput());
+class Timelines {
+ public:
+  // The log stores them as an input position under this source, so backups and the journal carry them.
+  static constexpr std::string_view kSource = "daybook.timelines";
+
+  struct Start {
+    TimelineId timeline = 0;
+    Position after;  // the last event of the earlier timelines
+
+    friend bool operator==(const Start&, const Start&) = default;
+  };
+
+  // Empty text is the original timeline. kDataLoss: the text is damaged.
+  static absl::StatusOr<Timelines> Parse(std::string_view text);
+  std::string ToString() const;
+  InputPosition ToInput() const { return {std::string(kSource), ToString()}; }
+
+  // Precondition (checked): `timeline` is greater than current(), and `after` is not before the last start.
+  void Fork(TimelineId timeline, Position after);
+
+  TimelineId current() const { return starts_.empty() ? 0 : starts_.back().timeline; }
+  // The timeline in which the event at `position` was, or will be, written.
+  TimelineId At(Position position) const;
+  // Whether `position` of `timeline` is the same event in this log.
+  bool Contains(TimelineId timeline, Position position) const;
+  const std::vector<Start>& starts() const { return starts_; }
+
+  friend bool operator==(const Timelines&, const Timelines&) = default;
+
+ private:
+  std::vector<Start> starts_;  // ascending in both fields
+};
+
+absl::StatusOr<Timelines> ReadTimelines(EventStore& log);
+
+}  // namespace daybook::store::internal
+
+#endif  // DAYBOOK_STORE_INTERNAL_HISTORY_H_

@@ -1,0 +1,57 @@
+#ifndef DAYBOOK_STORE_INTERNAL_HISTORY_FILE_H_
+#define DAYBOOK_STORE_INTERNAL_HISTORY_FILE_H_
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "daybook/core/strong.h"
+#include "daybook/store/event_store.h"
+#include "daybook/store/internal/history.h"
+
+// What a data directory records about its logs, outside their folders. It reveals a log that was rolled back, replaced
+// or deleted. A cluster's instances do not write it: the journal is their reference.
+//
+//   DAYBOOK_ASSIGN_OR_RETURN(const WriterEpoch epoch, log->ClaimEpoch());
+//   DAYBOOK_RETURN_IF_ERROR(ResumeHistory(data_dir, {{log.get(), epoch}}));
+//   …   // write, and stop writing
+//   DAYBOOK_RETURN_IF_ERROR(RecordLogEnds(data_dir, {{log.get(), epoch}}));
+//
+// Thread safety: one thread, in a process that has the directory to itself.
+namespace daybook::store::internal {
+
+inline constexpr std::string_view kHistoryFile = "history";
+
+struct HistoryFile {
+  struct Log {
+    LogMark end;        // at the last start or clean shutdown
+    WriterEpoch epoch;  // of the last start. It reveals an older copy after a crash, when `end` is out of date
+  };
+
+  std::vector<Log> logs;         // by partition; empty if no service has recorded them
+  TimelineId timeline = 0;       // the current one
+  bool starts_timeline = false;  // acknowledged events may be lost: the next start forks the timeline
+};
+
+// A directory without the file gives the default. kDataLoss: damaged; kFailedPrecondition: of a newer format.
+absl::StatusOr<HistoryFile> ReadHistoryFile(const std::string& directory);
+// Replaces the file atomically. It is durable when this returns.
+absl::Status WriteHistoryFile(const std::string& directory, const HistoryFile& file);
+
+// A log, and the epoch that this start has claimed in it.
+struct ClaimedLog {
+  EventStore* store = nullptr;
+  WriterEpoch epoch;
+};
+
+// Forks the timeline of all logs if the file asks for it or shows that one has lost events, and records their ends.
+// Call it before the first new event, once the logs are known to hold everything that their other copies have.
+absl::Status ResumeHistory(const std::string& directory, const std::vector<ClaimedLog>& logs);
+
+absl::Status RecordLogEnds(const std::string& directory, const std::vector<ClaimedLog>& logs);
+
+}  // namespace daybook::store::internal
+
+#endif  // DAYBOOK_STORE_INTERNAL_HISTORY_FILE_H_

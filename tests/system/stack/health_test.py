@@ -35,7 +35,7 @@ FACTOR = 20  # by which everything that Prometheus waits for is shorter than in 
 SERVICES = {"gateway": "beneficiary-gateway", "command service": "beneficiary-command",
             "query service": "beneficiary-query"}
 SLOW_PROCESS = {"stands": 0.6, "runs": 0.004, "works": 0.004}
-SLOW_QUERIES = {"stands": 0.6, "runs": 0.004, "works": 0.01}  # with less it answers nobody, and looks dead
+SLOW_QUERIES = {"stands": 0.6, "runs": 0.004, "responds": True}  # it has too many threads for a fixed CPU time
 SLOW_CONNECTOR = {"stands": 7, "runs": 0.7}  # shorter than it takes to be called silent
 SLOW_BROKER = {"stands": 4, "runs": 0.4}  # so that the gateway's session does not end
 

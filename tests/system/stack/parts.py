@@ -9,6 +9,7 @@ import sys
 import threading
 import time
 
+from stack import web
 from stack.base import Problem, wait_until
 
 
@@ -100,9 +101,10 @@ def disk_full(component, disk):
 
 
 @contextlib.contextmanager
-def too_slow(component, stands, runs, works=0):
+def too_slow(component, stands, runs, works=0, responds=False):
     """It runs for a moment, stands for a longer one, and so on: as on a machine that is much too small. works: seconds
-    of processor time that it gets each time, however busy this machine is."""
+    of processor time that it gets each time, however busy this machine is. responds: each time, it also runs until
+    its admin address has responded, so that it never looks dead, however many busy threads share that CPU time."""
     ending = threading.Event()
     pid = component.pid  # to look for children takes longer than it may run
     clock = (~pid << 3) | 2  # what clock_getcpuclockid(3) gives for a process: Python has no call for it
@@ -114,6 +116,8 @@ def too_slow(component, stands, runs, works=0):
             enough = time.clock_gettime(clock) + works
             os.kill(pid, signal.SIGCONT)
             ending.wait(runs)
+            if responds:
+                web.ask(f"http://{component.address('admin')}/readyz", seconds=5)
             while time.clock_gettime(clock) < enough and not ending.wait(0.001):
                 pass
 

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/base/status.h"
+#include "daybook/store/internal/history_file.h"
 #include "daybook/store/rocks/rocks_checkpoint.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/rocks_key_value.h"
@@ -43,7 +44,7 @@ absl::StatusOr<std::vector<BackedUpFile>> FilesIn(const fs::path& directory) {
   auto entry = fs::recursive_directory_iterator(directory, fs::directory_options::follow_directory_symlink, error);
   for (; !error && entry != fs::recursive_directory_iterator(); entry.increment(error)) {
     const fs::path& path = entry->path();
-    if (entry.depth() == 0 && path.filename() == store::kCheckpointsFolder) entry.disable_recursion_pending();
+    if (entry.depth() == 0 && HoldsCopies(path)) entry.disable_recursion_pending();
     if (!entry->is_regular_file(error) || IsLeftOut(path)) continue;
     struct stat found = {};
     if (stat(path.c_str(), &found) != 0) return absl::UnavailableError(path.string() + " cannot be read");
@@ -218,6 +219,17 @@ absl::Status CheckEmpty(const fs::path& into) {
   return absl::OkStatus();
 }
 
+// The service may have acknowledged changes after the backup, so its next start forks the timeline.
+absl::Status WriteRestoredHistory(const FoundBackup& backup, const fs::path& into) {
+  if (backup.list.logs.empty()) return absl::OkStatus();
+  const auto recorded = store::internal::ReadHistoryFile(backup.path.string());
+  if (!absl::IsDataLoss(recorded.status())) DAYBOOK_RETURN_IF_ERROR(recorded.status());
+  store::internal::HistoryFile file = recorded.value_or(store::internal::HistoryFile());
+  file.starts_timeline = true;
+  DAYBOOK_RETURN_IF_ERROR(CreateFolders(into));
+  return store::internal::WriteHistoryFile(into.string(), file);
+}
+
 }  // namespace
 
 absl::StatusOr<Backup> MakeBackup(const DataSource& source, const std::string& name, const fs::path& to) {
@@ -291,13 +303,17 @@ absl::Status RestoreBackup(const FoundBackup& backup, const fs::path& into) {
   }
   // Without its file CURRENT, no service takes a store for its own, so these come last.
   std::vector<BackedUpFile> files = backup.list.files;
+  std::erase_if(files, [](const BackedUpFile& file) { return file.path == store::internal::kHistoryFile; });
   std::stable_partition(files.begin(), files.end(),
                         [](const BackedUpFile& file) { return fs::path(file.path).filename() != "CURRENT"; });
   Progress progress("restored", backup.list.bytes());
   absl::Cleanup remove = [&] {  // so that it can be tried again, with more room, say
     std::error_code ignored;
     for (const BackedUpFile& file : files) fs::remove_all(into / *fs::path(file.path).begin(), ignored);
+    fs::remove(into / store::internal::kHistoryFile, ignored);
+    fs::remove((into / store::internal::kHistoryFile) += ".new", ignored);
   };
+  DAYBOOK_RETURN_IF_ERROR(WriteRestoredHistory(backup, into));
   for (const BackedUpFile& file : files) {
     DAYBOOK_RETURN_IF_ERROR(CreateFolders((into / file.path).parent_path()));
     DAYBOOK_ASSIGN_OR_RETURN(const std::string checksum,

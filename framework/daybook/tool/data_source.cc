@@ -130,12 +130,16 @@ absl::Status CheckIsDataDirectory(const fs::path& directory, const std::vector<S
 
 }  // namespace
 
+bool HoldsCopies(const fs::path& entry) {
+  return entry.filename() == store::kCheckpointsFolder || entry.filename() == kSupersededFolder;
+}
+
 absl::Status DataSource::FindStores() {
   std::error_code error;
   fs::path folder = directory_;  // the last one that it went into
   auto entry = fs::recursive_directory_iterator(directory_, fs::directory_options::follow_directory_symlink, error);
   while (!error && entry != fs::recursive_directory_iterator()) {
-    if (entry.depth() == 0 && entry->path().filename() == store::kCheckpointsFolder) entry.disable_recursion_pending();
+    if (entry.depth() == 0 && HoldsCopies(entry->path())) entry.disable_recursion_pending();
     const std::string file = entry->path().filename().string();
     // RocksDB's. A store that lacks one of them is damaged.
     if (file == "CURRENT" || file == "IDENTITY" || file.starts_with("MANIFEST-")) AddStore(entry->path().parent_path());
@@ -235,14 +239,19 @@ absl::Status CheckIsWholeService(const std::vector<StoreFolder>& stores, const s
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<StoreFolder>> StoresToChange(const std::string& directory) {
+absl::Status CheckMayChange(const std::string& directory) {
   if (IsAdminAddress(directory)) {
     return absl::FailedPreconditionError(directory + " is an address. Stop the service, and name its data directory");
   }
   if (FindBackup(directory).ok()) {
     return absl::FailedPreconditionError(
-        absl::StrCat(directory, " is a backup, which stays as it is: restore it, and name the new directory"));
+        absl::StrCat(directory, " is a backup, which stays as it is: run daybook restore, and name the new directory"));
   }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<StoreFolder>> StoresToChange(const std::string& directory) {
+  DAYBOOK_RETURN_IF_ERROR(CheckMayChange(directory));
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<DataSource> source,
                            DataSource::Open(directory, "Stop the service first"));
   return source->stores();

@@ -12,6 +12,13 @@
 
 namespace daybook::tool {
 
+inline constexpr char kReadModelsFolder[] = "read-models";
+// Where in a data directory `daybook promote` keeps what the service no longer uses.
+inline constexpr char kSupersededFolder[] = "superseded";
+
+// Whether this entry at the top of a data directory holds copies of stores, which are not the service's data.
+bool HoldsCopies(const std::filesystem::path& entry);
+
 // A store below a data directory.
 struct StoreFolder {
   std::string folder;  // "events/0"
@@ -70,6 +77,9 @@ absl::StatusOr<std::vector<std::unique_ptr<store::RocksEventReader>>> OpenLogs(
 
 // kFailedPrecondition if `name`, which has these stores, is a folder inside a data directory.
 absl::Status CheckIsWholeService(const std::vector<StoreFolder>& stores, const std::string& name);
+
+// kFailedPrecondition if `directory` is an address or a backup.
+absl::Status CheckMayChange(const std::string& directory);
 
 // The stores in the data directory of a stopped service, for a command that changes them.
 //   kFailedPrecondition   it is an address, a backup, or no data directory; or a service uses it

@@ -9,6 +9,7 @@
 #include "daybook/tool/inspect_command.h"
 #include "daybook/tool/models_command.h"
 #include "daybook/tool/new_command.h"
+#include "daybook/tool/promote_command.h"
 #include "daybook/tool/prune_missing_command.h"
 #include "daybook/tool/state_command.h"
 #include "daybook/tool/subcommand.h"
@@ -16,10 +17,10 @@
 
 int main(int argc, char** argv) {
   const daybook::tool::Subcommand subcommands[] = {
-      daybook::tool::NewCommand(),          daybook::tool::InspectCommand(),  daybook::tool::EventsCommand(),
-      daybook::tool::StateCommand(),        daybook::tool::ModelsCommand(),   daybook::tool::DeadLettersCommand(),
-      daybook::tool::PruneMissingCommand(), daybook::tool::BackupCommand(),   daybook::tool::RestoreCommand(),
-      daybook::tool::VerifyCommand(),       daybook::tool::DowngradeCommand()};
+      daybook::tool::NewCommand(),          daybook::tool::InspectCommand(), daybook::tool::EventsCommand(),
+      daybook::tool::StateCommand(),        daybook::tool::ModelsCommand(),  daybook::tool::DeadLettersCommand(),
+      daybook::tool::PruneMissingCommand(), daybook::tool::BackupCommand(),  daybook::tool::RestoreCommand(),
+      daybook::tool::PromoteCommand(),      daybook::tool::VerifyCommand(),  daybook::tool::DowngradeCommand()};
   daybook::SetLogLevel(daybook::LogLevel::kError);  // each command reports what it has found
   return daybook::tool::RunSubcommand(subcommands, {argv + 1, argv + argc}, std::cout, std::cerr);
 }

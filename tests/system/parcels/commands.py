@@ -39,7 +39,7 @@ def refuses(text: str) -> Answer:
 
 
 LOST = refuses("Restore a backup")
-WITHOUT_JSON = {"new", "downgrade"}  # they show nothing
+WITHOUT_JSON = {"new", "downgrade", "promote"}
 
 ROWS = [
     Row("new {new}/my-service", *[works("my-service")] * 4),
@@ -63,6 +63,7 @@ ROWS = [
         refuses("daybook backup has written to"), works("is restored")),
     Row("verify {data}", works("sound"), works("sound"), LOST, works("sound")),
     Row("downgrade {data}", works("has format 1"), refuses("Stop the service"), LOST, refuses("Stop the service")),
+    Row("promote {data}", works("were moved to"), refuses("Stop the service"), LOST, refuses("Stop the service")),
 ]
 
 

@@ -57,6 +57,7 @@ TEST(EarlierReleaseTest, ItsDirectoryIsReadAndCopiedAsItIs) {
   EXPECT_EQ(FilesIn(data), before);
   std::map<std::string, std::string> data_files = before;
   std::erase_if(data_files, [](const auto& file) { return file.first.ends_with("/LOG"); });
+  data_files["history"] = "daybook history 1\nstarts-timeline\nend\n";
   EXPECT_EQ(FilesIn(directory.path() + "/restored"), data_files);
 }
 

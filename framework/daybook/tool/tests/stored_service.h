@@ -1,0 +1,102 @@
+#ifndef DAYBOOK_TOOL_TESTS_STORED_SERVICE_H_
+#define DAYBOOK_TOOL_TESTS_STORED_SERVICE_H_
+
+#include <gtest/gtest.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/strings.h"
+#include "daybook/base/uuid_source.h"
+#include "daybook/store/internal/history_file.h"
+#include "daybook/store/rocks/rocks_event_store.h"
+#include "daybook/store/rocks/rocks_key_value.h"
+
+namespace daybook::tool {
+
+// Writes a data directory as a service does. No two events are equal.
+struct StoredService {
+  std::string data;
+  std::uint32_t partitions = 1;
+  bool is_replica = false;  // an instance of a cluster
+
+  std::string LogFolder(std::uint32_t partition) const {
+    return partitions == 1 ? data + "/events/0" : absl::StrCat(data, "/events/", partition, "-of-", partitions);
+  }
+
+  // Starts, appends `events` to each log, applies them to the read model, and stops.
+  void Run(int events) const {
+    std::vector<std::unique_ptr<store::EventStore>> logs;
+    std::vector<store::internal::ClaimedLog> claimed;
+    for (std::uint32_t i = 0; i < partitions; ++i) {
+      logs.push_back(store::OpenRocksEventStore({.path = LogFolder(i), .partition = PartitionId(i)}).value());
+      claimed.push_back({logs.back().get(), logs.back()->ClaimEpoch().value()});
+    }
+    if (!is_replica) {
+      ASSERT_EQ(store::internal::ResumeHistory(data, claimed), absl::OkStatus());
+    }
+    for (std::uint32_t i = 0; i < partitions; ++i) {
+      for (int n = 0; n < events; ++n) Append(claimed[i]);
+      SetModel("payees.v1", i, store::internal::MarkAt(*logs[i], logs[i]->DurableWatermark()).value().value());
+    }
+    if (!is_replica) {
+      ASSERT_EQ(store::internal::RecordLogEnds(data, claimed), absl::OkStatus());
+    }
+  }
+
+  void Append(const store::internal::ClaimedLog& log) const {
+    const std::string envelope = UuidSource::System().New(Clock::System().Now()).ToString();
+    store::Batch batch;
+    batch.epoch = log.epoch;
+    batch.appends.push_back({StreamId("payee", "a"), store::ExpectedRevision::Any(), {{"t.T", envelope, "x"}}});
+    if (is_replica) batch.inputs.push_back({"daybook.journal", "an offset"});
+    ASSERT_EQ(log.store->Append(batch).status(), absl::OkStatus());
+  }
+
+  // Stores a checkpoint as in docs/reference/formats/read-models.md. Only a model that reads topics has a cursor.
+  void SetModel(const std::string& name, std::uint32_t partition, const store::internal::LogMark& mark,
+                std::string_view cursor = "") const {
+    std::string checkpoint(1, cursor.empty() ? '\1' : '\2');
+    AppendBigEndian64(checkpoint, mark.position.value());
+    checkpoint.append(8, '\0').append(mark.tip.begin(), mark.tip.end()).push_back('\0');
+    if (!cursor.empty()) AppendLengthPrefixed(checkpoint, cursor);
+    std::string key("\0c", 2);
+    if (partition > 0) key.append(3, '\0').push_back(static_cast<char>(partition));
+    const auto models = store::OpenRocksKeyValue({.path = data + "/read-models"}).value();
+    store::WriteBatch batch;
+    batch.Put(models->OpenTable(name).value(), key, checkpoint);
+    ASSERT_EQ(models->Write(batch, store::Durability::kSynced), absl::OkStatus());
+  }
+};
+
+// Replaces the folder `to` with a copy of `from`.
+inline void CopyFolder(const std::string& from, const std::string& to) {
+  std::filesystem::remove_all(to);
+  std::filesystem::copy(from, to, std::filesystem::copy_options::recursive);
+}
+
+// The bytes of every file below a folder, by relative path. Folders are listed as empty.
+inline std::map<std::string, std::string> ContentsOf(const std::string& folder) {
+  std::map<std::string, std::string> files;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
+    std::string& bytes = files[entry.path().lexically_relative(folder).string()];
+    if (!entry.is_regular_file()) continue;
+    std::ifstream in(entry.path(), std::ios::binary);
+    bytes.assign(std::istreambuf_iterator<char>(in), {});
+  }
+  return files;
+}
+
+}  // namespace daybook::tool
+
+#endif  // DAYBOOK_TOOL_TESTS_STORED_SERVICE_H_

@@ -7,6 +7,13 @@ function(daybook_check_rocksdb_version version)
     return()
   endif()
   list(JOIN tested " and " tested)
+  if(DEFINED PROJECT_IS_TOP_LEVEL AND NOT PROJECT_IS_TOP_LEVEL AND NOT DAYBOOK_ALLOW_UNTESTED_ROCKSDB)
+    # A project that builds Daybook may not link the store at all. daybook_module then treats RocksDB as missing.
+    string(CONCAT wanted "RocksDB::rocksdb-shared in a tested version (${tested} are tested, '${version}' was found, "
+                         "and -DDAYBOOK_ALLOW_UNTESTED_ROCKSDB=ON accepts it)")
+    set(daybook_missing_rocksdb "${wanted}" PARENT_SCOPE)
+    return()
+  endif()
   set(problem "Daybook is tested with RocksDB ${tested}, but version '${version}' was found. With another version, "
               "crash recovery may lose data or refuse an intact store.")
   if(NOT DAYBOOK_ALLOW_UNTESTED_ROCKSDB)

@@ -20,6 +20,10 @@ daybook_module(app
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe
          daybook::process daybook::projection daybook::rocks daybook::runtime protobuf::libprotobuf
   PRIVATE daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json)
+get_target_property(missing daybook_app DAYBOOK_MISSING)
+if(missing)
+  return()
+endif()
 target_include_directories(daybook_app SYSTEM PRIVATE
   $<BUILD_INTERFACE:$<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>>)
 add_dependencies(daybook_app daybook_rpc_proto)

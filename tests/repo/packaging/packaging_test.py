@@ -166,6 +166,23 @@ class PackagingTest(ProjectTest):
         self.assertEqual(code, 0)
         self.assertIn("CMake Warning", said)
 
+    def test_an_untested_rocksdb_stops_only_a_project_that_links_it(self):
+        project = self.work / "untested"
+        project.mkdir(exist_ok=True)
+        (project / "RocksDBConfig.cmake").write_text(
+            "set(RocksDB_VERSION 10.4.2)\nadd_library(RocksDB::rocksdb-shared INTERFACE IMPORTED)\n", "utf-8")
+        (project / "main.cc").write_text("int main() {}\n", "utf-8")
+        (project / "CMakeLists.txt").write_text(
+            "cmake_minimum_required(VERSION 3.25)\nproject(Untested LANGUAGES CXX)\n"
+            f'add_subdirectory("{ARGS.source}" daybook EXCLUDE_FROM_ALL)\n'
+            "add_executable(untested main.cc)\ntarget_link_libraries(untested PRIVATE daybook::${COMPONENT})\n",
+            "utf-8")
+        for component, code in (("runtime", 0), ("app", 1)):
+            result = run("cmake", "-G", "Ninja", "-S", project, "-B", project / "build", f"-DRocksDB_DIR={project}",
+                         f"-DCOMPONENT={component}", check=False)
+            self.assertEqual(result.returncode, code, result.stdout)
+        self.assertIn("-DDAYBOOK_ALLOW_UNTESTED_ROCKSDB=ON", result.stdout)
+
     def test_an_unknown_component_is_refused_with_those_that_there_are(self):
         _, result = self.configure("core_only", "-DCOMPONENTS=core;sql", check=False)
         self.assertNotEqual(result.returncode, 0)

@@ -29,8 +29,8 @@ std::optional<Position> PositionOfRevision(store::EventStore& log, const StreamI
 
 absl::Status TokenLost() {
   return WithReason(
-      absl::InvalidArgumentError("The change that the consistency token names is not in the service's data, "
-                                 "which was restored from an older state. Read without the token, and send "
+      absl::InvalidArgumentError("The change that the consistency token names is not in the service's history: "
+                                 "its data was restored or replaced. Read without the token, and send "
                                  "the write again if it is missing."),
       "CONSISTENCY_TOKEN_LOST");
 }
@@ -47,6 +47,7 @@ struct History::Impl {
   struct Log {
     store::internal::Timelines timelines;
     store::EventStore* store = nullptr;
+    store::internal::LogIdentity identity;
   };
 
   // Where a revision is stored.
@@ -71,8 +72,10 @@ struct History::Impl {
   }
 
   absl::Status Check(const ConsistencyToken& token) const {
-    if (token.timeline == current) return absl::OkStatus();
     const absl::ReaderMutexLock lock(&mu);
+    const auto is_another = [&](const Log& log) { return log.identity.id != 0 && log.identity.id != token.log; };
+    if (token.log != 0 && std::any_of(logs.begin(), logs.end(), is_another)) return TokenLost();
+    if (token.timeline == current) return absl::OkStatus();
     const bool has_log = std::any_of(logs.begin(), logs.end(), [](const Log& log) { return log.store != nullptr; });
     if (!has_log && token.timeline >> 32U > current >> 32U) return TimelineNotSeen();
     for (const LogPlace& place : token.places()) {
@@ -95,9 +98,12 @@ History::~History() = default;
 std::uint64_t History::timeline() const { return impl_->current; }
 
 void History::Follow(PartitionId partition, const store::internal::Timelines& timelines, store::EventStore* log) {
+  // Without an identity, tokens are checked by their timeline alone.
+  store::internal::LogIdentity identity;
+  if (log != nullptr) identity = store::internal::ReadIdentity(*log).value_or(identity);
   const absl::MutexLock lock(&impl_->mu);
   if (impl_->logs.size() <= partition.value()) impl_->logs.resize(std::size_t{partition.value()} + 1);
-  impl_->logs[partition.value()] = {timelines, log};
+  impl_->logs[partition.value()] = {timelines, log, identity};
   TimelineId current = 0;
   for (const Impl::Log& one : impl_->logs) current = std::max(current, one.timelines.current());
   impl_->current = current;
@@ -106,12 +112,12 @@ void History::Follow(PartitionId partition, const store::internal::Timelines& ti
 ConsistencyToken History::TokenOf(std::string_view category, const LogPlace& place) const {
   ConsistencyToken token{std::string(category), place.partition, place.position};
   token.timeline = impl_->current;
-  if (token.timeline == 0) return token;
-  // The timeline of the event itself, so that a duplicate command gets the token of its first response.
   const absl::ReaderMutexLock lock(&impl_->mu);
-  if (place.partition.value() < impl_->logs.size()) {
-    token.timeline = impl_->logs[place.partition.value()].timelines.At(place.position);
-  }
+  if (place.partition.value() >= impl_->logs.size()) return token;
+  // As when the event was written, so that a duplicate command gets the token of its first response.
+  const Impl::Log& log = impl_->logs[place.partition.value()];
+  token.timeline = log.timelines.At(place.position);
+  if (place.position > log.identity.after) token.log = log.identity.id;
   return token;
 }
 

@@ -36,8 +36,8 @@ namespace daybook::app {
 //     return valid.AllowRevision(now);
 //   };
 //
-// On the original timeline, every result equals the plain ETag or token, and costs one more atomic read. After a fork,
-// an ETag costs a look-up in the log's index.
+// A token also identifies its log, so an unrelated log refuses it. On the original timeline, an ETag is the plain
+// revision. After a fork, it costs a look-up in the log's index.
 // Thread safety: every method from any thread.
 class History {
  public:

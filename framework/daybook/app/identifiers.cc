@@ -18,8 +18,9 @@ namespace daybook::app {
 
 namespace {
 
-constexpr std::string_view kTokenPrefix = "1:";          // the token's own format version
-constexpr std::string_view kTimelineTokenPrefix = "2:";  // followed by the timeline and a colon
+// A token starts with its format version: "1", or "2.TIMELINE.LOG" with both numbers in hexadecimal.
+constexpr std::string_view kPlainToken = "1";
+constexpr std::string_view kTokenWithHistory = "2";
 constexpr std::size_t kTokenSizeMax = 4096;
 
 // Digits only, no sign, no leading zero but in "0" itself.
@@ -71,12 +72,13 @@ void ConsistencyToken::Merge(const ConsistencyToken& token) {
   position = all.front().position;
   others.assign(all.begin() + 1, all.end());
   timeline = std::max(timeline, token.timeline);
+  if (log == 0) log = token.log;
 }
 
 std::string ConsistencyToken::Encode() const {
-  std::string text = timeline == 0 ? absl::StrCat(ToAbsl(kTokenPrefix), category)
-                                   : absl::StrCat(ToAbsl(kTimelineTokenPrefix),
-                                                  store::internal::FormatTimeline(timeline), ":", category);
+  std::string text = timeline == 0 && log == 0 ? absl::StrCat(ToAbsl(kPlainToken), ":", category)
+                                               : absl::StrCat(ToAbsl(kTokenWithHistory), ".", absl::Hex(timeline), ".",
+                                                              absl::Hex(log), ":", category);
   for (const LogPlace& place : places()) {
     absl::StrAppend(&text, ":", place.partition.value(), ":", place.position.value());
   }
@@ -87,9 +89,9 @@ std::optional<ConsistencyToken> ConsistencyToken::Parse(std::string_view encoded
   std::string decoded;
   if (encoded.size() > kTokenSizeMax || !absl::WebSafeBase64Unescape(ToAbsl(encoded), &decoded)) return std::nullopt;
   std::vector<std::string> fields = absl::StrSplit(decoded, ':');
-  const bool has_timeline = decoded.starts_with(kTimelineTokenPrefix);
-  const std::uint64_t timeline = has_timeline ? store::internal::ParseTimeline(fields[1]).value_or(0) : 0;
-  fields.erase(fields.begin(), fields.begin() + (has_timeline ? 2 : 1));
+  std::vector<std::string> version = absl::StrSplit(fields.front(), '.');
+  version.resize(3);
+  fields.erase(fields.begin());
   if (fields.size() < 3 || fields.size() % 2 == 0) return std::nullopt;
   LogPlaces places;
   for (std::size_t i = 1; i < fields.size(); i += 2) {
@@ -100,7 +102,8 @@ std::optional<ConsistencyToken> ConsistencyToken::Parse(std::string_view encoded
     places.push_back({PartitionId(*partition), Position(*position)});
   }
   ConsistencyToken token{fields[0], places[0].partition, places[0].position, {places.begin() + 1, places.end()}};
-  token.timeline = timeline;
+  token.timeline = store::internal::ParseTimeline(version[1]).value_or(0);
+  token.log = store::internal::ParseTimeline(version[2]).value_or(0);
   // One spelling only: another prefix, or base64 with stray bits or padding, is not ours.
   if (token.category.empty() || token.Encode() != encoded) return std::nullopt;
   return token;

@@ -41,6 +41,7 @@ struct ConsistencyToken {
   Position position;
   LogPlaces others = {};       // in partitions behind that one
   std::uint64_t timeline = 0;  // that has all of the places (history.h); 0 = the original one
+  std::uint64_t log = 0;       // identifies the log; 0 = unknown
 
   // All of them.
   LogPlaces places() const;

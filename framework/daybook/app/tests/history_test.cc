@@ -156,6 +156,21 @@ TEST_P(HistoryTest, AnOlderLogIsNoticedAfterACrashWithoutReadModels) {
   EXPECT_EQ(RefusalOf(lost), "CONSISTENCY_TOKEN_LOST");
 }
 
+TEST_P(HistoryTest, AnUnrelatedLogRefusesTheReferencesToAnother) {
+  Start();
+  const Seen first = Change();
+  KeepCopy();
+  fs::remove_all(Data(""));
+  Start();
+  const Seen second = Change();
+  EXPECT_EQ(RefusalOf(first), "CONSISTENCY_TOKEN_LOST");
+  RollBack("events");
+  fs::remove_all(Data("read-models"));
+  Start();
+  EXPECT_FALSE(Matches(second, Revision(1)));
+  EXPECT_EQ(RefusalOf(second), "CONSISTENCY_TOKEN_LOST");
+}
+
 TEST_P(HistoryTest, ADamagedHistoryFileStartsATimeline) {
   Start();
   const Seen kept = Change();

@@ -44,12 +44,14 @@ std::optional<LogMark> LogMark::Parse(std::string_view text) {
   return mark;
 }
 
-TimelineId NewTimelineAfter(TimelineId parent) {
+std::uint64_t NewLogId() {
   const LogTip random = Hash128(UuidSource::System().New(Clock::System().Now()).ToString());
-  std::uint32_t lower = 0;
-  std::memcpy(&lower, random.data(), sizeof lower);
-  return ((parent >> 32U) + 1) << 32U | lower;
+  std::uint64_t id = 0;
+  std::memcpy(&id, random.data(), sizeof id);
+  return std::max<std::uint64_t>(id, 1);
 }
+
+TimelineId NewTimelineAfter(TimelineId parent) { return ((parent >> 32U) + 1) << 32U | NewLogId() >> 32U; }
 
 std::string FormatTimeline(TimelineId timeline) { return absl::StrCat(absl::Hex(timeline)); }
 
@@ -105,6 +107,18 @@ bool Timelines::Contains(TimelineId timeline, Position position) const {
 absl::StatusOr<Timelines> ReadTimelines(EventStore& log) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> text, log.FindInputPosition(Timelines::kSource));
   return Timelines::Parse(text.value_or(""));
+}
+
+InputPosition LogIdentity::ToInput() const {
+  return {std::string(kSource), absl::StrCat(FormatTimeline(id), "@", after.value())};
+}
+
+absl::StatusOr<LogIdentity> ReadIdentity(EventStore& log) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> text, log.FindInputPosition(LogIdentity::kSource));
+  if (!text) return LogIdentity();
+  const absl::StatusOr<Timelines> same_form = Timelines::Parse(*text);
+  if (!same_form.ok() || same_form->starts().size() != 1) return absl::DataLossError("the log's identity is damaged");
+  return LogIdentity{same_form->current(), same_form->starts().front().after};
 }
 
 }  // namespace daybook::store::internal

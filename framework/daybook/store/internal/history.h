@@ -19,7 +19,7 @@
 //   1. A copy of the data (a backup, a read model, a topic) is compared with the log by a LogMark. Marks are computed
 //      from the events, so the data of every release has them.
 //   2. A reference that a caller holds (an ETag, a consistency token) is too short for a mark. It names a timeline.
-//      A log starts a new timeline whenever it may have lost acknowledged events.
+//      A log starts a new timeline whenever it may have lost acknowledged events. A token also identifies the log.
 //
 // docs/reference/formats/history.md describes the stored forms. Thread safety: value types and free functions.
 namespace daybook::store::internal {
@@ -111,6 +111,21 @@ class Timelines {
 };
 
 absl::StatusOr<Timelines> ReadTimelines(EventStore& log);
+
+// Tells a service's log from every unrelated one, such as the new log that replaces a lost directory. A log gets it at
+// its first start with this release. All partitions share the id, and backups keep it.
+struct LogIdentity {
+  static constexpr std::string_view kSource = "daybook.identity";  // of the input position that stores it
+
+  std::uint64_t id = 0;  // random; 0 = the log has none
+  Position after;        // the log's end when it got the id. The tokens up to there were issued without it
+
+  InputPosition ToInput() const;
+};
+std::uint64_t NewLogId();
+
+// kDataLoss: it is damaged.
+absl::StatusOr<LogIdentity> ReadIdentity(EventStore& log);
 
 }  // namespace daybook::store::internal
 

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_STORE_INTERNAL_HISTORY_FILE_H_
 #define DAYBOOK_STORE_INTERNAL_HISTORY_FILE_H_
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,6 +34,7 @@ struct HistoryFile {
   std::vector<Log> logs;         // by partition; empty if no service has recorded them
   TimelineId timeline = 0;       // the current one
   bool starts_timeline = false;  // acknowledged events may be lost: the next start forks the timeline
+  std::uint64_t identity = 0;    // LogIdentity::id of the logs
 };
 
 // A directory without the file gives the default. kDataLoss: damaged; kFailedPrecondition: of a newer format.
@@ -46,8 +48,9 @@ struct ClaimedLog {
   WriterEpoch epoch;
 };
 
-// Forks the timeline of all logs if the file asks for it or shows that one has lost events, and records their ends.
-// Call it before the first new event, once the logs are known to hold everything that their other copies have.
+// Gives the logs an identity if they have none, forks their timeline if the file asks for it or shows that one has lost
+// events, and records their ends. Call it before the first new event, once the logs are known to hold everything that
+// their other copies have. kFailedPrecondition: the logs belong to different services.
 absl::Status ResumeHistory(const std::string& directory, const std::vector<ClaimedLog>& logs);
 
 absl::Status RecordLogEnds(const std::string& directory, const std::vector<ClaimedLog>& logs);

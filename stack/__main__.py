@@ -38,8 +38,8 @@ write through all of them. It kills one, shows that the others take over and tha
 again."""
 
 DEMO_EPILOG = """
-Everything keeps running afterwards, so you can look around. ./dev stack down stops it. If the demo fails, it still
-prints what runs, then the cause and what to do, and its exit code is not 0.
+Everything keeps running afterwards, so you can look around. ./dev stack down stops it and deletes its data. If
+the demo fails, it still prints what runs, then the cause and what to do, and its exit code is not 0.
 """
 
 
@@ -200,7 +200,7 @@ def main(argv=None):
     except (Problem, OSError) as problem:
         text, code = f"{called} failed: {problem}", 1
     except KeyboardInterrupt:
-        text, code = "Interrupted. ./dev stack status tells what runs; ./dev stack down ends it.", 130
+        text, code = "Interrupted. ./dev stack status tells what runs; ./dev stack down --keep ends it.", 130
     print(f"\n{overview.as_typed(text, arguments.dir)}", file=sys.stderr)
     return code
 

@@ -80,14 +80,21 @@ def processes(stack, binaries, attached):
     query = service("beneficiary-query", lambda: {
         **kafka(), "compat_instance": stack.instances[0], "upstream_admin": command.address("admin")},
                     "http", "grpc", "admin")
+
+    def switch_admin():
+        switch.directory.mkdir(parents=True, exist_ok=True)
+        switch.prepare()  # it starts later, so it may have no ports yet
+        return switch.address("admin")
+
     # Takes writes, and brings them back to BOS. Tests that need it have their own.
     writer = service("beneficiary", lambda: {
         **kafka(), "bos": sources, "write_back_address": f"{HOST}:{stack.bos[0].port}",
-        "write_back_instance": stack.instances[0]}, "http", "grpc", "admin")
+        "write_back_instance": stack.instances[0], "switch_admin": switch_admin()}, "http", "grpc", "admin")
     writes = [] if attached else [(writer, [stack.connect])]
     switch = service("beneficiary-switch", lambda: {
         "bos_address": f"{HOST}:{stack.bos[0].port}", "daybook_address": query.address("http"),
         "daybook_write_address": "" if attached else writer.address("http"),
+        "writer_admin": "" if attached else writer.address("admin"),
         "gateway_admin": gateway.address("admin"), "command_admin": command.address("admin"),
         "query_admin": query.address("admin")}, "http", "admin")
     return [(gateway, [stack.connect]), (command, [stack.kafka]), (query, [stack.kafka]), *writes,

@@ -31,7 +31,8 @@ def follow_a_change(stack: Stack) -> None:
     url = f"{stack.find(trace_tree.NAME).about()['url']}/{transaction}"
     steps = _all_steps(url)
     if not steps:
-        say("there is no trace of it: the processes were started without traces. ./dev stack down, then ./dev demo")
+        say("there is no trace of it: the processes were started without traces. ./dev stack down --keep, then "
+            "./dev demo")
         return
     print(f"\nTransaction {transaction} of BOS on its way to the query API, in milliseconds:\n\n"
           f"{trace_tree.tree(steps, shown_at)}\n\nThe same for any transaction: curl {url}", flush=True)

@@ -51,7 +51,7 @@ def suggest(stack: Stack) -> str:
     for title, lines in parts.items():
         shown = "".join(f"  {line}\n" for line in lines)
         text += f"{title}\n{shown}\n" if shown else ""
-    return f"{text}./dev stack down ends everything." if runs else ""
+    return f"{text}./dev stack down ends everything, and deletes its data." if runs else ""
 
 
 def _requests(stack: Stack, runs: dict[str, Component], client: str) -> Iterator[str]:

@@ -17,6 +17,7 @@ from stack.postgres import Postgres
 
 DIRECTORY = ROOT / "build" / "stack"
 DEFAULT_INSTANCES = ("uk",)
+USE_ANOTHER_DIRECTORY = "Choose another directory with --dir, or stop it (./dev stack down --keep) and move it aside."
 
 
 def prefix_of(number, instance):
@@ -41,10 +42,10 @@ class Stack:
         kept = json.loads(self._choice.read_text("utf-8")) if self._choice.exists() else {}
         if instances and kept and list(instances) != kept["instances"]:
             raise Problem(f"the stack in {self.directory} has the BOS instances {', '.join(kept['instances'])}",
-                          "End it first: ./dev stack down")
+                          USE_ANOTHER_DIRECTORY)
         self.cluster = kept.get("cluster", 0) if cluster is None else cluster
         if kept and self.cluster != kept.get("cluster", 0):
-            raise Problem(f"the stack in {self.directory} runs other processes", "End it first: ./dev stack down")
+            raise Problem(f"the stack in {self.directory} runs other processes", USE_ANOTHER_DIRECTORY)
         self.instances = list(instances or kept.get("instances") or DEFAULT_INSTANCES)
         self.binaries = binaries or kept.get("binaries")
         self.kafka = Broker(self.directory / "kafka", broker_options or Options(), attached)

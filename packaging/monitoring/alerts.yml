@@ -21,17 +21,26 @@ groups:
           do: "Start a gateway. If one runs, its /readyz says what keeps it from publishing."
           runbook_url: docs/how-to/monitor.md#nobodypublishes
 
+      - alert: PublisherStopped
+        expr: health_check{check="events"} == 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.job }} at {{ $labels.instance }} does not publish its events"
+          do: "Ask http://{{ $labels.instance }}/readyz for the reason and the next step. Keep the data directories and the topics: each may hold changes that the others lack."
+          runbook_url: docs/how-to/monitor.md#publisherstopped
+
       - alert: DoesNotFollow
-        expr: health_check{check="follows"} == 0
+        expr: health_check{check="follows"} == 0 unless on (job, instance) health_check{check="events"} == 0
         for: 1m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.job }} at {{ $labels.instance }} does not follow its source"
-          do: "Ask http://{{ $labels.instance }}/readyz for the reason. CONNECTOR_SILENT: start Kafka Connect, or restart its failed tasks. DATABASE_SILENT: make room on the disk of BOS's PostgreSQL. BROKERS_AWAY: check the Kafka brokers. FALLEN_BEHIND: wait."
+          do: "Ask http://{{ $labels.instance }}/readyz for the reason. CONNECTOR_SILENT: start Kafka Connect, or restart its failed tasks. DATABASE_SILENT: make room on the disk of BOS's PostgreSQL. BROKERS_AWAY: check the Kafka brokers. FALLEN_BEHIND: wait, unless it gives another reason too."
           runbook_url: docs/how-to/monitor.md#doesnotfollow
 
       - alert: NotReady
-        expr: health_check{check!="follows"} == 0
+        expr: health_check{check!~"follows|events"} == 0
         for: 2m
         labels: {severity: page}
         annotations:
@@ -83,6 +92,24 @@ groups:
           do: "Look at both sides; the log of the switch has the cause."
           runbook_url: docs/how-to/monitor.md#requestsfail
 
+      - alert: WritesFail
+        expr: switch_writes_failing == 1 or increase(switch_write_failures_total[5m]) > 5
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "Writes to {{ $labels.side }} fail"
+          do: "Open http://{{ $labels.instance }}/: the first sentence names the cause and the next step. If it is over, the log of the switch has the cause."
+          runbook_url: docs/how-to/monitor.md#writesfail
+
+      - alert: WriterDown
+        expr: switch_writer_down == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "Writes go to Daybook, but no writer is ready"
+          do: "Open http://{{ $labels.instance }}/: the first sentence names the cause and the next step."
+          runbook_url: docs/how-to/monitor.md#writerdown
+
       - alert: BosStandsIn
         expr: rate(switch_fallbacks_total{from="daybook"}[5m]) > 0
         for: 1m
@@ -105,7 +132,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.job }} at {{ $labels.instance }} has set records aside, and {{ $value }} wait for a decision"
-          do: "See daybook dead-letters {{ $labels.instance }}. When the cause is gone, send them back; or discard them."
+          do: "See daybook dead-letters {{ $labels.instance }}. When the cause is gone, send them back. Discard only those that you do not need."
           runbook_url: docs/how-to/monitor.md#deadletters
 
       - alert: DeletionsLost
@@ -117,11 +144,11 @@ groups:
           runbook_url: docs/how-to/monitor.md#deletionslost
 
       - alert: BosRefusesChanges
-        expr: write_back_refused > 0
+        expr: write_back_refused > 0 or (switch_writes_refused > 0 unless on () write_back_refused)
         labels: {severity: ticket}
         annotations:
           summary: "BOS refuses changes of {{ $value }} beneficiaries that were made in Daybook"
-          do: "Open http://{{ $labels.instance }}/write-back and decide about each."
+          do: "Decide about each at /write-back on the admin address of the writer. The page of the switch names that address."
           runbook_url: docs/how-to/monitor.md#bosrefuseschanges
 
       - alert: ChangesWaitForBos

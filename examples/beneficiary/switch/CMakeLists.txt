@@ -37,6 +37,7 @@ add_library(beneficiary_switching STATIC
   switch_metrics.cc
   two_sides.cc
   write_admin.cc
+  write_failures.cc
   write_gate.cc
   write_switch.cc
   writes.cc)
@@ -46,7 +47,7 @@ target_link_libraries(beneficiary_switching
   PRIVATE daybook_warnings absl::cleanup Boost::json)
 add_library(beneficiary::switching ALIAS beneficiary_switching)
 
-add_executable(beneficiary-switch daybook_watch.cc main.cc serve.cc settings.cc)
+add_executable(beneficiary-switch daybook_watch.cc diagnosis.cc health_watch.cc main.cc serve.cc settings.cc)
 set_target_properties(beneficiary-switch PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/examples/beneficiary)
 target_compile_definitions(beneficiary-switch PRIVATE BENEFICIARY_VERSION="${PROJECT_VERSION}")
 target_link_libraries(beneficiary-switch PRIVATE daybook::app beneficiary::switching daybook_warnings Boost::json)
@@ -55,10 +56,13 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(beneficiary_switch_test
     SOURCES
       daybook_watch.cc
+      diagnosis.cc
+      health_watch.cc
       tests/admin_test.cc
       tests/answer_log_test.cc
       tests/comparison_test.cc
       tests/daybook_watch_test.cc
+      tests/diagnosis_test.cc
       tests/evidence_test.cc
       tests/masking_test.cc
       tests/mode_table_test.cc
@@ -66,6 +70,7 @@ if(DAYBOOK_BUILD_TESTS)
       tests/retry_memory_test.cc
       tests/summary_test.cc
       tests/switch_test.cc
+      tests/write_health_test.cc
       tests/write_switch_test.cc
     DEPS beneficiary::switching daybook::app daybook::http_testing daybook::testing daybook::testing_store Boost::json)
 endif()

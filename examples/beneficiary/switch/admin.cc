@@ -122,7 +122,9 @@ absl::StatusOr<http::Response> ShowEvidence(const AdminContext& context, const h
 http::Response ShowSummary(const AdminContext& context, const http::Request&) {
   const Recent recent = context.evidence.recent();
   const Following following = context.following ? context.following() : Following();
-  return Document(ToJson(Summarise(recent, following, context.modes.Current()->for_all), recent, following));
+  const WriteHealth writes = context.writes ? context.writes() : WriteHealth();
+  const Summary summary = Summarise(recent, following, writes, context.modes.Current()->for_all);
+  return Document(ToJson(summary, recent, following, writes));
 }
 
 http::Response ShowModes(const AdminContext& context, const http::Request&) {

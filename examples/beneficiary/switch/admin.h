@@ -9,6 +9,7 @@
 #include "beneficiary/switch/following.h"
 #include "beneficiary/switch/mode_table.h"
 #include "beneficiary/switch/switch.h"
+#include "beneficiary/switch/write_health.h"
 #include "daybook/http/router.h"
 
 namespace beneficiary::switching {
@@ -22,6 +23,7 @@ struct AdminContext {
   std::string version;
   std::vector<std::string> host_names = {};   // of the admin address, besides its numbers and localhost
   std::function<Following()> following = {};  // none: whether Daybook follows BOS is not known
+  std::function<WriteHealth()> writes = {};   // none: writes are not judged
 };
 
 // Adds the page and the API behind it; for the admin address only.

@@ -2,16 +2,12 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <iterator>
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
-#include "daybook/base/strings.h"
 
 namespace beneficiary::switching {
 
@@ -21,57 +17,6 @@ using daybook::app::ProcessReport;
 using daybook::app::ProcessWatch;
 
 namespace {
-
-// By the reason that /readyz names. Those that cause others come first: without brokers, connectors are silent, too.
-// docs/how-to/troubleshoot.md names the same steps.
-struct Remedy {
-  std::string_view reason;
-  std::string_view step;
-};
-constexpr Remedy kRemedies[] = {
-    {"BROKERS_AWAY", "Check the Kafka brokers, and the network to them. Daybook continues by itself when they answer."},
-    {"DATABASE_SILENT",
-     "Make room on the disk of BOS's PostgreSQL if it is full: BOS can still answer then. If it is not full, restart "
-     "the connector: POST /connectors/NAME/restart?includeTasks=true."},
-    {"Kafka Connect does not answer", "Start Kafka Connect if it does not run, and restart it if it hangs."},
-    {"CONNECTOR_SILENT",
-     "Start Kafka Connect if it does not answer. Otherwise restart the connector's failed tasks there: POST "
-     "/connectors/NAME/restart?includeTasks=true&onlyFailed=true. If none has failed, see whether the disk of BOS's "
-     "PostgreSQL is full."},
-    {"includeTasks",
-     "Remove the cause that the connector names, then restart its failed tasks: POST "
-     "/connectors/NAME/restart?includeTasks=true&onlyFailed=true."},
-    {"FIRST_LOAD", "Wait until everything has arrived."},
-    {"full snapshot", "Wait until everything has arrived."},
-    {"to their end yet", "Wait until everything has arrived."},
-    {"FALLEN_BEHIND",
-     "Wait while the number that waits falls. If it rises, the process needs more processor time or a faster disk."},
-    {"PARTITION_POISONED", "Repair its disk or make room, then restart it."},
-    {"No space", "Make room on its disk, then restart it."},
-    {"check the disk", "Check its disk, then restart it."},
-};
-
-const Remedy* RemedyFor(const std::string& why) {
-  const auto* const found = std::find_if(std::begin(kRemedies), std::end(kRemedies), [&why](const Remedy& remedy) {
-    return absl::StrContains(why, daybook::ToAbsl(remedy.reason));
-  });
-  return found == std::end(kRemedies) ? nullptr : found;
-}
-
-// Of all that /readyz says, the sentence that the next step is about, short enough to be read at a glance.
-std::string CauseIn(const std::string& why) {
-  constexpr std::size_t kLengthMax = 240;
-  const Remedy* const remedy = RemedyFor(why);
-  std::string cause = why;
-  for (const absl::string_view part : absl::StrSplit(why, "; ")) {
-    const std::size_t reason = remedy == nullptr ? part.npos : part.find(daybook::ToAbsl(remedy->reason));
-    if (reason == part.npos) continue;
-    cause = std::string(part.substr(0, part.find(". ", reason)));
-    break;
-  }
-  if (cause.size() <= kLengthMax) return cause;
-  return absl::StrCat(cause.substr(0, std::min(cause.rfind(' ', kLengthMax), kLengthMax)), " …");
-}
 
 // One gateway takes over from another within this time.
 constexpr absl::Duration kTakeover = absl::Seconds(15);
@@ -97,15 +42,6 @@ std::optional<Timestamp> TimeAt(const json::value& document, std::string_view po
 }
 
 }  // namespace
-
-std::string NextStep(const std::string& program, const ProcessReport& report) {
-  if (!report.answers) {
-    return absl::StrCat("Start ", program,
-                        " if it does not run, and restart it if it hangs. Its log says why it ended.");
-  }
-  if (const Remedy* const remedy = RemedyFor(report.why)) return std::string(remedy->step);
-  return absl::StrCat("See what http://", report.address, "/readyz?verbose says.");
-}
 
 std::optional<absl::Duration> BehindOf(const std::string& status) {
   boost::system::error_code error;
@@ -136,7 +72,7 @@ absl::StatusOr<std::unique_ptr<DaybookWatch>> DaybookWatch::Start(const DaybookP
                        const std::vector<std::string>& addresses) -> absl::Status {
     if (addresses.empty()) return absl::OkStatus();
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<ProcessWatch> started, ProcessWatch::Start({.addresses = addresses}));
-    watch->stages_.push_back({name, program, std::move(started)});
+    watch->stages_.push_back({{name, program}, std::move(started)});
     return absl::OkStatus();
   };
   DAYBOOK_RETURN_IF_ERROR(add("gateway", "beneficiary-gateway", processes.gateways));
@@ -145,56 +81,46 @@ absl::StatusOr<std::unique_ptr<DaybookWatch>> DaybookWatch::Start(const DaybookP
   return watch;
 }
 
-std::optional<Following> DaybookWatch::AllWait(const Stage& stage, const std::vector<ProcessReport>& reports,
-                                               absl::Duration now) const {
+std::optional<Trouble> DaybookWatch::AllWait(const std::vector<ProcessReport>& reports, absl::Duration now) const {
   const auto works = [](const ProcessReport& report) { return report.ready && !Waits(report); };
   const std::int64_t published_at = published_at_;
   if (published_at == 0 || std::any_of(reports.begin(), reports.end(), works)) {
     published_at_ = absl::ToInt64Microseconds(now);
     return std::nullopt;
   }
-  Following following = {.state = Following::State::kDoesNot, .is_watched = true};
-  following.lasted = now - absl::Microseconds(published_at);
-  if (following.lasted < kTakeover) return std::nullopt;
-  following.why = absl::StrCat("no ", stage.name, " publishes, and those that run wait to take over");
-  following.next_step = absl::StrCat("Restart a gateway that hangs. If none does, see what http://",
-                                     reports.front().address, "/readyz?verbose says.");
-  return following;
+  const absl::Duration lasted = now - absl::Microseconds(published_at);
+  if (lasted < kTakeover) return std::nullopt;
+  return Trouble{Trouble::Kind::kFault, lasted, "no gateway publishes, and those that run wait to take over",
+                 absl::StrCat("Restart a gateway that hangs. If none does, see what http://", reports.front().address,
+                              "/readyz?verbose says.")};
 }
 
 Following DaybookWatch::Now(absl::Duration now) const {
-  Following following;
-  following.is_watched = !stages_.empty();
+  if (stages_.empty()) return {};
+  Following following = {.state = Following::State::kFollows, .is_watched = true};
+  // A stage can be behind because a later one has stopped, so all are asked. Among equals, the earliest counts.
+  std::optional<Trouble> root;
   for (const Stage& stage : stages_) {
     const std::vector<ProcessReport> reports = stage.watch->reports();
     if (reports.empty()) return {.is_watched = true};  // they are being asked for the first time
-    const auto ready = std::find_if(reports.begin(), reports.end(), [](const auto& one) { return one.ready; });
-    if (ready != reports.end()) {
-      if (stage.name == "gateway") {
-        if (std::optional<Following> wrong = AllWait(stage, reports, now)) return *std::move(wrong);
-      }
-      following.behind = BehindOf(ready->status);  // the last stage is the one that knows
-      if (following.IsLate()) {
-        following.next_step =
-            absl::StrCat("See at http://", ready->address, "/status?text which stage takes the time.");
-      }
+    std::optional<Trouble> trouble = Diagnose(stage.role, reports, now);
+    if (!trouble && stage.role.name == "gateway") trouble = AllWait(reports, now);
+    if (trouble) {
+      if (!root || trouble->kind < root->kind) root = std::move(trouble);
       continue;
     }
-    // One that answers says more than one that does not.
-    const auto answers = std::find_if(reports.begin(), reports.end(), [](const auto& one) { return one.answers; });
-    const ProcessReport& report = answers == reports.end() ? reports.front() : *answers;
-    following.state = Following::State::kDoesNot;
-    following.behind.reset();
-    const auto last = std::max_element(reports.begin(), reports.end(),
-                                       [](const auto& a, const auto& b) { return a.ready_at < b.ready_at; });
-    following.lasted = now - last->ready_at;
-    following.why = report.answers ? absl::StrCat("the ", stage.name, " is not ready (", CauseIn(report.why), ")")
-                                   : absl::StrCat("the ", stage.name, " does not answer");
-    following.next_step = NextStep(stage.program, report);
-    return following;
+    const auto ready = std::find_if(reports.begin(), reports.end(), [](const auto& one) { return one.ready; });
+    following.behind = BehindOf(ready->status);  // the last stage is the one that knows
+    if (following.IsLate()) {
+      following.next_step = absl::StrCat("See at http://", ready->address, "/status?text which stage takes the time.");
+    }
   }
-  if (!stages_.empty()) following.state = Following::State::kFollows;
-  return following;
+  if (!root) return following;
+  return {.state = Following::State::kDoesNot,
+          .is_watched = true,
+          .lasted = root->lasted,
+          .why = root->why,
+          .next_step = root->next_step};
 }
 
 }  // namespace beneficiary::switching

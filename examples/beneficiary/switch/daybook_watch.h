@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "beneficiary/switch/diagnosis.h"
 #include "beneficiary/switch/following.h"
 #include "daybook/app/process_watch.h"
 
@@ -40,22 +41,17 @@ class DaybookWatch {
  private:
   // Processes that do the same, in the order of a change's way.
   struct Stage {
-    std::string name;     // "gateway"
-    std::string program;  // "beneficiary-gateway"
+    Role role;
     std::unique_ptr<daybook::app::ProcessWatch> watch;
   };
 
-  // What is wrong if all processes of a stage that are ready have waited for long; nullopt: one works.
-  std::optional<Following> AllWait(const Stage& stage, const std::vector<daybook::app::ProcessReport>& reports,
-                                   absl::Duration now) const;
+  // What is wrong if all gateways that are ready have waited for long; nullopt: one works.
+  std::optional<Trouble> AllWait(const std::vector<daybook::app::ProcessReport>& reports, absl::Duration now) const;
 
   std::vector<Stage> stages_;  // constant after construction
   // When a gateway was last seen to publish, in microseconds of the monotonic clock; 0 = never.
   mutable std::atomic<std::int64_t> published_at_ = 0;
 };
-
-// What to do about a stage that is not ready, by its report.
-std::string NextStep(const std::string& program, const daybook::app::ProcessReport& report);
 
 // How old changes from BOS were at most when a query service showed them, in the last seconds, from its /status.
 // nullopt: none has come.

@@ -246,7 +246,7 @@ Recent Evidence::recent() const {
   if (state_.last_difference) recent.since_difference = since(*state_.last_difference);
   for (std::size_t side = 0; side < failing_.size(); ++side) {
     const std::optional<Failing>& failing = failing_[side];
-    if (!failing || failing->last == failing->first) continue;
+    if (!failing || failing->last == failing->first || since(failing->last) >= Recent::kSpan) continue;
     recent.failing_for[side] = absl::Microseconds(failing->last.micros() - failing->first.micros());
   }
   return recent;

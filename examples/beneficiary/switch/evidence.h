@@ -70,7 +70,8 @@ struct Recent {
   std::uint64_t equal_since = 0;    // comparisons that agreed since the last difference
   absl::Duration since_difference;  // if there was one
   // For how long a side has given no answer, or answered 500 and above: from the first such request to the last one.
-  // nullopt: its last answer was good, or only one request has failed since: that may be the request's fault. By Side.
+  // nullopt: its last answer was good, or only one request has failed since: that may be the request's fault. Also
+  // nullopt if the last failure is older than kSpan. By Side, and of reads only.
   std::array<std::optional<absl::Duration>, 2> failing_for;
 };
 

@@ -1,12 +1,27 @@
 #ifndef BENEFICIARY_SWITCH_FOLLOWING_H_
 #define BENEFICIARY_SWITCH_FOLLOWING_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
 #include "absl/time/time.h"
 
 namespace beneficiary::switching {
+
+// Why no process of a role is ready.
+struct Trouble {
+  // In the order in which they are taken for the root cause.
+  enum class Kind : std::uint8_t {
+    kFault,    // a known reason that needs an operator
+    kUnknown,  // a reason that the switch does not know
+    kDelay,    // it passes by itself
+  };
+  Kind kind = Kind::kFault;
+  absl::Duration lasted;
+  std::string why;        // "the gateway does not answer"
+  std::string next_step;  // whole sentences
+};
 
 // Whether Daybook follows BOS, as its processes say.
 struct Following {

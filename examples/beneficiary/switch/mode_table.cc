@@ -49,7 +49,7 @@ struct Names {
   const char* file;
   const char* lock;
   const char* change;   // in the log
-  const char* without;  // what counts if the file is deleted
+  const char* without;  // what counts without the file
 };
 
 const Names& NamesOf(ModesOf of) {
@@ -160,8 +160,9 @@ absl::StatusOr<std::unique_ptr<ModeTable>> ModeTable::Open(const std::string& di
     absl::StatusOr<Modes> read = internal::ModesFromJson(*text);
     if (!read.ok()) {
       const absl::Status named = daybook::Annotate(read.status(), impl->path);
-      return absl::Status(named.code(), absl::StrCat(named.message(), "; correct or delete it (without it, ",
-                                                     NamesOf(of).without, ")"));
+      return absl::Status(named.code(),
+                          absl::StrCat(named.message(), "; correct it, or move it aside and keep it (without it, ",
+                                       NamesOf(of).without, ")"));
     }
     modes = *std::move(read);
   } else if (of == ModesOf::kReads) {

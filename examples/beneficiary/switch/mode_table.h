@@ -1,6 +1,7 @@
 #ifndef BENEFICIARY_SWITCH_MODE_TABLE_H_
 #define BENEFICIARY_SWITCH_MODE_TABLE_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -39,6 +40,11 @@ struct Modes {
   Mode Of(std::string_view client) const {
     const auto found = for_clients.find(client);
     return found == for_clients.end() ? for_all : found->second;
+  }
+  // Whether the mode of any client chooses this side.
+  bool Chooses(Side side) const {
+    const auto chooses = [side](const auto& client) { return ChosenSide(client.second) == side; };
+    return ChosenSide(for_all) == side || std::any_of(for_clients.begin(), for_clients.end(), chooses);
   }
 };
 

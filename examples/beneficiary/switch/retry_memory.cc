@@ -34,6 +34,12 @@ std::string EntryOf(const std::array<std::uint8_t, 16>& key, Side side) {
   return absl::StrCat("\n", digits, side == Side::kBos ? "b" : "d");
 }
 
+absl::Status DamagedRetries(const std::string& path, std::size_t line) {
+  return absl::DataLossError(absl::StrCat(path, " is damaged in line ", line,
+                                          ": correct it, or move it aside and keep it. Without it, retries of earlier "
+                                          "writes go where their client's writes go, and may be executed twice"));
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<RetryMemory>> RetryMemory::Open(const std::string& directory,
@@ -61,18 +67,19 @@ absl::StatusOr<RetryMemory::Part> RetryMemory::Read(const std::string& path) con
   absl::string_view since = lines.front();
   const bool is_known = absl::ConsumePrefix(&since, kHead);
   const absl::StatusOr<daybook::Timestamp> time = daybook::ParseTimestamp(daybook::ToStd(since));
-  if (!is_known || !time.ok()) {
-    return absl::DataLossError(absl::StrCat(path,
-                                            " is damaged: delete it. Retries of earlier writes then go where "
-                                            "their client's writes go, and may be carried out twice"));
-  }
+  if (!is_known || !time.ok()) return DamagedRetries(path, 1);
   part.since = *time;
   for (std::size_t i = 1; i < lines.size(); ++i) {
     const absl::string_view line = lines[i];
-    if (line.size() != kKeyDigits + 1) continue;  // cut off before its write was sent
+    const std::size_t digits = std::min(line.find_first_not_of("0123456789abcdef"), line.size());
+    // A crash cuts a line off before its write is sent. After a power failure, zeros can follow the cut.
+    const bool is_cut_off = digits <= kKeyDigits && line.find_first_not_of('\0', digits) == line.npos;
+    if (is_cut_off) continue;
+    const bool is_whole = digits == kKeyDigits + 1 && (line[kKeyDigits] == 'b' || line[kKeyDigits] == 'd');
+    if (!is_whole || line.find_first_not_of('\0', digits) != line.npos) return DamagedRetries(path, i + 1);
     Key key = {};
     for (std::size_t at = 0; at < key.size(); ++at) std::from_chars(&line[2 * at], &line[2 * at + 2], key[at], 16);
-    part.sides.emplace(key, line.back() == 'b' ? Side::kBos : Side::kDaybook);
+    part.sides.emplace(key, line[kKeyDigits] == 'b' ? Side::kBos : Side::kDaybook);
   }
   return part;
 }

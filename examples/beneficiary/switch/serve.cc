@@ -8,9 +8,11 @@
 #include "beneficiary/switch/admin.h"
 #include "beneficiary/switch/daybook_watch.h"
 #include "beneficiary/switch/evidence.h"
+#include "beneficiary/switch/health_watch.h"
 #include "beneficiary/switch/mode_table.h"
 #include "beneficiary/switch/switch.h"
 #include "beneficiary/switch/switch_metrics.h"
+#include "beneficiary/switch/write_failures.h"
 #include "beneficiary/switch/writes.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
@@ -36,16 +38,10 @@ std::uint64_t MaskingKey() {
   return daybook::ReadBigEndian64(reinterpret_cast<const char*>(id.bytes().data()) + 8);
 }
 
-// Writes that a side has answered count for what is known of that side, too.
-Writes::OnAnswer CountingWrites(Evidence& evidence, observe::Metrics& metrics) {
-  const auto counter = [&metrics](Side side) {
-    return metrics.GetCounter("switch_writes_total", "Writes sent to a side, by side",
-                              {{"side", std::string(SideName(side))}});
-  };
-  std::array<observe::Counter, 2> counters = {counter(Side::kBos), counter(Side::kDaybook)};
-  return [&evidence, counters](Side side, bool is_good) mutable {
-    counters[static_cast<std::size_t>(side)].Increment();
-    evidence.AddAnswer(side, is_good);
+Writes::OnResult RecordingWrites(WriteFailures& failures, observe::Metrics& metrics) {
+  return [&failures, count = CountingWrites(metrics)](Side side, const WriteResult& result) {
+    count(side, result);
+    failures.Add(side, result);
   };
 }
 
@@ -89,14 +85,20 @@ absl::Status Serve(const Settings& settings, app::Host& host) {
   DaybookWatch& watch = host.Keep(std::move(watching));
   const auto following = [&watch] { return watch.Now(daybook::MonotonicNow()); };
   ExposeHealth(evidence, following, host.metrics());
+  WriteFailures& failures = host.Keep(std::make_unique<WriteFailures>(
+      std::array{WriteAddressOf(options, Side::kBos), WriteAddressOf(options, Side::kDaybook)}, Clock::System()));
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Writes> begun, Writes::Start(settings.data_dir, options, Clock::System(),
-                                                                        CountingWrites(evidence, host.metrics())));
+                                                                        RecordingWrites(failures, host.metrics())));
   Writes& writes = host.Keep(std::move(begun));
   host.AtStop([&writes] { writes.Stop(); });
   ExposeWrites(writes, host.metrics());
+  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<HealthWatch> health,
+                           HealthWatch::Start(settings.writers, {writes.modes(), failures, evidence, following}));
+  const auto write_health = [&kept = host.Keep(std::move(health))] { return kept.writes(); };
+  ExposeWriteHealth(write_health, host.metrics());
   DAYBOOK_ASSIGN_OR_RETURN(const http::Server* const edge, ServeClients(settings, parallel, writes, host));
   AddAdmin({modes, evidence, options, [&parallel] { return parallel.stats(); }, BENEFICIARY_VERSION,
-            settings.admin_host_names, following},
+            settings.admin_host_names, following, write_health},
            host.pages());
   writes.AddAdmin(settings.admin_host_names, host.pages());
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.admin_address));

@@ -58,6 +58,9 @@ DAYBOOK_FLAG(std::vector<std::string>, command_admin, "Health", {},
              "the same for the command service; empty = it does not ask");
 DAYBOOK_FLAG(std::vector<std::string>, query_admin, "Health", {},
              "the same for the query services; empty = it does not ask");
+DAYBOOK_FLAG(std::vector<std::string>, writer_admin, "Health", {},
+             "admin addresses of the processes behind daybook_write_address: the page then says whether they are ready "
+             "and whether BOS refuses their changes; empty = it does not ask");
 
 DAYBOOK_FLAG(std::vector<std::string>, compare_headers, "Comparison",
              (std::vector<std::string>{"Content-Type", "X-Total-Count", "X-Page", "X-Page-Size"}),
@@ -174,6 +177,7 @@ absl::StatusOr<Settings> ReadSettings() {
   if (!mode) return absl::InvalidArgumentError("--initial_mode must be bos, shadow, daybook-shadowed or daybook");
   settings.initial_mode = *mode;
   settings.processes = {FlagValue(FLAGS_gateway_admin), FlagValue(FLAGS_command_admin), FlagValue(FLAGS_query_admin)};
+  settings.writers = FlagValue(FLAGS_writer_admin);
   DAYBOOK_RETURN_IF_ERROR(ReadSides(settings.options));
   DAYBOOK_RETURN_IF_ERROR(ReadWrites(settings.options));
   DAYBOOK_RETURN_IF_ERROR(ReadComparer(settings.options));

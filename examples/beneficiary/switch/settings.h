@@ -29,6 +29,7 @@ struct Settings {
   Mode initial_mode = Mode::kBos;
   SwitchOptions options;
   DaybookProcesses processes;
+  std::vector<std::string> writers;  // admin addresses
 };
 
 // kInvalidArgument: a setting that makes no sense; the message names it.

@@ -95,14 +95,49 @@ std::string SilentText(const Recent& recent) {
   return text;
 }
 
+// Each of these texts is empty, or ends with a space.
+std::string FailingWritesText(const WriteHealth& writes) {
+  std::string text;
+  if (writes.writer) {
+    absl::StrAppend(&text, "Writes go to Daybook, but no writer has been ready for ", Words(writes.writer->lasted),
+                    ": ", writes.writer->why, ". ");
+  }
+  for (const Side side : {Side::kBos, Side::kDaybook}) {
+    const auto& failing = writes.failing[static_cast<std::size_t>(side)];
+    if (!failing) continue;
+    absl::StrAppend(&text, failing->failed, " of the last ", failing->writes, " writes to ",
+                    side == Side::kBos ? "BOS" : "Daybook", " failed (", failing->cause, "). ");
+  }
+  return text;
+}
+
+std::string BacklogText(const WriteHealth::Backlog& backlog) {
+  if (backlog.next_step.empty()) return "";
+  if (backlog.refused == 0) {
+    return absl::StrCat("Acknowledged changes have not reached BOS for ", Words(backlog.oldest), ". ");
+  }
+  return absl::StrCat("BOS has refused acknowledged changes of ", backlog.refused,
+                      backlog.refused == 1 ? " beneficiary. " : " beneficiaries. ");
+}
+
 // The cause before what follows from it: without BOS nothing else can be put right.
-std::string NextStepOf(const Recent& recent, const Following& following, bool differs) {
+std::string NextStepOf(const Recent& recent, const Following& following, const WriteHealth& writes, bool differs) {
   if (Fails(recent, Side::kBos))
     return "Check BOS and its PostgreSQL, whose disk may be full: BOS fails without Daybook, too.";
+  const auto& [at_bos, at_daybook] = writes.failing;
+  if (at_bos) return at_bos->next_step;
+  if (writes.writer && writes.writer->kind != Trouble::Kind::kDelay) return writes.writer->next_step;
+  if (at_daybook) return at_daybook->next_step;
   if (following.state == Following::State::kDoesNot) return following.next_step;
   if (Fails(recent, Side::kDaybook)) return "Check the query service and the network between it and this switch.";
+  if (!writes.backlog.next_step.empty()) return writes.backlog.next_step;
+  if (writes.writer) return writes.writer->next_step;
   if (following.IsLate()) return following.next_step;
   if (differs) return "Look at the latest differences below.";
+  if (writes.lacks_address) {
+    return "To see whether the writer is ready and whether BOS accepts its changes, start the switch with "
+           "--writer_admin.";
+  }
   if (!following.is_watched) {
     return "To see whether Daybook follows BOS, start the switch with --gateway_admin, --command_admin and "
            "--query_admin.";
@@ -110,30 +145,48 @@ std::string NextStepOf(const Recent& recent, const Following& following, bool di
   return "";
 }
 
+json::object WritesJson(const WriteHealth& writes) {
+  json::object failing;
+  for (const Side side : {Side::kBos, Side::kDaybook}) {
+    json::value& member = failing[JsonText(SideName(side))];
+    if (const auto& one = writes.failing[static_cast<std::size_t>(side)]) {
+      member = json::object{{"failed", one->failed}, {"of_last", one->writes}, {"cause", JsonText(one->cause)}};
+    }
+  }
+  return json::object{{"failing", failing},
+                      {"writer_down", writes.writer ? json::value(JsonText(writes.writer->why)) : json::value(nullptr)},
+                      {"refused", writes.backlog.refused},
+                      {"oldest_waiting_seconds", absl::ToDoubleSeconds(writes.backlog.oldest)}};
+}
+
 }  // namespace
 
-Summary Summarise(const Recent& recent, const Following& following, Mode mode) {
+Summary Summarise(const Recent& recent, const Following& following, const WriteHealth& writes, Mode mode) {
   const bool differs = Compared(recent) > 0 && !AgreesNow(recent);
   const bool lags = following.state == Following::State::kDoesNot || following.IsLate();
   const std::string silent = SilentText(recent);
+  const std::string failing = FailingWritesText(writes);
+  const std::string backlog = BacklogText(writes.backlog);
   Summary summary;
   summary.agreement = AgreementText(recent, mode);
   summary.following = FollowingText(following);
-  summary.next_step = NextStepOf(recent, following, differs);
+  summary.next_step = NextStepOf(recent, following, writes, differs);
   const bool is_proven = following.state == Following::State::kFollows && (AgreesNow(recent) || !Compares(mode));
-  if (lags || differs || !silent.empty()) {
+  if (lags || differs || !silent.empty() || !failing.empty() || !backlog.empty()) {
     summary.state = Summary::State::kBad;
-  } else if (is_proven) {
+  } else if (is_proven && writes.is_known) {
     summary.state = Summary::State::kGood;
   }
   // What is wrong comes first.
-  summary.text = lags ? absl::StrCat(summary.following, " ", summary.agreement)
-                      : absl::StrCat(summary.agreement, summary.following.empty() ? "" : " ", summary.following);
+  summary.text =
+      lags ? absl::StrCat(failing, summary.following, " ", backlog, summary.agreement)
+           : absl::StrCat(failing, backlog, summary.agreement, summary.following.empty() ? "" : " ", summary.following);
   absl::StrAppend(&summary.text, silent, summary.next_step.empty() ? "" : " Do: ", summary.next_step);
   return summary;
 }
 
-std::string ToJson(const Summary& summary, const Recent& recent, const Following& following) {
+std::string ToJson(const Summary& summary, const Recent& recent, const Following& following,
+                   const WriteHealth& writes) {
   json::value follows = nullptr;
   if (following.state != Following::State::kUnknown) follows = following.state == Following::State::kFollows;
   json::value agree = nullptr;
@@ -154,6 +207,7 @@ std::string ToJson(const Summary& summary, const Recent& recent, const Following
         {"behind_seconds", Seconds(following.behind)},
         {"not_for_seconds", does_not ? json::value(absl::ToDoubleSeconds(following.lasted)) : json::value(nullptr)},
         {"why", does_not ? json::value(JsonText(following.why)) : json::value(nullptr)}}},
+      {"writes", WritesJson(writes)},
       {"failing_seconds", {{"bos", Seconds(recent.failing_for[0])}, {"daybook", Seconds(recent.failing_for[1])}}}});
 }
 

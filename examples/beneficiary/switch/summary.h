@@ -6,10 +6,12 @@
 #include "beneficiary/switch/evidence.h"
 #include "beneficiary/switch/following.h"
 #include "beneficiary/switch/mode.h"
+#include "beneficiary/switch/write_health.h"
 
 namespace beneficiary::switching {
 
-// What an operator wants to know first: do both sides agree now, does Daybook follow BOS, and what is to be done?
+// What an operator wants to know first: do writes work, do both sides agree now, does Daybook follow BOS, and what is
+// to be done?
 struct Summary {
   enum class State {
     kGood,
@@ -24,10 +26,10 @@ struct Summary {
 };
 
 // `recent` covers the last 5 minutes; `mode` is the one for all clients.
-Summary Summarise(const Recent& recent, const Following& following, Mode mode);
+Summary Summarise(const Recent& recent, const Following& following, const WriteHealth& writes, Mode mode);
 
 // The document of GET /status; docs/reference/switch.md describes it.
-std::string ToJson(const Summary& summary, const Recent& recent, const Following& following);
+std::string ToJson(const Summary& summary, const Recent& recent, const Following& following, const WriteHealth& writes);
 
 }  // namespace beneficiary::switching
 

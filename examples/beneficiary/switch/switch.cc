@@ -19,6 +19,7 @@ namespace beneficiary::switching {
 namespace http = daybook::http;
 using Answer = absl::StatusOr<http::ClientResponse>;
 using daybook::ToAbsl;
+using internal::CauseOf;
 using internal::Failed;
 
 namespace {
@@ -28,12 +29,6 @@ FallbackReason ReasonOf(const Answer& answer) {
   if (absl::IsDeadlineExceeded(answer.status())) return FallbackReason::kTimeout;
   if (absl::IsResourceExhausted(answer.status())) return FallbackReason::kBusy;
   return FallbackReason::kError;
-}
-
-// Of a side that has failed, for the log.
-std::string CauseOf(const Answer& answer) {
-  return answer.ok() ? absl::StrCat("it answered ", http::ToInt(answer->status))
-                     : std::string(answer.status().message());
 }
 
 std::string ClientOf(const http::Request& request) {

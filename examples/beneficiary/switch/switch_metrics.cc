@@ -136,4 +136,35 @@ void ExposeHealth(const Evidence& evidence, const std::function<Following()>& fo
                       });
 }
 
+Writes::OnResult CountingWrites(observe::Metrics& metrics) {
+  std::vector<observe::Counter> writes;
+  std::vector<observe::Counter> failures;
+  for (const Side side : {Side::kBos, Side::kDaybook}) {
+    const observe::Labels labels = {{"side", std::string(SideName(side))}};
+    writes.push_back(metrics.GetCounter("switch_writes_total", "Writes, by side", labels));
+    failures.push_back(metrics.GetCounter("switch_write_failures_total",
+                                          "Writes that got no response, or a status of 500 or above, by side", labels));
+  }
+  return [writes, failures](Side side, const WriteResult& result) mutable {
+    writes[static_cast<std::size_t>(side)].Increment();
+    if (result.kind == WriteResult::Kind::kFailed) failures[static_cast<std::size_t>(side)].Increment();
+  };
+}
+
+void ExposeWriteHealth(const std::function<WriteHealth()>& writes, observe::Metrics& metrics) {
+  for (const Side side : {Side::kBos, Side::kDaybook}) {
+    metrics.AddCallback("switch_writes_failing", "1 while the writes to a side fail",
+                        {{"side", std::string(SideName(side))}},
+                        [writes, side] { return writes().failing[static_cast<std::size_t>(side)] ? 1.0 : 0.0; });
+  }
+  metrics.AddCallback("switch_writer_down", "1 while writes go to Daybook and no writer is ready; NaN: not known", {},
+                      [writes] {
+                        const WriteHealth health = writes();
+                        if (!health.is_known) return std::nan("");
+                        return health.writer ? 1.0 : 0.0;
+                      });
+  metrics.AddCallback("switch_writes_refused", "Beneficiaries with acknowledged changes that BOS has refused", {},
+                      [writes] { return static_cast<double>(writes().backlog.refused); });
+}
+
 }  // namespace beneficiary::switching

@@ -7,6 +7,7 @@
 #include "beneficiary/switch/following.h"
 #include "beneficiary/switch/mode_table.h"
 #include "beneficiary/switch/switch.h"
+#include "beneficiary/switch/write_health.h"
 #include "beneficiary/switch/writes.h"
 #include "daybook/observe/metrics.h"
 
@@ -25,6 +26,12 @@ void ExposeWrites(const Writes& writes, daybook::observe::Metrics& metrics);
 // the metrics.
 void ExposeHealth(const Evidence& evidence, const std::function<Following()>& following,
                   daybook::observe::Metrics& metrics);
+
+// Counts writes and their failures. The metrics outlive the function.
+Writes::OnResult CountingWrites(daybook::observe::Metrics& metrics);
+
+// Shows whether writes work. What `writes` refers to outlives the metrics.
+void ExposeWriteHealth(const std::function<WriteHealth()>& writes, daybook::observe::Metrics& metrics);
 
 }  // namespace beneficiary::switching
 

@@ -86,6 +86,18 @@ std::optional<std::string> WrittenBy(const Write& write, const Answer& answer) {
   return answer.ok() ? TextMember(answer->body, "beneficiary_id") : "";
 }
 
+WriteResult ResultOf(const Answer& answer) {
+  if (internal::Failed(answer)) return {WriteResult::Kind::kFailed, internal::CauseOf(answer)};
+  return {http::ToInt(answer->status) >= 400 ? WriteResult::Kind::kRejected : WriteResult::Kind::kSucceeded};
+}
+
+// The switch looks up in its own name: if a side refuses it, that is not the caller's mistake, as a malformed id is.
+bool HasLookUpFailed(const Answer& answer) {
+  if (internal::Failed(answer)) return true;
+  const int status = http::ToInt(answer->status);
+  return status == 401 || status == 403 || status == 429;
+}
+
 }  // namespace
 
 struct WriteSwitch::Impl {
@@ -177,6 +189,10 @@ void WriteSwitch::Impl::OnFound(const SharedWrite& write, Side asked, const Answ
     write->not_found = *answer;
     return Route(write);
   }
+  if (!write->reads() && HasLookUpFailed(answer) && parts.on_result) {
+    parts.on_result(asked, {WriteResult::Kind::kFailed,
+                            absl::StrCat("looking up the beneficiary's client: ", internal::CauseOf(answer))});
+  }
   write->responder.Send(TryAgain("Neither side could say whose beneficiary this is. Try again."));
 }
 
@@ -191,7 +207,7 @@ void WriteSwitch::Impl::Send(const SharedWrite& write, Side side) {
 void WriteSwitch::Impl::OnAnswer(const SharedWrite& write, Side side, Answer answer) {
   if (!write->reads()) {
     parts.gate.Leave(write->client, WrittenBy(*write, answer));
-    if (parts.on_answer) parts.on_answer(side, !internal::Failed(answer));
+    if (parts.on_result) parts.on_result(side, ResultOf(answer));
   }
   if (!answer.ok()) return write->responder.Send(internal::NobodyAnswered(answer.status()));
   http::Response response = internal::PassedOn(*std::move(answer));

@@ -10,6 +10,7 @@
 #include "beneficiary/switch/retry_memory.h"
 #include "beneficiary/switch/switch.h"
 #include "beneficiary/switch/two_sides.h"
+#include "beneficiary/switch/write_failures.h"
 #include "beneficiary/switch/write_gate.h"
 #include "daybook/base/clock.h"
 #include "daybook/http/client.h"
@@ -38,7 +39,7 @@ class WriteSwitch {
     WriteGate& gate;
     RetryMemory& retries;
     TwoSides& sides;
-    std::function<void(Side, bool is_good)> on_answer = {};  // to a write; may be empty
+    std::function<void(Side, const WriteResult&)> on_result = {};  // of a write; may be empty
   };
 
   // kInvalidArgument: an address or an option.

@@ -8,14 +8,14 @@
 namespace beneficiary::switching {
 
 absl::StatusOr<std::unique_ptr<Writes>> Writes::Start(const std::string& data_dir, const SwitchOptions& options,
-                                                      const daybook::Clock& clock, OnAnswer on_answer) {
+                                                      const daybook::Clock& clock, OnResult on_result) {
   std::unique_ptr<Writes> writes(new Writes());
   DAYBOOK_ASSIGN_OR_RETURN(writes->modes_, ModeTable::Open(data_dir, Mode::kBos, clock, ModesOf::kWrites));
   DAYBOOK_ASSIGN_OR_RETURN(writes->retries_, RetryMemory::Open(data_dir, clock));
   DAYBOOK_ASSIGN_OR_RETURN(writes->sides_, TwoSides::Start(options, clock));
   DAYBOOK_ASSIGN_OR_RETURN(
       writes->switch_, WriteSwitch::Start(options, {*writes->modes_, writes->gate_, *writes->retries_, *writes->sides_,
-                                                    std::move(on_answer)}));
+                                                    std::move(on_result)}));
   writes->mover_ = std::make_unique<Mover>(options, *writes->modes_, writes->gate_, *writes->sides_, clock);
   return writes;
 }

@@ -28,11 +28,11 @@ namespace beneficiary::switching {
 // Thread safety: Start, Stop and Add… from one thread; everything else from any thread.
 class Writes {
  public:
-  using OnAnswer = std::function<void(Side, bool is_good)>;
+  using OnResult = std::function<void(Side, const WriteResult&)>;
 
   // Errors: those of ModeTable::Open, RetryMemory::Open and of the options. `clock` outlives it.
   static absl::StatusOr<std::unique_ptr<Writes>> Start(const std::string& data_dir, const SwitchOptions& options,
-                                                       const daybook::Clock& clock, OnAnswer on_answer = {});
+                                                       const daybook::Clock& clock, OnResult on_result = {});
   // As Stop.
   ~Writes();
 

@@ -26,6 +26,7 @@ struct ProcessWatch::Impl {
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu);
 
   absl::Duration interval;
+  std::string status_path;
   std::vector<Other> others;
   mutable absl::Mutex mu;
   bool stopping ABSL_GUARDED_BY(mu) = false;
@@ -46,7 +47,7 @@ absl::StatusOr<http::ClientResponse> Ask(http::Client& client, std::string targe
   return answer;
 }
 
-ProcessReport ReportOf(const std::string& address, http::Client& client) {
+ProcessReport ReportOf(const std::string& address, http::Client& client, const std::string& status_path) {
   ProcessReport report;
   report.address = address;
   const absl::StatusOr<http::ClientResponse> readyz = Ask(client, "/readyz");
@@ -60,7 +61,7 @@ ProcessReport ReportOf(const std::string& address, http::Client& client) {
     const absl::string_view told = absl::StripAsciiWhitespace(readyz->body);
     report.why = std::string(absl::StripPrefix(told, "not ready: "));
   }
-  const absl::StatusOr<http::ClientResponse> status = Ask(client, "/status");
+  const absl::StatusOr<http::ClientResponse> status = Ask(client, status_path);
   if (status.ok() && status->status == http::StatusCode::kOk) report.status = status->body;
   return report;
 }
@@ -72,7 +73,7 @@ void ProcessWatch::Impl::Run(const std::stop_token& stop) {
     std::vector<ProcessReport> now;
     now.reserve(others.size());
     for (Other& other : others) {
-      now.push_back(ReportOf(other.address, *other.client));
+      now.push_back(ReportOf(other.address, *other.client, status_path));
       if (now.back().ready) other.ready_at = MonotonicNow();
       now.back().ready_at = other.ready_at;
     }
@@ -86,6 +87,7 @@ void ProcessWatch::Impl::Run(const std::stop_token& stop) {
 absl::StatusOr<std::unique_ptr<ProcessWatch>> ProcessWatch::Start(ProcessWatchOptions options) {
   auto impl = std::make_unique<Impl>();
   impl->interval = options.interval;
+  impl->status_path = options.status_path;
   for (const std::string& address : options.addresses) {
     http::ClientOptions client;
     client.address = address;

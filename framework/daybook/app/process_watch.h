@@ -24,6 +24,7 @@ struct ProcessWatchOptions {
   std::vector<std::string> addresses;          // "host:port", of admin addresses
   absl::Duration interval = absl::Seconds(1);  // of asking
   absl::Duration patience = absl::Seconds(2);  // with one that does not answer
+  std::string status_path = "/status";         // the page that ProcessReport::status holds
 };
 
 // Asks other processes of a service again and again, on a thread of its own, whether they are ready.

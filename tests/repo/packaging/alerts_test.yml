@@ -88,3 +88,68 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="ChangesArriveLate", alertstate="firing", severity="page"}'
             value: 1
+
+  - name: a writer that is killed and comes back
+    interval: 15s
+    input_series:
+      - series: 'switch_writer_down'
+        values: '0x8 1x15 0x60'
+      - series: 'switch_writes_failing{side="daybook"}'
+        values: '0x8 1x15 0x60'
+      - series: 'switch_write_failures_total{side="daybook"}'
+        values: '0x8 1+1x15 16x60'
+    promql_expr_test:
+      - expr: count by (alertname, side) (ALERTS{alertname!="NobodyPublishes", alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="WriterDown"}', value: 1}
+          - {labels: '{alertname="WritesFail", side="daybook"}', value: 1}
+      - expr: count(ALERTS{alertname!="NobodyPublishes"})
+        eval_time: 15m
+        exp_samples: []
+
+  - name: many writes fail between two scrapes at one side, and a single one at the other
+    interval: 15s
+    input_series:
+      - series: 'switch_write_failures_total{side="bos"}'
+        values: '0x8 100x20'
+      - series: 'switch_write_failures_total{side="daybook"}'
+        values: '0x8 1x20'
+    promql_expr_test:
+      - expr: count by (alertname, side) (ALERTS{alertname!="NobodyPublishes", alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="WritesFail", side="bos"}', value: 1}
+
+  - name: a refusal of BOS makes one alert, whether or not the writer is scraped
+    interval: 15s
+    input_series:
+      - series: 'switch_writes_refused{job="beneficiary-switch"}'
+        values: '1x20'
+      - series: 'write_back_refused{job="beneficiary"}'
+        values: '1x8 stale'
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="BosRefusesChanges"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{job="beneficiary"}', value: 1}
+      - expr: count by (job) (ALERTS{alertname="BosRefusesChanges"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{job="beneficiary-switch"}', value: 1}
+
+  - name: a stopped publisher is named, and not its backlog
+    interval: 15s
+    input_series:
+      - series: 'health_check{check="events", instance="stopped:1"}'
+        values: '0x20'
+      - series: 'health_check{check="follows", instance="stopped:1"}'
+        values: '0x20'
+      - series: 'health_check{check="follows", instance="slow:1"}'
+        values: '0x20'
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertname!="NobodyPublishes", alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="PublisherStopped", instance="stopped:1"}', value: 1}
+          - {labels: '{alertname="DoesNotFollow", instance="slow:1"}', value: 1}

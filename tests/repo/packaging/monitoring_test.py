@@ -14,7 +14,7 @@ from tests import ROOT
 FOLDER = ROOT / "packaging" / "monitoring"
 PAGE = ROOT / "docs" / "how-to" / "monitor.md"
 TROUBLESHOOT = ROOT / "docs" / "how-to" / "troubleshoot.md"
-REMEDIES = ROOT / "examples" / "beneficiary" / "switch" / "daybook_watch.cc"
+REMEDIES = ROOT / "examples" / "beneficiary" / "switch" / "diagnosis.cc"
 METRIC = re.compile(r"\b[a-z]+(?:_[a-z0-9]+)+\b")
 # Words of PromQL, labels, and what Prometheus adds.
 NO_METRIC = {"histogram_quantile", "answered_by"}

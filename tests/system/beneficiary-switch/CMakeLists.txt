@@ -6,6 +6,9 @@ if(TARGET beneficiary-switch)
   add_test(NAME SwitchProcessTest.RealSidesPassThroughByteForByte
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/real_sides_test.py
                    $<TARGET_FILE:beneficiary-switch> $<TARGET_FILE:beneficiary>)
+  add_test(NAME SwitchProcessTest.TellsWhenWritesFail
+           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/write_health_test.py
+                   $<TARGET_FILE:beneficiary-switch> $<TARGET_FILE:beneficiary>)
   add_test(NAME SwitchProcessTest.SpeaksTlsToItsSidesAndToNoStranger
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tls_test.py $<TARGET_FILE:beneficiary-switch>)
   add_test(NAME SwitchPageTest.LoadsShowsTheNumbersAndFlips
@@ -13,6 +16,7 @@ if(TARGET beneficiary-switch)
                    ${CMAKE_CURRENT_BINARY_DIR}/screenshots)
   set_tests_properties(SwitchProcessTest.ModesFallbackComparisonAndEnd
                        SwitchProcessTest.RealSidesPassThroughByteForByte
+                       SwitchProcessTest.TellsWhenWritesFail
                        SwitchProcessTest.SpeaksTlsToItsSidesAndToNoStranger PROPERTIES TIMEOUT 600 LABELS system)
   set_tests_properties(SwitchPageTest.LoadsShowsTheNumbersAndFlips PROPERTIES TIMEOUT 600 LABELS browser COST 400)
 endif()

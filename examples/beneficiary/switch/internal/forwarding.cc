@@ -56,6 +56,11 @@ bool Failed(const absl::StatusOr<http::ClientResponse>& answer) {
   return !answer.ok() || http::ToInt(answer->status) >= 500;
 }
 
+std::string CauseOf(const absl::StatusOr<http::ClientResponse>& answer) {
+  return answer.ok() ? absl::StrCat("it answered ", http::ToInt(answer->status))
+                     : std::string(answer.status().message());
+}
+
 http::Response PassedOn(http::ClientResponse answer) {
   http::Response response(answer.status);
   const std::string connection(answer.Header("Connection").value_or(""));

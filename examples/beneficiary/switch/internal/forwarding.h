@@ -1,6 +1,8 @@
 #ifndef BENEFICIARY_SWITCH_INTERNAL_FORWARDING_H_
 #define BENEFICIARY_SWITCH_INTERNAL_FORWARDING_H_
 
+#include <string>
+
 #include "absl/status/statusor.h"
 #include "daybook/http/client.h"
 #include "daybook/http/request.h"
@@ -18,6 +20,8 @@ void DropConditions(daybook::http::ClientRequest& request);
 
 // Whether a side gave no complete answer, or one of 500 and above.
 bool Failed(const absl::StatusOr<daybook::http::ClientResponse>& answer);
+// Why it has failed, for the log.
+std::string CauseOf(const absl::StatusOr<daybook::http::ClientResponse>& answer);
 
 // The side's answer as the caller gets it: status, end-to-end headers and body.
 daybook::http::Response PassedOn(daybook::http::ClientResponse answer);

@@ -115,11 +115,19 @@ TEST(DaybookWatchTest, AnOldChangeOrNoStatusSaysNothing) {
   }
 }
 
-TEST(DaybookWatchTest, TheNextStepIsAboutTheCause) {
-  daybook::app::ProcessReport report;
-  report.answers = true;
-  report.why = "follows: CONNECTOR_SILENT: no sign of life; gateway: BROKERS_AWAY: no broker has answered";
-  EXPECT_THAT(NextStep("beneficiary-gateway", report), HasSubstr("Check the Kafka brokers"));
+TEST(DaybookWatchTest, AStageThatHasStoppedCountsBeforeOneThatIsBehind) {
+  Process gateway;
+  Process command;
+  Process query;
+  gateway.Set(absl::UnavailableError("FALLEN_BEHIND: 9 records wait"));
+  command.Set(absl::UnavailableError("NO_ROUTE: publishing stops here"));
+  query.Set(absl::UnavailableError("EVENT_OVERTAKEN: an event is missing"));
+  auto watch = DaybookWatch::Start({{gateway.address()}, {command.address()}, {query.address()}});
+  ASSERT_TRUE(watch.ok()) << watch.status();
+  const auto now = [&] { return (*watch)->Now(MonotonicNow()); };
+  ASSERT_TRUE(Eventually([&] { return now().state == WatchState::kDoesNot; }));
+  EXPECT_EQ(now().why, "the command service is not ready (follows: NO_ROUTE: publishing stops here)");
+  EXPECT_THAT(now().next_step, HasSubstr(command.address()));
 }
 
 }  // namespace

@@ -81,5 +81,23 @@ TEST_F(RetryMemoryTest, AnotherFileIsNamedAndNotOverwritten) {
   EXPECT_NE(opened.status().message().find(file()), absl::string_view::npos) << opened.status();
 }
 
+TEST_F(RetryMemoryTest, ADamagedLineIsNamed) {
+  const std::string key(32, 'a');
+  for (const std::string& line : {"g" + key, key.substr(1) + " b", key + "e", key + "bb", std::string("01x")}) {
+    std::ofstream(file(), std::ios::trunc) << "retries 1 2023-11-14T22:13:20.000000Z\n" << key << "b\n" << line;
+    const absl::Status opened = RetryMemory::Open(directory_.path(), clock_).status();
+    EXPECT_EQ(opened.code(), absl::StatusCode::kDataLoss) << line;
+    EXPECT_NE(opened.message().find(file() + " is damaged in line 3"), absl::string_view::npos) << opened;
+  }
+}
+
+TEST_F(RetryMemoryTest, ZerosThatAPowerFailureLeavesAreNoDamage) {
+  memory_->SideOf("a", Side::kBos);
+  memory_.reset();
+  std::ofstream(file(), std::ios::app) << std::string(40, '\0') << "\n0123" << std::string(40, '\0');
+  Open();
+  EXPECT_EQ(Ask("a"), Side::kBos);
+}
+
 }  // namespace
 }  // namespace beneficiary::switching

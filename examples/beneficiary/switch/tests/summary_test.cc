@@ -15,10 +15,11 @@ class SummaryTest : public ::testing::Test {
  protected:
   void Find(Verdict verdict, std::uint64_t weight) { evidence_.AddFinding({.verdict = verdict, .weight = weight}); }
   Summary Now(const Following& following, Mode mode = Mode::kShadow) const {
-    return Summarise(evidence_.recent(), following, mode);
+    return Summarise(evidence_.recent(), following, writes_, mode);
   }
 
   const Following good_ = {.state = Following::State::kFollows, .is_watched = true, .behind = absl::Milliseconds(100)};
+  WriteHealth writes_;
   daybook::testing::FakeClock clock_;
   Evidence evidence_{clock_};
 };
@@ -43,7 +44,7 @@ TEST_F(SummaryTest, WhatIsWrongComesFirstWithTheNextStep) {
             "Daybook has not followed BOS for 50 s: the gateway does not answer. Equal in the last 5 minutes (3 of 3). "
             "Do: Start it.");
   EXPECT_EQ(now.state, State::kBad);
-  EXPECT_THAT(ToJson(now, evidence_.recent(), bad),
+  EXPECT_THAT(ToJson(now, evidence_.recent(), bad, writes_),
               HasSubstr(R"("follows":false,"behind_seconds":null,"not_for_seconds":5E1,"why":"the gateway does not)"));
 }
 
@@ -98,6 +99,48 @@ TEST_F(SummaryTest, OneRequestThatFailsIsNoSideThatDoesNotAnswer) {
   evidence_.AddAnswer(Side::kDaybook, false);
   clock_.Advance(absl::Minutes(2));  // and nobody asks again
   EXPECT_EQ(Now(good_).state, State::kGood) << Now(good_).text;
+}
+
+TEST_F(SummaryTest, FailuresThatNobodyHasSeenForMinutesAreOver) {
+  for (int i = 0; i < 2; ++i) {
+    clock_.Advance(absl::Seconds(1));
+    evidence_.AddAnswer(Side::kBos, false);
+  }
+  EXPECT_EQ(Now(good_, Mode::kDaybook).state, State::kBad);
+  clock_.Advance(Recent::kSpan);
+  EXPECT_EQ(Now(good_, Mode::kDaybook).state, State::kGood);
+}
+
+TEST_F(SummaryTest, FailingWritesComeFirstAndTheWriterExplainsThem) {
+  Find(Verdict::kEqual, 3);
+  writes_.failing[1] = WriteFailures::Failing{2, 5, "it answered 503", "Check it."};
+  EXPECT_EQ(Now(good_).text,
+            "2 of the last 5 writes to Daybook failed (it answered 503). Equal in the last 5 minutes (3 of 3). "
+            "Daybook follows BOS, 0.1 s behind. Do: Check it.");
+  EXPECT_EQ(Now(good_).state, State::kBad);
+  writes_.writer = Trouble{Trouble::Kind::kFault, absl::Seconds(12), "the writer does not answer", "Start it."};
+  EXPECT_THAT(Now(good_).text, ::testing::StartsWith("Writes go to Daybook, but no writer has been ready for 12 s: the "
+                                                     "writer does not answer. 2 of the last 5"));
+  EXPECT_EQ(Now(good_).next_step, "Start it.");
+}
+
+TEST_F(SummaryTest, AWriterThatIsBehindDoesNotHideAStoppedProcess) {
+  writes_.writer = Trouble{Trouble::Kind::kDelay, absl::Seconds(12), "the writer is not ready", "Wait."};
+  EXPECT_EQ(Now(good_).next_step, "Wait.");
+  EXPECT_EQ(Now({.state = Following::State::kDoesNot, .is_watched = true, .next_step = "Start it."}).next_step,
+            "Start it.");
+}
+
+TEST_F(SummaryTest, ChangesThatBosLacksAreBad) {
+  writes_.backlog = {0, absl::Minutes(6), "Check BOS."};
+  EXPECT_THAT(Now(good_).text, ::testing::StartsWith("Acknowledged changes have not reached BOS for 6 minutes. "));
+  EXPECT_EQ(Now(good_, Mode::kDaybook).state, State::kBad);
+}
+
+TEST_F(SummaryTest, WithoutTheWritersAddressItClaimsNothing) {
+  writes_ = {.lacks_address = true, .is_known = false};
+  EXPECT_EQ(Now(good_, Mode::kDaybook).state, State::kUnknown);
+  EXPECT_THAT(Now(good_).next_step, HasSubstr("--writer_admin"));
 }
 
 }  // namespace

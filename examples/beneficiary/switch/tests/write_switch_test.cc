@@ -105,5 +105,15 @@ TEST_F(WriteSwitchTest, AWriteIsNeverTriedOnTheOtherSide) {
   EXPECT_THAT(bos_.written(), IsEmpty());
 }
 
+TEST_F(WriteSwitchTest, AWriteWhoseClientCannotBeLookedUpHasFailed) {
+  daybook_.Stop();
+  ASSERT_EQ(Move(kAna, "daybook", R"(["*"])").status, 200);
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(Send("GET", "/beneficiaries/3f0e6c1a").status, 503);
+  EXPECT_FALSE(failures_.Of(Side::kDaybook)) << "these are reads";
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(Rename("3f0e6c1a").status, 503);
+  EXPECT_TRUE(failures_.Of(Side::kDaybook));
+  EXPECT_FALSE(failures_.Of(Side::kBos));
+}
+
 }  // namespace
 }  // namespace beneficiary::switching

@@ -56,7 +56,8 @@ class WritesTest : public ::testing::Test {
   }
   void Start() {
     End();
-    auto started = Writes::Start(directory_.path(), options_, daybook::Clock::System());
+    auto started = Writes::Start(directory_.path(), options_, daybook::Clock::System(),
+                                 [this](Side side, const WriteResult& result) { failures_.Add(side, result); });
     ASSERT_TRUE(started.ok()) << started.status();
     writes_ = *std::move(started);
     daybook::http::Router router;
@@ -112,6 +113,7 @@ class WritesTest : public ::testing::Test {
   FakeSide bos_;
   FakeSide daybook_;
   SwitchOptions options_;
+  WriteFailures failures_{{"bos", "daybook"}, daybook::Clock::System()};
   std::unique_ptr<Writes> writes_;
   std::unique_ptr<daybook::http::Server> edge_;
   std::vector<std::jthread> threads_;

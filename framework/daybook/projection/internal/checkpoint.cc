@@ -36,7 +36,7 @@ absl::StatusOr<Checkpoint> DecodeCheckpoint(std::string_view bytes) {
   if (format < kWithoutCursor || format > kWithPieces) {
     return absl::FailedPreconditionError(
         absl::StrCat("the checkpoint is of format ", static_cast<int>(format), ", this program knows 1 to 4",
-                     ": a newer program wrote it. Start that one, or build the read model again"));
+                     ": a newer program wrote it. Start that one, or build the read models again. ", kRebuildAdvice));
   }
   if (bytes.size() < kFixedSize) return absl::DataLossError("the checkpoint is cut");
   Checkpoint out;

@@ -11,6 +11,11 @@
 
 namespace daybook::projection::internal {
 
+// Ends the message about a read model that cannot be used. Nobody has checked that its source still has all events.
+inline constexpr char kRebuildAdvice[] =
+    "Stop the service, and move the folder of the read models aside. The next start builds them again. Keep the old "
+    "folder: it may hold changes that the log or the topics have lost";
+
 // How far a projection's table has come; committed with its rows.
 struct Checkpoint {
   Position position;         // 0 = nothing folded yet

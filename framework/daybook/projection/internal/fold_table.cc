@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/projection/internal/checkpoint.h"
 #include "daybook/projection/internal/keys.h"
 
 namespace daybook::projection::internal {
@@ -57,10 +58,9 @@ absl::StatusOr<FoldTable::Entry*> FoldTable::Advance(const store::EventView& eve
   }
   Entry& entry = *found->second;
   if (entry.revision.Next() != event.revision) {
-    return absl::DataLossError(absl::StrCat("the kept state of stream ", ToAbsl(event.stream), " is at revision ",
-                                            entry.revision.value(), ", so revision ", event.revision.value(),
-                                            " is not its next event. The read model was built from another log. Delete "
-                                            "the read models to build them again"));
+    return absl::DataLossError(absl::StrCat(
+        "the kept state of stream ", ToAbsl(event.stream), " is at revision ", entry.revision.value(), ", so revision ",
+        event.revision.value(), " is not its next event. The read model was built from another log. ", kRebuildAdvice));
   }
   entry.revision = event.revision;
   if (!entry.dirty) {

@@ -7,6 +7,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
+#include "daybook/projection/internal/checkpoint.h"
 #include "daybook/projection/internal/keys.h"
 
 namespace daybook::projection::internal {
@@ -113,8 +114,8 @@ absl::Status LargeValues::Load(std::uint64_t expected) {
   Forget();
   DAYBOOK_RETURN_IF_ERROR(FindKeys());
   if (keys_.size() == expected) return absl::OkStatus();
-  return absl::DataLossError(absl::StrCat(keys_.size(), " large values are there instead of ", expected,
-                                          ". Delete the read models to build them again"));
+  return absl::DataLossError(
+      absl::StrCat(keys_.size(), " large values are there instead of ", expected, ". ", kRebuildAdvice));
 }
 
 absl::Status LargeValues::Put(std::string key, std::string value, store::WriteBatch& batch) {

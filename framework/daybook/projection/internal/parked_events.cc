@@ -8,6 +8,7 @@
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/core/stream_id.h"
+#include "daybook/projection/internal/checkpoint.h"
 #include "daybook/projection/internal/keys.h"
 #include "daybook/projection/internal/packed_position.h"
 #include "daybook/projection/parked_messages.h"
@@ -57,8 +58,7 @@ std::optional<Timestamp> RecordedAt(std::string_view envelope) {
 }
 
 absl::Status DamagedParking(std::string_view what) {
-  return absl::DataLossError(
-      absl::StrCat("the parked events are damaged (", ToAbsl(what), "). Delete the read models to build them again"));
+  return absl::DataLossError(absl::StrCat("the parked events are damaged (", ToAbsl(what), "). ", kRebuildAdvice));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/projection/internal/checkpoint.h"
 #include "daybook/projection/internal/keys.h"
 
 namespace daybook::projection::internal {
@@ -16,8 +17,7 @@ namespace {
 constexpr std::size_t kPieceBytesMin = 2 * 1024;
 
 absl::Status DamagedPieces(std::string_view what) {
-  return absl::DataLossError(
-      absl::StrCat("a large value is damaged (", ToAbsl(what), "). Delete the read models to build them again"));
+  return absl::DataLossError(absl::StrCat("a large value is damaged (", ToAbsl(what), "). ", kRebuildAdvice));
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/app/internal/cluster_directory.h"
 #include "daybook/app/internal/model_lineage.h"
 #include "daybook/base/check.h"
 #include "daybook/base/log.h"
@@ -161,7 +162,8 @@ absl::Status Engine::OpenStores(const EngineOptions& options) {
     read_models_ = store::NewMemoryKeyValue();
     return absl::OkStatus();
   }
-  DAYBOOK_ASSIGN_OR_RETURN(folders_, EventLogsIn(options.data_dir, options.partitions));
+  DAYBOOK_ASSIGN_OR_RETURN(folders_, is_shared() ? EventLogsIn(options.data_dir, options.partitions)
+                                                 : internal::StandaloneLogsIn(options.data_dir, options.partitions));
   const NewDirectory if_new = options.must_exist ? NewDirectory::kRefuse : NewDirectory::kCreate;
   DAYBOOK_ASSIGN_OR_RETURN(directory_, OpenDataDirectory(options.data_dir, folders_, if_new));
   if (!are_made) {
@@ -196,6 +198,7 @@ absl::Status Engine::OpenLogs(const EngineOptions& options, const std::vector<st
       to_open.push_back(std::move(log));
     }
     DAYBOOK_RETURN_IF_ERROR(OpenTogether(to_open, events_));
+    if (is_there && !is_shared()) DAYBOOK_RETURN_IF_ERROR(internal::CheckNotInCluster(directory_.path, events_));
     for (const auto& log : events_) events = std::max(events, log == nullptr ? Position() : log->DurableWatermark());
   }
   return absl::OkStatus();
@@ -259,6 +262,7 @@ absl::Status Engine::JoinPartitions(const ServiceParts& parts, runtime::Partitio
     std::vector<store::EventStore*> copies;
     for (const auto& log : events_) copies.push_back(log.get());
     DAYBOOK_ASSIGN_OR_RETURN(partition_, shared_log_->Open(each, copies));
+    if (!shared_log_->has_all_partitions()) return absl::OkStatus();  // no read model runs here
     // The copies are up to date now. An instance in conflict ends, and leaves its share of the work to the others.
     return internal::CheckModelLineage(parts, *read_models_, events_, directory_.path);
   }

@@ -4,6 +4,7 @@ daybook_module(cluster
           journal_batch.h journal_commit_point.h journal_owner.h journal_place.h journal_record.h journal_rules.h
           journal_topic.h member.h moving_copy.h moving_store.h owner_watch.h replica.h
   SOURCES copy_range.cc follower.cc instance.cc instance_copy.cc internal/foresee.cc internal/joint_consumer.cc
+          internal/journal_checks.cc internal/journal_survey.cc internal/journal_watch.cc
           internal/journal_writer.cc journal_batch.cc journal_commit_point.cc journal_owner.cc journal_place.cc
           journal_record.cc journal_rules.cc journal_topic.cc member.cc moving_copy.cc moving_store.cc owner_watch.cc
           replica.cc
@@ -13,7 +14,7 @@ daybook_module(cluster
 # What needs the stores on disk: a journal from a data directory.
 daybook_module(cluster_data
   HEADERS journal_import.h
-  SOURCES internal/import_target.cc internal/merged_logs.cc journal_import.cc
+  SOURCES internal/import_history.cc internal/import_target.cc internal/merged_logs.cc journal_import.cc
   PUBLIC daybook::cluster daybook::rocks
   PRIVATE daybook::codec daybook::proto protobuf::libprotobuf)
 

@@ -11,9 +11,12 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/journal_batch.h"
 #include "daybook/cluster/journal_place.h"
+#include "daybook/store/internal/history.h"
 
 namespace daybook::cluster {
 namespace {
@@ -28,24 +31,43 @@ constexpr absl::Duration kAnswer = absl::Seconds(1);
 // Sooner, the questions of all partitions would keep a busy broker from sending the records.
 constexpr int kEmptyReadsMax = 50;
 
-std::string CopyAnew() {
-  return "stop this instance, empty its data directory, and start again. It then begins with a copy of another "
-         "instance, or reads the whole journal";
+absl::Status Mismatch(const std::string& finding) {
+  return WithReason(absl::FailedPreconditionError(absl::StrCat(finding, ". ", internal::AdviceOnMismatch())),
+                    "REPLICA_MISMATCH");
+}
+
+absl::Status RecordsMissing(bus::Offset from) {
+  return absl::DataLossError(absl::StrCat("the records from offset ", from.value(),
+                                          " on are missing: the journal was compacted, or its oldest records were "
+                                          "deleted, but it must keep them all"));
+}
+
+// A program that runs alone claims a new epoch first, and the store then refuses the epoch of its place.
+absl::Status CheckOnlyFollowed(const JournalPlace& place, store::EventStore& store) {
+  store::Batch same;
+  same.epoch = place.term.epoch;
+  same.inputs.push_back(EncodePlace(place));
+  const absl::Status appended = store.Append(same).status();
+  if (!absl::IsFailedPrecondition(appended)) return appended;
+  return Mismatch(absl::StrCat("a service has run without --cluster on this replica of ", place.journal.ToString(),
+                               ", so the journal may lack some of its ", store.DurableWatermark().value(), " events"));
 }
 
 // The place in the store, from which reading continues. nullopt: the store is empty.
 absl::StatusOr<std::optional<JournalPlace>> FindStart(const bus::TopicPartition& journal, store::EventStore& store) {
   DAYBOOK_ASSIGN_OR_RETURN(std::optional<JournalPlace> place, FindPlace(store));
-  if (!place.has_value() && store.DurableWatermark() != Position()) {
-    return absl::FailedPreconditionError(absl::StrCat("the store has ", store.DurableWatermark().value(),
-                                                      " events that do not come from the journal ", journal.ToString(),
-                                                      ": give the copy a directory of its own"));
+  if (!place.has_value()) {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto timelines, store.FindInputPosition(store::internal::Timelines::kSource));
+    DAYBOOK_ASSIGN_OR_RETURN(const auto identity, store.FindInputPosition(store::internal::LogIdentity::kSource));
+    if (store.DurableWatermark() == Position() && !timelines && !identity) return place;
+    return Mismatch(absl::StrCat("the log is that of a service that ran alone: its ", store.DurableWatermark().value(),
+                                 " events do not come from the journal ", journal.ToString()));
   }
-  if (place.has_value() && place->journal != journal) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the store is a copy of the journal ", place->journal.ToString(), ", not of ", journal.ToString(),
-                     ": correct the settings, or give this copy a directory of its own"));
+  if (place->journal != journal) {
+    return Mismatch(absl::StrCat("the log is a copy of the journal ", place->journal.ToString(), ", not of ",
+                                 journal.ToString(), ": check --cluster"));
   }
+  DAYBOOK_RETURN_IF_ERROR(CheckOnlyFollowed(*place, store));
   return place;
 }
 
@@ -62,8 +84,12 @@ absl::StatusOr<std::unique_ptr<Follower>> Follower::Open(const FollowerOptions& 
 
 absl::Status Follower::CannotContinue(const absl::Status& why, const std::string& journal) {
   if (!absl::IsFailedPrecondition(why)) return Annotate(why, absl::StrCat("journal ", journal));
-  return Annotate(
-      why, absl::StrCat("the journal ", journal, " is not the one that was copied here; restore it, or ", CopyAnew()));
+  // The consumer's own advice is for programmers.
+  const absl::string_view finding = why.message().substr(0, why.message().find("; decide what"));
+  return WithReason(absl::FailedPreconditionError(absl::StrCat("the journal ", journal,
+                                                               " is not the one that was copied here: ", finding, ". ",
+                                                               internal::AdviceOnMismatch())),
+                    ReasonOf(why));
 }
 
 absl::StatusOr<std::unique_ptr<Follower>> Follower::Open(const FollowerOptions& options,
@@ -200,6 +226,7 @@ void Follower::ReadSome(absl::Duration timeout) {
   if (range.ok()) {
     ends_known_ = wanted;
     end_ = range->end;
+    if (range->begin > next_ && stopped_.ok()) Stop(RecordsMissing(next_));  // no record may ever come
     NoteIfAtEnd();
   }
   if (acknowledged.has_value() && records.ok() && records->empty()) {
@@ -233,11 +260,7 @@ void Follower::TakeAll(const bus::RecordBatch& records) {
 
 absl::Status Follower::TakeRead(const bus::Record& record) {
   if (record.offset < next_) return CompareWithSent(record);
-  if (record.offset > next_) {
-    return absl::DataLossError(absl::StrCat("the records from offset ", next_.value(),
-                                            " on are missing: the journal was compacted, or its oldest records were "
-                                            "deleted, but it must keep them all"));
-  }
+  if (record.offset > next_) return RecordsMissing(next_);
   if (!record.value.has_value()) return absl::DataLossError("a journal must not have a record without a value");
   DAYBOOK_ASSIGN_OR_RETURN(const JournalRecord decoded, DecodeRecord(*record.value));
   return Take(decoded, {record.offset, record.timestamp});
@@ -293,7 +316,8 @@ absl::Status Follower::Apply(const Judgement& judged, const bus::ReadMark& mark)
     if (appended.ok()) ++batches_;
     return appended;
   }
-  return Annotate(appended, absl::StrCat("this copy differs from the journal; ", CopyAnew()));
+  return absl::Status(appended.code(), absl::StrCat("this copy differs from the journal: ", appended.message(), ". ",
+                                                    internal::AdviceOnMismatch()));
 }
 
 void Follower::SetClock(const store::Batch& batch) {

@@ -71,8 +71,9 @@ class Follower {
  public:
   // Continues where the store was left, or begins with the first record if the store is empty. Bus and store outlive
   // it, and nobody else writes to the store. Errors:
-  //   kFailedPrecondition  the store is not a copy of this journal, or the journal is not the one that was copied
-  //                        (OFFSET_OUT_OF_RANGE, TOPIC_RECREATED or PARTITION_GONE). The message says what to do.
+  //   kFailedPrecondition  the store is not a copy of this journal, or somebody else has written to it
+  //                        (REPLICA_MISMATCH), or the journal is not the one that was copied (OFFSET_OUT_OF_RANGE,
+  //                        TOPIC_RECREATED or PARTITION_GONE). The message says what to do.
   //   kUnavailable         no broker answered in time
   static absl::StatusOr<std::unique_ptr<Follower>> Open(const FollowerOptions& options, bus::Bus& bus,
                                                         store::EventStore& store);

@@ -48,6 +48,9 @@ class HostedPartition : public runtime::SharedPartition {
   virtual absl::Status health() const = 0;
 
   virtual void Stop(absl::Duration grace) = 0;
+  // Ends this instance's term without waiting for a successor, and begins no other. The copy stays, and continues to
+  // follow the journal. health() is `why` from then on.
+  virtual void Fence(const absl::Status& /*why*/) { Unassign(); }
 };
 
 }  // namespace daybook::cluster

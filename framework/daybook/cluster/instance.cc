@@ -14,7 +14,11 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/copy_range.h"
+#include "daybook/cluster/internal/gated_partition.h"
 #include "daybook/cluster/internal/joint_consumer.h"
+#include "daybook/cluster/internal/journal_checks.h"
+#include "daybook/cluster/internal/journal_survey.h"
+#include "daybook/cluster/internal/journal_watch.h"
 #include "daybook/cluster/journal_owner.h"
 #include "daybook/forwarding/remote_copy.h"
 #include "daybook/runtime/forwarding_partition.h"
@@ -113,6 +117,7 @@ absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& 
   DAYBOOK_RETURN_IF_ERROR(instance->OpenReplicas(stores));
   DAYBOOK_RETURN_IF_ERROR(
       instance->JoinPartitions(std::vector<runtime::CommandCarrier*>(stores.size(), instance->links_.get())));
+  DAYBOOK_RETURN_IF_ERROR(instance->WatchJournal());
   DAYBOOK_RETURN_IF_ERROR(Annotate(instance->CatchUp(), options.journal));
   for (const Replica* const replica : instance->replicas_) {
     DAYBOOK_RETURN_IF_ERROR(CheckComplete(replica->follower().journal(), replica->follower().term()));
@@ -125,6 +130,10 @@ absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& 
   std::unique_ptr<Instance> instance(new Instance(options));
   DAYBOOK_RETURN_IF_ERROR(instance->Connect(bus));
   DAYBOOK_RETURN_IF_ERROR(CheckComplete(bus, options.journal, stores.size()));
+  DAYBOOK_RETURN_IF_ERROR(instance->CheckStoredCopies(stores.size()));
+  DAYBOOK_ASSIGN_OR_RETURN(auto history,
+                           internal::ReadImportedHistory(bus, options.journal, stores.size(), kSearchTimeout));
+  for (std::size_t i = 0; i < stores.size(); ++i) stores[i]->KeepInputs(std::move(history[i]));
   DAYBOOK_RETURN_IF_ERROR(instance->OpenMovingCopies(stores));
   std::vector<runtime::CommandCarrier*> carriers;
   for (std::size_t i = 0; i < stores.size(); ++i) {
@@ -133,6 +142,7 @@ absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& 
     carriers.push_back(instance->carriers_.back().get());
   }
   DAYBOOK_RETURN_IF_ERROR(instance->JoinPartitions(carriers));
+  DAYBOOK_RETURN_IF_ERROR(instance->WatchJournal());
   return instance;
 }
 
@@ -146,14 +156,18 @@ absl::Status Instance::Connect(bus::Bus& bus) {
 absl::Status Instance::JoinPartitions(const std::vector<runtime::CommandCarrier*>& carriers) {
   std::vector<std::unique_ptr<runtime::Partition>> parts;
   for (std::size_t i = 0; i < hosted_.size(); ++i) {
-    parts.push_back(std::make_unique<runtime::ForwardingPartition>(hosted_[i]->partition(), *hosted_[i], *carriers[i]));
+    auto gate = std::make_unique<internal::GatedPartition>(
+        std::make_unique<runtime::ForwardingPartition>(hosted_[i]->partition(), *hosted_[i], *carriers[i]));
+    gates_.push_back(gate.get());
+    parts.push_back(std::move(gate));
   }
   DAYBOOK_ASSIGN_OR_RETURN(partition_, runtime::PartitionSet::Join(std::move(parts)));
   return absl::OkStatus();
 }
 
-ReplicaOptions Instance::OptionsOf(PartitionId partition) {
+ReplicaOptions Instance::OptionsOf(PartitionId partition, std::size_t partitions) {
   ReplicaOptions options;
+  options.partitions = partitions;
   options.follower.clock = &clock_;
   options.follower.journal = {options_.journal, bus::BusPartition(static_cast<std::int32_t>(partition.value()))};
   options.partition = options_.partition;
@@ -171,12 +185,29 @@ absl::Status Instance::OpenReplicas(const std::vector<store::EventStore*>& store
                                                                  .queue_bytes_max = follower.queue_bytes_max}));
   for (std::size_t i = 0; i < stores.size(); ++i) {
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Replica> opened,
-                             Replica::Open(OptionsOf(PartitionId(static_cast<std::uint32_t>(i))), consumer_->NewPart(),
-                                           *producer_, *stores[i]));
+                             Replica::Open(OptionsOf(PartitionId(static_cast<std::uint32_t>(i)), stores.size()),
+                                           consumer_->NewPart(), *producer_, *stores[i]));
     replicas_.push_back(opened.get());
     hosted_.push_back(std::move(opened));
   }
   const absl::Status started = consumer_->Start(follower.broker_timeout);
+  return started.ok() ? started : Follower::CannotContinue(started, options_.journal);
+}
+
+absl::Status Instance::CheckStoredCopies(std::size_t partitions) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto joint,
+                           internal::JointConsumer::Open(*bus_, {.name = "journal-check",
+                                                                 .isolation = bus::Isolation::kReadUncommitted,
+                                                                 .queue_bytes_max = kQueueBytes}));
+  std::vector<std::unique_ptr<store::EventStore>> stores;
+  std::vector<std::unique_ptr<Follower>> followers;
+  for (PartitionId partition; partition.value() < partitions; partition = partition.Next()) {
+    if (!options_.folders.has(partition)) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(stores.emplace_back(), options_.folders.open(partition));
+    DAYBOOK_ASSIGN_OR_RETURN(followers.emplace_back(), Follower::Open(OptionsOf(partition, partitions).follower,
+                                                                      joint->NewPart(), *stores.back()));
+  }
+  const absl::Status started = followers.empty() ? absl::OkStatus() : joint->Start(kSearchTimeout);
   return started.ok() ? started : Follower::CannotContinue(started, options_.journal);
 }
 
@@ -186,7 +217,7 @@ absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores)
   for (std::size_t i = 0; i < stores.size(); ++i) {
     const PartitionId partition(static_cast<std::uint32_t>(i));
     MovingCopyOptions options;
-    options.replica = OptionsOf(partition);
+    options.replica = OptionsOf(partition, stores.size());
     options.replica.follower.queue_bytes_max = kQueueBytes;
     options.replica.follower.broker_timeout = kBrokerTimeout;
     // Its successor may have to get a copy first.
@@ -225,6 +256,7 @@ absl::Status Instance::CatchUp() {
       const absl::Duration left = until - MonotonicNow();
       const absl::Status read = replica->CatchUp(std::min(left, kLogEvery));
       if (read.ok() || replica->HasArrived(asked)) break;
+      if (const std::string loss = watch_->findings().loss; !loss.empty()) return DescribeLoss(loss);
       if (!absl::IsDeadlineExceeded(read) || left <= kLogEvery) return read;
       std::uint64_t lag = 0;
       for (const auto& each : replicas_) lag += each->follower().stats().lag();
@@ -233,6 +265,36 @@ absl::Status Instance::CatchUp() {
     }
   }
   return absl::OkStatus();
+}
+
+absl::Status Instance::WatchJournal() {
+  DAYBOOK_ASSIGN_OR_RETURN(watch_, internal::JournalWatch::Start({.topic = options_.journal,
+                                                                  .interval = options_.journal_check_interval,
+                                                                  .replicas = [this] { return Partitions(); },
+                                                                  .on_loss = [this](const auto& what) { Fence(what); }},
+                                                                 *bus_));
+  return absl::OkStatus();
+}
+
+absl::Status Instance::DescribeLoss(const std::string& finding) const {
+  std::vector<std::optional<Position>> ends;
+  for (const PartitionState& known : Partitions()) {
+    ends.emplace_back();
+    if (known.kind != forwarding::CopyState::Kind::kNone) ends.back() = known.position;
+  }
+  return internal::JournalLost(options_.journal, finding, internal::DescribeReplica(ends));
+}
+
+// The replicas continue to follow. After an expiry, they therefore all end at the same positions.
+void Instance::Fence(const std::string& finding) {
+  const absl::Status refusal = WithReason(
+      absl::UnavailableError("The service's journal has lost records. It takes no writes until an operator has "
+                             "recovered it."),
+      "JOURNAL_LOST");
+  for (internal::GatedPartition* const gate : gates_) gate->Close(refusal);
+  for (const auto& hosted : hosted_) hosted->Fence(refusal);
+  Log(LogLevel::kError, "the journal is lost: this instance refuses all writes",
+      {{"journal", options_.journal}, {"error", DescribeLoss(finding).ToString()}});
 }
 
 absl::Status Instance::Start(const bus::CommandRouter& router) {
@@ -289,6 +351,7 @@ void Instance::Leave() {
 void Instance::Stop(absl::Duration grace) {
   const absl::Duration until = MonotonicNow() + grace;
   const auto left = [until] { return std::max(until - MonotonicNow(), absl::ZeroDuration()); };
+  if (watch_ != nullptr) watch_->RequestStop();
   Leave();
   {
     // The others begin meanwhile, and get what is still asked here.
@@ -301,7 +364,12 @@ void Instance::Stop(absl::Duration grace) {
   // The member stays, since health() may be asked meanwhile.
 }
 
+absl::Status Instance::topic_health() const { return watch_->findings().topic; }
+
+std::size_t Instance::unused_partitions() const { return watch_->findings().unused_partitions; }
+
 absl::Status Instance::health() const {
+  if (const std::string loss = watch_->findings().loss; !loss.empty()) return DescribeLoss(loss);
   for (const auto& hosted : hosted_) DAYBOOK_RETURN_IF_ERROR(hosted->health());
   return member_ == nullptr ? absl::OkStatus() : member_->health();
 }

@@ -32,8 +32,10 @@
 namespace daybook::cluster {
 
 namespace internal {
+class GatedPartition;
 class JointConsumer;
-}
+class JournalWatch;
+}  // namespace internal
 
 struct InstanceOptions {
   std::string journal;  // the topic; its group has the same name
@@ -51,6 +53,8 @@ struct InstanceOptions {
   // With `copies`: how long the group must stay as it is before copies move that are not needed at once.
   absl::Duration copies_move_after = absl::Minutes(5);
   CopyFolders folders;
+  // Between two checks of the journal's topic. A deletion takes four of them to confirm.
+  absl::Duration journal_check_interval = absl::Seconds(2);
 };
 
 // One process of a cluster. It has a copy of each partition, or of some, decides some, and takes commands for all.
@@ -90,7 +94,12 @@ class Instance {
   // Where the others reach it. Empty before Start.
   const std::string& address() const { return address_; }
   // OK, or why this instance decides nothing, or has a copy that has stopped.
+  // Reason JOURNAL_LOST: the journal was deleted, recreated or has expired. All commands are refused until a restart.
   absl::Status health() const;
+  // OK, or what an operator must correct about the journal's topic, such as a retention. Commands are still taken.
+  absl::Status topic_health() const;
+  // Partitions that were added to the topic after the journal began.
+  std::size_t unused_partitions() const;
   // By their numbers.
   std::vector<PartitionState> Partitions() const;
   // The same, as far as it concerns the other instances.
@@ -100,8 +109,10 @@ class Instance {
   explicit Instance(const InstanceOptions& options);
 
   absl::Status Connect(bus::Bus& bus);
-  ReplicaOptions OptionsOf(PartitionId partition);
+  ReplicaOptions OptionsOf(PartitionId partition, std::size_t partitions);
   absl::Status OpenReplicas(const std::vector<store::EventStore*>& stores);
+  // With options.copies: whether those on disk can continue. They are opened later, while this instance writes.
+  absl::Status CheckStoredCopies(std::size_t partitions);
   absl::Status OpenMovingCopies(const std::vector<MovingStore*>& stores);
   // Takes commands for the hosted partitions, by their numbers.
   absl::Status JoinPartitions(const std::vector<runtime::CommandCarrier*>& carriers);
@@ -110,6 +121,9 @@ class Instance {
   void SetNeeds(const std::vector<bool>& is_ours);
   // Reads what the journal holds now.
   absl::Status CatchUp();
+  absl::Status WatchJournal();
+  absl::Status DescribeLoss(const std::string& finding) const;
+  void Fence(const std::string& finding);
 
   const InstanceOptions options_;
   bus::Bus* bus_ = nullptr;
@@ -125,9 +139,11 @@ class Instance {
   std::vector<Replica*> replicas_;                        // the same, without options.copies
   std::vector<std::unique_ptr<runtime::CommandCarrier>> carriers_;
   std::unique_ptr<runtime::Partition> partition_;
+  std::vector<internal::GatedPartition*> gates_;  // the parts of partition_
   std::unique_ptr<forwarding::CommandLinks> links_;
   std::unique_ptr<forwarding::CommandServer> server_;
   std::unique_ptr<Member> member_;
+  std::unique_ptr<internal::JournalWatch> watch_;
 };
 
 }  // namespace daybook::cluster

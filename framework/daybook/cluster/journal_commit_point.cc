@@ -45,7 +45,7 @@ absl::Status CheckInputs(const store::Batch& batch) {
 JournalCommitPoint::JournalCommitPoint(JournalCommitPointOptions options, Follower& follower, bus::Producer& producer)
     : options_(std::move(options)),
       follower_(follower),
-      writer_(producer, follower.journal()),
+      writer_(producer, follower.journal(), options_.partitions),
       over_(absl::FailedPreconditionError(
           "no term has begun: Begin comes first, and PartitionOptions::epoch must be 0")) {
   DAYBOOK_CHECK(options_.record_bytes_max > kBatchRecordOverhead, "a record has room for some bytes of a batch");

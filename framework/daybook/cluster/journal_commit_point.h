@@ -28,6 +28,7 @@ struct JournalCommitPointOptions {
   std::size_t record_bytes_max = 900'000;            // larger batches are sent in pieces; below max.message.bytes
   const Clock* clock = &Clock::System();
   UuidSource* ids = &UuidSource::System();
+  std::size_t partitions = 0;  // of the whole journal, which its records state; 0 = they do not
 };
 
 // The clustered engine's commit point: a batch is committed once it counts in the journal, and is then in the store of

@@ -13,10 +13,12 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/cluster/internal/import_history.h"
 #include "daybook/cluster/internal/import_target.h"
 #include "daybook/cluster/internal/merged_logs.h"
 #include "daybook/cluster/journal_place.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/store/internal/journal_input.h"
 #include "daybook/v1/outcome.pb.h"
 #include "daybook/v1/process.pb.h"
 
@@ -32,12 +34,12 @@ constexpr std::string_view kTagNotes = "daybook.tags/";  // runtime/stored_tags.
 
 class Import {
  public:
-  Import(const ImportOptions& options, const std::vector<const store::RocksEventReader*>& logs)
-      : options_(options), logs_(logs) {}
+  Import(const ImportOptions& options, const std::vector<const store::RocksEventReader*>& logs, std::size_t partitions)
+      : options_(options), logs_(logs), partitions_(partitions), history_(partitions) {}
 
-  absl::Status Open(bus::Bus& bus, const std::vector<store::EventStore*>& copies);
   // Reads everything before anything is written.
   absl::Status CheckLogs();
+  absl::Status Open(bus::Bus& bus, const std::vector<store::EventStore*>& copies);
   absl::Status Write();
   // Compares, and lets the instances begin.
   absl::StatusOr<ImportReport> Finish();
@@ -50,13 +52,15 @@ class Import {
   absl::Status Run(Pass pass);
   absl::Status AddEvents(std::string_view what);
   absl::Status AddRows(std::size_t log);
-  absl::StatusOr<ImportTarget*> TargetOf(const store::EventView& event, std::size_t log) const;
-  absl::StatusOr<ImportTarget*> TargetOf(std::string_view stream) const;
-  ImportTarget& TargetOf(std::size_t log) const { return *targets_[log % targets_.size()]; }
+  absl::StatusOr<std::size_t> PartitionOf(const store::EventView& event, std::size_t log) const;
+  absl::StatusOr<std::size_t> PartitionOf(std::string_view stream) const;
+  ImportTarget& TargetOf(std::size_t log) const { return *targets_[log % partitions_]; }
   void Tell(std::string_view what);
 
   const ImportOptions& options_;
   const std::vector<const store::RocksEventReader*>& logs_;
+  const std::size_t partitions_;
+  internal::ImportHistory history_;
   std::unique_ptr<bus::Producer> producer_;
   std::vector<std::unique_ptr<ImportTarget>> targets_;  // by partition
   std::uint64_t events_ = 0;                            // of all logs
@@ -70,19 +74,22 @@ absl::Status Import::Open(bus::Bus& bus, const std::vector<store::EventStore*>& 
   DAYBOOK_ASSIGN_OR_RETURN(producer_, bus.NewProducer({.name = "journal", .topics = {options_.journal}}));
   for (store::EventStore* const copy : copies) {
     const bus::BusPartition partition(static_cast<std::int32_t>(targets_.size()));
-    const ImportTarget::Options target = {
-        {options_.journal, partition}, options_.outcome_retention, options_.catch_up_timeout, options_.clock};
+    const ImportTarget::Options target = {{options_.journal, partition},
+                                          options_.outcome_retention,
+                                          options_.catch_up_timeout,
+                                          options_.clock,
+                                          partitions_};
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<ImportTarget> opened, ImportTarget::Open(target, bus, *producer_, *copy));
     targets_.push_back(std::move(opened));
   }
-  return absl::OkStatus();
+  return options_.fork_after ? history_.Fork(*options_.fork_after, copies) : absl::OkStatus();
 }
 
 absl::Status Import::CheckLogs() {
   for (const store::RocksEventReader* const log : logs_) events_ += log->end().value();
   told_at_ = options_.clock->Monotonic();
   DAYBOOK_RETURN_IF_ERROR(CheckPlacement());
-  keeps_positions_ = logs_.size() == targets_.size();
+  keeps_positions_ = logs_.size() == partitions_;
   for (std::size_t i = 0; i < logs_.size(); ++i) DAYBOOK_RETURN_IF_ERROR(CheckLog(i));
   return absl::OkStatus();
 }
@@ -91,13 +98,15 @@ absl::Status Import::CheckLog(std::size_t number) {
   const store::RocksEventReader& log = *logs_[number];
   DAYBOOK_ASSIGN_OR_RETURN(const store::StoredRows rows, log.CountRows());
   DAYBOOK_RETURN_IF_ERROR(CheckTags(log, rows.inputs));
+  DAYBOOK_RETURN_IF_ERROR(history_.AddLog(rows.inputs));
   const std::unique_ptr<store::EventCursor> cursor = log.ReadAll(Position(1));
   while (true) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, cursor->Next());
     if (!more) return absl::OkStatus();
     const store::EventView& event = cursor->event();
-    DAYBOOK_ASSIGN_OR_RETURN(const ImportTarget* const target, TargetOf(event, number));
-    keeps_positions_ = keeps_positions_ && target == targets_[number].get();
+    DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partition, PartitionOf(event, number));
+    keeps_positions_ = keeps_positions_ && partition == number;
+    history_.AddEvent(event.position, partition);
     ++report_.events;
     Tell("events checked");
     if (process_.empty() && (event.type == codec::TypeName<v1::ProcessAdvanced>() ||
@@ -110,7 +119,7 @@ absl::Status Import::CheckLog(std::size_t number) {
 
 // Tags that decisions found in a single log would be in several partitions now, for ever.
 absl::Status Import::CheckPlacement() const {
-  if (logs_.size() > 1 || targets_.size() == 1 || options_.spread.empty()) return absl::OkStatus();
+  if (logs_.size() > 1 || partitions_ == 1 || options_.spread.empty()) return absl::OkStatus();
   return WithReason(absl::FailedPreconditionError(absl::StrCat(
                         "decisions find events of ", options_.spread.front(),
                         " by their tags, and the journal has several partitions. Give the aggregate a PlacementOf "
@@ -122,10 +131,7 @@ absl::Status Import::CheckPlacement() const {
 absl::Status Import::CheckProcesses() const {
   if (process_.empty() || keeps_positions_) return absl::OkStatus();
   std::string what_to_do = "keep the service as a single instance";
-  if (logs_.size() > 1) {
-    what_to_do =
-        absl::StrCat("delete the topic and the new data directory, and begin again with --partitions=", logs_.size());
-  }
+  if (logs_.size() > 1) what_to_do = absl::StrCat("begin again with a new topic and --partitions=", logs_.size());
   return absl::FailedPreconditionError(absl::StrCat("the log has events of the process manager ", process_,
                                                     ", which remembers their positions: ", what_to_do));
 }
@@ -133,10 +139,10 @@ absl::Status Import::CheckProcesses() const {
 // Events from before their aggregate had TagsOf get their tags when a single instance starts.
 absl::Status Import::CheckTags(const store::RocksEventReader& log,
                                const std::vector<store::InputPosition>& inputs) const {
-  const auto has = [&](std::string_view source) {
-    return std::any_of(inputs.begin(), inputs.end(), [&](const auto& input) { return input.source == source; });
+  const auto is_place = [](const store::InputPosition& input) {
+    return input.source == kJournalInput && input.value != store::internal::kLeftCluster;
   };
-  if (log.end() == Position() || has(kJournalInput)) return absl::OkStatus();
+  if (log.end() == Position() || std::any_of(inputs.begin(), inputs.end(), is_place)) return absl::OkStatus();
   for (const std::string& category : options_.tagged) {
     const std::string source = absl::StrCat(ToAbsl(kTagNotes), category);
     const auto note = std::find_if(inputs.begin(), inputs.end(), [&](const auto& one) { return one.source == source; });
@@ -153,17 +159,17 @@ absl::Status Import::CheckTags(const store::RocksEventReader& log,
   return absl::OkStatus();
 }
 
-absl::StatusOr<ImportTarget*> Import::TargetOf(const store::EventView& event, std::size_t log) const {
+absl::StatusOr<std::size_t> Import::PartitionOf(const store::EventView& event, std::size_t log) const {
   // Each log says on its own where a process manager begins, in a stream of the same name.
-  if (event.type == codec::TypeName<v1::ProcessDeclared>()) return &TargetOf(log);
-  return TargetOf(event.stream);
+  if (event.type == codec::TypeName<v1::ProcessDeclared>()) return log % partitions_;
+  return PartitionOf(event.stream);
 }
 
-absl::StatusOr<ImportTarget*> Import::TargetOf(std::string_view stream) const {
+absl::StatusOr<std::size_t> Import::PartitionOf(std::string_view stream) const {
   const std::optional<StreamId> id = StreamId::Parse(stream);
   if (!id) return absl::DataLossError(absl::StrCat("\"", ToAbsl(stream), "\" is not a valid stream"));
   DAYBOOK_ASSIGN_OR_RETURN(const PartitionId partition, options_.partition_of(*id));
-  return targets_[partition.value()].get();
+  return partition.value();
 }
 
 absl::Status Import::Write() {
@@ -186,7 +192,12 @@ absl::StatusOr<ImportReport> Import::Finish() {
 absl::Status Import::Run(Pass pass) {
   report_ = ImportReport();
   told_at_ = options_.clock->Monotonic();
-  for (const auto& target : targets_) target->Restart(pass);
+  for (std::size_t i = 0; i < partitions_; ++i) {
+    targets_[i]->Restart(pass);
+    // The first batch, where instances without a replica find it (internal/journal_survey.h).
+    for (const store::InputPosition& input : history_.InputsOf(i)) DAYBOOK_RETURN_IF_ERROR(targets_[i]->Add(input));
+    DAYBOOK_RETURN_IF_ERROR(targets_[i]->Write());
+  }
   DAYBOOK_RETURN_IF_ERROR(AddEvents(pass == Pass::kWrite ? "events copied" : "events compared"));
   for (const auto& target : targets_) DAYBOOK_RETURN_IF_ERROR(target->EndEvents());
   for (std::size_t i = 0; i < logs_.size(); ++i) DAYBOOK_RETURN_IF_ERROR(AddRows(i));
@@ -199,9 +210,9 @@ absl::Status Import::AddEvents(std::string_view what) {
   while (true) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, events.Next());
     if (!more) return absl::OkStatus();
-    DAYBOOK_ASSIGN_OR_RETURN(ImportTarget* const target, TargetOf(events.event(), events.log()));
+    DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partition, PartitionOf(events.event(), events.log()));
     DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> tags, events.Tags());
-    DAYBOOK_RETURN_IF_ERROR(target->Add(events.event(), std::move(tags)));
+    DAYBOOK_RETURN_IF_ERROR(targets_[partition]->Add(events.event(), std::move(tags)));
     ++report_.events;
     Tell(what);
   }
@@ -221,18 +232,19 @@ absl::Status Import::AddRows(std::size_t log) {
   DAYBOOK_RETURN_IF_ERROR(logs_[log]->ForEachOutcome([&](const store::OutcomeRow& row) -> absl::Status {
     v1::Outcome outcome;
     DAYBOOK_RETURN_IF_ERROR(codec::ParseStrictly(row.value, outcome));
-    DAYBOOK_ASSIGN_OR_RETURN(ImportTarget* const target, TargetOf(outcome.stream()));
+    DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partition, PartitionOf(outcome.stream()));
     ++report_.outcomes;
-    return target->Add(row.command_id, std::move(outcome));
+    return targets_[partition]->Add(row.command_id, std::move(outcome));
   }));
   DAYBOOK_RETURN_IF_ERROR(logs_[log]->ForEachDeadline([&](const store::DeadlineRow& row) -> absl::Status {
     if (!StreamId::Parse(row.owner)) return TargetOf(log).Add(row);
-    DAYBOOK_ASSIGN_OR_RETURN(ImportTarget* const target, TargetOf(row.owner));
-    return target->Add(row);
+    DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partition, PartitionOf(row.owner));
+    return targets_[partition]->Add(row);
   }));
   DAYBOOK_ASSIGN_OR_RETURN(const store::StoredRows rows, logs_[log]->CountRows());
   for (const store::InputPosition& input : rows.inputs) {
     if (input.source == kJournalInput || input.source.starts_with(kTagNotes)) continue;
+    if (internal::ImportHistory::Translates(input.source)) continue;
     DAYBOOK_RETURN_IF_ERROR(TargetOf(log).Add(input));
   }
   return absl::OkStatus();
@@ -243,9 +255,16 @@ absl::Status Import::AddRows(std::size_t log) {
 absl::StatusOr<ImportReport> ImportLogs(const ImportOptions& options, bus::Bus& bus,
                                         const std::vector<const store::RocksEventReader*>& logs,
                                         const std::vector<store::EventStore*>& copies) {
-  Import import(options, logs);
-  DAYBOOK_RETURN_IF_ERROR(import.Open(bus, copies));
+  return ImportLogs(options, bus, logs, copies.size(), [&copies] { return copies; });
+}
+
+absl::StatusOr<ImportReport> ImportLogs(
+    const ImportOptions& options, bus::Bus& bus, const std::vector<const store::RocksEventReader*>& logs,
+    std::size_t partitions, absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_copies) {
+  Import import(options, logs, partitions);
   DAYBOOK_RETURN_IF_ERROR(import.CheckLogs());
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<store::EventStore*> copies, open_copies());
+  DAYBOOK_RETURN_IF_ERROR(import.Open(bus, copies));
   DAYBOOK_RETURN_IF_ERROR(import.Write());
   return import.Finish();
 }

@@ -1,11 +1,14 @@
 #ifndef DAYBOOK_CLUSTER_JOURNAL_IMPORT_H_
 #define DAYBOOK_CLUSTER_JOURNAL_IMPORT_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
@@ -26,6 +29,9 @@ struct ImportOptions {
   absl::Duration outcome_retention = absl::Hours(168);
   absl::Duration catch_up_timeout = absl::Hours(1);  // to read what the journal holds
   const Clock* clock = &Clock::System();
+  // Set if the logs may lack acknowledged events, as a backup does. The journal then starts a new timeline, later than
+  // this one and than those of the logs, so that the ETags and tokens of lost changes are refused.
+  std::optional<std::uint64_t> fork_after = std::nullopt;
 };
 
 struct ImportReport {
@@ -41,7 +47,7 @@ struct ImportReport {
 //
 // Events keep everything but their positions. If there are as many logs as partitions, and the same streams in each,
 // they keep those, too: process managers need that. Repeated commands get their first outcome, with another position.
-// Deadlines and inputs are kept. Snapshots are left out. At the end, the journal is compared with the logs.
+// Deadlines, inputs and timelines are kept. Snapshots are left out. At the end, the journal is compared with the logs.
 //
 // If it is interrupted, call it again with the same logs and copies, or with empty ones: it continues. Until it has
 // ended, no instance begins to work on the journal.
@@ -54,6 +60,12 @@ struct ImportReport {
 absl::StatusOr<ImportReport> ImportLogs(const ImportOptions& options, bus::Bus& bus,
                                         const std::vector<const store::RocksEventReader*>& logs,
                                         const std::vector<store::EventStore*>& copies);
+
+// The same, but `open_copies` is called only once the logs are known to fit a journal of so many partitions. It can
+// create the topic, and returns the copies.
+absl::StatusOr<ImportReport> ImportLogs(
+    const ImportOptions& options, bus::Bus& bus, const std::vector<const store::RocksEventReader*>& logs,
+    std::size_t partitions, absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_copies);
 
 }  // namespace daybook::cluster
 

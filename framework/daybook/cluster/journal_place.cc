@@ -5,14 +5,17 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/cluster/internal/fields.h"
+#include "daybook/store/internal/journal_input.h"
 
 namespace daybook::cluster {
 namespace {
 
 constexpr std::uint8_t kPlaceVersion = 1;
+static_assert(kJournalInput == store::internal::kJournalSource);
 
 }  // namespace
 
@@ -33,6 +36,13 @@ store::InputPosition EncodePlace(const JournalPlace& place) {
 absl::StatusOr<std::optional<JournalPlace>> FindPlace(store::EventStore& store) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> value, store.FindInputPosition(kJournalInput));
   if (!value.has_value()) return std::optional<JournalPlace>();
+  if (*value == store::internal::kLeftCluster) {
+    return WithReason(absl::FailedPreconditionError(
+                          "this data directory was taken out of its cluster with --leave_cluster, and cannot rejoin. "
+                          "Keep it. Start the instance with a new --data_dir, or give this directory to "
+                          "--cluster_import to begin a new cluster from it"),
+                      "REPLICA_MISMATCH");
+  }
   internal::FieldReader fields(*value);
   if (const std::uint8_t version = fields.Byte(); version != kPlaceVersion) {
     return absl::FailedPreconditionError(absl::StrCat("the copy's place in its journal has version ", version,

@@ -72,6 +72,13 @@ void MovingCopy::Unassign() {
   if (copy_ != nullptr) copy_->replica->Unassign();
 }
 
+void MovingCopy::Fence(const absl::Status& why) {
+  absl::MutexLock lock(&mu_);
+  failure_ = why;  // so no copy is made or removed any more
+  assigned_.reset();
+  if (copy_ != nullptr) copy_->replica->Fence(why);
+}
+
 // --- What others ask -------------------------------------------------------------------------------------------------
 
 std::shared_ptr<MovingCopy::Copy> MovingCopy::Complete() const {
@@ -190,7 +197,7 @@ absl::Status MovingCopy::Get(const std::stop_token& stop) {
   std::shared_ptr<Copy> copy = *std::move(opened);
   const auto is_over = [&] {
     mu_.AssertReaderHeld();
-    return stop.stop_requested() || need_ == Need::kNone;
+    return stop.stop_requested() || need_ == Need::kNone || !failure_.ok();
   };
   {
     absl::MutexLock lock(&mu_);
@@ -238,6 +245,7 @@ absl::Status MovingCopy::Remove() {
   std::shared_ptr<Copy> copy;
   {
     absl::MutexLock lock(&mu_);
+    if (!failure_.ok()) return absl::OkStatus();
     if (need_ != Need::kNone || assigned_ || (copy_ != nullptr && copy_->replica->is_owner())) return absl::OkStatus();
     copy.swap(copy_);
   }

@@ -67,6 +67,7 @@ class MovingCopy final : public HostedPartition {
   void Announce(std::string address) override ABSL_LOCKS_EXCLUDED(mu_);
   void Assign(bus::Generation generation) override ABSL_LOCKS_EXCLUDED(mu_);
   void Unassign() override ABSL_LOCKS_EXCLUDED(mu_);
+  void Fence(const absl::Status& why) override ABSL_LOCKS_EXCLUDED(mu_);
   runtime::Partition& partition() override { return partition_; }
   std::shared_ptr<store::EventStore> copy() override ABSL_LOCKS_EXCLUDED(mu_);
   PartitionState state() const override ABSL_LOCKS_EXCLUDED(mu_);

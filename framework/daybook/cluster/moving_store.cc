@@ -27,6 +27,11 @@ void MovingStore::Use(std::shared_ptr<store::EventStore> store) {
   current_.swap(store);
 }
 
+void MovingStore::KeepInputs(std::vector<store::InputPosition> inputs) {
+  absl::MutexLock lock(&mu_);
+  kept_inputs_ = std::move(inputs);
+}
+
 std::shared_ptr<store::EventStore> MovingStore::Current() const {
   absl::MutexLock lock(&mu_);
   DAYBOOK_CHECK(current_ != nullptr, "Use comes first");
@@ -76,6 +81,12 @@ absl::StatusOr<std::vector<store::DeadlineRow>> MovingStore::DueDeadlines(Timest
   return Current()->DueDeadlines(until, limit);
 }
 absl::StatusOr<std::optional<std::string>> MovingStore::FindInputPosition(std::string_view source) {
+  {
+    absl::MutexLock lock(&mu_);
+    for (const store::InputPosition& input : kept_inputs_) {
+      if (input.source == source) return std::optional(input.value);
+    }
+  }
   return Current()->FindInputPosition(source);
 }
 absl::StatusOr<Position> MovingStore::FindTag(std::string_view tag) { return Current()->FindTag(tag); }

@@ -23,6 +23,8 @@ class MovingStore final : public store::EventStore {
  public:
   // Before any other call.
   void Use(std::shared_ptr<store::EventStore> store) ABSL_LOCKS_EXCLUDED(mu_);
+  // Input positions that never change, so FindInputPosition has them without a copy, too.
+  void KeepInputs(std::vector<store::InputPosition> inputs) ABSL_LOCKS_EXCLUDED(mu_);
 
   absl::StatusOr<store::Appended> Append(const store::Batch& batch) override;
   absl::Status WriteSnapshots(const std::vector<store::SnapshotRow>& snapshots) override;
@@ -50,6 +52,7 @@ class MovingStore final : public store::EventStore {
 
   mutable absl::Mutex mu_;
   std::shared_ptr<store::EventStore> current_ ABSL_GUARDED_BY(mu_);
+  std::vector<store::InputPosition> kept_inputs_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace daybook::cluster

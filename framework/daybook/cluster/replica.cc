@@ -67,13 +67,29 @@ void Replica::Announce(std::string address) {
 
 void Replica::Assign(bus::Generation generation) {
   absl::MutexLock lock(&mu_);
-  assigned_ = generation;
+  if (fenced_.ok()) assigned_ = generation;
 }
 
 void Replica::Unassign() {
   absl::MutexLock lock(&mu_);
   if (assigned_.has_value()) drain_until_ = MonotonicNow() + options_.drain_timeout;
   assigned_.reset();
+}
+
+void Replica::Fence(const absl::Status& why) {
+  absl::MutexLock lock(&mu_);
+  fenced_ = why;
+  assigned_.reset();
+  drain_until_ = MonotonicNow();
+  if (!is_owner_ && commit_point_ != nullptr) commit_point_->Cancel();  // it would begin a term now
+}
+
+absl::Status Replica::health() const {
+  {
+    absl::MutexLock lock(&mu_);
+    if (!fenced_.ok()) return fenced_;
+  }
+  return follower_->health();
 }
 
 bool Replica::is_owner() const {
@@ -174,6 +190,7 @@ void Replica::BeginTerm() {
   JournalCommitPointOptions options;
   options.clock = options_.partition.clock;
   options.ids = options_.partition.ids;
+  options.partitions = options_.partitions;
   JournalCommitPoint* commit_point = nullptr;
   {
     absl::MutexLock lock(&mu_);

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_CLUSTER_REPLICA_H_
 #define DAYBOOK_CLUSTER_REPLICA_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -31,6 +32,7 @@ struct ReplicaOptions {
   std::string address;  // where this instance takes commands from the others
   // How long an owner continues after the group has given its partition to another instance, if that does not begin.
   absl::Duration drain_timeout = absl::Seconds(10);
+  std::size_t partitions = 0;  // see JournalCommitPointOptions
 };
 
 // One partition on one instance: its copy, and, while this instance is the owner, the partition that decides.
@@ -61,6 +63,7 @@ class Replica final : public HostedPartition {
   void Assign(bus::Generation generation) override;
   // The owner continues until another instance begins, or drain_timeout has passed.
   void Unassign() override;
+  void Fence(const absl::Status& why) override;
 
   // For executors. It stays while terms come and go. If another instance is the owner, commands are refused with
   // kUnavailable, reason NOT_OWNER, and the message says where the owner is.
@@ -77,7 +80,7 @@ class Replica final : public HostedPartition {
   std::uint64_t AskForAll() override { return follower_->AskEnd(); }
   bool HasArrived(std::uint64_t asked) const override { return follower_->HasReadTo(asked); }
   // OK, or why the copy has stopped. Then this instance cannot be the owner again before a restart.
-  absl::Status health() const override { return follower_->health(); }
+  absl::Status health() const override;
 
   // Ends the term and the copy. After Unassign the owner first waits for another instance to begin. `grace` is for
   // both.
@@ -109,6 +112,7 @@ class Replica final : public HostedPartition {
   std::string address_ ABSL_GUARDED_BY(mu_);
   std::optional<bus::Generation> assigned_ ABSL_GUARDED_BY(mu_);
   absl::Duration drain_until_ ABSL_GUARDED_BY(mu_);
+  absl::Status fenced_ ABSL_GUARDED_BY(mu_);
   bool is_stopping_ ABSL_GUARDED_BY(mu_) = false;
   bool is_owner_ ABSL_GUARDED_BY(mu_) = false;
   // Of the present term, or of one that is to begin. Changed by the replica's thread only.

@@ -5,6 +5,7 @@ daybook_module(topics
   SOURCES bus_figures.cc cluster.cc cluster_import.cc cluster_page.cc cluster_report.cc cluster_watch.cc
           command_metrics.cc command_program.cc command_side.cc copy_folders.cc kafka_settings.cc query_program.cc
           store_folders.cc internal/command_service_watch.cc internal/remote_writes.cc internal/writes_settings.cc
+          internal/journal_start.cc internal/leave_cluster.cc
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store
   PRIVATE daybook::cluster daybook::cluster_data daybook::forwarding daybook::rocks daybook::topic_source
           absl::synchronization)
@@ -14,7 +15,8 @@ set_source_files_properties(cluster.cc command_program.cc internal/writes_settin
                             PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 if(DAYBOOK_BUILD_TESTS)
-  daybook_test(topics_test SOURCES tests/cluster_page_test.cc tests/command_side_test.cc
+  daybook_test(topics_test SOURCES tests/cluster_page_test.cc tests/cluster_recovery_test.cc tests/command_side_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook::testing_bus
-         daybook_test_proto)
+         daybook_test_proto
+    SLOW ClusterRecoveryTest.*)
 endif()

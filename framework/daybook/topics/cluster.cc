@@ -6,9 +6,7 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/app/engine.h"
@@ -17,11 +15,8 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/kafka/kafka_bus.h"
-#include "daybook/bus/new_topic.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/instance_copy.h"
-#include "daybook/cluster/journal_topic.h"
-#include "daybook/cluster/moving_store.h"
 #include "daybook/forwarding/command_links.h"
 #include "daybook/observe/lag_watch.h"
 #include "daybook/topics/bus_figures.h"
@@ -29,6 +24,9 @@
 #include "daybook/topics/cluster_page.h"
 #include "daybook/topics/cluster_watch.h"
 #include "daybook/topics/copy_folders.h"
+#include "daybook/topics/internal/cluster_log.h"
+#include "daybook/topics/internal/journal_start.h"
+#include "daybook/topics/internal/leave_cluster.h"
 #include "daybook/topics/kafka_settings.h"
 #include "daybook/topics/store_folders.h"
 
@@ -46,8 +44,11 @@ DAYBOOK_FLAG(std::string, cluster_key_file, "Cluster", "",
              "TLS between the instances: the key of that certificate (PEM)");
 DAYBOOK_FLAG(std::string, cluster_ca_file, "Cluster", "",
              "TLS between the instances: the authority that has signed their certificates (PEM)");
-DAYBOOK_FLAG(std::string, cluster_import, "Instead of serving", "",
-             "copy the log of a stopped single instance into the cluster's new topic: its data directory, or a backup");
+DAYBOOK_FLAG(
+    std::string, cluster_import, "Instead of serving", "",
+    "copy the log of a stopped service or instance into the cluster's new topic: its data directory, or a backup");
+DAYBOOK_FLAG(bool, leave_cluster, "Cluster", false,
+             "take data_dir out of its cluster for good, and run alone on it; it can never rejoin");
 DAYBOOK_FLAG(absl::Duration, cluster_session_timeout, "Cluster", absl::Seconds(6),
              "how long an instance may be silent before the others take over; the brokers set a minimum");
 DAYBOOK_FLAG(
@@ -60,89 +61,6 @@ DAYBOOK_FLAG(absl::Duration, copies_move_after, "Cluster", absl::Minutes(5),
 
 namespace daybook::topics {
 namespace {
-
-// For topics that several instances create at the same time.
-constexpr absl::Duration kTopicTimeout = absl::Seconds(30);
-constexpr std::int32_t kPartitionsOfNew = 16;
-
-// The log of a cluster, for the engine.
-class ClusterLog final : public app::SharedLog {
- public:
-  ClusterLog(bus::Bus& bus, cluster::InstanceOptions options, std::size_t partitions)
-      : bus_(bus), options_(std::move(options)), partitions_(partitions) {}
-
-  std::size_t partitions() const override { return partitions_; }
-  absl::StatusOr<runtime::Partition*> Open(const runtime::PartitionOptions& each,
-                                           const std::vector<store::EventStore*>& stores) override {
-    options_.partition = each;
-    if (has_all_partitions()) {
-      DAYBOOK_ASSIGN_OR_RETURN(instance_, cluster::Instance::Open(options_, bus_, stores));
-    } else {
-      DAYBOOK_ASSIGN_OR_RETURN(instance_, cluster::Instance::Open(options_, bus_, moving_));
-    }
-    return &instance_->partition();
-  }
-  absl::Status Start(const bus::CommandRouter& router) override { return instance_->Start(router); }
-  void Leave() override {
-    if (instance_ != nullptr) instance_->Leave();
-  }
-  void Stop(absl::Duration grace) override {
-    if (instance_ != nullptr) instance_->Stop(grace);
-  }
-
-  bool has_all_partitions() const override { return options_.copies == 0; }
-  std::vector<std::unique_ptr<store::EventStore>> MakeStores() override {
-    std::vector<std::unique_ptr<store::EventStore>> stores;
-    for (std::size_t i = 0; !has_all_partitions() && i < partitions_; ++i) {
-      auto store = std::make_unique<cluster::MovingStore>();
-      moving_.push_back(store.get());
-      stores.push_back(std::move(store));
-    }
-    return stores;
-  }
-
-  // Null before Open.
-  const cluster::Instance* instance() const { return instance_.get(); }
-
- private:
-  bus::Bus& bus_;
-  cluster::InstanceOptions options_;
-  const std::size_t partitions_;
-  std::vector<cluster::MovingStore*> moving_;  // with --copies; the engine has them
-  std::unique_ptr<cluster::Instance> instance_;
-};
-
-// A topic may take larger records than the journal has.
-void AllowLargerRecords(const bus::TopicSpec& found, bus::TopicSpec& wanted) {
-  const auto limit = found.config.find("max.message.bytes");
-  std::int64_t there = 0;
-  std::int64_t enough = 0;
-  std::string& bytes = wanted.config["max.message.bytes"];
-  if (limit == found.config.end() || !absl::SimpleAtoi(limit->second, &there) || !absl::SimpleAtoi(bytes, &enough)) {
-    return;
-  }
-  if (there > enough) bytes = limit->second;
-}
-
-// Creates the journal unless it is there, and returns its number of partitions.
-absl::StatusOr<std::size_t> EnsureJournal(bus::Admin& admin, const std::string& topic, std::size_t partitions,
-                                          int replication) {
-  const auto wanted = partitions > 1 ? static_cast<std::int32_t>(partitions) : kPartitionsOfNew;
-  const bus::TopicSpec made = cluster::JournalTopic(topic, wanted, static_cast<std::int16_t>(replication));
-  const absl::Status created = admin.CreateTopic(made, kTopicTimeout);
-  if (!created.ok() && !absl::IsAlreadyExists(created)) return created;
-  DAYBOOK_ASSIGN_OR_RETURN(const bus::TopicSpec found, bus::DescribeNewTopic(admin, topic, kTopicTimeout));
-  if (partitions > 1 && found.partitions != wanted) {
-    return absl::FailedPreconditionError(absl::StrCat("the topic ", topic, " has ", found.partitions,
-                                                      " partitions, and --partitions says ", partitions,
-                                                      ": their number cannot be changed"));
-  }
-  // The settings without which it can lose commands.
-  bus::TopicSpec same = cluster::JournalTopic(topic, found.partitions, found.replication);
-  AllowLargerRecords(found, same);
-  DAYBOOK_RETURN_IF_ERROR(bus::EnsureTopics(admin, {&same, 1}, kTopicTimeout));
-  return static_cast<std::size_t>(found.partitions);
-}
 
 // Whether the copies here stay up to date. An instance that is cut off does not even learn who has taken over.
 // Each partition has its own watch, so that busy ones do not hide one that is stuck.
@@ -162,6 +80,10 @@ class ClusterExtension final : public app::Extension {
   absl::Status ReadSettings(const app::Settings& settings) override {
     options_.journal = FlagValue(FLAGS_cluster);
     import_from_ = FlagValue(FLAGS_cluster_import);
+    leaves_cluster_ = FlagValue(FLAGS_leave_cluster);
+    if (leaves_cluster_ && !options_.journal.empty()) {
+      return absl::InvalidArgumentError("--leave_cluster cannot be combined with --cluster");
+    }
     if (options_.journal.empty()) {
       if (FlagValue(FLAGS_copies) != 0) return absl::InvalidArgumentError("--copies needs --cluster");
       if (import_from_.empty()) return absl::OkStatus();
@@ -202,19 +124,23 @@ class ClusterExtension final : public app::Extension {
   }
 
   absl::Status Configure(app::EngineOptions& options, app::Host& host) override {
+    if (leaves_cluster_)
+      return internal::LeaveCluster({options.data_dir, options.partitions, options.outcome_retention});
     if (options_.journal.empty()) return absl::OkStatus();
     kafka_.figures = BusFigures(host.metrics());
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<bus::Bus> opened, bus::OpenKafkaBus(kafka_));
     bus::Bus& bus = host.Keep(std::move(opened));
-    DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partitions,
-                             EnsureJournal(bus.admin(), options_.journal, partitions_, replication_));
+    const internal::JournalRequest request = {options_.journal, options.data_dir, partitions_, replication_};
+    DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, bus));
+    DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, bus));
+    const std::size_t partitions = plan.partitions;
     const bool has_all = options_.copies == 0;
     if (has_all) {
       options_.make_folder = [folders = folders_] { return folders->Make(); };
     } else {
       options_.folders = CopyFoldersOf({options.data_dir, partitions, options.outcome_retention});
     }
-    auto log = std::make_shared<ClusterLog>(bus, options_, partitions);
+    auto log = std::make_shared<internal::ClusterLog>(bus, options_, partitions);
     log_ = log.get();
     options.shared_log = std::move(log);
     const bool is_new = !options.data_dir.empty() && app::PartitionsIn(options.data_dir) == 0;
@@ -227,6 +153,7 @@ class ClusterExtension final : public app::Extension {
     const cluster::Instance& instance = *log_->instance();
     folders_->Open(engine.directory().path, engine.stores(), [&instance] { return instance.health(); });
     host.health().AddCheck("cluster", [&instance] { return instance.health(); });
+    host.health().AddNote("journal", [&instance] { return std::string(instance.topic_health().message()); });
     const auto lags = std::make_shared<std::deque<observe::LagWatch>>();
     for (std::size_t i = 0; i < log_->partitions(); ++i) lags->emplace_back(absl::StrCat("records of partition ", i));
     host.health().AddCheck("follows", [&instance, lags] { return CheckFollowsJournal(instance, *lags); });
@@ -244,9 +171,8 @@ class ClusterExtension final : public app::Extension {
  private:
   absl::Status Import(const App& app, const app::Settings& settings) const {
     DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<bus::Bus> bus, bus::OpenKafkaBus(kafka_));
-    DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partitions,
-                             EnsureJournal(bus->admin(), options_.journal, partitions_, replication_));
-    return ImportIntoCluster({import_from_, options_.journal, partitions}, app, settings, *bus);
+    return ImportIntoCluster({import_from_, options_.journal, partitions_ > 1 ? partitions_ : 0, replication_}, app,
+                             settings, *bus);
   }
 
   // The journal has everything, too: without a copy, the start only takes longer.
@@ -259,12 +185,13 @@ class ClusterExtension final : public app::Extension {
   }
 
   std::string import_from_;
+  bool leaves_cluster_ = false;
   cluster::InstanceOptions options_;  // without a journal: this is the only instance
   std::size_t partitions_ = 1;
   int replication_ = 3;
   bus::KafkaOptions kafka_;
   const std::shared_ptr<StoreFolders> folders_ = std::make_shared<StoreFolders>();
-  const ClusterLog* log_ = nullptr;  // the engine's: it needs the bus, which the host keeps
+  const internal::ClusterLog* log_ = nullptr;  // the engine's: it needs the bus, which the host keeps
 };
 
 }  // namespace

@@ -12,13 +12,16 @@
 namespace daybook::topics {
 
 struct ClusterImport {
-  std::string from;  // the data directory of a single instance, or a backup
+  std::string from;  // the data directory of a stopped service or instance, or a backup
   std::string journal;
-  std::size_t partitions = 0;  // of the journal
+  // Of the journal. 0: as many as the topic has. A new topic gets as many as `from` has, or 16 for a single log.
+  std::size_t partitions = 0;
+  int replication = 3;  // of a new topic
 };
 
-// Copies the log of a service that ran alone into the journal of a cluster (cluster/journal_import.h). The data
-// directory in `settings` becomes that of the cluster's first instance.
+// Copies a log into the journal of a cluster (cluster/journal_import.h), and creates its topic if it is missing. The
+// data directory in `settings` becomes that of the cluster's first instance. The journal starts a new timeline if
+// `from` may lack acknowledged events: it is a backup, was restored or rolled back, or is a replica of another journal.
 //
 // Thread safety: a free function. Errors as cluster::ImportLogs; kFailedPrecondition, too, if a process uses `from`.
 absl::Status ImportIntoCluster(const ClusterImport& import, const App& app, const app::Settings& settings,

@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/reason.h"
 
 namespace daybook::topics {
 namespace {
@@ -60,6 +61,10 @@ std::string Partitions(std::size_t count) { return absl::StrCat(count, count == 
 
 // What is wrong with this instance itself, and what to do. "" if nothing is.
 std::string FindTroubleHere(const ClusterView& view) {
+  if (ReasonOf(view.health) == "JOURNAL_LOST") {
+    return absl::StrCat("This instance refuses all writes, because ", view.health.message(), ".");
+  }
+  if (!view.topic_health.ok()) return absl::StrCat("The journal is at risk: ", view.topic_health.message(), ".");
   const auto stopped = std::count_if(view.partitions.begin(), view.partitions.end(),
                                      [](const PartitionState& known) { return !known.health.ok(); });
   if (stopped > 0) {
@@ -132,6 +137,10 @@ ClusterReport ReportOn(const ClusterView& view) {
   report.summary = FindTrouble(view, report.partitions);
   report.is_well = report.summary.empty();
   if (report.is_well) report.summary = "All is well. Every partition has an owner, and the copies are up to date.";
+  if (report.is_well && view.unused_partitions > 0) {
+    absl::StrAppend(&report.summary, " The journal does not use the ", Partitions(view.unused_partitions),
+                    " that somebody added to its topic.");
+  }
   return report;
 }
 

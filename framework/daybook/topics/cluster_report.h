@@ -23,6 +23,8 @@ struct ClusterView {
   absl::Status health;  // as cluster::Instance::health
   std::vector<cluster::PartitionState> partitions;
   std::map<std::string, OtherCopies> others;  // by address; those that have not been asked yet are missing
+  absl::Status topic_health = {};             // as in cluster::Instance
+  std::size_t unused_partitions = 0;          // likewise
 };
 
 // The same for operators.

@@ -17,7 +17,8 @@ ClusterWatch::ClusterWatch(const cluster::Instance& instance, std::unique_ptr<fo
     : instance_(instance), links_(std::move(links)), thread_([this](const std::stop_token& stop) { Run(stop); }) {}
 
 ClusterView ClusterWatch::Look() const {
-  ClusterView view = {instance_.address(), instance_.health(), instance_.Partitions(), {}};
+  ClusterView view = {instance_.address(),      instance_.health(),           instance_.Partitions(), {},
+                      instance_.topic_health(), instance_.unused_partitions()};
   absl::MutexLock lock(&mu_);
   view.others = others_;
   return view;

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/app/internal/cluster_directory.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter.h"
@@ -28,6 +29,7 @@ constexpr absl::Duration kTopicsRetry = absl::Milliseconds(500);
 
 absl::StatusOr<std::unique_ptr<store::EventStore>> OpenStore(const CommandSideOptions& options) {
   if (options.data_dir.empty()) return store::NewMemoryEventStore();
+  DAYBOOK_RETURN_IF_ERROR(app::internal::StandaloneLogsIn(options.data_dir, 1).status());
   std::error_code error;
   std::filesystem::create_directories(options.data_dir + "/events", error);
   if (error) {
@@ -37,7 +39,9 @@ absl::StatusOr<std::unique_ptr<store::EventStore>> OpenStore(const CommandSideOp
   store::RocksEventStoreOptions events;
   events.path = absl::StrCat(options.data_dir, "/events/0");
   events.outcome_retention = options.outcome_retention;
-  return store::OpenRocksEventStore(events);
+  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<store::EventStore> log, store::OpenRocksEventStore(events));
+  DAYBOOK_RETURN_IF_ERROR(app::internal::CheckNotInCluster(options.data_dir, {&log, 1}));
+  return log;
 }
 
 // Their events would have no topic, and nobody would continue what they have begun.

@@ -32,6 +32,9 @@ SHARED_INTERNAL = {
     "daybook/base/internal/hex.h", "daybook/base/internal/prefetch.h", "daybook/base/internal/seeded_bugs.h",
     "daybook/store/internal/batch_checks.h", "daybook/store/internal/history.h",
     "daybook/store/internal/history_file.h", "daybook/projection/internal/model_marks.h",
+    "daybook/store/internal/journal_input.h", "daybook/runtime/internal/aggregate_ops.h",
+    "daybook/app/internal/cluster_directory.h", "daybook/cluster/internal/journal_checks.h",
+    "daybook/cluster/internal/journal_survey.h",
 }
 
 # A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.

@@ -55,6 +55,11 @@ if(NOT DAYBOOK_SANITIZE)
   set_tests_properties(ClusterTest.InstancesComeAndGoUnderLoad ImportTest.AClusterAnswersAsTheSingleInstanceDid
                        ClusterTest.EachIsScreenedOnceOverKills
                        PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
+  add_test(NAME ClusterTest.OperatorsMistakesLoseNothing
+           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster_mistakes_test.py
+                   $<TARGET_FILE:beneficiary>)
+  set_tests_properties(ClusterTest.OperatorsMistakesLoseNothing
+                       PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
   if(TARGET daybook_tool)
     add_test(NAME ClusterTest.OperatorsUseAnInstanceAsAnyService
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cluster_commands_test.py

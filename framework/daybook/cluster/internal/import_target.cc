@@ -53,15 +53,16 @@ absl::Status ImportTarget::BeginTerm(bus::Generation generation) {
   JournalCommitPointOptions options;
   options.generation = generation;
   options.clock = options_.clock;
+  options.partitions = options_.partitions;
   commit_point_ = std::make_unique<JournalCommitPoint>(options, *follower_, producer_);
   return Explain(commit_point_->Begin().status());
 }
 
 absl::Status ImportTarget::Explain(const absl::Status& written) const {
   if (ReasonOf(written) != "TERM_OVER") return written;
-  return absl::FailedPreconditionError(
-      absl::StrCat("another process has begun to write to the journal ", options_.journal.ToString(),
-                   ": end it, delete the topic and the new data directory, and begin again"));
+  return absl::FailedPreconditionError(absl::StrCat("another process has begun to write to the journal ",
+                                                    options_.journal.ToString(),
+                                                    ": begin again with a new topic and a new data directory"));
 }
 
 absl::Status ImportTarget::Begin() { return BeginTerm(kImportGeneration); }
@@ -82,8 +83,8 @@ void ImportTarget::Restart(Pass pass) {
 absl::Status ImportTarget::Differs(std::string_view what) const {
   return absl::FailedPreconditionError(
       absl::StrCat("the journal ", options_.journal.ToString(), " differs from the data directory: ", ToAbsl(what),
-                   ". It was filled from another directory, or the service has run since. Delete the topic and the new "
-                   "data directory, and begin again"));
+                   ". It was filled from another directory, or the service has run since. Begin again with a new topic "
+                   "and a new data directory"));
 }
 
 absl::Status ImportTarget::Need(std::size_t bytes, std::string_view what) {

@@ -40,6 +40,7 @@ class ImportTarget {
     absl::Duration outcome_retention;
     absl::Duration catch_up_timeout;
     const Clock* clock;
+    std::size_t partitions;  // of the whole journal
   };
 
   // Reads what the journal holds. kFailedPrecondition: instances have written to it. Otherwise as Follower::Open.
@@ -57,6 +58,8 @@ class ImportTarget {
   void Restart(Pass pass);
   // `tags`: those of which this is the last event.
   absl::Status Add(const store::EventView& event, std::vector<std::string> tags);
+  // Commits what it was given so far.
+  absl::Status Write();
   // Ends the events. All other rows follow.
   absl::Status EndEvents();
   absl::Status Add(CommandId id, v1::Outcome outcome);
@@ -75,7 +78,6 @@ class ImportTarget {
   absl::StatusOr<bool> Has(const store::DeadlineRow& row);
   // Makes room for a row of `bytes` in the batch. In a check, the row is missing: `what` names it.
   absl::Status Need(std::size_t bytes, std::string_view what);
-  absl::Status Write();
   absl::Status Differs(std::string_view what) const;
 
   const Options options_;

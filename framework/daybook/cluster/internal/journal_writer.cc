@@ -30,6 +30,7 @@ void JournalWriter::Cancel() {
 absl::Status JournalWriter::Send(const std::vector<std::string>& values) {
   std::vector<bus::Producer::ToSend> records;
   records.reserve(values.size());
+  const std::span<const bus::Header> headers = headers_.view();
   for (std::size_t i = 0; i < values.size(); ++i) {
     const auto answered = [answers = answers_, i](absl::StatusOr<bus::Delivery> delivery) {
       absl::MutexLock lock(&answers->mu);
@@ -40,7 +41,8 @@ absl::Status JournalWriter::Send(const std::vector<std::string>& values) {
         answers->error.Update(delivery.status());
       }
     };
-    records.push_back({{.topic = journal_.topic, .partition = journal_.partition, .value = values[i]}, answered});
+    records.push_back(
+        {{.topic = journal_.topic, .partition = journal_.partition, .value = values[i], .headers = headers}, answered});
   }
   std::span<bus::Producer::ToSend> rest = records;
   absl::Status refused;

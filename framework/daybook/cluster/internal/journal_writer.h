@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -15,13 +17,19 @@
 
 namespace daybook::cluster::internal {
 
+// Every record has this header: the journal's number of partitions, in decimal digits. Release 0.2.0 ignores headers.
+inline constexpr std::string_view kPartitionsHeader = "daybook.partitions";
+
 // Writes records to one partition of the journal, and waits until the brokers have them.
 //
 // Thread safety: Write from one thread at a time, Cancel from any. The producer outlives it.
 class JournalWriter {
  public:
-  JournalWriter(bus::Producer& producer, bus::TopicPartition journal)
-      : producer_(producer), journal_(std::move(journal)) {}
+  // `partitions`: of the whole journal; 0 = unknown.
+  JournalWriter(bus::Producer& producer, bus::TopicPartition journal, std::size_t partitions = 0)
+      : producer_(producer), journal_(std::move(journal)) {
+    if (partitions != 0) headers_.Add(kPartitionsHeader, std::to_string(partitions));
+  }
 
   // Returns where the records are, in their order. After an error, some may be in the journal, and others may still get
   // there. While no broker answers, it waits.
@@ -46,6 +54,7 @@ class JournalWriter {
 
   bus::Producer& producer_;
   const bus::TopicPartition journal_;
+  bus::HeaderList headers_;  // used by Write only
   const std::shared_ptr<Answers> answers_ = std::make_shared<Answers>();
 };
 

@@ -134,7 +134,7 @@ TEST_F(FollowerTest, ACopyOfAnotherJournalIsRefused) {
   const auto made_anew = Follower::Open({.journal = Journal()}, *bus_, a.store());
   EXPECT_EQ(made_anew.status().code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_NE(ReasonOf(made_anew.status()), "");
-  EXPECT_THAT(std::string(made_anew.status().message()), HasSubstr("empty its data directory"));
+  EXPECT_THAT(std::string(made_anew.status().message()), HasSubstr("--cluster_import"));
   const auto another = Follower::Open({.journal = {"other", bus::BusPartition(0)}}, *bus_, a.store());
   EXPECT_THAT(std::string(another.status().message()), HasSubstr("a copy of the journal test.journal/0"));
 }
@@ -146,7 +146,7 @@ TEST_F(FollowerTest, AStoreWithEventsOfItsOwnIsRefused) {
   ASSERT_TRUE(store->Append(batch).ok());
   const absl::Status status = Follower::Open({.journal = Journal()}, *bus_, *store).status();
   EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
-  EXPECT_THAT(std::string(status.message()), HasSubstr("a directory of its own"));
+  EXPECT_EQ(ReasonOf(status), "REPLICA_MISMATCH");
 }
 
 // Nobody else may write to it: a copy that differs is noticed by the next batch.
@@ -171,6 +171,15 @@ TEST_F(FollowerTest, AJournalWithoutItsBeginningIsRefused) {
   a.Begin();
   ASSERT_TRUE(a.Write("x", "1").ok());
   ASSERT_TRUE(bus_->admin().DeleteRecords(Journal(), bus::Offset(1), kLong).ok());
+  OnePartition b(*bus_);
+  EXPECT_EQ(b.follower().ReadToEnd(kLong).code(), absl::StatusCode::kDataLoss);
+}
+
+TEST_F(FollowerTest, AJournalThatHasExpiredEntirelyIsRefusedAtOnce) {
+  OnePartition a(*bus_);
+  a.Begin();
+  ASSERT_TRUE(a.Write("x", "1").ok());
+  ASSERT_TRUE(bus_->admin().DeleteRecords(Journal(), bus::Offset(2), kLong).ok());
   OnePartition b(*bus_);
   EXPECT_EQ(b.follower().ReadToEnd(kLong).code(), absl::StatusCode::kDataLoss);
 }

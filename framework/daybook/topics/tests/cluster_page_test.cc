@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/reason.h"
 #include "daybook/http/server.h"
 #include "daybook/http/testing/client.h"
 
@@ -90,6 +91,17 @@ TEST(ClusterReportTest, TheWorstIsSaidFirstWithItsCause) {
   view.partitions[0].health = view.health = absl::DataLossError("records are missing");
   EXPECT_THAT(ReportOn(view).summary,
               AllOf(StartsWith("The copies of 1 partition have stopped"), HasSubstr("records are missing")));
+}
+
+TEST(ClusterReportTest, TroubleWithTheJournalComesBeforeItsEffects) {
+  ClusterView view = Healthy();
+  view.unused_partitions = 2;
+  EXPECT_THAT(ReportOn(view).summary, AllOf(StartsWith("All is well."), HasSubstr("does not use the 2 partitions")));
+  view.others[kOther] = absl::UnavailableError("refused");
+  view.topic_health = absl::FailedPreconditionError("retention.ms=5000");
+  EXPECT_EQ(ReportOn(view).summary, "The journal is at risk: retention.ms=5000.");
+  view.partitions[0].health = view.health = WithReason(absl::FailedPreconditionError("it is gone"), "JOURNAL_LOST");
+  EXPECT_EQ(ReportOn(view).summary, "This instance refuses all writes, because it is gone.");
 }
 
 TEST(ClusterReportTest, CopiesAreCountedWhereverTheyAre) {

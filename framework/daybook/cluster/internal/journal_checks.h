@@ -1,0 +1,40 @@
+#ifndef DAYBOOK_CLUSTER_INTERNAL_JOURNAL_CHECKS_H_
+#define DAYBOOK_CLUSTER_INTERNAL_JOURNAL_CHECKS_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "daybook/bus/admin.h"
+#include "daybook/bus/consumer.h"
+#include "daybook/core/strong.h"
+
+// The checks and messages that a starting and a running instance share. No message advises deleting data: an instance
+// cannot tell whether its replica is the last one.
+//
+// Thread safety: free functions.
+namespace daybook::cluster::internal {
+
+// An empty topic that shows that a cluster has used `journal`. It outlives the journal, so a new instance can tell a
+// deleted journal from one that never existed.
+std::string MarkerTopicOf(const std::string& journal);
+
+// kFailedPrecondition, naming the settings of `topic` that differ from those of JournalTopic.
+absl::Status CheckJournalSettings(const bus::TopicSpec& topic);
+
+// "has lost the first 7 records of partition 2 …"; empty if `range` begins with the first record.
+std::string FindExpiry(const bus::TopicPartition& journal, const bus::OffsetRange& range);
+
+// "This instance's replica has 9 events (by partition: 4, none, 5)". nullopt: it lacks that partition.
+std::string DescribeReplica(const std::vector<std::optional<Position>>& ends);
+
+// kFailedPrecondition, reason JOURNAL_LOST, with the steps that save the data. `finding` continues "the journal NAME".
+absl::Status JournalLost(const std::string& journal, const std::string& finding, const std::string& replica);
+
+// The steps for a replica that does not match its journal, where either of them may be the one to keep.
+std::string AdviceOnMismatch();
+
+}  // namespace daybook::cluster::internal
+
+#endif  // DAYBOOK_CLUSTER_INTERNAL_JOURNAL_CHECKS_H_

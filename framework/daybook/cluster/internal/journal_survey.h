@@ -1,0 +1,37 @@
+#ifndef DAYBOOK_CLUSTER_INTERNAL_JOURNAL_SURVEY_H_
+#define DAYBOOK_CLUSTER_INTERNAL_JOURNAL_SURVEY_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "daybook/bus/bus.h"
+#include "daybook/store/event_store.h"
+
+// What an instance without a replica can learn about a journal from the first and last records of its partitions.
+//
+// Thread safety: free functions. Errors as bus::Consumer and DecodeRecord; kUnavailable after `timeout`.
+namespace daybook::cluster::internal {
+
+struct JournalSurvey {
+  std::size_t used_partitions = 0;      // up to the last one that has had a record
+  std::size_t recorded_partitions = 0;  // the lowest number in the records' headers; 0 = only release 0.2.0 wrote them
+  std::string loss;                     // a finding for JournalLost; empty = every partition has its beginning
+};
+
+// `partitions` is the number that the topic has now.
+absl::StatusOr<JournalSurvey> SurveyJournal(bus::Bus& bus, const std::string& topic, std::size_t partitions,
+                                            absl::Duration timeout);
+
+// By partition: the timelines and the identity that an import has written as the first batch. Without them,
+// it is the original timeline. Precondition: no import is under way.
+absl::StatusOr<std::vector<std::vector<store::InputPosition>>> ReadImportedHistory(bus::Bus& bus,
+                                                                                   const std::string& topic,
+                                                                                   std::size_t partitions,
+                                                                                   absl::Duration timeout);
+
+}  // namespace daybook::cluster::internal
+
+#endif  // DAYBOOK_CLUSTER_INTERNAL_JOURNAL_SURVEY_H_

@@ -1,0 +1,145 @@
+#include "daybook/cluster/internal/journal_watch.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/log.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+#include "daybook/bus/kept_topic.h"
+#include "daybook/cluster/internal/journal_checks.h"
+
+namespace daybook::cluster::internal {
+namespace {
+
+constexpr absl::Duration kWatchTimeout = absl::Seconds(2);
+constexpr absl::Duration kUntilFirstRecord = absl::Milliseconds(100);
+// A broker that has just started may not know the topic, or all its records, for a few seconds.
+constexpr int kChecksToConfirmLoss = 4;
+
+// Whether a replica has stopped because the journal lacks the record that it read last.
+bool MissesItsRecord(const PartitionState& replica) {
+  const std::string reason = ReasonOf(replica.health);
+  return reason == "TOPIC_RECREATED" || reason == "OFFSET_OUT_OF_RANGE" || reason == "PARTITION_GONE";
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<JournalWatch>> JournalWatch::Start(Options options, bus::Bus& bus) {
+  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<bus::Consumer> consumer,
+                           bus.NewConsumer({.name = "journal-watch", .isolation = bus::Isolation::kReadUncommitted}));
+  return std::unique_ptr<JournalWatch>(new JournalWatch(std::move(options), bus.admin(), std::move(consumer)));
+}
+
+JournalWatch::JournalWatch(Options options, bus::Admin& admin, std::unique_ptr<bus::Consumer> consumer)
+    : options_(std::move(options)),
+      admin_(admin),
+      consumer_(std::move(consumer)),
+      thread_([this](const std::stop_token& stop) { Run(stop); }) {}
+
+JournalWatch::Findings JournalWatch::findings() const {
+  absl::MutexLock lock(&mu_);
+  return findings_;
+}
+
+void JournalWatch::Run(const std::stop_token& stop) {
+  const std::stop_callback wake(stop, [this] { absl::MutexLock lock(&mu_); });  // re-evaluates the condition
+  const auto is_stopped = [&stop] { return stop.stop_requested(); };
+  absl::Duration next_check = MonotonicNow();
+  while (!stop.stop_requested()) {
+    const std::vector<PartitionState> replicas = options_.replicas();  // first: the journal cannot be behind them later
+    ends_.resize(replicas.size());
+    for (std::size_t i = 0; i < replicas.size(); ++i) ends_[i] = std::max(ends_[i], replicas[i].copy.next);
+    if (MonotonicNow() >= next_check && findings().loss.empty()) {
+      absl::StatusOr<Findings> found = Check(replicas, stop);
+      if (found.ok()) Publish(*std::move(found));
+      next_check = MonotonicNow() + options_.interval;
+    }
+    // Without a record, the marker would keep the other instances of a new cluster from starting.
+    const bool is_empty = std::all_of(ends_.begin(), ends_.end(), [](bus::Offset end) { return end == bus::Offset(); });
+    if (needs_marker_ && !is_empty && !stop.stop_requested()) CreateMarker();
+    // It has no records, but its events would pile up.
+    [[maybe_unused]] const auto events = consumer_->Poll({.timeout = absl::ZeroDuration()});
+    absl::MutexLock lock(&mu_);
+    mu_.AwaitWithTimeout(absl::Condition(&is_stopped), is_empty ? kUntilFirstRecord : options_.interval);
+  }
+}
+
+absl::StatusOr<JournalWatch::Findings> JournalWatch::Check(const std::vector<PartitionState>& replicas,
+                                                           const std::stop_token& stop) {
+  Findings found;
+  const absl::StatusOr<bus::TopicSpec> topic = admin_.DescribeTopic(options_.topic, kWatchTimeout);
+  if (absl::IsNotFound(topic.status())) {
+    found.loss = "was deleted";
+    return found;
+  }
+  DAYBOOK_RETURN_IF_ERROR(topic.status());
+  const auto partitions = static_cast<std::size_t>(topic->partitions);
+  if (partitions < ends_.size()) {
+    found.loss = absl::StrCat("was recreated with ", partitions, " partitions instead of ", ends_.size());
+    return found;
+  }
+  found.topic = CheckJournalSettings(*topic);
+  found.unused_partitions = partitions - ends_.size();
+  DAYBOOK_RETURN_IF_ERROR(CheckOffsets(partitions, stop, found));
+  if (found.loss.empty() && std::any_of(replicas.begin(), replicas.end(), MissesItsRecord)) {
+    found.loss = "was recreated, or its brokers have lost records: it lacks one that this instance has read";
+  }
+  return found;
+}
+
+absl::Status JournalWatch::CheckOffsets(std::size_t partitions, const std::stop_token& stop, Findings& found) {
+  for (std::size_t i = 0; i < partitions && found.loss.empty(); ++i) {
+    if (stop.stop_requested()) return absl::CancelledError("the instance is stopping");
+    const bus::TopicPartition journal = {options_.topic, bus::BusPartition(static_cast<std::int32_t>(i))};
+    DAYBOOK_ASSIGN_OR_RETURN(const bus::OffsetRange range, consumer_->Offsets(journal, kWatchTimeout));
+    if (i >= ends_.size()) {
+      if (range.end == bus::Offset()) continue;
+      found.topic = absl::FailedPreconditionError(absl::StrCat(
+          "the journal has ", ends_.size(), " partitions, but another process has written to ", journal.ToString(),
+          ". An instance of release 0.2.0 that started after partitions were added misplaces aggregates: stop it"));
+    } else if (range.end < ends_[i]) {
+      found.loss = absl::StrCat("was recreated, or its brokers have lost records: partition ", i, " has ",
+                                range.end.value(), " records, and had ", ends_[i].value());
+    } else {
+      ends_[i] = range.end;
+      found.loss = FindExpiry(journal, range);
+      has_expired_ = !found.loss.empty();
+    }
+  }
+  return absl::OkStatus();
+}
+
+void JournalWatch::Publish(Findings found) {
+  suspicions_ = found.loss.empty() ? 0 : suspicions_ + 1;
+  if (suspicions_ == 1) needs_marker_ = true;  // it may have been deleted with the journal
+  if (suspicions_ > 0 && suspicions_ < kChecksToConfirmLoss && !has_expired_) return;
+  const Findings before = findings();
+  if (!found.topic.ok() && found.topic != before.topic) {
+    Log(LogLevel::kError, "the journal is at risk", {{"journal", options_.topic}, {"error", found.topic.ToString()}});
+  }
+  if (found.unused_partitions > before.unused_partitions) {
+    Log(LogLevel::kWarning, "partitions were added to the journal's topic, and stay unused",
+        {{"journal", options_.topic},
+         {"partitions", static_cast<std::int64_t>(ends_.size())},
+         {"unused", static_cast<std::int64_t>(found.unused_partitions)}});
+  }
+  if (!found.loss.empty()) options_.on_loss(found.loss);
+  absl::MutexLock lock(&mu_);
+  findings_ = std::move(found);
+}
+
+void JournalWatch::CreateMarker() {
+  const absl::Status created = bus::EnsureKeptTopic(admin_, MarkerTopicOf(options_.topic), kWatchTimeout);
+  needs_marker_ = absl::IsUnavailable(created) || absl::IsDeadlineExceeded(created);
+  if (created.ok() || needs_marker_) return;
+  Log(LogLevel::kWarning,
+      "the marker topic cannot be created. Create it unless it exists: without it, a new instance takes a deleted "
+      "journal for a new one",
+      {{"topic", MarkerTopicOf(options_.topic)}, {"error", created.ToString()}});
+}
+
+}  // namespace daybook::cluster::internal

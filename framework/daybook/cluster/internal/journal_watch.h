@@ -1,0 +1,75 @@
+#ifndef DAYBOOK_CLUSTER_INTERNAL_JOURNAL_WATCH_H_
+#define DAYBOOK_CLUSTER_INTERNAL_JOURNAL_WATCH_H_
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <stop_token>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "daybook/bus/bus.h"
+#include "daybook/cluster/hosted_partition.h"
+
+namespace daybook::cluster::internal {
+
+// Checks periodically that the journal still has all its records and the settings that keep them. A consumer at the end
+// of a topic notices neither an expiry nor, reliably, a deletion. It also creates the marker topic (journal_checks.h).
+//
+// Thread safety: every method from any thread. The bus outlives it.
+class JournalWatch {
+ public:
+  struct Options {
+    std::string topic;
+    absl::Duration interval;
+    // Both are called on the watch's thread, `on_loss` at most once. A loss is final.
+    std::function<std::vector<PartitionState>()> replicas;
+    std::function<void(const std::string& finding)> on_loss;
+  };
+  struct Findings {
+    std::string loss;                   // for JournalLost; empty = none
+    absl::Status topic;                 // OK, or what an operator must correct before it does harm
+    std::size_t unused_partitions = 0;  // added to the topic after the journal began
+  };
+
+  // Errors as bus::Bus::NewConsumer.
+  static absl::StatusOr<std::unique_ptr<JournalWatch>> Start(Options options, bus::Bus& bus);
+
+  Findings findings() const ABSL_LOCKS_EXCLUDED(mu_);
+  // Does not wait for a check that is under way; the destructor does.
+  void RequestStop() { thread_.request_stop(); }
+
+ private:
+  JournalWatch(Options options, bus::Admin& admin, std::unique_ptr<bus::Consumer> consumer);
+
+  void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
+  // An error means that the brokers did not answer, which proves nothing.
+  absl::StatusOr<Findings> Check(const std::vector<PartitionState>& replicas, const std::stop_token& stop);
+  absl::Status CheckOffsets(std::size_t partitions, const std::stop_token& stop, Findings& found);
+  void Publish(Findings found) ABSL_LOCKS_EXCLUDED(mu_);
+  void CreateMarker();
+
+  const Options options_;
+  bus::Admin& admin_;
+
+  // Used by the thread only.
+  const std::unique_ptr<bus::Consumer> consumer_;
+  std::vector<bus::Offset> ends_;  // by partition: how far the journal is known to have reached
+  int suspicions_ = 0;             // consecutive checks that found a loss
+  bool has_expired_ = false;       // no lagging broker reports that, so it needs no confirmation
+  bool needs_marker_ = true;
+
+  mutable absl::Mutex mu_;
+  Findings findings_ ABSL_GUARDED_BY(mu_);
+  std::jthread thread_;
+};
+
+}  // namespace daybook::cluster::internal
+
+#endif  // DAYBOOK_CLUSTER_INTERNAL_JOURNAL_WATCH_H_

@@ -1,0 +1,47 @@
+#ifndef DAYBOOK_TOPICS_INTERNAL_JOURNAL_START_H_
+#define DAYBOOK_TOPICS_INTERNAL_JOURNAL_START_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "daybook/bus/bus.h"
+
+// Compares a data directory with the journal's topic before an instance, or an import, opens either.
+//
+//   DAYBOOK_ASSIGN_OR_RETURN(const JournalPlan plan, PlanJournal(request, bus));
+//   DAYBOOK_RETURN_IF_ERROR(CreateJournal(request, plan, bus));
+//
+// Thread safety: free functions.
+namespace daybook::topics::internal {
+
+struct JournalRequest {
+  enum class For : std::uint8_t { kInstance, kImport };
+
+  std::string topic;
+  std::string data_dir;                 // empty = in memory
+  std::size_t partitions = 1;           // --partitions; 1 = not given
+  int replication = 3;                  // of a new topic
+  std::size_t default_partitions = 16;  // likewise
+  For purpose = For::kInstance;         // only an import may replace a journal that was deleted
+};
+
+struct JournalPlan {
+  std::size_t partitions = 0;  // of the journal. Its topic may have more, which stay unused
+  bool creates_topic = false;
+};
+
+// Changes nothing. kFailedPrecondition, with a safe next step:
+//   JOURNAL_LOST       the topic has lost records, or it is missing or empty although a cluster has used it
+//   REPLICA_MISMATCH   the directory has data that is not from this journal
+//   without a reason   the topic's settings or --partitions are wrong
+absl::StatusOr<JournalPlan> PlanJournal(const JournalRequest& request, bus::Bus& bus);
+
+// Creates the topic if the plan says so. Several instances may do that at the same time.
+absl::Status CreateJournal(const JournalRequest& request, const JournalPlan& plan, bus::Bus& bus);
+
+}  // namespace daybook::topics::internal
+
+#endif  // DAYBOOK_TOPICS_INTERNAL_JOURNAL_START_H_

@@ -22,9 +22,10 @@ daybook_module(topic_source
 daybook_module(bus_runtime
   HEADERS command_consumer.h command_router.h event_publisher.h source_owner.h state_fold.h
   SOURCES command_consumer.cc command_router.cc event_publisher.cc internal/answered_offsets.cc
-          internal/state_record.cc internal/topic_tail.cc source_owner.cc
+          internal/decided_commands.cc internal/log_recovery.cc internal/partition_reader.cc internal/state_record.cc
+          internal/topic_tail.cc internal/topic_watch.cc source_owner.cc
   PUBLIC daybook::bus daybook::codec daybook::runtime absl::flat_hash_map
-  PRIVATE daybook::proto absl::synchronization)
+  PRIVATE daybook::proto absl::flat_hash_set absl::synchronization)
 
 # Topics on a Kafka cluster; librdkafka stays in this folder.
 daybook_module(kafka

@@ -136,6 +136,7 @@ struct CommandConsumer::Impl {
   std::size_t SendRound(Producer& producer, std::vector<Letter>& letters);
   void SendOne(Producer& producer, const Letter& letter, const std::shared_ptr<Round>& round, std::size_t index);
 
+  absl::Status MayRead() const { return options.may_read ? options.may_read() : absl::OkStatus(); }
   bool Stopping() const {
     absl::MutexLock lock(&mu);
     return stopping;
@@ -178,10 +179,14 @@ struct CommandConsumer::Impl {
 void CommandConsumer::Impl::Read() {
   absl::Duration delay = options.retry_delay_min;
   while (true) {
-    const absl::Status failed = ReadFromStoredPositions();
+    const absl::Status allowed = MayRead();
+    if (absl::IsFailedPrecondition(allowed)) break;
+    if (!allowed.ok()) Wait(options.retry_delay_min);
+    const absl::Status failed = allowed.ok() ? ReadFromStoredPositions() : allowed;
     {
       absl::MutexLock lock(&mu);
       if (MustEnd()) break;
+      if (!allowed.ok() || failed.ok()) continue;
       if (assignment.ok()) delay = options.retry_delay_min;
       assignment = failed;
       ++figures.retries;
@@ -227,7 +232,7 @@ absl::StatusOr<std::uint64_t> CommandConsumer::Impl::FindLag(Consumer& consumer)
   return static_cast<std::uint64_t>(lag);
 }
 
-// Reads until it fails, or must end (OK).
+// Reads until it fails, must end (OK), or may not read any more (OK).
 absl::Status CommandConsumer::Impl::ReadFromStoredPositions() {
   // An answer that is still out would store a position of the assignment before.
   WaitUntilAnswered();
@@ -247,12 +252,13 @@ absl::Status CommandConsumer::Impl::ReadFromStoredPositions() {
     absl::MutexLock lock(&mu);
     assignment = absl::OkStatus();
   }
-  while (true) {
+  while (MayRead().ok()) {
     DAYBOOK_RETURN_IF_ERROR(Take(*consumer));
     absl::MutexLock lock(&mu);
     connection = consumer->health();
-    if (MustEnd()) return absl::OkStatus();
+    if (MustEnd()) break;
   }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<bus::Start>> CommandConsumer::Impl::StoredStarts(Consumer& consumer,
@@ -618,8 +624,10 @@ void CommandConsumer::Stop(absl::Duration grace) {
 }
 
 absl::Status CommandConsumer::Readiness() const {
+  const absl::Status allowed = impl_->MayRead();
   absl::MutexLock lock(&impl_->mu);
   if (impl_->stopping) return absl::UnavailableError("the command consumer is stopping");
+  DAYBOOK_RETURN_IF_ERROR(allowed);
   for (const absl::Status* status : {&impl_->fatal, &impl_->assignment, &impl_->lettering, &impl_->connection}) {
     if (!status->ok()) return *status;
   }

@@ -45,6 +45,9 @@ struct CommandConsumerOptions {
   const Clock* clock = &Clock::System();
   // Called on the partition's threads: quick.
   std::function<void(const AnsweredCommand&)> on_answered;
+  // OK, or why no commands may be read now: Readiness then returns that status. After kFailedPrecondition the consumer
+  // never reads again; after another error it waits. Called from any thread. Empty = they always may.
+  std::function<absl::Status()> may_read = nullptr;
 };
 
 struct CommandConsumerStats {

@@ -1,6 +1,7 @@
 #include "daybook/bus/event_publisher.h"
 
 #include <algorithm>
+#include <atomic>
 #include <limits>
 #include <optional>
 #include <thread>
@@ -18,7 +19,9 @@
 #include "daybook/bus/internal/deliveries.h"
 #include "daybook/bus/internal/state_record.h"
 #include "daybook/bus/internal/topic_tail.h"
+#include "daybook/bus/internal/topic_watch.h"
 #include "daybook/codec/envelope.h"
+#include "daybook/store/internal/history.h"
 
 namespace daybook::bus {
 namespace {
@@ -67,6 +70,15 @@ void TracePublished(const internal::Deliveries::Sent& sent, const std::string& t
   end(NextSpan(sent.traceparent, SpanKind::kProducer, absl::StrCat("send ", topic), read_at), clock.Now());
 }
 
+// The timelines that had started before `position`. A later fork does not change the event's record.
+std::string TimelinesBefore(const store::internal::Timelines& all, Position position) {
+  store::internal::Timelines before;
+  for (const store::internal::Timelines::Start& start : all.starts()) {
+    if (start.after < position) before.Fork(start.timeline, start.after);
+  }
+  return before.ToString();
+}
+
 absl::Status CheckRoutes(const std::vector<EventRoute>& routes) {
   if (routes.empty()) return absl::InvalidArgumentError("EventPublisherOptions: no routes");
   StringMap<bool> seen;
@@ -100,12 +112,18 @@ struct EventPublisher::Impl {
       lane.states = outputs.size();
       outputs.push_back({.topic = route.state_topic, .kind = TopicKind::kStates});
     }
+    const BusPartition partition(static_cast<std::int32_t>(options.partition.value()));
     for (std::size_t i = 0; i < outputs.size(); ++i) {
+      topics.push_back({{outputs[i].topic, partition}, outputs[i].kind});
       all_outputs.push_back(i);
       if (outputs[i].kind == TopicKind::kEvents) events_outputs.push_back(i);
     }
     deliveries.emplace(outputs.size());
+    watch.emplace(bus, topics, store);
   }
+
+  // The watch's thread.
+  void Watch();
 
   // The publisher's thread.
   void Run();
@@ -128,17 +146,21 @@ struct EventPublisher::Impl {
   void OnDelivered(std::size_t output, const absl::StatusOr<Delivery>& delivery);
   absl::Status CheckPlace(Output& output, const Delivery& delivery);
   void SetReadiness(const absl::Status& status);
+  void NoteComparison(const absl::Status& result);
   std::uint64_t Done(TopicKind kind) const;
 
   // Constant after construction.
   const EventPublisherOptions options;
   Bus& bus;
   store::EventStore& store;
+  std::vector<internal::LogTopic> topics;  // of the outputs
   std::vector<std::size_t> all_outputs;
   std::vector<std::size_t> events_outputs;
 
   // Own synchronisation.
   std::optional<internal::Deliveries> deliveries;
+  std::optional<internal::TopicWatch> watch;
+  std::atomic<bool> is_interrupted = false;  // by the watch
 
   // The publisher's thread only; an output's topic and kind are constant.
   std::vector<Output> outputs;
@@ -146,13 +168,15 @@ struct EventPublisher::Impl {
   std::vector<std::unique_ptr<Ready>> ready;  // the first ready_count; the others are kept for their memory
   std::size_t ready_count = 0;
   std::vector<Producer::ToSend> to_send;
+  store::internal::Timelines timelines;  // read after the events that are being published
   absl::Duration read_at;
   absl::Duration delay;  // before the next attempt
   bool has_said_that_it_waits = false;
 
   mutable absl::Mutex mu;
   absl::Status readiness ABSL_GUARDED_BY(mu) = absl::UnavailableError("the publisher is starting");
-  absl::Status recreated ABSL_GUARDED_BY(mu);  // a topic, under this publisher: for good
+  absl::Status fatal ABSL_GUARDED_BY(mu);         // stops it until the process is restarted
+  absl::Status interruption ABSL_GUARDED_BY(mu);  // what the watch has found
   std::uint64_t restarts ABSL_GUARDED_BY(mu) = 0;
   bool stopping ABSL_GUARDED_BY(mu) = false;  // everything up to `drain_to` goes out until `drain_until`
   absl::Duration drain_until ABSL_GUARDED_BY(mu);
@@ -160,6 +184,7 @@ struct EventPublisher::Impl {
 
   absl::Mutex join_mu;
   std::jthread thread ABSL_GUARDED_BY(join_mu);
+  std::jthread watch_thread ABSL_GUARDED_BY(join_mu);
 };
 
 Lane* EventPublisher::Impl::LaneOf(std::string_view stream) {
@@ -175,6 +200,30 @@ void EventPublisher::Impl::SetReadiness(const absl::Status& status) {
   readiness = status;
 }
 
+void EventPublisher::Impl::NoteComparison(const absl::Status& result) {
+  if (internal::IsTopicConflict(result)) {
+    absl::MutexLock lock(&mu);
+    fatal = result;
+  }
+  if (options.on_compared) options.on_compared(result);
+}
+
+void EventPublisher::Impl::Watch() {
+  while (true) {
+    {
+      absl::MutexLock lock(&mu);
+      if (mu.AwaitWithTimeout(absl::Condition(&stopping), options.watch_interval)) return;
+      if (!readiness.ok()) continue;  // each attempt compares the topics itself
+    }
+    const absl::Status found = watch->Check();
+    if (found.ok()) continue;
+    if (internal::IsTopicConflict(found)) NoteComparison(found);
+    absl::MutexLock lock(&mu);
+    interruption = found;
+    is_interrupted = true;
+  }
+}
+
 std::uint64_t EventPublisher::Impl::Done(TopicKind kind) const {
   std::uint64_t done = 0;
   for (std::size_t i = 0; i < outputs.size(); ++i) {
@@ -186,7 +235,7 @@ std::uint64_t EventPublisher::Impl::Done(TopicKind kind) const {
 bool EventPublisher::Impl::MustEnd() const {
   absl::MutexLock lock(&mu);
   if (!stopping) return false;
-  return options.clock->Monotonic() >= drain_until || deliveries->published() >= drain_to;
+  return !fatal.ok() || options.clock->Monotonic() >= drain_until || deliveries->published() >= drain_to;
 }
 
 void EventPublisher::Impl::Wait(absl::Duration delay_now) {
@@ -225,7 +274,8 @@ void EventPublisher::Impl::LogFailure(const absl::Status& failed) {
 absl::Status EventPublisher::Impl::Attempt() {
   {
     absl::MutexLock lock(&mu);
-    DAYBOOK_RETURN_IF_ERROR(recreated);
+    DAYBOOK_RETURN_IF_ERROR(fatal);
+    is_interrupted = false;
   }
   DAYBOOK_ASSIGN_OR_RETURN(const Position from, FindWhereToGoOn());
   for (Lane& lane : lanes) {
@@ -243,15 +293,15 @@ absl::Status EventPublisher::Impl::Attempt() {
 // The position up to which every topic has everything.
 absl::StatusOr<Position> EventPublisher::Impl::FindWhereToGoOn() {
   Position from(std::numeric_limits<std::uint64_t>::max());
-  const BusPartition partition(static_cast<std::int32_t>(options.partition.value()));
-  for (Output& output : outputs) {
-    const TopicPartition place{output.topic, partition};
-    const absl::StatusOr<internal::TopicTail> tail = internal::FindTail(bus, place, output.kind, options.tail_timeout);
-    DAYBOOK_RETURN_IF_ERROR(Annotate(tail.status(), absl::StrCat("the end of ", place.ToString())));
-    DAYBOOK_RETURN_IF_ERROR(internal::CheckTail(*tail, place, store));
-    output.last = tail->position;
-    output.end = tail->end;
-    from = std::min(from, tail->position);
+  const auto tails = internal::CompareTopics(bus, topics, store, options.tail_timeout);
+  NoteComparison(tails.status());
+  DAYBOOK_RETURN_IF_ERROR(tails.status());
+  for (std::size_t i = 0; i < outputs.size(); ++i) {
+    const internal::TopicTail& tail = (*tails)[i];
+    outputs[i].last = tail.position;
+    outputs[i].end = tail.end;
+    watch->Resumed(i, tail.end);
+    from = std::min(from, tail.position);
   }
   return from;
 }
@@ -269,7 +319,14 @@ absl::Status EventPublisher::Impl::Follow(Producer& producer, store::Subscriptio
     absl::StatusOr<std::vector<store::EventView>> events = log.NextBatch({}, kNoticeWithin);
     if (absl::IsCancelled(events.status())) return absl::UnavailableError("the event store was closed");
     DAYBOOK_RETURN_IF_ERROR(events.status());
+    if (is_interrupted) {
+      absl::MutexLock lock(&mu);
+      return interruption;
+    }
     read_at = options.clock->Monotonic();
+    if (!events->empty()) {
+      DAYBOOK_ASSIGN_OR_RETURN(timelines, store::internal::ReadTimelines(store));
+    }
     DAYBOOK_RETURN_IF_ERROR(Publish(producer, *events));
     if (!events->empty()) deliveries->Processed(events->back().position);
     DAYBOOK_RETURN_IF_ERROR(deliveries->failure());
@@ -351,6 +408,10 @@ absl::Status EventPublisher::Impl::PrepareEvent(const store::EventView& event) {
   Ready& next = NextReady();
   DAYBOOK_ASSIGN_OR_RETURN(next.record,
                            EncodeEvent(events.topic, {&event, options.partition, events.last}, next.headers));
+  if (timelines.At(event.position) != 0) {
+    next.headers.Add(kTimelinesHeader, TimelinesBefore(timelines, event.position));
+    next.record.headers = next.headers.view();
+  }
   DAYBOOK_ASSIGN_OR_RETURN(const EventMetadata metadata, codec::DecodeEnvelope(event.envelope));
   next.output = lane->events;
   next.sent = {event.position, read_at, metadata.recorded_at};
@@ -392,11 +453,11 @@ absl::Status EventPublisher::Impl::CheckPlace(Output& output, const Delivery& de
         WithReason(absl::FailedPreconditionError(absl::StrCat(
                        output.topic, " was recreated while events were being published: a record got offset ",
                        delivery.offset.value(), " after one with ", output.end.value() - 1,
-                       ". Its earlier records are gone. Stop this process, recreate the topic, and start the process: "
-                       "it fills the topic again")),
+                       ". Its earlier records are gone, but the log has all that was published. Stop this process, "
+                       "recreate the topic, and start the process: it fills the topic again")),
                    "TOPIC_RECREATED");
     absl::MutexLock lock(&mu);
-    recreated = gone;
+    fatal.Update(gone);
     return gone;
   }
   output.end = delivery.offset.Next();
@@ -405,6 +466,7 @@ absl::Status EventPublisher::Impl::CheckPlace(Output& output, const Delivery& de
 
 void EventPublisher::Impl::OnDelivered(std::size_t output, const absl::StatusOr<Delivery>& delivery) {
   const absl::Status status = delivery.ok() ? CheckPlace(outputs[output], *delivery) : delivery.status();
+  if (status.ok() && delivery->offset >= Offset()) watch->Delivered(output, delivery->offset);
   const std::optional<internal::Deliveries::Sent> sent = deliveries->Answered(output, status);
   if (!sent.has_value()) return;
   if (!sent->traceparent.empty()) TracePublished(*sent, outputs[output].topic, *options.clock);
@@ -428,6 +490,9 @@ absl::StatusOr<std::unique_ptr<EventPublisher>> EventPublisher::Start(EventPubli
   {
     absl::MutexLock lock(&impl->join_mu);
     impl->thread = std::jthread([raw = impl.get()] { raw->Run(); });
+    if (impl->options.watch_interval != absl::InfiniteDuration()) {
+      impl->watch_thread = std::jthread([raw = impl.get()] { raw->Watch(); });
+    }
   }
   return std::unique_ptr<EventPublisher>(new EventPublisher(std::move(impl)));
 }
@@ -444,11 +509,12 @@ void EventPublisher::Stop(absl::Duration grace) {
   }
   absl::MutexLock lock(&impl_->join_mu);
   if (impl_->thread.joinable()) impl_->thread.join();
+  if (impl_->watch_thread.joinable()) impl_->watch_thread.join();
 }
 
 absl::Status EventPublisher::Readiness() const {
   absl::MutexLock lock(&impl_->mu);
-  return impl_->readiness;
+  return impl_->fatal.ok() || impl_->stopping ? impl_->readiness : impl_->fatal;
 }
 
 EventPublisherStats EventPublisher::stats() const {

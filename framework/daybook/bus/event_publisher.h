@@ -48,6 +48,12 @@ struct EventPublisherOptions {
   const Clock* clock = &Clock::System();
   // Called on the producer's thread: quick.
   std::function<void(const PublishedRecord&)> on_published;
+  // How often to check the event topics for another publisher's events, expiry and deletion. Infinite = only at the
+  // start and after a failure.
+  absl::Duration watch_interval = absl::InfiniteDuration();
+  // Gets the result of each comparison of the topics with the log, before anything more is published: OK, an error of
+  // invariant 3, or why they could not be compared. Called from the publisher's threads. May be empty.
+  std::function<void(const absl::Status&)> on_compared = nullptr;
 };
 
 struct EventPublisherStats {
@@ -77,7 +83,8 @@ struct EventPublisherStats {
 //   3. A topic that does not belong to this log stops it (Readiness, the log): it holds a position that the log does
 //      not have (TOPIC_AHEAD_OF_LOG), or another event there (TOPIC_OF_ANOTHER_LOG), or has lost its first records
 //      (EVENTS_MISSING) or all of them (TOPIC_EXPIRED) to retention, or was made anew under a running publisher
-//      (TOPIC_RECREATED). So does an event whose category has no route (NO_ROUTE): nothing is skipped.
+//      (TOPIC_RECREATED). So does an event whose category has no route (NO_ROUTE): nothing is skipped. After
+//      TOPIC_AHEAD_OF_LOG, TOPIC_OF_ANOTHER_LOG and TOPIC_RECREATED it stays stopped.
 //   4. Everything else is tried again for ever.
 class EventPublisher {
  public:

@@ -47,6 +47,10 @@ struct EventRecord {
   std::string_view data;  // the message, serialised
 };
 
+// The header in which an event lists the timelines that its log had started before it. Events of the original timeline
+// do not have it. docs/reference/formats/cloudevents.md describes the value.
+inline constexpr std::string_view kTimelinesHeader = "daybook.timelines";
+
 // What is known of an event for writing it.
 struct EventToSend {
   const store::EventView* event = nullptr;

@@ -18,6 +18,7 @@
 namespace daybook::bus {
 namespace {
 
+using internal::kRebuildAdvice;
 using internal::LaneMark;
 using internal::MergedLog;
 using internal::NextOffsets;
@@ -34,14 +35,11 @@ constexpr std::size_t kTailRecordsMax = 1'000'000;
 absl::Status Explain(const absl::Status& status) {
   const std::string reason = ReasonOf(status);
   if (reason == "TOPIC_RECREATED" || reason == "PARTITION_GONE") {
-    return Annotate(status,
-                    "the topics are not those that it was built from (delete the read models to build them from what "
-                    "the topics hold now, once these are known to be complete)");
+    return Annotate(status, absl::StrCat("the topics are not those that it was built from (", kRebuildAdvice, ")"));
   }
   if (reason == "OFFSET_OUT_OF_RANGE") {
-    return Annotate(status,
-                    "the topics do not hold what comes next (they were recreated, or do not keep everything: once they "
-                    "hold all events again, delete the read models to build them from these)");
+    return Annotate(status, absl::StrCat("the topics do not hold what comes next, because they were recreated or have ",
+                                         "lost records (", kRebuildAdvice, ")"));
   }
   return status;
 }
@@ -61,15 +59,30 @@ bool IsForeign(const Record& record) {
   return !context.ok() || context->sequence == Position();
 }
 
-// Of the last event, behind which there may be records that are none; 0 = there is no event.
-absl::StatusOr<Position> LastPosition(Bus& bus, const TopicPartition& partition, absl::Duration timeout) {
+// A topic whose records have all expired looks like one that never had any, except for its offsets.
+absl::Status CheckNotExpired(Bus& bus, const TopicPartition& partition, absl::Duration timeout) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Consumer> consumer, bus.NewConsumer({.name = "tail"}));
+  DAYBOOK_ASSIGN_OR_RETURN(const OffsetRange range, consumer->Offsets(partition, timeout));
+  if (range.begin == Offset(0)) return absl::OkStatus();
+  return internal::EventsMissing(
+      absl::StrCat(partition.ToString(), " has lost its first ", range.begin.value(), " records, and has no event"));
+}
+
+// The position of the last event, whose record it gives to `use`; 0 = there is no event. Other records are skipped.
+absl::StatusOr<Position> LastPosition(Bus& bus, const TopicPartition& partition, absl::Duration timeout,
+                                      absl::FunctionRef<absl::Status(const Record&)> use) {
   for (std::size_t count = 1;; count *= kTailRecords) {
     DAYBOOK_ASSIGN_OR_RETURN(const RecordBatch tail, ReadTail(bus, partition, count, timeout));
     for (std::size_t i = tail.size(); i > 0; --i) {
       const absl::StatusOr<EventRecord> event = DecodeEvent(tail.records()[i - 1]);
-      if (event.ok()) return event->position;
+      if (!event.ok()) continue;
+      DAYBOOK_RETURN_IF_ERROR(use(tail.records()[i - 1]));
+      return event->position;
     }
-    if (tail.size() < count || count > kTailRecordsMax) return Position();
+    if (count > kTailRecordsMax) return Position();
+    if (tail.size() == count) continue;
+    DAYBOOK_RETURN_IF_ERROR(CheckNotExpired(bus, partition, timeout));
+    return Position();
   }
 }
 
@@ -157,6 +170,7 @@ class TopicEventSource::Feed final : public projection::EventFeed {
         continue;
       }
       DAYBOOK_RETURN_IF_ERROR(added);
+      DAYBOOK_RETURN_IF_ERROR(source_.NoteTimelines(record));
     }
     source_.RaiseEnd(log_.highest());
     if (log_.repeats() > repeats) {
@@ -250,6 +264,17 @@ void TopicEventSource::RaiseEnd(Position position) {
   }
 }
 
+// Within one history the list only grows, so the longest one is the latest.
+absl::Status TopicEventSource::NoteTimelines(const Record& event) {
+  const std::optional<std::string_view> timelines = cloudevents::FindHeader(event.headers, kTimelinesHeader);
+  if (!timelines || !options_.on_timelines) return absl::OkStatus();
+  absl::MutexLock lock(&timelines_mu_);
+  if (timelines->size() <= timelines_size_) return absl::OkStatus();
+  DAYBOOK_RETURN_IF_ERROR(options_.on_timelines(*timelines));
+  timelines_size_ = timelines->size();
+  return absl::OkStatus();
+}
+
 std::optional<TopicEventSource::Shared> TopicEventSource::Share(std::unique_ptr<Consumer>& consumer,
                                                                 const NextOffsets& next) {
   absl::MutexLock lock(&mu_);
@@ -277,7 +302,8 @@ absl::StatusOr<Position> TopicEventSource::ReadEnd() {
   Position end;
   for (const std::string& topic : options_.topics) {
     const TopicPartition partition{topic, BusPartition(static_cast<std::int32_t>(options_.partition.value()))};
-    const absl::StatusOr<Position> last = LastPosition(bus_, partition, options_.answer_timeout);
+    const absl::StatusOr<Position> last = LastPosition(bus_, partition, options_.answer_timeout,
+                                                       [this](const Record& event) { return NoteTimelines(event); });
     if (absl::IsNotFound(last.status()) || absl::IsDeadlineExceeded(last.status())) {
       return absl::UnavailableError(
           absl::StrCat("the end of ", partition.ToString(), " cannot be read: ", last.status().message()));
@@ -293,7 +319,7 @@ absl::StatusOr<std::unique_ptr<projection::EventFeed>> TopicEventSource::Open(co
   if (start.after != Position()) {
     if (start.cursor.empty()) {
       return absl::FailedPreconditionError(
-          "it was built from a log, not from topics. Delete the read models to build them again");
+          absl::StrCat("it was built from a log, not from topics (", kRebuildAdvice, ")"));
     }
     DAYBOOK_ASSIGN_OR_RETURN(kept, internal::DecodeMarks(start.cursor, options_.partition));
   }
@@ -314,9 +340,8 @@ absl::StatusOr<std::unique_ptr<projection::EventFeed>> TopicEventSource::Open(co
   DAYBOOK_RETURN_IF_ERROR(Explain(consumer->Assign(log.Starts(MergedLog::Which::kAll), options_.answer_timeout)));
   DAYBOOK_ASSIGN_OR_RETURN(const Position end, ReadEnd());
   if (end < start.after) {
-    return absl::FailedPreconditionError(absl::StrCat("it is at position ", start.after.value(),
-                                                      ", but the topics end at ", end.value(),
-                                                      ". Delete the read models to build them from these topics"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "it is at position ", start.after.value(), ", but the topics end at ", end.value(), " (", kRebuildAdvice, ")"));
   }
   RaiseEnd(end);
   return std::make_unique<Feed>(*this, std::move(consumer), std::move(log));

@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -45,6 +46,9 @@ struct TopicEventSourceOptions {
   // (dead_letter_writer.h). May be empty.
   std::function<void(const Record& record, const absl::Status& why)> on_foreign;
   const Clock* clock = &Clock::System();
+  // Called with the log's timelines (kTimelinesHeader) whenever the topics show a new one, before any event of that
+  // timeline is given to a feed. One call at a time. An error stops the feed. May be empty.
+  std::function<absl::Status(std::string_view timelines)> on_timelines = nullptr;
 };
 
 // The log of one partition as its topics hold it, for projections (event_record.h says how it lies there). Every feed
@@ -93,6 +97,7 @@ class TopicEventSource : public projection::EventSource {
   // The last position that the topics hold.
   absl::StatusOr<Position> ReadEnd();
   void RaiseEnd(Position position);
+  absl::Status NoteTimelines(const Record& event);
   void PassOver(const Record& record, const absl::Status& why);
 
   Bus& bus_;
@@ -103,6 +108,8 @@ class TopicEventSource : public projection::EventSource {
   absl::Mutex passing_over_mu_;  // also while a record is told: whoever meets the next one waits
   // Feeds meet the same records; bounded.
   std::set<std::pair<TopicPartition, Offset>> passed_over_ ABSL_GUARDED_BY(passing_over_mu_);
+  absl::Mutex timelines_mu_;
+  std::size_t timelines_size_ ABSL_GUARDED_BY(timelines_mu_) = 0;  // of the longest list so far
   absl::Mutex mu_;
   std::weak_ptr<internal::SharedTail> tail_ ABSL_GUARDED_BY(mu_);  // lives as long as a feed reads it
 };

@@ -37,10 +37,16 @@ void SetTimeout(absl::Duration timeout, ::grpc::ClientContext& context) {
   context.set_deadline(absl::ToChronoTime(ToAbslTime(Clock::System().Now()) + timeout));
 }
 
+template <class Response>
+void TakeTimelines(const CommandLinksOptions& options, const Response& response) {
+  if (response.has_timelines() && options.on_timelines) options.on_timelines(response.timelines());
+}
+
 // One call to an owner, which lasts until it breaks. Commands that come while others are being written leave together.
 class Stream final : public ::grpc::ClientBidiReactor<v1::ForwardedCommands, v1::ForwardedAnswers> {
  public:
-  Stream(Stub& stub, std::string address, RisingClock* clock) : address_(std::move(address)), clock_(clock) {
+  Stream(Stub& stub, std::string address, const CommandLinksOptions& options)
+      : address_(std::move(address)), options_(options) {
     stub.async()->Execute(&context_, this);
     AddHold();  // for writes that begin outside a reaction
     StartRead(&answers_);
@@ -78,7 +84,7 @@ class Stream final : public ::grpc::ClientBidiReactor<v1::ForwardedCommands, v1:
     is_writing_ = true;
     written_.Swap(&next_.front());
     next_.pop_front();
-    if (clock_ != nullptr) written_.set_now_us(clock_->Now().micros());
+    if (options_.clock != nullptr) written_.set_now_us(options_.clock->Now().micros());
     StartWrite(&written_);
   }
 
@@ -95,7 +101,8 @@ class Stream final : public ::grpc::ClientBidiReactor<v1::ForwardedCommands, v1:
       RemoveHold();
       return;
     }
-    if (clock_ != nullptr) clock_->SetForward(Timestamp::FromMicros(answers_.now_us()));
+    if (options_.clock != nullptr) options_.clock->SetForward(Timestamp::FromMicros(answers_.now_us()));
+    TakeTimelines(options_, answers_);
     for (const v1::ForwardedAnswer& answer : answers_.answers()) {
       std::optional<Open> open = Take(answer.number());
       if (open) open->done(FromWire(answer, open->id));
@@ -124,7 +131,7 @@ class Stream final : public ::grpc::ClientBidiReactor<v1::ForwardedCommands, v1:
   }
 
   const std::string address_;
-  RisingClock* const clock_;
+  const CommandLinksOptions& options_;
   ::grpc::ClientContext context_;
   v1::ForwardedAnswers answers_;  // being read
   absl::Notification has_ended_;
@@ -148,9 +155,9 @@ struct CommandLinks::Credentials {
 // The connection to one address. Thread safety: every method from any thread.
 class CommandLinks::Link {
  public:
-  Link(std::string address, const Credentials& credentials, RisingClock* clock)
+  Link(std::string address, const Credentials& credentials, const CommandLinksOptions& options)
       : address_(std::move(address)),
-        clock_(clock),
+        options_(options),
         stub_(v1::Forwarding::NewStub(
             ::grpc::CreateCustomChannel(address_, credentials.channel, ChannelArgumentsOfInstances()))) {}
   ~Link() {
@@ -163,7 +170,7 @@ class CommandLinks::Link {
       absl::MutexLock lock(&mu_);
       if (!streams_.empty() && streams_.back()->Execute(command, done)) return;
       std::erase_if(streams_, [](const std::unique_ptr<Stream>& stream) { return stream->has_ended(); });
-      streams_.push_back(std::make_unique<Stream>(*stub_, address_, clock_));
+      streams_.push_back(std::make_unique<Stream>(*stub_, address_, options_));
       if (streams_.back()->Execute(command, done)) return;
     }
     done(Broken(address_, "it ended at once"));
@@ -175,6 +182,7 @@ class CommandLinks::Link {
     v1::Copies answer;
     const ::grpc::Status status = stub_->DescribeCopies(&context, v1::DescribeCopiesRequest(), &answer);
     if (!status.ok()) return absl::Status(static_cast<absl::StatusCode>(status.error_code()), status.error_message());
+    TakeTimelines(options_, answer);
     std::vector<CopyState> copies;
     for (const v1::Copies::Copy& told : answer.copies()) {
       copies.push_back({told.lag(), told.error().empty() ? absl::OkStatus() : absl::InternalError(told.error()),
@@ -186,12 +194,14 @@ class CommandLinks::Link {
   absl::Status Read(const v1::ReadRequest& question, absl::Duration timeout, v1::ReadAnswer& answer) {
     ::grpc::ClientContext context;
     SetTimeout(timeout, context);
-    return rpc::FromGrpc(stub_->Read(&context, question, &answer));
+    DAYBOOK_RETURN_IF_ERROR(rpc::FromGrpc(stub_->Read(&context, question, &answer)));
+    TakeTimelines(options_, answer);
+    return absl::OkStatus();
   }
 
  private:
   const std::string address_;
-  RisingClock* const clock_;
+  const CommandLinksOptions& options_;
   const std::unique_ptr<Stub> stub_;
   absl::Mutex mu_;
   // The last one is in use. The others are broken, and end soon. Nobody else is here when they are destroyed.
@@ -201,17 +211,17 @@ class CommandLinks::Link {
 absl::StatusOr<std::unique_ptr<CommandLinks>> CommandLinks::Open(const CommandLinksOptions& options) {
   auto credentials = std::make_unique<Credentials>();
   DAYBOOK_ASSIGN_OR_RETURN(credentials->channel, CredentialsOf(options.tls));
-  return std::unique_ptr<CommandLinks>(new CommandLinks(std::move(credentials), options.clock));
+  return std::unique_ptr<CommandLinks>(new CommandLinks(std::move(credentials), options));
 }
 
-CommandLinks::CommandLinks(std::unique_ptr<Credentials> credentials, RisingClock* clock)
-    : credentials_(std::move(credentials)), clock_(clock) {}
+CommandLinks::CommandLinks(std::unique_ptr<Credentials> credentials, CommandLinksOptions options)
+    : credentials_(std::move(credentials)), options_(std::move(options)) {}
 CommandLinks::~CommandLinks() = default;
 
 CommandLinks::Link& CommandLinks::LinkTo(const std::string& address) {
   absl::MutexLock lock(&mu_);
   std::unique_ptr<Link>& known = links_[address];
-  if (known == nullptr) known = std::make_unique<Link>(address, *credentials_, clock_);
+  if (known == nullptr) known = std::make_unique<Link>(address, *credentials_, options_);
   return *known;
 }
 

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_FORWARDING_COMMAND_LINKS_H_
 #define DAYBOOK_FORWARDING_COMMAND_LINKS_H_
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -28,6 +29,9 @@ struct CommandLinksOptions {
   std::optional<TlsFiles> tls;
   // Is set forward to the times of the others, and tells them its own. nullptr: no times are exchanged.
   RisingClock* clock = nullptr;
+  // Gets the timelines that come with a response (CommandServerOptions::timelines), before the response is used. Called
+  // from any thread. May be empty.
+  std::function<void(const std::string& timelines)> on_timelines = nullptr;
 };
 
 // Connections to the other instances, one for each address, over gRPC. Each is opened when it is needed, and again
@@ -58,11 +62,11 @@ class CommandLinks final : public runtime::CommandCarrier {
   class Link;
   struct Credentials;
 
-  CommandLinks(std::unique_ptr<Credentials> credentials, RisingClock* clock);
+  CommandLinks(std::unique_ptr<Credentials> credentials, CommandLinksOptions options);
   Link& LinkTo(const std::string& address);
 
   const std::unique_ptr<Credentials> credentials_;
-  RisingClock* const clock_;
+  const CommandLinksOptions options_;
   absl::Mutex mu_;
   std::map<std::string, std::unique_ptr<Link>> links_ ABSL_GUARDED_BY(mu_);  // by address
 };

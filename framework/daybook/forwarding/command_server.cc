@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,20 +30,29 @@ namespace {
 constexpr std::size_t kRequestBytesMax = 256 << 20;  // the commands that wait at the sender are sent together
 constexpr absl::Duration kDrain = absl::Seconds(1);
 
+using TimelinesSource = std::function<std::optional<std::string>()>;
+
+template <class Response>
+void AddTimelines(const TimelinesSource& source, Response& response) {
+  if (!source) return;
+  if (std::optional<std::string> timelines = source()) response.set_timelines(*std::move(timelines));
+}
+
 // One call of another instance. It ends once nothing more can be read, and all that was has been answered.
 class Call final : public ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::ForwardedAnswers>,
                    public std::enable_shared_from_this<Call> {
  public:
-  static Call* Start(const bus::CommandRouter& router, runtime::Partition& partition, RisingClock* clock) {
-    const std::shared_ptr<Call> call(new Call(router, partition, clock));
+  static Call* Start(const bus::CommandRouter& router, runtime::Partition& partition, RisingClock* clock,
+                     const TimelinesSource& timelines) {
+    const std::shared_ptr<Call> call(new Call(router, partition, clock, timelines));
     call->self_ = call;
     call->StartRead(&call->commands_);
     return call.get();
   }
 
  private:
-  Call(const bus::CommandRouter& router, runtime::Partition& partition, RisingClock* clock)
-      : router_(router), partition_(partition), clock_(clock) {}
+  Call(const bus::CommandRouter& router, runtime::Partition& partition, RisingClock* clock, TimelinesSource timelines)
+      : router_(router), partition_(partition), clock_(clock), timelines_(std::move(timelines)) {}
 
   void OnReadDone(bool ok) override ABSL_LOCKS_EXCLUDED(mu_) {
     if (!ok) {
@@ -95,6 +105,7 @@ class Call final : public ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::F
     written_.Swap(&next_);
     next_.Clear();
     if (clock_ != nullptr) written_.set_now_us(clock_->Now().micros());
+    AddTimelines(timelines_, written_);
     StartWrite(&written_);
   }
 
@@ -117,6 +128,7 @@ class Call final : public ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::F
   const bus::CommandRouter& router_;
   runtime::Partition& partition_;
   RisingClock* const clock_;
+  const TimelinesSource timelines_;
   std::shared_ptr<Call> self_;      // until gRPC is done with it
   v1::ForwardedCommands commands_;  // being read
 
@@ -137,11 +149,12 @@ class Service final : public v1::Forwarding::CallbackService {
         partition_(partition),
         copies_(options.copies),
         copy_of_(options.copy_of),
-        clock_(options.clock) {}
+        clock_(options.clock),
+        timelines_(options.timelines) {}
 
   ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::ForwardedAnswers>* Execute(
       ::grpc::CallbackServerContext*) override {
-    return Call::Start(router_, partition_, clock_);
+    return Call::Start(router_, partition_, clock_, timelines_);
   }
 
   ::grpc::ServerUnaryReactor* DescribeCopies(::grpc::CallbackServerContext* context, const v1::DescribeCopiesRequest*,
@@ -152,6 +165,7 @@ class Service final : public v1::Forwarding::CallbackService {
       told.set_error(std::string(copy.health.message()));
       told.set_kind(static_cast<v1::Copies::Copy::Kind>(copy.kind));
     }
+    AddTimelines(timelines_, *answer);
     ::grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     reactor->Finish(::grpc::Status::OK);
     return reactor;
@@ -162,6 +176,7 @@ class Service final : public v1::Forwarding::CallbackService {
     const auto copy = copy_of_ ? copy_of_(PartitionId(question->partition())) : nullptr;
     const absl::Status read =
         copy == nullptr ? NoCopy(question->partition()) : ReadCopy(*copy, WithinRetention(*question), *answer);
+    AddTimelines(timelines_, *answer);
     ::grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     reactor->Finish(read.ok() ? ::grpc::Status::OK : rpc::ToGrpc(read, "daybook"));
     return reactor;
@@ -182,6 +197,7 @@ class Service final : public v1::Forwarding::CallbackService {
   const std::function<std::vector<CopyState>()> copies_;
   const std::function<std::shared_ptr<store::EventStore>(PartitionId)> copy_of_;
   RisingClock* const clock_;
+  const TimelinesSource timelines_;
 };
 
 }  // namespace

@@ -33,6 +33,9 @@ struct CommandServerOptions {
   // The copy of a partition, which instances without one may read (remote_copy.h). Null: there is none here. It is
   // needed until the pointer is gone. Called from any thread; empty: there is none of any.
   std::function<std::shared_ptr<store::EventStore>(PartitionId partition)> copy_of;
+  // The timelines of the only log, as text. They are sent with every response, for CommandLinksOptions::on_timelines.
+  // Called from any thread. Empty, or nullopt: none are sent.
+  std::function<std::optional<std::string>()> timelines = nullptr;
 };
 
 // Takes commands that other instances pass on (command_links.h), and gives new ones a copy (folder_copy.h).

@@ -6,6 +6,7 @@ daybook_module(topics
           command_metrics.cc command_program.cc command_side.cc copy_folders.cc kafka_settings.cc query_program.cc
           store_folders.cc internal/command_service_watch.cc internal/remote_writes.cc internal/writes_settings.cc
           internal/journal_start.cc internal/leave_cluster.cc
+          internal/command_gate.cc internal/followed_history.cc
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store
   PRIVATE daybook::cluster daybook::cluster_data daybook::forwarding daybook::rocks daybook::topic_source
           absl::synchronization)
@@ -16,7 +17,8 @@ set_source_files_properties(cluster.cc command_program.cc internal/writes_settin
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(topics_test SOURCES tests/cluster_page_test.cc tests/cluster_recovery_test.cc tests/command_side_test.cc
+                                   tests/recovery_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook::testing_bus
-         daybook_test_proto
+         daybook::topic_source daybook_test_proto
     SLOW ClusterRecoveryTest.*)
 endif()

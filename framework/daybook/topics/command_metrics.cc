@@ -51,7 +51,7 @@ void Add(observe::Metrics& metrics, std::string_view name, std::string_view help
 // The first thing that keeps it from working, as JSON.
 std::string ErrorOf(CommandSide& side) {
   for (const absl::Status& status :
-       {side.partition().health(), side.consumer().Readiness(), side.publisher().Readiness(), side.TopicsReadiness()}) {
+       {side.CommandsReadiness(), side.consumer().Readiness(), side.publisher().Readiness(), side.TopicsReadiness()}) {
     if (!status.ok()) return app::ToJson(status);
   }
   return app::ToJson(absl::OkStatus());

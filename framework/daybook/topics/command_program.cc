@@ -52,6 +52,8 @@ DAYBOOK_FLAG(int, replication, "Topics", 1,
 DAYBOOK_FLAG(std::string, replay_dead_letters, "Instead of serving", "",
              "send the dead letters of this command topic back to it, unless there is a later command for the same "
              "aggregate, then exit");
+DAYBOOK_FLAG(bool, recover_from_topics, "Instead of serving", false,
+             "append the events that the event topics have and the log lacks, as after a restore, then exit");
 
 namespace daybook::topics {
 
@@ -68,6 +70,7 @@ struct CommandSettings {
   std::vector<std::string> upstream_admin;
   absl::Duration drain_timeout;
   std::string replay_dead_letters;  // of this topic, instead of serving
+  bool recover_from_topics = false;
   bus::KafkaOptions kafka;
   internal::WritesSettings writes;
 };
@@ -95,6 +98,10 @@ absl::StatusOr<CommandSettings> ReadCommandSettings(const std::string& program) 
   settings.upstream_admin = FlagValue(FLAGS_upstream_admin);
   settings.drain_timeout = FlagValue(FLAGS_drain_timeout);
   settings.replay_dead_letters = FlagValue(FLAGS_replay_dead_letters);
+  settings.recover_from_topics = FlagValue(FLAGS_recover_from_topics);
+  if (settings.recover_from_topics && !settings.replay_dead_letters.empty()) {
+    return absl::InvalidArgumentError("--recover_from_topics and --replay_dead_letters cannot be used together");
+  }
   DAYBOOK_ASSIGN_OR_RETURN(settings.kafka, ReadKafkaSettings(program));
   DAYBOOK_ASSIGN_OR_RETURN(settings.writes, internal::ReadWritesSettings());
   if (settings.admin_address.empty()) return absl::InvalidArgumentError("--admin_address must not be empty");
@@ -120,6 +127,22 @@ absl::Status Replay(const CommandSettings& settings) {
             << " with a later command for the same aggregate, " << report.without_key << " without a key";
   if (report.handled > 0) std::cout << ", " << report.handled << " that were sent back or discarded one by one";
   std::cout << std::endl;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<app::DataDirectory> OpenCommandDirectory(const CommandSettings& settings, app::NewDirectory if_new) {
+  // The log of a service with several partitions is not for this process.
+  DAYBOOK_RETURN_IF_ERROR(app::EventLogsIn(settings.data_dir, 1).status());
+  return app::OpenDataDirectory(settings.data_dir, {"events/0"}, if_new);
+}
+
+// It ignores --must_exist, which a service's settings often have: an empty directory is what it recovers into.
+absl::Status Recover(const CommandSettings& settings) {
+  DAYBOOK_RETURN_IF_ERROR(OpenCommandDirectory(settings, app::NewDirectory::kCreate).status());
+  DAYBOOK_ASSIGN_OR_RETURN(const auto bus, bus::OpenKafkaBus(settings.kafka));
+  DAYBOOK_ASSIGN_OR_RETURN(const RecoveredEvents recovered, RecoverFromTopics(settings.side, *bus));
+  std::cout << recovered.end.value() - recovered.after.value() << " events recovered; the log ends at position "
+            << recovered.end.value() << ". Start the service without --recover_from_topics." << std::endl;
   return absl::OkStatus();
 }
 
@@ -153,10 +176,13 @@ absl::Status ServeWrites(internal::WritesSettings writes, CommandSide& side, app
   forwarding::CommandServerOptions options;
   options.address = writes.address;
   options.tls = writes.tls;
-  options.copies = [&side] { return std::vector{forwarding::CopyState{.health = side.partition().health()}}; };
+  options.copies = [&side] { return std::vector{forwarding::CopyState{.health = side.CommandsReadiness()}}; };
+  options.timelines = [&side] { return side.timelines(); };
   // The pointer owns nothing: the side outlives the server.
-  options.copy_of = [log = std::shared_ptr<store::EventStore>(std::shared_ptr<void>(), &side.store())](
-                        PartitionId partition) { return partition == PartitionId(0) ? log : nullptr; };
+  options.copy_of =
+      [&side, log = std::shared_ptr<store::EventStore>(std::shared_ptr<void>(), &side.store())](PartitionId partition) {
+        return partition == PartitionId(0) && side.timelines() ? log : nullptr;
+      };
   auto server = forwarding::CommandServer::Start(options, side.router(), side.partition());
   if (!server.ok()) return Annotate(server.status(), "--writes_address");
   writes.address = absl::StrCat(writes.host(), ":", host.Keep(*std::move(server)).port());
@@ -166,9 +192,7 @@ absl::Status ServeWrites(internal::WritesSettings writes, CommandSide& side, app
 
 absl::Status Start(const CommandSettings& settings, const std::string& captured, app::Host& host) {
   const app::NewDirectory if_new = settings.must_exist ? app::NewDirectory::kRefuse : app::NewDirectory::kCreate;
-  // The log of a service with several partitions is not for this process.
-  DAYBOOK_RETURN_IF_ERROR(app::EventLogsIn(settings.data_dir, 1).status());
-  DAYBOOK_ASSIGN_OR_RETURN(app::DataDirectory opened, app::OpenDataDirectory(settings.data_dir, {"events/0"}, if_new));
+  DAYBOOK_ASSIGN_OR_RETURN(app::DataDirectory opened, OpenCommandDirectory(settings, if_new));
   app::DataDirectory& directory = host.Keep(std::make_unique<app::DataDirectory>(std::move(opened)));
   app::ExposeDataDirectory(directory, host.metrics());
   bus::KafkaOptions kafka = settings.kafka;
@@ -196,7 +220,7 @@ absl::Status Start(const CommandSettings& settings, const std::string& captured,
       bus::DeadLetterTopics::Start({.name = options.service.name, .topics = options.service.command_topics}, topics));
   bus::DeadLetterTopics& letters = host.Keep(std::move(followed));
   host.AddDeadLetters(letters);
-  host.health().AddCheck("partition", [&side] { return side.partition().health(); });
+  host.health().AddCheck("partition", [&side] { return side.CommandsReadiness(); });
   host.health().AddCheck("commands", [&side] { return side.consumer().Readiness(); });
   host.health().AddCheck("events", [&side] { return side.publisher().Readiness(); });
   host.health().AddCheck("topics", [&side] { return side.TopicsReadiness(); });
@@ -222,6 +246,7 @@ int RunCommands(int argc, char** argv, ConfigOptions about, const CommandService
       [&](CommandSettings settings) {
         if (!settings.replay_dead_letters.empty()) return Replay(settings);
         settings.side.service = service;
+        if (settings.recover_from_topics) return Recover(settings);
         return app::ServeUntilShutdown({about.program, about.version, ""},
                                        {settings.wait_for_data ? settings.data_dir : "", settings.admin_address, {}},
                                        [&](app::Host& host) { return Start(settings, captured, host); });

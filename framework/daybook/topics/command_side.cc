@@ -16,9 +16,13 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter.h"
+#include "daybook/bus/internal/log_recovery.h"
+#include "daybook/runtime/internal/trial_partition.h"
 #include "daybook/runtime/noted_processes.h"
+#include "daybook/store/internal/history_file.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/rocks/rocks_event_store.h"
+#include "daybook/topics/internal/command_gate.h"
 
 namespace daybook::topics {
 
@@ -26,6 +30,8 @@ namespace {
 
 constexpr absl::Duration kTopicsTimeout = absl::Seconds(5);
 constexpr absl::Duration kTopicsRetry = absl::Milliseconds(500);
+constexpr absl::Duration kTopicsWatchInterval = absl::Seconds(1);
+constexpr bus::Isolation kCommandIsolation = bus::Isolation::kReadUncommitted;  // the gateway's (ADR 26)
 
 absl::StatusOr<std::unique_ptr<store::EventStore>> OpenStore(const CommandSideOptions& options) {
   if (options.data_dir.empty()) return store::NewMemoryEventStore();
@@ -57,7 +63,48 @@ absl::Status CheckProcesses(store::EventStore& events, const CommandSideOptions&
       "), which this program does not have: start the one that has them, or choose another directory for this one"));
 }
 
+// The log of a command service, with an epoch to write under.
+struct CommandLog {
+  std::unique_ptr<store::EventStore> events;
+  WriterEpoch epoch;
+  bool continues_last_run = false;
+};
+
+absl::StatusOr<CommandLog> OpenCommandLog(const CommandSideOptions& options) {
+  CommandLog log;
+  DAYBOOK_ASSIGN_OR_RETURN(log.events, OpenStore(options));
+  if (options.check_log) DAYBOOK_RETURN_IF_ERROR(options.check_log(log.events->DurableWatermark()));
+  DAYBOOK_RETURN_IF_ERROR(CheckProcesses(*log.events, options));
+  DAYBOOK_ASSIGN_OR_RETURN(log.epoch, runtime::TagStoredEvents(*log.events, options.service.aggregates.tagged));
+  if (options.data_dir.empty()) return log;
+  DAYBOOK_ASSIGN_OR_RETURN(log.continues_last_run,
+                           store::internal::ContinuesLastRun(options.data_dir, {{log.events.get(), log.epoch}}));
+  return log;
+}
+
 }  // namespace
+
+absl::StatusOr<RecoveredEvents> RecoverFromTopics(const CommandSideOptions& options, bus::Bus& bus) {
+  DAYBOOK_ASSIGN_OR_RETURN(const CommandLog log, OpenCommandLog(options));
+  runtime::internal::TrialPartition trial(*log.events);
+  bus::CommandRouter router;
+  const std::shared_ptr<void> aggregates = options.service.aggregates.open(trial, router);
+  bus::internal::LogRecoveryOptions recovery;
+  recovery.routes = options.service.routes;
+  recovery.command_topics = options.service.command_topics;
+  recovery.command_isolation = kCommandIsolation;
+  recovery.tagged = options.service.aggregates.tagged;
+  recovery.epoch = log.epoch;
+  recovery.trial = &trial;
+  recovery.trial_router = &router;
+  // The lost run may have acknowledged events that it had not published yet.
+  recovery.before_writing = [&] {
+    return options.data_dir.empty() ? absl::OkStatus() : store::internal::RequestTimeline(options.data_dir);
+  };
+  const Position after = log.events->DurableWatermark();
+  DAYBOOK_RETURN_IF_ERROR(bus::internal::RecoverLog(recovery, bus, *log.events));
+  return RecoveredEvents{after, log.events->DurableWatermark()};
+}
 
 std::vector<bus::TopicSpec> TopicsOf(const CommandService& service, int replication) {
   std::vector<bus::TopicSpec> topics;
@@ -89,7 +136,7 @@ struct CommandSide::Impl {
 
   bus::Bus& bus;
   std::unique_ptr<store::EventStore> events;
-  std::unique_ptr<runtime::Partition> partition;
+  std::unique_ptr<internal::CommandGate> gate;
   bus::CommandRouter router;
   std::shared_ptr<void> aggregates;
   std::unique_ptr<bus::EventPublisher> publisher;
@@ -102,15 +149,15 @@ struct CommandSide::Impl {
 };
 
 absl::Status CommandSide::Impl::Start(const CommandSideOptions& options) {
-  DAYBOOK_ASSIGN_OR_RETURN(events, OpenStore(options));
-  if (options.check_log) DAYBOOK_RETURN_IF_ERROR(options.check_log(events->DurableWatermark()));
-  DAYBOOK_RETURN_IF_ERROR(CheckProcesses(*events, options));
-  runtime::PartitionOptions partition_options;
-  partition_options.outcome_retention = options.outcome_retention;
-  DAYBOOK_ASSIGN_OR_RETURN(partition_options.epoch,
-                           runtime::TagStoredEvents(*events, options.service.aggregates.tagged));
-  DAYBOOK_ASSIGN_OR_RETURN(partition, runtime::Partition::Start(partition_options, *events));
-  aggregates = options.service.aggregates.open(*partition, router);
+  DAYBOOK_ASSIGN_OR_RETURN(CommandLog log, OpenCommandLog(options));
+  events = std::move(log.events);
+  internal::CommandGate::Options gating;
+  gating.data_dir = options.data_dir;
+  gating.partition.outcome_retention = options.outcome_retention;
+  gating.partition.epoch = log.epoch;
+  gating.continues_last_run = log.continues_last_run;
+  gate = std::make_unique<internal::CommandGate>(std::move(gating), *events);
+  aggregates = options.service.aggregates.open(gate->partition(), router);
   if (options.topics == CommandSideOptions::Topics::kCreate) {
     {
       absl::MutexLock lock(&mu);
@@ -122,15 +169,18 @@ absl::Status CommandSide::Impl::Start(const CommandSideOptions& options) {
   publishing.name = options.service.name;
   publishing.routes = options.service.routes;
   publishing.on_published = options.on_published;
+  publishing.watch_interval = kTopicsWatchInterval;
+  publishing.on_compared = [this](const absl::Status& result) { gate->OnCompared(result); };
   DAYBOOK_ASSIGN_OR_RETURN(publisher, bus::EventPublisher::Start(std::move(publishing), bus, *events));
   bus::CommandConsumerOptions consuming;
   consuming.name = options.service.name;
   consuming.topics = options.service.command_topics;
-  consuming.isolation = bus::Isolation::kReadUncommitted;  // the gateway's (ADR 26)
+  consuming.isolation = kCommandIsolation;
+  consuming.may_read = [this] { return gate->MayReadTopics(); };
   consuming.in_flight_max = options.in_flight_max;
   consuming.forget_positions = options.forget_positions;
   consuming.on_answered = options.on_answered;
-  DAYBOOK_ASSIGN_OR_RETURN(consumer, bus::CommandConsumer::Start(std::move(consuming), bus, *partition, router));
+  DAYBOOK_ASSIGN_OR_RETURN(consumer, bus::CommandConsumer::Start(std::move(consuming), bus, gate->partition(), router));
   return absl::OkStatus();
 }
 
@@ -163,15 +213,18 @@ void CommandSide::Stop(absl::Duration grace) {
   }
   if (impl_->topic_maker.joinable()) impl_->topic_maker.join();
   if (impl_->consumer != nullptr) impl_->consumer->Stop(grace);
-  if (impl_->partition != nullptr) impl_->partition->Stop(grace);
+  if (impl_->gate != nullptr) impl_->gate->Stop(grace);
   if (impl_->publisher != nullptr) impl_->publisher->Stop(grace);
 }
 
 store::EventStore& CommandSide::store() { return *impl_->events; }
-runtime::Partition& CommandSide::partition() { return *impl_->partition; }
+runtime::Partition& CommandSide::partition() { return impl_->gate->partition(); }
 const bus::CommandRouter& CommandSide::router() const { return impl_->router; }
 const bus::CommandConsumer& CommandSide::consumer() const { return *impl_->consumer; }
 const bus::EventPublisher& CommandSide::publisher() const { return *impl_->publisher; }
+
+absl::Status CommandSide::CommandsReadiness() const { return impl_->gate->Readiness(); }
+std::optional<std::string> CommandSide::timelines() const { return impl_->gate->timelines(); }
 
 absl::Status CommandSide::TopicsReadiness() const {
   absl::MutexLock lock(&impl_->mu);

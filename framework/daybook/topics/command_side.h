@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <type_traits>
@@ -89,6 +90,8 @@ struct CommandSideOptions {
 //   side->Stop(absl::Seconds(10));
 //
 // Thread safety: every method from any thread. The bus outlives it.
+// Invariant: it executes no commands while its topics have events that the log lacks. Commands wait until the topics
+// have been compared with the log. If the brokers are away, only a log that continues the last run takes commands.
 class CommandSide {
  public:
   // Does not wait for the brokers: the readinesses say what is missing. Errors as OpenRocksEventStore:
@@ -114,12 +117,31 @@ class CommandSide {
 
   // OK once the topics are as they must be; kFailedPrecondition names those that are not.
   absl::Status TopicsReadiness() const;
+  // OK while commands are executed. Otherwise the cause, for operators: TOPICS_NOT_COMPARED, TOPIC_AHEAD_OF_LOG,
+  // TOPIC_OF_ANOTHER_LOG, or the partition's health.
+  absl::Status CommandsReadiness() const;
+  // The log's timelines, as forwarding::CommandServerOptions wants them. nullopt until commands may be executed.
+  std::optional<std::string> timelines() const;
 
  private:
   struct Impl;
   explicit CommandSide(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;
 };
+
+// What RecoverFromTopics has appended.
+struct RecoveredEvents {
+  Position after;  // the end of the log before
+  Position end;    // and now
+};
+
+// Appends the events that the service's topics have and its log lacks: after a restore, or to an empty directory. It
+// rebuilds their tags and outcomes, so that no command is executed twice. The next start begins a new timeline. It
+// changes no topic, and can be interrupted and repeated. Errors as CommandSide::Start, those of the brokers, and:
+//   TOPIC_OF_ANOTHER_LOG  the topics do not continue this log. Nothing was appended
+//   EVENTS_MISSING        the topics have a gap. All commands before it were appended
+//   TOPIC_AHEAD_OF_LOG    a state topic is ahead of the event topics
+absl::StatusOr<RecoveredEvents> RecoverFromTopics(const CommandSideOptions& options, bus::Bus& bus);
 
 }  // namespace daybook::topics
 

@@ -28,13 +28,14 @@
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/topics/bus_figures.h"
 #include "daybook/topics/command_metrics.h"
+#include "daybook/topics/internal/followed_history.h"
 #include "daybook/topics/internal/remote_writes.h"
 #include "daybook/topics/internal/writes_settings.h"
 #include "daybook/topics/kafka_settings.h"
 
 DAYBOOK_FLAG(std::string, data_dir, "Data", "",
-             "the directory of the read models; created if it does not exist. If you delete it while the process is "
-             "stopped, they are built again from the topics");
+             "the directory of the read models; created if it does not exist. In a new directory, they are built from "
+             "the events that the topics still hold");
 DAYBOOK_FLAG(bool, must_exist, "Data", false, "refuse to start if the data directory holds no data");
 DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
              "if another process uses data_dir, wait until it ends instead of failing at once");
@@ -67,6 +68,7 @@ struct QuerySettings {
 
 // What reads the events, on its way to the read models.
 struct Reading {
+  internal::FollowedHistory history;
   std::unique_ptr<bus::Bus> bus;
   std::unique_ptr<store::KeyValue> read_models;
   std::unique_ptr<bus::DeadLetterWriter> letters;
@@ -129,6 +131,7 @@ absl::StatusOr<Reading*> StartReading(const std::string& program, const QuerySet
   options.on_foreign = [&reading](const bus::Record& record, const absl::Status& why) {
     reading.letters->Write(record, why);
   };
+  options.on_timelines = [&reading](std::string_view timelines) { return reading.history.FromTopics(timelines); };
   reading.source = std::make_unique<bus::TopicEventSource>(*reading.bus, options);
   projection::ProjectorOptions projector;
   projector.on_shown = std::move(on_shown);
@@ -200,7 +203,8 @@ absl::Status Start(const std::string& program, const QuerySettings& settings, co
   app::Engine* engine = nullptr;
   if (!settings.writes.address.empty()) {
     internal::LogWrites(settings.writes, service.writes_note);
-    DAYBOOK_ASSIGN_OR_RETURN(engine, internal::StartRemoteWrites(settings.writes, settings.writes_timeout, app, host));
+    DAYBOOK_ASSIGN_OR_RETURN(
+        engine, internal::StartRemoteWrites(settings.writes, settings.writes_timeout, app, reading->history, host));
   }
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.edges.admin_address));
   http::Router router;
@@ -209,8 +213,9 @@ absl::Status Start(const std::string& program, const QuerySettings& settings, co
     const absl::Status caught_up = models.Readiness();
     return caught_up.ok() ? is_complete() : caught_up;
   };
-  DAYBOOK_RETURN_IF_ERROR(
-      app.ServeExtensions({models, engine, app::MakeAdmission(settings.edges, opens_when, host)}, router, services));
+  const app::ApiContext context = {models, engine, app::MakeAdmission(settings.edges, opens_when, host),
+                                   &reading->history.history()};
+  DAYBOOK_RETURN_IF_ERROR(app.ServeExtensions(context, router, services));
   DAYBOOK_ASSIGN_OR_RETURN(const app::Edges* const edges,
                            app::Edges::Serve(settings.edges, std::move(router), std::move(services), host));
   Log(LogLevel::kInfo, "serving",

@@ -35,6 +35,7 @@ SHARED_INTERNAL = {
     "daybook/store/internal/journal_input.h", "daybook/runtime/internal/aggregate_ops.h",
     "daybook/app/internal/cluster_directory.h", "daybook/cluster/internal/journal_checks.h",
     "daybook/cluster/internal/journal_survey.h",
+    "daybook/bus/internal/log_recovery.h", "daybook/runtime/internal/trial_partition.h",
 }
 
 # A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.

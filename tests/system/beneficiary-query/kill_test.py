@@ -224,7 +224,7 @@ class Run:
         query.kill()
         query.wait()
         query.stderr.close()
-        if len(stopped) != 3 or not all("delete the read models" in line["error"] for line in stopped):
+        if len(stopped) != 3 or not all("move the read models aside" in line["error"] for line in stopped):
             self.wrong.append(f"topics made anew: {stopped}")
 
     def run(self):

@@ -5,6 +5,7 @@
 """
 
 import argparse
+import base64
 import concurrent.futures
 import itertools
 import json
@@ -53,6 +54,11 @@ def ask(service, method, path, key="", headers=None, body=None):
     return status, answered, json.loads(text or "null")
 
 
+def places_of(token):
+    """A token without its first field, in which the single process identifies its log."""
+    return base64.urlsafe_b64decode(token + "==").decode().split(":")[1:]
+
+
 def conversation(service):
     """The answers to every kind of write, without times."""
     answers = []
@@ -61,7 +67,10 @@ def conversation(service):
         status, headers, body = ask(service, *request)
         assert status == expected, (request, status, body)
         kept = {name: value for name, value in headers.items() if name not in ("Date", "Content-Length")}
-        answers.append((request, kept, TIMES.sub("", json.dumps(body))))
+        if "Consistency-Token" in kept:
+            kept["Consistency-Token"] = places_of(kept["Consistency-Token"])
+        text = json.dumps(body).replace(headers.get("Consistency-Token", "no token"), "")
+        answers.append((request[:3], kept, TIMES.sub("", text)))
         return headers
 
     path = say(201, "POST", CREATE, "a", WAIT, PAYEE)["Location"]

@@ -13,19 +13,12 @@ namespace {
 constexpr std::size_t kSeenMax = 4096;
 constexpr std::size_t kHeldOverheadBytes = 512;  // ids, place, envelope
 
-absl::Status Missing(const std::string& what) {
-  return WithReason(absl::DataLossError(absl::StrCat(
-                        what,
-                        ": events are missing from the topics. A read model cannot be built without them. Stop the "
-                        "command service, recreate the topics, and start it: it fills them again")),
-                    "EVENTS_MISSING");
-}
-
 absl::Status Replaced(const std::string& where, Position position) {
   return WithReason(absl::DataLossError(absl::StrCat(
                         where, " is another event at position ", position.value(),
-                        " than the one read before: the log behind the topics was restored or replaced. Delete the "
-                        "read models to build them from what the topics hold now")),
+                        " than the one read before: the log behind the topics was restored or replaced, or two "
+                        "services publish to them (",
+                        kRebuildAdvice, ")")),
                     "EVENT_REPLACED");
 }
 
@@ -34,6 +27,14 @@ std::string At(const TopicPartition& partition, Offset offset) {
 }
 
 }  // namespace
+
+absl::Status EventsMissing(const std::string& what) {
+  return WithReason(absl::DataLossError(absl::StrCat(
+                        what,
+                        ": events are missing from the topics. A read model cannot be built without them. See "
+                        "/readyz?verbose of the command service, which checks whether its log can fill them again")),
+                    "EVENTS_MISSING");
+}
 
 std::string EncodeMarks(const std::vector<LaneMark>& marks) {
   std::vector<const LaneMark*> taken;
@@ -94,8 +95,9 @@ absl::Status MergedLog::CheckFollows(const EventRecord& event, const Lane& lane,
   if (event.previous == lane.added.position) return absl::OkStatus();
   const std::string at = absl::StrCat(At(lane.taken.partition, offset), ", position ", event.position.value());
   if (event.previous > lane.added.position) {
-    return Missing(absl::StrCat(at, " follows on position ", event.previous.value(), ", which is not there; the last ",
-                                "one before it is ", lane.added.position.value()));
+    return EventsMissing(absl::StrCat(at, " follows on position ", event.previous.value(),
+                                      ", which is not there; the last ", "one before it is ",
+                                      lane.added.position.value()));
   }
   return Replaced(absl::StrCat(at, " follows on position ", event.previous.value(), " and"), lane.added.position);
 }
@@ -141,9 +143,9 @@ absl::StatusOr<bool> MergedLog::TakeCommand() {
           held.event.position == next_.Plus(static_cast<std::uint64_t>(i))) {
         continue;
       }
-      return Missing(absl::StrCat(At(lane.taken.partition, held.place.offset), ", position ",
-                                  held.event.position.value(), ", is not event ", i + 1, " of the ", count,
-                                  " of the command at position ", next_.value()));
+      return EventsMissing(absl::StrCat(At(lane.taken.partition, held.place.offset), ", position ",
+                                        held.event.position.value(), ", is not event ", i + 1, " of the ", count,
+                                        " of the command at position ", next_.value()));
     }
     if (lane.held.size() < count) return false;
     for (std::uint32_t i = 0; i < count; ++i) {
@@ -166,8 +168,17 @@ absl::Status MergedLog::CheckNotMissing() const {
     if (lane.held.empty() || lane.held.front().event.position == next_) return absl::OkStatus();
     if (first == Position() || lane.held.front().event.position < first) first = lane.held.front().event.position;
   }
-  return Missing(absl::StrCat("position ", next_.value(), " is on none of the topics; the next one there is position ",
-                              first.value()));
+  return EventsMissing(absl::StrCat("position ", next_.value(),
+                                    " is on none of the topics; the next one there is position ", first.value()));
+}
+
+// Two topics with an event at the same position are not of one log.
+absl::Status MergedLog::CheckNotTaken() const {
+  for (const Lane& lane : lanes_) {
+    if (lane.held.empty() || lane.held.front().event.position >= next_) continue;
+    return Replaced(At(lane.taken.partition, lane.held.front().place.offset), lane.held.front().event.position);
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<store::EventView>> MergedLog::Take(const store::BatchLimits& limits) {
@@ -180,6 +191,7 @@ absl::StatusOr<std::vector<store::EventView>> MergedLog::Take(const store::Batch
   while (given_.size() < limits.events_max && bytes < limits.bytes_max) {
     const std::size_t before = given_.size();
     DAYBOOK_ASSIGN_OR_RETURN(const bool taken, TakeCommand());
+    DAYBOOK_RETURN_IF_ERROR(CheckNotTaken());
     if (!taken) break;
     for (std::size_t i = before; i < given_.size(); ++i) bytes += given_[i].bytes;
   }

@@ -24,6 +24,14 @@
 
 namespace daybook::bus::internal {
 
+// For read models that do not fit their topics. A reader cannot tell whether they hold the last copy of some changes.
+inline constexpr char kRebuildAdvice[] =
+    "once the command service is ready and has published its log, move the read models aside and keep them: they are "
+    "then built again from the topics";
+
+// kDataLoss with reason EVENTS_MISSING, and advice.
+absl::Status EventsMissing(const std::string& what);
+
 // The last event that was taken from one topic.
 struct LaneMark {
   TopicPartition partition;
@@ -95,6 +103,7 @@ class MergedLog {
   // Moves the command that begins at next_ to given_. False: it is not all there.
   absl::StatusOr<bool> TakeCommand();
   absl::Status CheckNotMissing() const;
+  absl::Status CheckNotTaken() const;
 
   const projection::LogTip start_tip_;
   const Position start_;

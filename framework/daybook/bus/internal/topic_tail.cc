@@ -1,7 +1,9 @@
 #include "daybook/bus/internal/topic_tail.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
+#include <string>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
@@ -19,31 +21,55 @@ namespace {
 // More than one, for what a dead connection had under way may have come in behind what was written after it.
 constexpr std::size_t kTailRecords = 64;
 
-// Records that are no events are somebody else's: what is published is known by the events' own numbers.
-TopicTail HighestOf(const RecordBatch& batch) {
+// What the first and last records of a topic say.
+struct TopicEnds {
   TopicTail tail;
-  for (const Record& record : batch.records()) {
-    const absl::StatusOr<cloudevents::Context> context = cloudevents::DecodeBinary(record.headers);
-    if (!context.ok() || context->sequence <= tail.position) continue;
-    tail = {context->sequence, context->metadata.event_id, Offset()};
-  }
-  if (!batch.empty()) tail.end = batch.records().back().offset.Next();
-  return tail;
+  std::vector<PublishedEvent> events;
+  absl::Status gap;  // why the topic does not begin with its first event
+};
+
+absl::Status TopicAhead(const LogTopic& topic, Position position, Position log_end) {
+  const char* const advice =
+      topic.kind == TopicKind::kEvents
+          ? "stop this process and run it once with --recover_from_topics, which appends the missing events to the log"
+          : "restore a newer backup: the event topics lack these events too, and states cannot be turned into events. "
+            "Without such a backup, keep a copy of this topic before you replace it";
+  return WithReason(absl::FailedPreconditionError(absl::StrCat(
+                        topic.partition.ToString(), " holds position ", position.value(), ", and the log ends at ",
+                        log_end.value(), ": the log was restored, rolled back or lost, or another service publishes ",
+                        "to this topic. The topic may hold the only copy of the later changes. If --data_dir and ",
+                        "--kafka_brokers are right, ", advice)),
+                    "TOPIC_AHEAD_OF_LOG");
 }
 
-absl::Status CheckNeverWritten(Bus& bus, const TopicPartition& partition, absl::Duration timeout) {
+absl::Status TopicOfAnotherLog(const LogTopic& topic, const PublishedEvent& event, const EventMetadata& own) {
+  const std::string in_log = own.event_id == event.id
+                                 ? absl::StrCat("one with the same id, recorded at ", FormatTimestamp(own.recorded_at))
+                                 : own.event_id.ToString();
+  return WithReason(
+      absl::FailedPreconditionError(absl::StrCat(
+          topic.partition.ToString(), " holds event ", event.id.ToString(), " at position ", event.position.value(),
+          ", where the log has ", in_log, ": each has events that the other lacks. Check --data_dir and ",
+          "--kafka_brokers, and that no other service publishes to this topic. To keep both histories, stop this ",
+          "process, move its data directory aside and keep it, and run it once with --recover_from_topics. The new ",
+          "directory then has the topics' events, and the service can start on it")),
+      "TOPIC_OF_ANOTHER_LOG");
+}
+
+absl::Status CheckNeverWritten(Bus& bus, const TopicPartition& partition, absl::Duration timeout, TopicEnds& ends) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Consumer> consumer, bus.NewConsumer({.name = "tail"}));
   DAYBOOK_ASSIGN_OR_RETURN(const OffsetRange range, consumer->Offsets(partition, timeout));
   if (range.end == Offset(0)) return absl::OkStatus();
-  return WithReason(
+  ends.gap = WithReason(
       absl::FailedPreconditionError(absl::StrCat(
           partition.ToString(), " had ", range.end.value(), " records and has lost all of them, so nobody knows what ",
-          "was published. Recreate it with retention.ms=-1. The whole log is then published again")),
+          "was published. The topic is empty. Recreate it with retention.ms=-1. The log is then published again")),
       "TOPIC_EXPIRED");
+  return absl::OkStatus();
 }
 
 // The first event says which one the log has before it in this topic: none, or everything before it is lost.
-absl::Status CheckBeginning(Bus& bus, const TopicPartition& partition, absl::Duration timeout) {
+absl::Status ReadBeginning(Bus& bus, const TopicPartition& partition, absl::Duration timeout, TopicEnds& ends) {
   const absl::Duration deadline = MonotonicNow() + timeout;
   const auto left = [deadline] { return deadline - MonotonicNow(); };
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Consumer> consumer, bus.NewConsumer({.name = "tail"}));
@@ -55,53 +81,99 @@ absl::Status CheckBeginning(Bus& bus, const TopicPartition& partition, absl::Dur
     for (const Record& record : batch.records()) {
       const absl::StatusOr<EventRecord> event = DecodeEvent(record);
       if (!event.ok()) continue;
+      ends.events.insert(ends.events.begin(), {event->position, event->metadata.event_id});
       if (event->previous == Position()) return absl::OkStatus();
-      return WithReason(absl::DataLossError(absl::StrCat(
-                            partition.ToString(), " begins with position ", event->position.value(),
-                            ", which follows on position ", event->previous.value(),
-                            ": earlier events were deleted by retention, or the topic was recreated "
-                            "while events were being published. Stop this process, recreate the topic, and start "
-                            "the process: it fills the topic again from position 1")),
-                        "EVENTS_MISSING");
+      ends.gap = WithReason(
+          absl::DataLossError(absl::StrCat(
+              partition.ToString(), " begins with position ", event->position.value(), ", which follows on position ",
+              event->previous.value(), ": earlier events were deleted by retention, or the topic was recreated while ",
+              "events were being published. The log has the events that are left on the topics. Stop this process, ",
+              "recreate the topic, and start the process: it fills the topic again from position 1")),
+          "EVENTS_MISSING");
+      return absl::OkStatus();
     }
   }
   return absl::OkStatus();
 }
 
-}  // namespace
-
-absl::StatusOr<TopicTail> FindTail(Bus& bus, const TopicPartition& partition, TopicKind kind, absl::Duration timeout) {
-  if (daybook::internal::SeededBug("tail_not_read_back")) [[unlikely]]
-    return TopicTail();
+absl::StatusOr<TopicEnds> ReadEnds(Bus& bus, const LogTopic& topic, absl::Duration timeout) {
+  if (daybook::internal::SeededBug("tail_not_read_back")) [[unlikely]] {
+    return TopicEnds();
+  }
   for (std::size_t count = kTailRecords;; count *= kTailRecords) {
-    DAYBOOK_ASSIGN_OR_RETURN(const RecordBatch batch, ReadTail(bus, partition, count, timeout));
-    const TopicTail tail = HighestOf(batch);
-    if (tail.position == Position() && batch.size() == count) continue;  // none of all these is ours
-    if (kind == TopicKind::kEvents) {
-      DAYBOOK_RETURN_IF_ERROR(batch.empty() ? CheckNeverWritten(bus, partition, timeout)
-                                            : CheckBeginning(bus, partition, timeout));
+    DAYBOOK_ASSIGN_OR_RETURN(const RecordBatch batch, ReadTail(bus, topic.partition, count, timeout));
+    TopicEnds ends;
+    for (const Record& record : batch.records()) {
+      ends.tail.end = record.offset.Next();
+      const absl::StatusOr<cloudevents::Context> context = cloudevents::DecodeBinary(record.headers);
+      if (!context.ok() || context->sequence == Position()) continue;
+      ends.events.push_back({context->sequence, context->metadata.event_id});
+      ends.tail.position = std::max(ends.tail.position, context->sequence);
     }
-    return tail;
+    if (ends.events.empty() && batch.size() == count) continue;  // none of all these is ours
+    if (topic.kind == TopicKind::kEvents) {
+      DAYBOOK_RETURN_IF_ERROR(batch.empty() ? CheckNeverWritten(bus, topic.partition, timeout, ends)
+                                            : ReadBeginning(bus, topic.partition, timeout, ends));
+    }
+    return ends;
   }
 }
 
-absl::Status CheckTail(const TopicTail& tail, const TopicPartition& partition, store::EventStore& store) {
-  if (tail.position == Position()) return absl::OkStatus();
-  const auto cursor = store.ReadAll(tail.position);
-  DAYBOOK_ASSIGN_OR_RETURN(const bool found, cursor->Next());
-  if (!found) {
-    return WithReason(absl::FailedPreconditionError(absl::StrCat(
-                          partition.ToString(), " holds position ", tail.position.value(), ", and the log ends at ",
-                          store.DurableWatermark().value(), ": the log was restored from an older backup, or the ",
-                          "topic belongs to another log")),
-                      "TOPIC_AHEAD_OF_LOG");
+}  // namespace
+
+absl::StatusOr<bool> LogComparer::MoveTo(Position position) {
+  if (cursor_ != nullptr && cursor_->event().position.Next() == position && cursor_->Next().value_or(false)) {
+    return true;
   }
-  DAYBOOK_ASSIGN_OR_RETURN(const EventMetadata metadata, codec::DecodeEnvelope(cursor->event().envelope));
-  if (metadata.event_id == tail.event_id) return absl::OkStatus();
-  return WithReason(absl::FailedPreconditionError(
-                        absl::StrCat(partition.ToString(), " holds event ", tail.event_id.ToString(), " at position ",
-                                     tail.position.value(), ", where the log has ", metadata.event_id.ToString())),
-                    "TOPIC_OF_ANOTHER_LOG");
+  cursor_ = log_.ReadAll(position);
+  absl::StatusOr<bool> found = cursor_->Next();
+  if (!found.value_or(false)) cursor_.reset();
+  return found;
+}
+
+absl::Status LogComparer::Check(const PublishedEvent& event, const LogTopic& topic) {
+  DAYBOOK_ASSIGN_OR_RETURN(const bool found, MoveTo(event.position));
+  if (!found) return TopicAhead(topic, event.position, log_.DurableWatermark());
+  DAYBOOK_ASSIGN_OR_RETURN(const EventMetadata own, codec::DecodeEnvelope(cursor_->event().envelope));
+  const bool same = own.event_id == event.id && own.recorded_at == event.recorded_at.value_or(own.recorded_at);
+  return same ? absl::OkStatus() : TopicOfAnotherLog(topic, event, own);
+}
+
+bool IsTopicConflict(const absl::Status& status) {
+  const std::string reason = ReasonOf(status);
+  return reason == "TOPIC_AHEAD_OF_LOG" || reason == "TOPIC_OF_ANOTHER_LOG";
+}
+
+absl::StatusOr<std::vector<TopicTail>> CompareTopics(Bus& bus, const std::vector<LogTopic>& topics,
+                                                     store::EventStore& log, absl::Duration timeout) {
+  LogComparer comparer(log);
+  std::vector<TopicTail> tails;
+  absl::Status events_ahead;
+  absl::Status states_ahead;
+  absl::Status unknown;
+  absl::Status gap;
+  Position highest;
+  for (const LogTopic& topic : topics) {
+    const absl::StatusOr<TopicEnds> ends = ReadEnds(bus, topic, timeout);
+    unknown.Update(Annotate(ends.status(), absl::StrCat("the end of ", topic.partition.ToString())));
+    if (absl::IsNotFound(ends.status())) continue;
+    if (!ends.ok()) break;
+    const Position log_end = log.DurableWatermark();
+    for (const PublishedEvent& event : ends->events) {
+      if (event.position <= log_end) DAYBOOK_RETURN_IF_ERROR(comparer.Check(event, topic));
+    }
+    if (ends->tail.position > std::max(log_end, highest)) {
+      const bool has_events = topic.kind == TopicKind::kEvents;
+      (has_events ? events_ahead : states_ahead) = TopicAhead(topic, ends->tail.position, log_end);
+      if (has_events) highest = ends->tail.position;
+    }
+    gap.Update(ends->gap);
+    tails.push_back(ends->tail);
+  }
+  for (const absl::Status* const status : {&events_ahead, &states_ahead, &unknown, &gap}) {
+    DAYBOOK_RETURN_IF_ERROR(*status);
+  }
+  return tails;
 }
 
 }  // namespace daybook::bus::internal

@@ -1,11 +1,16 @@
 #ifndef DAYBOOK_BUS_INTERNAL_TOPIC_TAIL_H_
 #define DAYBOOK_BUS_INTERNAL_TOPIC_TAIL_H_
 
+#include <memory>
+#include <optional>
+#include <vector>
+
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/bus/bus.h"
 #include "daybook/core/strong.h"
+#include "daybook/core/timestamp.h"
 #include "daybook/core/uuid.h"
 #include "daybook/store/event_store.h"
 
@@ -16,20 +21,52 @@ enum class TopicKind {
   kStates,  // compacted: may lose any record but each key's last
 };
 
-// The record of the highest sequence at a topic partition's end.
-struct TopicTail {
-  Position position;  // 0 = there is none
-  Uuid event_id;      // of the event there; a state's is that of the last event it holds
-  Offset end;         // behind the last record that is there
+// A topic's partition that is fed from the log.
+struct LogTopic {
+  TopicPartition partition;
+  TopicKind kind = TopicKind::kEvents;
 };
 
-// kNotFound: no such topic; kUnavailable, kDeadlineExceeded: the broker; kFailedPrecondition with reason TOPIC_EXPIRED;
-// of events, kDataLoss with reason EVENTS_MISSING: the topic does not begin with the log's first event of it. Records
-// that are no events are passed over.
-absl::StatusOr<TopicTail> FindTail(Bus& bus, const TopicPartition& partition, TopicKind kind, absl::Duration timeout);
+// The event that a record holds. For a state, it is the last event in that state.
+struct PublishedEvent {
+  Position position;
+  Uuid id;
+  // Compared only if set. Earlier releases executed the commands again after a restore, so the events of their logs
+  // can have the published ids with later times.
+  std::optional<Timestamp> recorded_at = std::nullopt;
+};
 
-// kFailedPrecondition with reason TOPIC_AHEAD_OF_LOG or TOPIC_OF_ANOTHER_LOG; the store's errors.
-absl::Status CheckTail(const TopicTail& tail, const TopicPartition& partition, store::EventStore& store);
+// Compares published events with a log. It is fastest if they come in order. Thread safety: one thread at a time.
+class LogComparer {
+ public:
+  explicit LogComparer(store::EventStore& log) : log_(log) {}
+
+  // kFailedPrecondition with reason TOPIC_AHEAD_OF_LOG or TOPIC_OF_ANOTHER_LOG; the store's errors.
+  absl::Status Check(const PublishedEvent& event, const LogTopic& topic);
+
+ private:
+  absl::StatusOr<bool> MoveTo(Position position);
+
+  store::EventStore& log_;
+  std::unique_ptr<store::EventCursor> cursor_;  // null, or at an event
+};
+
+// Whether `status` says that a topic has events that the log lacks.
+bool IsTopicConflict(const absl::Status& status);
+
+// Where a topic ends.
+struct TopicTail {
+  Position position;  // the highest one; 0 = there is none
+  Offset end;         // after the last record
+};
+
+// Compares the first and last records of each topic with the log, and returns the tails in the order of `topics`.
+// Records that are not events are skipped. Errors, the first that applies:
+//   1. TOPIC_OF_ANOTHER_LOG, TOPIC_AHEAD_OF_LOG
+//   2. kNotFound: a topic does not exist; kUnavailable, kDeadlineExceeded: the broker; the store's errors
+//   3. TOPIC_EXPIRED, EVENTS_MISSING: an event topic has lost records. The log has all that is left on the topics.
+absl::StatusOr<std::vector<TopicTail>> CompareTopics(Bus& bus, const std::vector<LogTopic>& topics,
+                                                     store::EventStore& log, absl::Duration timeout);
 
 }  // namespace daybook::bus::internal
 

@@ -184,7 +184,7 @@ TEST_F(MergedLogErrorTest, AGapInATopicIsNamedAtOnce) {
   EXPECT_EQ(gap.code(), absl::StatusCode::kDataLoss);
   EXPECT_EQ(ReasonOf(gap), "EVENTS_MISSING");
   EXPECT_THAT(std::string(gap.message()), AllOf(HasSubstr("payees/0@1"), HasSubstr("position 4"),
-                                                HasSubstr("follows on position 2"), HasSubstr("fills them again")));
+                                                HasSubstr("follows on position 2"), HasSubstr("can fill them again")));
 }
 
 TEST_F(MergedLogErrorTest, ATopicWhoseBeginningIsGoneIsNamed) { EXPECT_EQ(ReasonOf(Add(2)), "EVENTS_MISSING"); }

@@ -425,7 +425,7 @@ TEST_F(TopicEventSourceTest, TopicsMadeAnewStopItAndItSaysWhatToDo) {
     const absl::Status error = StoppedBy(reader.runner, "tally.v1");
     EXPECT_EQ(error.code(), absl::StatusCode::kFailedPrecondition) << error;
     EXPECT_EQ(ReasonOf(error), "TOPIC_RECREATED") << error;
-    EXPECT_THAT(std::string(error.message()), HasSubstr("delete the read models"));
+    EXPECT_THAT(std::string(error.message()), HasSubstr("move the read models aside"));
   }
   const auto rebuilt = store::NewMemoryKeyValue();
   EXPECT_TRUE(ReadToTheEnd(*rebuilt)) << "as it says";
@@ -440,7 +440,26 @@ TEST_F(TopicEventSourceTest, EmptyTopicsInPlaceOfThoseThatWereReadStopItToo) {
   Reader reader(NewSource(), *models_);
   const absl::Status error = StoppedBy(reader.runner, "tally.v1");
   EXPECT_EQ(error.code(), absl::StatusCode::kFailedPrecondition) << error;
-  EXPECT_THAT(std::string(error.message()), HasSubstr("delete the read models"));
+  EXPECT_THAT(std::string(error.message()), HasSubstr("move the read models aside"));
+}
+
+TEST_F(TopicEventSourceTest, ATopicThatHasLostAllRecordsIsNotTakenForAnEmptyOne) {
+  Deposit("a", {1});
+  Publish();
+  ASSERT_TRUE(bus_->admin().DeleteRecords({kAccounts, BusPartition(0)}, Offset(1), kLimit).ok());
+  EXPECT_EQ(ReasonOf(NewSource()->Open({}).status()), "EVENTS_MISSING");
+}
+
+TEST_F(TopicEventSourceTest, TopicsOfTwoLogsStopIt) {
+  Deposit("a", {1});
+  Publish();
+  log_ = TopicLog();
+  log_.StartIdsAt(1000);
+  published_ = 0;
+  Tag("b");
+  Publish();
+  Reader reader(NewSource(), *models_);
+  EXPECT_EQ(ReasonOf(StoppedBy(reader.runner, "tally.v1")), "EVENT_REPLACED");
 }
 
 TEST_F(TopicEventSourceTest, WhatRetentionTookIsNamedAndNeverSkipped) {

@@ -202,7 +202,9 @@ absl::StatusOr<std::optional<CommandOutcome>> Decider::FindEarlier(const Request
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<store::OutcomeRow> row, FindStored(request));
   if (row.has_value() && !SeededBug("dedup_unchecked_in_store")) {
     DAYBOOK_ASSIGN_OR_RETURN(StoredOutcome stored, DecodeOutcome(id, options_.partition, row->value));
-    if (!SameContent(stored.fingerprint, request.fingerprint)) return IdReused(id);
+    // An outcome that was rebuilt from topics has no fingerprint.
+    const bool rebuilt = stored.fingerprint == Fingerprint() && stored.outcome.stream == request.stream;
+    if (!rebuilt && !SameContent(stored.fingerprint, request.fingerprint)) return IdReused(id);
     return std::move(stored.outcome);
   }
   const std::optional<Timestamp> made_at = TimeOfUuid(id.uuid());

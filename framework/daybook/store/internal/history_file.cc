@@ -186,6 +186,25 @@ absl::Status ResumeHistory(const std::string& directory, const std::vector<Claim
   return RecordLogEnds(directory, logs);
 }
 
+absl::StatusOr<bool> ContinuesLastRun(const std::string& directory, const std::vector<ClaimedLog>& logs) {
+  const absl::StatusOr<HistoryFile> file = ReadHistoryFile(directory);
+  if (absl::IsDataLoss(file.status())) return false;
+  DAYBOOK_RETURN_IF_ERROR(file.status());
+  DAYBOOK_ASSIGN_OR_RETURN(const std::uint64_t identity, CommonIdentity(directory, logs));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string loss, FindLoss(*file, identity, logs));
+  if (loss.empty()) return !file->logs.empty();
+  DAYBOOK_RETURN_IF_ERROR(RequestTimeline(directory));
+  return false;
+}
+
+absl::Status RequestTimeline(const std::string& directory) {
+  absl::StatusOr<HistoryFile> file = ReadHistoryFile(directory);
+  if (absl::IsDataLoss(file.status())) return absl::OkStatus();  // a damaged file forks, too
+  if (!file.ok() || file->starts_timeline) return file.status();
+  file->starts_timeline = true;
+  return WriteHistoryFile(directory, *file);
+}
+
 absl::Status RecordLogEnds(const std::string& directory, const std::vector<ClaimedLog>& logs) {
   HistoryFile file;
   DAYBOOK_ASSIGN_OR_RETURN(file.identity, CommonIdentity(directory, logs));

@@ -53,6 +53,12 @@ struct ClaimedLog {
 // their other copies have. kFailedPrecondition: the logs belong to different services.
 absl::Status ResumeHistory(const std::string& directory, const std::vector<ClaimedLog>& logs);
 
+// For a program that must compare its logs with other copies before ResumeHistory. Returns whether the file shows that
+// they continue those of the last run. A loss is recorded in the file, because later starts claim new epochs.
+absl::StatusOr<bool> ContinuesLastRun(const std::string& directory, const std::vector<ClaimedLog>& logs);
+// Makes the next ResumeHistory fork the timeline.
+absl::Status RequestTimeline(const std::string& directory);
+
 absl::Status RecordLogEnds(const std::string& directory, const std::vector<ClaimedLog>& logs);
 
 }  // namespace daybook::store::internal

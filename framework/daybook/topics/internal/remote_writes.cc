@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/shared_log.h"
+#include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/forwarding/command_links.h"
@@ -81,14 +82,23 @@ void ExposeCommandService(const CommandServiceLog& log, const runtime::Partition
 }  // namespace
 
 absl::StatusOr<app::Engine*> StartRemoteWrites(const WritesSettings& settings, absl::Duration timeout, const App& app,
-                                               app::Host& host) {
-  DAYBOOK_ASSIGN_OR_RETURN(auto links, forwarding::CommandLinks::Open({.tls = settings.tls}));
+                                               FollowedHistory& history, app::Host& host) {
+  forwarding::CommandLinksOptions linking;
+  linking.tls = settings.tls;
+  linking.on_timelines = [&history](const std::string& timelines) {
+    const absl::Status taken = history.FromCommandService(timelines);
+    if (!taken.ok())
+      Log(LogLevel::kError, "the command service's timelines are ignored", {{"error", taken.ToString()}});
+  };
+  DAYBOOK_ASSIGN_OR_RETURN(auto links, forwarding::CommandLinks::Open(linking));
   const auto log = std::make_shared<CommandServiceLog>(std::move(links), settings.address, timeout);
   app::EngineOptions options;
   options.shared_log = log;
   options.outcome_retention = kAnyRetention;
   DAYBOOK_ASSIGN_OR_RETURN(auto opened, app.OpenAggregates(std::move(options)));
   app::Engine& engine = host.Keep(std::move(opened));
+  history.Mirror(&engine.history());
+  host.AtStop([&history] { history.Mirror(nullptr); });
   host.AtStop([&engine] { engine.Stop(absl::ZeroDuration()); });  // the edges have drained by then
   ExposeCommandService(*log, engine.partition(), host);
   return &engine;

@@ -14,6 +14,7 @@
 #include "beneficiary/switch/switch_metrics.h"
 #include "beneficiary/switch/write_failures.h"
 #include "beneficiary/switch/writes.h"
+#include "daybook/app/data_directory.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -71,6 +72,7 @@ absl::StatusOr<const http::Server*> ServeClients(const Settings& settings, Switc
 }  // namespace
 
 absl::Status Serve(const Settings& settings, app::Host& host) {
+  DAYBOOK_RETURN_IF_ERROR(app::CheckIsNoBackup(settings.data_dir));
   SwitchOptions options = settings.options;
   options.comparer.masking.key = MaskingKey();
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<ModeTable> opened,

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "daybook/app/app.h"
+#include "daybook/app/data_directory.h"
 #include "daybook/app/data_wait.h"
 #include "daybook/app/state_page.h"
 #include "daybook/app/verify.h"
@@ -19,6 +20,7 @@ absl::Status App::Run(const app::Settings& settings) const {
     return app::PrintState(parts_.aggregates, settings.data_dir, settings.show_state, settings.show_state_at,
                            std::cout);
   }
+  DAYBOOK_RETURN_IF_ERROR(app::CheckIsNoBackup(settings.data_dir));  // before an extension creates topics or files
   for (const auto& extension : extensions_) {
     if (const std::optional<absl::Status> done = extension->RunInstead(*this, settings)) return *done;
   }

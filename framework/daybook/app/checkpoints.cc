@@ -24,6 +24,8 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/schema_compatibility.h"
+#include "daybook/store/internal/history_file.h"
+#include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::app {
 
@@ -100,9 +102,16 @@ absl::StatusOr<http::Response> Checkpoints::Impl::Make() {
   const std::string taken_at = FormatTimestamp(clock.Now());
   const std::string path = (folder / absl::StrReplaceAll(taken_at, {{":", "-"}})).string();
   const absl::Duration begun = clock.Monotonic();
+  // Read before the logs are copied, so that it is not ahead of them.
+  const auto history = store::internal::ReadHistoryFile(folder.parent_path().string());
   DAYBOOK_ASSIGN_OR_RETURN(const store::Checkpoint made, store::MakeCheckpoint(stores, path));
-  std::error_code none;  // not every process keeps it
-  fs::copy_file(folder.parent_path() / codec::kSchemasFile, fs::path(path) / codec::kSchemasFile, none);
+  if (history.ok() && (history->starts_timeline || !history->logs.empty())) {
+    DAYBOOK_RETURN_IF_ERROR(store::internal::WriteHistoryFile(path, *history));
+  }
+  for (const char* const file : {codec::kSchemasFile, store::internal::kObsoleteModelsFile}) {
+    std::error_code none;  // not every process keeps it
+    fs::copy_file(folder.parent_path() / file, fs::path(path) / file, none);
+  }
   made_at[path] = clock.Monotonic();
   std::vector<std::string> logs;
   for (const store::LogEnd& end : made.logs) {

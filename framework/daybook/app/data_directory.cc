@@ -10,7 +10,9 @@
 #include "absl/strings/str_split.h"
 #include "daybook/app/json_text.h"
 #include "daybook/base/log.h"
+#include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/store/rocks/internal/backup_guard.h"
 
 namespace daybook::app {
 
@@ -25,10 +27,24 @@ absl::Status NoData(const DataDirectory& directory) {
                                           ": correct --data_dir, or start without --must_exist to begin with no data"));
 }
 
+// Otherwise an operator who names the folder instead of restoring from it gets an empty service.
+absl::Status CheckHoldsNoBackups(const std::string& path) {
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(path, error)) {
+    if (!store::internal::IsInBackup(entry.path().string())) continue;
+    return absl::FailedPreconditionError(absl::StrCat(path, " holds backups, and no data of a service. Run `daybook ",
+                                                      "restore ", path, " NEW_DIRECTORY`, and use that directory"));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+absl::Status CheckIsNoBackup(const std::string& path) { return store::internal::CheckIsNoBackup(path); }
 
 absl::StatusOr<DataDirectory> OpenDataDirectory(const std::string& path, const std::vector<std::string>& stores,
                                                 NewDirectory if_new) {
+  DAYBOOK_RETURN_IF_ERROR(CheckIsNoBackup(path));
   std::error_code error;
   DataDirectory directory;
   directory.path = fs::absolute(path, error).lexically_normal().string();
@@ -41,6 +57,7 @@ absl::StatusOr<DataDirectory> OpenDataDirectory(const std::string& path, const s
           absl::StrCat("the data directory ", directory.path, " cannot be read: ", error.message()));
     }
   }
+  if (directory.is_new) DAYBOOK_RETURN_IF_ERROR(CheckHoldsNoBackups(directory.path));
   if (directory.is_new && if_new == NewDirectory::kRefuse) return NoData(directory);
   for (const std::string& store : stores) {
     fs::create_directories((fs::path(directory.path) / store).parent_path(), error);
@@ -80,7 +97,7 @@ absl::StatusOr<std::vector<std::string>> EventLogsIn(const std::string& data_dir
   if (there != 0 && there != partitions) {
     return absl::FailedPreconditionError(absl::StrCat(
         data_dir, " was created with ", there, there == 1 ? " partition" : " partitions", ", not ", partitions,
-        ". The number cannot be changed: start with ", there, ", or with an empty data directory"));
+        ". The number cannot be changed: start with ", there, ", or name a new data directory and keep this one"));
   }
   if (partitions == 1) return std::vector<std::string>{EventLogIn(data_dir)};
   std::vector<std::string> logs;

@@ -25,9 +25,13 @@ struct DataDirectory {
 
 enum class NewDirectory { kCreate, kRefuse };
 
+// kFailedPrecondition if `path` is a backup or inside one. The stores and OpenDataDirectory check this themselves; call
+// it before writing any other file to a data directory.
+absl::Status CheckIsNoBackup(const std::string& path);
+
 // Looks for the stores in `path`, creates the directories above them, and logs a warning if none of them is there. Call
 // it before they are opened. kNotFound: there is none, and `if_new` is kRefuse; kUnavailable: the directory cannot be
-// read or created.
+// read or created; kFailedPrecondition: it is a backup, or a folder of backups.
 absl::StatusOr<DataDirectory> OpenDataDirectory(const std::string& path, const std::vector<std::string>& stores,
                                                 NewDirectory if_new);
 

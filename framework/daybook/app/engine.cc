@@ -120,6 +120,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
   }
   engine->shared_log_ = std::move(options.shared_log);
   DAYBOOK_RETURN_IF_ERROR(engine->OpenStores(options));
+  internal::RecordObsoleteModels(parts, *engine->read_models_, engine->directory_.path);
   DAYBOOK_RETURN_IF_ERROR(engine->StartPartitions(parts, options));
   for (const AggregatePart& aggregate : parts.aggregates) {
     engine->commanders_.push_back({aggregate.category, aggregate.open(*engine->partition_)});

@@ -1,19 +1,29 @@
 #include "daybook/app/verify.h"
 
+#include <algorithm>
 #include <cstdint>
+#include <filesystem>
 #include <memory>
 #include <string_view>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "daybook/app/app.h"
 #include "daybook/app/data_directory.h"
+#include "daybook/app/internal/scratch_copy.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/log_place.h"
+#include "daybook/projection/internal/model_marks.h"
 #include "daybook/projection/read_model.h"
+#include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
+#include "daybook/store/rocks/internal/backup_guard.h"
+#include "daybook/store/rocks/internal/directory_check.h"
+#include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 
@@ -110,6 +120,57 @@ absl::Status CompareTable(const std::string& name, store::KeyValue& have, store:
   return absl::OkStatus();
 }
 
+// The marks of the read models that the service has. Damaged ones are reported when they are opened.
+absl::StatusOr<std::vector<store::internal::ModelMark>> MarksOfModels(const App& app, const std::string& folder) {
+  const auto stored = store::ReadRocksKeyValue(folder);
+  if (!stored.ok()) return std::vector<store::internal::ModelMark>();
+  DAYBOOK_ASSIGN_OR_RETURN(auto marks, projection::internal::ReadModelMarks(**stored));
+  const std::unique_ptr<store::EventStore> no_events = store::NewMemoryEventStore();
+  const std::unique_ptr<store::KeyValue> no_rows = store::NewMemoryKeyValue();
+  projection::ProjectionRunner runner(std::vector{no_events.get()}, *no_rows, {});
+  DAYBOOK_RETURN_IF_ERROR(app.AddModels(*no_rows, runner));
+  const std::vector<std::string> names = no_rows->TableNames();
+  std::erase_if(marks, [&](const auto& mark) { return std::ranges::count(names, mark.model) == 0; });
+  return marks;
+}
+
+absl::StatusOr<store::internal::DirectoryCheck> CompareLogs(const App& app, const std::string& data_dir,
+                                                            const std::vector<std::string>& folders) {
+  std::vector<std::shared_ptr<void>> locks;
+  for (const std::string& folder : folders) {
+    if (!HasLog({data_dir}, folder)) continue;
+    absl::StatusOr<std::shared_ptr<void>> lock = store::LockStore(absl::StrCat(data_dir, "/", folder));
+    if (!lock.ok()) return Annotate(lock.status(), "stop the service first");
+    locks.push_back(*std::move(lock));
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(auto marks, MarksOfModels(app, data_dir + "/read-models"));
+  return store::internal::CheckDirectory(data_dir, std::move(marks));
+}
+
+absl::StatusOr<VerifyReport> OpenAndVerify(const App& app, const std::string& data_dir,
+                                           const std::vector<std::string>& folders,
+                                           const store::internal::DirectoryCheck& check) {
+  std::vector<std::unique_ptr<store::EventStore>> events;
+  std::vector<store::EventStore*> logs;
+  for (const std::string& folder : folders) {
+    store::RocksEventStoreOptions options;
+    options.path = absl::StrCat(data_dir, "/", folder);
+    options.partition = PartitionId(static_cast<std::uint32_t>(logs.size()));
+    options.format = 1;  // whatever the directory has, it keeps
+    std::error_code error;
+    if (std::filesystem::exists(options.path, error) || error) {
+      DAYBOOK_ASSIGN_OR_RETURN(events.emplace_back(), store::OpenRocksEventStore(options));
+    } else {
+      events.push_back(store::NewMemoryEventStore());  // an instance of a cluster that keeps only some partitions
+    }
+    logs.push_back(events.back().get());
+  }
+  // Such read models can be compared only after the replica has caught up with the journal.
+  if (check.models_are_ahead) return VerifyStores(app, logs, *store::NewMemoryKeyValue());
+  DAYBOOK_ASSIGN_OR_RETURN(const auto read_models, store::OpenRocksKeyValue({.path = data_dir + "/read-models"}));
+  return VerifyStores(app, logs, *read_models);
+}
+
 }  // namespace
 
 absl::StatusOr<VerifyReport> VerifyStores(const App& app, store::EventStore& events, store::KeyValue& read_models) {
@@ -139,21 +200,20 @@ absl::StatusOr<VerifyReport> VerifyStores(const App& app, const std::vector<stor
 absl::StatusOr<VerifyReport> Verify(const App& app, const std::string& data_dir) {
   const std::size_t partitions = PartitionsIn(data_dir);
   if (partitions == 0) return absl::NotFoundError(absl::StrCat(data_dir, " holds no events"));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> paths, EventLogsIn(data_dir, partitions));
-  std::vector<std::unique_ptr<store::EventStore>> events;
-  std::vector<store::EventStore*> logs;
-  for (const std::string& path : paths) {
-    store::RocksEventStoreOptions options;
-    options.path = absl::StrCat(data_dir, "/", path);
-    options.partition = PartitionId(static_cast<std::uint32_t>(logs.size()));
-    options.format = 1;  // whatever the directory has, it keeps
-    DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<store::EventStore> log, store::OpenRocksEventStore(options));
-    logs.push_back(events.emplace_back(std::move(log)).get());
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> folders, EventLogsIn(data_dir, partitions));
+  // Before any store is opened for writing, which would create a missing one.
+  DAYBOOK_ASSIGN_OR_RETURN(const store::internal::DirectoryCheck check, CompareLogs(app, data_dir, folders));
+  if (!check.conflicts.empty()) {
+    VerifyReport report;
+    for (const std::string& conflict : check.conflicts) Find(report, conflict);
+    report.findings.back() += ". " + check.advice;
+    return report;
   }
-  store::RocksKeyValueOptions model_options;
-  model_options.path = data_dir + "/read-models";
-  DAYBOOK_ASSIGN_OR_RETURN(const auto read_models, store::OpenRocksKeyValue(model_options));
-  return VerifyStores(app, logs, *read_models);
+  if (!store::internal::IsInBackup(data_dir)) return OpenAndVerify(app, data_dir, folders, check);
+  DAYBOOK_ASSIGN_OR_RETURN(const auto copy, internal::MakeScratchCopy(data_dir));
+  absl::StatusOr<VerifyReport> report = OpenAndVerify(app, *copy, folders, check);
+  if (report.ok()) return report;
+  return absl::Status(report.status().code(), absl::StrReplaceAll(report.status().message(), {{*copy, data_dir}}));
 }
 
 absl::Status PrintVerification(const App& app, const std::string& data_dir, std::ostream& out) {

@@ -27,7 +27,8 @@ struct VerifyReport {
 
 // Checks that the log is dense (positions from 1, every stream's revisions from 1, every command whole) and that every
 // read model equals one that is built from zero, entry for entry. The models are first brought to the log's end. Parked
-// events are findings, too.
+// events are findings, too. So is a log that lacks events which the read models or the directory have recorded; then
+// nothing else is checked. A backup stays unchanged: the check runs on a temporary copy below TMPDIR.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(VerifyReport report, Verify(app, "/var/lib/payee"));
 //   return report.findings.empty() ? 0 : 1;

@@ -27,7 +27,7 @@ add_library(daybook_tool_parts STATIC
   inspect_command.cc inspect_command.h message_reader.cc message_reader.h missing_logs.cc missing_logs.h
   models_command.cc models_command.h new_command.cc new_command.h new_project.cc new_project.h owner.cc owner.h
   pause.cc pause.h plain_text.cc plain_text.h progress.cc progress.h project_names.cc project_names.h
-  promote_command.cc promote_command.h
+  backup_history.cc backup_history.h promote_command.cc promote_command.h source_check.cc source_check.h
   prune_missing_command.cc prune_missing_command.h state_command.cc state_command.h stored_models.cc stored_models.h
   subcommand.cc subcommand.h template_files.h text_table.cc text_table.h verify_command.cc verify_command.h)
 target_link_libraries(daybook_tool_parts PUBLIC daybook::base daybook::http daybook::rocks
@@ -48,7 +48,8 @@ if(DAYBOOK_BUILD_TESTS)
     SOURCES tests/backup_command_test.cc tests/cmake_option_test.cc tests/downgrade_command_test.cc
             tests/earlier_release_test.cc tests/events_command_test.cc tests/missing_logs_test.cc
             tests/models_command_test.cc tests/new_command_test.cc tests/project_names_test.cc
+            tests/backup_history_test.cc tests/source_check_test.cc
             tests/promote_command_test.cc tests/subcommand_test.cc
-    DEPS daybook_tool_parts daybook::codec protobuf::libprotobuf)
+    DEPS daybook_tool_parts Boost::json daybook::codec protobuf::libprotobuf)
   target_compile_definitions(tool_test PRIVATE DAYBOOK_KEPT_DIR="${PROJECT_SOURCE_DIR}/tests/repo/promise/kept")
 endif()

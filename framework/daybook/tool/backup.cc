@@ -12,14 +12,17 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/store/rocks/rocks_checkpoint.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/store/rocks/rocks_verification.h"
+#include "daybook/tool/backup_history.h"
 #include "daybook/tool/files.h"
 #include "daybook/tool/progress.h"
+#include "daybook/tool/source_check.h"
 
 namespace daybook::tool {
 
@@ -60,19 +63,45 @@ absl::Status Damaged(absl::string_view damage) {
       damage, ". No backup was made, and the earlier ones are as they were. daybook verify says what to do"));
 }
 
-// Opens every store, which finds most damage outside of tables.
-absl::StatusOr<std::vector<BackedUpLog>> LogsIn(const DataSource& source) {
-  std::vector<BackedUpLog> logs;
+// The list of a new backup, with the path of its source. It opens every store, which finds most damage outside of
+// tables.
+absl::StatusOr<FoundBackup> DescribeSource(const DataSource& source, const std::string& name) {
+  FoundBackup next = {source.directory(), {source.taken_at(), name, {}, {}}};
   for (const StoreFolder& store : source.stores()) {
-    const std::string path = (source.directory() / store.folder).string();
-    if (!store.is_log) {
-      DAYBOOK_RETURN_IF_ERROR(store::ReadRocksKeyValue(path).status());
-      continue;
+    if (store.is_log) {
+      next.list.logs.push_back({store.folder});
+    } else {
+      DAYBOOK_RETURN_IF_ERROR(store::ReadRocksKeyValue((source.directory() / store.folder).string()).status());
     }
-    DAYBOOK_ASSIGN_OR_RETURN(const auto log, OpenLog(path));
-    logs.push_back({store.folder, log->end().value()});
   }
-  return logs;
+  DAYBOOK_RETURN_IF_ERROR(AddMarks(next));
+  DAYBOOK_ASSIGN_OR_RETURN(next.list.files, FilesIn(source.directory()));
+  return next;
+}
+
+absl::StatusOr<SourceKind> CheckSource(const DataSource& source, const std::string& name) {
+  DAYBOOK_ASSIGN_OR_RETURN(const store::internal::DirectoryCheck check, CompareLogs(source.directory()));
+  DAYBOOK_RETURN_IF_ERROR(RefuseConflicts(check, "No backup was made, and none was removed"));
+  if (!source.logs_elsewhere().empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(name, " belongs to an instance of a cluster, and lacks ",
+                                                      absl::StrJoin(source.logs_elsewhere(), ", "),
+                                                      ". No backup was made. Back up an instance without --copies"));
+  }
+  if (check.is_replica) return SourceKind::kReplica;
+  const auto history = store::internal::ReadHistoryFile(source.directory().string());
+  return history.ok() && history->starts_timeline ? SourceKind::kNotYetStarted : SourceKind::kService;
+}
+
+// The data directory of the service, also if the source is a checkpoint in it.
+fs::path DataDirectoryOf(const DataSource& source) {
+  const fs::path data = fs::weakly_canonical(source.directory());
+  return data.parent_path().filename() == store::kCheckpointsFolder ? data.parent_path().parent_path() : data;
+}
+
+std::string OrderedAt(const std::string& taken_at, const std::vector<FoundBackup>& earlier) {
+  if (earlier.empty() || earlier.back().list.ordered_at < taken_at) return taken_at;
+  const absl::StatusOr<Timestamp> last = ParseTimestamp(earlier.back().list.ordered_at);
+  return last.ok() ? FormatTimestamp(Timestamp::FromMicros(last->micros() + 1)) : taken_at;
 }
 
 // What a damaged table means for its store. It does no harm if a crash has left it and the store does not use it, or if
@@ -169,18 +198,6 @@ class Copier {
   std::uint64_t copied_ = 0;
 };
 
-bool HasEvents(const BackupList& list) {
-  return std::any_of(list.logs.begin(), list.logs.end(), [](const BackedUpLog& log) { return log.last > 0; });
-}
-
-// Otherwise the backups of another service, or of one that has lost its data, would take the place of those that count.
-absl::Status CheckCanFollow(const FoundBackup& last, const BackupList& next) {
-  if (HasEvents(next) || !HasEvents(last.list)) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      next.source, " has no events, but ", last.path.string(), " has ", last.list.Describe(),
-      ". No backup was made. If the service has lost its data, restore it. Otherwise choose another folder"));
-}
-
 // Only for those who hold the folder's lock.
 absl::Status RemoveUnfinished(const fs::path& folder) {
   std::error_code error;
@@ -211,7 +228,8 @@ absl::Status CheckEmpty(const fs::path& into) {
   for (const auto& entry : fs::directory_iterator(into, error)) {
     if (entry.path().filename() == "lost+found") continue;  // a disk of its own
     return absl::FailedPreconditionError(absl::StrCat(into.string(), " is not empty: it holds ",
-                                                      entry.path().filename().string(), ". Name an empty folder"));
+                                                      entry.path().filename().string(),
+                                                      ". Name a new folder, and keep this one"));
   }
   if (error && error != std::errc::no_such_file_or_directory) {
     return absl::UnavailableError(absl::StrCat(into.string(), ": ", error.message()));
@@ -230,68 +248,71 @@ absl::Status WriteRestoredHistory(const FoundBackup& backup, const fs::path& int
   return store::internal::WriteHistoryFile(into.string(), file);
 }
 
-}  // namespace
-
-absl::StatusOr<Backup> MakeBackup(const DataSource& source, const std::string& name, const fs::path& to) {
-  DAYBOOK_RETURN_IF_ERROR(CheckIsWholeService(source.stores(), name));
-  if (!source.logs_elsewhere().empty()) {
-    return absl::FailedPreconditionError(absl::StrCat(name, " belongs to an instance of a cluster, and lacks ",
-                                                      absl::StrJoin(source.logs_elsewhere(), ", "),
-                                                      ". No backup was made. Back up an instance without --copies"));
-  }
-  const fs::path folder = fs::weakly_canonical(fs::absolute(to));
-  fs::path data = fs::weakly_canonical(source.directory());
-  const bool is_checkpoint = data.parent_path().filename() == store::kCheckpointsFolder;
-  if (is_checkpoint) data = data.parent_path().parent_path();
-  const fs::path inside = folder.lexically_relative(data);
-  if (!inside.empty() && *inside.begin() != "..") {
-    return absl::FailedPreconditionError(absl::StrCat(to.string(), " is inside ", data.string(),
-                                                      ". Choose another folder, if possible on another disk"));
-  }
-  Backup made;
-  made.backup.list = {source.taken_at(), name, {}, {}};
-  absl::StatusOr<std::vector<BackedUpLog>> logs = LogsIn(source);
-  if (absl::IsDataLoss(logs.status())) return Damaged(logs.status().message());
-  DAYBOOK_ASSIGN_OR_RETURN(made.backup.list.logs, std::move(logs));
-  DAYBOOK_ASSIGN_OR_RETURN(made.backup.list.files, FilesIn(source.directory()));
-  DAYBOOK_RETURN_IF_ERROR(CreateFolders(folder));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::shared_ptr<void> lock, LockBackups(folder));
-  DAYBOOK_RETURN_IF_ERROR(RemoveUnfinished(folder));
-
-  made.backup.path = folder / FolderOf(source.taken_at());
+// Copies the files, and sets their checksums. `last` is the backup that was added before, or null.
+absl::Status WriteBackup(const DataSource& source, const FoundBackup* last, Backup& made) {
   const fs::path unfinished = made.backup.path.string() + kUnfinished;
   absl::Cleanup remove = [&] {
     std::error_code ignored;
     fs::remove_all(unfinished, ignored);
   };
-  const std::vector<FoundBackup> earlier = BackupsIn(folder);
-  if (!earlier.empty()) DAYBOOK_RETURN_IF_ERROR(CheckCanFollow(earlier.back(), made.backup.list));
-  Copier copier(source, unfinished, earlier.empty() ? nullptr : &earlier.back(), made.backup.list.bytes());
+  Copier copier(source, unfinished, last, made.backup.list.bytes());
   DAYBOOK_RETURN_IF_ERROR(CreateFolders(unfinished));
   for (BackedUpFile& file : made.backup.list.files) DAYBOOK_RETURN_IF_ERROR(copier.Add(file));
-  if (is_checkpoint) DAYBOOK_RETURN_IF_ERROR(copier.AddDeadLetters(data, made.backup.list.files));
+  if (const fs::path data = DataDirectoryOf(source); data != fs::weakly_canonical(source.directory())) {
+    DAYBOOK_RETURN_IF_ERROR(copier.AddDeadLetters(data, made.backup.list.files));
+  }
   DAYBOOK_RETURN_IF_ERROR(WriteBackupList(made.backup.list, unfinished));
   DAYBOOK_RETURN_IF_ERROR(SyncFolders(unfinished));
   DAYBOOK_RETURN_IF_ERROR(Rename(unfinished, made.backup.path));
   std::move(remove).Cancel();
-  DAYBOOK_RETURN_IF_ERROR(SyncFolder(folder));
   made.copied_bytes = copier.copied_bytes();
+  return SyncFolder(made.backup.path.parent_path());
+}
+
+}  // namespace
+
+absl::StatusOr<Backup> MakeBackup(const DataSource& source, const std::string& name, const fs::path& to,
+                                  std::optional<std::uint64_t> keep) {
+  DAYBOOK_RETURN_IF_ERROR(CheckIsWholeService(source.stores(), name));
+  const fs::path folder = fs::weakly_canonical(fs::absolute(to));
+  const fs::path inside = folder.lexically_relative(DataDirectoryOf(source));
+  if (!inside.empty() && *inside.begin() != "..") {
+    return absl::FailedPreconditionError(absl::StrCat(to.string(), " is inside ", DataDirectoryOf(source).string(),
+                                                      ". Choose another folder, if possible on another disk"));
+  }
+  if (store::internal::IsInBackup(folder.string())) {
+    return absl::FailedPreconditionError(to.string() + " is a backup or inside one. Name the folder of the backups");
+  }
+  absl::StatusOr<FoundBackup> next = DescribeSource(source, name);
+  if (absl::IsDataLoss(next.status())) return Damaged(next.status().message());
+  DAYBOOK_RETURN_IF_ERROR(next.status());
+  DAYBOOK_ASSIGN_OR_RETURN(const SourceKind kind, CheckSource(source, name));
+  DAYBOOK_RETURN_IF_ERROR(CreateFolders(folder));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::shared_ptr<void> lock, LockBackups(folder));
+  DAYBOOK_RETURN_IF_ERROR(RemoveUnfinished(folder));
+
+  const std::vector<FoundBackup> earlier = BackupsIn(folder);
+  DAYBOOK_RETURN_IF_ERROR(CheckMayAdd(*next, kind, earlier));
+  absl::StatusOr<EarlierBackups> split = SplitByHistory(*next, earlier);
+  if (absl::IsDataLoss(split.status())) return Damaged(split.status().message());
+  DAYBOOK_RETURN_IF_ERROR(split.status());
+  Backup made;
+  made.backup = {folder / FolderOf(source.taken_at()), std::move(next->list)};
+  made.backup.list.ordered_at = OrderedAt(source.taken_at(), earlier);
+  made.others = std::move(split->others);
+  DAYBOOK_RETURN_IF_ERROR(WriteBackup(source, earlier.empty() ? nullptr : &earlier.back(), made));
+  for (const FoundBackup& old : split->continued) {
+    if (!keep || split->continued.size() - made.removed < *keep) break;
+    // Interrupted, it leaves no folder that looks like a backup.
+    DAYBOOK_RETURN_IF_ERROR(Rename(old.path, old.path.string() + kUnfinished));
+    ++made.removed;
+  }
+  DAYBOOK_RETURN_IF_ERROR(RemoveUnfinished(folder));
   return made;
 }
 
-absl::StatusOr<std::size_t> RemoveOldBackups(const fs::path& folder, std::size_t keep) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::shared_ptr<void> lock, LockBackups(folder));
-  const std::vector<FoundBackup> found = BackupsIn(folder);
-  const std::size_t old = found.size() - std::min(found.size(), keep);
-  for (std::size_t i = 0; i < old; ++i) {
-    // Interrupted, it leaves no folder that looks like a backup.
-    DAYBOOK_RETURN_IF_ERROR(Rename(found[i].path, found[i].path.string() + kUnfinished));
-  }
-  DAYBOOK_RETURN_IF_ERROR(RemoveUnfinished(folder));
-  return old;
-}
-
 absl::Status RestoreBackup(const FoundBackup& backup, const fs::path& into) {
+  DAYBOOK_RETURN_IF_ERROR(store::internal::CheckIsNoBackup(into.string()));
   DAYBOOK_RETURN_IF_ERROR(CheckEmpty(into));
   DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> faults, CheckBackup(backup));
   if (!faults.empty()) {

@@ -4,7 +4,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "daybook/tool/backup_list.h"
@@ -15,17 +17,19 @@ namespace daybook::tool {
 struct Backup {
   FoundBackup backup;
   std::uint64_t copied_bytes = 0;  // the rest is shared with an earlier backup or the service
+  std::size_t removed = 0;
+  std::vector<FoundBackup> others;  // earlier backups that it does not continue, and that are kept
 };
 
 // Makes a backup of `source` as a new folder in `to`, named after its time. Tables that the last backup there has, too,
 // become hard links to them. So do tables of the service if `to` is on the same file system. `name` is how the caller
-// named the source. After an error, nothing is left of it.
-//   kFailedPrecondition   `to` is inside the source, or another backup is being written there
+// named the source. With `keep`, it then removes the oldest backups that the new one continues, until that many are
+// left, including the new one. If the backup fails, nothing is left of it, and none is removed.
+//   kFailedPrecondition   `to` is inside the source, or another backup is being written there; or the logs lack events
+//                         that the source's read models, its history file or the newest backup have
 //   kDataLoss             a store cannot be opened, or a table that no earlier backup has is damaged
-absl::StatusOr<Backup> MakeBackup(const DataSource& source, const std::string& name, const std::filesystem::path& to);
-
-// Removes the oldest backups in `folder` until `keep` are left. Returns how many it removed.
-absl::StatusOr<std::size_t> RemoveOldBackups(const std::filesystem::path& folder, std::size_t keep);
+absl::StatusOr<Backup> MakeBackup(const DataSource& source, const std::string& name, const std::filesystem::path& to,
+                                  std::optional<std::uint64_t> keep);
 
 // Copies a backup to `into`, which is empty or not there. The whole backup is read first, and nothing is written unless
 // it is sound. After another error, nothing is left of what was written.

@@ -1,11 +1,11 @@
 #include "daybook/tool/backup_command.h"
 
 #include <boost/json.hpp>
-#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -34,23 +34,28 @@ service, which keeps running, or the data directory of a stopped one.
 The backup holds every command that was acknowledged before its time. Files that have not changed since the last backup
 in FOLDER are not copied again. Run it on the machine of the service, as its user or as root.
 
-  --keep=NUMBER   afterwards, remove the oldest backups in FOLDER until this many are left
+It refuses a log that lacks events of its read models or of the newest backup, unless it was restored or promoted. Give
+each service a folder of its own.
+
+  --keep=NUMBER   afterwards, remove the oldest backups until this many are left. Backups with data that the new one
+                  lacks are kept, and do not count
   --json          print the result as JSON
 )";
 
 constexpr char kRestoreUsage[] =
     R"(usage: daybook restore BACKUP DIRECTORY [--before=TIME] [--json]
 
-Makes a data directory from a backup. BACKUP is a backup, or a folder with several, of which it takes the newest.
-DIRECTORY must be empty; it is created if it does not exist.
+Makes a data directory from a backup. BACKUP is a backup, or a folder with several, of which it takes the newest:
+the one with the most events on the newest timeline. DIRECTORY must be empty; it is created if it does not exist.
 
   daybook restore /backup/payees /var/lib/payees
   daybook restore /backup/payees /var/lib/payees --before=2026-03-01T12:30:00Z
   daybook restore /backup/payees/2026-03-01T12-00-00.000000Z /var/lib/payees
 
-The whole backup is checked first. If it is damaged, nothing is written.
+The whole backup is checked first. If it is damaged, nothing is written. The service then starts a new timeline, and
+refuses the ETags and consistency tokens of changes that are not in the backup.
 
-  --before=TIME   take the last backup before this time instead of the newest
+  --before=TIME   consider only the backups from before this time
   --json          print the result as JSON
 )";
 
@@ -60,13 +65,16 @@ boost::json::array LogsOf(const BackupList& list) {
   return logs;
 }
 
-void PrintJson(const Backup& made, std::size_t removed, std::ostream& out) {
+void PrintJson(const Backup& made, std::ostream& out) {
+  boost::json::array others;
+  for (const FoundBackup& other : made.others) others.emplace_back(other.path.string());
   out << boost::json::serialize(boost::json::object{{"path", made.backup.path.string()},
                                                     {"taken_at", made.backup.list.taken_at},
                                                     {"logs", LogsOf(made.backup.list)},
                                                     {"bytes", made.backup.list.bytes()},
                                                     {"copied_bytes", made.copied_bytes},
-                                                    {"removed_backups", removed}})
+                                                    {"removed_backups", made.removed},
+                                                    {"kept_backups", std::move(others)}})
       << "\n";
 }
 
@@ -77,25 +85,20 @@ absl::Status RunBackup(const std::vector<std::string>& arguments, std::ostream& 
     return absl::InvalidArgumentError(
         "name a service and a folder for the backup, as in: daybook backup 127.0.0.1:9091 /backup/payees");
   }
-  const std::string& folder = call.words()[1];
-  absl::StatusOr<Backup> made;
-  {
-    DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<DataSource> source, DataSource::Open(call.words()[0]));
-    made = MakeBackup(*source, call.words()[0], folder);
-  }
-  DAYBOOK_RETURN_IF_ERROR(made.status());
-  std::size_t removed = 0;
-  if (keep) {
-    DAYBOOK_ASSIGN_OR_RETURN(removed, RemoveOldBackups(folder, *keep));
-  }
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<DataSource> source, DataSource::Open(call.words()[0]));
+  DAYBOOK_ASSIGN_OR_RETURN(const Backup made, MakeBackup(*source, call.words()[0], call.words()[1], keep));
   if (call.Has("json")) {
-    PrintJson(*made, removed, out);
+    PrintJson(made, out);
     return absl::OkStatus();
   }
-  const BackupList& list = made->backup.list;
-  out << made->backup.path.string() << "\n  " << list.Describe() << "; everything acknowledged before " << list.taken_at
-      << "\n  " << SizeText(list.bytes()) << ", of which " << SizeText(made->copied_bytes) << " had to be copied\n";
-  if (removed > 0) out << "  old backups removed: " << removed << "\n";
+  const BackupList& list = made.backup.list;
+  out << made.backup.path.string() << "\n  " << list.Describe() << "; everything acknowledged before " << list.taken_at
+      << "\n  " << SizeText(list.bytes()) << ", of which " << SizeText(made.copied_bytes) << " had to be copied\n";
+  if (made.removed > 0) out << "  old backups removed: " << made.removed << "\n";
+  if (!made.others.empty()) out << "  kept, because they may hold data that this backup lacks:\n";
+  for (const FoundBackup& other : made.others) {
+    out << "    " << other.path.string() << " (" << other.list.Describe() << ")\n";
+  }
   return absl::OkStatus();
 }
 

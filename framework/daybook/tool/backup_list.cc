@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <map>
+#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -13,6 +14,7 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/tool/backup_history.h"
 #include "daybook/tool/files.h"
 
 namespace daybook::tool {
@@ -33,25 +35,47 @@ std::string SumOf(const json::object& list) {
 
 json::object ToJson(const BackupList& list) {
   json::array logs;
-  for (const BackedUpLog& log : list.logs) logs.push_back({{"folder", log.folder}, {"position", log.last}});
+  for (const BackedUpLog& log : list.logs) {
+    logs.push_back({{"folder", log.folder},
+                    {"position", log.last},
+                    {"first_mark", log.first_mark.ToString()},
+                    {"last_mark", log.last_mark.ToString()},
+                    {"timelines", log.timelines.ToString()}});
+  }
+  json::object models;
+  for (const auto& [model, position] : list.models) models[model] = position;
   json::array files;
   for (const BackedUpFile& file : list.files) {
     files.push_back(
         {{"path", file.path}, {"bytes", file.bytes}, {"modified", file.modified}, {"checksum", file.checksum}});
   }
-  return {{"version", kVersion},
-          {"taken_at", list.taken_at},
-          {"source", list.source},
-          {"logs", std::move(logs)},
-          {"files", std::move(files)}};
+  return {{"version", kVersion},        {"taken_at", list.taken_at}, {"source", list.source},
+          {"logs", std::move(logs)},    {"files", std::move(files)}, {"ordered_at", list.ordered_at},
+          {"models", std::move(models)}};
 }
 
 // Throws if a member is missing or of another type.
 BackupList FromJson(const json::object& stored) {
   const auto text = [](const json::value& value) { return std::string(value.as_string()); };
   BackupList list = {text(stored.at("taken_at")), text(stored.at("source")), {}, {}};
+  list.has_marks = stored.contains("ordered_at");
+  list.ordered_at = list.has_marks ? text(stored.at("ordered_at")) : list.taken_at;
+  if (list.has_marks) {
+    for (const auto& model : stored.at("models").as_object()) {
+      list.models[std::string(model.key())] = model.value().to_number<std::uint64_t>();
+    }
+  }
   for (const json::value& log : stored.at("logs").as_array()) {
     list.logs.push_back({text(log.at("folder")), log.at("position").to_number<std::uint64_t>()});
+    if (!list.has_marks) continue;
+    const auto first = store::internal::LogMark::Parse(text(log.at("first_mark")));
+    const auto last = store::internal::LogMark::Parse(text(log.at("last_mark")));
+    const auto timelines = store::internal::Timelines::Parse(text(log.at("timelines")));
+    list.has_marks = first && last && timelines.ok();  // otherwise they are computed again
+    if (!first || !last || !timelines.ok()) continue;
+    list.logs.back().first_mark = *first;
+    list.logs.back().last_mark = *last;
+    list.logs.back().timelines = *timelines;
   }
   for (const json::value& file : stored.at("files").as_array()) {
     list.files.push_back({text(file.at("path")), file.at("bytes").to_number<std::uint64_t>(),
@@ -72,7 +96,7 @@ std::string FaultOf(const fs::path& folder, const BackedUpFile& file, Progress& 
 }
 
 struct Backups {
-  std::vector<FoundBackup> found;                  // the oldest first
+  std::vector<FoundBackup> found;                  // in the order in which they were added
   std::map<std::string, absl::Status> unreadable;  // by the names of their folders, which are times
 };
 
@@ -89,27 +113,31 @@ Backups LookInto(const fs::path& folder) {
     }
   }
   std::sort(backups.found.begin(), backups.found.end(),
-            [](const FoundBackup& a, const FoundBackup& b) { return a.list.taken_at < b.list.taken_at; });
+            [](const FoundBackup& a, const FoundBackup& b) { return a.list.ordered_at < b.list.ordered_at; });
   return backups;
 }
 
-// The last one whose time is not behind `until`. kNotFound: there is none.
+// The newest one whose time is not behind `until`. kNotFound: there is none.
 absl::StatusOr<FoundBackup> LastIn(const fs::path& folder, const std::string& until) {
   std::error_code error;
   const fs::directory_iterator readable(folder, error);
   if (error) return CannotRead(folder, error);
   Backups backups = LookInto(folder);
   std::erase_if(backups.found, [&](const FoundBackup& backup) { return backup.list.taken_at > until; });
-  const std::string last = backups.found.empty() ? "" : backups.found.back().path.filename().string();
+  std::optional<FoundBackup> newest;
+  if (!backups.found.empty()) newest = NewestOf(std::move(backups.found));
+  const std::string last = newest ? newest->path.filename().string() : "";
+  // If its time is in the future, a backup with an earlier name can be newer.
+  const bool is_from_future = newest && newest->list.ordered_at > FormatTimestamp(Clock::System().Now());
   const std::string end = FolderOf(until);
   for (const auto& [name, why] : backups.unreadable) {
-    if (name < last || name > end) continue;
+    if ((name < last && !is_from_future) || name > end) continue;
     const std::string before =
         last.empty() ? "" : absl::StrCat(". The last one before it is ", (folder / last).string());
     return absl::Status(why.code(), absl::StrCat(why.message(), before));
   }
-  if (backups.found.empty()) return absl::NotFoundError("");
-  return std::move(backups.found.back());
+  if (!newest) return absl::NotFoundError("");
+  return *std::move(newest);
 }
 
 }  // namespace
@@ -120,6 +148,18 @@ std::uint64_t BackupList::bytes() const {
   std::uint64_t sum = 0;
   for (const BackedUpFile& file : files) sum += file.bytes;
   return sum;
+}
+
+std::uint64_t BackupList::events() const {
+  std::uint64_t sum = 0;
+  for (const BackedUpLog& log : logs) sum += log.last;
+  return sum;
+}
+
+store::internal::TimelineId BackupList::timeline() const {
+  store::internal::TimelineId current = 0;
+  for (const BackedUpLog& log : logs) current = std::max(current, log.timelines.current());
+  return current;
 }
 
 std::string BackupList::Describe() const {

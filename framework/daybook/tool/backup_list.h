@@ -3,18 +3,20 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/core/timestamp.h"
+#include "daybook/store/internal/history.h"
+#include "daybook/store/rocks/internal/backup_guard.h"
 
 namespace daybook::tool {
 
 // The file in each backup that lists all others. It is written last: a folder without it is not a backup.
-// docs/reference/formats/backup.md describes it.
-inline constexpr char kBackupList[] = "backup.json";
+using store::internal::kBackupList;
 // How the name of a folder ends while a backup is being written to it.
 inline constexpr char kUnfinished[] = ".unfinished";
 
@@ -28,6 +30,9 @@ struct BackedUpFile {
 struct BackedUpLog {
   std::string folder;      // "events/0"
   std::uint64_t last = 0;  // position of its last event
+  store::internal::LogMark first_mark = {};
+  store::internal::LogMark last_mark = {};
+  store::internal::Timelines timelines = {};
 };
 
 struct BackupList {
@@ -35,8 +40,14 @@ struct BackupList {
   std::string source;    // what was backed up: an address or a directory
   std::vector<BackedUpLog> logs;
   std::vector<BackedUpFile> files;
+  // `taken_at`, or later if the folder had a backup with a later time. It gives the order in which they were added.
+  std::string ordered_at = {};
+  std::map<std::string, std::uint64_t> models = {};  // without a log: the position of each read model
+  bool has_marks = false;  // `models` and the logs' marks and timelines are set. Release 0.2.0 did not store them
 
   std::uint64_t bytes() const;
+  std::uint64_t events() const;
+  store::internal::TimelineId timeline() const;
   // "5 events in events/0-of-2, 7 events in events/1-of-2"
   std::string Describe() const;
 };
@@ -48,18 +59,18 @@ std::string FolderOf(const std::string& taken_at);
 absl::StatusOr<BackupList> ReadBackupList(const std::filesystem::path& folder);
 absl::Status WriteBackupList(const BackupList& list, const std::filesystem::path& folder);
 
-// The finished backups in a folder, the oldest first, without those whose list is damaged.
+// The finished backups in a folder, in the order of `ordered_at`, without those whose list is damaged.
 struct FoundBackup {
   std::filesystem::path path;
   BackupList list;
 };
 std::vector<FoundBackup> BackupsIn(const std::filesystem::path& folder);
 
-// The backup that `name` means: itself, or the newest in this folder. kNotFound says what is there instead. kDataLoss:
-// its list is damaged. It then does not take an older backup in silence.
+// The backup that `name` means: itself, or the newest in this folder (backup_history.h). kNotFound says what is
+// there instead. kDataLoss: its list is damaged. It then does not take an older backup in silence.
 absl::StatusOr<FoundBackup> FindBackup(const std::filesystem::path& name);
 
-// The last backup in a folder that was taken by `time`. kNotFound: all are younger. kDataLoss: as above.
+// The newest backup in a folder that was taken by `time`. kNotFound: all are younger. kDataLoss: as above.
 absl::StatusOr<FoundBackup> FindBackupBefore(const std::filesystem::path& folder, Timestamp time);
 
 // Reads every file and compares it with the list: what is wrong, file by file; empty = the backup is whole.

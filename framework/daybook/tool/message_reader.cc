@@ -46,7 +46,8 @@ absl::StatusOr<std::unique_ptr<MessageReader>> MessageReader::Open(const std::fi
       if (missing == 0) break;
     }
     if (!whole) {
-      return absl::DataLossError(absl::StrCat(schemas.string(), " is damaged. Remove it: the service writes it again"));
+      return absl::DataLossError(
+          absl::StrCat(schemas.string(), " is damaged. The next start of the service replaces it"));
     }
   }
   return std::unique_ptr<MessageReader>(new MessageReader(std::move(impl)));

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "daybook/projection/model_origin.h"
+#include "daybook/store/internal/journal_input.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 
@@ -14,8 +15,7 @@ namespace daybook::tool {
 
 namespace {
 
-constexpr std::uint32_t kLogsMax = 64;                 // runtime::kPartitionsMax
-constexpr char kPlaceInJournal[] = "daybook.journal";  // an input of each copy: docs/reference/formats/journal.md
+constexpr std::uint32_t kLogsMax = 64;  // runtime::kPartitionsMax
 
 // The folders that belong with `logs`, as far as their names tell.
 std::vector<std::string> AbsentNextTo(const std::vector<std::string>& logs) {
@@ -32,9 +32,9 @@ std::vector<std::string> AbsentNextTo(const std::vector<std::string>& logs) {
 }
 
 bool IsCopyOfAJournal(const store::RocksEventReader& log) {
-  const absl::StatusOr<store::StoredRows> rows = log.CountRows();
-  return rows.ok() && std::any_of(rows->inputs.begin(), rows->inputs.end(),
-                                  [](const store::InputPosition& input) { return input.source == kPlaceInJournal; });
+  const auto offset = log.FindInputPosition(store::internal::kJournalSource);
+  const std::string left(store::internal::kLeftCluster);
+  return offset.ok() && offset->value_or(left) != left;
 }
 
 bool HasModelOfOwnLog(const DataSource& source) {

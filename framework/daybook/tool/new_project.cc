@@ -36,7 +36,7 @@ absl::Status CheckFolderIsFree(const fs::path& folder) {
     if (entry->path().filename() == ".git") continue;
     return absl::AlreadyExistsError(absl::StrCat(folder.string(), " is not empty: it holds ",
                                                  entry->path().filename().string(),
-                                                 ". Choose the name of a new folder, or empty this one."));
+                                                 ". Choose the name of a new folder."));
   }
   return error ? CannotWrite(folder, error.message()) : absl::OkStatus();
 }

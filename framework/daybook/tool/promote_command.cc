@@ -14,14 +14,13 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/schema_compatibility.h"
-#include "daybook/projection/internal/model_marks.h"
 #include "daybook/store/internal/history_file.h"
-#include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/tool/arguments.h"
 #include "daybook/tool/backup_list.h"
 #include "daybook/tool/data_source.h"
 #include "daybook/tool/files.h"
 #include "daybook/tool/owner.h"
+#include "daybook/tool/source_check.h"
 
 namespace daybook::tool {
 
@@ -52,6 +51,7 @@ bool IsEmptyDataDirectory(const fs::path& directory) {
   for (const auto& entry : fs::directory_iterator(directory, error)) {
     const std::string name = entry.path().filename().string();
     const bool holds_no_store = name == "lost+found" || name == kSupersededFolder || name == codec::kSchemasFile ||
+                                name == store::internal::kObsoleteModelsFile ||
                                 name.starts_with(store::internal::kHistoryFile) ||
                                 (entry.is_directory(error) && fs::is_empty(entry.path(), error));
     if (!holds_no_store) return false;
@@ -82,14 +82,12 @@ absl::StatusOr<std::string> DescribeLogs(const DataSource& source, const std::st
       "directory of the service that writes the events"));
 }
 
-std::string DescribeReadModels(const fs::path& folder) {
-  const auto models = store::ReadRocksKeyValue(folder.string());
-  if (!models.ok()) return absl::StrCat("The read models cannot be read: ", models.status().message(), "\n");
-  const auto marks = projection::internal::ReadModelMarks(**models);
+std::string DescribeReadModels(const fs::path& directory) {
+  const auto marks = ModelMarksIn(directory);
   if (!marks.ok()) return absl::StrCat("The read models cannot be read: ", marks.status().message(), "\n");
   const bool is_partitioned = std::ranges::any_of(*marks, [](const auto& model) { return model.partition > 0; });
   std::string text;
-  for (const projection::internal::ModelMark& model : *marks) {
+  for (const store::internal::ModelMark& model : *marks) {
     absl::StrAppend(&text, "The read model ", model.model, " had reached position ", model.mark.position.value(),
                     is_partitioned ? absl::StrCat(" of partition ", model.partition) : "", ".\n");
   }
@@ -112,7 +110,7 @@ absl::Status SupersedeReadModels(const fs::path& directory, std::ostream& out) {
   const fs::path models = directory / kReadModelsFolder;
   std::error_code error;
   if (!fs::exists(models, error)) return error ? CannotRead(models, error) : absl::OkStatus();
-  out << DescribeReadModels(models);
+  out << DescribeReadModels(directory);
   const fs::path kept = directory / kSupersededFolder / FolderOf(FormatTimestamp(Clock::System().Now()));
   DAYBOOK_RETURN_IF_ERROR(CreateFolders(kept));
   DAYBOOK_RETURN_IF_ERROR(SyncFolder(kept.parent_path()));

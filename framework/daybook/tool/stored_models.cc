@@ -16,6 +16,7 @@
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/tool/data_source.h"
 #include "daybook/tool/owner.h"
+#include "daybook/tool/source_check.h"
 
 namespace daybook::tool {
 
@@ -40,8 +41,8 @@ bool HasModels(const std::vector<StoreFolder>& stores) {
 absl::StatusOr<std::unique_ptr<store::KeyValue>> WithAdvice(absl::StatusOr<std::unique_ptr<store::KeyValue>> opened,
                                                             const std::string& name) {
   if (!absl::IsDataLoss(opened.status())) return opened;
-  return absl::DataLossError(absl::StrCat("the read models of ", name, " are damaged. Delete the folder ", kFolder,
-                                          " in the data directory: the service builds them again when it starts"));
+  return absl::DataLossError(absl::StrCat("the read models of ", name, " are damaged. Move the folder ", kFolder,
+                                          " out of the data directory, and keep it: the service builds them again"));
 }
 
 }  // namespace
@@ -84,6 +85,9 @@ absl::Status RemoveStoredModel(const std::string& directory, const std::string& 
     const std::filesystem::path path = std::filesystem::path(directory) / store.folder;
     DAYBOOK_RETURN_IF_ERROR(OpenLog(path).status());
   }
+  // A read model that is ahead of the log may be the last copy of changes.
+  DAYBOOK_ASSIGN_OR_RETURN(const store::internal::DirectoryCheck check, CompareLogs(directory));
+  DAYBOOK_RETURN_IF_ERROR(RefuseConflicts(check, "Nothing was removed"));
   const ActingAsOwner owner(directory);
   const std::string path = (std::filesystem::path(directory) / kFolder).string();
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::KeyValue> store,

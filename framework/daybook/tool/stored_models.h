@@ -19,7 +19,8 @@ namespace daybook::tool {
 absl::StatusOr<boost::json::value> StoredModels(const std::string& name);
 
 // Removes the rows of a read model. The service then builds it again from its log.
-// kFailedPrecondition: a service uses the directory, or it is a backup; kNotFound: there is no such read model.
+// kFailedPrecondition: a service uses the directory, it is a backup, or its log lacks events that were recorded;
+// kNotFound: there is no such read model.
 absl::Status RemoveStoredModel(const std::string& directory, const std::string& model);
 
 }  // namespace daybook::tool

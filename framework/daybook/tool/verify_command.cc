@@ -20,6 +20,7 @@
 #include "daybook/tool/data_source.h"
 #include "daybook/tool/files.h"
 #include "daybook/tool/progress.h"
+#include "daybook/tool/source_check.h"
 
 namespace daybook::tool {
 
@@ -39,15 +40,17 @@ a running service, the data directory of a stopped one, or a backup.
   daybook verify /backup/payees
 
 It checks the checksums of all files, events and rows, that no position or revision is missing, and that the index leads
-to every event. It changes nothing. The exit code is 0 if everything is sound, and 1 if not.
+to every event. It also checks that the log has the last event that the read models and the directory have recorded. It
+changes nothing. The exit code is 0 if everything is sound, and 1 if not.
 
-The service's own program can also compare its read models with the log: --verify.
+The service's own program can also compare its read models with a rebuild: --verify.
 )";
 
 std::string AdviceFor(Part part, const std::string& folder) {
   switch (part) {
     case Part::kLog:
-      return "Events or outcomes are damaged, and exist nowhere else. Restore a backup (daybook restore).";
+      return "Events or outcomes are damaged, and exist nowhere else. Restore a backup into a new directory (daybook "
+             "restore), and keep this one.";
     case Part::kIndex:
       return absl::StrCat("The index can be built again. Stop the service, create the empty file ", folder,
                           "/REBUILD_INDEX in its data directory, and start it.");
@@ -56,10 +59,12 @@ std::string AdviceFor(Part part, const std::string& folder) {
     case Part::kTables:
       break;
   }
-  return folder == "read-models" ? "Read models can be built again. Stop the service, delete read-models in its data "
-                                   "directory, and start it."
-                                 : absl::StrCat("Restore a backup. Or stop the process, and delete ", folder,
-                                                " in its data directory: then it reads all changes again.");
+  if (folder == kReadModelsFolder) {
+    return "Read models can be built again. Stop the service, move read-models out of its data directory, and start "
+           "it. Keep the folder until the new read models are complete.";
+  }
+  return absl::StrCat("Restore a backup into a new directory. Or stop the process, move ", folder,
+                      " out of its data directory, and keep it: the process then reads all changes again.");
 }
 
 // What was found in one store.
@@ -87,18 +92,30 @@ void Check(const DataSource& source, const StoreFolder& store, Progress& progres
   store.is_log ? store::VerifyEventStore(path, checked.read) : store::VerifyKeyValue(path, checked.read);
 }
 
-void PrintChecked(const Checked& checked, std::ostream& out) {
+void PrintChecked(const Checked& checked, const char* if_undamaged, std::ostream& out) {
   out << checked.folder << ": ";
   if (checked.read.events > 0) {
     out << checked.read.events << " events of " << checked.read.streams << " streams, " << checked.read.rows
         << " other rows, ";
   }
-  out << (checked.fault_count == 0 ? "sound" : "DAMAGED") << "\n";
+  out << (checked.fault_count == 0 ? if_undamaged : "DAMAGED") << "\n";
   for (const std::string& fault : checked.faults) out << "  " << fault << "\n";
   if (checked.fault_count > checked.faults.size()) {
     out << "  and " << checked.fault_count - checked.faults.size() << " more\n";
   }
   for (const std::string& advice : checked.advice) out << "  -> " << advice << "\n";
+}
+
+void PrintHistory(const DataSource& source, const store::internal::DirectoryCheck& history, const std::string& advice,
+                  std::ostream& out) {
+  if (history.conflicts.empty()) {
+    for (const std::string& log : source.logs_elsewhere()) out << log << ": not here, as --copies allows\n";
+    if (history.models_are_ahead) out << "The read models are ahead of the logs, which catch up from the journal.\n";
+    return;
+  }
+  out << "history: CONFLICT\n";
+  for (const std::string& conflict : history.conflicts) out << "  " << conflict << "\n";
+  out << "  -> " << advice << ".\n";
 }
 
 boost::json::object JsonOf(const Checked& checked) {
@@ -127,6 +144,7 @@ absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& 
   const std::string& name = call.words()[0];
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<DataSource> source, DataSource::Open(name));
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> files, FaultsOfBackup(name));
+  DAYBOOK_ASSIGN_OR_RETURN(const store::internal::DirectoryCheck history, CompareLogs(source->directory()));
   std::size_t faults = files.size();
   if (!call.Has("json")) {
     for (const std::string& file : files) out << file << "\n";
@@ -141,18 +159,24 @@ absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& 
     if (call.Has("json")) {
       stores.push_back(JsonOf(checked));
     } else {
-      PrintChecked(checked, out);
+      PrintChecked(checked, history.conflicts.empty() ? "sound" : "no damaged files", out);
     }
   }
+  const std::string advice = FindBackup(name).ok() ? "Use another backup, and keep this one" : history.advice;
+  if (!call.Has("json")) PrintHistory(*source, history, advice, out);
   if (call.Has("json")) {
     boost::json::array damaged(files.begin(), files.end());
+    boost::json::array conflicts(history.conflicts.begin(), history.conflicts.end());
     out << boost::json::serialize(boost::json::object{{"taken_at", source->taken_at()},
-                                                      {"sound", faults == 0},
+                                                      {"sound", faults == 0 && history.conflicts.empty()},
+                                                      {"conflicts", std::move(conflicts)},
                                                       {"damaged_files", std::move(damaged)},
                                                       {"stores", std::move(stores)}})
         << "\n";
   }
-  if (faults == 0) return absl::OkStatus();
+  if (faults == 0 && history.conflicts.empty()) return absl::OkStatus();
+  if (faults == 0)
+    return absl::DataLossError(absl::StrCat(name, " is not sound: ", history.conflicts[0], ". ", advice));
   return absl::DataLossError(
       absl::StrCat(name, " is damaged in ", faults, faults == 1 ? " place" : " places",
                    files.empty() ? "" : ", and cannot be restored. Make a new backup, or use another one"));

@@ -36,6 +36,8 @@ SHARED_INTERNAL = {
     "daybook/app/internal/cluster_directory.h", "daybook/cluster/internal/journal_checks.h",
     "daybook/cluster/internal/journal_survey.h",
     "daybook/bus/internal/log_recovery.h", "daybook/runtime/internal/trial_partition.h",
+    "daybook/store/internal/model_mark.h", "daybook/store/rocks/internal/backup_guard.h",
+    "daybook/store/rocks/internal/directory_check.h",
 }
 
 # A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.

@@ -15,9 +15,13 @@ if(TARGET daybook_tool AND TARGET daybook_app_test_proto)
   add_test(NAME CommandsTest.EachWorksOnEveryKindOfDataOrSaysWhatHelps
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py $<TARGET_FILE:parcels>
                    $<TARGET_FILE:daybook_tool>)
+  add_test(NAME BackupTest.OfALogThatLostChangesIsRefusedAndBackupsStayUnchanged
+           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/history_test.py $<TARGET_FILE:parcels>
+                   $<TARGET_FILE:daybook_tool>)
   set_tests_properties(ReadModelsTest.AreRepairedAndReplacedWhileTheServiceRuns
                        LookTest.IntoAServiceThatRunsAndOneThatWasKilled
                        CommandsTest.EachWorksOnEveryKindOfDataOrSaysWhatHelps
                        BackupTest.OfAServiceUnderLoadHasEveryCommandBeforeItAndNoneAfterIt
+                       BackupTest.OfALogThatLostChangesIsRefusedAndBackupsStayUnchanged
                        PROPERTIES TIMEOUT 300 LABELS system)
 endif()

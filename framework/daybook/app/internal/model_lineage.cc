@@ -1,12 +1,15 @@
 #include "daybook/app/internal/model_lineage.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/store/internal/history.h"
+#include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -48,6 +51,18 @@ absl::Status CheckModelLineage(const ServiceParts& parts, store::KeyValue& read_
         "HISTORY_CONFLICT");
   }
   return absl::OkStatus();
+}
+
+void RecordObsoleteModels(const ServiceParts& parts, store::KeyValue& read_models, const std::string& directory) {
+  const auto marks = projection::internal::ReadModelMarks(read_models);
+  if (directory.empty() || !marks.ok()) return;
+  std::set<std::string> obsolete;
+  for (const projection::internal::ModelMark& model : *marks) obsolete.insert(model.model);
+  for (const ModelPart& part : parts.models) {
+    if (!part.is_wanted || part.is_wanted()) obsolete.erase(part.name);
+  }
+  const absl::Status written = store::internal::WriteObsoleteModels(directory, obsolete);
+  if (!written.ok()) Log(LogLevel::kWarning, "obsolete read models were not recorded", {{"error", written.ToString()}});
 }
 
 }  // namespace daybook::app::internal

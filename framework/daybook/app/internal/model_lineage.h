@@ -19,6 +19,10 @@ absl::Status CheckModelLineage(const ServiceParts& parts, store::KeyValue& read_
                                const std::vector<std::unique_ptr<store::EventStore>>& logs,
                                const std::string& directory);
 
+// Records in `directory` which stored read models the service no longer has, so that `daybook verify` and `daybook
+// backup` do not compare them with the log either. A failure is logged.
+void RecordObsoleteModels(const ServiceParts& parts, store::KeyValue& read_models, const std::string& directory);
+
 }  // namespace daybook::app::internal
 
 #endif  // DAYBOOK_APP_INTERNAL_MODEL_LINEAGE_H_

@@ -1,22 +1,15 @@
 #ifndef DAYBOOK_PROJECTION_INTERNAL_MODEL_MARKS_H_
 #define DAYBOOK_PROJECTION_INTERNAL_MODEL_MARKS_H_
 
-#include <cstddef>
-#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "daybook/store/internal/history.h"
+#include "daybook/store/internal/model_mark.h"
 #include "daybook/store/key_value.h"
 
 namespace daybook::projection::internal {
 
-// The last event that a read model has applied from the log of one partition.
-struct ModelMark {
-  std::string model;
-  std::size_t partition = 0;
-  store::internal::LogMark mark;
-};
+using store::internal::ModelMark;
 
 // The marks of all stored read models that have applied an event. It writes nothing. A damaged checkpoint is left out:
 // its projection reports it. Thread safety: from any thread.

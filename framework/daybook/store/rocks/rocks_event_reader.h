@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -64,6 +65,7 @@ class RocksEventReader {
   absl::Status ForEachTag(absl::FunctionRef<absl::Status(std::string_view tag, Position last)> each) const;
 
   // As in EventStore.
+  absl::StatusOr<std::optional<std::string>> FindInputPosition(std::string_view source) const;
   std::unique_ptr<EventCursor> ReadAll(Position from) const;
   std::unique_ptr<EventCursor> ReadStream(const StreamId& stream, Revision from, Direction direction) const;
 
@@ -74,7 +76,7 @@ class RocksEventReader {
 };
 
 // Keeps every process from opening the store in `path`, of either kind, as long as the object lives.
-// kFailedPrecondition: one has it open. On a file system that is read-only, there is nothing to lock.
+// kFailedPrecondition: one has it open. In a backup or on a read-only file system, there is nothing to lock.
 absl::StatusOr<std::shared_ptr<void>> LockStore(const std::string& path);
 
 }  // namespace daybook::store

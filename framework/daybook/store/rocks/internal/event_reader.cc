@@ -20,6 +20,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/uuid.h"
+#include "daybook/store/rocks/internal/backup_guard.h"
 #include "daybook/store/rocks/internal/cursors.h"
 #include "daybook/store/rocks/internal/families.h"
 #include "daybook/store/rocks/internal/format.h"
@@ -260,6 +261,16 @@ PartitionId RocksEventReader::partition() const { return impl_->partition; }
 WriterEpoch RocksEventReader::epoch() const { return impl_->epoch; }
 Position RocksEventReader::end() const { return impl_->end; }
 
+absl::StatusOr<std::optional<std::string>> RocksEventReader::FindInputPosition(std::string_view source) const {
+  const std::string key = internal::MetaInputKey(source);
+  const absl::StatusOr<std::string> value = impl_->Row(Family::kMeta, key);
+  if (absl::IsNotFound(value.status())) return std::optional<std::string>();
+  if (!value.ok()) return impl_->Located(value.status());
+  const std::optional<std::string_view> position = internal::OpenSeal(key, *value);
+  if (!position) return absl::DataLossError(absl::StrCat(impl_->path, ": an input's position is damaged"));
+  return std::optional<std::string>(*position);
+}
+
 std::unique_ptr<EventCursor> RocksEventReader::ReadAll(Position from) const {
   return internal::NewLogCursor(impl_->log(), std::max(from, Position(1)), impl_->end);
 }
@@ -282,6 +293,7 @@ std::unique_ptr<EventCursor> RocksEventReader::ReadStream(const StreamId& stream
 }
 
 absl::StatusOr<std::shared_ptr<void>> LockStore(const std::string& path) {
+  if (internal::IsInBackup(path)) return std::shared_ptr<void>();
   const std::shared_ptr<rocksdb::FileSystem> files = rocksdb::FileSystem::Default();
   rocksdb::FileLock* lock = nullptr;
   const rocksdb::IOStatus locked = files->LockFile(absl::StrCat(path, "/LOCK"), rocksdb::IOOptions(), &lock, nullptr);

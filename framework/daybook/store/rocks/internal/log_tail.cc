@@ -147,8 +147,8 @@ absl::Status InspectLogs(const std::shared_ptr<rocksdb::FileSystem>& file_system
   if (!damage.found()) return absl::OkStatus();
   if (damage.acknowledged()) {
     return absl::DataLossError(absl::StrCat(damage.file(), ": damaged at byte ", damage.offset(),
-                                            ", and an acknowledged batch is lost with it. Restore a backup, and keep "
-                                            "the damaged directory if you want to find the cause"));
+                                            ", and an acknowledged batch is lost with it. Restore a backup into a "
+                                            "new directory, and keep this one: it may have later changes"));
   }
   Log(LogLevel::kWarning, "the write-ahead log ends with an incomplete write, which is dropped",
       {{"file", damage.file()}, {"offset", static_cast<std::int64_t>(damage.offset())}});

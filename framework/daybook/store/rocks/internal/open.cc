@@ -14,6 +14,7 @@
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/store/rocks/internal/backup_guard.h"
 #include "daybook/store/rocks/internal/committed_mark.h"
 #include "daybook/store/rocks/internal/families.h"
 #include "daybook/store/rocks/internal/format.h"
@@ -39,7 +40,7 @@ absl::Status OpenError(const rocksdb::Status& status, const std::string& path, c
   if (status.IsCorruption() || status.IsPathNotFound()) {
     return absl::DataLossError(
         absl::StrCat(path, ": damaged: ", text, hint,
-                     ". Restore a backup, and keep the damaged directory if you want to find the cause"));
+                     ". Restore a backup into a new directory, and keep this one: it may have later changes"));
   }
   if (status.IsInvalidArgument()) {
     return absl::FailedPreconditionError(
@@ -112,6 +113,7 @@ void OpenDatabase::Close() {
 
 absl::StatusOr<bool> PrepareDirectory(rocksdb::FileSystem& file_system, const std::string& path) {
   if (path.empty()) return absl::InvalidArgumentError("the store's path is empty");
+  DAYBOOK_RETURN_IF_ERROR(CheckIsNoBackup(path));
   std::error_code error;
   std::filesystem::create_directories(path, error);
   if (error) return absl::UnavailableError(absl::StrCat(path, ": cannot create the directory: ", error.message()));

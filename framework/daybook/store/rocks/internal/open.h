@@ -39,9 +39,10 @@ inline rocksdb::ColumnFamilyHandle* FamilyOf(const OpenDatabase& opened, Family 
 }
 
 // Creates the directory if it is missing. True if a database is in it already; a torn change of its MANIFEST has then
-// been completed.
-//   kDataLoss      files of a database are there, but not the file that names them
-//   kUnavailable   the path cannot be used
+// been completed. Every open for writing begins here.
+//   kFailedPrecondition   the path is in a backup
+//   kDataLoss             files of a database are there, but not the file that names them
+//   kUnavailable          the path cannot be used
 absl::StatusOr<bool> PrepareDirectory(rocksdb::FileSystem& file_system, const std::string& path);
 
 // Whether a database is in the directory. kDataLoss as above.

@@ -1,0 +1,46 @@
+#ifndef DAYBOOK_TOOL_BACKUP_HISTORY_H_
+#define DAYBOOK_TOOL_BACKUP_HISTORY_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "daybook/tool/backup_list.h"
+
+// How the backups in a folder relate to each other. One backup continues another if it has all of its events.
+//
+// Invariants of a folder:
+//   1. A backup is added only if it continues the newest one, has forked a new timeline from their common history, or
+//      comes from a replica that lags. So the backup that was added last is of the newest timeline.
+//   2. A backup is pruned only in favour of one that continues it.
+//
+// Lists of backups are sorted as by BackupsIn. Thread safety: free functions.
+namespace daybook::tool {
+
+// Computes the marks from the stores in `backup.path`, unless its list has them. kDataLoss: a store is damaged.
+absl::Status AddMarks(FoundBackup& backup);
+
+// Of the backups with the same history as the last one, the one with the most events. Precondition: there is one.
+FoundBackup NewestOf(std::vector<FoundBackup> backups);
+
+// Why the logs of a new backup may be behind the newest one.
+enum class SourceKind : std::uint8_t {
+  kService,        // they may not
+  kReplica,        // an instance of a cluster can lag
+  kNotYetStarted,  // it was restored or promoted, and forks its timeline at the next start
+};
+
+// kFailedPrecondition, with a safe next step, if adding `next` would break invariant 1. It has marks, and its path is
+// the directory that is being backed up.
+absl::Status CheckMayAdd(const FoundBackup& next, SourceKind kind, const std::vector<FoundBackup>& earlier);
+
+struct EarlierBackups {
+  std::vector<FoundBackup> continued;  // by `next`; the oldest first
+  std::vector<FoundBackup> others;     // they may have data that `next` lacks
+};
+absl::StatusOr<EarlierBackups> SplitByHistory(const FoundBackup& next, std::vector<FoundBackup> earlier);
+
+}  // namespace daybook::tool
+
+#endif  // DAYBOOK_TOOL_BACKUP_HISTORY_H_

@@ -1,0 +1,218 @@
+// Which backups are refused, pruned and restored when a folder meets more than one history.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <boost/json.hpp>
+#include <cstdint>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "daybook/base/hash.h"
+#include "daybook/base/strings.h"
+#include "daybook/testing/temporary_directory.h"
+#include "daybook/tool/backup_command.h"
+#include "daybook/tool/backup_list.h"
+#include "daybook/tool/files.h"
+#include "daybook/tool/promote_command.h"
+#include "daybook/tool/tests/stored_service.h"
+
+namespace daybook::tool::backup_history_test {
+namespace {
+
+namespace fs = std::filesystem;
+using ::testing::AllOf;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::UnorderedElementsAre;
+
+constexpr char kFuture[] = "2999-01-01T00:00:00.000000Z";
+
+enum class Release : std::uint8_t { kCurrent, kEarlier };
+
+// The parameter is the release that has made the backups that are already in the folder.
+class BackupHistoryTest : public ::testing::TestWithParam<Release> {
+ protected:
+  std::string Path(const std::string& name) const { return directory_.path() + "/" + name; }
+  std::string Backup(const StoredService& service, const std::string& keep = "--keep=1") {
+    out_.str("");
+    return std::string(BackupCommand().run({service.data, backups_, keep}, out_).message());
+  }
+  // Adds a backup without any check, as if the clock showed `taken_at`.
+  fs::path AddBackup(const StoredService& service, const std::string& taken_at = "") {
+    EXPECT_EQ(BackupCommand().run({service.data, Path("single")}, out_), absl::OkStatus());
+    const fs::path made = BackupsIn(Path("single")).at(0).path;
+    boost::json::object list = boost::json::parse(ReadFile(made / kBackupList).value()).as_object();
+    list.erase("checksum");
+    if (!taken_at.empty()) list["taken_at"] = list["ordered_at"] = taken_at;
+    if (GetParam() == Release::kEarlier) {
+      list.erase("ordered_at");
+      list.erase("models");
+      for (boost::json::value& log : list.at("logs").as_array()) {
+        log = boost::json::object{{"folder", log.at("folder")}, {"position", log.at("position")}};
+      }
+    }
+    std::string sum;
+    AppendBigEndian64(sum, Hash64(boost::json::serialize(list)));
+    list["checksum"] = ToHex(sum);
+    std::ofstream(made / kBackupList) << boost::json::serialize(list);
+    fs::create_directories(backups_);
+    fs::path path = fs::path(backups_) / FolderOf(std::string(list.at("taken_at").as_string()));
+    fs::rename(made, path);
+    return path;
+  }
+  StoredService Restore(const fs::path& backup, const std::string& name) {
+    EXPECT_EQ(RestoreCommand().run({backup.string(), Path(name)}, out_), absl::OkStatus());
+    return {Path(name)};
+  }
+  std::vector<std::uint64_t> Events() const {
+    std::vector<std::uint64_t> events;
+    for (const FoundBackup& backup : BackupsIn(backups_)) events.push_back(backup.list.events());
+    return events;
+  }
+  std::uint64_t NewestEvents() const { return FindBackup(backups_).value().list.events(); }
+
+  const testing::TemporaryDirectory directory_;
+  const std::string backups_ = Path("backups");
+  const StoredService service_ = {Path("data")};
+  std::ostringstream out_;
+};
+
+TEST_P(BackupHistoryTest, AForeignLogIsRefusedWhateverItsLength) {
+  service_.Run(3);
+  AddBackup(service_);
+  const auto before = ContentsOf(backups_);
+  const StoredService other = {Path("other")};
+  fs::create_directory(other.data);
+  ASSERT_EQ(PromoteCommand().run({other.data}, out_), absl::OkStatus()) << "a new timeline alone is not enough";
+  for (int runs = 0; runs < 3; ++runs) {
+    other.Run(runs == 0 ? 1 : 2);
+    EXPECT_THAT(Backup(other), AllOf(HasSubstr("shares no history"), HasSubstr("another folder")));
+  }
+  const StoredService partitioned = {Path("partitioned"), 2};
+  partitioned.Run(5);
+  EXPECT_THAT(Backup(partitioned), HasSubstr("shares no history"));
+  EXPECT_EQ(ContentsOf(backups_), before);
+}
+
+TEST_P(BackupHistoryTest, ADirectoryThatWasRolledBackIsRefusedUntilItIsPromoted) {
+  service_.Run(2);
+  CopyFolder(service_.data, Path("snapshot"));
+  service_.Run(2);
+  AddBackup(service_);
+  CopyFolder(Path("snapshot"), service_.data);
+  EXPECT_THAT(Backup(service_), AllOf(HasSubstr("lacks events"), HasSubstr("daybook promote")));
+  service_.Run(3);
+  EXPECT_THAT(Backup(service_), HasSubstr("lacks events")) << "it is longer now, but has other events";
+  ASSERT_EQ(PromoteCommand().run({service_.data}, out_), absl::OkStatus());
+  EXPECT_THAT(Backup(service_), HasSubstr("Start the service first"));
+  service_.Run(0);
+  ASSERT_EQ(Backup(service_), "");
+  EXPECT_THAT(Events(), ElementsAre(4, 5));
+}
+
+TEST_P(BackupHistoryTest, BackupsContinueAfterEachRestoreAndKeepTheAbandonedTimelines) {
+  service_.Run(2);
+  CopyFolder(AddBackup(service_), Path("offsite"));
+  service_.Run(7);
+  const fs::path abandoned = AddBackup(service_, kFuture);
+  const StoredService first = Restore(Path("offsite"), "first");
+  first.Run(0);
+  ASSERT_EQ(Backup(first), "");
+  EXPECT_EQ(NewestEvents(), 2U);
+  first.Run(3);
+  ASSERT_EQ(Backup(first), "");
+  EXPECT_THAT(out_.str(), AllOf(HasSubstr("kept, because"), HasSubstr(abandoned.string())));
+  EXPECT_THAT(Events(), ElementsAre(9, 5));
+  EXPECT_EQ(NewestEvents(), 5U);
+  EXPECT_THAT(Backup(service_), HasSubstr("a restore has abandoned"));
+
+  const StoredService second = Restore(Path("offsite"), "second");  // a sibling of the first timeline
+  second.Run(1);
+  ASSERT_EQ(Backup(second), "");
+  EXPECT_THAT(Backup(first), HasSubstr("a restore has abandoned"));
+  EXPECT_THAT(Events(), ElementsAre(9, 5, 3));
+  EXPECT_EQ(NewestEvents(), 3U);
+}
+
+TEST_P(BackupHistoryTest, HistoryOutranksTheClock) {
+  service_.Run(1);
+  AddBackup(service_, kFuture);
+  service_.Run(1);
+  AddBackup(service_, "2001-01-01T00:00:00.000000Z");
+  service_.Run(1);
+  AddBackup(service_, "2000-01-01T00:00:00.000000Z");
+  EXPECT_EQ(NewestEvents(), 3U);
+  EXPECT_EQ(FindBackupBefore(backups_, ParseTimestamp("2002-01-01T00:00:00Z").value()).value().list.events(), 3U);
+  service_.Run(1);
+  ASSERT_EQ(Backup(service_, "--keep=2"), "");
+  EXPECT_THAT(Events(), ElementsAre(3, 4));
+  EXPECT_EQ(NewestEvents(), 4U);
+}
+
+TEST_P(BackupHistoryTest, AFolderFromBeforeARestoreWithoutTimelinesStaysInUse) {
+  service_.Run(2);
+  CopyFolder(service_.data, Path("snapshot"));
+  service_.Run(7);
+  AddBackup(service_);
+  CopyFolder(Path("snapshot"), service_.data);
+  service_.Run(1);
+  AddBackup(service_);
+  EXPECT_EQ(NewestEvents(), 3U);
+  service_.Run(1);
+  ASSERT_EQ(Backup(service_), "");
+  EXPECT_THAT(Events(), ElementsAre(9, 4));
+}
+
+TEST_P(BackupHistoryTest, AReplicaThatLagsNeitherReplacesNorHidesALongerBackup) {
+  const StoredService ahead = {Path("ahead"), 2, true};
+  const StoredService behind = {Path("behind"), 2, true};
+  ahead.Run(1);
+  CopyFolder(ahead.data, behind.data);
+  ahead.Run(2);
+  AddBackup(ahead);
+  ASSERT_EQ(Backup(behind), "");
+  ASSERT_EQ(Backup(behind), "");
+  EXPECT_THAT(Events(), UnorderedElementsAre(6, 2));
+  EXPECT_EQ(NewestEvents(), 6U);
+  ASSERT_EQ(Backup(ahead), "");
+  EXPECT_THAT(Events(), ElementsAre(6));
+  behind.Run(1);
+  EXPECT_THAT(Backup(behind), HasSubstr("lacks events")) << "it has other events, so it does not merely lag";
+}
+
+TEST_P(BackupHistoryTest, AQueryServiceIsComparedByItsReadModels) {
+  service_.SetModel("payees.v1", 0, {Position(7)}, "an offset");
+  const fs::path complete = AddBackup(service_, kFuture);
+  const StoredService other = {Path("other")};
+  other.SetModel("parcels.v1", 0, {Position(9)}, "an offset");
+  EXPECT_THAT(Backup(other), HasSubstr("shares no history"));
+  fs::remove_all(other.data);
+  other.Run(1);
+  EXPECT_THAT(Backup(other), HasSubstr("shares no history"));
+  fs::remove_all(service_.data);
+  service_.SetModel("payees.v2", 0, {Position(3)}, "an offset");
+  ASSERT_EQ(Backup(service_), "");
+  EXPECT_TRUE(fs::exists(complete)) << "the read model is still being rebuilt";
+  EXPECT_NE(FindBackup(backups_).value().path, complete);
+  service_.SetModel("payees.v2", 0, {Position(7)}, "an offset");
+  ASSERT_EQ(Backup(service_), "");
+  EXPECT_EQ(BackupsIn(backups_).size(), 1U);
+  EXPECT_FALSE(fs::exists(complete));
+}
+
+TEST_P(BackupHistoryTest, ADamagedBackupDoesNotPreventTheNextOne) {
+  service_.Run(2);
+  fs::remove(AddBackup(service_) / "events/0/CURRENT");
+  service_.Run(1);
+  ASSERT_EQ(Backup(service_), "");
+  EXPECT_EQ(NewestEvents(), 3U);
+}
+
+INSTANTIATE_TEST_SUITE_P(MadeBy, BackupHistoryTest, ::testing::Values(Release::kCurrent, Release::kEarlier),
+                         [](const auto& release) { return release.index == 0 ? "ThisRelease" : "AnEarlierRelease"; });
+
+}  // namespace
+}  // namespace daybook::tool::backup_history_test

@@ -58,6 +58,14 @@ absl::Status Stopped(std::string_view model) {
       "READ_MODEL_STOPPED");
 }
 
+std::vector<runtime::TaggedCategory> TaggedCategoriesOf(const ServiceParts& parts) {
+  std::vector<runtime::TaggedCategory> tagged;
+  for (const AggregatePart& aggregate : parts.aggregates) {
+    if (aggregate.tags) tagged.push_back(*aggregate.tags);
+  }
+  return tagged;
+}
+
 // Read models and process managers need the events of all partitions.
 absl::Status CheckNeeds(const ServiceParts& parts, const SharedLog& log) {
   if (log.has_all_partitions()) return absl::OkStatus();
@@ -243,10 +251,7 @@ absl::Status Engine::ClaimLogs(const ServiceParts& parts) {
     return absl::OkStatus();
   }
   DAYBOOK_RETURN_IF_ERROR(conflict_);
-  std::vector<runtime::TaggedCategory> tagged;
-  for (const AggregatePart& aggregate : parts.aggregates) {
-    if (aggregate.tags) tagged.push_back(*aggregate.tags);
-  }
+  const std::vector<runtime::TaggedCategory> tagged = TaggedCategoriesOf(parts);
   std::vector<WriterEpoch> epochs;
   for (const auto& log : events_) {
     DAYBOOK_ASSIGN_OR_RETURN(epochs.emplace_back(), runtime::TagStoredEvents(*log, tagged));
@@ -262,6 +267,7 @@ absl::Status Engine::JoinPartitions(const ServiceParts& parts, runtime::Partitio
   if (is_shared()) {
     std::vector<store::EventStore*> copies;
     for (const auto& log : events_) copies.push_back(log.get());
+    each.prepare_term = runtime::TagAtTakeover(TaggedCategoriesOf(parts));
     DAYBOOK_ASSIGN_OR_RETURN(partition_, shared_log_->Open(each, copies));
     if (!shared_log_->has_all_partitions()) return absl::OkStatus();  // no read model runs here
     // The copies are up to date now. An instance in conflict ends, and leaves its share of the work to the others.

@@ -149,7 +149,7 @@ absl::Status Import::CheckTags(const store::RocksEventReader& log,
     if (note != inputs.end()) {
       const std::vector<std::string> numbers = absl::StrSplit(note->value, ' ');
       std::uint64_t epoch = 0;
-      if (numbers.size() == 2 && absl::SimpleAtoi(numbers[1], &epoch) && WriterEpoch(epoch) == log.epoch()) continue;
+      if (numbers.size() >= 2 && absl::SimpleAtoi(numbers[1], &epoch) && WriterEpoch(epoch) == log.epoch()) continue;
     }
     return absl::FailedPreconditionError(
         absl::StrCat("events of ", category,

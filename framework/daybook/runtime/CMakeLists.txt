@@ -23,7 +23,7 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(runtime_test
     SOURCES tests/answerer_test.cc tests/commit_point_test.cc tests/forwarding_partition_test.cc tests/golden_test.cc
             tests/partition_set_test.cc tests/power_loss_test.cc tests/replay_test.cc tests/standing_partition_test.cc
-            tests/tags_power_loss_test.cc tests/tested_store_embedded.cc
+            tests/stored_tags_test.cc tests/tags_power_loss_test.cc tests/tested_store_embedded.cc
     SHARED partition_tests
     DEPS daybook::rocks daybook::testing_faults daybook::testing_store)
   target_compile_definitions(runtime_test PRIVATE

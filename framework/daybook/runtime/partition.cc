@@ -89,6 +89,7 @@ absl::StatusOr<std::unique_ptr<Partition>> Partition::Start(const PartitionOptio
 absl::StatusOr<std::unique_ptr<Partition>> Partition::Start(const PartitionOptions& options, store::EventStore& store,
                                                             CommitPoint& commit_point) {
   DAYBOOK_ASSIGN_OR_RETURN(const WriterEpoch epoch, TakeOver(options, store, &commit_point));
+  if (options.prepare_term) DAYBOOK_RETURN_IF_ERROR(options.prepare_term(store, commit_point, epoch));
   return std::make_unique<internal::Committer>(options, store, commit_point, epoch);
 }
 

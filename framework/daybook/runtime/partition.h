@@ -40,6 +40,9 @@ struct PartitionOptions {
   UuidSource* ids = &UuidSource::System();
   WriterEpoch epoch;  // to write under, claimed already, as by TagStoredEvents; 0 = Start begins a new one
   const Clock* event_clock = nullptr;  // for the times of events; nullptr = `clock`
+  // Called by Start with a commit point, after the term has begun and before the first command; may be empty. An error
+  // is Start's.
+  std::function<absl::Status(store::EventStore&, CommitPoint&, WriterEpoch)> prepare_term = {};
 };
 
 // Figures since the start; for metrics.

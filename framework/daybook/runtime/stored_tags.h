@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -12,6 +13,7 @@
 #include "daybook/base/status.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/core/aggregate.h"
+#include "daybook/runtime/commit_point.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/store/event_store.h"
 
@@ -21,7 +23,19 @@ namespace daybook::runtime {
 struct TaggedCategory {
   std::string category;
   std::function<absl::StatusOr<std::vector<std::string>>(std::string_view type, std::string_view data)> tags_of;
+  std::vector<std::string> types = {};  // the event types that have tags; when one is added, the log is read again
 };
+
+namespace internal {
+
+template <class A, class... Es>
+std::vector<std::string> TaggedTypes(const std::variant<Es...>* /*events*/) {
+  std::vector<std::string> types = {(daybook::internal::TagsEvent<A, Es> ? codec::TypeName<Es>() : std::string())...};
+  std::erase(types, std::string());
+  return types;
+}
+
+}  // namespace internal
 
 template <Aggregate A>
 requires kHasTags<A> TaggedCategory TaggedCategoryOf(codec::Upcasters upcasters = {}) {
@@ -34,13 +48,14 @@ requires kHasTags<A> TaggedCategory TaggedCategoryOf(codec::Upcasters upcasters 
         DAYBOOK_RETURN_IF_ERROR(internal::GuardUserCode("TagsOf", [&] { tags = daybook::internal::TagsOf<A>(event); }));
         DAYBOOK_RETURN_IF_ERROR(internal::CheckTagLimits(tags));
         return tags;
-      }};
+      },
+      internal::TaggedTypes<A>(static_cast<const typename A::Event*>(nullptr))};
 }
 
-// Gives stored events without tags their tags, so that decisions find them: those from before their aggregate had
-// TagsOf, and those that a release without TagsOf has written since. It reads the log once for each category. Later, it
-// reads on from the last start with tags, and only if another program has written since. Returns the epoch to write
-// under. app::Engine and topics::CommandSide do this when they open.
+// Tags stored events that lack their tags, so that decisions find them: those from before their type had TagsOf, and
+// those that a release without it has written since. It reads the whole log once for each category, and again when a
+// type gets TagsOf. Otherwise it reads on from the last start with tags, and only if another program has written since.
+// Returns the epoch to write under. app::Engine and topics::CommandSide do this when they open.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(options.epoch, TagStoredEvents(*store, {TaggedCategoryOf<Payee>()}));
 //   DAYBOOK_ASSIGN_OR_RETURN(auto partition, Partition::Start(options, *store));
@@ -48,6 +63,16 @@ requires kHasTags<A> TaggedCategory TaggedCategoryOf(codec::Upcasters upcasters 
 // Precondition: nothing else writes to the store meanwhile, and all that is written under this epoch has its tags.
 // Errors as EventStore::CheckTags; an event that cannot be read or tagged, with its position.
 absl::StatusOr<WriterEpoch> TagStoredEvents(store::EventStore& store, const std::vector<TaggedCategory>& categories);
+
+// The same for a partition with several replicas: each tags its own copy when it takes the partition over, because an
+// instance of another release may have been the owner until then. Events that were committed with their tags are not
+// read. app::Engine does this in a cluster.
+//
+//   options.prepare_term = TagAtTakeover({TaggedCategoryOf<Payee>()});
+//
+// Errors of the function: as TagStoredEvents, and those of the commit point.
+std::function<absl::Status(store::EventStore&, CommitPoint&, WriterEpoch)> TagAtTakeover(
+    std::vector<TaggedCategory> categories);
 
 }  // namespace daybook::runtime
 

@@ -123,7 +123,9 @@ struct Beneficiary {
   // details and the other one has changed them, the owner's does. Each value that goes is in a ConflictResolved.
   // A change of the bank that accounts share does not bring an account back that was removed here.
   // The first image with a change that was written back to BOS undoes nothing that was changed here since. If the
-  // beneficiary was created here, it also brings the key that BOS has given it.
+  // beneficiary was created here, it also brings the key that BOS has given it. What another log has written back, such
+  // as this service before a restore, is a change of BOS. Rows that an earlier release left out of this log are added,
+  // also if the images are equal.
   // ForgetFromBos always wins: what was changed here and never came to BOS is in ConflictResolved events, too.
   static Decision Decide(const State& s, const commands::v1::SyncFromBos& c, const Context& context);
   static Decision Decide(const State& s, const commands::v1::ForgetFromBos& c, const Context& context);

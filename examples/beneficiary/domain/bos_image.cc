@@ -3,10 +3,14 @@
 #include <google/protobuf/message.h>
 
 #include <algorithm>
+#include <limits>
+#include <optional>
 #include <string_view>
 #include <utility>
 
 #include "beneficiary/domain/internal/hash.h"
+#include "beneficiary/domain/internal/lists.h"
+#include "beneficiary/domain/internal/write_notes.h"
 
 namespace beneficiary {
 
@@ -49,7 +53,23 @@ BosImage ImageForBos(const state::v1::BeneficiaryState& state) {
   *image.mutable_bank_accounts() = state.bank_accounts();
   image.clear_regulatory();
   if (state.has_regulatory()) *image.mutable_regulatory() = state.regulatory();
+  if (const std::optional<BosImage> skipped = internal::SkippedRows(state)) {
+    for (const auto& row : skipped->aliases()) internal::InsertInOrder(*image.mutable_aliases(), row);
+    for (const auto& row : skipped->emails()) internal::InsertInOrder(*image.mutable_emails(), row);
+    for (const auto& row : skipped->bank_accounts()) internal::InsertInOrder(*image.mutable_bank_accounts(), row);
+  }
   return image;
+}
+
+std::int64_t RevisionForBos(const state::v1::BeneficiaryState& state, std::int64_t revision,
+                            std::int64_t revision_at_bos) {
+  constexpr std::int64_t kCounterMax = std::numeric_limits<std::int64_t>::max() / internal::kTagRange - 1;
+  const std::int64_t counter = std::max(revision, revision_at_bos / internal::kTagRange + 1);
+  return std::min(counter, kCounterMax) * internal::kTagRange + internal::LastTag(state);
+}
+
+bool HasWrite(const state::v1::BeneficiaryState& state, std::int64_t revision, std::int64_t revision_at_bos) {
+  return internal::RevisionOfWrite(state, revision_at_bos, revision).has_value();
 }
 
 void TakeParts(const google::protobuf::RepeatedPtrField<std::string>& parts, BosImage other, BosImage& image) {

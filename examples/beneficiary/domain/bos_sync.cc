@@ -20,6 +20,7 @@
 #include "beneficiary/domain/internal/conflicts.h"
 #include "beneficiary/domain/internal/fields.h"
 #include "beneficiary/domain/internal/lists.h"
+#include "beneficiary/domain/internal/write_notes.h"
 
 namespace beneficiary {
 
@@ -31,17 +32,23 @@ using internal::TextOf;
 using types::v1::BankAccount;
 using types::v1::BosImage;
 
+// Whose write the new image is the first to show.
+enum class NewWrite { kNone, kOwn, kOfOtherLog };
+
 struct ThreeWay {
   const BosImage& base;    // what both sides agreed on last
   const BosImage& theirs;  // the new image
   const State& ours;
   std::int64_t updated_at_us;  // of the beneficiary after the sync
-  bool is_echo;                // the new image is the first with a change that was written back from here
+  NewWrite write;
   internal::Conflicts& conflicts;
 
-  // Whether BOS has the row from here: `name` is as in BosImage::written_rows.
-  bool IsWritten(const std::string& name) const {
-    return std::find(theirs.written_rows().begin(), theirs.written_rows().end(), name) != theirs.written_rows().end();
+  // Whether a row of BOS was written by this service, and this log has removed it.
+  template <class Row>
+  bool IsWrittenAndRemoved(const Row& row) const {
+    const auto& written = theirs.written_rows();
+    return internal::WasRemovedHere(ours, internal::HashOfRow(row)) &&
+           std::find(written.begin(), written.end(), internal::NameOf(row)) != written.end();
   }
 };
 
@@ -156,10 +163,6 @@ void MergeRegulatory(const ThreeWay& w, std::vector<Event>& out) {
   out.emplace_back(std::move(e));
 }
 
-std::string NameOf(const types::v1::Alias& row) { return "alias:" + row.legacy_id(); }
-std::string NameOf(const types::v1::Email& row) { return "email:" + row.legacy_id(); }
-std::string NameOf(const BankAccount& row) { return "bank_account:" + row.legacy_id(); }
-
 template <class Row>
 using Rows = google::protobuf::RepeatedPtrField<Row>;
 
@@ -214,21 +217,21 @@ class RowMerge {
     return true;
   }
 
-  // What BOS deleted goes, also if it was removed here and added again since. Of an echo the removal here is what BOS
-  // has done.
+  // What BOS deleted goes, also if it was removed here and added again since. With a new write, the removal here is
+  // what BOS has done.
   void RemoveGone(const Row& row) {
     if (RemoveOurs(TextOf(row), row.legacy_id())) {
       gone_.insert(TextOf(row));
       return;
     }
-    if (!w_.is_echo && !texts_at_bos_.contains(TextOf(row))) RemoveOurs(TextOf(row), "");
+    if (w_.write == NewWrite::kNone && !texts_at_bos_.contains(TextOf(row))) RemoveOurs(TextOf(row), "");
   }
 
-  // The same text added here and at BOS is one row: it moves to its place among the legacy ones. What BOS has from here
-  // and is here no more was removed since.
+  // The same text added here and at BOS is one row: it moves to its place among the legacy ones. An echo does not bring
+  // back a row that was removed since. Another log may have added the same text again.
   void Add(const Row& row) {
     const bool was_here = RemoveOurs(TextOf(row), "") || gone_.contains(TextOf(row));
-    if (w_.is_echo && !was_here && w_.IsWritten(NameOf(row))) return;
+    if (w_.write == NewWrite::kOwn && !was_here && w_.IsWrittenAndRemoved(row)) return;
     changes_.added.push_back(row);
   }
 
@@ -287,7 +290,7 @@ class AccountsById {
 // Whether an account that BOS has, and that is not here, comes from there. `base` is nullptr if BOS did not have it
 // before.
 bool ComesBack(const ThreeWay& w, const BankAccount* base, const BankAccount& theirs) {
-  if (base == nullptr) return !w.is_echo || !w.IsWritten(NameOf(theirs));
+  if (base == nullptr) return w.write == NewWrite::kNone || !w.IsWrittenAndRemoved(theirs);
   // Removed here. A change to what all accounts share does not bring it back.
   if (!internal::OwnRowDiffers(*base, theirs)) return false;
   return w.conflicts.TakesTheirsOfRemoval("/bank_accounts/" + theirs.id(), internal::SummaryOf(theirs), "");
@@ -445,6 +448,14 @@ events::v1::SyncedFromBos Synced(const BosImage& image, std::int64_t updated_at_
   return e;
 }
 
+// As SyncedFromBos::differing_mark. `events` are those of the sync.
+std::string DifferingMark(State s, const std::vector<Event>& events, const BosImage& image) {
+  for (const Event& event : events) std::visit([&](const auto& e) { Beneficiary::Evolve(s, e); }, event);
+  *s.mutable_bos_image() = image;
+  s.set_updated_at_us(image.updated_at_us());
+  return SameBytes(ImageForBos(s), image) ? "" : MarkOf({}, s);
+}
+
 types::v1::Origin KeyAtBos(const commands::v1::SyncFromBos& c) {
   types::v1::Origin key;
   key.set_system("bos");
@@ -486,20 +497,28 @@ Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::Sy
     again.mutable_image()->set_written_revision(s.bos_image().written_revision());
     return Decide(s, again, context);
   }
-  if (s.has_bos_image() && SameBytes(s.bos_image(), image)) return daybook::Unchanged{};
+  const bool has_skipped_rows = internal::SkippedRows(s).has_value();
+  if (s.has_bos_image() && SameBytes(s.bos_image(), image) && !has_skipped_rows) return daybook::Unchanged{};
   const bool row_touched = image.updated_at_us() != s.bos_image().updated_at_us();
-  const bool is_echo = image.written_revision() > s.bos_image().written_revision();
-  std::optional<BosImage> told;
-  const BosImage& base = is_echo ? told.emplace(internal::AgreedOn(s, image)) : s.bos_image();
+  NewWrite write = NewWrite::kNone;
+  std::optional<std::int64_t> told;
+  if (image.written_revision() > s.bos_image().written_revision()) {
+    told = internal::RevisionOfWrite(s, image.written_revision(), static_cast<std::int64_t>(context.revision.value()));
+    write = told ? NewWrite::kOwn : NewWrite::kOfOtherLog;
+  }
+  std::optional<BosImage> agreed;
+  if (write != NewWrite::kNone || has_skipped_rows) agreed = internal::AgreedOn(s, image, told);
+  const BosImage& base = agreed ? *agreed : s.bos_image();
   const std::int64_t updated_at_us = row_touched ? image.updated_at_us() : s.updated_at_us();
   internal::Conflicts conflicts(c.source(), s);
-  const ThreeWay w{base, image, s, updated_at_us, is_echo, conflicts};
+  const ThreeWay w{base, image, s, updated_at_us, write, conflicts};
   std::vector<Event> out = Merge(w);
   events::v1::SyncedFromBos synced = Synced(image, w.updated_at_us);
   const types::v1::Origin key = KeyAtBos(c);
   if (image.written_revision() > 0 && !SameBytes(s.has_at_bos() ? s.at_bos() : s.origin(), key)) {
     *synced.mutable_at_bos() = key;
   }
+  if (write == NewWrite::kOfOtherLog && s.has_write_notes()) synced.set_differing_mark(DifferingMark(s, out, image));
   out.emplace_back(std::move(synced));
   return Decision(std::move(out));
 }
@@ -535,7 +554,7 @@ Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::Un
   }
   const commands::v1::SyncFromBos none;
   internal::Conflicts conflicts(none.source(), s);
-  std::vector<Event> out = Merge({before, s.bos_image(), s, s.bos_image().updated_at_us(), false, conflicts});
+  std::vector<Event> out = Merge({before, s.bos_image(), s, s.bos_image().updated_at_us(), NewWrite::kNone, conflicts});
   if (out.empty()) return daybook::Unchanged{};
   return Decision(std::move(out));
 }

@@ -75,6 +75,7 @@ E At(const Context& context) {
   if constexpr (requires { e.mutable_here(); }) {
     e.mutable_here()->set_at_us(context.now.micros());
     e.mutable_here()->set_after_revision(static_cast<std::int64_t>(context.revision.value()));
+    e.mutable_here()->set_tagged(true);
   }
   return e;
 }
@@ -223,7 +224,7 @@ void AddAccounts(const State& s, const commands::v1::AmendBeneficiary& c, const 
   for (int i = 0; i < c.new_bank_accounts_size(); ++i) {
     types::v1::BankAccount wanted = c.new_bank_accounts(i);
     if (wanted.account_holder().empty()) wanted.set_account_holder(c.has_name() ? c.name() : s.details().name());
-    events::v1::BankAccountAdded e;
+    auto e = At<events::v1::BankAccountAdded>(context);
     *e.mutable_bank_account() = CreatedAccount(wanted, s.details().type(), static_cast<std::size_t>(i), context);
     e.mutable_bank_account()->set_is_default(false);
     const std::string id = e.bank_account().id();
@@ -373,7 +374,7 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::AddBankAccount&
   account.set_is_default(false);
 
   std::vector<Event> out;
-  events::v1::BankAccountAdded e;
+  auto e = At<events::v1::BankAccountAdded>(context);
   *e.mutable_bank_account() = account;
   out.emplace_back(std::move(e));
   if (makes_default) out.emplace_back(MadeDefault(context, account.id()));

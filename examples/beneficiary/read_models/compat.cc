@@ -94,6 +94,7 @@ void CompatProjection::On(const daybook::projection::Folded<state::v1::ClientSta
 void CompatProjection::Trim(State& state) {
   state.clear_bos_image();
   state.clear_changes_here();
+  state.clear_write_notes();
 }
 
 }  // namespace beneficiary

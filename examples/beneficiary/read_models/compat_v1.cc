@@ -105,6 +105,7 @@ void CompatProjectionV1::On(const daybook::projection::Folded<state::v1::ClientS
 void CompatProjectionV1::Trim(State& state) {
   state.clear_bos_image();
   state.clear_changes_here();
+  state.clear_write_notes();
 }
 
 }  // namespace beneficiary

@@ -94,6 +94,7 @@ void DetailProjection::On(const daybook::projection::Folded<State>& folded, dayb
 void DetailProjection::Trim(State& state) {
   state.clear_bos_image();
   state.clear_changes_here();
+  state.clear_write_notes();
 }
 
 absl::StatusOr<Detail> DetailQuery::Get(std::string_view id) const { return GetFrom(model_, id); }

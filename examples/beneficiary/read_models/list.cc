@@ -121,6 +121,7 @@ void ListProjection::On(const daybook::projection::Folded<State>& folded, dayboo
 void ListProjection::Trim(State& state) {
   state.clear_bos_image();
   state.clear_changes_here();
+  state.clear_write_notes();
 }
 
 }  // namespace beneficiary

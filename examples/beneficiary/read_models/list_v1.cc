@@ -59,6 +59,7 @@ void ListProjectionV1::On(const daybook::projection::Folded<State>& folded, dayb
 void ListProjectionV1::Trim(State& state) {
   state.clear_bos_image();
   state.clear_changes_here();
+  state.clear_write_notes();
 }
 
 }  // namespace beneficiary

@@ -74,7 +74,8 @@ class WriteBackExtension final : public app::Extension {
   }
 
   absl::Status Start(app::Engine& engine, app::Host& host) override {
-    if (bos_ == nullptr) return absl::OkStatus();
+    // A log in conflict is out of date, and cannot store BOS's answers.
+    if (bos_ == nullptr || !engine.conflict().ok()) return absl::OkStatus();
     http::Client& bos = host.Keep(std::move(bos_));
     write_back::BosDesk& desk = host.Keep(
         std::make_unique<write_back::BosDesk>(bos, FlagValue(FLAGS_write_back_instance), engine, host.metrics()));

@@ -1,6 +1,5 @@
 #include "beneficiary/write_back/bos_desk.h"
 
-#include <algorithm>
 #include <boost/json/value.hpp>
 #include <cstdint>
 #include <optional>
@@ -83,10 +82,9 @@ Answer ReadAnswer(const absl::StatusOr<http::ClientResponse>& response, std::int
   const auto body = daybook::app::ParseJson(response->body, malformed);
   if (body) daybook::app::ReadMessage(*body, "", answer, malformed);
   if (!malformed.empty() || answer.result() == Answer::RESULT_UNSPECIFIED) return Without("WRONG_ANSWER");
-  // BOS has seen more of the beneficiary than there is here, as after a return to an old backup.
+  // BOS has another write, as after a restore. The change waits for its image, and is then sent with a higher revision.
   if (answer.result() == Answer::RESULT_REPEAT && answer.revision() > revision) {
-    answer.set_result(Answer::RESULT_REFUSED);
-    answer.set_reason("BOS_IS_AHEAD");
+    answer.set_result(Answer::RESULT_CONFLICT);
   }
   return answer;
 }
@@ -138,14 +136,13 @@ void BosDesk::Ask(const std::string& beneficiary, const v1::Question& question, 
   const std::int64_t seen_revision = loaded->state.bos_image().written_revision();
   const bool has_echo = seen_revision >= question.written_revision();
   if (!has_echo && question.tries() < kTriesWithoutEcho) return done(Without(WriteBack::kNotBackYet));
-  std::optional<v1::Change> change = ChangeFor(loaded->state, loaded->revision, instance_);
+  std::optional<v1::Change> change = ChangeFor(loaded->state, loaded->revision, instance_, question.written_revision());
   if (!change) {
     NoteOther(InstanceOf(loaded->state));
     return done(With(Answer::RESULT_NOTHING));
   }
   if (change->legacy_id().empty()) change->set_legacy_id(question.legacy_id());
   change->set_set_aside(question.set_aside());
-  change->set_known_revision(std::max(seen_revision, question.written_revision()));
   change->set_follows_unanswered(question.follows_unanswered());
   Send(beneficiary, *change, std::move(done));
 }

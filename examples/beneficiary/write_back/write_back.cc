@@ -119,6 +119,20 @@ Route WriteBack::RouteOf(const Recorded<events::v1::ConflictResolved>& recorded)
   return Route::StartOrContinue(recorded.stream.key());
 }
 
+Route WriteBack::RouteOf(const Recorded<events::v1::SyncedFromBos>& recorded) {
+  return recorded.event.differing_mark().empty() ? Route::Ignore() : Route::Continue(recorded.stream.key());
+}
+
+// If BOS has applied every change from here before that write, what still differs was changed there afterwards.
+void WriteBack::React(State& state, const Recorded<events::v1::SyncedFromBos>& recorded, Reaction& out) {
+  const std::int64_t written = state.written_revision();
+  if (state.writing() || written == 0 || written >= recorded.event.image().written_revision()) return;
+  if (!state.set_aside().empty()) return Take(state, recorded.metadata.recorded_at, out);
+  commands::v1::UndoHere undo;
+  undo.set_seen(recorded.event.differing_mark());
+  out.Send(daybook::StreamId("beneficiary", out.process_key()), undo);
+}
+
 void WriteBack::Take(State& state, daybook::Timestamp at, Reaction& out) {
   const std::int64_t since_us = std::max<std::int64_t>(at.micros(), 1);
   if (!state.writing()) return Begin(since_us, state, out);

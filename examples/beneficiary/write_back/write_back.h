@@ -30,7 +30,7 @@ struct WriteBack {
                    events::v1::BankAccountAmended, events::v1::BankAccountRemoved, events::v1::BankAccountMadeDefault,
                    events::v1::BeneficiaryActivated, events::v1::BeneficiaryDeactivated,
                    events::v1::ScreeningResultRecorded, events::v1::BeneficiaryRemoved, events::v1::BeneficiaryRestored,
-                   events::v1::BeneficiaryPurged, events::v1::ConflictResolved>;
+                   events::v1::BeneficiaryPurged, events::v1::ConflictResolved, events::v1::SyncedFromBos>;
 
   // One process for each beneficiary. It never ends: between two changes it has nothing to do.
   template <class Change>
@@ -40,12 +40,15 @@ struct WriteBack {
   static daybook::Route RouteOf(const daybook::Recorded<events::v1::BeneficiaryPurged>& recorded);
   // A value from here that has won against one from BOS goes there, although the event comes from BOS.
   static daybook::Route RouteOf(const daybook::Recorded<events::v1::ConflictResolved>& recorded);
+  // After a restore, BOS may have a later write that has undone one whose echo this log never got.
+  static daybook::Route RouteOf(const daybook::Recorded<events::v1::SyncedFromBos>& recorded);
 
   template <class Change>
   static void React(State& state, const daybook::Recorded<Change>& recorded, daybook::Reaction& out) {
     Take(state, recorded.metadata.recorded_at, out);
   }
   static void React(State& state, const daybook::Recorded<events::v1::BeneficiaryPurged>&, daybook::Reaction& out);
+  static void React(State& state, const daybook::Recorded<events::v1::SyncedFromBos>& recorded, daybook::Reaction& out);
   static void React(State& state, const daybook::DeadlineReached&, daybook::Reaction& out);
   static void React(State& state, const daybook::CallAnswered& answered, daybook::Reaction& out);
   static void React(State& state, const daybook::CommandRefused&, daybook::Reaction& out);

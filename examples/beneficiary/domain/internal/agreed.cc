@@ -9,6 +9,7 @@
 #include "beneficiary/domain/internal/changes_here.h"
 #include "beneficiary/domain/internal/fields.h"
 #include "beneficiary/domain/internal/lists.h"
+#include "beneficiary/domain/internal/write_notes.h"
 
 namespace beneficiary::internal {
 
@@ -135,27 +136,66 @@ void TellAccount(const Told& told, std::string_view key, const BosImage& theirs,
   (before != nullptr ? *before : *out.add_bank_accounts()) = account;
 }
 
+void TellPart(std::int64_t revision, std::string_view part, const BosImage& theirs, const BeneficiaryState& ours,
+              BosImage& out) {
+  const Told told(ours, revision);
+  if (part == "address") {
+    TellAddress(told, theirs, ours, out);
+  } else if (part == "regulatory") {
+    TellRegulatory(told, theirs, ours, out);
+  } else if (part == "aliases") {
+    TellList(ours, revision, "/aliases", theirs.aliases(), ours.aliases(), *out.mutable_aliases());
+  } else if (part == "emails") {
+    TellList(ours, revision, "/email_addresses", theirs.emails(), ours.emails(), *out.mutable_emails());
+  } else if (part.starts_with(kAccountPart)) {
+    TellAccount(told, part.substr(kAccountPart.size()), theirs, ours, out);
+  } else {
+    TellRow(told, part, theirs, ours, out);
+  }
+}
+
+// All parts but the accounts.
+void TellCreation(std::int64_t revision, const BosImage& theirs, const BeneficiaryState& ours, BosImage& out) {
+  for (const DetailsField& field : kDetailsTextFields) TellPart(revision, field.name, theirs, ours, out);
+  for (const std::string_view part : {"type", "email_notification", "client_id", "active", "deleted",
+                                      "screening_status", "address", "regulatory", "aliases", "emails"}) {
+    TellPart(revision, part, theirs, ours, out);
+  }
+}
+
+// The accounts that were added here, and that BOS has for the first time.
+void TellNewAccounts(std::int64_t revision, const BosImage& theirs, const BeneficiaryState& ours, BosImage& out) {
+  for (auto here = PlaceOf(ours.bank_accounts(), ""); here != ours.bank_accounts().end(); ++here) {
+    if (FindByKey(theirs.bank_accounts(), here->id()) == nullptr) continue;
+    if (FindByKey(out.bank_accounts(), here->id()) != nullptr) continue;
+    TellAccount(Told(ours, revision), here->id(), theirs, ours, out);
+  }
+}
+
+template <class Rows>
+void LeaveOut(const Rows& skipped, Rows& rows) {
+  for (const auto& row : skipped) {
+    RemoveRow(rows, row.legacy_id(), [&](const auto& other) { return other.legacy_id() == row.legacy_id(); });
+  }
+}
+
 }  // namespace
 
-BosImage AgreedOn(const BeneficiaryState& ours, const BosImage& theirs) {
+BosImage AgreedOn(const BeneficiaryState& ours, const BosImage& theirs, std::optional<std::int64_t> told) {
   BosImage out = ours.bos_image();
-  const Told told(ours, theirs.written_revision());
-  for (const std::string& part : theirs.written_parts()) {
-    if (part == "address") {
-      TellAddress(told, theirs, ours, out);
-    } else if (part == "regulatory") {
-      TellRegulatory(told, theirs, ours, out);
-    } else if (part == "aliases") {
-      TellList(ours, theirs.written_revision(), "/aliases", theirs.aliases(), ours.aliases(), *out.mutable_aliases());
-    } else if (part == "emails") {
-      TellList(ours, theirs.written_revision(), "/email_addresses", theirs.emails(), ours.emails(),
-               *out.mutable_emails());
-    } else if (part.starts_with(kAccountPart)) {
-      TellAccount(told, std::string_view(part).substr(kAccountPart.size()), theirs, ours, out);
-    } else {
-      TellRow(told, part, theirs, ours, out);
+  if (const std::optional<BosImage> skipped = SkippedRows(ours)) {
+    LeaveOut(skipped->aliases(), *out.mutable_aliases());
+    LeaveOut(skipped->emails(), *out.mutable_emails());
+    LeaveOut(skipped->bank_accounts(), *out.mutable_bank_accounts());
+  }
+  if (theirs.written_revision() <= ours.bos_image().written_revision()) return out;
+  if (!ours.has_bos_image()) TellCreation(told.value_or(0), theirs, ours, out);
+  if (told) {
+    for (const std::string& part : theirs.written_parts()) {
+      if (ours.has_bos_image() || part.starts_with(kAccountPart)) TellPart(*told, part, theirs, ours, out);
     }
   }
+  TellNewAccounts(told.value_or(0), theirs, ours, out);
   return out;
 }
 

@@ -211,7 +211,7 @@ TEST(AmendSpec, TheGivenFieldsChangeAndTheOthersStay) {
       .Then(Make<DetailsAmended>(
           R"(details { name: "Acme Ltd" type: ENTITY_TYPE_BUSINESS email_notification: true purpose_code: "GDS" }
              changed: "name" changed: "purpose_code" changed: "email_notification" updated_at_us: 2000
-             here { at_us: 2000 after_revision: 1 })"))
+             here { at_us: 2000 after_revision: 1 tagged: true })"))
       .ThenState([](const Beneficiary::State& s) { return s.updated_at_us() == 2000 && s.created_at_us() == 1000; })
       .ThenRetryIsUnchanged();
 }
@@ -222,7 +222,7 @@ TEST(AmendSpec, EmptyTextClearsAField) {
                                                     "reason_for_trade: 'rent' reference_information: 'r' }"))
       .When(Make<AmendBeneficiary>("reason_for_trade: '' type: ENTITY_TYPE_BUSINESS"))
       .Then(Make<DetailsAmended>("details { name: 'Acme' type: ENTITY_TYPE_BUSINESS reference_information: 'r' } "
-                                 "changed: 'reason_for_trade' changed: 'type' here { after_revision: 2 }"))
+                                 "changed: 'reason_for_trade' changed: 'type' here { after_revision: 2 tagged: true }"))
       .ThenRetryIsUnchanged();
 }
 
@@ -253,8 +253,9 @@ TEST(AmendSpec, AnAddressIsPatchedFieldByFieldAndDoesNotMoveUpdatedAt) {
       .Given(RegisteredHere("address { city: 'Madrid' floor: '2' country_code: 'ES' }"))
       .At(2)
       .When(Make<AmendBeneficiary>("address { floor: '' street_name: 'C. de Sevilla' }"))
-      .Then(Make<AddressChanged>("address { city: 'Madrid' street_name: 'C. de Sevilla' country_code: 'ES' } "
-                                 "changed: 'street_name' changed: 'floor' here { at_us: 2000 after_revision: 1 }"))
+      .Then(Make<AddressChanged>(
+          "address { city: 'Madrid' street_name: 'C. de Sevilla' country_code: 'ES' } "
+          "changed: 'street_name' changed: 'floor' here { at_us: 2000 after_revision: 1 tagged: true }"))
       .ThenState([](const Beneficiary::State& s) { return s.updated_at_us() == 1000; })
       .ThenRetryIsUnchanged();
 }
@@ -263,10 +264,10 @@ TEST(AmendSpec, AnAddressIsCreatedAndRemoved) {
   BeneficiarySpec()
       .Given(RegisteredHere())
       .When(Make<AmendBeneficiary>("address { city: 'Madrid' }"))
-      .Then(Make<AddressChanged>("address { city: 'Madrid' } changed: 'city' here { after_revision: 1 }"))
+      .Then(Make<AddressChanged>("address { city: 'Madrid' } changed: 'city' here { after_revision: 1 tagged: true }"))
       .ThenRetryIsUnchanged()
       .When(Make<AmendBeneficiary>("address { remove: true }"))
-      .Then(Make<AddressChanged>("changed: 'city' here { after_revision: 2 }"))
+      .Then(Make<AddressChanged>("changed: 'city' here { after_revision: 2 tagged: true }"))
       .ThenRetryIsUnchanged()
       .ThenState([](const Beneficiary::State& s) { return !s.has_address(); });
 }
@@ -295,14 +296,15 @@ TEST(AmendSpec, RegulatoryDetailsArePatchedCreatedAndRemoved) {
       .Then(Make<RegulatoryDetailsChanged>(
           "regulatory { inn: '1' kpp: '2' kio: '3' kbk: '4' vo: '5' russian_central_bank_account: '6' } "
           "changed: 'inn' changed: 'kpp' changed: 'kio' changed: 'kbk' changed: 'vo' "
-          "changed: 'russian_central_bank_account' here { after_revision: 1 }"))
+          "changed: 'russian_central_bank_account' here { after_revision: 1 tagged: true }"))
       .When(Make<AmendBeneficiary>("regulatory { inn: '' }"))
       .Then(Make<RegulatoryDetailsChanged>(
           "regulatory { kpp: '2' kio: '3' kbk: '4' vo: '5' russian_central_bank_account: '6' } changed: 'inn' "
-          "here { after_revision: 2 }"))
+          "here { after_revision: 2 tagged: true }"))
       .When(Make<AmendBeneficiary>("regulatory { remove: true kpp: 'ignored' }"))
-      .Then(Make<RegulatoryDetailsChanged>("changed: 'kpp' changed: 'kio' changed: 'kbk' changed: 'vo' "
-                                           "changed: 'russian_central_bank_account' here { after_revision: 3 }"))
+      .Then(Make<RegulatoryDetailsChanged>(
+          "changed: 'kpp' changed: 'kio' changed: 'kbk' changed: 'vo' "
+          "changed: 'russian_central_bank_account' here { after_revision: 3 tagged: true }"))
       .ThenState([](const Beneficiary::State& s) { return !s.has_regulatory() && s.updated_at_us() == 1000; });
 }
 
@@ -315,7 +317,7 @@ TEST(AmendSpec, EmailsAreReplacedInTheOrderSentAndKeepTheirLegacyIdsWhileInLegac
       .When(sent("email_addresses: 'b@x.y' email_addresses: 'd@x.y' email_addresses: 'a@x.y'"))
       .Then(Make<EmailAddressesChanged>(
           "emails { email: 'b@x.y' legacy_id: '2' } emails { email: 'd@x.y' } emails { email: 'a@x.y' } "
-          "here { after_revision: 1 }"))
+          "here { after_revision: 1 tagged: true }"))
       .ThenRetryIsUnchanged();
   BeneficiarySpec()
       .Given(given)
@@ -330,12 +332,12 @@ TEST(AmendSpec, OneCommandChangesSeveralParts) {
       .At(2)
       .When(Make<AmendBeneficiary>("name: 'B' address { city: 'C' } email_addresses { email_addresses: 'a@x.y' } "
                                    "regulatory { inn: '1' }"))
-      .Then(Make<DetailsAmended>("details { name: 'B' type: ENTITY_TYPE_BUSINESS } changed: 'name' updated_at_us: 2000 "
-                                 "here { at_us: 2000 after_revision: 1 }"),
-            Make<AddressChanged>("address { city: 'C' } changed: 'city' here { at_us: 2000 after_revision: 1 }"),
-            Make<EmailAddressesChanged>("emails { email: 'a@x.y' } here { at_us: 2000 after_revision: 1 }"),
-            Make<RegulatoryDetailsChanged>(
-                "regulatory { inn: '1' } changed: 'inn' here { at_us: 2000 after_revision: 1 }"))
+      .Then(
+          Make<DetailsAmended>("details { name: 'B' type: ENTITY_TYPE_BUSINESS } changed: 'name' updated_at_us: 2000 "
+                               "here { at_us: 2000 after_revision: 1 tagged: true }"),
+          Here(Make<AddressChanged>("address { city: 'C' } changed: 'city'"), 2000),
+          Make<EmailAddressesChanged>("emails { email: 'a@x.y' } here { at_us: 2000 after_revision: 1 tagged: true }"),
+          Here(Make<RegulatoryDetailsChanged>("regulatory { inn: '1' } changed: 'inn'"), 2000))
       .ThenRetryIsUnchanged();
 }
 
@@ -367,7 +369,7 @@ TEST(AliasSpec, AnAliasIsRemovedWithItsLegacyIdOnce) {
   BeneficiarySpec()
       .Given(RegisteredHere("aliases { alias: 'z' legacy_id: '9' }"))
       .When(WithAlias<RemoveAlias>("z"))
-      .Then(Make<AliasRemoved>("alias { alias: 'z' legacy_id: '9' } here { after_revision: 1 }"))
+      .Then(Make<AliasRemoved>("alias { alias: 'z' legacy_id: '9' } here { after_revision: 1 tagged: true }"))
       .ThenRetryIsUnchanged()
       .ThenState([](const Beneficiary::State& s) { return s.aliases().empty(); });
 }
@@ -407,7 +409,7 @@ TEST(BankAccountSpec, AnAccountIsAddedActiveWithAnIdFromTheCommand) {
       .Given(RegisteredHere())
       .At(2)
       .When(Adding("legacy_id: '7' currency: 'EUR' iban: 'DE89370400440532013000'"))
-      .Then(AccountAdded(WithId("currency: 'EUR' iban: 'DE89370400440532013000' active: true", kFirstAccountId)))
+      .Then(Here(AccountAdded(WithId(kGermanAccount, kFirstAccountId)), 2000))
       .ThenRetryIsUnchanged()
       .ThenState([](const Beneficiary::State& s) { return s.bank_accounts_size() == 2 && s.updated_at_us() == 1000; });
 }
@@ -426,8 +428,7 @@ TEST(BankAccountSpec, AnAccountAddedAsTheDefaultClearsTheOthers) {
   BeneficiarySpec()
       .Given(RegisteredHere(), before)
       .When(Adding("currency: 'EUR' iban: 'DE89370400440532013000' is_default: true"))
-      .Then(AccountAdded(WithId("currency: 'EUR' iban: 'DE89370400440532013000' active: true", kFirstAccountId)),
-            Here(made, 0, 2))
+      .Then(Here(AccountAdded(WithId(kGermanAccount, kFirstAccountId)), 0, 2), Here(made, 0, 2))
       .ThenRetryIsUnchanged()
       .ThenState([](const Beneficiary::State& s) {
         return !s.bank_accounts(0).is_default() && s.bank_accounts(1).is_default();
@@ -462,7 +463,7 @@ TEST(BankAccountSpec, TheGivenFieldsOfAnAccountChange) {
                             bank { name: "Caixa" country_code: "ES" } correspondent_swift_code: "DEUTDEFF"
                             correspondent_account: "1" active: true }
              changed: "account_holder" changed: "correspondent_swift_code" changed: "correspondent_account"
-             changed: "swift_code" changed: "bank.name" here { at_us: 2000 after_revision: 1 })"))
+             changed: "swift_code" changed: "bank.name" here { at_us: 2000 after_revision: 1 tagged: true })"))
       .ThenRetryIsUnchanged()
       .ThenState([](const Beneficiary::State& s) { return s.updated_at_us() == 1000; });
 }
@@ -619,7 +620,7 @@ TEST(ScreeningSpec, AResultIsRecordedWithItsTime) {
       .At(2)
       .When(Make<RecordScreeningResult>("status: SCREENING_STATUS_CLEAR checked_at_us: 1500"))
       .Then(Make<ScreeningResultRecorded>("screening { status: SCREENING_STATUS_CLEAR checked_at_us: 1500 } "
-                                          "updated_at_us: 2000 here { at_us: 2000 after_revision: 1 }"))
+                                          "updated_at_us: 2000 here { at_us: 2000 after_revision: 1 tagged: true }"))
       .ThenRetryIsUnchanged();
 }
 
@@ -630,7 +631,7 @@ TEST(ScreeningSpec, TheSameResultLaterIsANewCheck) {
       .At(2)
       .When(Make<RecordScreeningResult>("status: SCREENING_STATUS_CLEAR checked_at_us: 1600"))
       .Then(Make<ScreeningResultRecorded>("screening { status: SCREENING_STATUS_CLEAR checked_at_us: 1600 } "
-                                          "updated_at_us: 2000 here { at_us: 2000 after_revision: 2 }"));
+                                          "updated_at_us: 2000 here { at_us: 2000 after_revision: 2 tagged: true }"));
 }
 
 TEST(ScreeningSpec, TheFirstMomentOf1970IsATimeLikeAnyOther) {
@@ -639,7 +640,7 @@ TEST(ScreeningSpec, TheFirstMomentOf1970IsATimeLikeAnyOther) {
       .At(2)
       .When(Make<RecordScreeningResult>("status: SCREENING_STATUS_CLEAR checked_at_us: 0"))
       .Then(Make<ScreeningResultRecorded>("screening { status: SCREENING_STATUS_CLEAR checked_at_us: 0 } "
-                                          "updated_at_us: 2000 here { at_us: 2000 after_revision: 1 }"));
+                                          "updated_at_us: 2000 here { at_us: 2000 after_revision: 1 tagged: true }"));
 }
 
 TEST(ScreeningSpec, AResultWithoutATimeIsOfNow) {
@@ -648,7 +649,7 @@ TEST(ScreeningSpec, AResultWithoutATimeIsOfNow) {
       .At(2)
       .When(Make<RecordScreeningResult>("status: SCREENING_STATUS_BLOCKED"))
       .Then(Make<ScreeningResultRecorded>("screening { status: SCREENING_STATUS_BLOCKED checked_at_us: 2000 } "
-                                          "updated_at_us: 2000 here { at_us: 2000 after_revision: 1 }"));
+                                          "updated_at_us: 2000 here { at_us: 2000 after_revision: 1 tagged: true }"));
 }
 
 TEST(ScreeningSpec, ARequestMakesItPendingOnce) {
@@ -659,14 +660,14 @@ TEST(ScreeningSpec, ARequestMakesItPendingOnce) {
       .At(2)
       .When(RequestScreening())
       .Then(Make<ScreeningResultRecorded>("screening { status: SCREENING_STATUS_PENDING checked_at_us: 1500 } "
-                                          "updated_at_us: 2000 here { at_us: 2000 after_revision: 2 }"))
+                                          "updated_at_us: 2000 here { at_us: 2000 after_revision: 2 tagged: true }"))
       .ThenRetryIsUnchanged();
 }
 
 TEST(ScreeningSpec, AReviewLastsUntilThereIsAResultOrARequest) {
   const auto waits = Make<ScreeningResultRecorded>(
       "screening { status: SCREENING_STATUS_PENDING review: 'NO_ANSWER' } updated_at_us: 2000 "
-      "here { at_us: 2000 after_revision: 1 }");
+      "here { at_us: 2000 after_revision: 1 tagged: true }");
   BeneficiarySpec()
       .Given(RegisteredHere())
       .At(2)

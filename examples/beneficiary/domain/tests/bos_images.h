@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "beneficiary/domain/beneficiary.h"
+#include "beneficiary/domain/bos_image.h"
 #include "beneficiary/domain/tests/builders.h"
 
 // A beneficiary as BOS has it, and the commands and events that bring it here.
@@ -42,6 +43,12 @@ inline events::v1::SyncedFromBos Synced(const types::v1::BosImage& image, std::i
   *e.mutable_image() = image;
   e.set_updated_at_us(updated_at_us);
   return e;
+}
+
+// The image after BOS has applied the write of `written`.
+inline types::v1::BosImage EchoOf(const Beneficiary::State& written, types::v1::BosImage image) {
+  image.set_written_revision(RevisionForBos(written, 1, written.bos_image().written_revision()));
+  return image;
 }
 
 // The events of the first sync with kImage.

@@ -62,11 +62,12 @@ class BosStandIn {
     }
   }
 
-  enum class Result { kApplied, kNothing, kConflict };
+  enum class Result { kApplied, kNothing, kRepeat, kConflict };
   // `known_revision`: the last one that the caller knows BOS to have.
   Result Take(std::int64_t revision, std::int64_t known_revision, const types::v1::BosImage& replaces,
               const types::v1::BosImage& with, std::int64_t now_us) {
-    if (image_.written_revision() > known_revision) return Result::kConflict;
+    if (image_.written_revision() == revision) return Result::kRepeat;
+    if (image_.written_revision() > std::min(revision, known_revision)) return Result::kConflict;
     const Parts before = PartsOf(replaces);
     const Parts after = PartsOf(with);
     const Parts held = PartsOf(image_);

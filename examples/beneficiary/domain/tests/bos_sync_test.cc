@@ -495,16 +495,17 @@ TEST(ForgetSpec, ARemovedOneCanBeForgotten) {
 
 // ---- what was written back from here
 
-// BOS has applied revision 4, and what was changed here since is not lost.
+// BOS has applied the first change, and what was changed here since is not lost.
 TEST(SyncSpec, AnEchoUndoesNothing) {
-  BosImage echo = Image("written_revision: 4 written_parts: 'name' written_parts: 'address'");
+  BosImage echo = Image("written_parts: 'name' written_parts: 'address'");
   echo.mutable_details()->set_name("First");
   echo.mutable_details()->set_purpose_code("BOS");  // a user of BOS, at the same time
   echo.mutable_address()->set_city("First");
   echo.set_active(false);
   auto spec = AfterFirstSync();
-  spec.When(Make<AmendBeneficiary>("name: 'First' address { city: 'First' }"))
-      .When(Make<AmendBeneficiary>("name: 'Second' address { remove: true }"));
+  spec.When(Make<AmendBeneficiary>("name: 'First' address { city: 'First' }"));
+  echo = EchoOf(spec.state(), echo);
+  spec.When(Make<AmendBeneficiary>("name: 'Second' address { remove: true }"));
   spec.When(Sync(echo)).ThenState([](const State& s) {
     return s.details().name() == "Second" && s.details().purpose_code() == "BOS" && !s.has_address() && !s.active();
   });
@@ -514,11 +515,12 @@ TEST(SyncSpec, AnEchoUndoesNothing) {
 }
 
 TEST(SyncSpec, AnEchoDoesNotUndoWhatWasChangedBackSince) {
-  BosImage echo = Image("written_revision: 4 written_parts: 'name' written_parts: 'active'");
+  BosImage echo = Image("written_parts: 'name' written_parts: 'active'");
   echo.mutable_details()->set_name("First");
   echo.set_active(false);
   auto spec = AfterFirstSync();
   spec.When(Make<AmendBeneficiary>("name: 'First'")).When(commands::v1::DeactivateBeneficiary());
+  echo = EchoOf(spec.state(), echo);
   spec.When(Make<AmendBeneficiary>("name: 'Acme'")).When(commands::v1::ActivateBeneficiary());
   spec.When(Sync(echo)).ThenState([](const State& s) { return s.details().name() == "Acme" && s.active(); });
 }
@@ -549,10 +551,19 @@ TEST(SyncSpec, WhatBosChangedAfterTheLastChangeHereStays) {
 }
 
 TEST(SyncSpec, AnEchoBringsBackNoRowThatWasRemovedSince) {
-  BosImage echo = Image(R"(written_revision: 20 aliases { alias: "new" legacy_id: "3" }
-      emails { email: "new@x.y" legacy_id: "11" } bank_accounts { id: "new" legacy_id: "31" currency: "EUR" }
-      written_rows: "alias:3" written_rows: "email:11" written_rows: "bank_account:31")");
   auto spec = AfterFirstSync();
+  const std::string emails = "email_addresses: 'e@x.y' email_addresses: 'e@x.y' ";
+  spec.When(Make<commands::v1::AddBankAccount>(Quoted("bank_account", kAccountB)));
+  spec.When(Make<commands::v1::AddAlias>("alias: 'new'"));
+  spec.When(Make<AmendBeneficiary>(Quoted("email_addresses", emails + "email_addresses: 'new@x.y'")));
+  BosImage echo = EchoOf(spec.state(), Image(R"(aliases { alias: "new" legacy_id: "3" }
+      emails { email: "new@x.y" legacy_id: "11" }
+      written_rows: "alias:3" written_rows: "email:11" written_rows: "bank_account:31")"));
+  *echo.add_bank_accounts() = spec.state().bank_accounts(2);
+  echo.mutable_bank_accounts(2)->set_legacy_id("31");
+  spec.When(Make<commands::v1::RemoveBankAccount>("account_id: '" + echo.bank_accounts(2).id() + "'"));
+  spec.When(Make<commands::v1::RemoveAlias>("alias: 'new'"));
+  spec.When(Make<AmendBeneficiary>(Quoted("email_addresses", emails)));
   spec.When(Sync(echo)).ThenState([](const State& s) {
     return s.aliases_size() == 2 && s.emails_size() == 2 && s.bank_accounts_size() == 2;
   });
@@ -606,8 +617,7 @@ TEST(SyncSpec, WhatWasCreatedHereGetsItsKeysFromTheEcho) {
 // BOS has taken the purpose, and refused the name, the address, the alias and the accounts.
 TEST(SyncSpec, AnEchoLeavesWhatBosHasRefused) {
   auto spec = AfterFirstSync();
-  std::size_t revision = FirstSync().size();
-  const auto change = [&](const auto& command) { revision += spec.When(command).decision().events().size(); };
+  const auto change = [&](const auto& command) { spec.When(command); };
   change(Make<commands::v1::AmendBeneficiary>("name: 'Refused' purpose_code: 'GDS' address { city: 'Refused' }"));
   change(Make<commands::v1::AddAlias>("alias: 'refused'"));
   change(Make<commands::v1::RemoveBankAccount>("account_id: 'acc-7'"));
@@ -617,8 +627,7 @@ TEST(SyncSpec, AnEchoLeavesWhatBosHasRefused) {
            s.aliases_size() == 3 && s.bank_accounts_size() == 1 && s.bank_accounts(0).account_holder() == "Refused";
   };
   spec.ThenState(is_as_here);
-  BosImage echo = Image("details { purpose_code: 'GDS' } written_parts: 'purpose_code'");
-  echo.set_written_revision(static_cast<std::int64_t>(revision));
+  const BosImage echo = EchoOf(spec.state(), Image("details { purpose_code: 'GDS' } written_parts: 'purpose_code'"));
   spec.When(Sync(echo)).ThenState(is_as_here);
 }
 

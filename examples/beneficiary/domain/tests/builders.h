@@ -32,6 +32,8 @@ inline constexpr std::string_view kAccountA =
 inline constexpr std::string_view kAccountB =
     R"(id: "b" currency: "EUR" iban: "DE89370400440532013000" bank { country_code: "DE" } active: true )";
 
+inline constexpr char kGermanAccount[] = "currency: 'EUR' iban: 'DE89370400440532013000' active: true";
+
 inline std::string Quoted(std::string_view field, std::string_view text) {
   return std::string(field) + " { " + std::string(text) + " } ";
 }
@@ -41,6 +43,7 @@ template <class E>
 E Here(E e, std::int64_t at_us, std::int64_t after_revision = 1) {
   e.mutable_here()->set_at_us(at_us);
   e.mutable_here()->set_after_revision(after_revision);
+  e.mutable_here()->set_tagged(true);
   return e;
 }
 

@@ -215,11 +215,9 @@ TEST(ConflictSpec, ARemovalThatCanBeUndoneIsAFieldOfItsOwn) {
 
 // ---- BOS has a change from here
 
-// With the first event after FirstSync().
+// With the first change after FirstSync(). Its tag depends only on its time and revision.
 types::v1::BosImage Echo(std::string_view changes) {
-  types::v1::BosImage image = Image(changes);
-  image.set_written_revision(static_cast<std::int64_t>(FirstSync().size() + 1));
-  return image;
+  return EchoOf(AfterChangeHere(Make<AmendBeneficiary>("name: 'First'")).state(), Image(changes));
 }
 
 // BOS has written "First", and "Third" is on its way.
@@ -278,8 +276,7 @@ TEST(ConflictSpec, AnAliasThatBosRemovesGoesAlthoughAnotherWasRemovedHereSinceTh
 TEST(ConflictSpec, WhatWasWrittenHasTheRowsOfBos) {
   BeneficiarySpec spec = AfterChangeHere(Make<AmendBeneficiary>("email_addresses {}"));
   spec.When(Make<AmendBeneficiary>("email_addresses { email_addresses: 'e@x.y' email_addresses: 'b@x.y' }"));
-  auto echo = Echo("written_parts: 'emails' written_rows: 'email:11'");
-  echo.set_written_revision(echo.written_revision() + 1);
+  auto echo = EchoOf(spec.state(), Image("written_parts: 'emails' written_rows: 'email:11'"));
   *echo.mutable_emails(1) = Make<types::v1::Email>("email: 'b@x.y' legacy_id: '11'");
   spec.When(CommittedAt(kChangedHereMs, echo)).ThenState([](auto& s) {
     return s.emails_size() == 2 && s.emails(0).legacy_id() == "5" && s.emails(1).legacy_id() == "11";

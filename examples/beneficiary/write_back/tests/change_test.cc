@@ -3,6 +3,7 @@
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <string>
 
 namespace beneficiary::write_back {
@@ -35,13 +36,28 @@ TEST(WriteBackChangeTest, AChangeNamesWhatItReplaces) {
   state.clear_address();
   const auto change = ChangeFor(state, daybook::Revision(9), "uk");
   ASSERT_TRUE(change);
-  EXPECT_EQ(change->revision(), 9);
+  EXPECT_EQ(change->revision(), 9'000'000'000);
   EXPECT_EQ(change->legacy_id(), "12");
   EXPECT_EQ(change->replaces().details().name(), "Acme");
   EXPECT_EQ(change->with().details().name(), "New");
   EXPECT_FALSE(change->with().has_address());
   EXPECT_FALSE(ChangeFor(state, daybook::Revision(9), "eu"));  // another BOS has it
   EXPECT_EQ(InstanceOf(state), "uk");
+}
+
+TEST(WriteBackChangeTest, AChangeContinuesAboveTheRevisionOfBos) {
+  BeneficiaryState state = State(std::string(kSynced) + "write_notes { after_revisions: 2 tags: 77 }");
+  state.mutable_bos_image()->set_written_revision(117'000'000'005);
+  EXPECT_EQ(ChangeFor(state, daybook::Revision(3), "uk").value_or(v1::Change()).revision(), 118'000'000'077);
+}
+
+TEST(WriteBackChangeTest, AWriteOfAnotherLogIsNotKnownUntilItsImageHasArrived) {
+  const BeneficiaryState state = State(std::string(kSynced) + "write_notes { after_revisions: 2 tags: 77 }");
+  const auto known = [&](std::int64_t answered) {
+    return ChangeFor(state, daybook::Revision(9), "uk", answered).value_or(v1::Change()).known_revision();
+  };
+  EXPECT_EQ(known(5'000'000'077), 5'000'000'077);
+  EXPECT_EQ(known(5'000'000'078), 4);
 }
 
 // BOS has the old values, and not the time of the last change.

@@ -190,7 +190,7 @@ TEST(WriteBackSpec, APersonIsAskedAgainAfterALongTime) {
       .ThenCalls(kPerson, Make<Refusal>("reason: 'BREAKS_A_RULE' since_us: 1 parts: 'name'"));
 }
 
-TEST(WriteBackSpec, APersonDecidesIfBosIsAhead) {
+TEST(WriteBackSpec, APersonDecidesAboutARefusalWithoutParts) {
   Spec spec = Asked();
   spec.WhenAnswered(kBos, Make<Answer>("result: RESULT_REFUSED reason: 'BOS_IS_AHEAD'"));
   spec.ThenCalls(kPerson, Make<Refusal>("reason: 'BOS_IS_AHEAD' since_us: 1"));
@@ -242,6 +242,17 @@ TEST(WriteBackSpec, AValueThatWinsAgainstBosIsSentAgain) {
   spec.When(kOne, Make<ConflictResolved>("winner: SIDE_DAYBOOK")).ThenCalls(kBos, Asks("written_revision: 7"));
 }
 
+// A backup has the write of revision 7, and not its echo. BOS has a later write from the lost log.
+TEST(WriteBackSpec, WhatALaterWriteHasUndoneIsUndoneHereUnlessChangesWait) {
+  const auto later = Make<events::v1::SyncedFromBos>("image { written_revision: 9 } differing_mark: '1f'");
+  Spec spec = Asked();
+  spec.When(kOne, later).ThenNothing();
+  spec.WhenAnswered(kBos, Make<Answer>("result: RESULT_APPLIED revision: 7"));
+  spec.When(kOne, later).ThenSends(kOne, Make<commands::v1::UndoHere>("seen: '1f'"));
+  spec.When(kOne, AliasAdded()).WhenAnswered(kBos, Make<Answer>("result: RESULT_APPLIED revision: 10"));
+  spec.When(kOne, later).ThenNothing();
+}
+
 Answer Read(const std::string& body, daybook::http::StatusCode status = daybook::http::StatusCode::kOk) {
   return write_back::ReadAnswer(daybook::http::ClientResponse{status, {}, body}, 7);
 }
@@ -251,7 +262,7 @@ TEST(WriteBackAnswerTest, AnAnswerHasAResultOrAReason) {
   EXPECT_EQ(Read(R"({"result":"gone"})").result(), Answer::RESULT_GONE);
   EXPECT_EQ(Read(R"({"result":"refused","reason":"CLIENT_NOT_FOUND"})").reason(), "CLIENT_NOT_FOUND");
   EXPECT_EQ(Read(R"({"result":"repeat","revision":7})").result(), Answer::RESULT_REPEAT);
-  EXPECT_EQ(Read(R"({"result":"repeat","revision":8})").reason(), "BOS_IS_AHEAD");
+  EXPECT_EQ(Read(R"({"result":"repeat","revision":8})").result(), Answer::RESULT_CONFLICT);
   for (const char* const body : {"", "{}", "[]", R"({"result":"perhaps"})", R"({"result":7})"}) {
     EXPECT_EQ(Read(body).reason(), "WRONG_ANSWER") << body;
   }

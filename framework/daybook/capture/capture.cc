@@ -15,6 +15,7 @@
 #include "daybook/capture/file_feed.h"
 #include "daybook/capture/gateway_status.h"
 #include "daybook/capture/instance_gateway.h"
+#include "daybook/capture/internal/log_lineage.h"
 #include "daybook/capture/live_part.h"
 #include "daybook/capture/live_settings.h"
 #include "daybook/capture/running_missing_rows.h"
@@ -120,6 +121,8 @@ absl::Status CaptureInApp::Start(app::Engine& engine, app::Host& host) {
                      " and ", Setting("instance"), ", and let a gateway send them as commands"));
   }
   if (!captures && !kafka_.brokers.empty()) return NeedsBoth();
+  // The engine refuses every command and is not ready. The changes stay in their topics or file until that is resolved.
+  if (!engine.conflict().ok()) return absl::OkStatus();
   if (!instance_.empty()) return StartFile(engine, host);
   return live_.sources.empty() ? absl::OkStatus() : StartLive(engine, host);
 }
@@ -147,6 +150,9 @@ absl::Status CaptureInApp::StartLive(app::Engine& engine, app::Host& host) const
   part.gateway = live_;
   part.gateway.sink = &host.Keep(std::make_unique<ExecutorSink>(
       engine.router(), database_.actor(), database_.owners ? database_.owners() : Database::OwnerOf()));
+  part.gateway.check_sink = [&engine](store::KeyValue& rows, cdc::Gateway& gateway) {
+    return internal::ResendIfLogLostEvents(engine, rows, gateway);
+  };
   part.kafka = kafka_;
   part.drain_timeout = drain_timeout_;
   part.page = kGatewayPage;

@@ -12,6 +12,7 @@
 #include "daybook/base/status.h"
 #include "daybook/capture/executor_sink.h"
 #include "daybook/capture/instance_gateway.h"
+#include "daybook/capture/internal/log_lineage.h"
 #include "daybook/cdc/record_file.h"
 #include "daybook/store/memory/memory_key_value.h"
 #include "daybook/store/rocks/rocks_key_value.h"
@@ -88,12 +89,13 @@ struct FileFeed::Impl {
 void FileFeed::Impl::Ingest() {
   const absl::Duration begun = options.clock->Monotonic();
   absl::Duration reported = begun;
-  absl::Status result = gateway->IngestFile(options.records, [&](const IngestProgress& progress) {
+  const auto report = [&](const IngestProgress& progress) {
     const absl::Duration now = options.clock->Monotonic();
     if (now - reported < absl::Seconds(1)) return;
     reported = now;
     LogProgress(progress, now - begun);
-  });
+  };
+  absl::Status result = options.records.empty() ? gateway->SendAll() : gateway->IngestFile(options.records, report);
   LogResult(result, gateway->counters(), options.clock->Monotonic() - begun);
   absl::MutexLock lock(&mu);
   status = std::move(result);
@@ -111,7 +113,7 @@ absl::Status FileFeed::Impl::Step() {
 }
 
 void FileFeed::Impl::Run(const std::stop_token& stop) {
-  if (options.records.empty()) {
+  if (options.records.empty() && !gateway->counters().resending) {
     absl::MutexLock lock(&mu);
     ingested = true;
   } else {
@@ -151,6 +153,7 @@ absl::StatusOr<std::unique_ptr<FileFeed>> FileFeed::Start(const FileFeedOptions&
   gateway.instance = options.instance;
   gateway.clock = options.clock;
   DAYBOOK_ASSIGN_OR_RETURN(impl->gateway, InstanceGateway::Open(gateway, impl->rows.get(), &impl->sink));
+  DAYBOOK_RETURN_IF_ERROR(internal::ResendIfLogLostEvents(engine, *impl->rows, impl->gateway->engine()));
   std::unique_ptr<FileFeed> feed(new FileFeed(std::move(impl)));
   feed->impl_->thread = std::jthread([impl = feed->impl_.get()](const std::stop_token& stop) { impl->Run(stop); });
   return feed;
@@ -173,7 +176,10 @@ void FileFeed::Stop() {
 absl::Status FileFeed::Readiness() const {
   absl::MutexLock lock(&impl_->mu);
   DAYBOOK_RETURN_IF_ERROR(Annotate(impl_->status, "gateway"));
-  if (!impl_->ingested) return absl::UnavailableError(absl::StrCat("ingesting ", impl_->options.records));
+  if (!impl_->ingested) {
+    const std::string& file = impl_->options.records;
+    return absl::UnavailableError(file.empty() ? "sending the captured rows again" : absl::StrCat("ingesting ", file));
+  }
   // By position: a read model that could not apply the last change is not waited for.
   std::vector<std::string> pending;
   for (const projection::ProjectionStatus& status : impl_->engine.models().Status()) {

@@ -81,6 +81,7 @@ absl::StatusOr<std::unique_ptr<InstanceGateway>> InstanceGateway::Open(InstanceG
   engine.dead_letters = options.dead_letters;
   engine.replay_topic = options.replay_topic;
   engine.checks_connector_version = options.checks_connector_version;
+  engine.sink_may_be_ahead = options.sink_may_be_ahead;
   engine.describe = database.describe;
   DAYBOOK_ASSIGN_OR_RETURN(impl->gateway, cdc::Gateway::Open(std::move(engine), kv, sink));
   return std::unique_ptr<InstanceGateway>(new InstanceGateway(std::move(impl)));
@@ -112,11 +113,17 @@ absl::Status InstanceGateway::IngestFile(const std::string& path, const Progress
     DAYBOOK_RETURN_IF_ERROR(impl_->IngestBatch(batch));
     if (progress) progress({file->progress(), impl_->gateway->counters()});
   }
+  return SendAll([&] {
+    if (progress) progress({file->progress(), impl_->gateway->counters()});
+  });
+}
+
+absl::Status InstanceGateway::SendAll(const std::function<void()>& on_step) {
   DAYBOOK_RETURN_IF_ERROR(impl_->gateway->Flush());
   while (true) {
     if (impl_->cancelled.load()) return absl::CancelledError("reading was stopped");
     const absl::Status drained = impl_->gateway->Drain(kDrainStep);
-    if (progress) progress({file->progress(), impl_->gateway->counters()});
+    if (on_step) on_step();
     if (!absl::IsDeadlineExceeded(drained)) return drained;
   }
 }

@@ -28,6 +28,7 @@ struct InstanceGatewayOptions {
   cdc::GatewayOptions::DeadLetters dead_letters = cdc::GatewayOptions::DeadLetters::kDirectory;
   std::string replay_topic;
   bool checks_connector_version = false;
+  bool sink_may_be_ahead = false;
 };
 
 // How far an ingestion is; given to the caller's progress function.
@@ -54,6 +55,9 @@ class InstanceGateway {
   // Reads the file to its end, emits everything and waits until all of it is acknowledged. Lines that are not records
   // go to the dead letters. kDataLoss: damaged file; kFailedPrecondition: truncated table; kCancelled after Cancel().
   absl::Status IngestFile(const std::string& path, const Progress& progress = nullptr);
+
+  // Emits everything that is open, and waits until all of it is acknowledged. kCancelled after Cancel().
+  absl::Status SendAll(const std::function<void()>& on_step = nullptr);
 
   // Publishes and emits what is due; call it every 20 ms when no file is being ingested.
   absl::Status Tick();

@@ -11,7 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/log.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/base/strings.h"
 #include "daybook/capture/internal/live_inputs.h"
 #include "daybook/capture/topic_publisher.h"
 
@@ -37,6 +39,10 @@ std::uint64_t Unpublished(const std::vector<LiveGatewayStatus::Instance>& instan
   return waiting;
 }
 
+bool IsResending(const std::vector<LiveGatewayStatus::Instance>& instances) {
+  return std::any_of(instances.begin(), instances.end(), [](const auto& one) { return one.counters.resending; });
+}
+
 // What an operator can do about it.
 absl::Status WithNextStep(const absl::Status& stopped) {
   if (!absl::IsResourceExhausted(stopped)) return stopped;
@@ -56,6 +62,7 @@ struct LiveGateway::Impl {
   absl::Status Join();
   absl::Status FollowOwnership();
   absl::Status TakeOver();
+  absl::Status ActivateAtEnds();
   void StepDown(Phase next);
   absl::Status DeliverOutput();
   void NoteSettled();
@@ -86,6 +93,7 @@ struct LiveGateway::Impl {
   std::atomic<std::uint64_t> transactions = 0;
   std::atomic<std::uint64_t> rounds = 0;
   std::atomic<bool> has_settled = false;
+  std::atomic<int> resend_requests = 0;    // that the thread has not stored yet
   std::atomic<std::int64_t> alive_at = 0;  // when the thread last began a step, in microseconds of the monotonic clock
   mutable absl::Mutex mu;
   bool stopping ABSL_GUARDED_BY(mu) = false;
@@ -209,6 +217,12 @@ absl::Status LiveGateway::Impl::TakeOver() {
     }
     ends_known = false;
   }
+  return ActivateAtEnds();
+}
+
+// Becomes active once everything is applied that the topics held at the first call.
+absl::Status LiveGateway::Impl::ActivateAtEnds() {
+  if (options.clock->Monotonic() < not_before) return absl::OkStatus();
   if (!ends_known) {
     const absl::Status found = inputs->FindEnds(kAskBroker);
     if (absl::IsUnavailable(found)) {
@@ -221,6 +235,7 @@ absl::Status LiveGateway::Impl::TakeOver() {
   if (!inputs->AtEnds()) return absl::OkStatus();
   inputs->SetRole(cdc::Role::kActive);
   SetPhase(Phase::kActive);
+  if (!IsShared()) return absl::OkStatus();
   ++takeovers;
   if (inputs->outbox() == 0) SetDelivery(absl::OkStatus());
   Log(LogLevel::kInfo, "this gateway publishes now", {{"outbox", static_cast<std::int64_t>(inputs->outbox())}});
@@ -250,6 +265,7 @@ absl::Status LiveGateway::Impl::DeliverOutput() {
 void LiveGateway::Impl::NoteSettled() {
   if (has_settled.load() || !inputs->CaughtUp()) return;
   const std::vector<LiveGatewayStatus::Instance> instances = inputs->Instances();
+  if (!IsShared() && (phase.load() != Phase::kActive || IsResending(instances))) return;
   std::uint64_t settled = 0;
   for (const LiveGatewayStatus::Instance& one : instances) {
     settled += one.counters.published + one.counters.observed + one.counters.suppressed;
@@ -262,6 +278,11 @@ void LiveGateway::Impl::NoteSettled() {
 absl::Status LiveGateway::Impl::Step(const std::stop_token& stop) {
   NoteAlive();
   if (IsShared()) DAYBOOK_RETURN_IF_ERROR(FollowOwnership());
+  if (!IsShared() && phase.load() == Phase::kTakingOver) DAYBOOK_RETURN_IF_ERROR(ActivateAtEnds());
+  if (const int requests = resend_requests.load(); requests > 0) {
+    DAYBOOK_RETURN_IF_ERROR(inputs->Resend());
+    resend_requests -= requests;
+  }
   const auto make_room = [&]() -> absl::Status {
     if (stop.stop_requested()) return absl::CancelledError("stopping");
     NoteAlive();
@@ -283,7 +304,8 @@ absl::Status LiveGateway::Impl::Work(const std::stop_token& stop) {
   DAYBOOK_RETURN_IF_ERROR(Prepare(stop));
   if (stop.stop_requested()) return absl::OkStatus();
   NoteAlive();
-  SetPhase(IsShared() ? Phase::kStandby : Phase::kActive);
+  const Phase unshared = options.check_sink ? Phase::kTakingOver : Phase::kActive;
+  SetPhase(IsShared() ? Phase::kStandby : unshared);
   while (!stop.stop_requested()) {
     DAYBOOK_RETURN_IF_ERROR(Step(stop));
     NoteSettled();
@@ -362,7 +384,9 @@ void LiveGateway::Stop(absl::Duration grace) {
 }
 
 std::vector<LiveGatewayStatus::Instance> LiveGateway::Impl::Instances() const {
+  const bool is_requested = resend_requests.load() > 0;  // first: the counters have a request before it is taken off
   std::vector<LiveGatewayStatus::Instance> all = inputs->Instances();
+  for (LiveGatewayStatus::Instance& one : all) one.counters.resending = one.counters.resending || is_requested;
   if (connectors == nullptr) return all;
   std::vector<ConnectorReport> reports = connectors->reports();
   for (std::size_t i = 0; i < reports.size() && i < all.size(); ++i) {
@@ -372,6 +396,19 @@ std::vector<LiveGatewayStatus::Instance> LiveGateway::Impl::Instances() const {
     all[i].connector = std::move(reports[i]);
   }
   return all;
+}
+
+absl::Status LiveGateway::Resend() {
+  const Phase phase = impl_->phase.load();
+  if (phase != Phase::kActive) {
+    return WithReason(absl::FailedPreconditionError(absl::StrCat(
+                          "This gateway does not publish: its phase is \"", ToAbsl(PhaseName(phase)),
+                          "\". Ask the one whose metric gateway_active is 1, or wait until this one is ready.")),
+                      "NOT_PUBLISHING");
+  }
+  ++impl_->resend_requests;
+  Log(LogLevel::kInfo, "every aggregate is sent again, as an operator has asked");
+  return absl::OkStatus();
 }
 
 const Database& LiveGateway::database() const { return *impl_->options.database; }
@@ -408,7 +445,8 @@ absl::Status LiveGateway::Readiness() const {
     return absl::UnavailableError(absl::StrCat("commands wait that could not be published: ", now.delivery.message()));
   }
   if (!now.caught_up) return absl::UnavailableError("has not read every topic to its end yet");
-  if (!impl_->has_settled.load() && Unpublished(now.instances) > 0) {
+  const bool holds_back = !impl_->IsShared() && (now.phase != Phase::kActive || IsResending(now.instances));
+  if (!impl_->has_settled.load() && (holds_back || Unpublished(now.instances) > 0)) {
     return absl::UnavailableError("what was read at the start is not all published yet");
   }
   return absl::OkStatus();

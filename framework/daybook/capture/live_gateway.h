@@ -50,6 +50,11 @@ struct LiveGatewayOptions {
 
   const Clock* clock = &Clock::System();
   std::function<void(absl::Duration)> on_published;  // from commit at the source to commit in the command topic
+
+  // For a `sink` whose data can be restored or lost apart from the rows. It is called for each instance at the start,
+  // and may ask its gateway to resend. If it is set, the topics are read to their ends before the first command, so
+  // that the sink never gets an older state than it has (cdc::GatewayOptions::sink_may_be_ahead).
+  std::function<absl::Status(store::KeyValue& rows, cdc::Gateway& gateway)> check_sink = nullptr;
 };
 
 // What a live gateway is doing, for people and metrics.
@@ -57,7 +62,7 @@ struct LiveGatewayStatus {
   enum class Phase {
     kStarting,    // makes its topics, finds where to go on
     kStandby,     // applies records; another process publishes
-    kTakingOver,  // has become the owner: fences the one before, reads what it read and wrote
+    kTakingOver,  // has become the owner: fences the one before, and reads the topics to their ends
     kActive,      // publishes
     kStopped,     // see `error`
   };
@@ -110,6 +115,10 @@ class LiveGateway {
 
   // Reads no more, publishes what is in the outbox within `grace`, leaves the group and joins the thread. Idempotent.
   void Stop(absl::Duration grace);
+
+  // Has each instance send every aggregate again (cdc::Gateway::Resend). They are `resending` in status()
+  // from now until all is in their outboxes. kFailedPrecondition (reason NOT_PUBLISHING): this gateway is not active.
+  absl::Status Resend();
 
   const Database& database() const;
   LiveGatewayStatus status() const;

@@ -1,6 +1,9 @@
 #include "daybook/capture/live_part.h"
 
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -41,6 +44,35 @@ void AddFollowingChecks(const LiveGateway& live, SourceWatch& connectors, const 
   }
 }
 
+// `daybook resync` calls these.
+void AddResyncPages(LiveGateway& live, http::Router& pages) {
+  const auto progress = [&live] {
+    const LiveGatewayStatus status = live.status();
+    bool resending = false;
+    std::uint64_t commands = 0;
+    std::uint64_t waiting = 0;
+    std::uint64_t parked = 0;
+    for (const LiveGatewayStatus::Instance& one : status.instances) {
+      resending = resending || one.counters.resending;
+      commands += one.counters.commands;
+      waiting += one.counters.outbox + one.counters.dirty;
+      parked += one.counters.parked;
+    }
+    const boost::json::object body = {{"active", status.phase == LiveGatewayStatus::Phase::kActive},
+                                      {"resending", resending},
+                                      {"commands", commands},
+                                      {"waiting", waiting},
+                                      {"parked", parked}};
+    return http::Response(http::StatusCode::kOk, http::kJson, boost::json::serialize(body) + "\n");
+  };
+  pages.Add(http::Method::kGet, "/resync", http::Answering([progress](const http::Request&) { return progress(); }));
+  pages.Add(http::Method::kPost, "/resync", [&live, progress](const http::Request&, http::Responder responder) {
+    const absl::Status asked = live.Resend();
+    if (!asked.ok()) return responder.Send(asked);
+    responder.Send(progress());
+  });
+}
+
 }  // namespace
 
 absl::Status StartLiveGateway(LivePartOptions options, app::Host& host) {
@@ -71,6 +103,7 @@ absl::Status StartLiveGateway(LivePartOptions options, app::Host& host) {
   AddFollowingChecks(live, connectors, sources, host);
   DAYBOOK_ASSIGN_OR_RETURN(const bus::DeadLetterBox* const on_topics, AddGatewayLetters(brokers, letters, host));
   host.Keep(std::make_unique<MissingRowsPage>(live, brokers)).AddPages(host.pages());
+  AddResyncPages(live, host.pages());
   host.pages().Add(http::Method::kGet, options.page,
                    http::Answering([&live, on_topics, directory = options.directory](const http::Request&) {
                      LiveGatewayStatus status = live.status();

@@ -60,6 +60,7 @@ absl::Status HandleStoredMissingRows(const App& app, const Database& database, c
                                             SettingName("instance"), ", which the service has too"));
   }
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<app::Engine> engine, app.Open({.data_dir = data_dir}));
+  DAYBOOK_RETURN_IF_ERROR(engine->conflict());
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::KeyValue> kept, store::OpenRocksKeyValue(rows));
   ExecutorSink sink(engine->router(), database.actor());
   InstanceGatewayOptions gateway_options;

@@ -20,7 +20,7 @@ constexpr char kFormat = 1;
 constexpr std::size_t kCachedAggregatesMax = 100'000;
 
 // First bytes of the keys of the table cdc.state; 'c', 't', 'x' and 'y' are Transactions', 's' is the snapshot's, 'r'
-// the restarts', 'w' the shared work's.
+// the restarts', 'w' the shared work's, 'a' the resend's.
 constexpr char kFormatEntry = 'm';
 constexpr char kPositionEntry = 'p';
 constexpr char kDirtyEntry = 'd';
@@ -94,12 +94,12 @@ absl::Status Gateway::Impl::OpenTables() {
     return kv->Write(batch, store::Durability::kSynced);
   }
   if (stored->empty() || stored->front() != kFormat) {
-    return absl::FailedPreconditionError("the gateway's data has another format: start with an empty directory");
+    return absl::FailedPreconditionError("the gateway's data has another format: start the release that wrote it");
   }
   if (*stored != mine) {
     return absl::FailedPreconditionError(
-        "the captured tables are declared differently from when the gateway's data was written: start with an empty "
-        "gateway directory and a new snapshot");
+        "the captured tables are declared differently from when the gateway's data was written: move the folder of the "
+        "captured rows aside and keep it, start again, and take a new snapshot");
   }
   return absl::OkStatus();
 }
@@ -134,6 +134,7 @@ absl::Status Gateway::Impl::Load(CommandSink* sink) {
   DAYBOOK_RETURN_IF_ERROR(LoadSnapshot());
   DAYBOOK_RETURN_IF_ERROR(LoadRestart());
   DAYBOOK_RETURN_IF_ERROR(LoadShared());
+  DAYBOOK_RETURN_IF_ERROR(LoadResend());
   return LoadAggregates();
 }
 
@@ -246,6 +247,7 @@ void Gateway::Impl::AppendState(store::WriteBatch& batch) {
   bad_lines.AppendTo(state_table, batch);
   AppendSnapshot(batch);
   AppendRestart(batch);
+  AppendResend(batch);
   for (const std::string& id : dirty_touched) {
     const auto found = dirty.find(std::string_view(id));
     if (found == dirty.end()) {
@@ -346,6 +348,7 @@ void Gateway::Impl::UpdateCounters() {
   count.outbox = outbox->size();
   count.dirty = dirty.size();
   count.held = held.size();
+  count.resending = resend_from.has_value();
   count.open_transactions = transactions->size();
   count.parked = parked.size();
   const Timestamp at = options.clock->Now();
@@ -425,7 +428,8 @@ absl::Status Gateway::Flush() {
   absl::Status status;
   do {
     status = Tick();
-  } while (status.ok() && (g.dirty.size() > g.held.size() || !g.fan_outs.empty()));
+  } while (status.ok() &&
+           (g.dirty.size() > g.held.size() || !g.fan_outs.empty() || (g.resend_from && g.role == Role::kActive)));
   g.flushing = false;
   return status;
 }

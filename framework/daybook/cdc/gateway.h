@@ -76,6 +76,10 @@ struct GatewayOptions {
   std::size_t letters_seen_max = 100'000;
   // Whether a connector that can lose changes counts as a setting problem. Off for recordings: no upgrade changes them.
   bool checks_connector_version = false;
+  // For a sink that is not read back, and may have had later commands than the stored rows know of, because they were
+  // rolled back or deleted. Open it as a standby, and make it active once the input has been read to its end. It then
+  // sends every aggregate that has changed meanwhile, even in the state that it sent last, and reuses no command id.
+  bool sink_may_be_ahead = false;
 };
 
 // What the gateway counted since it was opened, and gauges of its state.
@@ -106,6 +110,7 @@ struct GatewayCounters {
   absl::Duration source_lag;                     // now - commit time of the newest change seen (rule R14)
   std::uint64_t source_restarts = 0;             // of the source's log positions, as after a move to another server
   std::uint64_t setting_problems = 0;            // seen in the first records of each topic: see connector_settings.h
+  bool resending = false;                        // Resend has not reached the last aggregate yet
 };
 
 // What is known of the newest full snapshot of the source (rule R12): rows that it lacks were deleted, or given another
@@ -147,7 +152,7 @@ struct Published {
   std::string_view stream = {};  // Command::stream; "" = the one that the mapping gives
 };
 
-// Turns change records of captured tables into one command per changed aggregate (rules R1 to R14 of
+// Turns change records of captured tables into one command per changed aggregate (rules R1 to R15 of
 // docs/reference/formats/gateway.md): an anti-corruption layer between a relational source and event-sourced
 // aggregates.
 //
@@ -217,6 +222,10 @@ class Gateway {
   // Forgets where it stood in these topics: they were made anew, or what comes next there was deleted. Rows stay, so
   // that a snapshot taken into them brings what was missed. Returns how many partitions were forgotten.
   absl::StatusOr<std::size_t> ForgetPositions(std::span<const std::string> topics);
+
+  // Rule R15: sends every aggregate again, in its present state and under a new command id, and a Forget for each
+  // deleted one. The request is durable when this returns. An active gateway executes it in steps, between other work.
+  absl::Status Resend();
 
   // Remembers that a line of an input file could not be read: a dead letter, once per content (as long as
   // bad_lines_max allows).

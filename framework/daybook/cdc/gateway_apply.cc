@@ -64,8 +64,8 @@ absl::Status Gateway::Impl::Handle(const Record& record) {
       return absl::FailedPreconditionError(absl::StrCat(
           ToAbsl(record.topic), "[", record.partition, "]@", record.offset, ": table ",
           catalog.tables()[static_cast<std::size_t>(change.table)].name,
-          " was truncated at the source. Bulk deletes are not applied: check the source, then take a new snapshot into "
-          "an empty gateway directory"));
+          " was truncated at the source. Bulk deletes are not applied: check the source, move the folder of the "
+          "captured rows aside and keep it, then take a new snapshot"));
     case Change::Kind::kTransactionEnd:
       if (replayed && !transactions->IsOpen(change.transaction)) return absl::OkStatus();
       if (options.transactions == TransactionMode::kMetadata && !transactions->WasCompleted(change.transaction)) {
@@ -352,6 +352,7 @@ absl::Status Gateway::Impl::MarkAbove(int table, std::string_view key, const std
 
 void Gateway::Impl::MarkAggregate(int aggregate, std::string_view key, const Cause& cause) {
   const std::string id = RowId(aggregate, key);
+  if (options.sink_may_be_ahead && role == Role::kStandby) last_unknown.insert(id);
   const auto [it, inserted] = dirty.try_emplace(id);
   Dirty& entry = it->second;
   if (cause.source_time_us >= entry.source_time_us) entry.from = cause.from;

@@ -64,6 +64,8 @@ absl::Status Gateway::Impl::EmitDue(absl::Duration at) {
   if (!flushing) count.transactions_timed_out += overdue.size();
   CloseTransactions(overdue);
   DAYBOOK_RETURN_IF_ERROR(RunFanOuts(options.fan_out_chunk));
+  DAYBOOK_RETURN_IF_ERROR(MarkForResend());
+  DAYBOOK_RETURN_IF_ERROR(ForgetLastCommands());
   DAYBOOK_RETURN_IF_ERROR(EmitReady(budget));
   while (!due.empty() && budget > 0 && (flushing || due.front().first <= at)) {
     const std::string id = std::move(due.front().second);
@@ -112,6 +114,7 @@ absl::StatusOr<RowTree> Gateway::Impl::Assemble(int node_index, std::string_view
   const std::string id = RowId(node.table, key);
   assembly.versions.append(id);
   AppendVarint(assembly.versions, row.lsn);
+  assembly.newest_time_us = std::max(assembly.newest_time_us, row.time_us);
   assembly.incomplete = assembly.incomplete || !row.unknown.empty();
   if (const std::vector<std::uint64_t>* open = transactions->OfRow(id); open != nullptr) {
     assembly.blocking.insert(assembly.blocking.end(), open->begin(), open->end());
@@ -195,8 +198,9 @@ absl::StatusOr<Gateway::Impl::Attempt> Gateway::Impl::Emit(const std::string& id
   const absl::StatusOr<MappedCommand> mapped =
       options.mappings[static_cast<std::size_t>(aggregate)]->Sync(KeyText(key), tree);
   if (mapped.ok()) {
-    const Origin origin{entry.source_time_us, entry.said.text, entry.from};
     DAYBOOK_ASSIGN_OR_RETURN(const Emitted* state, EmittedOf(id));
+    const bool is_resend = state->hash == kUnknownHash && entry.source_time_us == 0;
+    const Origin origin{is_resend ? assembly.newest_time_us : entry.source_time_us, entry.said.text, entry.from};
     if (state->exists && (mapped->stream || !state->stream.empty())) {  // else it never had another stream than its own
       const AggregateMapping& mapping = *options.mappings[static_cast<std::size_t>(aggregate)];
       const std::string own = mapping.Stream(KeyText(key)).text();
@@ -240,8 +244,9 @@ absl::StatusOr<Gateway::Impl::Attempt> Gateway::Impl::EmitGone(const std::string
   const Origin origin{entry.source_time_us, entry.said.text, entry.from};
   DAYBOOK_ASSIGN_OR_RETURN(const Emitted* state, EmittedOf(id));
   const bool never_seen = root == nullptr || !root->Seen();
+  const bool sink_may_have_it = state->exists || (state->hash == kUnknownHash && !never_seen);
   // What was published of a row that never came here is no deletion: the topics may have lost it.
-  if (!state->exists || (never_seen && role == Role::kActive)) {
+  if (!sink_may_have_it || (never_seen && role == Role::kActive)) {
     bool waiting = state->exists;
     if (never_seen && !waiting) {
       DAYBOOK_ASSIGN_OR_RETURN(waiting, HasChildren(aggregate, key));
@@ -287,7 +292,7 @@ absl::StatusOr<Gateway::Impl::Sending> Gateway::Impl::Send(const std::string& id
                                                            const Origin& origin) {
   DAYBOOK_ASSIGN_OR_RETURN(Emitted * state, EmittedOf(id));
   const std::array<std::uint8_t, 16> hash = Hash128(absl::StrCat(mapped.type, ":", mapped.payload));
-  if (state->count > 0 && state->exists == exists && (!exists || state->hash == hash)) {
+  if (state->count > 0 && state->exists == exists && (exists ? state->hash == hash : state->hash != kUnknownHash)) {
     ++count.suppressed;
     return Sending::kSettled;
   }
@@ -308,6 +313,7 @@ absl::StatusOr<Gateway::Impl::Sending> Gateway::Impl::Send(const std::string& id
   name.append(versions);
   name.append(reinterpret_cast<const char*>(hash.data()), hash.size());
   AppendVarint(name, state->count);
+  name.append(id_salt);
   command.id = CommandId(NameBasedUuid(CommandNameSpace(), name));
   command.type = mapped.type;
   command.payload = mapped.payload;

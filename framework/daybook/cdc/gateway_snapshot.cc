@@ -165,7 +165,9 @@ absl::StatusOr<bool> Gateway::Impl::Look(std::size_t rows_max) {
     const std::string_view id = cursor->key();
     if (id.size() < 2 || TableOfRowId(id) >= static_cast<int>(catalog.tables().size()) ||
         !internal::DecodeRow(cursor->value(), row)) {
-      return absl::DataLossError("a stored row of the gateway cannot be read: start with an empty gateway directory");
+      return absl::DataLossError(
+          "a stored row of the gateway cannot be read: restore a backup, or move the folder of the captured "
+          "rows aside, keep it, and take a new snapshot");
     }
     snapshot.looked_to = std::string(id);
     if (!row.exists || !row.Visible() || IsInSnapshot(row)) continue;

@@ -56,6 +56,8 @@ ROWS = [
         refuses("Start the service"), works("No dead letters wait")),
     Row("prune-missing {data}", refuses("--missing_rows=list"), refuses("--admin_address of the gateway"),
         refuses("--missing_rows=list"), refuses("--admin_address of the gateway")),
+    Row("resync {data}", refuses("Start the gateway"), refuses("--admin_address of the gateway"),
+        refuses("Start the gateway"), refuses("--admin_address of the gateway")),
     Row("backup {data} {out}/backups", works("everything acknowledged before"),
         works("everything acknowledged before"), LOST, works("everything acknowledged before")),
     Row("restore {data} {new}", *[refuses("daybook backup")] * 4),

@@ -14,10 +14,14 @@ if(NOT DAYBOOK_SANITIZE)
 endif()
 # With the real binary: a process as a component; all the way from BOS to the API.
 if(TARGET beneficiary AND NOT DAYBOOK_SANITIZE)
-  foreach(name service ingest write_back_live)
+  foreach(name service ingest)
     add_test(NAME stack.${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
                                         $<TARGET_FILE:beneficiary>)
   endforeach()
+  add_test(NAME stack.write_back_live
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/write_back_live_test.py $<TARGET_FILE:beneficiary>
+                   $<TARGET_FILE:daybook_tool> $<TARGET_FILE:beneficiary-gateway> $<TARGET_FILE:beneficiary-command>
+                   $<TARGET_FILE:beneficiary-query>)
   set_tests_properties(stack.service PROPERTIES TIMEOUT 600 LABELS system)
   set_tests_properties(stack.ingest stack.write_back_live
                        PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK stack COST 1000)

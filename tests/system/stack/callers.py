@@ -29,6 +29,7 @@ class World:
     clients: list[str] = dataclasses.field(default_factory=list)
     people: list[Person] = dataclasses.field(default_factory=list)
     written: Written = dataclasses.field(default_factory=Written)
+    aliases_to_remove: set[str] = dataclasses.field(default_factory=set)  # whatever the answer was
     over: threading.Event = dataclasses.field(default_factory=threading.Event)
 
     def somebody(self, rng: random.Random) -> Person:
@@ -108,6 +109,7 @@ class Caller:
         known = [alias for alias, is_there in person.aliases.items() if is_there]
         if known and self.rng.random() < 0.4:
             alias = self.rng.choice(known)
+            self.world.aliases_to_remove.add(alias)
             if self.change(person, "DELETE", f"{self.path(person)}/aliases/{alias}", None, {}):
                 person.aliases[alias] = False
         else:

@@ -38,6 +38,14 @@ END $$;
 -- It also fires if the revision is set to what it was.
 CREATE TRIGGER note_write_back AFTER UPDATE OF daybook_revision ON beneficiaries_beneficiary
   FOR EACH ROW EXECUTE FUNCTION proof.note_write_back();
+CREATE TABLE proof.deleted (number bigserial, value text);
+CREATE FUNCTION proof.note_deleted() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+  INSERT INTO proof.deleted (value) VALUES (to_jsonb(OLD) ->> TG_ARGV[0]);
+  RETURN OLD;
+END $$;
+CREATE TRIGGER note AFTER DELETE ON beneficiaries_alias FOR EACH ROW EXECUTE FUNCTION proof.note_deleted('alias');
+CREATE TRIGGER note AFTER DELETE ON core_bankaccount FOR EACH ROW EXECUTE FUNCTION proof.note_deleted('account_holder');
 """
 
 
@@ -144,6 +152,14 @@ def wrong_write_backs(postgres: Any, database: str, sides: dict[str, str]) -> li
         sent.update(by_transaction[one["tx"]])
     problems += [f"BOS has applied {value} {count} times" for value, count in sent.items() if count > 1]
     return problems if sent else ["BOS has applied no change from Daybook"]
+
+
+def lost_rows(postgres: Any, database: str, removed: set[str]) -> list[str]:
+    """Aliases and accounts that BOS had and no longer has, although no caller has removed them."""
+    kept = postgres.sql("SELECT alias FROM beneficiaries_alias UNION SELECT account_holder FROM core_bankaccount",
+                        database).splitlines()
+    deleted = {one["value"] for one in _noted(postgres, database, "deleted")}
+    return [f"BOS has lost the row {value}" for value in sorted(deleted - removed - set(kept))]
 
 
 def _conflicts(address: str) -> Iterable[Conflict]:

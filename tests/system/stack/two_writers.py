@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """BOS and Daybook are both written to, while their processes are killed and clients move from one to the other. At rest
-both have the same, and no accepted change has vanished.
+both have the same, and no accepted change has vanished. In the last quarter of the time, the service is also restored
+and loses its data. That may lose accepted changes, but no row of BOS. A second log follows BOS, and must equal it too.
 
     two_writers.py BINARIES [--minutes 60] [--seed N]      BINARIES: build/release/examples/beneficiary
 
@@ -24,6 +25,7 @@ import compare
 import two_sides
 from callers import DAYBOOK, FORBIDDEN, SWITCH, Caller, World
 from operators import LIMIT, Decider, Mover
+from restores import Restores
 from written import BOS, Person
 from stack import web
 from stack.base import wait_until
@@ -32,6 +34,7 @@ from stack.stack import Stack
 from tests import ROOT
 
 PAUSES = (0, 10, 30, 90)  # seconds between two faults
+TOOL = "framework/daybook/tool/daybook"  # in the build directory
 CALLERS = (BOS, BOS, DAYBOOK, DAYBOOK, SWITCH)
 # Without these, a run shows little.
 NEEDED = ("moves of a client to bos", "moves of a client to daybook", "refused changes: accept, 200",
@@ -56,6 +59,10 @@ class Run:
         self.service = Service(self.directory / "beneficiary", "beneficiary", service, lambda: {
             "bos": "uk:bos", "kafka_brokers": self.stack.kafka.bootstrap, "write_back_address": self.bos_address(),
             "write_back_instance": "uk", "switch_admin": self.switch_admin()}, ("http", "grpc", "admin"))
+        self.follower = Service(self.directory / "follower", "beneficiary", service, lambda: {
+            "bos": "uk:bos", "kafka_brokers": self.stack.kafka.bootstrap}, ("http", "grpc", "admin"))
+        tool = shutil.copy(binaries.resolve().parents[1] / TOOL, self.directory / "daybook.bin")
+        self.restores = Restores(pathlib.Path(tool), self.service)
         self.switch = Service(
             self.directory / "switch", "beneficiary-switch", switch, lambda: {
                 "bos_address": self.bos_address(), "daybook_address": self.service.address("http")})
@@ -65,12 +72,19 @@ class Run:
         self.decider = Decider(self.world, lambda edge: f"http://{self.service.address(edge)}", self.told, seed)
         self.faults: dict[str, Callable[[], None]] = {
             "kill the service with its gateway": lambda: self.restart(self.service),
+            "kill the second follower": lambda: self.restart(self.follower),
             "kill the switch": lambda: self.restart(self.switch),
             # Killed, it may lose how far it was. What is deleted before its next snapshot then needs an operator.
             "stop the connector": lambda: self.restart(self.stack.connect, clean=True),
             "stop BOS": lambda: self.restart(self.bos, clean=True),
             "stop BOS for a long time": self.stop_bos_for_long,
             "stop BOS and kill the service": self.stop_both,
+        }
+        self.losses: dict[str, Callable[[], None]] = {
+            "restore a backup": lambda: self.lose(self.restores.restore),
+            "lose the directory": lambda: self.lose(self.restores.lose_directory),
+            "roll the log back": lambda: self.lose(self.restores.roll_back_log),
+            "roll the captured rows back": lambda: self.lose(lambda: self.restores.roll_back("gateway-uk")),
         }
 
     def bos_address(self) -> str:
@@ -92,6 +106,7 @@ class Run:
         self.switch.directory.mkdir()
         self.switch.prepare()  # its address: the service asks it whose a client is
         self.service.start()
+        self.follower.start()
         self.switch.start()
         self.world.clients += self.stack.postgres.sql("SELECT client_ref FROM clients_client ORDER BY 1",
                                                       self.bos.database).split()
@@ -101,17 +116,29 @@ class Run:
         self.say("both sides are equal: the callers begin")
 
     def run(self, seed: int) -> None:
-        until = time.monotonic() + 60 * self.minutes
         work = [Caller(way, self.world, seed + number).run for number, way in enumerate(CALLERS)]
-        work += [self.mover.run, self.decider.run]
+        self.disturb([*work, self.mover.run, self.decider.run], self.faults, 45 * self.minutes)
+
+    def run_with_losses(self, seed: int) -> list[str]:
+        ways = [way for way in CALLERS if way != SWITCH]
+        work = [Caller(way, self.world, seed + 100 + number).run for number, way in enumerate(ways)]
+        self.disturb(work, self.losses, 15 * self.minutes)
+        self.await_equal()
+        self.say("all sides are equal after the losses")
+        problems = two_sides.lost_rows(self.stack.postgres, self.bos.database, self.world.aliases_to_remove)
+        return problems + [f"there was no time to {fault}" for fault in self.losses if not self.told[fault]]
+
+    def disturb(self, work: list[Callable[[], None]], faults: dict[str, Callable[[], None]], seconds: float) -> None:
+        until = time.monotonic() + seconds
+        self.world.over.clear()
         with concurrent.futures.ThreadPoolExecutor(len(work)) as pool:
             callers = [pool.submit(one) for one in work]
             try:
                 left: list[str] = []
                 while time.monotonic() < until and not any(caller.done() for caller in callers):
-                    left = left or self.rng.sample(sorted(self.faults), len(self.faults))
+                    left = left or self.rng.sample(sorted(faults), len(faults))
                     name = left.pop()
-                    self.faults[name]()
+                    faults[name]()
                     self.told[name] += 1
                     self.say(name)
                     self.learn_keys()
@@ -132,6 +159,14 @@ class Run:
         component.stop(clean=clean)
         time.sleep(self.rng.choice((0, 1, 5, 20)))
         component.start()
+
+    def lose(self, how: Callable[[], None]) -> None:
+        """The callers write between the backup and the loss, and while the service catches up."""
+        self.restores.back_up()
+        wanted = self.world.written.counts[DAYBOOK] + self.rng.choice((5, 20, 100))
+        assert wait_until(lambda: self.world.written.counts[DAYBOOK] >= wanted, LIMIT), "Daybook takes no writes"
+        how()
+        self.service.start()
 
     def stop_bos_for_long(self) -> None:
         self.bos.stop()
@@ -168,8 +203,11 @@ class Run:
         return float(found[1]) if found else -1
 
     def differences(self) -> list[Any]:
-        found = two_sides.differences(self.stack.postgres, self.bos.database, self.service.address("http"))
-        return found or compare.compat_differences(self.stack.postgres, self.bos, self.service.address("http"))[1]
+        found: list[Any] = []
+        for address in (self.service.address("http"), self.follower.address("http")):
+            found = (found or two_sides.differences(self.stack.postgres, self.bos.database, address)
+                     or compare.compat_differences(self.stack.postgres, self.bos, address)[1])
+        return found
 
     def is_equal(self) -> bool:
         self.change_refused()
@@ -202,7 +240,7 @@ class Run:
         return problems
 
     def end(self, is_clean: bool) -> None:
-        for component in (self.switch, self.service):
+        for component in (self.switch, self.service, self.follower):
             component.stop(clean=False)
         if is_clean:
             self.stack.remove()
@@ -222,7 +260,7 @@ def main() -> int:
     try:
         run.start()
         run.run(arguments.seed)
-        problems = run.check()
+        problems = run.check() + run.run_with_losses(arguments.seed)
     finally:
         run.end(not problems)
     print("\n".join([*problems[:50], f"{run.world.written.total()} accepted changes, {len(problems)} problems"]))

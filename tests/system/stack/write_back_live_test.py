@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Changes made in Daybook's API reach BOS's tables, and come back through Debezium and the gateway without an effect.
 
-    write_back_live_test.py BINARY          the one-process service
+    write_back_live_test.py PROGRAM...      beneficiary, its gateway, command and query services, and daybook
 """
 
 import http.client
@@ -18,47 +18,64 @@ from typing import Any
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 import compare
+import two_sides
+from restores import Restores
 from stack import web
 from stack.base import wait_until
 from stack.bos import daybook_id
-from stack.daybook import Service
+from stack.daybook import Service, processes
 from stack.stack import Stack
 from tests import ROOT
 
-BINARY = ""
+PROGRAMS: dict[str, pathlib.Path] = {}
 CLIENT = "EBPCLI000001"
 ACCOUNT = {"account_holder": "Acme SL", "currency": "EUR", "iban": "ES9121000418450200051332",
            "bank": {"name": "CaixaBank", "country_code": "ES"}}
 
 
 class WriteBackLiveTest(unittest.TestCase):
-    def setUp(self) -> None:
+    stack: Stack
+    bos: Any
+    service: Service
+    gateway: Service
+    query: Service
+    restores: Restores
+
+    @classmethod
+    def setUpClass(cls) -> None:
         (ROOT / "build").mkdir(exist_ok=True)
         scratch = tempfile.TemporaryDirectory(prefix="write-back-live-", dir=ROOT / "build")
-        self.addCleanup(scratch.cleanup)
+        cls.addClassCleanup(scratch.cleanup)
         path = pathlib.Path(scratch.name)
         path.chmod(0o711)  # PostgreSQL may run as another user
-        self.stack = Stack(path / "stack")
-        self.addCleanup(self.stack.remove)
-        self.stack.up(clients=3, beneficiaries=12)
-        self.bos = self.stack.bos[0]
-        self.service = Service(path / "beneficiary", "beneficiary", BINARY, lambda: {
-            "bos": "uk:bos", "kafka_brokers": self.stack.kafka.bootstrap,
-            "write_back_address": self.bos.url.removeprefix("http://"), "write_back_instance": "uk"},
+        cls.stack = Stack(path / "stack")
+        cls.addClassCleanup(cls.stack.remove)
+        cls.stack.up(clients=3, beneficiaries=12)
+        cls.bos = cls.stack.bos[0]
+        cls.service = Service(path / "beneficiary", "beneficiary", PROGRAMS["beneficiary"], lambda: {
+            "bos": "uk:bos", "kafka_brokers": cls.stack.kafka.bootstrap,
+            "write_back_address": cls.bos.url.removeprefix("http://"), "write_back_instance": "uk"},
             ("http", "grpc", "admin"))
-        self.addCleanup(self.service.remove)
-        self.service.start()
+        cls.restores = Restores(PROGRAMS["daybook"], cls.service)
+        # A second log follows BOS, and never writes to it.
+        cls.gateway, command, cls.query = (
+            one for one, _ in processes(cls.stack, PROGRAMS["beneficiary-gateway"].parent, attached=True)[:3])
+        for one in (cls.service, cls.gateway, command, cls.query):
+            cls.addClassCleanup(one.remove)
+            one.start()
+
+    def setUp(self) -> None:
         self.until(lambda: not self.differences(), "BOS's beneficiaries never came")
 
     def until(self, holds: Callable[[], object], what: str) -> None:
         self.assertTrue(wait_until(holds, 90), what)
 
-    def ask(self, method: str, path: str, body: object = None) -> Any:
+    def ask(self, method: str, path: str, body: object = None, key: str = "") -> Any:
         connection = http.client.HTTPConnection(self.service.address("http"), timeout=60)
         self.addCleanup(connection.close)
         headers = {"Content-Type": "application/json", "Prefer": "wait=30"}
         if method != "GET":
-            headers["Idempotency-Key"] = str(uuid.uuid4())
+            headers["Idempotency-Key"] = key or str(uuid.uuid4())
         if method == "PATCH":
             headers["If-Match"] = "*"
         connection.request(method, path, None if body is None else json.dumps(body), headers)
@@ -82,6 +99,92 @@ class WriteBackLiveTest(unittest.TestCase):
 
     def until_equal(self) -> None:
         self.until(lambda: self.metric("write_back_waiting") == 0 and not self.differences(), "the sides differ")
+
+    def until_all_follow(self) -> None:
+        """Both logs show what BOS's tables hold."""
+        def differing() -> list[Any]:
+            return [found for one in (self.service, self.query)
+                    for found in two_sides.differences(self.stack.postgres, self.bos.database, one.address("http"))]
+
+        if not wait_until(lambda: self.metric("write_back_waiting") == 0 and not differing(), 90, 0.5):
+            self.fail(f"{self.metric('write_back_waiting')} changes wait, and these differ: {differing()}")
+        self.assertEqual(self.metric("write_back_refused"), 0)
+
+    def create(self, name: str, key: str = "") -> str:
+        made = self.ask("POST", f"/v1/clients/{CLIENT}/beneficiaries", {
+            "name": name, "type": "business", "aliases": ["first"], "email_addresses": ["first@acme.es"]}, key)
+        return f"/v1/beneficiaries/{made['id']}"
+
+    def add_rows(self, path: str, tag: str) -> None:
+        self.ask("PUT", f"{path}/aliases/{tag}")
+        self.ask("PATCH", path, {"email_addresses": [f"{tag}@acme.es"]})
+        self.ask("POST", f"{path}/bank-accounts", {**ACCOUNT, "account_holder": tag}, key=f"account-{tag}")
+        self.ask("PATCH", path, {"reference_information": tag})
+        self.until_all_follow()
+
+    def rows_at_bos(self, tag: str) -> str:
+        return self.sql(f"SELECT (SELECT count(*) FROM beneficiaries_alias WHERE alias = '{tag}'), "
+                        f"(SELECT count(*) FROM beneficiaries_email WHERE email = '{tag}@acme.es'), "
+                        f"(SELECT count(*) FROM core_bankaccount WHERE account_holder = '{tag}')")
+
+    def start_without_topics(self) -> None:
+        """It takes writes, and cannot catch up with BOS."""
+        flags = self.service.flags
+        self.service.flags = lambda: {**flags(), "bos": "", "kafka_brokers": ""}
+        self.service.start()
+        self.service.flags = flags
+
+    def test_a_second_log_shows_the_rows_that_were_written_back(self) -> None:
+        self.add_rows(self.create("Followed"), "followed")
+        self.assertEqual(self.rows_at_bos("followed"), "1|1|1")
+        for one in (self.gateway, self.service):
+            before = json.loads(one.admin("/resync")[1])["commands"]
+            self.assertIn("Every aggregate was sent again.", self.restores.daybook("resync", one.address("admin")))
+            self.assertGreater(json.loads(one.admin("/resync")[1])["commands"], before + 12)
+        self.until_all_follow()
+
+    def test_writes_after_a_restore_remove_no_rows_and_repeat_none(self) -> None:
+        path = self.create("Restored")
+        self.until_all_follow()
+        self.restores.back_up()
+        self.add_rows(path, "restored")
+        self.create("Made once", key="made-once")
+        self.until_all_follow()
+        self.restores.restore()
+        self.start_without_topics()
+        for number in range(12):  # past the revisions of the lost changes
+            self.ask("PATCH", path, {"reason_for_trade": f"later {number}"})
+        self.ask("POST", f"{path}/bank-accounts", {**ACCOUNT, "account_holder": "restored"}, key="account-restored")
+        self.create("Made once", key="made-once")
+        self.until(lambda: self.metric('write_back_answers_total{result="conflict"}') >= 2, "BOS was not asked")
+        self.service.stop()
+        self.service.start()
+        self.until_all_follow()
+        self.assertEqual(self.rows_at_bos("restored"), "1|1|1")
+        self.assertEqual(self.sql("SELECT count(*) FROM beneficiaries_beneficiary WHERE name = 'Made once'"), "1")
+        self.assertEqual(self.ask("GET", path)["reason_for_trade"], "later 11")
+
+    def test_writes_continue_after_data_is_lost(self) -> None:
+        path = self.create("Lost")
+        for tag, lose in (("directory", self.restores.lose_directory), ("log", self.roll_back_log),
+                          ("rows", lambda: self.restores.roll_back("gateway-uk"))):
+            self.restores.back_up()
+            self.add_rows(path, tag)
+            lose()
+            self.service.start()
+            self.until_all_follow()
+            self.ask("PATCH", path, {"reason_for_trade": tag})
+            self.until_all_follow()
+            self.assertEqual((self.rows_at_bos(tag), self.ask("GET", path)["reason_for_trade"]), ("1|1|1", tag))
+
+    def roll_back_log(self) -> None:
+        """BOS changes while the service refuses every command."""
+        self.restores.roll_back("events")
+        self.bos.change(5, only="edit", rolled_back=0)
+        self.service.launch()
+        self.until(lambda: b"daybook promote" in self.service.admin("/readyz?verbose")[1], "there is no conflict")
+        self.service.stop()
+        self.restores.daybook("promote", self.restores.data)
 
     def test_what_changes_here_is_the_same_at_bos(self) -> None:
         key = self.sql("SELECT min(id) FROM beneficiaries_beneficiary WHERE NOT is_deleted")
@@ -169,5 +272,7 @@ class WriteBackLiveTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    BINARY = sys.argv.pop(1)
+    while sys.argv[1:] and pathlib.Path(sys.argv[1]).is_file():
+        program = pathlib.Path(sys.argv.pop(1)).resolve()
+        PROGRAMS[program.name] = program
     unittest.main(verbosity=2)

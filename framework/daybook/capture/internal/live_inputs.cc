@@ -36,11 +36,12 @@ absl::Status CheckSource(const Database& database, store::KeyValue& rows, const 
     return rows.Write(batch, store::Durability::kSynced);
   }
   if (*stored == source.prefix) return absl::OkStatus();
-  return WithReason(absl::FailedPreconditionError(absl::StrCat(
-                        "the stored rows of ", database.Called(source.instance), " came from the topics ", *stored,
-                        ".*, but the settings name ", source.prefix, ".*: correct --", SettingName("sources"),
-                        ", or delete the directory of that instance to start again")),
-                    "SOURCE_CHANGED");
+  return WithReason(
+      absl::FailedPreconditionError(absl::StrCat(
+          "the stored rows of ", database.Called(source.instance), " came from the topics ", *stored,
+          ".*, but the settings name ", source.prefix, ".*: correct --", SettingName("sources"),
+          ". To start again from these topics, move the folder gateway-", source.instance, " aside and keep it")),
+      "SOURCE_CHANGED");
 }
 
 constexpr std::string_view kAdviceForChanges =
@@ -105,9 +106,13 @@ absl::Status LiveInputs::OpenLane(const Source& source, TopicPublisher* publishe
     gateway.role = cdc::Role::kStandby;
     gateway.dead_letters = cdc::GatewayOptions::DeadLetters::kSink;
     sink = &publisher->SinkFor(source.instance);
+  } else if (options_.check_sink) {
+    gateway.role = cdc::Role::kStandby;
+    gateway.sink_may_be_ahead = true;
   }
   DAYBOOK_ASSIGN_OR_RETURN(lane->gateway, InstanceGateway::Open(gateway, lane->rows.get(), sink));
   if (publisher != nullptr) publisher->SinkFor(source.instance).set_writer(lane->engine().writer());
+  if (gateway.sink_may_be_ahead) DAYBOOK_RETURN_IF_ERROR(options_.check_sink(*lane->rows, lane->engine()));
   DAYBOOK_ASSIGN_OR_RETURN(const std::size_t forgotten, lane->engine().ForgetPositions(options_.forget_positions));
   if (forgotten > 0) {
     Log(LogLevel::kWarning, "stored positions were forgotten, as --forget_positions asks",
@@ -375,6 +380,11 @@ absl::Status LiveInputs::WaitForAnswers(absl::Duration timeout) {
 
 void LiveInputs::SetRole(cdc::Role role) {
   for (const std::unique_ptr<Lane>& lane : lanes_) lane->engine().SetRole(role);
+}
+
+absl::Status LiveInputs::Resend() {
+  for (const std::unique_ptr<Lane>& lane : lanes_) DAYBOOK_RETURN_IF_ERROR(lane->engine().Resend());
+  return absl::OkStatus();
 }
 
 absl::Status LiveInputs::FindEnds(absl::Duration timeout) {

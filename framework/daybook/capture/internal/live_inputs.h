@@ -46,6 +46,7 @@ class LiveInputs {
   // Ticks until the outboxes are empty, for at most `timeout` each.
   absl::Status WaitForAnswers(absl::Duration timeout);
   void SetRole(cdc::Role role);
+  absl::Status Resend();
 
   // Remembers where all topics end now. kUnavailable: not known yet.
   absl::Status FindEnds(absl::Duration timeout);

@@ -25,9 +25,10 @@
 
 namespace daybook::cdc {
 
-// The engine behind Gateway, in six parts: gateway.cc opens, commits and counts, gateway_apply.cc changes rows and
+// The engine behind Gateway, in seven parts: gateway.cc opens, commits and counts, gateway_apply.cc changes rows and
 // marks aggregates, gateway_order.cc tells which of two changes is the newer, gateway_emit.cc turns marked aggregates
-// into commands, gateway_share.cc shares the work with others, gateway_snapshot.cc looks for what a snapshot lacks.
+// into commands, gateway_share.cc shares the work with others, gateway_snapshot.cc looks for what a snapshot lacks,
+// gateway_resend.cc sends aggregates again.
 struct Gateway::Impl {
   // Why an aggregate is looked at again: because of a transaction, or of a change outside any.
   struct Cause {
@@ -65,6 +66,9 @@ struct Gateway::Impl {
     bool changed = false;
     std::string stream;  // "" = the one that the mapping gives for the key
   };
+
+  // In place of Emitted::hash: the sink may not have the last command, so the next one is never suppressed.
+  static constexpr std::array<std::uint8_t, 16> kUnknownHash = {'u', 'n', 'k', 'n', 'o', 'w', 'n'};
 
   struct Parked {
     Timestamp since;
@@ -133,6 +137,7 @@ struct Gateway::Impl {
     std::vector<std::uint64_t> blocking;
     std::string missing;  // the first row that is referenced and not there
     bool incomplete = false;
+    std::int64_t newest_time_us = 0;  // of the commits of its rows
   };
 
   Impl(GatewayOptions o, store::KeyValue* k);
@@ -217,6 +222,12 @@ struct Gateway::Impl {
   void EndLook();
   SnapshotCheck ShownSnapshot() const;
 
+  // gateway_resend.cc
+  absl::Status LoadResend();
+  void AppendResend(store::WriteBatch& batch);
+  absl::Status MarkForResend();
+  absl::Status ForgetLastCommands();
+
   // gateway_share.cc
   absl::Status LoadShared();
   void AppendShared(store::WriteBatch& batch);
@@ -279,6 +290,12 @@ struct Gateway::Impl {
   absl::flat_hash_map<std::uint64_t, std::vector<std::string>> fan_outs_waiting;  // by transaction
   StringSet fan_outs_changed;                                                     // to be written with the batch
   StringSet fan_outs_done;                                                        // stored ones to be removed
+
+  // Sending again.
+  std::optional<std::string> resend_from;  // id of the next aggregate to be marked; nullopt = no resend is under way
+  bool resend_stored = true;
+  StringSet last_unknown;  // aggregates whose last command is to be forgotten with this batch
+  std::string id_salt;     // of command ids; "" = they depend on the rows alone
 
   // Shared work.
   Role role;

@@ -193,7 +193,8 @@ absl::StatusOr<RowStore::Entry*> RowStore::Load(int table, std::string_view key)
   if (entry->known && (!DecodeRow(scratch_, entry->row) || !FillAdded(schema, entry->row.values))) {
     return absl::DataLossError(absl::StrCat("stored row ", KeyText(key), " of ",
                                             catalog_->tables()[static_cast<std::size_t>(table)].name,
-                                            " cannot be read: start with an empty gateway directory"));
+                                            " cannot be read: restore a backup, or move the folder of the "
+                                            "captured rows aside, keep it, and take a new snapshot"));
   }
   entry->id = id;
   Entry* raw = entry.get();

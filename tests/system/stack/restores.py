@@ -1,0 +1,46 @@
+"""What operators do to the data directory of a service that follows BOS."""
+
+import pathlib
+import shutil
+import subprocess
+from typing import Any
+
+
+class Restores:
+    """tool: the program `daybook`. Each fault kills the service, and leaves it stopped."""
+
+    def __init__(self, tool: pathlib.Path, service: Any) -> None:
+        self.tool = tool
+        self.service = service
+        self.data = service.directory / "data"
+        self.backups = service.directory / "backups"
+
+    def daybook(self, *arguments: object) -> str:
+        done = subprocess.run([self.tool, *map(str, arguments)], capture_output=True, text=True, check=False)
+        assert done.returncode == 0, f"daybook {arguments}: {done.stdout}{done.stderr}"
+        return done.stdout
+
+    def back_up(self) -> None:
+        shutil.rmtree(self.backups, ignore_errors=True)
+        self.daybook("backup", self.service.address("admin"), self.backups)
+
+    def lose_directory(self) -> None:
+        self.service.stop(clean=False)
+        shutil.rmtree(self.data)
+
+    def restore(self) -> None:
+        self.lose_directory()
+        self.daybook("restore", self.backups, self.data)
+
+    def roll_back(self, folder: str) -> None:
+        """Replaces one folder with that of the backup."""
+        self.service.stop(clean=False)
+        older = self.service.directory / "older"
+        self.daybook("restore", self.backups, older)
+        shutil.rmtree(self.data / folder)
+        (older / folder).rename(self.data / folder)
+        shutil.rmtree(older)
+
+    def roll_back_log(self) -> None:
+        self.roll_back("events")
+        self.daybook("promote", self.data)

@@ -21,12 +21,13 @@ class Service:
 
     SERVING, READY = "serving", "ready"
 
-    def __init__(self, binary, data_dir, *flags, until=READY, ready_seconds=120):
+    def __init__(self, binary, data_dir, *flags, until=READY, ready_seconds=120, edges=("rest", "grpc", "admin")):
         self.binary = binary
         self.data_dir = data_dir
+        self.edges = edges
+        addresses = [f"--{edge.replace('rest', 'http')}_address=127.0.0.1:0" for edge in edges]
         self.process = subprocess.Popen(
-            [binary, f"--data_dir={data_dir}", "--http_address=127.0.0.1:0", "--grpc_address=127.0.0.1:0",
-             "--admin_address=127.0.0.1:0", *flags],
+            [binary, f"--data_dir={data_dir}", *addresses, *flags],
             stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True)
         self.ports = {}
         self.serving = threading.Event()
@@ -49,7 +50,7 @@ class Service:
             del self.lines[:-2000]
             if '"message":"serving"' in line:
                 fields = json.loads(line)
-                for edge in ("rest", "grpc", "admin"):
+                for edge in self.edges:
                     self.ports[edge] = int(fields[edge].rsplit(":", 1)[1])
                 self.serving.set()
         self.serving.set()

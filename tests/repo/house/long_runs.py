@@ -36,6 +36,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests/system/beneficiary/kill_test.py",
         [BENEFICIARY, "--rounds", 50],
     ),
+    "mistakes": (
+        "200 seeds of operators' mistakes with directories, backups, flags and topics: 1 hour",
+        "tests/system/mistakes/mistakes_test.py",
+        [BENEFICIARY, ROOT / "build" / "release" / "framework" / "daybook" / "tool" / "daybook"],
+    ),
     "api": (
         "generated requests against the OpenAPI document: 2 minutes",
         "tests/system/beneficiary/schemathesis_test.py",

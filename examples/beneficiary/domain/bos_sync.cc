@@ -48,7 +48,7 @@ struct ThreeWay {
   bool IsWrittenAndRemoved(const Row& row) const {
     const auto& written = theirs.written_rows();
     return internal::WasRemovedHere(ours, internal::HashOfRow(row)) &&
-           std::find(written.begin(), written.end(), internal::NameOf(row)) != written.end();
+           std::find(written.begin(), written.end(), internal::NameOfRow(row)) != written.end();
   }
 };
 

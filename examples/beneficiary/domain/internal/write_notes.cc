@@ -64,7 +64,7 @@ void FindSkipped(const BeneficiaryState& s, const std::unordered_set<std::string
   }
   for (const auto& row : at_bos) {
     if (keys.contains(row.legacy_id()) || !without_key.extract(HashOfRow(row)).empty()) continue;
-    if (written.contains(NameOf(row)) && !WasRemovedHere(s, HashOfRow(row))) *out.Add() = row;
+    if (written.contains(NameOfRow(row)) && !WasRemovedHere(s, HashOfRow(row))) *out.Add() = row;
   }
 }
 

@@ -37,9 +37,9 @@ std::optional<std::int64_t> RevisionOfWrite(const state::v1::BeneficiaryState& s
 void ForgetConfirmed(state::v1::BeneficiaryState& s);
 
 // As in BosImage::written_rows.
-inline std::string NameOf(const types::v1::Alias& row) { return "alias:" + row.legacy_id(); }
-inline std::string NameOf(const types::v1::Email& row) { return "email:" + row.legacy_id(); }
-inline std::string NameOf(const types::v1::BankAccount& row) { return "bank_account:" + row.legacy_id(); }
+inline std::string NameOfRow(const types::v1::Alias& row) { return "alias:" + row.legacy_id(); }
+inline std::string NameOfRow(const types::v1::Email& row) { return "email:" + row.legacy_id(); }
+inline std::string NameOfRow(const types::v1::BankAccount& row) { return "bank_account:" + row.legacy_id(); }
 
 // Identifies a row before and after it has got its key from BOS.
 std::uint64_t HashOfRow(const types::v1::Alias& row);

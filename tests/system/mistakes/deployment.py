@@ -1,6 +1,7 @@
 """What the deployments of the test share: the programs, the processes that it has started, and the steps so far."""
 
 import contextlib
+import io
 import pathlib
 import random
 import subprocess
@@ -63,7 +64,8 @@ class Deployment:
     def refusal(self, data, *flags):
         """What a program says that must not start."""
         try:
-            self.launch(data, *flags)
+            with contextlib.redirect_stdout(io.StringIO()):  # its exit is no crash to report
+                self.launch(data, *flags)
         except RuntimeError as error:
             return str(error)
         raise AssertionError(f"the service starts on {data} with {flags}")

@@ -89,8 +89,8 @@ absl::Status RunningApp::Impl::StartEngine() {
   }
   app::ExposeReadModels(engine->models(), host.metrics());
   app::ExposeProcesses(engine->processes(), host.metrics());
-  host.health().AddCheck("history", [this] { return engine->conflict(); });
-  host.health().AddCheck("partition", [this] { return engine->partition().health(); });
+  host.health().AddCheck(
+      "partition", [this] { return engine->conflict().ok() ? engine->partition().health() : engine->conflict(); });
   host.health().AddCheck("read_models", [this] { return app::ReadinessForCallers(engine->models()); });
   host.health().AddNote("read_models", [this] { return app::DescribeParked(engine->models()); });
   app::AddModelPages(engine->models(), host.pages());

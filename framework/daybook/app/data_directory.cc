@@ -23,6 +23,13 @@ namespace {
 constexpr const char* kWithoutData = "the data directory holds no data: this process starts without any";
 
 absl::Status NoData(const DataDirectory& directory) {
+  std::error_code error;
+  if (fs::exists(fs::path(directory.path) / "read-models" / "CURRENT", error)) {
+    return absl::NotFoundError(
+        absl::StrCat("there is no data in ", directory.path,
+                     " except read models, which may be the last record of lost events. Keep them, and put the folder "
+                     "events back or restore a backup into a new directory"));
+  }
   return absl::NotFoundError(absl::StrCat("there is no data in ", directory.path,
                                           ": correct --data_dir, or start without --must_exist to begin with no data"));
 }

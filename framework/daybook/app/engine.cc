@@ -195,8 +195,10 @@ absl::Status Engine::OpenLogs(const EngineOptions& options, const std::vector<st
     for (std::size_t i = 0; i < logs.size(); ++i) {
       if (HasLog(directory_, logs[i]) != is_there || events_[i] != nullptr) continue;
       if (events != Position() && !is_shared()) {  // the journal of several instances has everything
-        return absl::DataLossError(absl::StrCat("the log ", logs[i], " of ", directory_.path,
-                                                " is missing, and others have events: restore it from a backup"));
+        return absl::DataLossError(
+            absl::StrCat("the log ", logs[i], " of ", directory_.path,
+                         " is missing, and others have events: put that folder back. Otherwise restore a backup into a "
+                         "new directory, and keep this one, whose other logs may be newer"));
       }
       store::RocksEventStoreOptions log;
       log.path = absl::StrCat(directory_.path, "/", logs[i]);

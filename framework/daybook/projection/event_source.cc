@@ -30,7 +30,7 @@ absl::Status CheckLogHolds(store::EventStore& store, const FeedStart& start) {
   if (start.after == Position(0)) return absl::OkStatus();
   const auto refuse = [](const std::string& why) {
     return absl::FailedPreconditionError(absl::StrCat(
-        why, ". `daybook promote` keeps the read models in another folder, and has them rebuilt from this log"));
+        why, ". `daybook promote` keeps the read models in another folder, and lets the service build them again"));
   };
   if (!start.cursor.empty()) return refuse("it was built from topics, not from this log");
   DAYBOOK_ASSIGN_OR_RETURN(const auto lineage, store::internal::LineageOf(store, {start.after, start.tip}));

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/store/internal/history.h"
+#include "daybook/store/internal/history_file.h"
 #include "daybook/tool/data_source.h"
 #include "daybook/tool/source_check.h"
 
@@ -120,9 +121,18 @@ bool HasCaughtUp(const BackupList& next, const BackupList& earlier) {
   });
 }
 
-absl::StatusOr<bool> Continues(const BackupList& next, const LogReaders& logs, FoundBackup& earlier) {
+// Read models that were built again may hold other events at the same positions. Their directory has a new identity.
+bool HaveSameIdentity(const FoundBackup& one, const FoundBackup& other) {
+  const auto first = store::internal::ReadHistoryFile(one.path.string());
+  const auto second = store::internal::ReadHistoryFile(other.path.string());
+  return first.ok() && second.ok() && first->identity == second->identity;
+}
+
+absl::StatusOr<bool> Continues(const FoundBackup& backup, const LogReaders& logs, FoundBackup& earlier) {
+  const BackupList& next = backup.list;
   if (next.logs.empty() || earlier.list.logs.empty()) {
-    return AddMarks(earlier).ok() && HaveSameStores(next, earlier.list) && HasCaughtUp(next, earlier.list);
+    return AddMarks(earlier).ok() && HaveSameStores(next, earlier.list) && HasCaughtUp(next, earlier.list) &&
+           HaveSameIdentity(backup, earlier);
   }
   if (!IsAtLeastAsLong(next, earlier.list) || !AddMarks(earlier).ok()) return false;
   for (std::size_t i = 0; i < logs.size(); ++i) {
@@ -159,7 +169,7 @@ absl::Status CheckTimeline(const FoundBackup& next, SourceKind kind, const Found
   }
   if (kind == SourceKind::kNotYetStarted) {
     return RefuseBackup(next, "was restored or promoted, and has not begun its new timeline", newest,
-                        "Start the service first");
+                        "Start the service first. If it does not become ready, its /readyz names the next step");
   }
   if (is_abandoned) {
     return RefuseBackup(next, "is on a timeline that a restore has abandoned", newest,
@@ -229,7 +239,7 @@ absl::StatusOr<EarlierBackups> SplitByHistory(const FoundBackup& next, std::vect
   DAYBOOK_ASSIGN_OR_RETURN(const LogReaders logs, OpenLogsOf(next));
   EarlierBackups split;
   for (FoundBackup& backup : earlier) {
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_continued, Continues(next.list, logs, backup));
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_continued, Continues(next, logs, backup));
     (is_continued ? split.continued : split.others).push_back(std::move(backup));
   }
   std::ranges::stable_sort(split.continued, {}, [](const FoundBackup& one) { return one.list.events(); });

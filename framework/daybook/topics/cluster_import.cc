@@ -59,6 +59,7 @@ absl::StatusOr<StoppedLogs> OpenStoppedLogs(const std::string& from) {
   }
   DAYBOOK_ASSIGN_OR_RETURN(const app::internal::StoredLogs stored, app::internal::ReadStoredLogs(from));
   logs.is_replica = !stored.journal.empty();
+  DAYBOOK_RETURN_IF_ERROR(app::internal::CheckLogsAreCurrent(from));
   return logs;
 }
 

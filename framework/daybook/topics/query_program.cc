@@ -25,6 +25,7 @@
 #include "daybook/bus/topic_event_source.h"
 #include "daybook/observe/lag_watch.h"
 #include "daybook/observe/program.h"
+#include "daybook/store/internal/history_file.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/topics/bus_figures.h"
 #include "daybook/topics/command_metrics.h"
@@ -177,6 +178,15 @@ std::function<absl::Status()> AddFollowingChecks(app::FirstLoad& first, const pr
   return is_complete;
 }
 
+// Backups of read models are pruned only in favour of read models with the same identity.
+absl::Status IdentifyDirectory(const app::DataDirectory& directory) {
+  const auto recorded = store::internal::ReadHistoryFile(directory.path);
+  if (!absl::IsDataLoss(recorded.status())) DAYBOOK_RETURN_IF_ERROR(recorded.status());
+  const bool belongs_to_log = recorded.ok() && !recorded->logs.empty();
+  if (belongs_to_log || (recorded.ok() && recorded->identity != 0 && !directory.is_new)) return absl::OkStatus();
+  return store::internal::WriteHistoryFile(directory.path, {.identity = store::internal::NewLogId()});
+}
+
 absl::Status Start(const std::string& program, const QuerySettings& settings, const App& app,
                    const QueryService& service, app::Host& host) {
   if (app.HasProcesses()) {
@@ -190,6 +200,7 @@ absl::Status Start(const std::string& program, const QuerySettings& settings, co
                              settings.must_exist ? app::NewDirectory::kRefuse : app::NewDirectory::kCreate));
   const app::DataDirectory& directory = host.Keep(std::make_unique<app::DataDirectory>(std::move(opened)));
   app::ExposeDataDirectory(directory, host.metrics());
+  DAYBOOK_RETURN_IF_ERROR(IdentifyDirectory(directory));
   // Before anything is written: if this start fails, the next one still knows that the data is not complete.
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<app::FirstLoad> first_load,
                            app::FirstLoad::Start(directory, settings.upstream_admin, DurablePositionIn));

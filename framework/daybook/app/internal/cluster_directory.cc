@@ -1,13 +1,18 @@
 #include "daybook/app/internal/cluster_directory.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/projection/internal/model_marks.h"
 #include "daybook/store/internal/journal_input.h"
+#include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
+#include "daybook/store/rocks/rocks_key_value.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -48,6 +53,18 @@ absl::StatusOr<StoredLogs> ReadStoredLogs(const std::string& data_dir) {
     }
   }
   return stored;
+}
+
+absl::Status CheckLogsAreCurrent(const std::string& data_dir) {
+  std::vector<store::internal::ModelMark> marks;
+  if (const auto models = store::ReadRocksKeyValue(data_dir + "/read-models"); models.ok()) {
+    DAYBOOK_ASSIGN_OR_RETURN(marks, projection::internal::ReadModelMarks(**models));
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const auto check, store::internal::CheckDirectory(data_dir, std::move(marks)));
+  if (check.conflicts.empty() || check.is_replica) return absl::OkStatus();
+  return WithReason(absl::FailedPreconditionError(
+                        absl::StrCat(data_dir, ": ", absl::StrJoin(check.conflicts, "; "), ". ", check.advice)),
+                    "HISTORY_CONFLICT");
 }
 
 absl::Status CheckNotInCluster(const std::string& data_dir, std::span<const std::unique_ptr<store::EventStore>> logs) {

@@ -34,6 +34,10 @@ struct StoredLogs {
 // Changes nothing. It reads the whole index of each log, so it is too slow for an ordinary start.
 absl::StatusOr<StoredLogs> ReadStoredLogs(const std::string& data_dir);
 
+// kFailedPrecondition (reason HISTORY_CONFLICT) if the logs of a stopped service lack events that the rest of its
+// directory has recorded. Changes nothing. A replica passes: after a lost journal, it may be the best copy.
+absl::Status CheckLogsAreCurrent(const std::string& data_dir);
+
 // kFailedPrecondition (reason CLUSTER_DIRECTORY) if one of `logs` is a replica of a journal. `logs` has an entry for
 // each partition; null ones are skipped. Call it before anything is written to them.
 absl::Status CheckNotInCluster(const std::string& data_dir, std::span<const std::unique_ptr<store::EventStore>> logs);

@@ -80,9 +80,14 @@ std::vector<std::int64_t> StatusesOf(const json::array& responses) {
   return statuses;
 }
 
-// What a write was answered with, without what depends on the moment.
+// What a write was answered with, without what depends on the moment or on the identity of the log.
 std::string Lasting(int status, json::value body) {
-  if (json::object* const object = body.if_object()) object->erase("pending");
+  if (json::object* const object = body.if_object()) {
+    object->erase("pending");
+    if (json::value* const token = object->if_contains("consistency_token")) {
+      *token = ConsistencyToken::Parse(std::string(token->as_string())).value().position.value();
+    }
+  }
   return std::to_string(status) + " " + json::serialize(body);
 }
 

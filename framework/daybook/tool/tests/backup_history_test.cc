@@ -203,6 +203,16 @@ TEST_P(BackupHistoryTest, AQueryServiceIsComparedByItsReadModels) {
   EXPECT_FALSE(fs::exists(complete));
 }
 
+TEST_P(BackupHistoryTest, ARebuiltQueryServiceDoesNotPruneTheBackupsOfItsPredecessor) {
+  service_.SetModel("payees.v1", 0, {Position(7)}, "an offset");
+  ASSERT_EQ(store::internal::WriteHistoryFile(service_.data, {.identity = 1}), absl::OkStatus());
+  const fs::path predecessor = AddBackup(service_);
+  ASSERT_EQ(store::internal::WriteHistoryFile(service_.data, {.identity = 2}), absl::OkStatus());
+  for (int backups = 0; backups < 2; ++backups) ASSERT_EQ(Backup(service_), "");
+  EXPECT_TRUE(fs::exists(predecessor));
+  EXPECT_EQ(BackupsIn(backups_).size(), 2U);
+}
+
 TEST_P(BackupHistoryTest, ADamagedBackupDoesNotPreventTheNextOne) {
   service_.Run(2);
   fs::remove(AddBackup(service_) / "events/0/CURRENT");

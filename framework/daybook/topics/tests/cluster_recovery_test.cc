@@ -419,6 +419,16 @@ TEST_F(ClusterRecoveryTest, AnImportedBackupRefusesWhatItLostOnEveryInstance) {
   }
 }
 
+TEST_F(ClusterRecoveryTest, ALogThatWasRolledBackIsNotImported) {
+  Alone("live").OpenAccounts();
+  CopyDirectory("live/events", "older");
+  Alone("live").DepositToAll();
+  fs::remove_all(Path("live/events"));
+  CopyDirectory("older", "live/events");
+  EXPECT_THAT(TextOf(Import("live", "first")), AllOf(HasSubstr("HISTORY_CONFLICT"), HasSubstr("daybook promote")));
+  EXPECT_FALSE(HasTopic("new"));
+}
+
 TEST_F(ClusterRecoveryTest, AnImportThatRenumbersKeepsTheTimelineOfEveryEvent) {
   Alone("old", 1).OpenAccounts();
   std::vector<Seen> kept = Alone("old", 1).DepositToAll();

@@ -171,8 +171,9 @@ absl::StatusOr<DirectoryCheck> CheckDirectory(const std::string& directory, std:
   check.advice = check.is_replica
                      ? "Stop the instance, and put the matching folders back. Otherwise keep this directory, and start "
                        "the instance on a new one: it gets the data from the cluster"
-                     : "A folder was deleted, rolled back or replaced. Stop the service, and put the matching folder "
-                       "back, or restore a backup into a new directory. To continue from this log, run `daybook "
+                     : "A folder was deleted, rolled back or replaced. Stop the service, move that folder aside and "
+                       "put the matching one in its place, or restore a backup into a new directory. To continue from "
+                       "this log, run `daybook "
                        "promote` on the data directory: it keeps the read models";
   return check;
 }

@@ -69,14 +69,16 @@ def _ids(postgres: Any, database: str, table: str, kind: str) -> dict[str, str]:
 
 def rows(postgres: Any, database: str) -> dict[str, dict[str, Any]]:
     """Every beneficiary of BOS's tables in Daybook's form, by its id there."""
+    # Before the ids, so that a row that is inserted meanwhile has one. A row that is deleted meanwhile differs.
+    stored = definitive.beneficiaries(postgres, database, INSTANCE)
     people = ids(postgres, database)
     accounts = {daybook_id(INSTANCE, "bank_account", key): one
                 for key, one in _ids(postgres, database, "core_bankaccount", "bank_account").items()}
     found = {}
-    for row in definitive.beneficiaries(postgres, database, INSTANCE).values():
-        row["id"] = people[row["origin"]["id"]]
+    for row in stored.values():
+        row["id"] = people.get(row["origin"]["id"], row["id"])
         for account in row["bank_accounts"]:
-            account["id"] = accounts[account["id"]]
+            account["id"] = accounts.get(account["id"], account["id"])
         found[row["id"]] = _without_own(row)
     return found
 

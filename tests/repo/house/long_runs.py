@@ -37,7 +37,7 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         [BENEFICIARY, "--rounds", 50],
     ),
     "mistakes": (
-        "200 seeds of operators' mistakes with directories, backups, flags and topics: 1 hour",
+        "200 seeds of operators' mistakes with directories, backups, flags and topics: 30 minutes",
         "tests/system/mistakes/mistakes_test.py",
         [BENEFICIARY, ROOT / "build" / "release" / "framework" / "daybook" / "tool" / "daybook"],
     ),

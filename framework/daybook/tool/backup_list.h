@@ -16,7 +16,7 @@
 namespace daybook::tool {
 
 // The file in each backup that lists all others. It is written last: a folder without it is not a backup.
-using store::internal::kBackupList;
+using store::internal::kBackupList;  // NOLINT(misc-unused-using-decls): the files that include this one use it
 // How the name of a folder ends while a backup is being written to it.
 inline constexpr char kUnfinished[] = ".unfinished";
 

@@ -127,9 +127,9 @@ void HealthWatch::ForgetPastFailures() {
 void HealthWatch::LogChanges() {
   const WriteHealth health = writes();
   const Trouble writer = health.writer.value_or(Trouble());
-  LogOutage(writer_outage_, {"writes go to Daybook, but no writer is ready", "writes no longer lack a writer"},
-            writer.why, writer.next_step);
-  LogOutage(backlog_outage_, {"BOS lacks acknowledged changes", "no changes for BOS are refused or overdue any more"},
+  LogOutage(writer_outage_, {"writes go to Daybook, but no writer is ready", "the writer outage has ended"}, writer.why,
+            writer.next_step);
+  LogOutage(backlog_outage_, {"BOS lacks acknowledged changes", "the write-back backlog is cleared"},
             health.backlog.refused > 0 ? "BOS has refused them" : "they have not reached BOS",
             health.backlog.next_step);
   const Following following = parts_.following();

@@ -232,7 +232,7 @@ absl::StatusOr<std::uint64_t> CommandConsumer::Impl::FindLag(Consumer& consumer)
   return static_cast<std::uint64_t>(lag);
 }
 
-// Reads until it fails, must end (OK), or may not read any more (OK).
+// Reads until an error occurs. Returns OK if it is stopped, or if reading is suspended.
 absl::Status CommandConsumer::Impl::ReadFromStoredPositions() {
   // An answer that is still out would store a position of the assignment before.
   WaitUntilAnswered();

@@ -135,7 +135,7 @@ class WriteHealthTest(unittest.TestCase):
         self.start_writer()
         self.expect("good", "")  # without another write
         self.expect_metrics("switch_writer_down 0", 'switch_writes_failing{side="daybook"} 0')
-        self.expect_log("writes no longer lack a writer")
+        self.expect_log("the writer outage has ended")
 
     def test_a_writer_without_clients_is_not_missed(self):
         self.move("daybook")

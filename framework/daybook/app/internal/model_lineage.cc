@@ -20,7 +20,7 @@ absl::StatusOr<std::string> DescribeLogAt(const projection::internal::ModelMark&
   if (model.partition >= logs.size()) return "the service has no such partition";
   store::EventStore& log = *logs[model.partition];
   const absl::StatusOr<store::internal::Lineage> lineage = store::internal::LineageOf(log, model.mark);
-  if (absl::IsDataLoss(lineage.status())) return "";  // damage is no conflict; the projection reports it
+  if (absl::IsDataLoss(lineage.status())) return "";  // damage is not a conflict; the projection reports it
   DAYBOOK_RETURN_IF_ERROR(lineage.status());
   if (*lineage == store::internal::Lineage::kContinues) return "";
   return absl::StrCat("the log ", *lineage == store::internal::Lineage::kDiverged ? "has another event there and " : "",

@@ -1,13 +1,11 @@
 #include "beneficiary/screening/add_screening.h"
 
 #include <cstddef>
-#include <fstream>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/screening/http_provider.h"
@@ -15,6 +13,7 @@
 #include "beneficiary/screening/screening.h"
 #include "daybook/app/extension.h"
 #include "daybook/base/config.h"
+#include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
 
 DAYBOOK_FLAG(std::string, screening_url, "Screening", "",
@@ -55,12 +54,10 @@ std::optional<process::From> WhereToBegin() {
 
 absl::StatusOr<std::string> ReadAuthorization(const std::string& path) {
   if (path.empty()) return std::string();
-  std::ifstream file(path);
-  std::string token;
-  if (!std::getline(file, token) || absl::StripAsciiWhitespace(token).empty()) {
-    return absl::InvalidArgumentError(absl::StrCat("--screening_token_file: no token in ", path));
-  }
-  return absl::StrCat("Bearer ", absl::StripAsciiWhitespace(token));
+  const absl::StatusOr<std::string> token = daybook::ReadSecretFile(path);
+  if (!token.ok())
+    return absl::InvalidArgumentError(absl::StrCat("--screening_token_file: ", token.status().message()));
+  return "Bearer " + *token;
 }
 
 absl::StatusOr<int> Count(int value, std::string_view name, int max) {

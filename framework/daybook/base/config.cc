@@ -1,12 +1,9 @@
 #include "daybook/base/config.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
-#include <fstream>
 #include <limits>
 #include <map>
 #include <optional>
@@ -19,7 +16,10 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/time.h"
+#include "daybook/base/internal/config_file.h"
+#include "daybook/base/internal/text_file.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -40,12 +40,7 @@ struct Setting {
 
 using Settings = std::map<std::string, Setting, std::less<>>;
 
-// One value of one name, and where it was given.
-struct Given {
-  std::string name;
-  std::string value;
-  std::string place;
-};
+using Given = internal::GivenSetting;
 
 using Names = std::map<std::string, std::string, std::less<>>;
 
@@ -176,37 +171,6 @@ std::vector<Given> ReadEnvironment(const ConfigOptions& options, const Settings&
   return given;
 }
 
-std::string_view Trimmed(std::string_view text) { return ToStd(absl::StripAsciiWhitespace(ToAbsl(text))); }
-
-absl::StatusOr<std::vector<Given>> ReadConfigFile(const std::string& path, const Settings& settings) {
-  std::ifstream file(path);
-  if (!file) {
-    const std::string why = absl::StrCat("configuration file ", path, ": ", std::strerror(errno));
-    return errno == EACCES ? absl::PermissionDeniedError(why) : absl::NotFoundError(why);
-  }
-  std::vector<Given> given;
-  std::map<std::string, std::string, std::less<>> places;
-  std::string line;
-  for (int number = 1; std::getline(file, line); ++number) {
-    const std::string place = absl::StrCat(path, ":", number);
-    const std::string_view text = Trimmed(line);
-    if (text.empty() || text.starts_with('#')) continue;
-    const std::size_t equals = text.find('=');
-    if (equals == std::string_view::npos) {
-      return absl::InvalidArgumentError(absl::StrCat(place, ": expected \"name = value\""));
-    }
-    std::string name(Trimmed(text.substr(0, equals)));
-    if (!settings.contains(name)) return Unknown(place, name);
-    const auto [earlier, first] = places.emplace(name, place);
-    if (!first) {
-      return absl::InvalidArgumentError(absl::StrCat(place, ": ", name, " is already given at ", earlier->second));
-    }
-    given.push_back({std::move(name), std::string(Trimmed(text.substr(equals + 1))), place});
-  }
-  if (file.bad()) return absl::NotFoundError(absl::StrCat("configuration file ", path, ": cannot be read"));
-  return given;
-}
-
 // Whether this names an address where a service listens, and `value` cannot be one.
 bool LacksPort(std::string_view name, std::string_view value) {
   if (value.empty() || (name != "admin_address" && name != "grpc_address" && name != "http_address")) return false;
@@ -225,11 +189,17 @@ std::string ExpectedBy(const absl::CommandLineFlag& flag, const std::string& why
   return why;
 }
 
+std::string WithoutBlanksAroundCommas(const std::string& list) {
+  return absl::StrJoin(absl::StrSplit(list, ','), ",",
+                       [](std::string* out, absl::string_view item) { *out += internal::StripBlanks(ToStd(item)); });
+}
+
 absl::Status Apply(const std::vector<Given>& given, const Settings& settings) {
   for (const auto& [name, value, place] : given) {
+    if (!settings.contains(name)) return Unknown(place, name);
     absl::CommandLineFlag& flag = *settings.at(name).flag;
     std::string why;
-    if (!flag.ParseFrom(value, &why)) {
+    if (!flag.ParseFrom(flag.IsOfType<std::vector<std::string>>() ? WithoutBlanksAroundCommas(value) : value, &why)) {
       why = ExpectedBy(flag, why);
     } else if (LacksPort(name, value)) {
       why = "expected HOST:PORT, such as 127.0.0.1:8080";
@@ -331,7 +301,7 @@ std::string ConfigHelp(const ConfigOptions& options) {
 std::string ConfigInForce() {
   std::string text;
   for (const auto& [name, setting] : AllSettings()) {
-    absl::StrAppend(&text, name, " = ", setting.flag->CurrentValue(), "\n");
+    text += internal::ConfigLine(name, setting.flag->CurrentValue());
   }
   return text;
 }
@@ -348,12 +318,16 @@ absl::StatusOr<std::vector<std::string>> ParseConfig(int argc, char** argv, cons
   std::optional<std::string> config_file;
   const std::vector<Given> from_environment = ReadEnvironment(options, settings, config_file);
   if (line.config_file) config_file = line.config_file;
+  std::vector<Given> given;
   if (config_file) {
-    DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Given> from_file, ReadConfigFile(*config_file, settings));
-    DAYBOOK_RETURN_IF_ERROR(Apply(from_file, settings));
+    DAYBOOK_ASSIGN_OR_RETURN(given, internal::ReadConfigFile(*config_file));
   }
-  DAYBOOK_RETURN_IF_ERROR(Apply(from_environment, settings));
-  DAYBOOK_RETURN_IF_ERROR(Apply(line.given, settings));
+  given.insert(given.end(), from_environment.begin(), from_environment.end());
+  given.insert(given.end(), line.given.begin(), line.given.end());
+  DAYBOOK_RETURN_IF_ERROR(Apply(given, settings));
+  std::map<std::string, Given> in_force;
+  for (const Given& setting : given) in_force[setting.name] = setting;
+  for (const auto& [name, setting] : in_force) DAYBOOK_RETURN_IF_ERROR(internal::CheckDirectoryName(setting));
   return std::move(line.rest);
 }
 

@@ -5,11 +5,10 @@
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 
-#include <fstream>
-#include <iterator>
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/text_file.h"
 #include "daybook/base/status.h"
 
 namespace daybook {
@@ -32,9 +31,9 @@ absl::Status Bad(const std::string& path, absl::string_view what) {
 }
 
 absl::StatusOr<std::string> ReadFile(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::string text((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
-  if (path.empty() || !file) return Bad(path.empty() ? "(no path)" : path, "cannot be read");
+  if (path.empty()) return Bad("(no path)", "cannot be read");
+  absl::StatusOr<std::string> text = internal::ReadTextFile(path);
+  if (!text.ok()) return absl::InvalidArgumentError(absl::StrCat("TLS: ", text.status().message()));
   return text;
 }
 

@@ -1,0 +1,127 @@
+#include "daybook/base/internal/config_file.h"
+
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <system_error>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "daybook/base/internal/text_file.h"
+#include "daybook/base/log.h"
+#include "daybook/base/status.h"
+#include "daybook/base/strings.h"
+
+namespace daybook::internal {
+namespace {
+
+// A path that cannot be examined counts as missing; opening it reports the cause.
+bool PathExists(std::string_view path) {
+  std::error_code ignored;
+  return std::filesystem::exists(path, ignored);
+}
+
+// A comment starts with a '#' at the start of `text` or after a blank.
+std::string_view WithoutComment(std::string_view text) {
+  for (auto at = text.find('#'); at != std::string_view::npos; at = text.find('#', at + 1)) {
+    const std::string_view before = StripTrailingBlanks(text.substr(0, at));
+    if (at == 0 || before.size() < at) return before;
+  }
+  return text;
+}
+
+// Releases up to 0.2.0 had neither quotes nor trailing comments, so a service may keep its data under the literal name.
+absl::StatusOr<std::string_view> ChoosePath(std::string_view literal, std::string_view parsed,
+                                            const std::string& place) {
+  if (literal == parsed || !PathExists(literal)) return parsed;
+  if (PathExists(parsed)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(place, ": both [", ToAbsl(parsed), "] and [", ToAbsl(literal),
+                     "] exist, and the line could mean either. Check which one has your data, and write its name "
+                     "alone on the line, or rename the other"));
+  }
+  Log(LogLevel::kWarning, "the quotes or comment are part of an existing path; rename the path, or put it in quotes",
+      {{"setting", place}, {"path", std::string(literal)}});
+  return literal;
+}
+
+// `text` is what follows the '=', without surrounding blanks.
+absl::StatusOr<std::string_view> ParseValue(std::string_view name, std::string_view text, const std::string& place) {
+  const std::optional<std::string_view> quoted = Unquote(text);
+  const std::string_view value = quoted.value_or(WithoutComment(text));
+  if (!quoted && name.ends_with("_password")) {
+    if (value != text) {
+      Log(LogLevel::kWarning, "the '#' and what follows it are part of the password; put the password in quotes",
+          {{"setting", place}});
+    }
+    return text;
+  }
+  if (!quoted && StartsWithQuote(text) && !PathExists(text)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(place, ": ", ToAbsl(name), ": expected a closing quote at the end of the value"));
+  }
+  return name.ends_with("_dir") || name.ends_with("_file") ? ChoosePath(text, value, place) : value;
+}
+
+// What in `path` looks like syntax that nothing has parsed; empty if nothing does.
+std::string_view UnparsedSyntax(std::string_view path, std::string_view place) {
+  if (StartsWithQuote(path)) return "starts with a quote";
+  if (path != StripBlanks(path)) return "starts or ends with white space";
+  if (path == "~" || path.starts_with("~/")) return "starts with ~, which is not expanded";
+  if (place == "command line") return "";  // The shell has parsed the rest.
+  if (path.starts_with('$') || path.find("${") != std::string_view::npos)
+    return "has a variable, which is not expanded";
+  for (const std::string_view comment : {" ;", "\t;", " //", "\t//"}) {
+    if (path.find(comment) != std::string_view::npos) return "seems to end with a comment";
+  }
+  if (place.starts_with("environment") && WithoutComment(path) != path) return "seems to end with a comment";
+  return path.ends_with(';') || path.ends_with(',') ? "ends with a separator" : "";
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<GivenSetting>> ReadConfigFile(const std::string& path) {
+  const absl::StatusOr<std::string> file = ReadTextFile(path);
+  if (!file.ok()) {
+    return absl::Status(file.status().code(), absl::StrCat("configuration file ", file.status().message()));
+  }
+  std::vector<GivenSetting> given;
+  std::map<std::string, std::string> places;
+  int number = 0;
+  for (const absl::string_view line : absl::StrSplit(*file, '\n')) {
+    const std::string place = absl::StrCat(path, ":", ++number);
+    const std::string_view text = StripBlanks(ToStd(line));
+    if (text.empty() || text.starts_with('#')) continue;
+    const std::size_t equals = text.find('=');
+    if (equals == std::string_view::npos) {
+      return absl::InvalidArgumentError(absl::StrCat(place, ": expected \"name = value\""));
+    }
+    const std::string name(StripBlanks(text.substr(0, equals)));
+    if (const auto [earlier, first] = places.emplace(name, place); !first) {
+      return absl::InvalidArgumentError(absl::StrCat(place, ": ", name, " is already given at ", earlier->second));
+    }
+    DAYBOOK_ASSIGN_OR_RETURN(const std::string_view value,
+                             ParseValue(name, StripBlanks(text.substr(equals + 1)), place));
+    given.push_back({name, std::string(value), place});
+  }
+  return given;
+}
+
+std::string ConfigLine(std::string_view name, std::string_view value) {
+  const bool is_plain = !StartsWithQuote(value) && WithoutComment(StripBlanks(value)) == value;
+  const char* const quote = is_plain ? "" : (value.find('"') == std::string_view::npos ? "\"" : "'");
+  return absl::StrCat(ToAbsl(name), " = ", quote, ToAbsl(value), quote, "\n");
+}
+
+absl::Status CheckDirectoryName(const GivenSetting& given) {
+  if (!given.name.ends_with("_dir")) return absl::OkStatus();
+  const std::string_view syntax = UnparsedSyntax(given.value, given.place);
+  if (syntax.empty() || PathExists(given.value)) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(given.place, ": ", given.name, ": the directory [",
+                                                 absl::Utf8SafeCEscape(given.value), "] does not exist, and its name ",
+                                                 ToAbsl(syntax),
+                                                 ". Correct the value, or create the directory if it is right"));
+}
+
+}  // namespace daybook::internal

@@ -1,0 +1,108 @@
+#include "daybook/base/internal/text_file.h"
+
+#include <algorithm>
+#include <array>
+#include <boost/locale/encoding_utf.hpp>
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "daybook/base/strings.h"
+
+namespace daybook::internal {
+namespace {
+
+constexpr std::string_view kUtf8Mark = "\uFEFF";
+constexpr std::array<std::string_view, 12> kBlanks = {" ",      "\t",     "\n",     "\r",     "\f",     "\v",
+                                                      "\u00A0", "\u2007", "\u200B", "\u202F", "\u3000", kUtf8Mark};
+constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kQuotes = {
+    {{"\"", "\""}, {"'", "'"}, {"\u201C", "\u201D"}, {"\u2018", "\u2019"}}};
+constexpr char kLatin1NoBreakSpace = '\xA0';
+
+// `bytes` starts with its byte order mark.
+std::string FromUtf16(std::string_view bytes) {
+  const std::size_t high = bytes.starts_with("\xFF\xFE") ? 1 : 0;
+  std::u16string units;
+  for (std::size_t at = 2; at + 1 < bytes.size(); at += 2) {
+    units.push_back(static_cast<char16_t>(static_cast<unsigned char>(bytes[at + high]) << 8 |
+                                          static_cast<unsigned char>(bytes[at + 1 - high])));
+  }
+  return boost::locale::conv::utf_to_utf<char>(units);
+}
+
+// The length of the blank at the end of `text`, or 0.
+std::size_t TrailingBlank(std::string_view text) {
+  for (const std::string_view blank : kBlanks) {
+    if (text.ends_with(blank)) return blank.size();
+  }
+  // After a byte above 0x7F, this byte may continue a UTF-8 character.
+  const bool follows_ascii = text.size() == 1 || (text.size() > 1 && static_cast<signed char>(text.end()[-2]) >= 0);
+  return follows_ascii && text.back() == kLatin1NoBreakSpace ? 1 : 0;
+}
+
+std::size_t LeadingBlank(std::string_view text) {
+  for (const std::string_view blank : kBlanks) {
+    if (text.starts_with(blank)) return blank.size();
+  }
+  return text.starts_with(kLatin1NoBreakSpace) ? 1 : 0;
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  std::string text;
+  for (std::array<char, 4096> block{}; file && text.size() <= kTextFileBytesMax;) {
+    file.read(block.data(), block.size());
+    text.append(block.data(), static_cast<std::size_t>(file.gcount()));
+  }
+  if (text.size() > kTextFileBytesMax) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(path, ": is larger than ", kTextFileBytesMax >> 20, " MiB; check that it is the right file"));
+  }
+  if (!file.eof()) {
+    const int error = errno;
+    return absl::Status(error == EACCES ? absl::StatusCode::kPermissionDenied : absl::StatusCode::kNotFound,
+                        absl::StrCat(path, ": cannot be read: ", std::strerror(error)));
+  }
+  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) text = FromUtf16(text);
+  if (text.starts_with(kUtf8Mark)) text.erase(0, kUtf8Mark.size());
+  text = absl::StrReplaceAll(text, {{"\r\n", "\n"}, {"\r", "\n"}});
+  if (const auto zero = std::find(text.begin(), text.end(), '\0'); zero != text.end()) {
+    return absl::InvalidArgumentError(absl::StrCat(path, ":", 1 + std::count(text.begin(), zero, '\n'),
+                                                   ": contains a NUL byte; save the file as UTF-8 text"));
+  }
+  return text;
+}
+
+std::string_view StripLeadingBlanks(std::string_view text) {
+  while (const std::size_t size = LeadingBlank(text)) text.remove_prefix(size);
+  return text;
+}
+
+std::string_view StripTrailingBlanks(std::string_view text) {
+  while (const std::size_t size = TrailingBlank(text)) text.remove_suffix(size);
+  return text;
+}
+
+std::string_view StripBlanks(std::string_view text) { return StripTrailingBlanks(StripLeadingBlanks(text)); }
+
+bool StartsWithQuote(std::string_view text) {
+  return std::any_of(kQuotes.begin(), kQuotes.end(), [&](const auto& pair) { return text.starts_with(pair.first); });
+}
+
+std::optional<std::string_view> Unquote(std::string_view text) {
+  for (const auto& [open, close] : kQuotes) {
+    if (!text.starts_with(open)) continue;
+    for (auto end = text.find(close, open.size()); end != std::string_view::npos; end = text.find(close, end + 1)) {
+      const std::string_view rest = StripLeadingBlanks(text.substr(end + close.size()));
+      if (rest.empty() || rest.starts_with('#')) return text.substr(open.size(), end - open.size());
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace daybook::internal

@@ -1,0 +1,37 @@
+#ifndef DAYBOOK_BASE_INTERNAL_TEXT_FILE_H_
+#define DAYBOOK_BASE_INTERNAL_TEXT_FILE_H_
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+
+// Reads the small text files that people edit: settings, tokens and certificates.
+namespace daybook::internal {
+
+inline constexpr std::size_t kTextFileBytesMax = std::size_t{4} << 20;
+
+// Returns the file's text with LF line ends and without a byte order mark. UTF-16 is converted to UTF-8; other bytes
+// are kept, because paths need not be UTF-8.
+//
+// Errors, each starting with `path`: kNotFound or kPermissionDenied if the file cannot be read; kInvalidArgument if it
+// is larger than kTextFileBytesMax, or is not text.
+absl::StatusOr<std::string> ReadTextFile(const std::string& path);
+
+// Strip white space, including no-break and zero-width spaces.
+std::string_view StripLeadingBlanks(std::string_view text);
+std::string_view StripTrailingBlanks(std::string_view text);
+std::string_view StripBlanks(std::string_view text);
+
+// True if `text` starts with a straight or typographic quote.
+bool StartsWithQuote(std::string_view text);
+
+// Returns what is between the quotes if `text` is one quoted value, optionally followed by a comment. There are no
+// escape sequences: the value ends at the first closing quote that only a comment follows.
+std::optional<std::string_view> Unquote(std::string_view text);
+
+}  // namespace daybook::internal
+
+#endif  // DAYBOOK_BASE_INTERNAL_TEXT_FILE_H_

@@ -1,0 +1,32 @@
+#include "daybook/base/secret_file.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "daybook/base/internal/text_file.h"
+#include "daybook/base/status.h"
+#include "daybook/base/strings.h"
+
+namespace daybook {
+
+absl::StatusOr<std::string> ReadSecretFile(const std::string& path) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string text, internal::ReadTextFile(path));
+  int number = 0;
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    ++number;
+    std::string_view secret = internal::StripBlanks(ToStd(line));
+    secret = internal::Unquote(secret).value_or(secret);
+    if (secret.empty() || secret.starts_with("# ")) continue;
+    if (std::any_of(secret.begin(), secret.end(), [](unsigned char c) { return absl::ascii_iscntrl(c); })) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(path, ":", number, ": contains a control character; put only the secret on this line"));
+    }
+    return std::string(secret);
+  }
+  return absl::InvalidArgumentError(absl::StrCat(path, ": is empty; put the secret on its first line"));
+}
+
+}  // namespace daybook

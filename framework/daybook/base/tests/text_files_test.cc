@@ -1,0 +1,162 @@
+// Settings, token and certificate files as people and other systems save them.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+
+#include "absl/flags/reflection.h"
+#include "absl/strings/str_replace.h"
+#include "daybook/base/config.h"
+#include "daybook/base/secret_file.h"
+#include "daybook/base/tls.h"
+#include "daybook/testing/temporary_directory.h"
+#include "daybook/testing/test_certificates.h"
+
+DAYBOOK_FLAG(std::string, text_dir, "Text", "", "a directory");
+DAYBOOK_FLAG(std::string, text_password, "Text", "", "a password");
+DAYBOOK_FLAG(int, text_count, "Text", 0, "a number");
+DAYBOOK_FLAG(std::vector<std::string>, text_list, "Text", {}, "a list");
+
+namespace daybook::text_files_test {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+std::string Utf16(const std::string& latin1, std::size_t high_byte) {
+  std::string bytes = high_byte == 1 ? "\xFF\xFE" : "\xFE\xFF";
+  for (const char c : latin1) bytes += high_byte == 1 ? std::string{c, '\0'} : std::string{'\0', c};
+  return bytes;
+}
+
+// The same ASCII text in other encodings and with other line ends.
+std::vector<std::string> SavedForms(const std::string& text) {
+  const std::string crlf = absl::StrReplaceAll(text, {{"\n", "\r\n"}});
+  return {"\uFEFF" + crlf, absl::StrReplaceAll(text, {{"\n", "\r"}}), Utf16(crlf, 1), Utf16(text, 0)};
+}
+
+class TextFilesTest : public ::testing::Test {
+ protected:
+  std::string File(const std::string& bytes) {
+    std::ofstream(path_, std::ios::binary) << bytes;
+    return path_;
+  }
+  // Returns the error, or "".
+  static std::string Parse(std::string argument) {
+    std::string program = "program";
+    std::vector<char*> argv = {program.data(), argument.data()};
+    return std::string(ParseConfig(2, argv.data(), {.env_prefix = "TEXTTEST"}).status().message());
+  }
+  std::string ParseFile(const std::string& bytes) { return Parse("--config=" + File(bytes)); }
+  std::string Directory(const std::string& value) {
+    EXPECT_EQ(ParseFile("text_dir = " + value), "");
+    return FlagValue(FLAGS_text_dir);
+  }
+
+  testing::TemporaryDirectory directory_;
+  std::string path_ = directory_.path() + "/file";
+  absl::FlagSaver saver_;
+};
+
+TEST_F(TextFilesTest, CommentsAndQuotesAreNotPartOfAValue) {
+  for (const char* value : {"/srv/a b  # fast disk", "/srv/a b\t#fast", "\"/srv/a b\"", "'/srv/a b' # it's fast",
+                            "\u201C/srv/a b\u201D", "\u00A0/srv/a b\u00A0# fast", "\xA0/srv/a b\xA0"}) {
+    EXPECT_EQ(Directory(value), "/srv/a b") << value;
+  }
+  EXPECT_EQ(Directory("/srv/c#"), "/srv/c#");
+  EXPECT_EQ(Directory("\"/srv/a #1\""), "/srv/a #1");
+  EXPECT_EQ(Directory("/srv/voil\u00E0"), "/srv/voil\u00E0");  // Its last byte is Latin-1's no-break space.
+  EXPECT_THAT(ParseFile("\ntext_dir = \"/srv/a"), HasSubstr(path_ + ":2: text_dir: expected a closing quote"));
+}
+
+TEST_F(TextFilesTest, SettingsAreReadInEveryEncodingAndWithEveryLineEnd) {
+  for (const std::string& bytes : SavedForms("# Settings\ntext_dir = /srv/a\ntext_count = 3\n")) {
+    const absl::FlagSaver each;
+    EXPECT_EQ(ParseFile(bytes), "");
+    EXPECT_EQ(FlagValue(FLAGS_text_dir), "/srv/a");
+    EXPECT_EQ(FlagValue(FLAGS_text_count), 3);
+  }
+  EXPECT_EQ(ParseFile(Utf16("text_dir\xA0=\xA0/srv/caf\xE9", 1)), "");
+  EXPECT_EQ(FlagValue(FLAGS_text_dir), "/srv/caf\u00E9");
+  EXPECT_THAT(ParseFile(Utf16("text_count = 3", 1).substr(2)), HasSubstr(path_ + ":1: contains a NUL byte"));
+  EXPECT_THAT(Parse("--config=/dev/zero"), HasSubstr("is larger than 4 MiB"));
+}
+
+TEST_F(TextFilesTest, BlanksAroundTheItemsOfAListAreIgnored) {
+  EXPECT_EQ(ParseFile("text_list = a:1, b:2 ,c:3"), "");
+  EXPECT_THAT(FlagValue(FLAGS_text_list), ElementsAre("a:1", "b:2", "c:3"));
+}
+
+TEST_F(TextFilesTest, ADirectoryThatAnEarlierReleaseCreatedUnderTheLiteralNameIsStillUsed) {
+  const std::string parsed = directory_.path() + "/data";
+  const std::string literal = parsed + "  # fast disk";
+  std::filesystem::create_directory(literal);
+  EXPECT_EQ(Directory(literal), literal);
+  std::filesystem::create_directory(parsed);
+  EXPECT_THAT(ParseFile("text_dir = " + literal), AllOf(HasSubstr(path_ + ":1: both"), HasSubstr(literal)));
+  EXPECT_EQ(Directory("\"" + literal + "\""), literal);
+}
+
+TEST_F(TextFilesTest, AMissingDirectoryWhoseNameLooksLikeSyntaxIsRefused) {
+  for (const char* value : {"/srv/a ; fast", "/srv/a // fast", "/srv/a;", "~/data", "${STATE}/data", "$HOME/data"}) {
+    EXPECT_THAT(ParseFile(std::string("text_dir = ") + value), HasSubstr(path_ + ":1: text_dir: the directory"));
+  }
+  for (const char* value : {"\"/srv/a\"", "/srv/a\r", "/srv/a # fast"}) {  // Docker's --env-file keeps these.
+    setenv("TEXTTEST_TEXT_DIR", value, 1);
+    EXPECT_THAT(Parse("--text_count=1"), HasSubstr("TEXTTEST_TEXT_DIR: text_dir: the directory"));
+  }
+  unsetenv("TEXTTEST_TEXT_DIR");
+  EXPECT_THAT(Parse("--text_dir=~/data"), HasSubstr("starts with ~"));
+  EXPECT_EQ(Parse("--text_dir=/srv/a #1; b"), "");
+  const std::string existing = directory_.path() + "/a ; b";
+  std::filesystem::create_directory(existing);
+  EXPECT_EQ(Directory(existing), existing);
+}
+
+TEST_F(TextFilesTest, AnUnquotedPasswordIsTakenLiterally) {
+  for (const std::string password : {"a #b", "#ab", "\"ab"}) {
+    EXPECT_EQ(ParseFile("text_password = " + password), "");
+    EXPECT_EQ(FlagValue(FLAGS_text_password), password);
+  }
+  EXPECT_EQ(ParseFile("text_password = \"a #b\"  # rotated in May"), "");
+  EXPECT_EQ(FlagValue(FLAGS_text_password), "a #b");
+}
+
+TEST_F(TextFilesTest, TheSettingsInForceReadBackUnchanged) {
+  for (const std::string password : {"a #b", "\"ab\"", " a ", "it's"}) {
+    ASSERT_EQ(Parse("--text_password=" + password), "");
+    EXPECT_EQ(ParseFile(ConfigInForce()), "");
+    EXPECT_EQ(FlagValue(FLAGS_text_password), password);
+  }
+}
+
+TEST_F(TextFilesTest, ASecretIsReadInEveryEncodingAndWithEveryLineEnd) {
+  std::vector<std::string> forms = SavedForms("s3cr#t\nan older one\n");
+  forms.insert(forms.end(), {"\u00A0s3cr#t\u200B", "\n# Provider\n\"s3cr#t\" \r\n"});
+  for (const std::string& bytes : forms) EXPECT_EQ(ReadSecretFile(File(bytes)).value_or(""), "s3cr#t");
+  EXPECT_THAT(ReadSecretFile(File("\uFEFF\r\n")).status().ToString(), HasSubstr(path_ + ": is empty"));
+  EXPECT_THAT(ReadSecretFile(File("s3\x1b"
+                                  "t"))
+                  .status()
+                  .ToString(),
+              AllOf(HasSubstr(path_ + ":1: contains a control character"), Not(HasSubstr("s3\x1b"))));
+  EXPECT_TRUE(absl::IsNotFound(ReadSecretFile(directory_.path()).status()));
+}
+
+TEST_F(TextFilesTest, ACertificateIsReadInEveryEncodingAndWithEveryLineEnd) {
+  testing::TestCertificates certificates;
+  certificates.Issue("server");
+  const std::string clean = certificates.Text("server.pem");
+  for (const std::string& bytes : SavedForms(clean)) {
+    const auto read = ReadTls({File(bytes), certificates.Path("server.key"), ""});
+    ASSERT_TRUE(read.ok()) << read.status();
+    EXPECT_EQ(read->certificate_chain, clean);
+  }
+}
+
+}  // namespace
+}  // namespace daybook::text_files_test

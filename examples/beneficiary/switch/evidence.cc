@@ -248,6 +248,7 @@ Recent Evidence::recent() const {
     const std::optional<Failing>& failing = failing_[side];
     if (!failing || failing->last == failing->first || since(failing->last) >= Recent::kSpan) continue;
     recent.failing_for[side] = absl::Microseconds(failing->last.micros() - failing->first.micros());
+    recent.since_failure[side] = since(failing->last);
   }
   return recent;
 }

@@ -73,6 +73,7 @@ struct Recent {
   // nullopt: its last answer was good, or only one request has failed since: that may be the request's fault. Also
   // nullopt if the last failure is older than kSpan. By Side, and of reads only.
   std::array<std::optional<absl::Duration>, 2> failing_for;
+  std::array<absl::Duration, 2> since_failure;  // the age of the last failure, where failing_for is set
 };
 
 enum class Resolution : std::uint8_t { kFine, kCoarse };  // half an hour in 10 s, a day in 5 min

@@ -1,5 +1,6 @@
 #include "beneficiary/switch/summary.h"
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <optional>
@@ -83,14 +84,21 @@ json::value Seconds(const std::optional<absl::Duration>& duration) {
   return duration ? json::value(absl::ToDoubleSeconds(*duration)) : json::value(nullptr);
 }
 
-bool Fails(const Recent& recent, Side side) { return recent.failing_for[static_cast<std::size_t>(side)].has_value(); }
+// True if the side's last requests failed, and are recent enough to describe its present state.
+bool Fails(const Recent& recent, Side side) {
+  const auto index = static_cast<std::size_t>(side);
+  return recent.failing_for[index].has_value() && recent.since_failure[index] < absl::Minutes(1);
+}
 
 std::string SilentText(const Recent& recent) {
   std::string text;
   for (const Side side : {Side::kBos, Side::kDaybook}) {
-    if (!Fails(recent, side)) continue;
-    absl::StrAppend(&text, side == Side::kBos ? " BOS" : " Daybook's API", " has not answered for ",
-                    Words(*recent.failing_for[static_cast<std::size_t>(side)]), ".");
+    const std::optional<absl::Duration>& failing_for = recent.failing_for[static_cast<std::size_t>(side)];
+    const absl::Duration age = recent.since_failure[static_cast<std::size_t>(side)];
+    if (!failing_for) continue;
+    text += side == Side::kBos ? " BOS" : " Daybook's API";
+    text += Fails(recent, side) ? " has not answered for " + Words(std::max(*failing_for, absl::Seconds(1))) + "."
+                                : " failed its last requests " + Words(age) + " ago, and has had none since.";
   }
   return text;
 }
@@ -172,9 +180,10 @@ Summary Summarise(const Recent& recent, const Following& following, const WriteH
   summary.following = FollowingText(following);
   summary.next_step = NextStepOf(recent, following, writes, differs);
   const bool is_proven = following.state == Following::State::kFollows && (AgreesNow(recent) || !Compares(mode));
-  if (lags || differs || !silent.empty() || !failing.empty() || !backlog.empty()) {
+  const bool is_down = Fails(recent, Side::kBos) || Fails(recent, Side::kDaybook);
+  if (lags || differs || is_down || !failing.empty() || !backlog.empty()) {
     summary.state = Summary::State::kBad;
-  } else if (is_proven && writes.is_known) {
+  } else if (is_proven && writes.is_known && silent.empty()) {
     summary.state = Summary::State::kGood;
   }
   // What is wrong comes first.

@@ -82,6 +82,17 @@ TEST_F(SummaryTest, WithoutComparisonsItClaimsNothing) {
   EXPECT_THAT(Now(Following()).next_step, HasSubstr("--gateway_admin"));
 }
 
+TEST_F(SummaryTest, ASideThatHasHadNoRequestSinceItFailedIsNotCalledDown) {
+  evidence_.AddAnswer(Side::kBos, false);
+  clock_.Advance(absl::Milliseconds(5));
+  evidence_.AddAnswer(Side::kBos, false);
+  EXPECT_THAT(Now(good_).text, HasSubstr("BOS has not answered for 1"));
+  clock_.Advance(absl::Minutes(3));
+  EXPECT_THAT(Now(good_).text, HasSubstr("BOS failed its last requests 3 minutes ago, and has had none since."));
+  EXPECT_EQ(Now(good_).next_step, "");
+  EXPECT_EQ(Now(good_).state, State::kUnknown);
+}
+
 TEST_F(SummaryTest, ASideThatDoesNotAnswerIsNamedUntilItDoes) {
   evidence_.AddAnswer(Side::kBos, false);
   clock_.Advance(absl::Seconds(20));

@@ -27,14 +27,24 @@ install(DIRECTORY ${packaging}/monitoring DESTINATION share/beneficiary COMPONEN
 install(FILES ${PROJECT_SOURCE_DIR}/docs/how-to/monitor.md DESTINATION share/doc/beneficiary COMPONENT units
         EXCLUDE_FROM_ALL)
 file(CONFIGURE OUTPUT ${generated}/conffiles CONTENT "${conffiles}")
-install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION share/doc/beneficiary RENAME copyright COMPONENT units
-        EXCLUDE_FROM_ALL)
-install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION share/doc/daybook RENAME copyright COMPONENT tool-copyright
-        EXCLUDE_FROM_ALL)
+set(DAYBOOK_PACKAGE_MAINTAINER "Daybook <packages@daybook.invalid>" CACHE STRING "Maintainer of the Debian packages")
+set(about_daybook_tool "Shows, checks and backs up what a service has stored")
+function(daybook_install_documents package component)
+  install(FILES ${packaging}/debian/copyright DESTINATION share/doc/${package} COMPONENT ${component} EXCLUDE_FROM_ALL)
+  set(code "include([[${packaging}/debian/documents.cmake]])
+    daybook_install_changelog(${package} ${PROJECT_VERSION} [[${DAYBOOK_PACKAGE_MAINTAINER}]]
+                              [[${PROJECT_SOURCE_DIR}/CHANGELOG.md]])")
+  foreach(target IN LISTS ARGN)
+    string(APPEND code "\ndaybook_install_manual_page([[$<TARGET_FILE:${target}>]] [[${about_${target}}]])")
+  endforeach()
+  install(CODE "${code}" COMPONENT ${component} EXCLUDE_FROM_ALL)
+endfunction()
+daybook_install_documents(beneficiary units ${daybook_services})
+daybook_install_documents(daybook tool-copyright daybook_tool)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "")  # each package has its own
-set(CPACK_PACKAGE_CONTACT "Daybook <daybook@localhost>")
+set(CPACK_PACKAGE_CONTACT "${DAYBOOK_PACKAGE_MAINTAINER}")
 set(CPACK_PACKAGE_DIRECTORY ${PROJECT_BINARY_DIR}/packages)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
@@ -48,7 +58,8 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_BENEFICIARY_PACKAGE_NAME beneficiary)
 set(CPACK_DEBIAN_BENEFICIARY_PACKAGE_SECTION net)
-set(CPACK_DEBIAN_BENEFICIARY_PACKAGE_DEPENDS adduser)
+# No library depends on ca-certificates, but every TLS client without a CA file of its own needs them.
+set(CPACK_DEBIAN_BENEFICIARY_PACKAGE_DEPENDS "adduser, ca-certificates")
 set(CPACK_DEBIAN_BENEFICIARY_PACKAGE_SUGGESTS daybook)
 set(CPACK_DEBIAN_BENEFICIARY_PACKAGE_CONTROL_EXTRA
     ${packaging}/debian/postinst ${packaging}/debian/prerm ${packaging}/debian/postrm ${generated}/conffiles)
@@ -56,8 +67,9 @@ set(CPACK_COMPONENT_BENEFICIARY_DESCRIPTION
     "Services for the beneficiaries of clients\n Each is a systemd unit, which does not start by itself.")
 set(CPACK_DEBIAN_DAYBOOK_PACKAGE_NAME daybook)
 set(CPACK_DEBIAN_DAYBOOK_PACKAGE_SECTION utils)
+set(CPACK_DEBIAN_DAYBOOK_PACKAGE_DEPENDS ca-certificates)
 set(CPACK_COMPONENT_DAYBOOK_DESCRIPTION
-    "Shows, checks and backs up what a service has stored\n It works on any service that is built with Daybook.")
+    "${about_daybook_tool}\n It works on any service that is built with Daybook.")
 include(CPack)
 cpack_add_component_group(beneficiary)
 cpack_add_component_group(daybook)

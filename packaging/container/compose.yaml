@@ -1,4 +1,4 @@
-# The service in one process:                      podman compose up
+# The service in one process:                      podman compose --profile single up
 # Its parts as processes, with your own brokers:   KAFKA_BROKERS=kafka-1:9092 podman compose --profile topics up
 #
 # The ports for operators (admin_address) can only be reached from this machine.
@@ -7,6 +7,8 @@
 # "query". Do not publish that port.
 services:
   beneficiary:
+    profiles:
+      - single
     image: beneficiary
     command:
       - beneficiary
@@ -21,7 +23,7 @@ services:
       - "127.0.0.1:9091:9091"
     volumes:
       - beneficiary:/data
-    restart: on-failure
+    restart: unless-stopped
     stop_grace_period: 60s
 
   command:
@@ -39,7 +41,7 @@ services:
       - "127.0.0.1:9093:9092"
     volumes:
       - command:/data
-    restart: on-failure
+    restart: unless-stopped
     stop_grace_period: 60s
 
   gateway:
@@ -57,7 +59,7 @@ services:
       - "127.0.0.1:9094:9092"
     volumes:
       - gateway:/data
-    restart: on-failure
+    restart: unless-stopped
     stop_grace_period: 60s
 
   query:
@@ -79,7 +81,7 @@ services:
       - "127.0.0.1:9096:9091"
     volumes:
       - query:/data
-    restart: on-failure
+    restart: unless-stopped
     stop_grace_period: 60s
 
   switch:
@@ -102,7 +104,7 @@ services:
       - "127.0.0.1:8071:8071"
     volumes:
       - switch:/data
-    restart: on-failure
+    restart: unless-stopped
     stop_grace_period: 60s
 
 volumes:

@@ -75,6 +75,60 @@ groups:
           do: "Make room, or give it a larger disk. After a disk was full, restart the process."
           runbook_url: docs/how-to/monitor.md#diskalmostfull
 
+      - alert: DiskLowForCompaction
+        expr: data_dir_free_bytes < data_dir_bytes / 2
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }} at {{ $labels.instance }} has only {{ $value | humanize1024 }}B free, which a compaction may exceed"
+          do: "Enlarge the disk until half the size of the data is free."
+          runbook_url: docs/how-to/monitor.md#disklowforcompaction
+
+      - alert: PartitionWithoutOwner
+        expr: cluster_partitions_without_owner > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach an owner of {{ $value }} partitions, so their commands fail"
+          do: "Open http://{{ $labels.instance }}/cluster: it names the cause and the next step."
+          runbook_url: docs/how-to/monitor.md#partitionwithoutowner
+
+      - alert: ReplicaStopped
+        expr: cluster_stopped_copies > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $value }} replicas at {{ $labels.instance }} have stopped"
+          do: "Open http://{{ $labels.instance }}/cluster: it names the cause and the next step."
+          runbook_url: docs/how-to/monitor.md#replicastopped
+
+      - alert: ClusterDegraded
+        expr: cluster_is_well == 0 unless on (job, instance) (cluster_partitions_without_owner > 0 or cluster_stopped_copies > 0)
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} reports a problem in its cluster"
+          do: "Open http://{{ $labels.instance }}/cluster: it names the cause and the next step."
+          runbook_url: docs/how-to/monitor.md#clusterdegraded
+
+      - alert: ReplicaFallsBehind
+        expr: cluster_lag_records > 1000 and deriv(cluster_lag_records[5m]) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The replica of partition {{ $labels.partition }} at {{ $labels.instance }} is {{ $value }} records behind, and the lag grows"
+          do: "Give the instance more CPU time or a faster disk. Its reads are stale until it has caught up."
+          runbook_url: docs/how-to/monitor.md#replicafallsbehind
+
+      - alert: FrequentFailovers
+        expr: max by (job, partition) (changes(cluster_epoch[15m])) > 8
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Partition {{ $labels.partition }} has changed its owner {{ $value }} times in 15 minutes"
+          do: "Look for instances that restart or lose their sessions. Give them more CPU time, or raise --cluster_session_timeout."
+          runbook_url: docs/how-to/monitor.md#frequentfailovers
+
       - alert: SideDoesNotAnswer
         expr: switch_side_failing_seconds > 10
         for: 1m

@@ -45,6 +45,19 @@ absl::Status CheckHoldsNoBackups(const std::string& path) {
   return absl::OkStatus();
 }
 
+// Files come and go during the walk; those that have gone are left out.
+double BytesBelow(const std::string& path) {
+  double bytes = 0;
+  std::error_code error;
+  for (fs::recursive_directory_iterator it(path, fs::directory_options::skip_permission_denied, error), end;
+       !error && it != end; it.increment(error)) {
+    std::error_code not_a_file;
+    const std::uintmax_t size = it->file_size(not_a_file);
+    if (!not_a_file) bytes += static_cast<double>(size);
+  }
+  return bytes;
+}
+
 }  // namespace
 
 absl::Status CheckIsNoBackup(const std::string& path) { return store::internal::CheckIsNoBackup(path); }
@@ -132,6 +145,8 @@ void ExposeDataDirectory(const DataDirectory& directory, observe::Metrics& metri
   };
   add_space("data_dir_free_bytes", "Room that is left on the disk of the data directory", &fs::space_info::available);
   add_space("data_dir_disk_bytes", "Size of that disk", &fs::space_info::capacity);
+  metrics.AddCallback("data_dir_bytes", "Size of the files in the data directory", {},
+                      [&directory] { return BytesBelow(directory.path); });
 }
 
 std::string ToJson(const DataDirectory& directory) {

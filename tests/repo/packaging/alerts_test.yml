@@ -73,6 +73,36 @@ tests:
         eval_time: 15m
         exp_samples: []
 
+  - name: instances of a cluster with different problems, and a rolling restart
+    interval: 15s
+    input_series:
+      - {series: 'cluster_is_well{instance="cut-off"}', values: '0x60'}
+      - {series: 'cluster_partitions_without_owner{instance="cut-off"}', values: '2x60'}
+      - {series: 'cluster_is_well{instance="stopped"}', values: '0x60'}
+      - {series: 'cluster_stopped_copies{instance="stopped"}', values: '1x60'}
+      - {series: 'cluster_is_well{instance="other"}', values: '0x60'}
+      - {series: 'cluster_lag_records{instance="slow", partition="0"}', values: '0+500x60'}
+      - {series: 'cluster_lag_records{instance="catching-up", partition="0"}', values: '90000-500x60'}
+      - {series: 'cluster_epoch{instance="slow", partition="0"}', values: '1+1x60'}
+      - {series: 'cluster_epoch{instance="slow", partition="1"}', values: '1+1x6 7x54'}
+      - {series: 'data_dir_bytes{instance="tight"}', values: '80x200'}
+      - {series: 'data_dir_free_bytes{instance="tight"}', values: '20x200'}
+      - {series: 'data_dir_bytes{instance="roomy"}', values: '60x200'}
+      - {series: 'data_dir_free_bytes{instance="roomy"}', values: '40x200'}
+    promql_expr_test:
+      - expr: count by (alertname, instance, partition) (ALERTS{alertstate="firing", alertname!="NobodyPublishes"})
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="PartitionWithoutOwner", instance="cut-off"}', value: 1}
+          - {labels: '{alertname="ReplicaStopped", instance="stopped"}', value: 1}
+          - {labels: '{alertname="ClusterDegraded", instance="other"}', value: 1}
+          - {labels: '{alertname="ReplicaFallsBehind", instance="slow", partition="0"}', value: 1}
+          - {labels: '{alertname="FrequentFailovers", partition="0"}', value: 1}
+      - expr: count by (instance) (ALERTS{alertstate="firing", alertname="DiskLowForCompaction"})
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{instance="tight"}', value: 1}
+
   - name: changes that come late
     interval: 15s
     input_series:

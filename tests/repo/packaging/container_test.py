@@ -108,6 +108,13 @@ class ContainerTest(unittest.TestCase):
         done = subprocess.run(["sh", "-c", script], cwd=ROOT, capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
 
+    def test_a_profile_starts_only_its_own_services_and_they_survive_a_reboot(self) -> None:
+        services = parse((CONTAINER / "compose.yaml").read_text("utf-8"))["services"]
+        self.assertEqual({name: service.get("profiles") for name, service in services.items()},
+                         {name: ["single" if name == "beneficiary" else "topics"] for name in services})
+        self.assertIn("\nCOMPOSE_PROFILES=single\n", (CONTAINER / ".env").read_text("utf-8"))
+        self.assertEqual({service["restart"] for service in services.values()}, {"unless-stopped"})
+
     def test_the_composed_services_have_the_flags_ports_and_volumes_that_they_use(self) -> None:
         compose = parse((CONTAINER / "compose.yaml").read_text("utf-8"))
         published: list[str] = []

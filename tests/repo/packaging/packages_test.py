@@ -70,6 +70,7 @@ class PackagesTest(unittest.TestCase):
         for name, programs in (("beneficiary", SERVICES), ("daybook", ["daybook"])):
             needed = run("dpkg-deb", "-f", self.packages[name], "Depends")
             self.assertIn("librocksdb", needed)
+            self.assertIn("ca-certificates", needed)
             listed = re.findall(r"^(\S+) (\S+) .* \.(/.*)$", run("dpkg-deb", "-c", self.packages[name]), re.MULTILINE)
             self.assertEqual({path for _, _, path in listed if path.startswith("/usr/bin/") and path != "/usr/bin/"},
                              {f"/usr/bin/{program}" for program in programs})
@@ -77,6 +78,19 @@ class PackagesTest(unittest.TestCase):
                 self.assertEqual(owner, "root/root", path)
                 self.assertIn(mode, ("drwxr-xr-x", "-rwxr-xr-x", "-rw-r--r--"), path)
         self.assertRegex(run(self.root / "usr/bin/daybook", "--help"), "backup")
+
+    def test_each_package_has_a_changelog_and_manual_pages(self) -> None:
+        share = self.root / "usr/share"
+        for name, file in self.packages.items():
+            version = run("dpkg-parsechangelog", "--show-field=Version", "-l", share / f"doc/{name}/changelog.gz")
+            self.assertEqual(version, run("dpkg-deb", "-f", file, "Version"))
+        for program in (*SERVICES, "daybook"):
+            self.assertIn(f".SH NAME\n{program} ", run("zcat", share / f"man/man1/{program}.1.gz"))
+        self.assertIn(".TP\n\\-\\-data_dir", run("zcat", share / "man/man1/beneficiary.1.gz"))
+
+    @unittest.skipUnless(shutil.which("lintian"), "needs lintian")
+    def test_lintian_has_no_error_and_no_warning(self) -> None:
+        run("lintian", "--fail-on=error,warning", *self.packages.values())
 
     def test_what_the_operator_changes_stays_at_an_upgrade(self) -> None:
         control = self.root.parent / "control"

@@ -237,6 +237,7 @@ class ProcessTest(unittest.TestCase):
             directory = json.loads(service.request("GET", "/status", edge="admin")[2])["data_dir"]
             metrics = service.request("GET", "/metrics", edge="admin")[2].decode()
             self.assertIn(f"\ndata_dir_new {int(directory['new'])}\n", metrics)
+            self.assertRegex(metrics, r"\ndata_dir_bytes [1-9]")
             return directory
 
         flags = ("--must_exist", "--http_address=127.0.0.1:0", "--grpc_address=", "--admin_address=")

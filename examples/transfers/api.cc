@@ -1,131 +1,152 @@
 #include "transfers/api.h"
 
-#include <algorithm>
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
+#include "absl/time/time.h"
 #include "daybook/app/answers.h"
 #include "daybook/app/engine.h"
-#include "daybook/app/message_json.h"
-#include "daybook/base/clock.h"
-#include "transfers/money.h"
 #include "transfers/page.h"
+#include "transfers/requests.h"
 #include "transfers/transfer.h"
+#include "transfers/views.h"
 
 namespace transfers {
 
 namespace app = daybook::app;
 namespace http = daybook::http;
-using daybook::Violation;
 using http::StatusCode;
 using v1::Error;
+using v1::TransferState;
 
 namespace {
 
-using Executor = daybook::runtime::Executor<Transfer>;
+using Outcome = absl::StatusOr<daybook::runtime::CommandOutcome>;
 
-http::Response ErrorResponse(StatusCode status, Error::Code code, std::string_view description) {
-  return http::Response(status, http::kJson, ErrorBody(code, description));
+constexpr absl::Duration kLedgerWait = absl::Seconds(2);
+
+// A request that waits for its response.
+struct Pending {
+  app::Engine& engine;
+  Callbacks& callbacks;
+  http::Responder responder;
+  StatusCode accepted;
+  Participant sender = {};
+  std::string id = {};
+};
+
+// Responds to a request that is not valid, and returns false.
+bool Admit(const RequestReader& reader, Pending& pending) {
+  std::optional<http::Response> refusal = reader.Refusal();
+  if (refusal) pending.responder.Send(*std::move(refusal));
+  pending.sender = reader.sender();
+  pending.id = reader.id();
+  return !refusal;
 }
 
-http::Response Malformed(const std::vector<Violation>& violations) {
-  const auto describe = [](std::string* out, const Violation& one) {
-    absl::StrAppend(out, one.pointer, " ", one.detail);
-  };
-  return ErrorResponse(StatusCode::kBadRequest, Error::MALFORMED, absl::StrJoin(violations, "; ", describe));
-}
-
-std::string_view SourceOf(const http::Request& request) { return request.Header("FSPIOP-Source").value_or(""); }
-
-// Ids become part of the path when participants are called.
-bool IsId(std::string_view text) {
-  const auto is_allowed = [](char c) { return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '-'; };
-  return !text.empty() && std::all_of(text.begin(), text.end(), is_allowed);
-}
-
-v1::Terms ReadTerms(const v1::TransferRequest& request, std::string_view source, std::vector<Violation>& malformed) {
-  const auto check = [&](bool is_good, const char* pointer, const char* detail) {
-    if (!is_good) malformed.push_back({pointer, "MALFORMED", detail});
-  };
-  const std::int64_t amount = ParseAmount(request.amount().amount()).value_or(0);
-  const absl::StatusOr<daybook::Timestamp> expiration = daybook::ParseTimestamp(request.expiration());
-  check(IsId(request.transfer_id()), "/transferId", "must have letters, digits and hyphens only, as a UUID has");
-  check(!request.payer_fsp().empty(), "/payerFsp", "is missing");
-  check(request.payer_fsp() == source, "/payerFsp", "is not FSPIOP-Source");
-  check(!request.payee_fsp().empty(), "/payeeFsp", "is missing");
-  check(request.payer_fsp() != request.payee_fsp(), "/payeeFsp", "is the payer");
-  check(request.amount().currency().size() == 3, "/amount/currency", "is not a code like USD");
-  check(amount > 0, "/amount/amount", "is not an amount like 1.11");
-  check(ParseBytes32(request.condition()).has_value(), "/condition", "is not 32 bytes in base64url");
-  check(expiration.ok(), "/expiration", "is not a time like 2030-01-31T12:00:00.000Z");
-  v1::Terms terms;
-  terms.set_payer(request.payer_fsp());
-  terms.set_payee(request.payee_fsp());
-  terms.set_currency(request.amount().currency());
-  terms.set_amount(amount);
-  terms.set_condition(request.condition());
-  terms.set_expires_at_us(expiration.value_or(daybook::Timestamp()).micros());
-  return terms;
-}
-
-http::Response AnswerOf(const absl::StatusOr<daybook::runtime::CommandOutcome>& outcome, StatusCode accepted) {
-  if (outcome.ok() && !outcome->rejection) return http::Response(accepted);
-  const http::Problem problem =
-      outcome.ok() ? http::ProblemOf(*outcome->rejection) : app::ProblemOfStatus(outcome.status());
-  Error::Code code = http::ToInt(problem.status) >= 500 ? Error::INTERNAL_ERROR : Error::NOT_VALID;
-  if (outcome.ok()) Error::Code_Parse(outcome->rejection->reason, &code);
-  return ErrorResponse(problem.status, code, problem.detail);
-}
-
-void TakeRequest(Executor& transfers, const http::Request& request, http::Responder responder) {
-  std::vector<Violation> malformed;
-  v1::TransferRequest body;
-  v1::Prepare prepare;
-  if (app::ReadJson(request.body(), body, malformed)) {
-    *prepare.mutable_terms() = ReadTerms(body, SourceOf(request), malformed);
+// An error that depends on the state of a transfer goes to the sender as a callback. The response has all other errors,
+// and also this one if the sender has no address.
+void Refuse(Pending& pending, const http::Problem& problem, Error::Code code) {
+  const std::string body = ErrorBody(code, problem.detail);
+  const bool is_conflict = problem.status == StatusCode::kConflict;
+  if ((is_conflict || code == Error::TRANSFER_UNKNOWN) &&
+      pending.callbacks.SendError(pending.sender, pending.id, body)) {
+    return pending.responder.Send(http::Response(pending.accepted));
   }
-  if (!malformed.empty()) return responder.Send(Malformed(malformed));
-  prepare.set_request(std::string(request.body()));
-  transfers.Execute(body.transfer_id(), std::move(prepare), {},
-                    [responder = std::move(responder)](const auto& outcome) mutable {
-                      responder.Send(AnswerOf(outcome, StatusCode::kAccepted));
-                    });
+  // The API has neither 409 nor 422.
+  const StatusCode status = code == Error::TRANSFER_UNKNOWN ? StatusCode::kNotFound : StatusCode::kBadRequest;
+  pending.responder.Send(http::Response(status, http::kJson, body));
 }
 
-v1::Fulfil CommandOf(const v1::TransferAnswer& answer) {
-  v1::Fulfil fulfil;
-  fulfil.set_fulfilment(answer.fulfilment());
-  return fulfil;
+void Fail(Pending& pending, const absl::Status& status) {
+  const http::Problem problem = app::ProblemOfStatus(status);
+  const Error::Code code = http::ToInt(problem.status) >= 500 ? Error::INTERNAL_ERROR : Error::NOT_VALID;
+  pending.responder.Send(http::Response(problem.status, http::kJson, ErrorBody(code, problem.detail)));
 }
 
-v1::Abort CommandOf(const v1::ErrorAnswer&) {
-  v1::Abort abort;
-  abort.set_cause(v1::Abort::CAUSE_REJECTED);
-  return abort;
+// Whether a request that changes nothing makes the switch send the result of the transfer again.
+enum class OnRepeat { kNothing, kSendResult };
+
+daybook::runtime::OutcomeHandler Responding(Pending pending, OnRepeat on_repeat) {
+  return [pending = std::move(pending), on_repeat](const Outcome& outcome) mutable {
+    if (!outcome.ok()) return Fail(pending, outcome.status());
+    if (outcome->rejection) {
+      Error::Code code = Error::NOT_VALID;
+      Error::Code_Parse(outcome->rejection->reason, &code);
+      return Refuse(pending, http::ProblemOf(*outcome->rejection), code);
+    }
+    pending.responder.Send(http::Response(pending.accepted));
+    if (outcome->event_count > 0 || on_repeat == OnRepeat::kNothing) return;
+    // Another instance may have decided, so this one waits until it has the same state.
+    pending.engine.models().WhenReached({std::string(Transfers::kName)}, daybook::LogPlaces{outcome->place()},
+                                        kLedgerWait,
+                                        [&callbacks = pending.callbacks, to = pending.sender,
+                                         id = pending.id](const absl::Status&) { callbacks.RepeatResult(to, id); });
+  };
+}
+
+void TakeRequest(const http::Request& request, Pending pending) {
+  RequestReader reader(request);
+  v1::Prepare command = reader.ReadPrepare();
+  if (!Admit(reader, pending)) return;
+  auto& transfers = pending.engine.executor<Transfer>();
+  transfers.Execute(reader.id(), std::move(command), {}, Responding(std::move(pending), OnRepeat::kSendResult));
 }
 
 // What the payee says, and nobody else may say.
-template <class Answer>
-void TakeAnswer(Executor& transfers, const http::Request& request, http::Responder responder) {
-  std::vector<Violation> malformed;
-  Answer answer;
-  if (!app::ReadJson(request.body(), answer, malformed)) return responder.Send(Malformed(malformed));
-  auto command = CommandOf(answer);
-  command.set_answer(std::string(request.body()));
-  const auto is_payee = [source = std::string(SourceOf(request))](const v1::TransferState& state) {
-    if (state.phase() == v1::TransferState::UNKNOWN || state.terms().payee() == source) return absl::OkStatus();
-    return absl::PermissionDeniedError("The transfer has another payee than FSPIOP-Source.");
+void TakeAnswer(const RequestReader& reader, Transfer::Command command, OnRepeat on_repeat, Pending pending) {
+  if (!Admit(reader, pending)) return;
+  const auto guard = [source = reader.sender().name, to = reader.SignedDestination()](const TransferState& state) {
+    if (state.phase() == TransferState::UNKNOWN) return absl::OkStatus();
+    if (state.terms().payee() != source) {
+      return absl::PermissionDeniedError("The transfer has another payee than FSPIOP-Source.");
+    }
+    if (to.empty() || to == state.terms().payer()) return absl::OkStatus();
+    return absl::InvalidArgumentError("FSPIOP-Destination is not the payer.");
   };
-  transfers.ExecuteGuarded(request.PathParam("id"), std::move(command), {}, is_payee,
-                           [responder = std::move(responder)](const auto& outcome) mutable {
-                             responder.Send(AnswerOf(outcome, StatusCode::kOk));
+  auto& transfers = pending.engine.executor<Transfer>();
+  transfers.ExecuteGuarded(reader.id(), std::move(command), {}, guard, Responding(std::move(pending), on_repeat));
+}
+
+void TakeFulfilment(const http::Request& request, Pending pending) {
+  RequestReader reader(request);
+  v1::Fulfil command = reader.ReadFulfil();
+  const OnRepeat on_repeat = command.reported() == TransferState::RESERVED ? OnRepeat::kSendResult : OnRepeat::kNothing;
+  TakeAnswer(reader, std::move(command), on_repeat, std::move(pending));
+}
+
+void TakeRejection(const http::Request& request, Pending pending) {
+  RequestReader reader(request);
+  v1::Abort command = reader.ReadAbort();
+  TakeAnswer(reader, std::move(command), OnRepeat::kNothing, std::move(pending));
+}
+
+void TakeQuery(const http::Request& request, Pending pending) {
+  const RequestReader reader(request);
+  if (!Admit(reader, pending)) return;
+  const auto is_party = [source = reader.sender().name](const TransferState& state) {
+    return source == state.terms().payer() || source == state.terms().payee();  // others learn nothing of it
+  };
+  auto& transfers = pending.engine.executor<Transfer>();
+  const auto found = transfers.Load(reader.id());
+  if (!found.ok()) return Fail(pending, found.status());
+  if (is_party(found->state)) {
+    pending.responder.Send(http::Response(pending.accepted));
+    return pending.callbacks.SendState(reader.sender(), reader.id(), found->state);
+  }
+  // A payer may take "not found" as final, and this instance's copy of the log may be behind. So the instance that
+  // decides must confirm it. It does that for the refusal of a guard, and the command is never executed.
+  const auto guard = [is_party](const TransferState& state) {
+    return is_party(state) ? absl::UnavailableError("The transfer has only just arrived. Send the request again.")
+                           : absl::NotFoundError("There is no transfer with this id.");
+  };
+  transfers.ExecuteGuarded(reader.id(), v1::ConfirmReservation(), {}, guard,
+                           [pending = std::move(pending)](const Outcome& outcome) mutable {
+                             if (!absl::IsNotFound(outcome.status())) return Fail(pending, outcome.status());
+                             Refuse(pending, app::ProblemOfStatus(outcome.status()), Error::TRANSFER_UNKNOWN);
                            });
 }
 
@@ -139,31 +160,19 @@ absl::Status FspiopApi::Start(app::Engine& engine, app::Host& host) {
 
 absl::Status FspiopApi::Serve(const app::ApiContext& context, http::Router& router,
                               std::vector<daybook::rpc::ServiceEntry>&) {
-  Executor& transfers = context.engine->executor<Transfer>();
   const auto route = [&](http::Method method, std::string_view path, auto serve) {
-    router.Add(
-        method, path,
-        app::Admitting(context.admission, "transfers",
-                       [&transfers, serve](const app::Caller&, http::Request request, http::Responder responder) {
-                         serve(transfers, request, std::move(responder));
-                       }));
+    const StatusCode accepted = method == http::Method::kPut ? StatusCode::kOk : StatusCode::kAccepted;
+    router.Add(method, path,
+               app::Admitting(context.admission, "transfers",
+                              [engine = context.engine, callbacks = callbacks_, serve, accepted](
+                                  const app::Caller&, http::Request request, http::Responder responder) {
+                                serve(request, Pending{*engine, *callbacks, std::move(responder), accepted});
+                              }));
   };
   route(http::Method::kPost, "/transfers", TakeRequest);
-  route(http::Method::kPut, "/transfers/{id}", TakeAnswer<v1::TransferAnswer>);
-  route(http::Method::kPut, "/transfers/{id}/error", TakeAnswer<v1::ErrorAnswer>);
-  route(http::Method::kGet, "/transfers/{id}",
-        [callbacks = callbacks_](Executor& all, const http::Request& request, http::Responder responder) {
-          auto found = all.Load(request.PathParam("id"));
-          if (!found.ok()) return responder.Send(found.status());
-          const v1::Terms& terms = found->state.terms();
-          const std::string_view source = SourceOf(request);
-          if (source.empty() || (source != terms.payer() && source != terms.payee())) {  // others learn nothing of it
-            return responder.Send(ErrorResponse(StatusCode::kNotFound, Error::TRANSFER_UNKNOWN, "No such transfer."));
-          }
-          responder.Send(http::Response(StatusCode::kAccepted));  // participants that hear nothing ask again
-          callbacks->TellResult(source, request.PathParam("id"), std::move(found->state),
-                                [](const absl::StatusOr<v1::Told>&) {});
-        });
+  route(http::Method::kPut, "/transfers/{id}", TakeFulfilment);
+  route(http::Method::kPut, "/transfers/{id}/error", TakeRejection);
+  route(http::Method::kGet, "/transfers/{id}", TakeQuery);
   router.Add(http::Method::kGet, "/", [](const http::Request&, http::Responder responder) {
     responder.Send(http::Response(StatusCode::kOk, "text/html; charset=utf-8", std::string(Page())));
   });

@@ -5,10 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "daybook/app/json_text.h"
-#include "daybook/base/clock.h"
 #include "daybook/base/status.h"
-#include "daybook/base/strings.h"
 #include "daybook/core/stream_id.h"
 #include "transfers/account.h"
 #include "transfers/clearing.h"
@@ -18,16 +15,17 @@
 namespace transfers {
 
 namespace http = daybook::http;
-using daybook::ToAbsl;
-using v1::Error;
 using v1::TransferState;
 
 static constexpr daybook::process::CallOptions kLimits = {.in_flight_max = 1024, .time_limit = absl::Seconds(10)};
 
-std::string ErrorBody(Error::Code code, std::string_view description) {
-  return absl::StrCat(R"({"errorInformation":{"errorCode":")", absl::Dec(static_cast<int>(code), absl::kZeroPad4),
-                      R"(","errorDescription":)", daybook::app::QuotedJson(description), "}}");
+static std::string AccountOf(const std::string& participant, const TransferState& transfer) {
+  return participant + "." + transfer.terms().currency();
 }
+
+static bool HasEnded(const TransferState& transfer) { return transfer.phase() >= TransferState::COMMITTED; }
+static bool AnyRow(const TransferState&) { return true; }
+static void IgnoreResult(const absl::StatusOr<v1::Told>&) {}
 
 // From the read model, which is quicker, or from the log if it does not show enough: it may be behind.
 template <class Model, class Aggregate, class State = typename Aggregate::State>
@@ -51,28 +49,52 @@ Callbacks::Callbacks(daybook::app::Engine& engine)
 }
 
 void Callbacks::Carry(std::string_view whom, const std::string& id, bool is_request, Done done) {
-  auto transfer = Find<Transfers, Transfer>(
-      engine_, id, [&](const TransferState& shown) { return is_request || shown.phase() >= TransferState::COMMITTED; });
+  const auto transfer =
+      Find<Transfers, Transfer>(engine_, id, [&](const TransferState& shown) { return is_request || HasEnded(shown); });
   if (!transfer.ok()) return done(transfer.status());
-  const v1::Terms& terms = transfer->terms();
-  const std::string participant = whom == Clearing::kPayer ? terms.payer() : terms.payee();
-  if (!is_request) return TellResult(participant, id, *std::move(transfer), std::move(done));
-  Send(participant + "." + terms.currency(),
-       {.method = http::Method::kPost, .target = "/transfers", .body = transfer->request()}, std::move(done));
+  if (is_request && HasEnded(*transfer)) return done(v1::Told());  // the process is about to cancel this call
+  const bool is_payer = whom == Clearing::kPayer;
+  const Participant to = is_payer ? Participant{transfer->terms().payer(), transfer->fspiop_version()}
+                                  : Participant{transfer->terms().payee(), ""};
+  const absl::StatusOr<std::string> endpoint = EndpointOf(AccountOf(to.name, *transfer));
+  if (is_request) return Send(endpoint, RequestMessage(*transfer), std::move(done));
+  const bool is_patch = !is_payer && transfer->is_notification_requested();
+  Send(endpoint, is_patch ? NotificationMessage(id, *transfer) : ResultMessage(to, id, *transfer), std::move(done));
 }
 
-void Callbacks::TellResult(std::string_view participant, std::string_view id, TransferState transfer, Done done) {
-  const bool is_aborted = transfer.phase() == TransferState::ABORTED;
-  http::ClientRequest request;
-  request.method = http::Method::kPut;
-  request.target = absl::StrCat("/transfers/", ToAbsl(id), is_aborted ? "/error" : "");
-  request.body = transfer.answer();
-  if (request.body.empty()) {
-    request.body = is_aborted
-                       ? ErrorBody(transfer.code(), Error::Code_Name(transfer.code()))
-                       : absl::StrCat(R"({"transferState":")", TransferState::Phase_Name(transfer.phase()), R"("})");
+void Callbacks::SendState(const Participant& to, const std::string& id, const TransferState& transfer) {
+  Send(EndpointOf(AccountOf(to.name, transfer)), ResultMessage(to, id, transfer), IgnoreResult);
+}
+
+void Callbacks::RepeatResult(const Participant& to, const std::string& id) {
+  const auto transfer = Find<Transfers, Transfer>(engine_, id, AnyRow);
+  if (!transfer.ok() || !HasEnded(*transfer)) return;
+  if (to.name == transfer->terms().payer()) return SendState(to, id, *transfer);
+  Send(EndpointOf(AccountOf(to.name, *transfer)), NotificationMessage(id, *transfer), IgnoreResult);
+}
+
+bool Callbacks::SendError(const Participant& to, const std::string& id, std::string body) {
+  const absl::StatusOr<std::string> endpoint = AnyEndpointOf(to.name, id);
+  if (!endpoint.ok() || endpoint->empty()) return false;
+  Send(endpoint, ErrorMessage(to, id, std::move(body)), IgnoreResult);
+  return true;
+}
+
+absl::StatusOr<std::string> Callbacks::AnyEndpointOf(const std::string& participant, const std::string& id) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto transfer, (Find<Transfers, Transfer>(engine_, id, AnyRow)));
+  std::string endpoint;
+  if (participant == transfer.terms().payer() || participant == transfer.terms().payee()) {
+    DAYBOOK_ASSIGN_OR_RETURN(endpoint, EndpointOf(AccountOf(participant, transfer)));
   }
-  Send(absl::StrCat(ToAbsl(participant), ".", transfer.terms().currency()), std::move(request), std::move(done));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto accounts, engine_.models().Model(Accounts::kName));
+  const auto cursor = accounts.ScanPrefix(participant + ".");
+  while (endpoint.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool has_row, cursor->Next());
+    if (!has_row) break;
+    if (cursor->key().rfind('.') != participant.size()) continue;  // "alpha.b.USD" does not belong to alpha
+    DAYBOOK_ASSIGN_OR_RETURN(endpoint, EndpointOf(std::string(cursor->key())));
+  }
+  return endpoint;
 }
 
 absl::StatusOr<std::string> Callbacks::EndpointOf(const std::string& account) {
@@ -82,17 +104,11 @@ absl::StatusOr<std::string> Callbacks::EndpointOf(const std::string& account) {
   return is_open(found) ? found.opened().endpoint() : std::string();
 }
 
-void Callbacks::Send(const std::string& account, http::ClientRequest request, Done done) {
-  const absl::StatusOr<std::string> endpoint = EndpointOf(account);
+void Callbacks::Send(const absl::StatusOr<std::string>& endpoint, http::ClientRequest request, Done done) {
   if (!endpoint.ok()) return done(endpoint.status());
   v1::Told told;
   told.set_is_unknown(endpoint->empty());
   if (told.is_unknown()) return done(told);
-  const absl::Time now = daybook::ToAbslTime(daybook::Clock::System().Now());
-  request.headers = {{"Content-Type", "application/vnd.interoperability.transfers+json;version=1.1"},
-                     {"Date", absl::FormatTime("%a, %d %b %Y %H:%M:%S GMT", now, absl::UTCTimeZone())},
-                     {"FSPIOP-Source", "switch"},
-                     {"FSPIOP-Destination", account.substr(0, account.rfind('.'))}};
   clients_.Send(*endpoint, std::move(request), [done = std::move(done)](const auto& answer) mutable {
     if (!answer.ok()) return done(answer.status());
     const int status = http::ToInt(answer->status);

@@ -8,12 +8,10 @@
 #include "daybook/app/engine.h"
 #include "daybook/http/clients.h"
 #include "daybook/process/call.h"
+#include "transfers/fspiop.h"
 #include "transfers/v1/transfers.pb.h"
 
 namespace transfers {
-
-// The body of an error in the FSPIOP API.
-std::string ErrorBody(v1::Error::Code code, std::string_view description);
 
 // Calls the participants' own APIs.
 //
@@ -25,16 +23,25 @@ class Callbacks {
   // Ends all calls. The processes make them again after the next start.
   void Stop() { clients_.Stop(); }
 
-  // Called once: whether the participant has an account and took it, or why not.
-  using Done = daybook::process::AnswerOf<v1::Told>;
-  // Tells a participant what has become of a transfer: PUT /transfers/{id}, or its /error.
-  void TellResult(std::string_view participant, std::string_view id, v1::TransferState transfer, Done done);
+  // These three make one attempt, because a participant that gets no callback repeats its request.
+
+  // Sends the state of a transfer to its payer or payee.
+  void SendState(const Participant& to, const std::string& id, const v1::TransferState& transfer);
+  // Repeats the last callback to the payer, or the commit notification to the payee, if the ledger shows the end.
+  void RepeatResult(const Participant& to, const std::string& id);
+  // Sends an error callback. False: no open account gives the participant's address.
+  bool SendError(const Participant& to, const std::string& id, std::string body);
 
  private:
+  // Called once: whether the participant has an account and took the message, or why not.
+  using Done = daybook::process::AnswerOf<v1::Told>;
+
   void Carry(std::string_view whom, const std::string& id, bool is_request, Done done);
   // "" = the account is not open, or it is suspended.
   absl::StatusOr<std::string> EndpointOf(const std::string& account);
-  void Send(const std::string& account, daybook::http::ClientRequest request, Done done);
+  // Prefers the account in the currency of the transfer `id`. "" = the participant has no open account.
+  absl::StatusOr<std::string> AnyEndpointOf(const std::string& participant, const std::string& id);
+  void Send(const absl::StatusOr<std::string>& endpoint, daybook::http::ClientRequest request, Done done);
 
   daybook::app::Engine& engine_;
   daybook::http::Clients clients_;

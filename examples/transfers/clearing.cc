@@ -98,16 +98,18 @@ void Clearing::React(State&, const daybook::CommandRefused& refused, Reaction& o
   Abort(v1::Abort::CAUSE_REFUSED, code, out);
 }
 
-void Clearing::React(State& state, const Recorded<v1::Committed>&, Reaction& out) {
+void Clearing::React(State& state, const Recorded<v1::Committed>& recorded, Reaction& out) {
   Book<v1::Credit>(state.payee_account(), state, out);
   Finish(state, out);
+  if (recorded.event.is_notification_requested()) Tell(kPayee, state, out);
 }
 
 // Whoever aborts a transfer does so after the payer's account has answered.
 void Clearing::React(State& state, const Recorded<v1::Aborted>& recorded, Reaction& out) {
   if (state.is_reserved()) Book<v1::Release>(state.payer_account(), state, out);
   Finish(state, out);
-  if (state.is_payee_asked() && recorded.event.cause() != v1::Abort::CAUSE_REJECTED) Tell(kPayee, state, out);
+  const bool is_news = state.is_payee_asked() && recorded.event.cause() != v1::Abort::CAUSE_REJECTED;
+  if (is_news || recorded.event.is_notification_requested()) Tell(kPayee, state, out);
 }
 
 void Clearing::React(State& state, const daybook::DeadlineReached& deadline, Reaction& out) {

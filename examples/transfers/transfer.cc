@@ -1,7 +1,10 @@
 #include "transfers/transfer.h"
 
+#include <cstdint>
 #include <string>
+#include <vector>
 
+#include "daybook/app/message_json.h"
 #include "transfers/money.h"
 
 namespace transfers {
@@ -27,18 +30,39 @@ Reject NotAwaited(const v1::TransferState& state) {
                  "The transfer does not wait for the payee: it is " + v1::TransferState::Phase_Name(state.phase()));
 }
 
-v1::Aborted AbortedFor(v1::Abort::Cause cause, Error::Code code) {
+v1::Aborted AbortedFor(v1::Abort::Cause cause, Error::Code code, const Context& context) {
   v1::Aborted aborted;
   aborted.set_cause(cause);
   aborted.set_code(code);
+  aborted.set_aborted_at_us(context.now.micros());
   return aborted;
+}
+
+// The parameters of a request that are not among its terms, in a form that does not depend on the JSON's layout.
+std::string AttachmentsOf(const std::string& request) {
+  v1::TransferRequest body;
+  std::vector<daybook::Violation> malformed;
+  daybook::app::ReadJson(request, body, malformed);
+  return body.ilp_packet() + " " + body.extension_list().SerializeAsString();
+}
+
+template <class End>
+void Complete(v1::TransferState& state, const End& event, std::int64_t at_us) {
+  state.set_answer(event.answer());
+  state.set_answer_headers(event.headers());
+  state.set_is_notification_requested(event.is_notification_requested());
+  state.set_completed_at_us(at_us);
+  state.clear_request_headers();
 }
 
 }  // namespace
 
 Transfer::Decision Transfer::Decide(const State& state, const v1::Prepare& command, const Context& context) {
   if (state.phase() != State::UNKNOWN) {
-    if (state.terms().SerializeAsString() == command.terms().SerializeAsString()) return Unchanged{};
+    if (state.terms().SerializeAsString() == command.terms().SerializeAsString() &&
+        (state.request() == command.request() || AttachmentsOf(state.request()) == AttachmentsOf(command.request()))) {
+      return Unchanged{};
+    }
     return Refused(Code::kAlreadyExists, Error::MODIFIED_REQUEST, "This id belongs to a transfer with other terms.");
   }
   if (command.terms().expires_at_us() <= context.now.micros()) {
@@ -47,6 +71,8 @@ Transfer::Decision Transfer::Decide(const State& state, const v1::Prepare& comma
   v1::Prepared prepared;
   *prepared.mutable_terms() = command.terms();
   prepared.set_request(command.request());
+  prepared.set_headers(command.headers());
+  prepared.set_fspiop_version(command.fspiop_version());
   return Emit(prepared);
 }
 
@@ -57,30 +83,44 @@ Transfer::Decision Transfer::Decide(const State& state, const v1::ConfirmReserva
 }
 
 Transfer::Decision Transfer::Decide(const State& state, const v1::Fulfil& command, const Context& context) {
+  if (command.reported() == State::ABORTED) {
+    return Refused(Code::kInvalidArgument, Error::NOT_VALID,
+                   "transferState must not be ABORTED. To reject a transfer, send PUT /transfers/{id}/error.");
+  }
   if (state.phase() == State::UNKNOWN) return Unknown();
+  if (command.reported() == State::RECEIVED) return Unchanged{};
   if (state.phase() == State::COMMITTED && state.fulfilment() == command.fulfilment()) return Unchanged{};
+  // A payee that reports RESERVED is owed the result, not an error, even if its fulfilment is late.
+  const bool wants_result = command.reported() == State::RESERVED;
+  if (wants_result && state.phase() == State::ABORTED) return Unchanged{};
   const bool is_late = state.phase() == State::RESERVED && state.terms().expires_at_us() <= context.now.micros();
-  if (is_late || state.code() == Error::TRANSFER_EXPIRED) {
+  if ((is_late && !wants_result) || state.code() == Error::TRANSFER_EXPIRED) {
     return Refused(Code::kFailedPrecondition, Error::TRANSFER_EXPIRED, "The transfer has expired.");
   }
   if (state.phase() != State::RESERVED) return NotAwaited(state);
-  if (!Fulfils(command.fulfilment(), state.terms().condition())) {
-    return Emit(AbortedFor(v1::Abort::CAUSE_REFUSED, Error::NOT_VALID));
+  if (is_late || !Fulfils(command.fulfilment(), state.terms().condition())) {
+    v1::Aborted aborted = is_late ? AbortedFor(v1::Abort::CAUSE_EXPIRY, Error::TRANSFER_EXPIRED, context)
+                                  : AbortedFor(v1::Abort::CAUSE_REFUSED, Error::NOT_VALID, context);
+    aborted.set_is_notification_requested(wants_result);
+    return Emit(aborted);
   }
   v1::Committed committed;
   committed.set_fulfilment(command.fulfilment());
   committed.set_answer(command.answer());
+  committed.set_headers(command.headers());
+  committed.set_is_notification_requested(wants_result);
   committed.set_committed_at_us(context.now.micros());
   return Emit(committed);
 }
 
-Transfer::Decision Transfer::Decide(const State& state, const v1::Abort& command, const Context&) {
+Transfer::Decision Transfer::Decide(const State& state, const v1::Abort& command, const Context& context) {
   const bool is_rejection = command.cause() == v1::Abort::CAUSE_REJECTED;
   if (state.phase() == State::UNKNOWN) return Unknown();
   if (state.phase() == State::ABORTED || (state.phase() == State::COMMITTED && !is_rejection)) return Unchanged{};
   if (is_rejection && state.phase() != State::RESERVED) return NotAwaited(state);
-  v1::Aborted aborted = AbortedFor(command.cause(), command.code());
+  v1::Aborted aborted = AbortedFor(command.cause(), command.code(), context);
   aborted.set_answer(command.answer());
+  aborted.set_headers(command.headers());
   return Emit(aborted);
 }
 
@@ -88,6 +128,8 @@ void Transfer::Evolve(State& state, const v1::Prepared& event) {
   state.set_phase(State::RECEIVED);
   *state.mutable_terms() = event.terms();
   state.set_request(event.request());
+  state.set_request_headers(event.headers());
+  state.set_fspiop_version(event.fspiop_version());
 }
 
 void Transfer::Evolve(State& state, const v1::FundsReserved&) { state.set_phase(State::RESERVED); }
@@ -95,13 +137,13 @@ void Transfer::Evolve(State& state, const v1::FundsReserved&) { state.set_phase(
 void Transfer::Evolve(State& state, const v1::Committed& event) {
   state.set_phase(State::COMMITTED);
   state.set_fulfilment(event.fulfilment());
-  state.set_answer(event.answer());
+  Complete(state, event, event.committed_at_us());
 }
 
 void Transfer::Evolve(State& state, const v1::Aborted& event) {
   state.set_phase(State::ABORTED);
   state.set_code(event.code());
-  state.set_answer(event.answer());
+  Complete(state, event, event.aborted_at_us());
 }
 
 }  // namespace transfers

@@ -15,7 +15,8 @@ namespace transfers {
 //       |                     |
 //       +--refused, expired---+--rejected, expired, wrong fulfilment->  ABORTED
 //
-// A valid fulfilment is final: nothing aborts the transfer after it.
+// A valid fulfilment is final: nothing aborts the transfer after it. The payee sends it with the state COMMITTED, or
+// with RESERVED if it wants to be notified of the result. The state RECEIVED changes nothing, and ABORTED is refused.
 struct Transfer {
   static constexpr std::string_view kCategory = "transfer";
   using State = v1::TransferState;

@@ -14,7 +14,7 @@ struct Accounts : daybook::projection::States<Account> {
 };
 
 struct Transfers : daybook::projection::States<Transfer> {
-  static constexpr std::string_view kName = "ledger.v1";
+  static constexpr std::string_view kName = "ledger.v2";
 };
 
 }  // namespace transfers

@@ -50,6 +50,10 @@ http::ClientRequest RequestFrom(std::size_t bank, Method method, std::string tar
           .timeout = std::nullopt};
 }
 
+bool Says(const http::Request& request, const char* state) {
+  return request.body().find(absl::StrCat(R"("transferState":")", state, R"(")")) != std::string_view::npos;
+}
+
 }  // namespace
 
 // A request about a transfer, until it is answered.
@@ -92,6 +96,10 @@ void Banks::Serve() {
            [this](const http::Request& request, http::Responder responder) {
              HearEnd(request, std::move(responder), true);
            })
+      .Add(Method::kPatch, "/transfers/{id}",
+           [this](const http::Request& request, http::Responder responder) {
+             HearNotification(request, std::move(responder));
+           })
       .Add(Method::kPut, "/transfers/{id}/error", [this](const http::Request& request, http::Responder responder) {
         HearEnd(request, std::move(responder), false);
       });
@@ -133,17 +141,32 @@ void Banks::HearEnd(const http::Request& request, http::Responder responder, boo
     const Plan plan = PlanOf(options_.mix, number);
     const bool is_payer = whom == BankName(plan.payer);
     Expect(is_payer || !is_committed, number, "the payee is told what it has said", whom);
+    if (request.body().find(R"("3106")") != std::string_view::npos) {  // about the other amount, not about the transfer
+      return Expect(plan.is_repeated && is_payer, number, "an unmodified request is said to be modified", whom);
+    }
+    Expect(!is_committed || Says(request, "COMMITTED"), number, "the payer is told another state", whom);
+    bool is_news = false;
     Note(number, [&](Seen& seen) {
       if (!is_payer) {
-        seen.payee_heard_abort = true;
+        is_news = !std::exchange(seen.payee_heard_abort, true);
         return;
       }
       (is_committed ? seen.payer_heard_commit : seen.payer_heard_abort) = true;
       if (seen.ended == absl::ZeroDuration()) seen.ended = daybook::MonotonicNow() - seen.due;
     });
-    if (is_payer || !options_.mix.is_rough || plan.answer != Plan::Payee::kIsSilent) return;
+    if (!is_news || !options_.mix.is_rough || plan.answer != Plan::Payee::kIsSilent) return;
     Fulfil(number, kFulfilment, [this, number](int status, const std::string& answer) {
-      Expect(status == 409 && answer.find("\"3303\"") != std::string::npos, number, "a late fulfilment got", answer);
+      Expect(status == 200, number, "a late fulfilment got", answer);
+    });
+  });
+}
+
+void Banks::HearNotification(const http::Request& request, http::Responder responder) {
+  Take(request.PathParam("id"), std::move(responder), [&](std::size_t number) {
+    Expect(PlanOf(options_.mix, number).is_reserving, number, "the payee gets a PATCH that it did not ask for", "");
+    Note(number, [&](Seen& seen) {
+      seen.payee_heard_commit |= Says(request, "COMMITTED");
+      seen.payee_heard_abort |= Says(request, "ABORTED");
     });
   });
 }
@@ -162,7 +185,7 @@ void Banks::AnswerAsPayee(std::size_t number) {
         break;
       case Plan::Payee::kGuessesTheSecret:
         Fulfil(number, kCondition, [this, number](int status, const std::string& answer) {
-          Expect(status == 200 || status == 409, number, "a wrong fulfilment got", answer);
+          Expect(status == 200, number, "a wrong fulfilment got", answer);
         });
         break;
       case Plan::Payee::kRejects:
@@ -181,9 +204,11 @@ void Banks::AnswerAsPayee(std::size_t number) {
 }
 
 void Banks::Fulfil(std::size_t number, std::string_view secret, const Answered& done) {
+  const Plan plan = PlanOf(options_.mix, number);
   Ask(number,
-      RequestFrom(PlanOf(options_.mix, number).payee, Method::kPut, absl::StrCat("/transfers/", IdOf(number)),
-                  absl::StrCat(R"({"fulfilment":")", ToAbsl(secret), R"(","transferState":"COMMITTED"})")),
+      RequestFrom(plan.payee, Method::kPut, absl::StrCat("/transfers/", IdOf(number)),
+                  absl::StrCat(R"({"fulfilment":")", ToAbsl(secret), R"(","transferState":")",
+                               plan.is_reserving ? "RESERVED" : "COMMITTED", R"("})")),
       done);
 }
 
@@ -211,7 +236,7 @@ void Banks::SendRepeats(std::size_t number, const std::string& expiration) {
       });
   Ask(number, RequestFrom(plan.payer, Method::kPost, "/transfers", RequestOf(number, plan.amount - 1, expiration)),
       [this, number](int status, const std::string& answer) {
-        Expect(status == 409 || status == 400, number, "another amount with the same id got", answer);
+        Expect(status == 202 || status == 400, number, "another amount with the same id got", answer);
       });
 }
 
@@ -256,7 +281,7 @@ bool Banks::IsOpen(std::size_t number, const Seen& seen) const {
   if (!seen.is_accepted) return false;
   const Plan plan = PlanOf(options_.mix, number);
   if (plan.payer == options_.mix.banks) return false;  // nobody can be told
-  if (!seen.payer_heard_abort) return !seen.payer_heard_commit;
+  if (!seen.payer_heard_abort) return !seen.payer_heard_commit || (plan.is_reserving && !seen.payee_heard_commit);
   return seen.payee_was_asked && !seen.payee_heard_abort && plan.answer != Plan::Payee::kRejects;
 }
 

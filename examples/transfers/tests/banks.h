@@ -39,6 +39,7 @@ struct Seen {
   bool payee_was_asked = false;
   bool payer_heard_commit = false;
   bool payer_heard_abort = false;
+  bool payee_heard_commit = false;
   bool payee_heard_abort = false;
 };
 
@@ -75,6 +76,7 @@ class Banks {
   // Answers a participant's call, and then does `work`, unless that bank is said to be away.
   void Take(std::string_view id, daybook::http::Responder responder, const std::function<void(std::size_t)>& work);
   void HearEnd(const daybook::http::Request& request, daybook::http::Responder responder, bool is_committed);
+  void HearNotification(const daybook::http::Request& request, daybook::http::Responder responder);
   void AnswerAsPayee(std::size_t number);
   void Fulfil(std::size_t number, std::string_view secret, const Answered& done);
   void SendRepeats(std::size_t number, const std::string& expiration);

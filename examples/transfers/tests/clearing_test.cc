@@ -60,6 +60,19 @@ TEST(ClearingSpec, MoneyMovesFromThePayerToThePayee) {
       .ThenEnds();
 }
 
+TEST(ClearingSpec, APayeeThatAsksForANotificationIsCalledUntilItHasIt) {
+  Asked()
+      .When("transfer/t", tests::Notifying(Committed(7)))
+      .ThenSends("account/beta.USD", tests::EntryOf<v1::Credit>(kAmount))
+      .ThenCalls("payer", Notice(false), "payee", Notice(false))
+      .WhenAnswered("payer", v1::Told())
+      .WhenCallFails("payee", kNoAnswer)
+      .WhenDeadline("payee")
+      .ThenCalls("payee", Notice(false))
+      .WhenAnswered("payee", v1::Told())
+      .ThenEnds();
+}
+
 TEST(ClearingSpec, ARefusedReservationAbortsTheTransfer) {
   const daybook::Reject refusal = {daybook::Code::kFailedPrecondition, "PAYER_LIMIT", "", {}};
   ClearingSpec()

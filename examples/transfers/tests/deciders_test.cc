@@ -15,9 +15,12 @@ using tests::Aborted;
 using tests::Committed;
 using tests::Fulfil;
 using tests::kExpiryMs;
+using tests::Notifying;
 using tests::Prepare;
 using tests::Prepared;
+using tests::Report;
 using v1::Error;
+using v1::TransferState;
 
 using TransferSpec = daybook::testing::Spec<Transfer>;
 using AccountSpec = daybook::testing::Spec<Account>;
@@ -97,6 +100,48 @@ TEST(TransferSpec, ThePayeeCanReject) {
       .When(Abort(v1::Abort::CAUSE_REJECTED))
       .Then(Aborted(v1::Abort::CAUSE_REJECTED))
       .ThenRetryIsUnchanged();
+}
+
+TEST(TransferSpec, TheStateAbortedIsRefusedEvenWithAValidFulfilment) {
+  const v1::Fulfil aborted = Report(TransferState::ABORTED);
+  TransferSpec().Given(Prepared(), v1::FundsReserved()).When(aborted).ThenRejected(Code::kInvalidArgument, "NOT_VALID");
+  TransferSpec()
+      .Given(Prepared(), v1::FundsReserved(), Committed(7))
+      .When(aborted)
+      .ThenRejected(Code::kInvalidArgument, "NOT_VALID");
+}
+
+TEST(TransferSpec, TheStateReceivedChangesNothing) {
+  TransferSpec().Given(Prepared(), v1::FundsReserved()).When(Report(TransferState::RECEIVED)).ThenNothing();
+  TransferSpec().When(Report(TransferState::RECEIVED)).ThenRejected(Code::kNotFound, "TRANSFER_UNKNOWN");
+}
+
+TEST(TransferSpec, TheStateReservedAsksForANotificationOfEitherResult) {
+  const auto reserved_at = [](std::int64_t ms) { return TransferSpec().Given(Prepared(), v1::FundsReserved()).At(ms); };
+  reserved_at(7).When(Report(TransferState::COMMITTED)).Then(Committed(7));
+  reserved_at(7).When(Report(TransferState::RESERVED)).Then(Notifying(Committed(7))).ThenRetryIsUnchanged();
+  reserved_at(0)
+      .When(Report(TransferState::RESERVED, tests::kCondition))
+      .Then(Notifying(Aborted(v1::Abort::CAUSE_REFUSED, Error::NOT_VALID)))
+      .ThenRetryIsUnchanged();
+  v1::Aborted expired = Notifying(Aborted(v1::Abort::CAUSE_EXPIRY, Error::TRANSFER_EXPIRED));
+  expired.set_aborted_at_us(kExpiryMs * 1000);
+  reserved_at(kExpiryMs).When(Report(TransferState::RESERVED)).Then(expired).ThenRetryIsUnchanged();
+}
+
+TEST(TransferSpec, ARepeatMayDifferInLayoutButNotInItsPacketOrExtensions) {
+  v1::Prepared first = Prepared();
+  first.set_request(R"({"ilpPacket":"AYI"})");
+  const auto repeat = [&first](const char* request) {
+    v1::Prepare command = Prepare();
+    command.set_request(request);
+    command.set_headers("Date: later\n");
+    return TransferSpec().Given(first).When(command);
+  };
+  repeat(R"({ "ilpPacket": "AYI" })").ThenNothing();
+  repeat(R"({"ilpPacket":"AYJ"})").ThenRejected(Code::kAlreadyExists, "MODIFIED_REQUEST");
+  repeat(R"({"ilpPacket":"AYI","extensionList":{"extension":[{"key":"a","value":"b"}]}})")
+      .ThenRejected(Code::kAlreadyExists, "MODIFIED_REQUEST");
 }
 
 v1::Opened Opened(std::int64_t cap) {

@@ -41,6 +41,18 @@ inline v1::Fulfil Fulfil(const std::string& fulfilment = kFulfilment) {
   command.set_fulfilment(fulfilment);
   return command;
 }
+// With the transferState that the payee reports.
+inline v1::Fulfil Report(v1::TransferState::Phase reported, const std::string& fulfilment = kFulfilment) {
+  v1::Fulfil command = Fulfil(fulfilment);
+  command.set_reported(reported);
+  return command;
+}
+// Committed or Aborted, for a payee that has reported RESERVED.
+template <class End>
+End Notifying(End event) {
+  event.set_is_notification_requested(true);
+  return event;
+}
 inline v1::Committed Committed(std::int64_t at_ms) {
   v1::Committed event;
   event.set_fulfilment(kFulfilment);

@@ -30,6 +30,7 @@ Plan PlanOf(const Mix& mix, std::size_t number) {
   plan.payee = (plan.payer + 1 + below(mix.banks - 1)) % mix.banks;
   plan.amount = mix.is_rough ? 1 + static_cast<std::int64_t>(below(kRoughAmountMax)) : kUsualAmount;
   plan.is_repeated = mix.is_rough && happens(0.1);
+  plan.is_reserving = mix.is_rough && happens(0.3);
   if (!happens(mix.unhappy)) return plan;
   switch (below(mix.is_rough ? 6 : 3)) {
     case 0:

@@ -26,7 +26,8 @@ struct Plan {
   std::size_t payee = 0;
   std::int64_t amount = 0;  // in ten-thousandths
   Payee answer = Payee::kFulfils;
-  bool is_repeated = false;  // each request about it comes twice, and once with another amount
+  bool is_reserving = false;  // the payee fulfils with the state RESERVED, and waits for a PATCH
+  bool is_repeated = false;   // each request about it comes twice, and once with another amount
 };
 
 // The same for the same mix and number.

@@ -3,12 +3,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
@@ -28,8 +30,10 @@ namespace {
 namespace http = daybook::http;
 using daybook::http::testing::Client;
 using daybook::testing::Eventually;
+using ::testing::AllOf;
 using ::testing::Contains;
 using ::testing::HasSubstr;
+using ::testing::Not;
 
 // The API of a participant, which notes what it is told.
 class Bank {
@@ -40,10 +44,14 @@ class Bank {
       absl::MutexLock lock(&mu_);
       heard_.push_back(absl::StrCat(std::string(http::MethodName(request.method())), " ", std::string(request.target()),
                                     " ", std::string(request.body())));
+      for (const auto& [name, value] : request.headers()) {
+        absl::StrAppend(&heard_.back(), "\n", std::string(name), ": ", std::string(value));
+      }
       responder.Send(http::Response(http::StatusCode::kAccepted));
     };
     router.Add(http::Method::kPost, "/transfers", note)
         .Add(http::Method::kPut, "/transfers/{id}", note)
+        .Add(http::Method::kPatch, "/transfers/{id}", note)
         .Add(http::Method::kPut, "/transfers/{id}/error", note);
     auto started = http::Server::Start(std::move(router), {.address = "127.0.0.1:0"});
     server_ = *std::move(started);
@@ -53,6 +61,20 @@ class Bank {
   bool Heard(const std::string& what) const {
     absl::MutexLock lock(&mu_);
     return testing::Matches(Contains(HasSubstr(what)))(heard_);
+  }
+  // Waits for a message that contains `what`, and returns it with its headers. It is then forgotten.
+  std::string Take(const std::string& what) {
+    std::string found;
+    const bool is_heard = Eventually([&] {
+      absl::MutexLock lock(&mu_);
+      const auto at = std::find_if(heard_.begin(), heard_.end(), testing::Matches(HasSubstr(what)));
+      if (at == heard_.end()) return false;
+      found = *at;
+      heard_.erase(at);
+      return true;
+    });
+    EXPECT_TRUE(is_heard) << "no message contains " << what;
+    return found;
   }
 
  private:
@@ -64,12 +86,17 @@ class Bank {
 class TransfersTest : public testing::Test {
  protected:
   void SetUp() override {
+    ASSERT_NO_FATAL_FAILURE(Start());
+    Open("alpha.USD", alpha_);
+    Open("beta.USD", beta_);
+  }
+
+  void Start() {
+    running_.reset();
     auto started = MakeService().Start(daybook::app::Settings::ForTests(directory_.path()));
     ASSERT_TRUE(started.ok()) << started.status();
     running_ = *std::move(started);
     client_ = std::make_unique<Client>(running_->http_port());
-    Open("alpha.USD", alpha_);
-    Open("beta.USD", beta_);
   }
 
   void Open(const std::string& account, const Bank& bank) {
@@ -92,6 +119,27 @@ class TransfersTest : public testing::Test {
     const auto reply = client_->Send("POST", "/transfers", {{"FSPIOP-Source", "alpha"}}, body);
     last_ = reply->body;
     return reply->status;
+  }
+  // A valid request from alpha to beta, always the same for an id.
+  static std::string RequestOf(const std::string& id) {
+    return absl::StrCat(R"({"transferId":")", id, R"(","payerFsp":"alpha","payeeFsp":"beta",)",
+                        R"("amount":{"currency":"USD","amount":"1.11"},"ilpPacket":"AYI","condition":")",
+                        tests::kCondition, R"(","expiration":"2100-01-01T00:00:00.000Z"})");
+  }
+  int Post(const std::string& body, daybook::http::testing::Headers headers = {}) {
+    headers.emplace_back("FSPIOP-Source", "alpha");
+    const auto reply = client_->Send("POST", "/transfers", headers, body);
+    last_ = reply->body;
+    return reply->status;
+  }
+  // Returns when beta has been asked.
+  void Begin(const std::string& id) {
+    ASSERT_EQ(Post(RequestOf(id)), 202) << last_;
+    beta_.Take(RequestOf(id));
+  }
+  int Report(const std::string& id, const std::string& state, const std::string& fulfilment = tests::kFulfilment) {
+    return Answer("/transfers/" + id,
+                  absl::StrCat(R"({"fulfilment":")", fulfilment, R"(","transferState":")", state, R"("})"));
   }
   int Answer(const std::string& path, const std::string& body, const std::string& source = "beta") {
     const auto reply = client_->Send("PUT", path, {{"FSPIOP-Source", source}}, body);
@@ -142,7 +190,8 @@ TEST_F(TransfersTest, ARejectionReleasesTheMoney) {
   ASSERT_EQ(Answer("/transfers/t1/error", error), 200) << last_;
   EXPECT_TRUE(Eventually([&] { return alpha_.Heard("PUT /transfers/t1/error " + error); }));
   EXPECT_TRUE(Shows("/accounts/alpha.USD", R"("position":0)"));
-  EXPECT_EQ(Fulfil("t1"), 409) << last_;
+  EXPECT_EQ(Fulfil("t1"), 200) << last_;
+  EXPECT_THAT(beta_.Take("PUT /transfers/t1/error"), AllOf(HasSubstr("3100"), HasSubstr("it is ABORTED")));
 }
 
 // On a clock of its own, and without the API.
@@ -177,18 +226,17 @@ TEST_F(TransfersTest, WhatIsWrongWithARequestIsSaid) {
   EXPECT_THAT(last_, HasSubstr("/amount/amount is not an amount like 1.11"));
   EXPECT_EQ(Prepare("t1", "1.11", absl::InfiniteDuration()), 400);
   EXPECT_THAT(last_, HasSubstr("/expiration is not a time"));
-  ASSERT_EQ(Prepare("t1", "1.11"), 202) << last_;
-  EXPECT_EQ(Prepare("t1", "2.22"), 409);
-  EXPECT_THAT(last_, HasSubstr(R"("errorCode":"3106")"));
-  EXPECT_EQ(Fulfil("unknown"), 404);
-  EXPECT_THAT(last_, HasSubstr(R"("errorCode":"3208")"));
+  EXPECT_EQ(Prepare("t1", "1.11", -absl::Hours(1)), 400);
+  EXPECT_THAT(last_, HasSubstr("has expired already"));
 }
 
 TEST_F(TransfersTest, AnIdCannotLeadToAnotherPathOfAParticipant) {
-  for (const char* const id : {"", "../participants", "t1/error", "t1?a=b", "t 1", "t%2F1"}) {
+  for (const char* const id : {"../participants", "t1/error", "t1?a=b", "t 1", "t%2F1"}) {
     EXPECT_EQ(Prepare(id, "1.11"), 400) << id;
     EXPECT_THAT(last_, HasSubstr("/transferId must have letters"));
   }
+  EXPECT_EQ(client_->Get("/transfers/..%2Fparticipants", {{"FSPIOP-Source", "alpha"}})->status, 400);
+  EXPECT_EQ(Fulfil("t1%3Fa"), 400);
 }
 
 TEST_F(TransfersTest, WhoeverAsksIsCalled) {
@@ -197,9 +245,141 @@ TEST_F(TransfersTest, WhoeverAsksIsCalled) {
   EXPECT_EQ(client_->Get("/transfers/t1", {{"FSPIOP-Source", "alpha"}})->status, 202);
   EXPECT_TRUE(Eventually([&] { return alpha_.Heard(R"(PUT /transfers/t1 {"transferState":"RESERVED"})"); }));
   EXPECT_EQ(client_->Get("/transfers/t1", {{"FSPIOP-Source", "gamma"}})->status, 404) << "others must not see it";
-  const auto unknown = client_->Get("/transfers/t9", {{"FSPIOP-Source", "alpha"}});
-  EXPECT_EQ(unknown->status, 404);
-  EXPECT_THAT(unknown->body, HasSubstr(R"("errorCode":"3208")"));
+}
+
+TEST_F(TransfersTest, ErrorsAboutATransferComeAsCallbacks) {
+  Bank gamma;
+  Bank namesake;
+  Open("gamma.A.EUR", namesake);
+  Open("gamma.JPY", gamma);
+  Begin("t1");
+  EXPECT_EQ(Prepare("t1", "2.22"), 202);
+  EXPECT_THAT(alpha_.Take("PUT /transfers/t1/error"), HasSubstr(R"("errorCode":"3106")"));
+  EXPECT_EQ(client_->Get("/transfers/t9", {{"FSPIOP-Source", "alpha"}})->status, 202);
+  EXPECT_THAT(alpha_.Take("PUT /transfers/t9/error"), HasSubstr(R"("errorCode":"3208")"));
+  EXPECT_EQ(Fulfil("t9"), 200);
+  EXPECT_THAT(beta_.Take("PUT /transfers/t9/error"), HasSubstr(R"("errorCode":"3208")"));
+  EXPECT_EQ(client_->Get("/transfers/t1", {{"FSPIOP-Source", "gamma"}})->status, 202);
+  EXPECT_THAT(gamma.Take("PUT /transfers/t1/error"), HasSubstr(R"("errorCode":"3208")")) << "others must not see it";
+  EXPECT_EQ(Fulfil("t9", "delta"), 404) << "it has no address";
+  EXPECT_THAT(last_, HasSubstr(R"("errorCode":"3208")"));
+  ASSERT_EQ(Fulfil("t1"), 200);
+  EXPECT_TRUE(Shows("/accounts/beta.USD", R"("position":-11100)"));
+}
+
+TEST_F(TransfersTest, OnlyCommittedAndReservedMoveMoney) {
+  Begin("t1");
+  for (const char* const state : {"ABORTED", "UNKNOWN", "committed", "PENDING", "3", ""}) {
+    EXPECT_EQ(Report("t1", state), 400) << state;
+    EXPECT_THAT(last_, HasSubstr("transferState"));
+  }
+  EXPECT_EQ(Report("t1", "RECEIVED"), 200) << last_;
+  EXPECT_EQ(Answer("/transfers/t1", R"({"transferState":"RESERVED"})"), 400);
+  EXPECT_THAT(last_, AllOf(HasSubstr("3102"), HasSubstr("/fulfilment is missing")));
+  EXPECT_EQ(client_->Get("/transfers/t1", {{"FSPIOP-Source", "alpha"}})->status, 202);
+  alpha_.Take(R"(PUT /transfers/t1 {"transferState":"RESERVED"})");
+}
+
+TEST_F(TransfersTest, APayeeThatReservesIsNotifiedAndThePayerIsToldCommitted) {
+  Begin("t1");
+  const std::string extensions = R"("extensionList":{"extension":[{"key":"a","value":"b"}]})";
+  const std::string answer =
+      absl::StrCat(R"({"transferState":"RESERVED","fulfilment":")", tests::kFulfilment, R"(",)", extensions, "}");
+  ASSERT_EQ(Answer("/transfers/t1", answer), 200) << last_;
+  const std::string patch = beta_.Take(R"(PATCH /transfers/t1 {"transferState":"COMMITTED","completedTimestamp":"2)");
+  const auto is_result = AllOf(HasSubstr(R"("COMMITTED")"), HasSubstr(tests::kFulfilment), HasSubstr(extensions),
+                               HasSubstr("FSPIOP-Source: switch"));
+  EXPECT_THAT(alpha_.Take("PUT /transfers/t1 "), is_result);
+  ASSERT_TRUE(Shows("/accounts/beta.USD", R"("position":-11100)"));
+  ASSERT_NO_FATAL_FAILURE(Start());
+  ASSERT_TRUE(Shows("/ledger/t1", R"("phase":"COMMITTED")"));
+  ASSERT_EQ(Answer("/transfers/t1", answer), 200) << last_;
+  beta_.Take(patch.substr(0, patch.find('\n')));
+  ASSERT_EQ(Post(RequestOf("t1")), 202) << last_;
+  EXPECT_THAT(alpha_.Take("PUT /transfers/t1 "), is_result);
+}
+
+TEST_F(TransfersTest, APayeeThatReservesIsNotifiedOfAnAbort) {
+  Begin("t1");
+  for (const char* const fulfilment : {tests::kCondition, tests::kFulfilment}) {
+    ASSERT_EQ(Report("t1", "RESERVED", fulfilment), 200) << last_;
+    beta_.Take(R"(PATCH /transfers/t1 {"transferState":"ABORTED","completedTimestamp":"2)");
+  }
+  alpha_.Take("PUT /transfers/t1/error");
+  EXPECT_TRUE(Shows("/accounts/alpha.USD", R"("position":0)"));
+}
+
+TEST_F(TransfersTest, TheSendersHeadersAreForwardedButNotItsCredentials) {
+  ASSERT_EQ(Post(RequestOf("t1"), {{"FSPIOP-Signature", "s: 1"}, {"Date", "then"}, {"Cookie", "secret"}}), 202);
+  EXPECT_THAT(beta_.Take("POST"),
+              AllOf(HasSubstr("FSPIOP-Source: alpha"), HasSubstr("FSPIOP-Signature: s: 1"), HasSubstr("Date: then"),
+                    HasSubstr("Accept: application/vnd."), Not(HasSubstr("secret")), Not(HasSubstr("Destination"))));
+  EXPECT_EQ(Post(RequestOf("t2"), {{"FSPIOP-Signature", "s"}, {"FSPIOP-Destination", "gamma"}}), 400);
+  EXPECT_EQ(Post(RequestOf("t2"), {{"FSPIOP-Signature", "\xff"}}), 400);
+  EXPECT_EQ(Post(RequestOf("t2"), {{"FSPIOP-Source", "alpha"}}), 400) << "two sources";
+  ASSERT_EQ(Post(RequestOf("t2"), {{"FSPIOP-Destination", "switch"}}), 202) << last_;
+  EXPECT_THAT(beta_.Take("POST"), HasSubstr("FSPIOP-Destination: beta"));
+  const auto misrouted = client_->Send(
+      "PUT", "/transfers/t2", {{"FSPIOP-Source", "beta"}, {"FSPIOP-Signature", "s"}, {"FSPIOP-Destination", "gamma"}},
+      R"({"transferState":"RECEIVED"})");
+  EXPECT_EQ(misrouted->status, 400);
+  EXPECT_THAT(misrouted->body, HasSubstr("FSPIOP-Destination is not the payer"));
+}
+
+TEST_F(TransfersTest, MissingElementsAreNamed) {
+  EXPECT_EQ(Post(absl::StrReplaceAll(RequestOf("t1"), {{R"("ilpPacket":"AYI",)", ""}})), 400);
+  EXPECT_THAT(last_, AllOf(HasSubstr("3102"), HasSubstr("/ilpPacket is missing")));
+  EXPECT_EQ(Post(absl::StrReplaceAll(RequestOf("t1"), {{"AYI", std::string(32'769, 'A')}})), 400);
+  EXPECT_THAT(last_, AllOf(HasSubstr("3101"), HasSubstr("/ilpPacket")));
+  EXPECT_EQ(Post(absl::StrReplaceAll(RequestOf("t1"), {{R"("AYI")", R"("AYI","extensionList":{})"}})), 400);
+  EXPECT_EQ(Post("{}"), 400);
+  EXPECT_LE(last_.size(),
+            128 + std::string(R"({"errorInformation":{"errorCode":"3102","errorDescription":""}})").size());
+  Begin("t1");
+  EXPECT_EQ(Answer("/transfers/t1/error", "{}"), 400);
+  EXPECT_THAT(last_, HasSubstr("/errorInformation/errorCode is missing"));
+  EXPECT_EQ(Answer("/transfers/t1/error", R"({"errorInformation":{"errorCode":"51","errorDescription":"No."}})"), 400);
+  EXPECT_EQ(client_->Get("/transfers/t1")->status, 400) << "no source";
+}
+
+TEST_F(TransfersTest, TheVersionIsNegotiated) {
+  const std::string type = "application/vnd.interoperability.transfers+json";
+  for (const std::string& refused : {type + ";version=9", type + ";version=1.10", type + ";version=1;q=0",
+                                     std::string("application/vnd.interoperability.quotes+json;version=1")}) {
+    EXPECT_EQ(Post(RequestOf("t1"), {{"Accept", refused}}), 406) << refused;
+    EXPECT_THAT(last_, AllOf(HasSubstr("3001"), HasSubstr(R"({"key":"1","value":"1"})")));
+  }
+  EXPECT_EQ(Post(RequestOf("t1"), {{"Content-Type", type + ";version=2.0"}}), 406);
+  ASSERT_EQ(Post(RequestOf("t1"), {{"Accept", type + ";version=2, " + type + "; version=1.0"}}), 202) << last_;
+  beta_.Take("POST");
+  ASSERT_EQ(Fulfil("t1"), 200) << last_;
+  EXPECT_THAT(alpha_.Take("PUT"), AllOf(HasSubstr("Content-Type: " + type + ";version=1.0"), Not(HasSubstr("Accept"))));
+  EXPECT_EQ(client_->Get("/transfers/t1", {{"FSPIOP-Source", "alpha"}, {"Accept", "*/*"}})->status, 202);
+  EXPECT_THAT(alpha_.Take("PUT"), HasSubstr("Content-Type: " + type + ";version=1.1"));
+}
+
+// These commands give the events of release 0.2.0: without headers, and committed whatever state the payee gave.
+TEST_F(TransfersTest, TransfersOfAnEarlierReleaseFinishWithTheirTrueState) {
+  running_.reset();
+  {
+    daybook::app::EngineOptions options;
+    options.data_dir = directory_.path();
+    const auto engine = *MakeService().Open(options);  // it calls no participant
+    auto& transfers = engine->executor<Transfer>();
+    v1::Prepare prepare = tests::Prepare();
+    prepare.mutable_terms()->set_expires_at_us(absl::ToUnixMicros(absl::Now() + absl::Hours(1)));
+    for (const char* const id : {"t1", "t2"}) ASSERT_TRUE(transfers.ExecuteAndWait(id, prepare, {}).ok());
+    ASSERT_TRUE(Eventually([&] { return transfers.Load("t1")->state.phase() == v1::TransferState::RESERVED; }));
+    v1::Fulfil fulfil = tests::Fulfil();
+    fulfil.set_answer(R"({"transferState":"ABORTED"})");
+    ASSERT_TRUE(transfers.ExecuteAndWait("t1", fulfil, {}).ok());
+  }
+  ASSERT_NO_FATAL_FAILURE(Start());
+  EXPECT_THAT(beta_.Take("POST"), AllOf(HasSubstr("FSPIOP-Source: alpha"), HasSubstr("Accept: ")));
+  alpha_.Take(R"(PUT /transfers/t1 {"transferState":"COMMITTED")");
+  ASSERT_EQ(Report("t2", "RESERVED"), 200) << last_;
+  beta_.Take("PATCH /transfers/t2");
+  EXPECT_TRUE(Shows("/accounts/beta.USD", R"("position":-22200)"));
 }
 
 }  // namespace

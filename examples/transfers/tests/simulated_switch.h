@@ -2,6 +2,7 @@
 #ifndef DAYBOOK_TRANSFERS_TESTS_SIMULATED_SWITCH_H_
 #define DAYBOOK_TRANSFERS_TESTS_SIMULATED_SWITCH_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -68,7 +69,8 @@ class SimulatedSwitch {
     int credited = 0;
     int ends = 0;
     bool is_committed = false;
-    bool payee_knows = false;
+    bool is_notification_requested = false;
+    bool is_fulfilled = false;  // the payee has sent the right fulfilment with a state that commits
     std::int64_t ended_at_us = 0;
     std::set<std::string_view> told;  // how it ended
   };
@@ -100,11 +102,17 @@ class SimulatedSwitch {
     told.set_is_unknown(bank == NameOf(kBanks));
     if (!notice.is_request()) transfer.told.insert(whom);
     if (!notice.is_request() || told.is_unknown()) return told;
-    transfer.payee_knows = true;
     const std::size_t choice = simulation_.Random(10);
     const absl::Duration within = absl::Milliseconds(800);
     if (choice > 0) {  // else it is silent
-      simulation_.template Send<Transfer>(id, Fulfil(choice == 1 ? kCondition : kFulfilment), within);
+      using State = v1::TransferState;
+      constexpr std::array kStates = {State::COMMITTED, State::COMMITTED, State::RESERVED,
+                                      State::RESERVED,  State::RECEIVED,  State::ABORTED};
+      for (std::size_t times = 1 + simulation_.Random(2); times > 0; --times) {
+        const State::Phase reported = kStates[simulation_.Random(kStates.size())];
+        transfer.is_fulfilled |= choice != 1 && (reported == State::COMMITTED || reported == State::RESERVED);
+        simulation_.template Send<Transfer>(id, Report(reported, choice == 1 ? kCondition : kFulfilment), within);
+      }
     }
     if (choice > 7) simulation_.template Send<Transfer>(id, Abort(v1::Abort::CAUSE_REJECTED), within);
     return told;
@@ -127,6 +135,7 @@ class SimulatedSwitch {
       Seen& transfer = transfers_[std::string(recorded.stream.key())];
       ++transfer.ends;
       transfer.is_committed = std::is_same_v<End, v1::Committed>;
+      transfer.is_notification_requested = recorded.event.is_notification_requested();
       transfer.ended_at_us = recorded.metadata.recorded_at.micros();
       ++count;
     });
@@ -151,6 +160,7 @@ class SimulatedSwitch {
     Expect(transfer.ends == 1, id, "it did not end once");
     Expect(transfer.ended_at_us <= transfer.terms.expires_at_us() + kLateMaxUs, id, "it ended long after its expiry");
     if (transfer.is_committed) {
+      Expect(transfer.is_fulfilled, id, "it was committed although the payee did not agree");
       Expect(transfer.reserved == 1 && transfer.credited == 1 && transfer.released == 0, id,
              "the money did not move once");
     } else {
@@ -158,6 +168,8 @@ class SimulatedSwitch {
              "not all that was reserved was released");
     }
     Expect(transfer.told.contains(Clearing::kPayer), id, "the payer does not know how it ended");
+    Expect(!transfer.is_notification_requested || transfer.told.contains(Clearing::kPayee), id,
+           "the payee still waits for its notification");
     const auto& process = simulation_.template StateOf<daybook::process::ProcessAggregate<Process>>(id);
     Expect(process.status() == daybook::v1::ProcessState::STATUS_ENDED, id, "its process has not ended");
   }

@@ -119,6 +119,8 @@ class Audit {
       Expect(seen.payer_heard_commit == is_committed && seen.payer_heard_abort != is_committed, row.id(),
              "ended otherwise than its payer was told");
     }
+    Expect(is_committed ? !seen.payee_heard_abort : !seen.payee_heard_commit, row.id(),
+           "ended otherwise than its payee was told");
     if (!is_committed) return;
     ++committed_;
     positions_[row.terms().payer() + ".USD"] += row.terms().amount();

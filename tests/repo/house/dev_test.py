@@ -78,6 +78,7 @@ class PackagesTest(unittest.TestCase):
     PACKAGES = """# all of them
 # build: for a build
 bash
+awk
 no-such-package-0 | bash
 no-such-package-1 | no-such-package-1a
 # clang: the second compiler
@@ -89,6 +90,8 @@ no-such-package-4
 # stack: for the real systems
 no-such-package-3
 no-such-package-5
+# node: for a client
+no-such-package-6
 """
 
     def missing_for(self, *command):
@@ -106,6 +109,7 @@ no-such-package-5
         self.assertEqual(result.returncode, 3, result.stderr)
         self.assertRegex(result.stderr, r"apt-get satisfy .* 'no-such-package-1 \| no-such-package-1a(, .*)?'\n")
         self.assertNotIn("bash", result.stderr)
+        self.assertNotIn("awk", result.stderr, "an installed package provides it")
         return re.findall(r"no-such-package-(\d)\b", result.stderr)
 
     def test_without_root_a_command_names_what_it_needs_and_exits_3(self):
@@ -118,7 +122,7 @@ no-such-package-5
     def test_only_the_second_tier_needs_a_browser_and_kafka(self):
         self.assertEqual(self.missing_for("test"), ["1", "2", "3"])
         for tier in ("--all", "--rest"):
-            self.assertEqual(self.missing_for("test", tier), ["1", "2", "3", "4", "5"])
+            self.assertEqual(self.missing_for("test", tier), ["1", "2", "3", "4", "5", "6"])
 
 
 class RunTest(unittest.TestCase):

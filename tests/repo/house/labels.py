@@ -11,7 +11,7 @@ from typing import Any
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 from listed_tests import listed_tests  # noqa: E402
 
-LABELS = {"unit", "system", "browser", "rebuild", "stack"}
+LABELS = {"unit", "system", "browser", "node", "rebuild", "stack"}
 
 
 def wrong(tests: Sequence[dict[str, Any]]) -> Iterator[str]:
@@ -25,7 +25,8 @@ def main(build: str = ".") -> int:
     found = list(wrong(listed_tests(pathlib.Path(build))))
     if found:
         print(*found, sep="\n")
-        print("Give each of them LABELS unit, system, browser, rebuild or stack: see docs/how-to/work-on-daybook.md.")
+        print("Give each of them LABELS unit, system, browser, node, rebuild or stack: "
+              "see docs/how-to/work-on-daybook.md.")
     return 1 if found else 0
 
 

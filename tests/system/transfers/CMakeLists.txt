@@ -7,4 +7,9 @@ if(TARGET transfers_banks)
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/kill_test.py $<TARGET_FILE:transfers>
                    $<TARGET_FILE:transfers_witness> --transfers=1000 --kills=2)
   set_tests_properties(TransfersTest.KillsUnderLoadLoseNoMoney PROPERTIES TIMEOUT 300 LABELS "system;slow" COST 100)
+
+  # The same service, called by Mojaloop's own client.
+  add_test(NAME TransfersTest.MojaloopsClientIsServed
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/mojaloop_test.py $<TARGET_FILE:transfers>)
+  set_tests_properties(TransfersTest.MojaloopsClientIsServed PROPERTIES TIMEOUT 600 LABELS "node;slow")
 endif()

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <memory>
 #include <string>
 #include <vector>
@@ -42,6 +43,24 @@ TEST(CommandLinksTest, AnInstanceTellsOfItsCopiesWhileItRuns) {
   EXPECT_TRUE(absl::IsUnavailable(ask().status()));
   server = start();
   EXPECT_TRUE(testing::Eventually([&] { return ask().ok(); }));
+}
+
+TEST(CommandLinksTest, LinksIgnoreTheProxyVariables) {
+  const std::unique_ptr<store::EventStore> store = store::NewMemoryEventStore();
+  const auto partition = runtime::Partition::Start({}, *store);
+  ASSERT_TRUE(partition.ok()) << partition.status();
+  const bus::CommandRouter router;
+  const auto copies = [] { return std::vector<CopyState>(); };
+  const auto server = CommandServer::Start({.address = "127.0.0.1:0", .copies = copies}, router, **partition);
+  ASSERT_TRUE(server.ok()) << server.status();
+  const std::string address = absl::StrCat("127.0.0.1:", (*server)->port());
+  for (const char* const variable : {"grpc_proxy", "https_proxy", "http_proxy"}) {
+    setenv(variable, absl::StrCat("http://", address).c_str(), 1);  // the server would refuse CONNECT
+    const auto links = CommandLinks::Open({});
+    ASSERT_TRUE(links.ok()) << links.status();
+    EXPECT_EQ((*links)->DescribeCopies(address, absl::Seconds(20)).status(), absl::OkStatus()) << variable;
+    unsetenv(variable);
+  }
 }
 
 }  // namespace

@@ -127,7 +127,12 @@ std::vector<Difference> TwoSides::Settle(const std::function<Answers(absl::Durat
   std::vector<Difference> open;
   absl::Duration pause = kPauseFirst;
   for (bool is_first = true;; is_first = false) {
-    std::vector<Difference> now = DifferencesOf(ask(end));
+    const Answers answers = ask(end);
+    absl::Duration wait = pause;
+    for (const Answer* answer : {&answers.bos, &answers.daybook}) {
+      if (answer->ok()) wait = std::max(wait, http::RetryAfter(**answer, patience).value_or(wait));
+    }
+    std::vector<Difference> now = DifferencesOf(answers);
     // A check that its time has cut off says less than the one before.
     const bool is_cut_off = !now.empty() && now.front().place == kNoAnswer && clock_.Monotonic() >= end;
     if (is_cut_off && !is_first) return open;
@@ -140,8 +145,7 @@ std::vector<Difference> TwoSides::Settle(const std::function<Answers(absl::Durat
       });
     }
     open = std::move(now);
-    if (open.empty() || clock_.Monotonic() + pause >= end || stopped_.WaitForNotificationWithTimeout(pause))
-      return open;
+    if (open.empty() || clock_.Monotonic() + wait >= end || stopped_.WaitForNotificationWithTimeout(wait)) return open;
     pause = std::min(pause * 2, kPauseMax);
   }
 }

@@ -7,10 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/app/identifiers.h"
+#include "daybook/base/internal/trace_context.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/base/trace.h"
 
 namespace daybook::app {
 
@@ -33,7 +33,9 @@ absl::Status ReadCondition(Admission::Values values, std::string_view name, std:
 
 std::string TraceparentIn(Admission::Values values) {
   const std::vector<std::string_view> found = values("traceparent");
-  return found.empty() || !IsTraceparent(found.front()) ? "" : std::string(found.front());
+  if (found.empty()) return "";
+  daybook::internal::NoteTraceState(found.front(), values("tracestate"));
+  return daybook::internal::ReadTraceparent(found.front());
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/internal/trace_context.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
 #include "daybook/base/uuid_source.h"
@@ -82,11 +83,14 @@ bool IsTraceparent(std::string_view text) {
 }
 
 std::string TraceIdOf(std::string_view traceparent) {
-  return IsTraceparent(traceparent) ? std::string(traceparent.substr(3, 32)) : std::string();
+  const std::string known = internal::ReadTraceparent(traceparent);
+  return known.empty() ? known : known.substr(3, 32);
 }
 
 std::optional<Span> NextSpan(std::string_view traceparent, SpanKind kind, std::string name, Timestamp start) {
-  if (!IsTracing() || !IsTraceparent(traceparent) || !IsRecorded(traceparent)) return std::nullopt;
+  if (!IsTracing()) return std::nullopt;
+  const std::string known = internal::ReadTraceparent(traceparent);
+  if (known.empty() || !IsRecorded(known)) return std::nullopt;
   return MakeSpan(traceparent.substr(3, 32), traceparent.substr(36, 16), NewName(), kind, std::move(name), start);
 }
 
@@ -102,7 +106,7 @@ std::optional<Span> FirstSpan(std::string_view cause, SpanKind kind, std::string
 }
 
 std::optional<Span> RequestSpan(std::string_view traceparent, std::string name, Timestamp start) {
-  if (IsTraceparent(traceparent)) return NextSpan(traceparent, SpanKind::kServer, std::move(name), start);
+  if (!TraceIdOf(traceparent).empty()) return NextSpan(traceparent, SpanKind::kServer, std::move(name), start);
   return FirstSpan("", SpanKind::kServer, std::move(name), start);
 }
 

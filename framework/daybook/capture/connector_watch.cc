@@ -18,6 +18,7 @@
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/base/url.h"
 #include "daybook/http/client.h"
 
 namespace daybook::capture {
@@ -114,23 +115,18 @@ ConnectorReport ReportOf(const json::object& connectors, const Database& databas
 struct Address {
   http::ClientOptions client;
   std::string path;
+  std::string query;  // to append to another one
 };
 
-absl::StatusOr<Address> ParseAddress(std::string_view text) {
+absl::StatusOr<Address> ParseAddress(const std::string& text) {
+  const absl::StatusOr<HttpUrl> url = ParseHttpUrl(absl::StrContains(text, "://") ? text : "http://" + text);
+  if (!url.ok()) return Annotate(url.status(), "expected an address of Kafka Connect such as http://connect:8083");
   Address address;
-  absl::string_view rest(text.data(), text.size());
-  if (absl::ConsumePrefix(&rest, "https://")) {
-    address.client.tls.emplace();
-  } else {
-    absl::ConsumePrefix(&rest, "http://");
-  }
-  const std::size_t slash = std::min(rest.find('/'), rest.size());
-  address.path = std::string(absl::StripSuffix(rest.substr(slash), "/"));
-  address.client.address = std::string(rest.substr(0, slash));
-  if (address.client.address.empty() || absl::StrContains(address.client.address, "@")) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("expected an address of Kafka Connect such as http://connect:8083, not \"", rest, "\""));
-  }
+  if (url->is_https) address.client.tls.emplace();
+  address.client.address = url->address();
+  address.client.proxy = http::ConfiguredProxyUse();
+  address.path = std::string(absl::StripSuffix(url->path, "/"));
+  if (url->query.size() > 1) address.query = "&" + url->query.substr(1);
   return address;
 }
 
@@ -155,6 +151,8 @@ struct ConnectorWatch::Impl {
 
   ConnectorWatchOptions options;
   std::string path;
+  std::string query;
+  absl::Duration retry_after;  // as the last response asked
   std::unique_ptr<http::Client> client;
   std::vector<std::string> told;  // per source, what was last logged
 
@@ -172,7 +170,7 @@ std::vector<ConnectorReport> ConnectorWatch::Impl::Ask() {
     absl::MutexLock lock(&mu);
     answered = false;
   }
-  client->Send({.target = absl::StrCat(path, kQuestion)}, [this](absl::StatusOr<http::ClientResponse> response) {
+  client->Send({.target = absl::StrCat(path, kQuestion, query)}, [this](absl::StatusOr<http::ClientResponse> response) {
     absl::MutexLock lock(&mu);
     answer = std::move(response);
     answered = true;
@@ -183,6 +181,8 @@ std::vector<ConnectorReport> ConnectorWatch::Impl::Ask() {
     mu.Await(absl::Condition(&answered));
     response = std::move(answer);
   }
+  retry_after = absl::ZeroDuration();
+  if (response.ok()) retry_after = http::RetryAfter(*response, absl::Minutes(1)).value_or(retry_after);
   absl::Status failed = response.status();
   if (failed.ok() && response->status != http::StatusCode::kOk) {
     failed = absl::UnavailableError(absl::StrCat("status ", static_cast<int>(response->status)));
@@ -237,7 +237,7 @@ void ConnectorWatch::Impl::Run(const std::stop_token& stop) {
     Tell(now);
     absl::MutexLock lock(&mu);
     reports = std::move(now);
-    mu.AwaitWithTimeout(absl::Condition(&stopping), options.interval);
+    mu.AwaitWithTimeout(absl::Condition(&stopping), std::max(options.interval, retry_after));
   }
 }
 
@@ -247,6 +247,7 @@ absl::StatusOr<std::unique_ptr<ConnectorWatch>> ConnectorWatch::Start(ConnectorW
   impl->told.resize(options.sources.size());
   impl->options = std::move(options);
   impl->path = std::move(address.path);
+  impl->query = std::move(address.query);
   DAYBOOK_ASSIGN_OR_RETURN(impl->client, http::Client::Start(std::move(address.client)));
   std::unique_ptr<ConnectorWatch> watch(new ConnectorWatch(std::move(impl)));
   watch->impl_->thread = std::jthread([impl = watch->impl_.get()](const std::stop_token& stop) { impl->Run(stop); });

@@ -20,6 +20,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/trace_context.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -117,6 +118,12 @@ class AnswerTeller final : public ::grpc::experimental::Interceptor {
     if (!span_) return;
     metadata.erase("traceparent");
     metadata.emplace("traceparent", span_->context);
+    if (span_->parent.empty()) metadata.erase("tracestate");  // it belongs to another trace
+    std::vector<std::string_view> states;
+    for (auto [at, end] = metadata.equal_range("tracestate"); at != end; ++at) {
+      states.emplace_back(at->second.data(), at->second.size());
+    }
+    daybook::internal::NoteTraceState(span_->context, states);
   }
 
   void EndSpan(absl::StatusCode code) {

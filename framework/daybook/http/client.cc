@@ -8,10 +8,13 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/internal/trace_context.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/http/internal/client_pool.h"
@@ -73,6 +76,12 @@ std::string RenderHead(const ClientRequest& request, const std::string& address)
   Response lines(StatusCode::kOk);
   if (!FindHeader(request.headers, "Host")) lines.AddHeader("Host", address);
   for (const auto& [name, value] : request.headers) lines.AddHeader(name, value);
+  const std::string_view traceparent = daybook::internal::CurrentTrace::traceparent();
+  if (!traceparent.empty() && !FindHeader(request.headers, "traceparent")) {
+    lines.AddHeader("traceparent", traceparent);
+    const std::string state = daybook::internal::TraceStateOf(traceparent);
+    if (!state.empty()) lines.AddHeader("tracestate", state);
+  }
   std::string head =
       absl::StrCat(ToAbsl(MethodName(request.method)), " ", CleanTarget(request.target), " HTTP/1.1\r\n", lines.head());
   const bool sends_body = request.method == Method::kPost || request.method == Method::kPut ||
@@ -82,7 +91,39 @@ std::string RenderHead(const ClientRequest& request, const std::string& address)
   return head;
 }
 
+// In one of the three formats of RFC 9110 §5.6.7.
+std::optional<absl::Time> ParseHttpDate(std::string_view text) {
+  for (const char* const format : {"%a, %d %b %Y %H:%M:%S GMT", "%a, %d-%b-%y %H:%M:%S GMT", "%a %b %d %H:%M:%S %Y"}) {
+    absl::Time time;
+    if (absl::ParseTime(format, ToAbsl(text), &time, nullptr)) return time;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
+
+std::optional<absl::Duration> RetryAfter(const ClientResponse& response, absl::Duration max) {
+  if (response.status != StatusCode::kTooManyRequests && response.status != StatusCode::kServiceUnavailable) {
+    return std::nullopt;
+  }
+  const std::string_view text = response.Header("Retry-After").value_or("");
+  absl::Duration pause;
+  double seconds = 0;  // so that no number of digits overflows
+  if (text.find_first_not_of("0123456789.") == std::string_view::npos && absl::SimpleAtod(ToAbsl(text), &seconds)) {
+    pause = absl::Seconds(seconds);
+  } else if (const std::optional<absl::Time> until = ParseHttpDate(text)) {
+    // The server's clock may differ from this one.
+    pause = *until - ParseHttpDate(response.Header("Date").value_or("")).value_or(ToAbslTime(Clock::System().Now()));
+  } else {
+    return std::nullopt;
+  }
+  return std::min(std::max(pause, absl::Seconds(1)), max);
+}
+
+std::string_view FailureReason(const absl::Status& error) {
+  if (absl::IsDataLoss(error) || absl::IsOutOfRange(error)) return "WRONG_ANSWER";
+  return error.GetPayload(internal::kTlsRefusedPayload).has_value() ? "TLS_FAILED" : "NO_ANSWER";
+}
 
 std::optional<std::string_view> FindHeader(const HeaderList& headers, std::string_view name) {
   for (const auto& [header, value] : headers) {
@@ -119,6 +160,7 @@ absl::StatusOr<std::unique_ptr<Client>> Client::Start(ClientOptions options) {
   DAYBOOK_ASSIGN_OR_RETURN(HostAndPort place, SplitAddress(options.address));
   auto impl = std::make_unique<Impl>(std::move(options), std::move(place));
   DAYBOOK_RETURN_IF_ERROR(impl->pool.PrepareTls());
+  DAYBOOK_RETURN_IF_ERROR(impl->pool.PrepareProxy());
   asio::post(impl->pool.context(), [pool = &impl->pool] { pool->Start(); });
   impl->thread = std::jthread([pool = &impl->pool] { pool->context().run(); });
   return std::unique_ptr<Client>(new Client(std::move(impl)));

@@ -47,6 +47,25 @@ struct ClientResponse {
   std::optional<std::string_view> Header(std::string_view name) const { return FindHeader(headers, name); }
 };
 
+// The pause that a response with status 429 or 503 asks for in Retry-After, as seconds or as an HTTP date: at least one
+// second, and at most `max`. nullopt: another status, or no valid header.
+std::optional<absl::Duration> RetryAfter(const ClientResponse& response, absl::Duration max);
+
+// A reason for an error of Client::Send: WRONG_ANSWER if the response was malformed or too large, TLS_FAILED if either
+// end refused the handshake, and otherwise NO_ANSWER.
+std::string_view FailureReason(const absl::Status& error);
+
+// When a client uses the proxy that the environment names in http_proxy or https_proxy. It never does for loopback
+// addresses, or for the hosts in no_proxy.
+enum class ProxyUse {
+  kNever,
+  kIfUnreachable,  // when a direct connection fails
+  kAlways,
+};
+
+// kAlways if the program runs with --outbound_proxy, else `otherwise`.
+ProxyUse ConfiguredProxyUse(ProxyUse otherwise = ProxyUse::kNever);
+
 // Whom to trust, and who this client is. The other end's certificate is always checked, its name too.
 struct ClientTls {
   std::string ca_file;           // PEM: the authorities trusted; "" = the system's
@@ -56,7 +75,8 @@ struct ClientTls {
 };
 
 struct ClientOptions {
-  // "host:port": a name or a number, IPv6 in brackets. Names are looked up at each new connection.
+  // "host:port": a name or a number, IPv6 in brackets. Names are looked up at each new connection. If an address
+  // of a name does not respond at once, the next one is tried alongside it (RFC 8305).
   std::string address;
   std::size_t connections_max = 64;  // to the other end, busy and idle
   std::size_t waiting_max = 1024;    // requests that wait for a connection; above: kResourceExhausted
@@ -69,6 +89,8 @@ struct ClientOptions {
   absl::Duration connect_timeout = absl::Seconds(2);   // the TLS handshake included
   absl::Duration request_timeout = absl::Seconds(10);  // from Send to the answer's last byte, waiting included
   absl::Duration idle_timeout = absl::Seconds(20);     // a connection unused for so long is closed
+
+  ProxyUse proxy = ProxyUse::kNever;
 };
 
 // Counters since Start; a consistent picture is not promised.
@@ -86,6 +108,8 @@ struct ClientStats {
 //   client->Send({.target = "/client/beneficiaries?client_id=EBPCLI000042"},
 //                [](absl::StatusOr<ClientResponse> response) { … });
 //
+// A request sent from the handler of a process manager's call carries that call's traceparent and tracestate.
+//
 // Thread safety: every method from any thread, but no callback may destroy the client.
 // Invariants:
 //  1. Every callback is called exactly once, on the client's thread, or within Send if the request is not taken. It
@@ -97,7 +121,8 @@ class Client {
  public:
   using Callback = absl::AnyInvocable<void(absl::StatusOr<ClientResponse>)>;
 
-  // Starts the thread; connects nowhere yet. kInvalidArgument: the address, an option, or a file of ClientTls.
+  // Starts the thread; connects nowhere yet. kInvalidArgument: the address, an option, a file of ClientTls, or,
+  // with ProxyUse::kAlways, the proxy variable.
   static absl::StatusOr<std::unique_ptr<Client>> Start(ClientOptions options);
 
   // As Stop().

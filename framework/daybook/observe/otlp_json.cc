@@ -8,6 +8,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/trace_context.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::observe {
@@ -47,6 +48,9 @@ json::object ToJson(const Span& span) {
                       {"endTimeUnixNano", NanosOf(span.end)},
                       {"attributes", std::move(attributes)}};
   if (!span.parent.empty()) out["parentSpanId"] = TextOf(span.parent);
+  if (const std::string state = daybook::internal::TraceStateOf(span.context); !state.empty()) {
+    out["traceState"] = TextOf(state);
+  }
   constexpr int kError = 2;
   if (!span.error.empty()) out["status"] = json::object{{"code", kError}, {"message", TextOf(span.error)}};
   return out;
@@ -58,8 +62,9 @@ std::string ToOtlpJson(const TracedProcess& process, std::span<const Span> spans
   json::array all;
   all.reserve(spans.size());
   for (const Span& span : spans) all.emplace_back(ToJson(span));
-  json::object resource = {{"attributes", json::array{AttributeOf("service.name", process.name),
-                                                      AttributeOf("service.version", process.version)}}};
+  json::array attributes = {AttributeOf("service.name", process.name), AttributeOf("service.version", process.version)};
+  for (const auto& [name, value] : process.attributes) attributes.emplace_back(AttributeOf(name, value));
+  json::object resource = {{"attributes", std::move(attributes)}};
   json::object scope = {{"scope", json::object{{"name", "daybook"}}}, {"spans", std::move(all)}};
   json::object from = {{"resource", std::move(resource)}, {"scopeSpans", json::array{std::move(scope)}}};
   return json::serialize(json::object{{"resourceSpans", json::array{std::move(from)}}});

@@ -2,6 +2,7 @@
 #define DAYBOOK_OBSERVE_OTLP_JSON_H_
 
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@ namespace daybook::observe {
 struct TracedProcess {
   std::string name;  // "beneficiary-gateway": service.name
   std::string version;
+  std::map<std::string, std::string> attributes = {};  // further attributes of the resource
 };
 
 // Spans as a collector takes them at /v1/traces: application/json (OTLP 1, ExportTraceServiceRequest). Thread safety: a

@@ -1,14 +1,12 @@
 #include "daybook/observe/program_settings.h"
 
-#include <algorithm>
-#include <cstddef>
 #include <optional>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
+#include "daybook/base/status.h"
+#include "daybook/base/url.h"
 
 DAYBOOK_FLAG(std::string, log_level, "Logging", "info",
              "debug, info, warning or error; less important lines are left out");
@@ -35,17 +33,11 @@ absl::StatusOr<TraceSettings> ReadTraceSettings() {
   }
   const std::string endpoint = FlagValue(FLAGS_trace_endpoint);
   if (endpoint.empty()) return settings;
-  absl::string_view rest = endpoint;
-  settings.is_secured = absl::ConsumePrefix(&rest, "https://");
-  const bool has_scheme = settings.is_secured || absl::ConsumePrefix(&rest, "http://");
-  const std::size_t slash = std::min(rest.find('/'), rest.size());
-  settings.address = std::string(rest.substr(0, slash));
-  const absl::string_view path = rest.substr(slash);
-  settings.path = std::string(path.size() > 1 ? path : kUsualPath);
-  if (!has_scheme || !absl::StrContains(settings.address, ":") || absl::StrContains(settings.address, "@")) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("--trace_endpoint must be like http://127.0.0.1:4318, not \"", endpoint, "\""));
-  }
+  const absl::StatusOr<HttpUrl> url = ParseHttpUrl(endpoint);
+  if (!url.ok()) return Annotate(url.status(), "--trace_endpoint must be like http://127.0.0.1:4318");
+  settings.is_secured = url->is_https;
+  settings.address = url->address();
+  settings.path = absl::StrCat(url->path == "/" ? kUsualPath : url->path, url->query);
   return settings;
 }
 

@@ -1,11 +1,13 @@
 #include "daybook/observe/trace_exporter.h"
 
 #include <algorithm>
+#include <optional>
 #include <span>
 #include <utility>
 
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
+#include "daybook/base/reason.h"
 
 namespace daybook::observe {
 
@@ -55,13 +57,27 @@ void TraceExporter::Export(std::vector<Span> spans) {
   while (!left.empty()) {
     if (IsLate()) return Drop({left.size(), "the process stops"});
     const std::span<const Span> now = left.first(std::min(left.size(), options_.spans_max));
-    const absl::StatusOr<std::string> answer = options_.send(ToOtlpJson(options_.process, now));
+    const absl::StatusOr<std::string> answer = Send(ToOtlpJson(options_.process, now));
     if (!answer.ok()) return Drop({left.size(), answer.status().ToString()});
     RefusedSpans refused = ReadRefusedSpans(*answer);
     refused.count = std::min<std::uint64_t>(refused.count, now.size());
     sent_ += now.size() - refused.count;
     Drop(refused);
     left = left.subspan(now.size());
+  }
+}
+
+absl::StatusOr<std::string> TraceExporter::Send(const std::string& message) {
+  for (bool is_first = true;; is_first = false) {
+    absl::StatusOr<std::string> answer = options_.send(message);
+    const std::optional<absl::Duration> pause = RetryAfterOf(answer.status());
+    if (!pause) return answer;
+    if (is_first) {
+      Log(LogLevel::kWarning, "the collector asks for a pause: spans wait, and are dropped if too many do",
+          {{"reason", std::string(answer.status().message())}});
+    }
+    absl::MutexLock lock(&mu_);
+    if (mu_.AwaitWithTimeout(absl::Condition(&stopping_), *pause)) return answer;
   }
 }
 

@@ -20,7 +20,8 @@ namespace daybook::observe {
 
 struct TraceExporterOptions {
   TracedProcess process;
-  // Gives a message to the collector, and returns its answer. It must not wait long, because Stop waits too.
+  // Gives a message to the collector, and returns its answer. It must not wait long, because Stop waits too. After an
+  // error with a hint (WithRetryAfter in base/reason.h), the message is sent again when that time has passed.
   std::function<absl::StatusOr<std::string>(std::string otlp_json)> send;
   absl::Duration interval = absl::Milliseconds(200);  // between messages
   std::size_t spans_max = 1000;                       // of one message
@@ -51,6 +52,8 @@ class TraceExporter {
  private:
   void Run();
   void Export(std::vector<Span> spans);
+  // Sends one message, and again as long as the collector asks for that and the process does not stop.
+  absl::StatusOr<std::string> Send(const std::string& message);
   bool IsLate() const;
   void Drop(const RefusedSpans& refused);
 

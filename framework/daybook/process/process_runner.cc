@@ -12,10 +12,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/check.h"
+#include "daybook/base/internal/trace_context.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/trace.h"
 #include "daybook/bus/command_record.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/core/log_place.h"
@@ -609,16 +611,24 @@ void ProcessRunner::Impl::MakeCall(Kind& kind, const std::string& name, Turn& tu
   const OutsideCall call{CommandId(UuidOf(todo.call().id())).ToString(), todo.process_key(), absl::ZeroDuration(),
                          todo.call().type(), todo.call().payload()};
   todo.mutable_call()->clear_payload();
-  desk.Start(to, call, options.clock->Monotonic(),
-             [this, made = todo.call(), result = Result{&kind, Side::kCalls, name, absl::OkStatus(), std::nullopt}](
-                 absl::StatusOr<OutsideAnswer> answer) mutable {
-               if (absl::IsCancelled(answer.status())) {
-                 result.status = answer.status();
-               } else {
-                 result.answer = AnswerTo(made, std::move(answer));
-               }
-               Return(std::move(result));
-             });
+  const std::string cause = internal::TraceOfCall(turn.row.key, StreamId(kind.category, todo.process_key()), partition);
+  std::optional<Span> span = NextSpan(cause, SpanKind::kClient, "call " + to, Clock::System().Now());
+  const daybook::internal::CurrentTrace trace(span ? span->context : cause);
+  desk.Start(
+      to, call, options.clock->Monotonic(),
+      [this, span, made = todo.call(), result = Result{&kind, Side::kCalls, name, absl::OkStatus(), std::nullopt}](
+          absl::StatusOr<OutsideAnswer> answer) mutable {
+        if (span) {
+          span->error = ErrorOf(answer.status());
+          EndSpan(*std::move(span));
+        }
+        if (absl::IsCancelled(answer.status())) {
+          result.status = answer.status();
+        } else {
+          result.answer = AnswerTo(made, std::move(answer));
+        }
+        Return(std::move(result));
+      });
 }
 
 ProcessStatus ProcessRunner::Impl::StatusOf(const Kind& kind) const {

@@ -3,10 +3,12 @@
 #include <boost/json.hpp>
 #include <filesystem>
 #include <future>
+#include <optional>
 #include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
 #include "daybook/base/status.h"
 #include "daybook/http/client.h"
 
@@ -15,6 +17,7 @@ namespace daybook::tool {
 namespace {
 
 constexpr absl::Duration kLifeSign = absl::Seconds(10);
+constexpr absl::Duration kPausesMax = absl::Seconds(5);  // in all, of those that Retry-After asks for
 
 // A problem document says it in `detail`.
 absl::Status ErrorOf(const http::ClientResponse& response) {
@@ -24,7 +27,7 @@ absl::Status ErrorOf(const http::ClientResponse& response) {
       error || !body.is_object() ? nullptr : body.as_object().if_contains("detail");
   std::string text = detail != nullptr && detail->is_string() ? std::string(detail->as_string()) : response.body;
   const int code = static_cast<int>(response.status);
-  if (text.empty()) text = absl::StrCat("the service answers with status ", code);
+  if (detail == nullptr) text = absl::StrCat("the service answers with status ", code, text.empty() ? "" : ": ", text);
   return code == 404 ? absl::NotFoundError(text) : absl::FailedPreconditionError(text);
 }
 
@@ -33,11 +36,24 @@ absl::Status NotAdmin(const std::string& address) {
       "what answers at ", address, " is not the admin address of a service: look for admin_address in its settings"));
 }
 
-absl::StatusOr<http::ClientResponse> Send(http::Client& client, http::ClientRequest request) {
+absl::StatusOr<http::ClientResponse> SendOnce(http::Client& client, http::ClientRequest request) {
   std::promise<absl::StatusOr<http::ClientResponse>> answered;
   client.Send(std::move(request),
               [&answered](absl::StatusOr<http::ClientResponse> response) { answered.set_value(std::move(response)); });
   return answered.get_future().get();
+}
+
+// Follows Retry-After. After status 503 a change may have been executed, so only reads are repeated then.
+absl::StatusOr<http::ClientResponse> Send(http::Client& client, const http::ClientRequest& request) {
+  for (absl::Duration left = kPausesMax;;) {
+    absl::StatusOr<http::ClientResponse> response = SendOnce(client, request);
+    if (!response.ok()) return response;
+    const std::optional<absl::Duration> pause = http::RetryAfter(*response, absl::InfiniteDuration());
+    const bool is_safe = request.method == http::Method::kGet || response->status == http::StatusCode::kTooManyRequests;
+    if (!pause || *pause > left || !is_safe) return response;
+    left -= *pause;
+    absl::Notification().WaitForNotificationWithTimeout(*pause);
+  }
 }
 
 }  // namespace
@@ -65,7 +81,9 @@ absl::StatusOr<std::string> AskAdmin(const std::string& address, http::Method me
   options.request_timeout = timeout;
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<http::Client> client, http::Client::Start(std::move(options)));
   const auto cannot = [&](const absl::Status& error) {
-    return Annotate(error, absl::StrCat("no service answers at ", address, " (its --admin_address)"));
+    const bool has_answered = http::FailureReason(error) == "WRONG_ANSWER";
+    return Annotate(error, absl::StrCat(has_answered ? "cannot read the response from " : "no service answers at ",
+                                        address, " (its --admin_address)"));
   };
   // Every admin address has this page, and the ports for callers do not. What hangs is noticed here.
   const absl::StatusOr<http::ClientResponse> lives = Send(*client, {.target = "/livez", .timeout = kLifeSign});

@@ -20,6 +20,7 @@ CODE = re.compile(r'"([A-Z][A-Z0-9]+(?:_[A-Z0-9]+)+)"')
 # One word, so that only the page and its row say that it is a code.
 SINGLE = re.compile(r'(?:Reject\{[^;]*?|WithReason\([^;]*?)"([A-Z]{4,})"', re.DOTALL)
 NO_CODE = {"VALUE_CONVERTER", "TASK_PUT"}  # Connect's names of where a record failed
+NO_CODE |= {"OTEL_RESOURCE_ATTRIBUTES", "OTEL_SERVICE_NAME"}  # environment variables
 
 
 def sources(*suffixes):

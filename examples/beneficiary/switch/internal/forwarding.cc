@@ -82,6 +82,8 @@ http::Response NobodyAnswered(const absl::Status& why) {
   } else if (absl::IsResourceExhausted(why)) {
     status = http::StatusCode::kServiceUnavailable;
     detail = "Too many requests are waiting.";
+  } else if (http::FailureReason(why) == "WRONG_ANSWER") {
+    detail = "The service's response was malformed or too large.";
   }
   http::Response response(status, http::kJson, absl::StrCat("{\"detail\":\"", ToAbsl(detail), "\"}"));
   if (status == http::StatusCode::kServiceUnavailable) response.AddHeader("Retry-After", "1");

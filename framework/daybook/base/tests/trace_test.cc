@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "daybook/base/internal/trace_context.h"
 #include "daybook/base/reason.h"
 
 namespace daybook {
@@ -29,9 +31,33 @@ TEST_F(TraceTest, OnlyATraceparentOfVersion00IsOne) {
                                  "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-0x",
                                  "-------------------------------------------------------"}) {
     EXPECT_FALSE(IsTraceparent(text)) << text;
-    EXPECT_EQ(TraceIdOf(text), "");
+    EXPECT_EQ(TraceIdOf(text).empty(), !std::string_view(text).starts_with("01-")) << text;
   }
   EXPECT_EQ(TraceIdOf(kCaller), "4bf92f3577b34da6a3ce929d0e0e4736");
+}
+
+TEST_F(TraceTest, ALaterVersionIsReadAsVersionZero) {
+  const std::string ids = "-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-";
+  EXPECT_EQ(internal::ReadTraceparent("01" + ids + "01"), kCaller);
+  EXPECT_EQ(internal::ReadTraceparent("cc" + ids + "0b-more"), kCaller);
+  EXPECT_EQ(internal::ReadTraceparent("cc" + ids + "02-"), "00" + ids + "00");
+  for (const std::string& bad : {"ff" + ids + "01", "00" + ids + "01-more", "01" + ids + "01.more", "0G" + ids + "01",
+                                 "01" + ids, std::string("01")}) {
+    EXPECT_EQ(internal::ReadTraceparent(bad), "") << bad;
+  }
+}
+
+TEST_F(TraceTest, TheStatesOfRecentTracesAreKeptWithinLimits) {
+  const std::string large = "large=" + std::string(600, 'x');
+  internal::NoteTraceState(kCaller, {"a=1, ,b=2", large, "broken,c=\r\n3,d=4"});
+  EXPECT_EQ(internal::TraceStateOf(kCaller), "a=1,b=2,d=4");
+  std::string other;
+  for (int i = 1; i <= 2 * 8192; ++i) {
+    other = absl::StrCat("00-0000000000000000", absl::Hex(i, absl::kZeroPad16), "-00f067aa0ba902b7-01");
+    internal::NoteTraceState(other, {"a=2"});
+  }
+  EXPECT_EQ(internal::TraceStateOf(other), "a=2");
+  EXPECT_EQ(internal::TraceStateOf(kCaller), "");
 }
 
 TEST_F(TraceTest, NothingIsRecordedUntilSomebodyCollects) {

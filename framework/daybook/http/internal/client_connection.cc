@@ -2,15 +2,19 @@
 
 #include <openssl/ssl.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/asio/buffer.hpp>
-#include <boost/asio/connect.hpp>
+#include <boost/asio/read_until.hpp>
 #include <boost/asio/ssl/host_name_verification.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/http/error.hpp>
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/cord.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/strings.h"
@@ -23,15 +27,23 @@ namespace beast_http = boost::beast::http;
 
 constexpr std::size_t kReadBytes = 32 << 10;
 constexpr std::size_t kIdleBufferBytesMax = 64 << 10;
+constexpr absl::Duration kAttemptDelay = absl::Milliseconds(250);  // RFC 8305 §5
 
 }  // namespace
 
 ClientConnection::ClientConnection(ClientPool& pool)
-    : pool_(pool), socket_(pool.context()), resolver_(pool.context()), connect_timer_(pool.context()) {}
+    : pool_(pool),
+      socket_(pool.context()),
+      resolver_(pool.context()),
+      connect_timer_(pool.context()),
+      attempt_timer_(pool.context()) {}
 
 void ClientConnection::Connect(std::shared_ptr<ClientCall> first) {
   call_ = std::move(first);
   call_->connection = this;
+  if (pool_.options().proxy == ProxyUse::kAlways || !call_->direct_error.empty()) proxy_ = pool_.proxy();
+  const std::string& host = proxy_ == nullptr ? pool_.host() : proxy_->host;
+  const std::uint16_t port = proxy_ == nullptr ? pool_.port() : proxy_->port;
   connect_timer_.expires_after(absl::ToChronoNanoseconds(pool_.options().connect_timeout));
   connect_timer_.async_wait([self = shared_from_this()](const boost::system::error_code& error) {
     if (error || self->connected_ || self->closed_) return;
@@ -39,32 +51,80 @@ void ClientConnection::Connect(std::shared_ptr<ClientCall> first) {
         absl::StrCat("connect: no answer within ", absl::FormatDuration(self->pool_.options().connect_timeout))));
   });
   boost::system::error_code not_numeric;
-  const asio::ip::address address = asio::ip::make_address(pool_.host(), not_numeric);
+  const asio::ip::address address = asio::ip::make_address(host, not_numeric);
   if (not_numeric) {
     return resolver_.async_resolve(
-        pool_.host(), std::to_string(pool_.port()),
+        host, std::to_string(port),
         [self = shared_from_this()](const boost::system::error_code& error, const Resolver::results_type& found) {
           self->OnResolved(error, found);
         });
   }
-  OnResolved({}, Resolver::results_type::create({address, pool_.port()}, pool_.host(), ""));
+  OnResolved({}, Resolver::results_type::create({address, port}, host, ""));
 }
 
 void ClientConnection::OnResolved(const boost::system::error_code& error, const Resolver::results_type& found) {
   if (closed_) return;
   if (error) return Fail(absl::UnavailableError(absl::StrCat("look-up: ", error.message())));
-  asio::async_connect(socket_, found,
-                      [self = shared_from_this()](const boost::system::error_code& failed,
-                                                  const asio::ip::tcp::endpoint&) { self->OnConnected(failed); });
+  for (const auto& entry : found) untried_.push_back(entry.endpoint());
+  // Every address gets its turn within the time limit.
+  attempt_delay_ = std::min(kAttemptDelay, pool_.options().connect_timeout / (untried_.size() + 1));
+  TryNextAddress();
 }
 
-void ClientConnection::OnConnected(const boost::system::error_code& error) {
-  if (closed_) return;
-  if (error) return Fail(absl::UnavailableError(absl::StrCat("connect: ", error.message())));
+void ClientConnection::TryNextAddress() {
+  if (closed_ || untried_.empty()) return;
+  const auto attempt = attempts_.emplace(attempts_.end(), pool_.context());
+  attempt->async_connect(untried_.front(),
+                         [self = shared_from_this(), attempt](const boost::system::error_code& error) {
+                           self->OnConnected(attempt, error);
+                         });
+  untried_.pop_front();
+  if (untried_.empty()) return;
+  attempt_timer_.expires_after(absl::ToChronoNanoseconds(attempt_delay_));
+  attempt_timer_.async_wait([self = shared_from_this()](const boost::system::error_code& error) {
+    if (!error) self->TryNextAddress();
+  });
+}
+
+void ClientConnection::OnConnected(std::list<Socket>::iterator attempt, const boost::system::error_code& error) {
+  if (closed_ || socket_.is_open()) return;
+  if (error) {
+    attempts_.erase(attempt);
+    if (!attempts_.empty() || !untried_.empty()) return TryNextAddress();
+    return Fail(absl::UnavailableError(absl::StrCat("connect: ", error.message())));
+  }
+  socket_ = std::move(*attempt);
+  untried_.clear();
+  attempts_.clear();
   boost::system::error_code ignored;
   socket_.set_option(asio::ip::tcp::no_delay(true), ignored);
   socket_.non_blocking(true, ignored);
   if (pool_.tls() == nullptr) return OnReady();
+  if (proxy_ != nullptr) return OpenTunnel();
+  ShakeHands();
+}
+
+void ClientConnection::OpenTunnel() {
+  const std::string& to = pool_.options().address;
+  proxy_bytes_ = absl::StrCat("CONNECT ", to, " HTTP/1.1\r\nHost: ", to, "\r\n", proxy_->authorization, "\r\n");
+  auto written = [self = shared_from_this()](const boost::system::error_code& error, std::size_t) {
+    if (error || self->closed_) return self->OnTunnelResponse(error);
+    self->proxy_bytes_.clear();
+    asio::async_read_until(
+        self->socket_, asio::dynamic_buffer(self->proxy_bytes_, self->pool_.options().head_bytes_max), "\r\n\r\n",
+        [self](const boost::system::error_code& failed, std::size_t) { self->OnTunnelResponse(failed); });
+  };
+  asio::async_write(socket_, asio::buffer(proxy_bytes_), std::move(written));
+}
+
+void ClientConnection::OnTunnelResponse(const boost::system::error_code& error) {
+  if (closed_) return;
+  if (error) return Fail(absl::UnavailableError(absl::StrCat("CONNECT: ", error.message())));
+  int status = 0;
+  if (!absl::StartsWith(proxy_bytes_, "HTTP/1.") || !absl::SimpleAtoi(proxy_bytes_.substr(9, 3), &status)) {
+    return Fail(absl::UnavailableError("CONNECT: the response is not HTTP"));
+  }
+  if (status / 100 != 2) return Fail(absl::UnavailableError(absl::StrCat("CONNECT: refused with status ", status)));
   ShakeHands();
 }
 
@@ -80,11 +140,24 @@ void ClientConnection::ShakeHands() {
   }
   tls_->set_verify_callback(asio::ssl::host_name_verification(name), not_numeric);
   tls_->async_handshake(asio::ssl::stream_base::client,
-                        [self = shared_from_this()](const boost::system::error_code& failed) {
+                        [self = shared_from_this(), name](const boost::system::error_code& failed) {
                           if (self->closed_) return;
                           if (!failed) return self->OnReady();
-                          self->Fail(absl::UnavailableError(absl::StrCat("TLS: ", failed.message())));
+                          self->FailHandshake(failed, name);
                         });
+}
+
+void ClientConnection::FailHandshake(const boost::system::error_code& error, const std::string& name) {
+  std::string why = absl::StrCat("TLS: ", error.message());
+  const long verified = tls_ ? SSL_get_verify_result(tls_->native_handle()) : X509_V_OK;
+  if (verified == X509_V_ERR_UNSPECIFIED) {  // only the check of the name gives no code
+    absl::StrAppend(&why, ": the certificate is not valid for ", name);
+  } else if (verified != X509_V_OK) {
+    absl::StrAppend(&why, ": ", X509_verify_cert_error_string(verified));
+  }
+  absl::Status status = absl::UnavailableError(why);
+  if (error.category() == asio::error::get_ssl_category()) status.SetPayload(kTlsRefusedPayload, absl::Cord("1"));
+  Fail(status);
 }
 
 void ClientConnection::OnReady() {
@@ -103,8 +176,15 @@ void ClientConnection::Serve(std::shared_ptr<ClientCall> call) {
 void ClientConnection::Write() {
   received_ = false;
   ++pool_.counters().sent;
+  const bool is_forwarded = proxy_ != nullptr && !tls_;
+  if (is_forwarded) {  // the proxy needs the whole URL
+    proxy_bytes_ = call_->head;
+    proxy_bytes_.insert(proxy_bytes_.find('\n') + 1, proxy_->authorization);
+    proxy_bytes_.insert(proxy_bytes_.find(' ') + 1, "http://" + pool_.options().address);
+  }
   // The answer may come, and end the call, before all is written: the bytes stay with the handler.
-  const std::array<asio::const_buffer, 2> bytes{asio::buffer(call_->head), asio::buffer(call_->body)};
+  const std::array<asio::const_buffer, 2> bytes{asio::buffer(is_forwarded ? proxy_bytes_ : call_->head),
+                                                asio::buffer(call_->body)};
   auto written = [self = shared_from_this(), kept = call_](const boost::system::error_code& error, std::size_t) {
     if (self->call_ == kept) self->OnWritten(error);
   };
@@ -182,7 +262,10 @@ bool ClientConnection::Parse() {
 
 void ClientConnection::FailParse(const boost::system::error_code& error) {
   if (error == beast_http::error::header_limit || error == beast_http::error::body_limit) {
-    return Fail(absl::OutOfRangeError(absl::StrCat("the answer is over the limit: ", error.message())));
+    const ClientOptions& options = pool_.options();
+    const std::size_t limit = error == beast_http::error::body_limit ? options.body_bytes_max : options.head_bytes_max;
+    return Fail(
+        absl::OutOfRangeError(absl::StrCat("the answer is over the limit: ", error.message(), " (", limit, " bytes)")));
   }
   Fail(absl::DataLossError(absl::StrCat("the answer is not HTTP: ", error.message())));
 }
@@ -209,15 +292,23 @@ void ClientConnection::OnAnswer() {
   pool_.Finish(call, std::move(response));
 }
 
-void ClientConnection::Fail(absl::Status error) {
+void ClientConnection::Fail(const absl::Status& error) {
   const auto self = shared_from_this();
   const std::shared_ptr<ClientCall> call = std::exchange(call_, nullptr);
   const bool stale = reused_ && !received_ && absl::IsUnavailable(error);
+  const bool tries_proxy = !socket_.is_open() && proxy_ == nullptr && pool_.proxy() != nullptr;
   Close();
   if (call == nullptr) return;
-  error = absl::Status(error.code(), absl::StrCat(pool_.options().address, ": ", error.message()));
-  if (stale) return pool_.RetryOrFinish(call, error);
-  pool_.Finish(call, error);
+  if (tries_proxy) {
+    call->direct_error = absl::StrCat(error.message(), "; ");
+    return pool_.Reconnect(call);
+  }
+  const std::string way = proxy_ == nullptr ? "" : absl::StrCat("through the proxy ", proxy_->address, ": ");
+  absl::Status named(error.code(),
+                     absl::StrCat(pool_.options().address, ": ", call->direct_error, way, error.message()));
+  if (const auto mark = error.GetPayload(kTlsRefusedPayload)) named.SetPayload(kTlsRefusedPayload, *mark);
+  if (stale) return pool_.RetryOrFinish(call, named);
+  pool_.Finish(call, named);
 }
 
 void ClientConnection::WatchIdle() {
@@ -244,6 +335,8 @@ void ClientConnection::Close() {
   resolver_.cancel();
   boost::system::error_code ignored;
   socket_.close(ignored);
+  attempt_timer_.cancel();
+  for (Socket& attempt : attempts_) attempt.close(ignored);
   const std::shared_ptr<ClientCall> call = std::exchange(call_, nullptr);
   if (call != nullptr) pool_.Finish(call, absl::CancelledError("the HTTP client was stopped"));
   pool_.Forget(*this);

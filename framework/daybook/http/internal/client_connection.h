@@ -7,8 +7,11 @@
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <cstddef>
+#include <deque>
+#include <list>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -38,8 +41,13 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   using Parser = boost::beast::http::response_parser<GrowingBody>;
 
   void OnResolved(const boost::system::error_code& error, const Resolver::results_type& found);
-  void OnConnected(const boost::system::error_code& error);
+  void TryNextAddress();
+  void OnConnected(std::list<Socket>::iterator attempt, const boost::system::error_code& error);
+  // Asks the proxy for a tunnel with CONNECT.
+  void OpenTunnel();
+  void OnTunnelResponse(const boost::system::error_code& error);
   void ShakeHands();
+  void FailHandshake(const boost::system::error_code& error, const std::string& name);
   void OnReady();
   void Write();
   void OnWritten(const boost::system::error_code& error);
@@ -50,7 +58,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   bool Parse();
   void OnAnswer();
   // The call fails, and this connection with it.
-  void Fail(absl::Status error);
+  void Fail(const absl::Status& error);
   void FailParse(const boost::system::error_code& error);
 
   ClientPool& pool_;
@@ -58,6 +66,15 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   std::optional<boost::asio::ssl::stream<Socket&>> tls_;  // over socket_
   Resolver resolver_;
   boost::asio::steady_timer connect_timer_;
+  const Proxy* proxy_ = nullptr;  // null: the connection is direct
+  std::string proxy_bytes_;       // what is written to the proxy, or read from it
+
+  // The first attempt that connects becomes socket_.
+  std::deque<boost::asio::ip::tcp::endpoint> untried_;
+  std::list<Socket> attempts_;
+  boost::asio::steady_timer attempt_timer_;
+  absl::Duration attempt_delay_;
+
   bool closed_ = false;
   bool connected_ = false;
   bool watching_ = false;

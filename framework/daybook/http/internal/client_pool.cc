@@ -49,6 +49,16 @@ absl::Status ClientPool::PrepareTls() {
   return absl::OkStatus();
 }
 
+absl::Status ClientPool::PrepareProxy() {
+  if (options_.proxy == ProxyUse::kNever) return absl::OkStatus();
+  const absl::StatusOr<std::optional<Proxy>> found = FindProxy(options_.tls ? "https" : "http", host_, port_);
+  if (found.ok()) proxy_ = *found;
+  if (found.ok() || options_.proxy == ProxyUse::kAlways) return found.status();
+  Log(LogLevel::kWarning, "the proxy cannot be used, so only direct connections are tried",
+      {{"address", options_.address}, {"error", std::string(found.status().message())}});
+  return absl::OkStatus();
+}
+
 void ClientPool::Start() { Tick(); }
 
 void ClientPool::Tick() {
@@ -104,8 +114,12 @@ void ClientPool::RetryOrFinish(const std::shared_ptr<ClientCall>& call, const ab
   if (call->done == nullptr) return;
   if (call->retried || cancelled_ || !IsIdempotent(call->method)) return Finish(call, error);
   call->retried = true;
-  call->connection = nullptr;
   ++counters_.retried;
+  Reconnect(call);
+}
+
+void ClientPool::Reconnect(const std::shared_ptr<ClientCall>& call) {
+  call->connection = nullptr;
   // A new connection for certain: other kept ones may have been closed by the same restart.
   while (connections_.size() >= options_.connections_max && !idle_.empty()) idle_.front()->Close();
   if (connections_.size() < options_.connections_max) return OpenFor(call);

@@ -12,15 +12,20 @@
 #include <deque>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/http/client.h"
+#include "daybook/http/internal/proxy.h"
 
 namespace daybook::http::internal {
 
 class ClientConnection;
+
+// Marks the error of a TLS handshake that either end has refused.
+inline constexpr char kTlsRefusedPayload[] = "daybook/tls_refused";
 
 // One request on its way: waiting, or on a connection, or done.
 struct ClientCall {
@@ -34,6 +39,7 @@ struct ClientCall {
   boost::asio::steady_timer timer;
   ClientConnection* connection = nullptr;  // null while it waits
   bool retried = false;
+  std::string direct_error;  // why a direct connection has failed, so that the proxy is tried; "" = none has
 };
 
 struct ClientCounters {
@@ -59,15 +65,21 @@ class ClientPool {
   ClientCounters& counters() { return counters_; }
   // Null: plain HTTP.
   boost::asio::ssl::context* tls() { return tls_.get(); }
+  // Null: none.
+  const Proxy* proxy() const { return proxy_ ? &*proxy_ : nullptr; }
 
   // Reads the files of options().tls; once, before Start.
   absl::Status PrepareTls();
+  // Reads the proxy variables, if options().proxy asks for that; once, before Start.
+  absl::Status PrepareProxy();
   void Start();
   void Submit(std::shared_ptr<ClientCall> call);
   // Ends a call with its result; later ones are ignored.
   void Finish(const std::shared_ptr<ClientCall>& call, absl::StatusOr<ClientResponse> result);
   // The connection under a call has gone before the answer's first byte: another attempt if that is harmless.
   void RetryOrFinish(const std::shared_ptr<ClientCall>& call, const absl::Status& error);
+  // Gives a call a new connection, ahead of those that wait.
+  void Reconnect(const std::shared_ptr<ClientCall>& call);
   // Takes a connection back: it serves the next call, or waits for one.
   void Release(ClientConnection& connection);
   void Forget(ClientConnection& connection);
@@ -88,6 +100,7 @@ class ClientPool {
   ClientCounters counters_;
   bool cancelled_ = false;
   std::unique_ptr<boost::asio::ssl::context> tls_;
+  std::optional<Proxy> proxy_;
 
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{context_.get_executor()};

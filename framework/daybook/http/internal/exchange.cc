@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/check.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/trace_context.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -121,7 +122,12 @@ void Exchange::BeginSpan() {
   const auto callers = request.find("traceparent");
   span_ = RequestSpan(callers == request.end() ? std::string_view() : ToStdView(callers->value()),
                       absl::StrCat(ToAbsl(MethodName(method)), " ", match.route->path_template), Clock::System().Now());
-  if (span_) request.set("traceparent", span_->context);
+  if (!span_) return;
+  request.set("traceparent", span_->context);
+  if (span_->parent.empty()) request.erase("tracestate");  // it belongs to another trace
+  std::vector<std::string_view> states;
+  for (auto [at, end] = request.equal_range("tracestate"); at != end; ++at) states.push_back(ToStdView(at->value()));
+  daybook::internal::NoteTraceState(span_->context, states);
 }
 
 void Exchange::EndSpan(StatusCode status) {

@@ -1,19 +1,39 @@
 #include "daybook/http/client.h"
 
 #include <arpa/inet.h>
+#include <dlfcn.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <array>
+#include <cerrno>
+#include <cstdlib>
 #include <deque>
 #include <functional>
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "absl/synchronization/notification.h"
+#include "daybook/http/internal/proxy.h"
 #include "daybook/http/tests/fixture.h"
+
+// Resolves the tests' names without DNS: "2.1.test" has the addresses 127.0.0.2 and 127.0.0.1, in this order.
+extern "C" int getaddrinfo(const char* name, const char* service, const addrinfo* hints, addrinfo** found) {
+  static const auto real = reinterpret_cast<decltype(&getaddrinfo)>(dlsym(RTLD_NEXT, "getaddrinfo"));
+  absl::string_view labels = name == nullptr ? "" : name;
+  if (!absl::ConsumeSuffix(&labels, ".test")) return real(name, service, hints, found);
+  for (const absl::string_view label : absl::StrSplit(labels, '.')) {
+    if (label.find_first_not_of("0123456789") != absl::string_view::npos) return EAI_NONAME;
+    if (const int error = real(absl::StrCat("127.0.0.", label).c_str(), service, hints, found)) return error;
+    while (*found != nullptr) found = &(*found)->ai_next;
+  }
+  return 0;
+}
 
 namespace daybook::http {
 namespace {
@@ -312,6 +332,47 @@ TEST_F(ClientTest, ANameIsLookedUp) {
   EXPECT_EQ(response->body, "x");
 }
 
+// Listens on 127.0.0.HOST with a full backlog, so that further connection attempts get no response.
+class DeadAddress {
+ public:
+  DeadAddress(std::uint32_t host, std::uint16_t port) {
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK - 1 + host);
+    address.sin_port = htons(port);
+    const auto* const place = reinterpret_cast<const sockaddr*>(&address);
+    for (int& one : sockets_) one = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    EXPECT_EQ(bind(sockets_[0], place, sizeof(address)), 0);
+    EXPECT_EQ(listen(sockets_[0], 0), 0);
+    for (std::size_t i = 1; i < sockets_.size(); ++i) {
+      EXPECT_TRUE(connect(sockets_[i], place, sizeof(address)) == 0 || errno == EINPROGRESS);
+    }
+  }
+  ~DeadAddress() {
+    for (const int one : sockets_) close(one);
+  }
+
+ private:
+  std::array<int, 5> sockets_{};
+};
+
+TEST_F(ClientTest, ADeadAddressOfANameDoesNotBlockTheNext) {
+  router_.Add(Method::kGet, "/", Text("here"));
+  Start();
+  const DeadAddress second(2, server_->port());
+  const DeadAddress third(3, server_->port());
+  const auto get = [this](const char* name, absl::Duration limit) {
+    ClientOptions options;
+    options.address = absl::StrCat(name, ":", server_->port());
+    options.connect_timeout = limit;
+    return Ask(**Client::Start(options), {}).status();
+  };
+  for (const char* const name : {"2.1.test", "2.3.1.test", "1.2.test"}) {
+    EXPECT_EQ(get(name, absl::Seconds(5)), absl::OkStatus()) << name;
+  }
+  EXPECT_THAT(get("2.3.test", absl::Milliseconds(100)).ToString(), HasSubstr("connect: no answer within 100ms"));
+}
+
 TEST_F(ClientTest, ReadsEveryFramingOfABody) {
   const auto chunked = AnswerTo(
       "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n2;x=y\r\nde\r\n0\r\nTrail: er\r\n\r\n");
@@ -476,6 +537,150 @@ TEST_F(ClientTest, BadOptionsAreNamed) {
   options.address = "127.0.0.1:1";
   options.request_timeout = absl::ZeroDuration();
   EXPECT_EQ(Client::Start(options).status().code(), absl::StatusCode::kInvalidArgument);
+}
+
+class ProxyTest : public ClientTest {
+ protected:
+  void SetUp() override { TearDown(); }
+  void TearDown() override {
+    for (const char* name : {"http_proxy", "https_proxy", "no_proxy", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"}) {
+      unsetenv(name);
+    }
+  }
+  static absl::StatusOr<ClientResponse> GetFrom(const std::string& address, ProxyUse use,
+                                                std::optional<ClientTls> tls = {}) {
+    ClientOptions options;
+    options.address = address;
+    options.proxy = use;
+    options.tls = std::move(tls);
+    options.connect_timeout = absl::Seconds(10);
+    const auto client = Client::Start(options);
+    if (!client.ok()) return client.status();
+    return Ask(**client, {});
+  }
+  // Answers with the head of the request.
+  static void Mirror(int socket) {
+    const std::string heard = ScriptedServer::Hear(socket);
+    ScriptedServer::Say(socket, "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n" + heard);
+  }
+  // Accepts CONNECT, and relays the bytes to and from this test's server.
+  void Tunnel(int socket) {
+    connect_head_ = ScriptedServer::Hear(socket);
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    address.sin_port = htons(server_->port());
+    const int server = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    EXPECT_EQ(connect(server, reinterpret_cast<sockaddr*>(&address), sizeof(address)), 0);
+    ScriptedServer::Say(socket, "HTTP/1.0 200 Connection established\r\nVia: test\r\n\r\n");
+    std::array<pollfd, 2> ends = {{{socket, POLLIN, 0}, {server, POLLIN, 0}}};
+    std::array<char, 4096> bytes{};
+    while (poll(ends.data(), ends.size(), 20'000) > 0) {
+      const std::size_t from = ends[0].revents != 0 ? 0 : 1;
+      const ssize_t size = recv(ends[from].fd, bytes.data(), bytes.size(), 0);
+      if (size <= 0) break;
+      ScriptedServer::Say(ends[1 - from].fd, {bytes.data(), static_cast<std::size_t>(size)});
+    }
+    close(server);
+  }
+
+  std::string connect_head_;
+};
+
+TEST_F(ProxyTest, APlainRequestGoesToTheProxyOnlyWhenAskedOrUnreachable) {
+  router_.Add(Method::kGet, "/", Text("direct"));
+  Start();
+  const std::string reachable = absl::StrCat("1.test:", server_->port());
+  const ScriptedServer proxy({Mirror, Mirror});
+  setenv("http_proxy", absl::StrCat("ada:p%40ss@", proxy.address()).c_str(), 1);
+  EXPECT_EQ(GetFrom(reachable, ProxyUse::kNever).value().body, "direct");
+  EXPECT_EQ(GetFrom(reachable, ProxyUse::kIfUnreachable).value().body, "direct");
+  EXPECT_EQ(GetFrom(server_->address(), ProxyUse::kAlways).value().body, "direct");
+  EXPECT_EQ(GetFrom(reachable, ProxyUse::kAlways).value().body,
+            absl::StrCat("GET http://", reachable,
+                         "/ HTTP/1.1\r\nProxy-Authorization: Basic YWRhOnBAc3M=\r\nHost: ", reachable, "\r\n\r\n"));
+  EXPECT_THAT(GetFrom("unknown.test:80", ProxyUse::kIfUnreachable).value().body,
+              HasSubstr("GET http://unknown.test:80/ "));
+}
+
+TEST_F(ProxyTest, TlsIsTunnelledAndChecked) {
+  daybook::testing::TestCertificates certificates;
+  certificates.Issue("server");
+  options_.tls = TlsFiles{certificates.Path("server.pem"), certificates.Path("server.key"), ""};
+  router_.Add(Method::kGet, "/", Answering([](const Request& request) {
+                return Response(StatusCode::kOk, kPlainText,
+                                std::string(request.Header("Proxy-Authorization").value_or("no password")));
+              }));
+  Start();
+  {
+    const auto tunnel = [this](int socket) { Tunnel(socket); };
+    const ScriptedServer proxy({ScriptedServer::Saying("HTTP/1.1 407 No\r\n\r\n"), tunnel, tunnel, tunnel});
+    setenv("HTTPS_PROXY", absl::StrCat("http://ada:p%40ss@", proxy.address(), "/").c_str(), 1);
+    const auto get = [](const std::string& authority, const char* name) {
+      return GetFrom("unknown.test:443", ProxyUse::kAlways, ClientTls{authority, name, "", ""});
+    };
+    const std::string authority = certificates.Path("ca.pem");
+    EXPECT_EQ(
+        get(authority, "").status().message(),
+        absl::StrCat("unknown.test:443: through the proxy ", proxy.address(), ": CONNECT: refused with status 407"));
+    EXPECT_EQ(get(authority, "localhost").value().body, "no password");
+    const absl::Status misnamed = get(authority, "").status();
+    EXPECT_THAT(misnamed.ToString(), HasSubstr("the certificate is not valid for unknown.test"));
+    EXPECT_EQ(FailureReason(misnamed), "TLS_FAILED");
+    EXPECT_THAT(get("", "localhost").status().ToString(), HasSubstr("unable to get local issuer certificate"));
+  }
+  EXPECT_EQ(connect_head_,
+            "CONNECT unknown.test:443 HTTP/1.1\r\nHost: unknown.test:443\r\n"
+            "Proxy-Authorization: Basic YWRhOnBAc3M=\r\n\r\n");
+}
+
+TEST_F(ProxyTest, LoopbackAndTheHostsInNoProxyAreDirect) {
+  setenv("http_proxy", "proxy.test:3128", 1);
+  setenv("no_proxy", "Bos.test, .corp.test *.lab.test,one.test:81,10.0.0.0/9,fd00::/8,[2001:db8::1]:80,192.0.2.7,", 1);
+  const auto is_proxied = [](const char* host) { return internal::FindProxy("http", host, 80).value().has_value(); };
+  for (const char* const host :
+       {"localhost", "a.localhost", "127.9.9.9", "::1", "::ffff:127.0.0.1", "bos.test", "uk.BOS.test.", "a.corp.test",
+        "a.lab.test", "10.127.0.1", "fd12::1", "2001:db8::1", "192.0.2.7"}) {
+    EXPECT_FALSE(is_proxied(host)) << host;
+  }
+  for (const char* const host : {"notbos.test", "one.test", "10.128.0.1", "fe00::1", "192.0.2.70", "localhost.test"}) {
+    EXPECT_TRUE(is_proxied(host)) << host;
+  }
+  EXPECT_FALSE(internal::FindProxy("https", "notbos.test", 443).value());
+  setenv("no_proxy", "*", 1);
+  EXPECT_FALSE(is_proxied("notbos.test"));
+}
+
+TEST_F(ProxyTest, AnUnsupportedProxyStopsOnlyAClientThatNeedsIt) {
+  router_.Add(Method::kGet, "/", Text("direct"));
+  Start();
+  const std::string address = absl::StrCat("1.test:", server_->port());
+  setenv("http_proxy", "socks5://ada:secret@unknown.test:1080", 1);
+  EXPECT_TRUE(GetFrom(address, ProxyUse::kIfUnreachable).ok());
+  EXPECT_THAT(GetFrom(address, ProxyUse::kAlways).status().ToString(),
+              ::testing::AllOf(HasSubstr("http_proxy must be like"), ::testing::Not(HasSubstr("secret"))));
+}
+
+TEST(RetryAfterTest, ReadsSecondsAndDatesWithinLimits) {
+  const auto seconds = [](const char* value, StatusCode status = StatusCode::kTooManyRequests) -> std::int64_t {
+    const auto pause =
+        RetryAfter({status, {{"retry-after", value}, {"Date", "Sun, 06 Nov 1994 08:49:00 GMT"}}, ""}, absl::Hours(1));
+    return pause ? absl::ToInt64Seconds(*pause) : -1;
+  };
+  EXPECT_EQ(seconds("120"), 120);
+  EXPECT_EQ(seconds("120", StatusCode::kServiceUnavailable), 120);
+  EXPECT_EQ(seconds("120", StatusCode::kInternalServerError), -1);
+  EXPECT_EQ(seconds("0"), 1);
+  EXPECT_EQ(seconds(std::string(400, '9').c_str()), 3600);
+  for (const char* const date :
+       {"Sun, 06 Nov 1994 08:49:37 GMT", "Sunday, 06-Nov-94 08:49:37 GMT", "Sun Nov  6 08:49:37 1994"}) {
+    EXPECT_EQ(seconds(date), 37) << date;
+  }
+  EXPECT_EQ(seconds("Sat, 05 Nov 1994 08:49:37 GMT"), 1);
+  for (const char* const bad : {"", "-5", "soon", "5s", "nan"}) EXPECT_EQ(seconds(bad), -1) << bad;
+  EXPECT_EQ(RetryAfter({StatusCode::kTooManyRequests, {{"Retry-After", "Fri, 31 Dec 9999 23:59:59 GMT"}}, ""},
+                       absl::Hours(1)),
+            absl::Hours(1));
 }
 
 TEST(HopByHopTest, NamesWhatIsNotPassedOn) {

@@ -10,6 +10,7 @@
 #include "absl/synchronization/notification.h"
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
+#include "daybook/base/reason.h"
 #include "daybook/observe/program_settings.h"
 
 DAYBOOK_DECLARE_FLAG(std::string, log_level);
@@ -79,6 +80,26 @@ TEST_F(TraceExporterTest, WhatACollectorDoesNotTakeIsDroppedAndCountedAndNobodyW
   EXPECT_EQ(exporter.sent(), 0u);
 }
 
+TEST_F(TraceExporterTest, AMessageIsSentAgainAfterThePauseThatTheCollectorAsksForUnlessTheProcessStops) {
+  int messages = 0;
+  absl::Notification is_paused;
+  TraceExporterOptions options;
+  options.interval = absl::Milliseconds(1);
+  options.spans_max = 1;
+  options.send = [&](const std::string&) -> absl::StatusOr<std::string> {
+    if (++messages == 3) return "{}";
+    if (messages == 4) is_paused.Notify();
+    return WithRetryAfter(absl::UnavailableError("busy"), messages < 3 ? absl::Milliseconds(1) : absl::Hours(1));
+  };
+  for (int i = 0; i < 2; ++i) EndSpan(ASpan());
+  TraceExporter exporter(options);
+  const std::uint64_t before = exporter.dropped();
+  is_paused.WaitForNotification();
+  exporter.Stop();
+  EXPECT_EQ(exporter.sent(), 1u);
+  EXPECT_EQ(exporter.dropped() - before, 1u);
+}
+
 TEST_F(TraceExporterTest, TheLastSpansGoOutWhenItStops) {
   std::size_t messages = 0;
   TraceExporterOptions options;
@@ -143,7 +164,7 @@ TEST_F(TraceExporterTest, ADebugLineHasTheTracesId) {
   EXPECT_THAT(lines, HasSubstr(R"("message":"POST /payees","trace_id":"4bf92f3577b34da6a3ce929d0e0e4736")"));
 }
 
-TEST(ProgramSettingsTest, AnEndpointIsAnAddressWithASchemeAndAPort) {
+TEST(ProgramSettingsTest, AnEndpointIsAnAddressWithAScheme) {
   const auto read = [](const std::string& endpoint) {
     absl::SetFlag(&FLAGS_trace_endpoint, endpoint);
     return ReadTraceSettings();
@@ -152,8 +173,10 @@ TEST(ProgramSettingsTest, AnEndpointIsAnAddressWithASchemeAndAPort) {
   EXPECT_EQ(read("http://127.0.0.1:4318")->address, "127.0.0.1:4318");
   EXPECT_EQ(read("http://127.0.0.1:4318/")->path, "/v1/traces");
   EXPECT_EQ(read("https://traces.example:443/otlp/v1/traces")->path, "/otlp/v1/traces");
+  EXPECT_EQ(read("HTTP://traces.example?key=1#x")->path, "/v1/traces?key=1");
+  EXPECT_EQ(read("https://traces.example")->address, "traces.example:443");
   EXPECT_TRUE(read("https://traces.example:443")->is_secured);
-  for (const char* const bad : {"127.0.0.1:4318", "http://traces.example", "http://user@host:4318", "ftp://host:21"}) {
+  for (const char* const bad : {"127.0.0.1:4318", "http://?x=1", "http://user@host:4318", "ftp://host:21"}) {
     EXPECT_THAT(std::string(read(bad).status().message()), HasSubstr("--trace_endpoint must be like")) << bad;
   }
   EXPECT_TRUE(read("").ok());

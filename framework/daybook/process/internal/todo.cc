@@ -4,6 +4,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/process/internal/trace_of.h"
 
 namespace daybook::process::internal {
 
@@ -86,6 +87,7 @@ void AddInput(const Route& route, std::string_view category, const google::proto
   }
   const std::uint64_t position = Pack(place);
   if (partitions > 1 && out.Get(RowAt(kTaken, position))) return out.Delete(RowAt(kTaken, position));
+  if (!metadata.traceparent.empty()) NoteTracedInput();
   v1::TodoInput todo;
   todo.set_process_key(route.process_key());
   v1::ProcessInput& input = *todo.mutable_input();

@@ -57,6 +57,7 @@ absl::StatusOr<http::ClientOptions> ReadOptions() {
   options.address = FlagValue(FLAGS_write_back_address);
   options.connections_max = static_cast<std::size_t>(in_flight);
   options.request_timeout = timeout;
+  options.proxy = http::ConfiguredProxyUse();
   options.connect_timeout = std::min(options.connect_timeout, timeout);
   if (FlagValue(FLAGS_write_back_tls)) options.tls.emplace();
   return options;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/domain/bos_image.h"
@@ -36,10 +37,24 @@ constexpr int kTriesWithoutEcho = 130;
 constexpr int kTriesWithoutDeletion = 9;
 // A person has this long to decide. Then the process asks again.
 constexpr daybook::process::CallOptions kPersons = {.in_flight_max = 1'000, .time_limit = absl::Hours(24)};
+// The longest pause between two tries: of a parked change, and after Retry-After.
+constexpr absl::Duration kLongPause = absl::Minutes(10);
+constexpr daybook::process::CallOptions kOperators = {.in_flight_max = 10'000, .time_limit = kLongPause};
+constexpr char kWrongStatus[] = "WRONG_STATUS";
 
-Answer Without(std::string_view reason) {
+Answer Without(std::string_view reason, std::string error = "") {
   Answer answer;
   answer.set_reason(std::string(reason));
+  answer.set_error(std::move(error));
+  return answer;
+}
+
+Answer WrongStatus(const http::ClientResponse& response) {
+  const int status = http::ToInt(response.status);
+  Answer answer = Without(kWrongStatus, absl::StrCat("BOS responds with status ", status));
+  answer.set_rejected(status == 400 || status == 413 || status == 422);  // these are about the request's content
+  answer.set_retry_after_us(
+      absl::ToInt64Microseconds(http::RetryAfter(response, kLongPause).value_or(absl::ZeroDuration())));
   return answer;
 }
 
@@ -75,13 +90,18 @@ Queue::Processes ProcessesOf(daybook::app::Engine& engine) {
 }  // namespace
 
 Answer ReadAnswer(const absl::StatusOr<http::ClientResponse>& response, std::int64_t revision) {
-  if (!response.ok()) return Without(absl::IsDataLoss(response.status()) ? "WRONG_ANSWER" : "NO_ANSWER");
-  if (response->status != http::StatusCode::kOk) return Without("WRONG_STATUS");
+  if (!response.ok()) return Without(http::FailureReason(response.status()), std::string(response.status().message()));
+  if (response->status != http::StatusCode::kOk) return WrongStatus(*response);
   std::vector<daybook::Violation> malformed;
   Answer answer;
   const auto body = daybook::app::ParseJson(response->body, malformed);
   if (body) daybook::app::ReadMessage(*body, "", answer, malformed);
-  if (!malformed.empty() || answer.result() == Answer::RESULT_UNSPECIFIED) return Without("WRONG_ANSWER");
+  if (!malformed.empty() || answer.result() == Answer::RESULT_UNSPECIFIED) {
+    return Without("WRONG_ANSWER", "BOS responds with status 200, but not with a valid result");
+  }
+  answer.clear_error();
+  answer.clear_retry_after_us();
+  answer.clear_rejected();
   // BOS has another write, as after a restore. The change waits for its image, and is then sent with a higher revision.
   if (answer.result() == Answer::RESULT_REPEAT && answer.revision() > revision) {
     answer.set_result(Answer::RESULT_CONFLICT);
@@ -126,6 +146,13 @@ void BosDesk::Start(daybook::process::CallOptions limits) {
   engine_.processes().AnswerCalls<v1::Refusal, v1::Decision>(
       WriteBack::kPerson, kPersons, [this](const OutsideCall& call, const v1::Refusal& refusal, Queue::Done done) {
         queue_.AddRefused(call.process_key, refusal, std::move(done));
+      });
+  engine_.processes().AnswerCalls<v1::Parked, v1::Decision>(
+      WriteBack::kOperator, kOperators, [this](const OutsideCall& call, const v1::Parked& parked, Queue::Done retry) {
+        daybook::Log(daybook::LogLevel::kWarning,
+                     "BOS keeps rejecting a change. It is parked for 10 minutes, or until you retry it at /write-back",
+                     {{"beneficiary", call.process_key}, {"error", parked.last().error()}});
+        queue_.AddParked(call.process_key, parked, std::move(retry));
       });
 }
 
@@ -174,7 +201,7 @@ void BosDesk::Send(const std::string& beneficiary, const v1::Change& change, Don
   });
 }
 
-void BosDesk::Note(const std::string& beneficiary, int tries, const Answer& answer) {
+void BosDesk::Note(const std::string& beneficiary, int tries, Answer& answer) {
   const std::string what = answer.result() == Answer::RESULT_UNSPECIFIED
                                ? answer.reason()
                                : std::string(absl::StripPrefix(Answer::Result_Name(answer.result()), "RESULT_"));
@@ -182,7 +209,12 @@ void BosDesk::Note(const std::string& beneficiary, int tries, const Answer& answ
       .GetCounter("write_back_answers_total", "Answers of BOS to changes made here, or why there was none, by result",
                   {{"result", absl::AsciiStrToLower(what)}})
       .Increment();
-  if (IsLast(answer)) queue_.NoteAnswered(beneficiary);
+  if (answer.result() == Answer::RESULT_APPLIED) queue_.NoteTaken();
+  if (IsLast(answer)) {
+    queue_.NoteAnswered(beneficiary);
+  } else if (queue_.NoteFailed(beneficiary, what, answer.error()) && answer.reason() == kWrongStatus) {
+    answer.set_rejected(answer.retry_after_us() == 0);
+  }
   if (answer.result() == Answer::RESULT_GONE && tries == kTriesWithoutDeletion) {
     daybook::Log(daybook::LogLevel::kWarning,
                  "BOS has deleted a beneficiary that is still here, so its changes wait. If the gateway follows BOS, "
@@ -190,12 +222,11 @@ void BosDesk::Note(const std::string& beneficiary, int tries, const Answer& answ
                  {{"beneficiary", beneficiary}});
   }
   absl::MutexLock lock(&mu_);
-  const bool fails = answer.result() == Answer::RESULT_UNSPECIFIED && answer.reason() != WriteBack::kNotBackYet;
-  if (fails_ == fails || answer.reason() == WriteBack::kNotBackYet || answer.result() == Answer::RESULT_NOTHING) return;
-  fails_ = fails;
-  if (fails) {
+  if (answer.reason() == WriteBack::kNotBackYet || answer.result() == Answer::RESULT_NOTHING) return;
+  if (std::exchange(error_, answer.error()) == answer.error()) return;
+  if (!error_.empty()) {
     daybook::Log(daybook::LogLevel::kWarning, "BOS does not take the changes made here. They are sent again",
-                 {{"reason", what}});
+                 {{"reason", what}, {"error", error_}, {"beneficiary", beneficiary}});
   } else {
     daybook::Log(daybook::LogLevel::kInfo, "BOS takes the changes made here again");
   }

@@ -36,7 +36,8 @@ class BosDesk {
   void Ask(const std::string& beneficiary, const v1::Question& question, Done done);
   void Send(const std::string& beneficiary, const v1::Change& change, Done done);
   // Counts the answer, and says when BOS ceases to take changes and when it takes them again. `tries`: those before.
-  void Note(const std::string& beneficiary, int tries, const v1::Answer& answer);
+  // Marks an error status as a rejection if BOS takes other changes meanwhile.
+  void Note(const std::string& beneficiary, int tries, v1::Answer& answer);
   // A change is not sent. Says so once for each other instance of BOS: its name may be mistyped in the settings.
   void NoteOther(const std::string& instance);
   void AddMetrics();
@@ -49,14 +50,15 @@ class BosDesk {
   Queue queue_;
 
   absl::Mutex mu_;
-  bool fails_ ABSL_GUARDED_BY(mu_) = false;
+  std::string error_ ABSL_GUARDED_BY(mu_);             // of the last try; "" = it had a result
   std::set<std::string> others_ ABSL_GUARDED_BY(mu_);  // instances whose changes are not sent
 };
 
 // What BOS says about a change with this revision. An answer without a result has one of these reasons:
 //   NO_ANSWER      no connection, or no complete answer in time
+//   TLS_FAILED     either end has refused the handshake
 //   WRONG_STATUS   another status than 200
-//   WRONG_ANSWER   not what an answer looks like
+//   WRONG_ANSWER   not what an answer looks like, or too large
 v1::Answer ReadAnswer(const absl::StatusOr<daybook::http::ClientResponse>& response, std::int64_t revision);
 
 }  // namespace beneficiary::write_back

@@ -9,8 +9,44 @@
 namespace beneficiary::write_back {
 
 void Queue::NoteAsked(const std::string& beneficiary, std::int64_t since_us) {
+  Retry(beneficiary);  // if it was parked, the process no longer waits for that call, and this frees its slot
   absl::MutexLock lock(&mu_);
-  waiting_[beneficiary] = since_us;
+  waiting_[beneficiary].waiting.since_us = since_us;
+}
+
+void Queue::NoteTaken() {
+  absl::MutexLock lock(&mu_);
+  ++taken_;
+}
+
+bool Queue::NoteFailed(const std::string& beneficiary, const std::string& reason, const std::string& error) {
+  absl::MutexLock lock(&mu_);
+  const auto found = waiting_.find(beneficiary);
+  if (found == waiting_.end()) return false;
+  found->second.waiting.reason = reason;
+  found->second.waiting.error = error;
+  return std::exchange(found->second.taken_at_failure, taken_).value_or(taken_) != taken_;
+}
+
+void Queue::AddParked(const std::string& beneficiary, const v1::Parked& parked, Done retry) {
+  absl::MutexLock lock(&mu_);
+  Entry& entry = waiting_[beneficiary];
+  entry.waiting = {beneficiary, parked.since_us(), parked.last().reason(), parked.last().error(), true};
+  entry.retry = std::move(retry);
+}
+
+std::size_t Queue::Retry(const std::string& beneficiary) {
+  std::vector<Done> retries;
+  {
+    absl::MutexLock lock(&mu_);
+    auto [at, end] =
+        beneficiary.empty() ? std::pair(waiting_.begin(), waiting_.end()) : waiting_.equal_range(beneficiary);
+    for (; at != end; ++at) {
+      if (std::exchange(at->second.waiting.parked, false)) retries.push_back(std::move(at->second.retry));
+    }
+  }
+  for (Done& retry : retries) retry(v1::Decision());
+  return retries.size();
 }
 
 void Queue::NoteAnswered(const std::string& beneficiary) {
@@ -34,7 +70,7 @@ std::vector<Queue::Waiting> Queue::GetWaiting() {
   {
     absl::MutexLock lock(&mu_);
     std::erase_if(waiting_, [this](const auto& one) { return !processes_.is_here(one.first); });
-    for (const auto& [beneficiary, since_us] : waiting_) all.push_back({beneficiary, since_us});
+    for (const auto& [beneficiary, entry] : waiting_) all.emplace_back(entry.waiting).beneficiary = beneficiary;
   }
   std::sort(all.begin(), all.end(), [](const Waiting& a, const Waiting& b) { return a.since_us < b.since_us; });
   return all;

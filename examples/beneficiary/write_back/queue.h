@@ -43,6 +43,9 @@ class Queue {
   struct Waiting {
     std::string beneficiary;
     std::int64_t since_us = 0;
+    std::string reason = {};  // why the last try has not brought it to BOS, UPPER_SNAKE_CASE; "" = none has ended
+    std::string error = {};   // the same for people; may be empty
+    bool parked = false;
   };
   struct Refused {
     std::string beneficiary;
@@ -53,6 +56,12 @@ class Queue {
 
   void NoteAsked(const std::string& beneficiary, std::int64_t since_us);
   void NoteAnswered(const std::string& beneficiary);
+  // BOS has taken a change, so it is not down.
+  void NoteTaken();
+  // A try has failed. Returns whether BOS has taken another change since this one's previous failure.
+  bool NoteFailed(const std::string& beneficiary, const std::string& reason, const std::string& error);
+  // `retry` is called to send the change again.
+  void AddParked(const std::string& beneficiary, const v1::Parked& parked, Done retry);
   void AddRefused(const std::string& beneficiary, const v1::Refusal& refusal, Done done);
 
   // The oldest first.
@@ -67,7 +76,15 @@ class Queue {
   // kUnavailable: it cannot be read.
   absl::Status Decide(const std::string& beneficiary, v1::Decision::What what, std::string_view seen);
 
+  // Sends a parked change again; "" = all of them. Returns how many that were.
+  std::size_t Retry(const std::string& beneficiary);
+
  private:
+  struct Entry {
+    Waiting waiting;
+    std::optional<std::uint64_t> taken_at_failure;  // taken_ at its last failure
+    Done retry;                                     // null unless it is parked
+  };
   struct Question {
     std::uint64_t number = 0;
     v1::Refusal refusal;
@@ -81,9 +98,10 @@ class Queue {
 
   const Processes processes_;
   absl::Mutex mu_;
-  std::map<std::string, std::int64_t> waiting_ ABSL_GUARDED_BY(mu_);  // since when, by beneficiary
-  std::map<std::string, Question> refused_ ABSL_GUARDED_BY(mu_);      // by beneficiary
-  std::uint64_t questions_ ABSL_GUARDED_BY(mu_) = 0;                  // so far
+  std::map<std::string, Entry> waiting_ ABSL_GUARDED_BY(mu_);     // by beneficiary
+  std::uint64_t taken_ ABSL_GUARDED_BY(mu_) = 0;                  // changes so far
+  std::map<std::string, Question> refused_ ABSL_GUARDED_BY(mu_);  // by beneficiary
+  std::uint64_t questions_ ABSL_GUARDED_BY(mu_) = 0;              // so far
 };
 
 }  // namespace beneficiary::write_back

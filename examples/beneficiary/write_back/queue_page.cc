@@ -47,11 +47,19 @@ std::string PartsOf(const v1::Refusal& refusal) {
   return refusal.parts().empty() ? "all that differs" : absl::StrJoin(refusal.parts(), ", ");
 }
 
+std::ptrdiff_t CountParked(const std::vector<Queue::Waiting>& waiting) {
+  return std::count_if(waiting.begin(), waiting.end(), [](const Queue::Waiting& one) { return one.parked; });
+}
+
 std::string JsonOf(const Queue& queue, const std::vector<Queue::Waiting>& waiting,
                    const std::vector<Queue::Refused>& refused) {
   json::array waits;
   for (std::size_t i = 0; i < std::min(waiting.size(), kShownAtMost); ++i) {
-    waits.push_back({{"beneficiary", waiting[i].beneficiary}, {"since", TimeOf(waiting[i].since_us)}});
+    waits.push_back({{"beneficiary", waiting[i].beneficiary},
+                     {"since", TimeOf(waiting[i].since_us)},
+                     {"reason", waiting[i].reason},
+                     {"error", waiting[i].error},
+                     {"parked", waiting[i].parked}});
   }
   json::array decide;
   for (std::size_t i = 0; i < std::min(refused.size(), kShownAtMost); ++i) {
@@ -64,6 +72,7 @@ std::string JsonOf(const Queue& queue, const std::vector<Queue::Waiting>& waitin
   }
   return json::serialize(json::object{{"waiting_count", waiting.size()},
                                       {"waiting", std::move(waits)},
+                                      {"parked_count", CountParked(waiting)},
                                       {"refused_count", refused.size()},
                                       {"refused", std::move(decide)}}) +
          "\n";
@@ -82,12 +91,32 @@ std::string RowOf(const Queue& queue, const Queue::Refused& refused) {
   return row + "</td></tr>\n";
 }
 
+// The waiting changes whose last try has failed.
+std::string FailuresOf(const std::vector<Queue::Waiting>& waiting) {
+  const auto button = [](const std::string& path, const char* text) {
+    return absl::StrCat("<form method=\"post\" action=\"", path, ":retry\"><button>", text, "</button></form>");
+  };
+  std::string rows;
+  for (std::size_t i = 0; i < std::min(waiting.size(), kShownAtMost); ++i) {
+    const Queue::Waiting& one = waiting[i];
+    if (one.reason.empty()) continue;
+    const std::string id = EscapedHtml(one.beneficiary);
+    absl::StrAppend(&rows, "<tr><td><a href=\"/write-back/", id, "\">", id, "</a></td><td>", TimeOf(one.since_us),
+                    "</td><td>", EscapedHtml(one.reason), "</td><td>", EscapedHtml(one.error), "</td><td>",
+                    one.parked ? button("/write-back/" + id, "Parked: retry now") : "", "</td></tr>\n");
+  }
+  if (rows.empty()) return "";
+  return absl::StrCat(
+      "<div class=\"scroll\"><table><tr><th>Beneficiary</th><th>Changed</th><th>Reason</th><th>Error</th></tr>\n", rows,
+      "</table></div>\n", CountParked(waiting) > 0 ? button("/write-back", "Retry all parked changes") : "");
+}
+
 std::string HtmlOf(const Queue& queue, const std::vector<Queue::Waiting>& waiting,
                    const std::vector<Queue::Refused>& refused) {
   std::string page = absl::StrCat(
       PageHead("Changes for BOS"), "<p>", waiting.size(), " beneficiaries have changes on their way to BOS",
-      waiting.empty() ? "" : ", the oldest since ", waiting.empty() ? "" : TimeOf(waiting.front().since_us),
-      ".</p>\n<h2>Refused by BOS: ", refused.size(), "</h2>\n");
+      waiting.empty() ? "" : ", the oldest since ", waiting.empty() ? "" : TimeOf(waiting.front().since_us), ".</p>\n",
+      FailuresOf(waiting), "<h2>Refused by BOS: ", refused.size(), "</h2>\n");
   if (refused.empty()) return page + "<p>Nothing has to be decided.</p></body></html>\n";
   page += "<div class=\"scroll\"><table><tr><th>Beneficiary</th><th>Changed</th><th>Reason</th><th>Parts</th></tr>\n";
   for (std::size_t i = 0; i < std::min(refused.size(), kShownAtMost); ++i) page += RowOf(queue, refused[i]);
@@ -116,12 +145,7 @@ http::Response Sorry(const absl::Status& why) {
                    "</p>\n<p><a href=\"/write-back\">Read the list again</a></p></body></html>\n"));
 }
 
-absl::StatusOr<http::Response> Decide(Queue& queue, Decision::What what, const http::Request& request) {
-  DAYBOOK_RETURN_IF_ERROR(CheckOrigin(request));
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
-  const absl::Status decided =
-      queue.Decide(std::string(request.PathParam("beneficiary")), what, query.Last("seen").value_or(""));
+absl::StatusOr<http::Response> ResponseTo(const http::Request& request, const absl::Status& decided) {
   if (!decided.ok() && IsBrowser(request)) return Sorry(decided);
   DAYBOOK_RETURN_IF_ERROR(decided);
   if (!IsBrowser(request)) return http::Response(http::StatusCode::kOk, http::kJson, "{\"done\":true}\n");
@@ -130,11 +154,33 @@ absl::StatusOr<http::Response> Decide(Queue& queue, Decision::What what, const h
   return back;
 }
 
+absl::StatusOr<http::Response> Decide(Queue& queue, Decision::What what, const http::Request& request) {
+  DAYBOOK_RETURN_IF_ERROR(CheckOrigin(request));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
+                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  return ResponseTo(request,
+                    queue.Decide(std::string(request.PathParam("beneficiary")), what, query.Last("seen").value_or("")));
+}
+
+absl::StatusOr<http::Response> Retry(Queue& queue, const std::string& beneficiary, const http::Request& request) {
+  DAYBOOK_RETURN_IF_ERROR(CheckOrigin(request));
+  if (queue.Retry(beneficiary) > 0 || beneficiary.empty()) return ResponseTo(request, absl::OkStatus());
+  return ResponseTo(request,
+                    absl::NotFoundError(absl::StrCat("No change of ", beneficiary,
+                                                     " is parked here. Other changes are retried by themselves.")));
+}
+
 }  // namespace
 
 void AddQueuePages(Queue& queue, http::Router& pages) {
   pages.Add(http::Method::kGet, "/write-back",
             http::Answering([&queue](const http::Request& request) { return Show(queue, request); }));
+  pages.Add(http::Method::kPost, "/write-back:retry",
+            http::Answering([&queue](const http::Request& request) { return Retry(queue, "", request); }));
+  pages.Add(http::Method::kPost, "/write-back/{beneficiary}:retry",
+            http::Answering([&queue](const http::Request& request) {
+              return Retry(queue, std::string(request.PathParam("beneficiary")), request);
+            }));
   for (const Verb& verb : kVerbs) {
     pages.Add(http::Method::kPost, absl::StrCat("/write-back/{beneficiary}:", verb.name),
               http::Answering(

@@ -12,6 +12,8 @@ namespace beneficiary::write_back {
 //   POST /write-back/{beneficiary}:repeat  BOS gets the refused change again
 //   POST /write-back/{beneficiary}:undo    the beneficiary becomes here as BOS has it
 //   POST /write-back/{beneficiary}:accept  the difference stays
+//   POST /write-back/{beneficiary}:retry   BOS gets the parked change again
+//   POST /write-back:retry                 BOS gets every parked change again
 //
 // With ?seen=MARK, as in the list, a decision counts only as long as what was refused has not changed since.
 //

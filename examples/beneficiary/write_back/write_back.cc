@@ -30,9 +30,11 @@ namespace {
 constexpr std::string_view kAsk = "ask";  // the deadline
 constexpr std::chrono::milliseconds kPause{100};
 constexpr std::chrono::microseconds kPauseMax = std::chrono::seconds(30);
+constexpr int kRejectionsMax = 8;  // they take 13 seconds
 
 void Ask(write_back::v1::State& state, Reaction& out) {
   state.clear_next_since_us();
+  state.clear_parked();
   write_back::v1::Question question;
   question.set_tries(state.tries());
   question.set_since_us(state.since_us());
@@ -46,6 +48,7 @@ void Ask(write_back::v1::State& state, Reaction& out) {
 void Begin(std::int64_t since_us, write_back::v1::State& state, Reaction& out) {
   state.set_writing(true);
   state.set_tries(0);
+  state.clear_rejections();
   state.set_since_us(since_us);
   Ask(state, out);
 }
@@ -60,12 +63,24 @@ Trouble TroubleOf(const Answer& answer) {
   return answer.reason() == WriteBack::kNotBackYet ? Trouble::kNotBackYet : Trouble::kNoResult;
 }
 
+void Park(write_back::v1::State& state, Reaction& out) {
+  state.set_parked(true);
+  write_back::v1::Parked parked;
+  parked.set_since_us(state.since_us());
+  *parked.mutable_last() = state.last();
+  out.Call(WriteBack::kOperator, parked);
+}
+
 // The pauses get longer as long as the trouble is the same.
 void TryAgain(const Answer& before, write_back::v1::State& state, Reaction& out) {
   state.set_tries(TroubleOf(before) == TroubleOf(state.last()) ? state.tries() + 1 : 1);
+  const Answer& last = state.last();
+  state.set_rejections((last.error() == before.error() ? state.rejections() : 0) + (last.rejected() ? 1 : 0));
+  // A change made meanwhile may have removed the cause.
+  if (state.rejections() >= kRejectionsMax && state.next_since_us() == 0) return Park(state, out);
   std::chrono::microseconds pause = kPause;
   for (int i = 1; i < state.tries() && pause < kPauseMax; ++i) pause *= 2;
-  out.SetDeadline(kAsk, std::min(pause, kPauseMax));
+  out.SetDeadline(kAsk, std::max(std::min(pause, kPauseMax), std::chrono::microseconds(last.retry_after_us())));
 }
 
 // The parts that BOS has refused and nobody has accepted. Of a beneficiary that BOS does not have, these are all parts
@@ -136,6 +151,10 @@ void WriteBack::React(State& state, const Recorded<events::v1::SyncedFromBos>& r
 void WriteBack::Take(State& state, daybook::Timestamp at, Reaction& out) {
   const std::int64_t since_us = std::max<std::int64_t>(at.micros(), 1);
   if (!state.writing()) return Begin(since_us, state, out);
+  if (state.parked()) {  // the new change may have removed the cause
+    out.CancelCall(kOperator);
+    return Ask(state, out);
+  }
   if (state.next_since_us() == 0) state.set_next_since_us(since_us);
 }
 
@@ -143,6 +162,7 @@ void WriteBack::Take(State& state, daybook::Timestamp at, Reaction& out) {
 void WriteBack::React(State& state, const Recorded<events::v1::BeneficiaryPurged>&, Reaction& out) {
   const bool was_writing = state.writing();
   const std::int64_t since_us = state.since_us();
+  if (state.parked()) out.CancelCall(kOperator);
   state.Clear();
   out.CancelDeadline(kAsk);
   out.CancelCall(kPerson);
@@ -174,6 +194,7 @@ void WriteBack::React(State& state, const daybook::CommandRefused&, Reaction& ou
 
 void WriteBack::React(State& state, const CallAnswered& answered, Reaction& out) {
   if (answered.to == kPerson) return TakeDecision(state, answered, out);
+  if (answered.to == kOperator) return Ask(state, out);
   Answer answer = answered.As<Answer>().value_or(Answer());
   if (answered.failure != nullptr) answer.set_reason(answered.failure->reason);
   if (!answer.legacy_id().empty()) state.set_legacy_id(answer.legacy_id());

@@ -12,15 +12,17 @@ namespace beneficiary {
 
 // Writes each beneficiary back to BOS after a change that did not come from there. BOS gets the changes of one
 // beneficiary in order, one at a time, and several at once if they were made while it did not answer. What fails is
-// tried again, with longer and longer pauses and for ever. What BOS refuses is set aside until a person decides about
-// it or changes it: later changes go on without it.
+// tried again, with longer and longer pauses and for ever. A change that BOS keeps rejecting with an error status is
+// parked: it is tried again rarely, or when an operator asks. What BOS refuses is set aside until a person decides
+// about it or changes it: later changes go on without it.
 struct WriteBack {
   static constexpr std::string_view kCategory = "write_back";
   static constexpr std::string_view kBosGateway = "bos-gateway";   // the actor of what comes from BOS
   static constexpr std::string_view kNotBackYet = "NOT_BACK_YET";  // the last change, from BOS: an Answer's reason
   // Who is called.
   static constexpr std::string_view kBos = "bos";
-  static constexpr std::string_view kPerson = "person-for-bos";  // asked about what BOS refuses
+  static constexpr std::string_view kPerson = "person-for-bos";      // asked about what BOS refuses
+  static constexpr std::string_view kOperator = "operator-for-bos";  // asked when to retry a parked change
 
   using State = write_back::v1::State;
   using Input =

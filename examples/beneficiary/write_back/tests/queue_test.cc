@@ -52,6 +52,27 @@ TEST_F(QueueTest, WhatAnotherInstanceHasTakenOverDoesNotWaitHere) {
   EXPECT_TRUE(queue_.GetWaiting().empty());  // BOS may have it by now
 }
 
+TEST_F(QueueTest, AFailureIsTheChangesOwnIfBosTakesOthersMeanwhile) {
+  queue_.NoteAsked("a", 10);
+  queue_.NoteTaken();
+  EXPECT_FALSE(queue_.NoteFailed("a", "WRONG_STATUS", "500"));
+  EXPECT_FALSE(queue_.NoteFailed("a", "WRONG_STATUS", "500"));
+  queue_.NoteTaken();
+  queue_.NoteAsked("a", 10);
+  EXPECT_TRUE(queue_.NoteFailed("a", "WRONG_STATUS", "500"));
+  EXPECT_EQ(queue_.GetWaiting().front().error, "500");
+}
+
+TEST_F(QueueTest, EachParkedChangeIsRetriedOnce) {
+  for (const char* const one : {"a", "b", "c"}) queue_.AddParked(one, v1::Parked(), Noting(one));
+  EXPECT_EQ(queue_.Retry("b"), 1u);
+  EXPECT_EQ(queue_.Retry("b"), 0u);
+  queue_.NoteAsked("c", 10);
+  EXPECT_EQ(queue_.Retry(""), 1u);
+  EXPECT_EQ(decided_.size(), 3u);
+  EXPECT_EQ(queue_.GetWaiting().size(), 3u);
+}
+
 TEST_F(QueueTest, APersonDecidesOnceAboutEachRefusedChange) {
   queue_.AddRefused("a", Refusal("CLIENT_NOT_FOUND"), Noting("a"));
   ASSERT_EQ(queue_.GetRefused().size(), 1u);

@@ -102,6 +102,27 @@ TEST(WriteBackSpec, ThePausesBeginAnewWhenBosAnswersAgain) {
   spec.ThenWaits("ask", milliseconds(100));
 }
 
+TEST(WriteBackSpec, ItWaitsAsLongAsBosAsks) {
+  Asked()
+      .WhenAnswered(kBos, Make<Answer>("reason: 'WRONG_STATUS' retry_after_us: 90000000"))
+      .ThenWaits("ask", seconds(90));
+}
+
+TEST(WriteBackSpec, ARejectedChangeIsParkedUntilAnOperatorTheTimeLimitOrANewChangeSendsItAgain) {
+  const std::string rejected = "reason: 'WRONG_STATUS' error: '413' rejected: true";
+  const auto parked = Make<write_back::v1::Parked>("since_us: 1 last { " + rejected + " }");
+  const daybook::Reject late{daybook::Code::kFailedPrecondition, "NO_ANSWER_IN_TIME", "", {}};
+  Spec spec = Asked();
+  for (int i = 0; i < 7; ++i) spec.WhenAnswered(kBos, Make<Answer>(rejected)).WhenDeadline("ask");
+  spec.WhenAnswered(kBos, Make<Answer>(rejected)).ThenCalls(WriteBack::kOperator, parked);
+  spec.WhenAnswered(WriteBack::kOperator, Decision()).ThenCalls(kBos, Asks("tries: 8 follows_unanswered: true"));
+  spec.WhenAnswered(kBos, Make<Answer>(rejected)).ThenCalls(WriteBack::kOperator, parked);
+  spec.WhenCallFails(WriteBack::kOperator, late).ThenCalls(kBos, Asks("tries: 9 follows_unanswered: true"));
+  spec.WhenAnswered(kBos, Make<Answer>(rejected)).ThenCalls(WriteBack::kOperator, parked);
+  spec.When(kOne, AliasAdded()).ThenCalls(kBos, Asks("tries: 10 follows_unanswered: true"));
+  spec.WhenAnswered(kBos, Make<Answer>("reason: 'NO_ANSWER' error: 'down'")).ThenWaits("ask", seconds(30));
+}
+
 // BOS has refused the name, and a person is asked about it. The rest of the change has gone on.
 Spec Refused(const char* file = __builtin_FILE(), int line = __builtin_LINE()) {
   Spec spec = Asked(file, line);

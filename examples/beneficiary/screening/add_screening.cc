@@ -78,6 +78,7 @@ absl::StatusOr<Options> ReadOptions() {
   }
   Options options;
   options.provider.url = FlagValue(FLAGS_screening_url);
+  options.provider.token_file = FlagValue(FLAGS_screening_token_file);
   DAYBOOK_ASSIGN_OR_RETURN(options.provider.authorization, ReadAuthorization(FlagValue(FLAGS_screening_token_file)));
   DAYBOOK_ASSIGN_OR_RETURN(options.provider.timeout, Time(FlagValue(FLAGS_screening_timeout), "screening_timeout"));
   DAYBOOK_ASSIGN_OR_RETURN(const int in_flight,

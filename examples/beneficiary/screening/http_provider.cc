@@ -2,14 +2,17 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "daybook/app/message_json.h"
+#include "daybook/base/log.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
+#include "daybook/base/url.h"
 #include "daybook/http/types.h"
 
 namespace beneficiary::screening {
@@ -20,28 +23,13 @@ using daybook::WithReason;
 
 namespace {
 
-constexpr std::size_t kAnswerBytesMax = 64 << 10;
+constexpr std::size_t kAnswerBytesMax = 1 << 20;
+constexpr absl::Duration kRetryAfterMax = absl::Hours(1);
 
-struct Url {
-  http::ClientOptions client;
-  std::string target;
-};
-
-absl::StatusOr<Url> ParseUrl(const std::string& text) {
-  Url url;
-  absl::string_view rest = text;
-  const bool is_secure = absl::ConsumePrefix(&rest, "https://");
-  const bool is_url = is_secure || absl::ConsumePrefix(&rest, "http://");
-  const std::size_t end = std::min(rest.find('/'), rest.size());
-  const absl::string_view host = rest.substr(0, end);
-  if (!is_url || host.empty() || absl::StrContains(host, "@") || absl::StrContains(rest, "#")) {
-    return absl::InvalidArgumentError("expected a URL like https://screening.example/v1/checks");
-  }
-  if (is_secure) url.client.tls.emplace();
-  const bool has_port = host.rfind(':') != host.npos && host.back() != ']';
-  url.client.address = has_port ? std::string(host) : absl::StrCat(host, is_secure ? ":443" : ":80");
-  url.target = end == rest.size() ? "/" : std::string(rest.substr(end));
-  return url;
+// A pipe, as a shell's <(…) gives it, can be read only once.
+std::string IfReadableAgain(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::is_regular_file(path, error) ? path : "";
 }
 
 absl::Status WrongAnswer(std::string_view why) {
@@ -58,9 +46,11 @@ std::string_view TextOf(const json::object& object, const char* name) {
 
 absl::StatusOr<v1::Answer::Result> ReadAnswer(const http::ClientResponse& response, std::string_view id) {
   if (response.status != http::StatusCode::kOk) {
-    return WithReason(
+    const absl::Status wrong = WithReason(
         absl::UnavailableError(absl::StrCat("the provider answers with status ", static_cast<int>(response.status))),
         "WRONG_STATUS");
+    const auto pause = http::RetryAfter(response, kRetryAfterMax);
+    return pause ? daybook::WithRetryAfter(wrong, *pause) : wrong;
   }
   json::error_code error;
   const json::value answer = json::parse(response.body, error);
@@ -73,18 +63,38 @@ absl::StatusOr<v1::Answer::Result> ReadAnswer(const http::ClientResponse& respon
   return WrongAnswer("the provider's result is not clear, blocked or undecided");
 }
 
-HttpProvider::HttpProvider(std::unique_ptr<http::Client> client, std::string target, std::string authorization)
-    : client_(std::move(client)), target_(std::move(target)), authorization_(std::move(authorization)) {}
+HttpProvider::HttpProvider(std::unique_ptr<http::Client> client, std::string target, const HttpProviderOptions& options)
+    : client_(std::move(client)),
+      target_(std::move(target)),
+      token_file_(IfReadableAgain(options.token_file)),
+      authorization_(options.authorization) {}
 
 absl::StatusOr<std::unique_ptr<HttpProvider>> HttpProvider::Start(const HttpProviderOptions& options) {
-  DAYBOOK_ASSIGN_OR_RETURN(Url url, ParseUrl(options.url));
-  url.client.request_timeout = options.timeout;
-  url.client.connect_timeout = std::min(url.client.connect_timeout, options.timeout);
-  url.client.connections_max = options.connections_max;
-  url.client.body_bytes_max = kAnswerBytesMax;
-  DAYBOOK_ASSIGN_OR_RETURN(auto client, http::Client::Start(std::move(url.client)));
-  return std::unique_ptr<HttpProvider>(
-      new HttpProvider(std::move(client), std::move(url.target), options.authorization));
+  const absl::StatusOr<daybook::HttpUrl> url = daybook::ParseHttpUrl(options.url);
+  if (!url.ok()) return daybook::Annotate(url.status(), "expected a URL like https://screening.example/v1/checks");
+  http::ClientOptions how;
+  how.address = url->address();
+  if (url->is_https) how.tls.emplace();
+  how.proxy = http::ConfiguredProxyUse(http::ProxyUse::kIfUnreachable);
+  how.request_timeout = options.timeout;
+  how.connect_timeout = std::min(how.connect_timeout, options.timeout);
+  how.connections_max = options.connections_max;
+  how.body_bytes_max = kAnswerBytesMax;
+  DAYBOOK_ASSIGN_OR_RETURN(auto client, http::Client::Start(std::move(how)));
+  return std::unique_ptr<HttpProvider>(new HttpProvider(std::move(client), url->target(), options));
+}
+
+std::string HttpProvider::Authorization() {
+  absl::MutexLock lock(&mu_);
+  if (token_file_.empty()) return authorization_;
+  const absl::StatusOr<std::string> token = daybook::ReadSecretFile(token_file_);
+  if (token.ok()) authorization_ = "Bearer " + *token;
+  if (!token.ok() && !is_token_stale_) {
+    daybook::Log(daybook::LogLevel::kWarning, "cannot read --screening_token_file again, so the last token is sent",
+                 {{"error", std::string(token.status().message())}});
+  }
+  is_token_stale_ = !token.ok();
+  return authorization_;
 }
 
 void HttpProvider::Ask(const v1::Subject& subject, const std::string& id, Done done) {
@@ -92,14 +102,14 @@ void HttpProvider::Ask(const v1::Subject& subject, const std::string& id, Done d
   request.method = http::Method::kPost;
   request.target = target_;
   request.headers = {{"Content-Type", "application/json"}, {"Idempotency-Key", id}};
-  if (!authorization_.empty()) request.headers.emplace_back("Authorization", authorization_);
+  if (const std::string value = Authorization(); !value.empty()) request.headers.emplace_back("Authorization", value);
   daybook::app::AppendJson(subject, request.body);
-  client_->Send(std::move(request), [about = subject.id(),
-                                     done = std::move(done)](absl::StatusOr<http::ClientResponse> response) mutable {
-    if (response.ok()) return done(ReadAnswer(*response, about));
-    if (absl::IsCancelled(response.status())) return done(response.status());
-    done(WithReason(response.status(), absl::IsDataLoss(response.status()) ? "WRONG_ANSWER" : "NO_ANSWER"));
-  });
+  client_->Send(std::move(request),
+                [about = subject.id(), done = std::move(done)](absl::StatusOr<http::ClientResponse> response) mutable {
+                  if (response.ok()) return done(ReadAnswer(*response, about));
+                  if (absl::IsCancelled(response.status())) return done(response.status());
+                  done(WithReason(response.status(), http::FailureReason(response.status())));
+                });
 }
 
 }  // namespace beneficiary::screening

@@ -6,7 +6,9 @@
 #include <string>
 #include <string_view>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "beneficiary/screening/provider.h"
 #include "daybook/http/client.h"
@@ -18,6 +20,7 @@ struct HttpProviderOptions {
   std::string authorization;  // value of the header Authorization; "" = none
   absl::Duration timeout = absl::Seconds(10);
   std::size_t connections_max = 16;
+  std::string token_file = {};  // read before each question, to replace `authorization` with its bearer token
 };
 
 // Asks over HTTP. docs/how-to/screen-beneficiaries.md has the request and the answers.
@@ -28,19 +31,27 @@ class HttpProvider final : public Provider {
 
   // Errors have one of these reasons:
   //   NO_ANSWER      no connection, or no complete answer in time
-  //   WRONG_STATUS   another status than 200
-  //   WRONG_ANSWER   not what an answer looks like, or about somebody else
+  //   TLS_FAILED     either end has refused the handshake
+  //   WRONG_STATUS   another status than 200. With Retry-After, the error has that hint (base/reason.h)
+  //   WRONG_ANSWER   not what an answer looks like, too large, or about somebody else
   void Ask(const v1::Subject& subject, const std::string& id, Done done) override;
 
   // Ends every question in flight with kCancelled. Idempotent.
   void Stop() { client_->Stop(); }
 
  private:
-  HttpProvider(std::unique_ptr<daybook::http::Client> client, std::string target, std::string authorization);
+  HttpProvider(std::unique_ptr<daybook::http::Client> client, std::string target, const HttpProviderOptions& options);
+
+  // With the token that is in the file now, or else the last one that was.
+  std::string Authorization() ABSL_LOCKS_EXCLUDED(mu_);
 
   const std::unique_ptr<daybook::http::Client> client_;
   const std::string target_;
-  const std::string authorization_;
+  const std::string token_file_;
+
+  absl::Mutex mu_;
+  std::string authorization_ ABSL_GUARDED_BY(mu_);
+  bool is_token_stale_ ABSL_GUARDED_BY(mu_) = false;
 };
 
 // What an answer says about the beneficiary with this id. Errors as Ask.

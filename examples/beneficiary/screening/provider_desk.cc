@@ -1,5 +1,7 @@
 #include "beneficiary/screening/provider_desk.h"
 
+#include <cstddef>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -44,12 +46,15 @@ void ProviderDesk::Ask(const OutsideCall& call, AnswerOf<Answer> done) {
                   Answer answer;
                   if (result.ok()) answer.set_result(*result);
                   if (!result.ok()) answer.set_reason(daybook::ReasonOf(result.status()));
+                  if (const auto pause = daybook::RetryAfterOf(result.status())) {
+                    answer.set_retry_after_us(absl::ToInt64Microseconds(*pause));
+                  }
                   *answer.mutable_patience() = patience_;
                   done(std::move(answer));
                 });
 }
 
-// Counts the answer, and says when results cease and when they come again.
+// Counts the answer, and says when results cease, when the error changes, and when they come again.
 void ProviderDesk::Note(const absl::StatusOr<Answer::Result>& result) {
   const std::string what = result.ok() ? std::string(absl::StripPrefix(Answer::Result_Name(*result), "RESULT_"))
                                        : daybook::ReasonOf(result.status());
@@ -57,7 +62,9 @@ void ProviderDesk::Note(const absl::StatusOr<Answer::Result>& result) {
       .GetCounter("screening_answers_total", "Answers of the screening provider, or why there was none, by result",
                   {{"result", absl::AsciiStrToLower(what)}})
       .Increment();
-  if (fails_.exchange(!result.ok()) == !result.ok()) return;
+  const std::size_t error =
+      result.ok() ? 0 : std::hash<std::string>()(result.status().ToString(absl::StatusToStringMode::kWithNoExtraData));
+  if (error_.exchange(error) == error) return;
   if (result.ok()) {
     daybook::Log(daybook::LogLevel::kInfo, "the screening provider gives results again");
   } else {

@@ -2,6 +2,7 @@
 #define BENEFICIARY_SCREENING_PROVIDER_DESK_H_
 
 #include <atomic>
+#include <cstddef>
 
 #include "absl/status/statusor.h"
 #include "beneficiary/screening/provider.h"
@@ -30,7 +31,7 @@ class ProviderDesk {
   const v1::Patience patience_;
   daybook::app::Engine& engine_;
   daybook::observe::Metrics& metrics_;
-  std::atomic<bool> fails_ = false;
+  std::atomic<std::size_t> error_ = 0;  // a hash of the last answer's error; 0 = it had a result
 };
 
 }  // namespace beneficiary::screening

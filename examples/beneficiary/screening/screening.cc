@@ -28,6 +28,8 @@ constexpr std::chrono::microseconds kPauseMax = std::chrono::hours(1);
 // For a call that ended without an Answer, which would carry the service's settings.
 constexpr int kTriesMax = 10;
 constexpr std::chrono::seconds kPause{30};
+// Until the pauses that a provider asks for add up to this, its refusals do not count as tries.
+constexpr std::chrono::microseconds kDeferredMax = std::chrono::hours(24);
 
 template <class Event>
 Route If(bool matters, const Recorded<Event>& recorded) {
@@ -85,6 +87,13 @@ Answer NoAnswer(const CallAnswered& answered) {
 }
 
 void TryAgain(const Answer& answer, screening::v1::State& state, Reaction& out) {
+  const std::chrono::microseconds asked(answer.retry_after_us());
+  const std::chrono::microseconds deferred(state.deferred_us());
+  if (asked.count() > 0 && deferred < kDeferredMax) {
+    const auto wait = std::min(std::max(asked, deferred / 10), kPauseMax);  // a backlog must not ask every second
+    state.set_deferred_us((deferred + wait).count());
+    return out.SetDeadline(kAsk, wait);
+  }
   const bool is_set = answer.has_patience();
   state.set_tries(state.tries() + 1);
   if (state.tries() >= (is_set ? answer.patience().tries_max() : kTriesMax)) {
@@ -92,7 +101,7 @@ void TryAgain(const Answer& answer, screening::v1::State& state, Reaction& out) 
   }
   std::chrono::microseconds pause = is_set ? std::chrono::microseconds(answer.patience().pause_us()) : kPause;
   for (int i = 1; i < state.tries() && pause < kPauseMax; ++i) pause *= 2;
-  out.SetDeadline(kAsk, std::min(pause, kPauseMax));
+  out.SetDeadline(kAsk, std::min(std::max(pause, asked), kPauseMax));
 }
 
 }  // namespace

@@ -28,7 +28,11 @@ if(TARGET daybook_tool)
   add_test(NAME BackupTest.OfARunningServiceHasItsDeadLetters
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/backup_test.py $<TARGET_FILE:beneficiary>
                    $<TARGET_FILE:daybook_tool>)
-  set_tests_properties(BackupTest.OfARunningServiceHasItsDeadLetters PROPERTIES TIMEOUT 300 LABELS system)
+  add_test(NAME OutgoingCallsTest.FollowHttpAndNameTheirFailures
+           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/outgoing_calls_test.py $<TARGET_FILE:beneficiary>
+                   $<TARGET_FILE:daybook_tool>)
+  set_tests_properties(BackupTest.OfARunningServiceHasItsDeadLetters OutgoingCallsTest.FollowHttpAndNameTheirFailures
+                       PROPERTIES TIMEOUT 300 LABELS system)
 endif()
 
 # kill -9 under load. CI runs few kills, ./dev test --long many.

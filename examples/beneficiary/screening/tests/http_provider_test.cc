@@ -35,11 +35,11 @@ TEST(HttpProviderTest, WhatIsNoAnswerIsNoResult) {
 }
 
 TEST(HttpProviderTest, AUrlHasASchemeAndAHost) {
-  for (const char* const url :
-       {"", "localhost:1", "ftp://x/", "http://", "https:///v1", "http://user@host/", "http://h/#x"}) {
+  for (const char* const url : {"", "localhost:1", "ftp://x/", "http://", "https:///v1", "http://user@host/"}) {
     EXPECT_FALSE(HttpProvider::Start({.url = url}).ok()) << url;
   }
-  for (const char* const url : {"http://127.0.0.1:1", "https://screening.example/v1/checks?x=1", "http://[::1]/"}) {
+  for (const char* const url :
+       {"http://127.0.0.1:1", "https://screening.example/v1/checks?x=1", "http://[::1]/", "HTTP://h:?x=1#y"}) {
     const auto provider = HttpProvider::Start({.url = url});  // connects nowhere yet
     EXPECT_TRUE(provider.ok()) << url << ": " << provider.status();
   }

@@ -127,6 +127,13 @@ TEST(ScreeningSpec, WithoutAResultItAsksAgainAndThenLeavesItToPeople) {
   Spec::Asked().WhenAnswered(kProvider, Says("UNDECIDED")).ThenSends(kOne, Review("UNDECIDED"));
 }
 
+TEST(ScreeningSpec, PausesThatTheProviderAsksForCostNoTriesForADay) {
+  const auto busy = Make<Answer>("reason: 'WRONG_STATUS' retry_after_us: 3600000000 patience { tries_max: 1 }");
+  Spec spec = Spec::Asked();
+  for (int i = 0; i < 24; ++i) spec.WhenAnswered(kProvider, busy).ThenWaits("ask", hours(1)).WhenDeadline("ask");
+  spec.WhenAnswered(kProvider, busy).ThenSends(kOne, Review("WRONG_STATUS"));
+}
+
 TEST(ScreeningSpec, ACallThatFailsIsATryToo) {
   const daybook::Reject failure{daybook::Code::kFailedPrecondition, "NO_ANSWER_IN_TIME", "", {}};
   Spec spec = Spec::Asked();

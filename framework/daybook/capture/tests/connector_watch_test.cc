@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/clock.h"
 #include "daybook/capture/tests/parcel_database.h"
 #include "daybook/http/server.h"
 #include "daybook/testing/eventually.h"
@@ -110,6 +111,30 @@ TEST(ConnectorWatchTest, ItAsksAgainAndSaysWhenNobodyAnswers) {
   server.reset();
   EXPECT_TRUE(Eventually(
       [&] { return watch->reports()[0].running.message().find("--kafka_connect") != absl::string_view::npos; }));
+}
+
+TEST(ConnectorWatchTest, ItKeepsTheQueryOfItsUrlAndFollowsRetryAfter) {
+  absl::Mutex mu;
+  std::vector<absl::Duration> times;
+  http::Router router;
+  router.Add(http::Method::kGet, "/connectors", http::Answering([&](const http::Request& request) {
+               EXPECT_EQ(request.raw_query(), "expand=info&expand=status&key=1");
+               absl::MutexLock lock(&mu);
+               times.push_back(MonotonicNow());
+               http::Response busy(http::StatusCode::kTooManyRequests);
+               busy.AddHeader("Retry-After", "1");
+               return busy;
+             }));
+  const auto server = *http::Server::Start(std::move(router), {.address = "127.0.0.1:0"});
+  const auto watch = ConnectorWatch::Start({.address = absl::StrCat("HTTP://", server->address(), "?key=1#top"),
+                                            .database = &Depot(),
+                                            .sources = {{"uk", "depot-uk"}},
+                                            .interval = absl::Milliseconds(5)});
+  ASSERT_TRUE(watch.ok()) << watch.status();
+  absl::MutexLock lock(&mu);
+  const auto is_asked_twice = [&times] { return times.size() >= 2; };
+  ASSERT_TRUE(mu.AwaitWithTimeout(absl::Condition(&is_asked_twice), absl::Seconds(60)));
+  EXPECT_GT(times[1] - times[0], absl::Milliseconds(900));
 }
 
 TEST(ConnectorWatchTest, AnAddressThatIsNoneIsRefused) {

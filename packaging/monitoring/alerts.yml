@@ -222,6 +222,15 @@ groups:
           do: "Check that the command service runs, and that both have the same --writes_address and matching certificates."
           runbook_url: docs/how-to/monitor.md#commandserviceaway
 
+      - alert: JournalAtRisk
+        expr: cluster_journal_at_risk == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The journal of {{ $labels.job }} has too few replicas or unsafe settings"
+          do: "Open http://{{ $labels.instance }}/cluster, which names them, and correct the topic. Commands are still taken."
+          runbook_url: docs/how-to/monitor.md#journalatrisk
+
       - alert: EventsParked
         expr: projection_parked_events > 0
         for: 5m

@@ -4,8 +4,8 @@ daybook_module(bus
           dead_letter_replay.h dead_letter_topics.h dead_letter_writer.h event_record.h kept_topic.h membership.h
           memory/memory_bus.h new_topic.h producer.h record.h send_and_wait.h transaction.h
   SOURCES admin.cc command_record.cc dead_letter.cc dead_letter_mark.cc dead_letter_replay.cc dead_letter_topics.cc
-          dead_letter_writer.cc event_record.cc internal/record_context.cc internal/sending.cc kept_topic.cc
-          memory/internal/broker.cc memory/internal/groups.cc
+          dead_letter_writer.cc event_record.cc internal/record_context.cc internal/sending.cc
+          internal/topic_setup.cc kept_topic.cc memory/internal/broker.cc memory/internal/groups.cc
           memory/internal/memory_consumer.cc memory/internal/memory_producer.cc memory/internal/topics.cc
           memory/memory_bus.cc new_topic.cc record.cc send_and_wait.cc tail.cc transaction.cc
   PUBLIC daybook::base daybook::cloudevents daybook::store absl::any_invocable
@@ -32,8 +32,8 @@ daybook_module(kafka
   HEADERS kafka/kafka_bus.h
   SOURCES kafka/kafka_bus.cc kafka/internal/attempt.cc kafka/internal/client.cc kafka/internal/connections.cc
           kafka/internal/figures.cc kafka/internal/kafka_admin.cc kafka/internal/kafka_consumer.cc
-          kafka/internal/kafka_membership.cc kafka/internal/kafka_producer.cc kafka/internal/kafka_transaction.cc
-          kafka/internal/outgoing.cc kafka/internal/rd_status.cc
+          kafka/internal/kafka_consumer_marks.cc kafka/internal/kafka_membership.cc kafka/internal/kafka_producer.cc
+          kafka/internal/kafka_transaction.cc kafka/internal/outgoing.cc kafka/internal/rd_status.cc
   PUBLIC daybook::bus
   PRIVATE Boost::json RdKafka::rdkafka Threads::Threads absl::synchronization)
 

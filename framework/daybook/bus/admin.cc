@@ -3,37 +3,34 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/internal/topic_setup.h"
 #include "daybook/bus/new_topic.h"
 
 namespace daybook::bus {
-namespace {
-
-void AppendDifferences(const TopicSpec& wanted, const TopicSpec& present, std::vector<std::string>& differences) {
-  if (present.partitions != wanted.partitions) {
-    differences.push_back(
-        absl::StrCat(wanted.topic, " has ", present.partitions, " partitions, not ", wanted.partitions));
-  }
-  for (const auto& [name, value] : wanted.config) {
-    const auto found = present.config.find(name);
-    if (found != present.config.end() && found->second == value) continue;
-    differences.push_back(absl::StrCat(wanted.topic, " has ", name, "=",
-                                       found == present.config.end() ? "(default)" : found->second, ", not ", value));
-  }
-}
-
-}  // namespace
 
 absl::Status EnsureTopics(Admin& admin, std::span<const TopicSpec> specs, absl::Duration timeout) {
-  std::vector<std::string> differences;
+  std::vector<std::string> problems;
+  absl::StatusCode code = absl::StatusCode::kFailedPrecondition;
   for (const TopicSpec& spec : specs) {
-    const absl::Status created = admin.CreateTopic(spec, timeout);
-    if (created.ok()) continue;
-    if (!absl::IsAlreadyExists(created)) return Annotate(created, "topic " + spec.topic);
-    DAYBOOK_ASSIGN_OR_RETURN(const TopicSpec present, DescribeNewTopic(admin, spec.topic, timeout));
-    AppendDifferences(spec, present, differences);
+    absl::StatusOr<TopicSpec> present = admin.DescribeTopic(spec.topic, timeout);
+    if (absl::IsNotFound(present.status())) {
+      const absl::Status created = admin.CreateTopic(spec, timeout);
+      if (created.ok()) continue;
+      present = absl::IsAlreadyExists(created) ? DescribeNewTopic(admin, spec.topic, timeout) : created;
+    }
+    if (!present.ok()) {
+      const absl::Status failed = internal::WithHowToCreate(present.status(), spec);
+      if (!absl::IsPermissionDenied(failed)) return Annotate(failed, "topic " + spec.topic);
+      code = failed.code();
+      problems.emplace_back(failed.message());
+      continue;
+    }
+    if (present->partitions != spec.partitions) {
+      problems.push_back(absl::StrCat(spec.topic, " has ", present->partitions, " partitions, not ", spec.partitions));
+    }
+    internal::AppendDifferences(spec.config, *present, problems);
   }
-  if (differences.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrJoin(differences, "; "));
+  return problems.empty() ? absl::OkStatus() : absl::Status(code, absl::StrJoin(problems, "; "));
 }
 
 }  // namespace daybook::bus

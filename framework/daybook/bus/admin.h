@@ -20,6 +20,8 @@ struct TopicSpec {
   std::int32_t partitions = 1;
   std::int16_t replication = 1;               // brokers that have a copy; 0 = three, or all if there are fewer
   std::map<std::string, std::string> config;  // Kafka's topic settings: {"cleanup.policy", "compact"}
+  // Set by DescribeTopic, and otherwise ignored: the values that the topic takes from the brokers' settings.
+  std::map<std::string, std::string> inherited = {};
 };
 
 // Makes, describes and deletes topics.
@@ -53,8 +55,10 @@ class Admin {
   virtual absl::Status DeleteTopic(std::string_view topic, absl::Duration timeout) = 0;
 };
 
-// Makes those that do not exist. kFailedPrecondition naming all that exist with another number of partitions or another
-// value of a setting that `specs` names; those are left as they are.
+// Creates those that do not exist, and needs no right to create the others. It changes no topic.
+//   kFailedPrecondition  names all that have another number of partitions, or another value in effect for a setting
+//                        that `specs` names. A longer retention, larger records and more in-sync replicas are accepted
+//   kPermissionDenied    names each missing right, and the settings to create the topic with
 absl::Status EnsureTopics(Admin& admin, std::span<const TopicSpec> specs, absl::Duration timeout);
 
 }  // namespace daybook::bus

@@ -21,6 +21,12 @@ enum class Isolation {
   kReadUncommitted,  // everything
 };
 
+// What a consumer does if the brokers refuse to let it read a partition that it is assigned.
+enum class OnRefusal {
+  kFail,   // Poll returns kPermissionDenied
+  kRetry,  // health() does, and reading continues by itself when the right is back
+};
+
 struct ConsumerOptions {
   std::string name;  // for metrics and logs: "gateway"
   Isolation isolation = Isolation::kReadCommitted;
@@ -34,6 +40,7 @@ struct ConsumerOptions {
   std::size_t queue_bytes_max = 64 * 1024 * 1024;
   // Brokers that say nothing for so long are not healthy, although their connections stand: they hang.
   absl::Duration silence_max = absl::Seconds(10);
+  OnRefusal on_refusal = OnRefusal::kFail;
 };
 
 // What was last read of a partition, kept by the reader beside its data: proves that the topic is still the same one.
@@ -131,7 +138,7 @@ class Consumer {
   // a topic that does not exist counts as read.
   virtual bool CaughtUp() const = 0;
 
-  // OK, or kUnavailable: no broker can be reached, or none answers, with the reason.
+  // OK, or kUnavailable: no broker can be reached, or none answers, with the reason. See also OnRefusal.
   virtual absl::Status health() const = 0;
 };
 

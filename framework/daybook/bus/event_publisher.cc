@@ -172,6 +172,8 @@ struct EventPublisher::Impl {
   absl::Duration read_at;
   absl::Duration delay;  // before the next attempt
   bool has_said_that_it_waits = false;
+  // After the brokers have refused it, it is not ready before it has published up to here.
+  std::optional<Position> refused_up_to;
 
   mutable absl::Mutex mu;
   absl::Status readiness ABSL_GUARDED_BY(mu) = absl::UnavailableError("the publisher is starting");
@@ -197,7 +199,7 @@ Lane* EventPublisher::Impl::LaneOf(std::string_view stream) {
 
 void EventPublisher::Impl::SetReadiness(const absl::Status& status) {
   absl::MutexLock lock(&mu);
-  readiness = status;
+  if (!stopping) readiness = status;
 }
 
 void EventPublisher::Impl::NoteComparison(const absl::Status& result) {
@@ -250,6 +252,7 @@ void EventPublisher::Impl::Run() {
     const absl::Status failed = Attempt();
     if (failed.ok() || MustEnd()) return;
     SetReadiness(failed);
+    if (absl::IsPermissionDenied(failed)) refused_up_to = store.DurableWatermark();
     if (Done(TopicKind::kEvents) > before) delay = options.retry_delay_min;
     LogFailure(failed);
     Wait(delay);
@@ -286,7 +289,7 @@ absl::Status EventPublisher::Impl::Attempt() {
   ready_count = 0;
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Producer> producer, MakeProducer());
   const std::unique_ptr<store::Subscription> log = store.Subscribe(from.Next());
-  SetReadiness(absl::OkStatus());
+  if (!refused_up_to) SetReadiness(absl::OkStatus());
   return Follow(*producer, *log);
 }
 
@@ -330,6 +333,10 @@ absl::Status EventPublisher::Impl::Follow(Producer& producer, store::Subscriptio
     DAYBOOK_RETURN_IF_ERROR(Publish(producer, *events));
     if (!events->empty()) deliveries->Processed(events->back().position);
     DAYBOOK_RETURN_IF_ERROR(deliveries->failure());
+    if (refused_up_to && deliveries->published() >= *refused_up_to) {
+      refused_up_to.reset();
+      SetReadiness(absl::OkStatus());
+    }
   }
   return absl::OkStatus();
 }

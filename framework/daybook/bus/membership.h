@@ -71,7 +71,9 @@ class Membership {
  public:
   virtual ~Membership() = default;
 
-  // Waits at most `timeout` for a change, and lets go of what the last call said to be kRevoked. kPermissionDenied;
+  // Waits at most `timeout` for a change, and lets go of what the last call said to be kRevoked.
+  // kPermissionDenied (a missing right) or kInvalidArgument (such as the session timeout): for as long as the brokers
+  // refuse this member, which keeps trying to join if Poll is called again.
   // kFailedPrecondition with reason MEMBER_FENCED: another process has joined with this instance_id; kNotFound: a topic
   // does not exist. A broker that cannot be reached is no error: nothing changes until the session is over, then kLost.
   virtual absl::StatusOr<std::optional<OwnershipChange>> Poll(absl::Duration timeout) = 0;
@@ -82,7 +84,7 @@ class Membership {
 
   // What was last acquired and not revoked or lost as far as Poll told.
   virtual std::vector<TopicPartition> owned() const = 0;
-  // Of the present generation; generation -1 while nothing is owned.
+  // Of the present generation; generation -1 while nothing is owned. No member_id until the brokers accept a join.
   virtual GroupMetadata metadata() const = 0;
 
   // The offsets that the group has committed with SendOffsets; nullopt for a partition without one. kUnavailable.

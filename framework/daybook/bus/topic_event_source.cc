@@ -6,6 +6,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/synchronization/notification.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -33,6 +34,7 @@ constexpr std::size_t kTailRecordsMax = 1'000'000;
 
 // What the consumer says of the topic, and what that means for a read model.
 absl::Status Explain(const absl::Status& status) {
+  if (absl::IsPermissionDenied(status)) return absl::UnavailableError(status.message());  // so it is retried
   const std::string reason = ReasonOf(status);
   if (reason == "TOPIC_RECREATED" || reason == "PARTITION_GONE") {
     return Annotate(status, absl::StrCat("the topics are not those that it was built from (", kRebuildAdvice, ")"));
@@ -50,7 +52,7 @@ absl::Status CheckExists(Consumer& consumer, const TopicPartition& partition, ab
   if (absl::IsNotFound(count.status()) || (count.ok() && *count <= partition.partition.value())) {
     return absl::UnavailableError(absl::StrCat("there is no ", partition.ToString(), " yet"));
   }
-  return count.status();
+  return Explain(count.status());
 }
 
 // Nothing that a publisher of a log writes. What has a log's marks and is none of this log's is another matter.
@@ -209,15 +211,17 @@ class TopicEventSource::Feed final : public projection::EventFeed {
   absl::Status ReadAlone() {
     const auto which = reading_ == Reading::kAll ? MergedLog::Which::kAll : MergedLog::Which::kNeeded;
     if (consumer_ == nullptr) {
-      DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Consumer> consumer,
-                               source_.bus_.NewConsumer({.name = source_.options_.name}));
+      DAYBOOK_ASSIGN_OR_RETURN(
+          std::unique_ptr<Consumer> consumer,
+          source_.bus_.NewConsumer({.name = source_.options_.name, .on_refusal = OnRefusal::kRetry}));
       absl::MutexLock lock(&mu_);
       consumer_ = std::move(consumer);
       tail_.reset();
     }
     const std::vector<Start> starts = log_.Starts(which);
     const absl::Status assigned = consumer_->Assign(starts, source_.options_.answer_timeout);
-    if (absl::IsUnavailable(assigned)) return absl::OkStatus();
+    if (absl::IsPermissionDenied(assigned)) absl::Notification().WaitForNotificationWithTimeout(kPollMax);
+    if (absl::IsUnavailable(assigned) || absl::IsPermissionDenied(assigned)) return absl::OkStatus();
     if (!assigned.ok()) return Explain(assigned);
     StartFrom(starts);
     reassign_ = false;
@@ -308,7 +312,7 @@ absl::StatusOr<Position> TopicEventSource::ReadEnd() {
       return absl::UnavailableError(
           absl::StrCat("the end of ", partition.ToString(), " cannot be read: ", last.status().message()));
     }
-    if (!last.ok()) return last.status();
+    if (!last.ok()) return Explain(last.status());
     end = std::max(end, *last);
   }
   return end;
@@ -331,7 +335,8 @@ absl::StatusOr<std::unique_ptr<projection::EventFeed>> TopicEventSource::Open(co
       if (old.partition.topic == topic) mark = old;
     }
   }
-  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Consumer> consumer, bus_.NewConsumer({.name = options_.name}));
+  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Consumer> consumer,
+                           bus_.NewConsumer({.name = options_.name, .on_refusal = OnRefusal::kRetry}));
   for (const LaneMark& mark : marks) {
     if (mark.position != Position()) continue;  // of those Assign says what is wrong
     DAYBOOK_RETURN_IF_ERROR(CheckExists(*consumer, mark.partition, options_.answer_timeout));

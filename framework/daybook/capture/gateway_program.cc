@@ -1,6 +1,7 @@
 #include "daybook/capture/gateway_program.h"
 
 #include <algorithm>
+#include <csignal>
 #include <iostream>
 #include <string>
 #include <utility>
@@ -116,7 +117,8 @@ absl::Status Replay(const GatewaySettings& settings) {
   return absl::OkStatus();
 }
 
-absl::Status Start(const GatewaySettings& settings, app::Host& host) {
+// `refusal` is set if the brokers refuse the settings for the group, which ends the process.
+absl::Status Start(const GatewaySettings& settings, app::Host& host, absl::Status& refusal) {
   std::vector<std::string> stores;
   for (const Source& source : settings.live.sources) stores.push_back(absl::StrCat("gateway-", source.instance));
   DAYBOOK_ASSIGN_OR_RETURN(
@@ -128,6 +130,10 @@ absl::Status Start(const GatewaySettings& settings, app::Host& host) {
   LivePartOptions part;
   part.gateway = settings.live;
   part.gateway.on_published = PublishedLatency(host.metrics());
+  part.gateway.on_join_refused = [&refusal](const absl::Status& why) {
+    refusal = why;
+    std::raise(SIGTERM);
+  };
   part.kafka = settings.kafka;
   part.drain_timeout = settings.drain_timeout;
   part.directory = directory;
@@ -159,9 +165,12 @@ int RunGateway(int argc, char** argv, ConfigOptions about, const Database& datab
               [&settings] { return bus::OpenKafkaBus(settings.kafka); }, std::cout);
         }
         if (!settings.replay_dead_letters.empty()) return Replay(settings);
-        return app::ServeUntilShutdown({about.program, about.version, ""},
-                                       {settings.wait_for_data ? settings.data_dir : "", settings.admin_address, {}},
-                                       [&settings](app::Host& host) { return Start(settings, host); });
+        absl::Status refusal;
+        const absl::Status served =
+            app::ServeUntilShutdown({about.program, about.version, ""},
+                                    {settings.wait_for_data ? settings.data_dir : "", settings.admin_address, {}},
+                                    [&](app::Host& host) { return Start(settings, host, refusal); });
+        return served.ok() ? refusal : served;
       });
 }
 

@@ -14,6 +14,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/bus/internal/topic_setup.h"
 #include "daybook/capture/internal/live_inputs.h"
 #include "daybook/capture/topic_publisher.h"
 
@@ -28,6 +29,7 @@ constexpr absl::Duration kAskBroker = absl::Seconds(5);
 constexpr absl::Duration kAssign = absl::Seconds(30);  // a question or two for each partition
 constexpr absl::Duration kInit = absl::Seconds(10);
 constexpr absl::Duration kAgain = absl::Milliseconds(200);
+constexpr absl::Duration kAgainIfRefused = absl::Seconds(1);  // the brokers log each refusal
 constexpr absl::Duration kLeave = absl::Seconds(5);
 // How often in a row commands are handed over that answers let out, before records are read again.
 constexpr int kDeliveriesInARow = 20;
@@ -62,6 +64,8 @@ struct LiveGateway::Impl {
   absl::Status Join();
   absl::Status FollowOwnership();
   absl::Status TakeOver();
+  absl::Status TakeJoinError(const absl::Status& failed);
+  void SetRefusal(const absl::Status& status) ABSL_LOCKS_EXCLUDED(mu);
   absl::Status ActivateAtEnds();
   void StepDown(Phase next);
   absl::Status DeliverOutput();
@@ -72,7 +76,9 @@ struct LiveGateway::Impl {
   void NoteAlive() { alive_at.store(absl::ToInt64Microseconds(options.clock->Monotonic())); }
   absl::Status Stall() const;
   std::vector<LiveGatewayStatus::Instance> Instances() const;
-  void WaitALittle() ABSL_LOCKS_EXCLUDED(mu);
+  void Wait(absl::Duration pause) ABSL_LOCKS_EXCLUDED(mu);
+  // When a series of requests to the brokers is interrupted, so that the group hears from this gateway in time.
+  absl::Duration EndOfTurn() const { return options.clock->Monotonic() + options.hang_timeout / 6; }
   bool IsShared() const { return options.sink == nullptr; }
 
   bus::Bus& topics;
@@ -84,6 +90,7 @@ struct LiveGateway::Impl {
   // The thread's own.
   std::unique_ptr<bus::Membership> membership;
   bool owner = false;
+  bool has_joined = false;
   bool ends_known = false;
   std::optional<std::uint64_t> first_settled;  // see NoteSettled
   absl::Duration not_before;                   // of the next attempt to take over
@@ -100,6 +107,7 @@ struct LiveGateway::Impl {
   absl::Duration grace ABSL_GUARDED_BY(mu);
   absl::Status error ABSL_GUARDED_BY(mu);
   absl::Status delivery ABSL_GUARDED_BY(mu);
+  absl::Status refusal ABSL_GUARDED_BY(mu);  // of the start, or of the membership
 
   std::jthread thread;  // last: it uses all of the above
 };
@@ -120,9 +128,15 @@ std::string_view PhaseName(Phase phase) {
   return "";
 }
 
-void LiveGateway::Impl::WaitALittle() {
+void LiveGateway::Impl::Wait(absl::Duration pause) {
   absl::MutexLock lock(&mu);
-  mu.AwaitWithTimeout(absl::Condition(&stopping), kAgain);
+  mu.AwaitWithTimeout(absl::Condition(&stopping), pause);
+}
+
+void LiveGateway::Impl::SetRefusal(const absl::Status& status) {
+  absl::MutexLock lock(&mu);
+  if (std::exchange(refusal, status) == status || status.ok()) return;
+  Log(LogLevel::kWarning, "the brokers refuse this gateway. It keeps trying", {{"error", status.ToString()}});
 }
 
 absl::Status LiveGateway::Impl::Stall() const {
@@ -145,11 +159,7 @@ absl::Status LiveGateway::Impl::MakeTopics() {
   for (const auto& [category, topic] : options.database->command_topics) {
     specs.push_back({.topic = topic, .partitions = options.command_partitions, .replication = 0});
   }
-  for (const bus::TopicSpec& spec : specs) {
-    const absl::Status made = topics.admin().CreateTopic(spec, kAskBroker);
-    if (!made.ok() && !absl::IsAlreadyExists(made)) return made;
-  }
-  return absl::OkStatus();
+  return bus::internal::CreateMissingTopics(topics.admin(), specs, kAskBroker);
 }
 
 absl::Status LiveGateway::Impl::Prepare(const std::stop_token& stop) {
@@ -157,11 +167,13 @@ absl::Status LiveGateway::Impl::Prepare(const std::stop_token& stop) {
   while (!stop.stop_requested()) {
     absl::Status status = IsShared() ? MakeTopics() : absl::OkStatus();
     if (status.ok()) status = inputs->Assign(kAssign);
-    if (!absl::IsUnavailable(status)) return status;
-    if (!std::exchange(said, true)) {
+    const bool is_refused = absl::IsPermissionDenied(status);
+    SetRefusal(is_refused ? status : absl::OkStatus());
+    if (!is_refused && !absl::IsUnavailable(status)) return status;
+    if (!is_refused && !std::exchange(said, true)) {
       Log(LogLevel::kWarning, "the brokers do not answer yet", {{"error", std::string(status.message())}});
     }
-    WaitALittle();
+    Wait(is_refused ? kAgainIfRefused : kAgain);
   }
   return absl::OkStatus();
 }
@@ -170,6 +182,7 @@ void LiveGateway::Impl::StepDown(Phase next) {
   if (phase.load() == Phase::kActive) Log(LogLevel::kInfo, "this gateway has stopped publishing");
   publisher->Close();
   inputs->SetRole(cdc::Role::kStandby);
+  inputs->ForgetEnds();
   ends_known = false;
   if (next == Phase::kStandby) SetDelivery(absl::OkStatus());
   SetPhase(next);
@@ -188,10 +201,24 @@ absl::Status LiveGateway::Impl::Join() {
   return absl::OkStatus();
 }
 
+// OK if the gateway continues.
+absl::Status LiveGateway::Impl::TakeJoinError(const absl::Status& failed) {
+  if (!absl::IsPermissionDenied(failed) && !absl::IsInvalidArgument(failed)) return failed;
+  if (absl::IsInvalidArgument(failed) && !has_joined) {
+    if (options.on_join_refused) options.on_join_refused(failed);
+    return failed;
+  }
+  SetRefusal(failed);
+  return absl::OkStatus();
+}
+
 absl::Status LiveGateway::Impl::FollowOwnership() {
   if (membership == nullptr) return Join();
-  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<bus::OwnershipChange> change, membership->Poll(absl::ZeroDuration()));
-  if (change) {
+  const absl::StatusOr<std::optional<bus::OwnershipChange>> polled = membership->Poll(absl::ZeroDuration());
+  DAYBOOK_RETURN_IF_ERROR(TakeJoinError(polled.status()));
+  if (polled.ok()) SetRefusal(absl::OkStatus());
+  has_joined = has_joined || (polled.ok() && !membership->metadata().member_id.empty());
+  if (const std::optional<bus::OwnershipChange> change = polled.value_or(std::nullopt)) {
     owner = change->kind == bus::OwnershipChange::Kind::kAcquired;
     StepDown(owner ? Phase::kTakingOver : Phase::kStandby);
     not_before = absl::ZeroDuration();
@@ -209,12 +236,16 @@ absl::Status LiveGateway::Impl::TakeOver() {
   if (options.clock->Monotonic() < not_before) return absl::OkStatus();
   if (!publisher->is_open()) {
     if (const absl::Status fenced = publisher->Init(kInit); !fenced.ok()) {
-      if (bus::FailureOf(fenced) == bus::TransactionFailure::kOther && !absl::IsUnavailable(fenced)) return fenced;
+      const bus::TransactionFailure failure = bus::FailureOf(fenced);
+      const bool is_refused = absl::IsPermissionDenied(fenced) || failure == bus::TransactionFailure::kFatal;
+      if (failure == bus::TransactionFailure::kOther && !is_refused && !absl::IsUnavailable(fenced)) return fenced;
+      if (is_refused) SetDelivery(fenced);
       Log(LogLevel::kWarning, "the former gateway could not be shut out yet. It will be tried again",
           {{"error", fenced.ToString()}});
-      not_before = options.clock->Monotonic() + kAgain;
+      not_before = options.clock->Monotonic() + (is_refused ? kAgainIfRefused : kAgain);
       return absl::OkStatus();
     }
+    inputs->ForgetEnds();
     ends_known = false;
   }
   return ActivateAtEnds();
@@ -224,9 +255,11 @@ absl::Status LiveGateway::Impl::TakeOver() {
 absl::Status LiveGateway::Impl::ActivateAtEnds() {
   if (options.clock->Monotonic() < not_before) return absl::OkStatus();
   if (!ends_known) {
-    const absl::Status found = inputs->FindEnds(kAskBroker);
-    if (absl::IsUnavailable(found)) {
-      not_before = options.clock->Monotonic() + kAgain;
+    const absl::Status found = inputs->FindEnds(kAskBroker, EndOfTurn());
+    const bool is_refused = absl::IsPermissionDenied(found);
+    if (is_refused) SetDelivery(found);
+    if (is_refused || absl::IsUnavailable(found)) {
+      not_before = options.clock->Monotonic() + (is_refused ? kAgainIfRefused : kAgain);
       return absl::OkStatus();
     }
     DAYBOOK_RETURN_IF_ERROR(found);
@@ -235,9 +268,9 @@ absl::Status LiveGateway::Impl::ActivateAtEnds() {
   if (!inputs->AtEnds()) return absl::OkStatus();
   inputs->SetRole(cdc::Role::kActive);
   SetPhase(Phase::kActive);
+  if (!IsShared() || inputs->outbox() == 0) SetDelivery(absl::OkStatus());
   if (!IsShared()) return absl::OkStatus();
   ++takeovers;
-  if (inputs->outbox() == 0) SetDelivery(absl::OkStatus());
   Log(LogLevel::kInfo, "this gateway publishes now", {{"outbox", static_cast<std::int64_t>(inputs->outbox())}});
   return absl::OkStatus();
 }
@@ -245,6 +278,7 @@ absl::Status LiveGateway::Impl::ActivateAtEnds() {
 // What gateways have handed over, and, as long as answers let them hand over more, that too.
 absl::Status LiveGateway::Impl::DeliverOutput() {
   if (publisher == nullptr) return absl::OkStatus();
+  const absl::Duration until = EndOfTurn();
   for (int i = 0; i < kDeliveriesInARow; ++i) {
     const bool any = publisher->has_undelivered();
     const absl::Status delivered = publisher->Deliver();
@@ -255,7 +289,7 @@ absl::Status LiveGateway::Impl::DeliverOutput() {
     }
     if (any || !delivered.ok()) SetDelivery(delivered);
     if (any) DAYBOOK_RETURN_IF_ERROR(inputs->Tick());
-    if (!any || !delivered.ok()) break;
+    if (!any || !delivered.ok() || options.clock->Monotonic() >= until) break;
   }
   return absl::OkStatus();
 }
@@ -423,9 +457,10 @@ LiveGatewayStatus LiveGateway::status() const {
     absl::MutexLock lock(&impl_->mu);
     status.error = impl_->error;
     status.delivery = impl_->delivery;
+    status.bus = impl_->refusal;
   }
   status.error.Update(impl_->Stall());
-  status.bus = impl_->inputs->health();
+  status.bus.Update(impl_->inputs->health());
   status.caught_up = status.phase != Phase::kStarting && impl_->inputs->CaughtUp();
   status.takeovers = impl_->takeovers.load();
   status.transactions = impl_->transactions.load();
@@ -438,7 +473,8 @@ LiveGatewayStatus LiveGateway::status() const {
 absl::Status LiveGateway::Readiness() const {
   const LiveGatewayStatus now = status();
   DAYBOOK_RETURN_IF_ERROR(now.error);
-  if (now.phase == Phase::kStarting) return absl::UnavailableError("has not begun to read yet");
+  if (now.phase == Phase::kStarting && !absl::IsPermissionDenied(now.bus))
+    return absl::UnavailableError("has not begun to read yet");
   if (now.phase == Phase::kStopped) return absl::UnavailableError("stopped");
   DAYBOOK_RETURN_IF_ERROR(now.bus);
   if (!now.delivery.ok()) {

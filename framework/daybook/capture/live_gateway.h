@@ -55,6 +55,10 @@ struct LiveGatewayOptions {
   // and may ask its gateway to resend. If it is set, the topics are read to their ends before the first command, so
   // that the sink never gets an older state than it has (cdc::GatewayOptions::sink_may_be_ahead).
   std::function<absl::Status(store::KeyValue& rows, cdc::Gateway& gateway)> check_sink = nullptr;
+
+  // Is called on the gateway's thread if the brokers refuse the settings of its first join, such as session_timeout.
+  // The gateway then stops. After a first join, it retries such a refusal like a missing right.
+  std::function<void(const absl::Status&)> on_join_refused = nullptr;
 };
 
 // What a live gateway is doing, for people and metrics.
@@ -76,7 +80,7 @@ struct LiveGatewayStatus {
   const Database* database = nullptr;
   Phase phase = Phase::kStarting;
   absl::Status error;           // why it has stopped, or, while its thread hangs, for how long
-  absl::Status bus;             // OK, or why the brokers cannot be reached
+  absl::Status bus;             // OK, or why the brokers cannot be reached, or what they refuse
   absl::Status delivery;        // OK, or why what waits to be published could not be: it is tried again and again
   bool caught_up = false;       // has read every topic to its end at least once
   std::uint64_t takeovers = 0;  // how often it became active

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 
@@ -113,11 +114,17 @@ void SourceWatch::Impl::Run(const std::stop_token& stop) {
   std::unique_ptr<bus::Consumer> consumer;
   absl::Duration look_again;  // when; only while topics are missing
   bool has_all = false;
+  bool was_refused = false;
   while (!stop.stop_requested()) {
     if (consumer == nullptr || (!has_all && options.clock->Monotonic() >= look_again)) {
-      if (consumer == nullptr) consumer = topics.NewConsumer({.name = "heartbeats"}).value_or(nullptr);
+      if (consumer == nullptr)
+        consumer = topics.NewConsumer({.name = "heartbeats", .on_refusal = bus::OnRefusal::kRetry}).value_or(nullptr);
       const absl::StatusOr<bool> listens = consumer == nullptr ? false : Listen(*consumer);
-      if (!listens.ok()) consumer = nullptr;
+      const bool is_refused = absl::IsPermissionDenied(listens.status());
+      if (!std::exchange(was_refused, is_refused) && is_refused) {
+        Log(LogLevel::kWarning, "heartbeats cannot be read", {{"error", listens.status().ToString()}});
+      }
+      if (!listens.ok() && !is_refused) consumer = nullptr;
       has_all = listens.value_or(false);
       look_again = options.clock->Monotonic() + kLookAgain;
     }

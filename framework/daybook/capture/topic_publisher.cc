@@ -71,6 +71,10 @@ struct TopicPublisher::Impl {
       const absl::Status there = impl_->EnsureDeadLetterTopic(topic);
       if (absl::IsUnavailable(there)) return there;
       if (!there.ok()) {
+        if (impl_->missing_topics.insert(topic).second) {
+          Log(LogLevel::kWarning, "dead letters go to the data directory, because their topic cannot be created",
+              {{"error", there.ToString()}});
+        }
         done(there);
         return absl::OkStatus();
       }
@@ -117,6 +121,7 @@ struct TopicPublisher::Impl {
   std::unique_ptr<bus::TransactionalProducer> producer;
   std::map<std::string, std::unique_ptr<InstanceSink>> sinks;
   std::set<std::string> dead_letter_topics;  // known to be there
+  std::set<std::string> missing_topics;      // of dead letters, that the log has named
   bool ready = false;                        // initialised and not fenced since
   bool open = false;                         // a transaction
   absl::Duration opened_at;
@@ -148,8 +153,8 @@ absl::Status TopicPublisher::Impl::Send(const bus::OutgoingRecord& record, cdc::
     return absl::OkStatus();
   }
   if (absl::IsResourceExhausted(sent)) return sent;
-  if (bus::FailureOf(sent) == TransactionFailure::kOther) {
-    done(sent);  // too large, or refused: for good
+  if (bus::FailureOf(sent) == TransactionFailure::kOther && !absl::IsPermissionDenied(sent)) {
+    done(sent);  // for good, such as a record that is too large
     return absl::OkStatus();
   }
   broken = sent;

@@ -78,7 +78,8 @@ absl::StatusOr<std::unique_ptr<Follower>> Follower::Open(const FollowerOptions& 
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<bus::Consumer> consumer,
                            bus.NewConsumer({.name = "journal",
                                             .isolation = bus::Isolation::kReadUncommitted,
-                                            .queue_bytes_max = options.queue_bytes_max}));
+                                            .queue_bytes_max = options.queue_bytes_max,
+                                            .on_refusal = bus::OnRefusal::kRetry}));
   return Open(options, std::move(consumer), store);
 }
 

@@ -43,7 +43,7 @@ struct FollowerStats {
   bus::Offset next;  // of the first record that has not been read
   // Where the journal ended when the brokers last said so. nullopt: they have not said so yet.
   std::optional<bus::Offset> end;
-  absl::Status connection;  // OK, or why no broker can be reached
+  absl::Status connection;  // OK, or why no broker can be reached; kPermissionDenied: the brokers refuse this instance
   Term term;
 
   // Records that the copy lacks, as far as it knows.

@@ -182,7 +182,8 @@ absl::Status Instance::OpenReplicas(const std::vector<store::EventStore*>& store
   DAYBOOK_ASSIGN_OR_RETURN(consumer_,
                            internal::JointConsumer::Open(*bus_, {.name = "journal",
                                                                  .isolation = bus::Isolation::kReadUncommitted,
-                                                                 .queue_bytes_max = follower.queue_bytes_max}));
+                                                                 .queue_bytes_max = follower.queue_bytes_max,
+                                                                 .on_refusal = bus::OnRefusal::kRetry}));
   for (std::size_t i = 0; i < stores.size(); ++i) {
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Replica> opened,
                              Replica::Open(OptionsOf(PartitionId(static_cast<std::uint32_t>(i)), stores.size()),
@@ -270,6 +271,7 @@ absl::Status Instance::CatchUp() {
 absl::Status Instance::WatchJournal() {
   DAYBOOK_ASSIGN_OR_RETURN(watch_, internal::JournalWatch::Start({.topic = options_.journal,
                                                                   .interval = options_.journal_check_interval,
+                                                                  .replication = options_.replication,
                                                                   .replicas = [this] { return Partitions(); },
                                                                   .on_loss = [this](const auto& what) { Fence(what); }},
                                                                  *bus_));

@@ -55,6 +55,7 @@ struct InstanceOptions {
   CopyFolders folders;
   // Between two checks of the journal's topic. A deletion takes four of them to confirm.
   absl::Duration journal_check_interval = absl::Seconds(2);
+  int replication = 0;  // topic_health() reports a topic with fewer replicas
 };
 
 // One process of a cluster. It has a copy of each partition, or of some, decides some, and takes commands for all.
@@ -83,7 +84,7 @@ class Instance {
   runtime::Partition& partition() { return *partition_; }
 
   // Takes commands of the other instances, and a share of the partitions. `router` has executors on partition() for
-  // every aggregate, and outlives the instance.
+  // every aggregate, and outlives the instance. Errors as Member::Join.
   absl::Status Start(const bus::CommandRouter& router);
 
   // Gives its partitions to the others, and continues to take commands, which it then passes on.

@@ -138,6 +138,10 @@ absl::Status JournalCommitPoint::Write(const std::vector<JournalRecord>& records
   for (const JournalRecord& record : records) values.push_back(EncodeRecord(record));
   const absl::StatusOr<std::vector<bus::Delivery>> places = writer_.Write(values);
   if (absl::IsCancelled(places.status()) && !writer_.cancelled().ok()) return places.status();
+  // A refused term has no commands whose fate could be in doubt.
+  if (absl::IsPermissionDenied(places.status()) && std::holds_alternative<OpenRecord>(records.front())) {
+    return places.status();
+  }
   if (!places.ok()) return FateUnknown(journal, places.status().ToString());
   if (SeededBug("term_begins_unread") && std::holds_alternative<OpenRecord>(records.front())) return absl::OkStatus();
   std::vector<Follower::Sent> sent;

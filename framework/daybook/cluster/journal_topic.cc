@@ -9,7 +9,7 @@ bus::TopicSpec JournalTopic(std::string topic, std::int32_t partitions, std::int
   spec.config = {{"cleanup.policy", "delete"},
                  {"max.message.bytes", "1000000"},  // more than a record of JournalCommitPoint
                  {"message.timestamp.type", "LogAppendTime"},
-                 {"min.insync.replicas", replication < 3 ? "1" : "2"},
+                 {"min.insync.replicas", replication < 2 ? "1" : "2"},
                  {"retention.bytes", "-1"},
                  {"retention.ms", "-1"},
                  {"unclean.leader.election.enable", "false"}};

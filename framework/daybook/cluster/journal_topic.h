@@ -14,8 +14,8 @@ namespace daybook::cluster {
 //   const bus::TopicSpec journal = JournalTopic("payees.journal", 16, 3);
 //   DAYBOOK_RETURN_IF_ERROR(bus::EnsureTopics(bus.admin(), {&journal, 1}, absl::Seconds(30)));
 //
-// The number of partitions cannot be changed later. With fewer than three replicas, confirmed commands can be lost with
-// a single broker: for tests and development only.
+// The number of partitions cannot be changed later. With one replica, confirmed commands can be lost with a single
+// broker, and with two, writes wait while one is away: both are for tests and development only.
 bus::TopicSpec JournalTopic(std::string topic, std::int32_t partitions, std::int16_t replication);
 
 }  // namespace daybook::cluster

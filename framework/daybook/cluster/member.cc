@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 
 namespace daybook::cluster {
@@ -11,6 +12,11 @@ namespace {
 
 constexpr absl::Duration kPoll = absl::Milliseconds(20);
 constexpr absl::Duration kLeaveTimeout = absl::Seconds(5);
+constexpr absl::Duration kFirstResponseTimeout = absl::Seconds(10);
+
+bool IsJoinRefusal(const absl::Status& status) {
+  return absl::IsPermissionDenied(status) || absl::IsInvalidArgument(status);
+}
 
 }  // namespace
 
@@ -18,14 +24,22 @@ absl::StatusOr<std::unique_ptr<Member>> Member::Join(const bus::MembershipOption
                                                      std::vector<HostedPartition*> partitions, Acquired acquired) {
   absl::StatusOr<std::unique_ptr<bus::Membership>> membership = bus.Join(options);
   if (!membership.ok()) return membership.status();
-  return std::unique_ptr<Member>(new Member(*std::move(membership), std::move(partitions), std::move(acquired)));
+  const absl::Duration deadline = MonotonicNow() + kFirstResponseTimeout;
+  absl::StatusOr<std::optional<bus::OwnershipChange>> first = std::optional<bus::OwnershipChange>();
+  while (first.ok() && !first->has_value() && (*membership)->metadata().member_id.empty() &&
+         MonotonicNow() < deadline) {
+    first = (*membership)->Poll(kPoll);
+  }
+  if (absl::IsInvalidArgument(first.status())) return first.status();
+  return std::unique_ptr<Member>(new Member(*std::move(membership), std::move(partitions), std::move(acquired), first));
 }
 
-Member::Member(std::unique_ptr<bus::Membership> membership, std::vector<HostedPartition*> partitions, Acquired acquired)
+Member::Member(std::unique_ptr<bus::Membership> membership, std::vector<HostedPartition*> partitions, Acquired acquired,
+               const absl::StatusOr<std::optional<bus::OwnershipChange>>& first)
     : membership_(std::move(membership)),
       partitions_(std::move(partitions)),
       acquired_(std::move(acquired)),
-      thread_([this](const std::stop_token& stop) { Run(stop); }) {}
+      thread_([this, first](const std::stop_token& stop) { Run(stop, first); }) {}
 
 absl::Status Member::health() const {
   absl::MutexLock lock(&mu_);
@@ -47,11 +61,20 @@ absl::Status Member::Check() const {
   return absl::OkStatus();
 }
 
-void Member::Run(const std::stop_token& stop) {
+void Member::NoteRefusal(const absl::Status& refusal) {
+  absl::MutexLock lock(&mu_);
+  if (std::exchange(left_, refusal).ok() == refusal.ok()) return;
+  if (refusal.ok()) return Log(LogLevel::kInfo, "the brokers accept this instance in the group again");
+  Log(LogLevel::kWarning, "the brokers refuse this instance in the group. It keeps trying to join",
+      {{"error", refusal.ToString()}});
+}
+
+void Member::Run(const std::stop_token& stop, absl::StatusOr<std::optional<bus::OwnershipChange>> change) {
   absl::Status why = absl::CancelledError("this instance has left the group");
-  while (!stop.stop_requested()) {
-    const absl::StatusOr<std::optional<bus::OwnershipChange>> change = membership_->Poll(kPoll);
-    absl::Status status = change.status();
+  for (; !stop.stop_requested(); change = membership_->Poll(kPoll)) {
+    const bool is_refused = IsJoinRefusal(change.status());
+    NoteRefusal(is_refused ? change.status() : absl::OkStatus());
+    absl::Status status = is_refused ? absl::OkStatus() : change.status();
     if (status.ok()) status = Check();
     if (!status.ok()) {
       Log(LogLevel::kError, "this instance leaves the group, and decides no partition until it is started again",
@@ -59,7 +82,7 @@ void Member::Run(const std::stop_token& stop) {
       why = std::move(status);
       break;
     }
-    if (change->has_value()) Tell(**change);
+    if (change.ok() && change->has_value()) Tell(**change);
   }
   const absl::Status left = membership_->Leave(kLeaveTimeout);
   if (!left.ok())

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -28,7 +29,8 @@ namespace daybook::cluster {
 //   member->Leave();       // first, so that others take over
 //   for (auto& replica : replicas) replica->Stop(grace);
 //
-// An instance with a stopped copy leaves the group, since it could not serve what it is given.
+// An instance with a stopped copy leaves the group, since it could not serve what it is given. One that the
+// brokers refuse keeps trying to join.
 //
 // Thread safety: every method from any thread.
 class Member {
@@ -36,7 +38,8 @@ class Member {
   // Is told which partitions the group has given to this instance, by their numbers, before they are assigned.
   using Acquired = std::function<void(const std::vector<bool>& is_ours)>;
 
-  // `partitions` has all of the journal in order. They and the bus outlive it. Errors as Bus::Join.
+  // `partitions` has all of the journal in order. They and the bus outlive it. Waits a few seconds for the brokers'
+  // first response. Errors as Bus::Join; kInvalidArgument: the brokers refuse an option, such as the session timeout.
   static absl::StatusOr<std::unique_ptr<Member>> Join(const bus::MembershipOptions& options, bus::Bus& bus,
                                                       std::vector<HostedPartition*> partitions,
                                                       Acquired acquired = nullptr);
@@ -53,13 +56,15 @@ class Member {
   absl::Status health() const;
 
  private:
-  Member(std::unique_ptr<bus::Membership> membership, std::vector<HostedPartition*> partitions, Acquired acquired);
+  Member(std::unique_ptr<bus::Membership> membership, std::vector<HostedPartition*> partitions, Acquired acquired,
+         const absl::StatusOr<std::optional<bus::OwnershipChange>>& first);
 
-  void Run(const std::stop_token& stop);
+  void Run(const std::stop_token& stop, absl::StatusOr<std::optional<bus::OwnershipChange>> change);
   // Why this instance has to leave.
   absl::Status Check() const;
   void Tell(const bus::OwnershipChange& change);
   void UnassignAll();
+  void NoteRefusal(const absl::Status& refusal);
 
   const std::unique_ptr<bus::Membership> membership_;  // driven by the thread
   const std::vector<HostedPartition*> partitions_;

@@ -19,6 +19,7 @@ constexpr absl::Duration kFetchWait = absl::Milliseconds(100);
 constexpr std::size_t kFetchBytes = 1 << 20;
 // After something that failed, or that other instances are not ready for.
 constexpr absl::Duration kTryAgain = absl::Seconds(1);
+constexpr absl::Duration kProgressInterval = absl::Seconds(5);
 
 }  // namespace
 
@@ -181,7 +182,8 @@ absl::StatusOr<std::shared_ptr<MovingCopy::Copy>> MovingCopy::Open() const {
                                              .isolation = bus::Isolation::kReadUncommitted,
                                              .fetch_wait_max = kFetchWait,
                                              .fetch_bytes_min = kFetchBytes,
-                                             .queue_bytes_max = options_.replica.follower.queue_bytes_max}));
+                                             .queue_bytes_max = options_.replica.follower.queue_bytes_max,
+                                             .on_refusal = bus::OnRefusal::kRetry}));
   DAYBOOK_ASSIGN_OR_RETURN(copy->replica, Replica::Open(options_.replica, std::move(reader), producer_, *copy->store));
   return copy;
 }
@@ -189,7 +191,7 @@ absl::StatusOr<std::shared_ptr<MovingCopy::Copy>> MovingCopy::Open() const {
 absl::Status MovingCopy::Get(const std::stop_token& stop) {
   absl::StatusOr<std::shared_ptr<Copy>> opened = Open();
   if (!opened.ok()) {
-    if (absl::IsUnavailable(opened.status())) return opened.status();
+    if (absl::IsUnavailable(opened.status()) || absl::IsPermissionDenied(opened.status())) return opened.status();
     absl::MutexLock lock(&mu_);
     failure_ = opened.status();
     return opened.status();
@@ -206,7 +208,14 @@ absl::Status MovingCopy::Get(const std::stop_token& stop) {
   bool is_complete = false;
   std::optional<std::uint64_t> end;  // asked for once the journal has been read to its end: it grows meanwhile
   absl::Status health;
+  absl::Duration log_at = MonotonicNow() + kProgressInterval;
   while (health.ok() && !is_complete) {
+    if (MonotonicNow() >= log_at) {
+      log_at = MonotonicNow() + kProgressInterval;
+      Log(LogLevel::kInfo, "reading the journal for a copy of a partition",
+          {{"partition", static_cast<std::int64_t>(number().value())},
+           {"records_left", static_cast<std::int64_t>(copy->replica->follower().stats().lag())}});
+    }
     if (!end && copy->replica->follower().has_caught_up()) end = copy->replica->AskForAll();
     is_complete = end && copy->replica->HasArrived(*end);
     health = copy->replica->health();

@@ -103,12 +103,15 @@ runtime::Owner Replica::owner() const {
 }
 
 PartitionState Replica::state() const {
-  return {.partition = options_.partition.partition,
-          .is_owner = is_owner(),
-          .term = follower_->term(),
-          .copy = follower_->stats(),
-          .position = store().DurableWatermark(),
-          .health = health()};
+  PartitionState state = {.partition = options_.partition.partition,
+                          .is_owner = is_owner(),
+                          .term = follower_->term(),
+                          .copy = follower_->stats(),
+                          .position = store().DurableWatermark(),
+                          .health = health()};
+  absl::MutexLock lock(&mu_);
+  if (assigned_.has_value()) state.copy.connection.Update(refusal_);
+  return state;
 }
 
 void Replica::Stop(absl::Duration grace) {
@@ -211,6 +214,7 @@ void Replica::BeginTerm() {
          {"error", begun.ToString()},
          {"again_after_ms", absl::ToInt64Milliseconds(pause_)}});
     absl::MutexLock lock(&mu_);
+    refusal_ = absl::IsPermissionDenied(begun) ? begun : absl::OkStatus();
     commit_point_.reset();
     return;
   }
@@ -218,6 +222,7 @@ void Replica::BeginTerm() {
   Log(LogLevel::kInfo, "this instance decides a partition now",
       {{"journal", follower_->journal().ToString()}, {"epoch", static_cast<std::int64_t>(epoch_.value())}});
   absl::MutexLock lock(&mu_);
+  refusal_ = absl::OkStatus();
   is_owner_ = true;
 }
 

@@ -113,6 +113,7 @@ class Replica final : public HostedPartition {
   std::optional<bus::Generation> assigned_ ABSL_GUARDED_BY(mu_);
   absl::Duration drain_until_ ABSL_GUARDED_BY(mu_);
   absl::Status fenced_ ABSL_GUARDED_BY(mu_);
+  absl::Status refusal_ ABSL_GUARDED_BY(mu_);  // by the brokers, of the term that this instance tries to begin
   bool is_stopping_ ABSL_GUARDED_BY(mu_) = false;
   bool is_owner_ ABSL_GUARDED_BY(mu_) = false;
   // Of the present term, or of one that is to begin. Changed by the replica's thread only.

@@ -36,8 +36,8 @@ DAYBOOK_FLAG(
 DAYBOOK_FLAG(std::string, cluster_address, "Cluster", "127.0.0.1:0",
              "host:port where the other instances reach this one; port 0 = any free port");
 DAYBOOK_FLAG(int, cluster_replication, "Cluster", 3,
-             "how many brokers get a copy of the topic when it is created; with fewer than 3, commands can be lost "
-             "with one broker");
+             "how many replicas the topic must have; with 1, commands can be lost with one broker, and with 2, they "
+             "wait while one is away");
 DAYBOOK_FLAG(std::string, cluster_certificate_file, "Cluster", "",
              "TLS between the instances: the certificate of this one (PEM); empty = no TLS");
 DAYBOOK_FLAG(std::string, cluster_key_file, "Cluster", "",
@@ -97,6 +97,7 @@ class ClusterExtension final : public app::Extension {
     if (replication_ < 1 || replication_ > 32) {
       return absl::InvalidArgumentError("--cluster_replication must be 1 to 32");
     }
+    options_.replication = replication_;
     const int copies = FlagValue(FLAGS_copies);
     options_.copies_move_after = FlagValue(FLAGS_copies_move_after);
     if (copies < 0 || copies == 1 || options_.copies_move_after < absl::ZeroDuration()) {

@@ -235,6 +235,8 @@ void ExposeCluster(ClusterLook look, std::size_t partitions, observe::Metrics& m
   using Partition = ClusterReport::Partition;
   add("cluster_is_well", "1 if /cluster says that all is well, otherwise 0", {},
       [](const ClusterView&, const ClusterReport& report) { return report.is_well ? 1.0 : 0.0; });
+  add("cluster_journal_at_risk", "1 if the journal's topic has too few replicas or unsafe settings, otherwise 0", {},
+      [](const ClusterView& view, const ClusterReport&) { return view.topic_health.ok() ? 0.0 : 1.0; });
   sum("cluster_owned_partitions", "Partitions that this instance decides",
       [](const PartitionState& known, const Partition&) { return known.is_owner ? 1 : 0; });
   sum("cluster_partitions_without_owner", "Partitions without an owner that this instance can reach",

@@ -64,7 +64,6 @@ std::string FindTroubleHere(const ClusterView& view) {
   if (ReasonOf(view.health) == "JOURNAL_LOST") {
     return absl::StrCat("This instance refuses all writes, because ", view.health.message(), ".");
   }
-  if (!view.topic_health.ok()) return absl::StrCat("The journal is at risk: ", view.topic_health.message(), ".");
   const auto stopped = std::count_if(view.partitions.begin(), view.partitions.end(),
                                      [](const PartitionState& known) { return !known.health.ok(); });
   if (stopped > 0) {
@@ -74,16 +73,22 @@ std::string FindTroubleHere(const ClusterView& view) {
         "The first error: ",
         view.health.message());
   }
+  constexpr char kRefused[] = "Kafka refuses this instance, which keeps trying and needs no restart. The reason: ";
+  if (absl::IsPermissionDenied(view.health) || absl::IsInvalidArgument(view.health)) {
+    return absl::StrCat(kRefused, view.health.message());
+  }
   if (!view.health.ok()) {
     return absl::StrCat("This instance decides nothing, and the others continue. Start it again. The reason: ",
                         view.health.message());
   }
   for (const PartitionState& known : view.partitions) {
     if (known.copy.connection.ok()) continue;
+    if (absl::IsPermissionDenied(known.copy.connection)) return absl::StrCat(kRefused, known.copy.connection.message());
     return absl::StrCat(
         "This instance cannot reach Kafka. Its commands wait. Check the brokers, and --kafka_brokers. The reason: ",
         known.copy.connection.message());
   }
+  if (!view.topic_health.ok()) return absl::StrCat("The journal is at risk: ", view.topic_health.message(), ".");
   return "";
 }
 

@@ -46,7 +46,7 @@ DAYBOOK_FLAG(std::vector<std::string>, upstream_admin, "Topics", {},
              "admin addresses of the gateways: on its first start, this process is not ready until one of them is, "
              "because commands may still be missing; empty = they are not asked");
 DAYBOOK_FLAG(bool, create_topics, "Topics", true, "create the topics that do not exist");
-DAYBOOK_FLAG(int, replication, "Topics", 1,
+DAYBOOK_FLAG(int, replication, "Topics", 0,
              "how many brokers get a copy of each topic that it creates; 0 = three, or all if there are fewer");
 
 DAYBOOK_FLAG(std::string, replay_dead_letters, "Instead of serving", "",

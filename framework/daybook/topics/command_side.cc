@@ -30,6 +30,7 @@ namespace {
 
 constexpr absl::Duration kTopicsTimeout = absl::Seconds(5);
 constexpr absl::Duration kTopicsRetry = absl::Milliseconds(500);
+constexpr absl::Duration kTopicsRetryIfRefused = absl::Seconds(2);  // the brokers log each refusal
 constexpr absl::Duration kTopicsWatchInterval = absl::Seconds(1);
 constexpr bus::Isolation kCommandIsolation = bus::Isolation::kReadUncommitted;  // the gateway's (ADR 26)
 
@@ -189,10 +190,13 @@ void CommandSide::Impl::MakeTopics(const std::vector<bus::TopicSpec>& specs) {
     const absl::Status made = bus::EnsureTopics(bus.admin(), specs, kTopicsTimeout);
     absl::MutexLock lock(&mu);
     if (stopping) return;
-    if (made != topics) Log(LogLevel::kInfo, "topics", {{"status", made.ToString()}});
+    if (made != topics)
+      Log(made.ok() || absl::IsUnavailable(made) ? LogLevel::kInfo : LogLevel::kWarning, "topics",
+          {{"status", made.ToString()}});
     topics = made;
     if (made.ok()) return;
-    if (mu.AwaitWithTimeout(absl::Condition(&stopping), kTopicsRetry)) return;
+    const absl::Duration pause = absl::IsPermissionDenied(made) ? kTopicsRetryIfRefused : kTopicsRetry;
+    if (mu.AwaitWithTimeout(absl::Condition(&stopping), pause)) return;
   }
 }
 

@@ -168,6 +168,20 @@ tests:
         exp_samples:
           - {labels: '{job="beneficiary-switch"}', value: 1}
 
+  - name: a journal that is at risk until its topic is corrected
+    interval: 15s
+    input_series:
+      - series: 'cluster_journal_at_risk{job="beneficiary", instance="a:1"}'
+        values: '1x12 0x12'
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="JournalAtRisk", alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{instance="a:1"}', value: 1}
+      - expr: ALERTS{alertname="JournalAtRisk"}
+        eval_time: 5m
+        exp_samples: []
+
   - name: a stopped publisher is named, and not its backlog
     interval: 15s
     input_series:

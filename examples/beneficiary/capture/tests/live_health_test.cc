@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <atomic>
 
 #include "beneficiary/capture/bos.h"
@@ -47,6 +48,85 @@ class EndlessBus final : public testing::ForwardingBus {
    private:
     EndlessBus& bus_;
   };
+};
+
+// Brokers that take two seconds for each request, on a clock of their own. It measures how long a member is silent.
+class SlowBus final : public testing::ForwardingBus, public Clock {
+ public:
+  using ForwardingBus::ForwardingBus;
+
+  std::atomic<int> longest_silence_seconds = 0;
+
+  Timestamp Now() const override { return System().Now(); }
+  absl::Duration Monotonic() const override { return MonotonicNow() + absl::Seconds(seconds_.load()); }
+
+  absl::StatusOr<std::unique_ptr<bus::Consumer>> NewConsumer(const bus::ConsumerOptions& options) override {
+    return std::make_unique<SlowConsumer>(*this, ForwardingBus::NewConsumer(options).value());
+  }
+  absl::StatusOr<std::unique_ptr<bus::TransactionalProducer>> NewTransactionalProducer(
+      const bus::TransactionalProducerOptions& options) override {
+    return std::make_unique<SlowProducer>(*this, ForwardingBus::NewTransactionalProducer(options).value());
+  }
+  absl::StatusOr<std::unique_ptr<bus::Membership>> Join(const bus::MembershipOptions& options) override {
+    return std::make_unique<TimedMember>(*this, ForwardingBus::Join(options).value());
+  }
+
+ private:
+  class SlowConsumer final : public testing::ForwardingConsumer {
+   public:
+    SlowConsumer(SlowBus& bus, std::unique_ptr<bus::Consumer> inner)
+        : ForwardingConsumer(std::move(inner)), bus_(bus) {}
+    absl::StatusOr<std::int32_t> PartitionCount(std::string_view topic, absl::Duration timeout) override {
+      bus_.seconds_ += 2;
+      return ForwardingConsumer::PartitionCount(topic, timeout);
+    }
+    absl::StatusOr<bus::OffsetRange> Offsets(const bus::TopicPartition& partition, absl::Duration timeout) override {
+      bus_.seconds_ += 2;
+      return ForwardingConsumer::Offsets(partition, timeout);
+    }
+
+   private:
+    SlowBus& bus_;
+  };
+
+  class SlowProducer final : public testing::ForwardingTransactionalProducer {
+   public:
+    SlowProducer(SlowBus& bus, std::unique_ptr<bus::TransactionalProducer> inner)
+        : ForwardingTransactionalProducer(std::move(inner)), bus_(bus) {}
+    absl::Status Flush(absl::Duration timeout) override {
+      bus_.seconds_ += 2;
+      return ForwardingTransactionalProducer::Flush(timeout);
+    }
+
+   private:
+    SlowBus& bus_;
+  };
+
+  class TimedMember final : public bus::Membership {
+   public:
+    TimedMember(SlowBus& bus, std::unique_ptr<bus::Membership> inner)
+        : bus_(bus), inner_(std::move(inner)), polled_at_(bus.seconds_) {}
+    absl::StatusOr<std::optional<bus::OwnershipChange>> Poll(absl::Duration timeout) override {
+      const int now = bus_.seconds_;
+      bus_.longest_silence_seconds = std::max(bus_.longest_silence_seconds.load(), now - polled_at_);
+      polled_at_ = now;
+      return inner_->Poll(timeout);
+    }
+    absl::Status Leave(absl::Duration timeout) override { return inner_->Leave(timeout); }
+    std::vector<bus::TopicPartition> owned() const override { return inner_->owned(); }
+    bus::GroupMetadata metadata() const override { return inner_->metadata(); }
+    absl::StatusOr<std::vector<std::optional<bus::Offset>>> Committed(std::span<const bus::TopicPartition> partitions,
+                                                                      absl::Duration timeout) override {
+      return inner_->Committed(partitions, timeout);
+    }
+
+   private:
+    SlowBus& bus_;
+    const std::unique_ptr<bus::Membership> inner_;
+    int polled_at_;
+  };
+
+  std::atomic<int> seconds_ = 0;
 };
 
 class GatewayHealthTest : public ::testing::Test {
@@ -110,6 +190,23 @@ TEST_F(GatewayHealthTest, OneThatHangsInAWriteSaysSo) {
   EXPECT_THAT(MetricsOf(gateway), HasSubstr("gateway_stopped 1"));
   gateway.gate().Open();
   EXPECT_TRUE(Eventually([&] { return gateway->Readiness().ok(); })) << gateway->Readiness();
+}
+
+// Otherwise it loses its partition during each takeover, and starts the next one from the beginning.
+TEST_F(GatewayHealthTest, SlowBrokersDoNotKeepItFromPollingItsGroup) {
+  MakeTopics(*bus_, GetFixture("sample"), "bos-uk");
+  Produce(*bus_, GetFixture("sample"), "bos-uk");
+  SlowBus slow(*bus_);
+  Instance gateway(slow, Options());
+  gateway.options().clock = &slow;
+  gateway.options().hang_timeout = absl::Seconds(30);
+  ASSERT_EQ(gateway.Start(), absl::OkStatus());
+  ASSERT_TRUE(Eventually([&] { return gateway.IsActive() && gateway->Readiness().ok(); })) << gateway->Readiness();
+  const std::uint64_t rounds = gateway->status().rounds;
+  ASSERT_TRUE(Eventually([&] { return gateway->status().rounds >= rounds + 2; }));
+  EXPECT_LT(slow.longest_silence_seconds, 30);
+  EXPECT_EQ(gateway->status().takeovers, 1U);
+  ExpectNothingTwice(ReadCommands(*bus_, "uk"));
 }
 
 // Whoever joins the group may become the owner at once.

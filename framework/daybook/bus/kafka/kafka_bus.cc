@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/kafka/internal/client.h"
 #include "daybook/bus/kafka/internal/kafka_admin.h"
@@ -38,10 +39,21 @@ class KafkaBus : public Bus {
   const std::unique_ptr<internal::KafkaAdmin> admin_;
 };
 
+// Earlier versions send their nonce twice, which Kafka 3 tolerates.
+void WarnOfOldScram(const KafkaSecurity& security) {
+  constexpr int kFirstCorrectVersion = 0x02060100;
+  if (!security.sasl_mechanism.starts_with("SCRAM") || rd_kafka_version() >= kFirstCorrectVersion) return;
+  Log(LogLevel::kWarning,
+      "this librdkafka cannot log in to Kafka 4 with SCRAM: the brokers report invalid credentials. Use librdkafka "
+      "2.6.1 or later, PLAIN over TLS, or a client certificate",
+      {{"librdkafka", std::string(rd_kafka_version_str())}});
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Bus>> OpenKafkaBus(const KafkaOptions& options) {
   DAYBOOK_RETURN_IF_ERROR(internal::CheckOptions(options));
+  WarnOfOldScram(options.security);
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<internal::KafkaAdmin> admin, internal::KafkaAdmin::Make(options));
   return std::make_unique<KafkaBus>(options, std::move(admin));
 }

@@ -1,5 +1,6 @@
 #include "daybook/bus/admin.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cstdint>
@@ -8,6 +9,8 @@
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include "daybook/bus/kept_topic.h"
 
 namespace daybook::bus {
 namespace {
@@ -59,6 +62,60 @@ TEST(EnsureTopicsTest, GivesUpIfTheTopicNeverAppears) {
   const TopicSpec topic = {.topic = "journal", .partitions = 4};
   LateBroker admin(topic, std::numeric_limits<int>::max());
   EXPECT_EQ(EnsureTopics(admin, {&topic, 1}, absl::Milliseconds(30)).code(), absl::StatusCode::kUnavailable);
+}
+
+// Like Kafka, it checks the right to create a topic before it looks for the topic.
+class LockedBroker final : public LateBroker {
+ public:
+  explicit LockedBroker(const TopicSpec& topic) : LateBroker(topic, 0), name_(topic.topic) {}
+
+  absl::Status CreateTopic(const TopicSpec& /*spec*/, absl::Duration /*timeout*/) override {
+    return absl::PermissionDeniedError("no right to create");
+  }
+  absl::StatusOr<TopicSpec> DescribeTopic(std::string_view topic, absl::Duration timeout) override {
+    return topic == name_ ? LateBroker::DescribeTopic(topic, timeout) : absl::NotFoundError("unknown topic");
+  }
+  absl::StatusOr<std::vector<std::string>> ListTopics(absl::Duration /*timeout*/) override {
+    return std::vector{name_};
+  }
+
+ private:
+  const std::string name_;
+};
+
+TEST(EnsureTopicsTest, NeedsNoRightToCreateATopicThatExists) {
+  const TopicSpec topic = {.topic = "events", .config = {{"retention.ms", "-1"}}};
+  LockedBroker admin(topic);
+  EXPECT_EQ(EnsureTopics(admin, {&topic, 1}, absl::Hours(1)), absl::OkStatus());
+  EXPECT_EQ(EnsureKeptTopic(admin, "events", absl::Hours(1)), absl::OkStatus());
+}
+
+TEST(EnsureTopicsTest, NamesEveryMissingTopicWithItsSettings) {
+  LockedBroker admin({.topic = "events"});
+  const std::vector<TopicSpec> wanted = {{.topic = "states", .config = {{"cleanup.policy", "compact"}}},
+                                         {.topic = "events"},
+                                         {.topic = "commands", .partitions = 2, .replication = 0}};
+  const absl::Status status = EnsureTopics(admin, wanted, absl::Hours(1));
+  EXPECT_TRUE(absl::IsPermissionDenied(status)) << status;
+  EXPECT_THAT(status.ToString(),
+              ::testing::AllOf(
+                  ::testing::HasSubstr("states --partitions 1 --replication-factor 1 --config cleanup.policy=compact"),
+                  ::testing::HasSubstr("commands --partitions 2 --replication-factor 3")));
+}
+
+TEST(EnsureTopicsTest, ComparesTheValuesInEffectAndAcceptsSaferOnes) {
+  const auto compare = [](const std::string& name, const std::string& wanted, const std::string& inherited) {
+    LockedBroker admin({.topic = "events", .inherited = {{name, inherited}}});
+    const TopicSpec topic = {.topic = "events", .config = {{name, wanted}}};
+    return EnsureTopics(admin, {&topic, 1}, absl::Hours(1));
+  };
+  EXPECT_EQ(compare("cleanup.policy", "compact", "compact"), absl::OkStatus());
+  EXPECT_EQ(compare("retention.ms", "-1", "9223372036854775807"), absl::OkStatus());
+  EXPECT_EQ(compare("retention.ms", "1000", "-1"), absl::OkStatus());
+  EXPECT_EQ(compare("min.insync.replicas", "2", "3"), absl::OkStatus());
+  EXPECT_EQ(compare("retention.ms", "-1", "604800000").message(), "events has retention.ms=604800000, not -1");
+  EXPECT_FALSE(compare("cleanup.policy", "compact", "compact,delete").ok());
+  EXPECT_FALSE(compare("max.message.bytes", "1000", "999").ok());
 }
 
 }  // namespace

@@ -73,13 +73,15 @@ absl::StatusOr<std::unique_ptr<LiveInputs>> LiveInputs::Open(bus::Bus& bus, cons
   for (const Source& source : options.sources) DAYBOOK_RETURN_IF_ERROR(inputs->OpenLane(source, publisher));
   inputs->AddRoutes(publisher);
   // Its output counts as soon as it is there (ADR 26); a connector's changes are facts of the source either way.
-  DAYBOOK_ASSIGN_OR_RETURN(inputs->changes_,
-                           bus.NewConsumer({.name = "gateway", .isolation = bus::Isolation::kReadUncommitted}));
+  DAYBOOK_ASSIGN_OR_RETURN(inputs->changes_, bus.NewConsumer({.name = "gateway",
+                                                              .isolation = bus::Isolation::kReadUncommitted,
+                                                              .on_refusal = bus::OnRefusal::kRetry}));
   if (publisher == nullptr) return inputs;
   DAYBOOK_ASSIGN_OR_RETURN(inputs->output_, bus.NewConsumer({.name = "gateway-output",
                                                              .isolation = bus::Isolation::kReadUncommitted,
                                                              .fetch_wait_max = kOutputFetchWait,
-                                                             .fetch_bytes_min = kOutputFetchBytes}));
+                                                             .fetch_bytes_min = kOutputFetchBytes,
+                                                             .on_refusal = bus::OnRefusal::kRetry}));
   return inputs;
 }
 
@@ -293,10 +295,12 @@ absl::Status LiveInputs::Apply(Lane& lane, absl::FunctionRef<absl::Status()> mak
 // Under a steady stream there is always something unread, but no partition is long without having been at its end.
 void LiveInputs::NoteWhetherBehind() {
   const absl::Duration now = options_.clock->Monotonic();
-  bool behind = false;
+  // The last known end of a refused topic is stale: the rest of a transaction or a snapshot may wait behind it.
+  const bool is_refused = absl::IsPermissionDenied(changes_->health());
+  bool behind = is_refused;
   for (const bus::PartitionProgress& progress : changes_->Progress()) {
     const auto at_end = at_end_.try_emplace(progress.partition, -absl::InfiniteDuration()).first;
-    if (progress.end && progress.next >= *progress.end) at_end->second = now;
+    if (!is_refused && progress.end && progress.next >= *progress.end) at_end->second = now;
     behind |= now - at_end->second > kBehindAfter;
   }
   if (!behind) return;
@@ -387,19 +391,34 @@ absl::Status LiveInputs::Resend() {
   return absl::OkStatus();
 }
 
-absl::Status LiveInputs::FindEnds(absl::Duration timeout) {
+void LiveInputs::ForgetEnds() {
   ends_.clear();
+  counted_.clear();
+}
+
+absl::Status LiveInputs::FindEnds(absl::Duration timeout, absl::Duration until) {
+  int requests = 0;
+  const auto check_time = [&] {
+    const bool has_time = requests++ == 0 || options_.clock->Monotonic() < until;
+    return has_time ? absl::OkStatus() : absl::UnavailableError("the ends of the topics are not all known yet");
+  };
   const std::vector<bus::PartitionProgress> all = Progress();
   std::map<std::string, std::int32_t> assigned;
   for (const bus::PartitionProgress& progress : all) ++assigned[progress.partition.topic];
   for (const auto& [topic, route] : routes_) {
+    if (counted_.contains(topic)) continue;
+    DAYBOOK_RETURN_IF_ERROR(check_time());
     const absl::StatusOr<std::int32_t> count = changes_->PartitionCount(topic, timeout);
-    if (absl::IsNotFound(count.status())) continue;
-    DAYBOOK_RETURN_IF_ERROR(count.status());
+    if (!absl::IsNotFound(count.status())) DAYBOOK_RETURN_IF_ERROR(count.status());
     // The one before may have read a partition that this process has not heard of yet.
-    if (*count != assigned[topic]) return absl::UnavailableError(absl::StrCat(topic, " was not read to its end yet"));
+    if (count.ok() && *count != assigned[topic]) {
+      return absl::UnavailableError(absl::StrCat(topic, " was not read to its end yet"));
+    }
+    counted_.insert(topic);
   }
   for (const bus::PartitionProgress& progress : all) {
+    if (ends_.contains(progress.partition)) continue;
+    DAYBOOK_RETURN_IF_ERROR(check_time());
     const absl::StatusOr<bus::OffsetRange> range = changes_->Offsets(progress.partition, timeout);
     // Deleted under the reader, who finds out by itself, and says what to do.
     if (absl::IsNotFound(range.status())) return absl::UnavailableError(range.status().message());

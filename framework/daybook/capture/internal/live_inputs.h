@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -48,8 +49,10 @@ class LiveInputs {
   void SetRole(cdc::Role role);
   absl::Status Resend();
 
-  // Remembers where all topics end now. kUnavailable: not known yet.
-  absl::Status FindEnds(absl::Duration timeout);
+  // Remembers where all topics end. `timeout` is for each request, and after the first, none begins later than `until`
+  // on the monotonic clock. kUnavailable: not all are known yet; the next call continues, unless ForgetEnds came first.
+  absl::Status FindEnds(absl::Duration timeout, absl::Duration until);
+  void ForgetEnds();
   // Whether everything up to there was applied.
   bool AtEnds() const;
 
@@ -106,6 +109,7 @@ class LiveInputs {
   std::unique_ptr<bus::Consumer> changes_;
   std::unique_ptr<bus::Consumer> output_;  // nullptr: it is not read back
   std::map<bus::TopicPartition, bus::Offset> ends_;
+  std::set<std::string> counted_;                         // topics whose partitions were all assigned, since ForgetEnds
   std::map<bus::TopicPartition, absl::Duration> at_end_;  // when each was last read to its end; of changes
 };
 

@@ -1,11 +1,12 @@
 #include "daybook/cluster/internal/journal_checks.h"
 
 #include <cstdint>
+#include <map>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/base/reason.h"
+#include "daybook/bus/internal/topic_setup.h"
 #include "daybook/cluster/journal_topic.h"
 
 namespace daybook::cluster::internal {
@@ -16,27 +17,37 @@ constexpr char kImportSteps[] =
     "--cluster_import=ITS_DIRECTORY --cluster=NEW_TOPIC --data_dir=NEW_DIRECTORY. Then start all instances with "
     "--cluster=NEW_TOPIC and new data directories";
 
-bool IsAtLeast(const std::string& value, const std::string& least) {
-  std::int64_t number = 0;
-  std::int64_t limit = 0;
-  return absl::SimpleAtoi(value, &number) && absl::SimpleAtoi(least, &limit) && number >= limit;
-}
+constexpr char kInSync[] = "min.insync.replicas";
+constexpr char kUncleanElection[] = "unclean.leader.election.enable";
 
 }  // namespace
 
 std::string MarkerTopicOf(const std::string& journal) { return journal + ".marker"; }
 
 absl::Status CheckJournalSettings(const bus::TopicSpec& topic) {
+  std::map<std::string, std::string> wanted = JournalTopic(topic.topic, topic.partitions, topic.replication).config;
+  wanted.erase(kInSync);
+  wanted.erase(kUncleanElection);
   std::vector<std::string> differences;
-  for (const auto& [name, wanted] : JournalTopic(topic.topic, topic.partitions, topic.replication).config) {
-    const auto found = topic.config.find(name);
-    const std::string value = found == topic.config.end() ? "(default)" : found->second;
-    if (value == wanted || (name == "max.message.bytes" && IsAtLeast(value, wanted))) continue;
-    differences.push_back(absl::StrCat(topic.topic, " has ", name, "=", value, ", not ", wanted));
-  }
+  bus::internal::AppendDifferences(wanted, topic, differences);
   if (differences.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(absl::StrJoin(differences, "; "),
                                                     ". Correct the topic's settings, or the journal can lose records"));
+}
+
+absl::Status CheckJournalReplication(const bus::TopicSpec& topic, int replication) {
+  std::map<std::string, std::string> wanted = JournalTopic(topic.topic, topic.partitions, topic.replication).config;
+  std::erase_if(wanted, [](const auto& one) { return one.first != kInSync && one.first != kUncleanElection; });
+  std::vector<std::string> differences;
+  bus::internal::AppendDifferences(wanted, topic, differences);
+  if (topic.replication < replication) {
+    differences.push_back(absl::StrCat(topic.topic, " has a replication factor of ", topic.replication,
+                                       ", and --cluster_replication is ", replication));
+  }
+  if (differences.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      absl::StrJoin(differences, "; "),
+      ". The failure of a broker can lose or stop writes. Add replicas to the topic or correct its settings"));
 }
 
 std::string FindExpiry(const bus::TopicPartition& journal, const bus::OffsetRange& range) {

@@ -16,12 +16,16 @@
 // Thread safety: free functions.
 namespace daybook::cluster::internal {
 
-// An empty topic that shows that a cluster has used `journal`. It outlives the journal, so a new instance can tell a
-// deleted journal from one that never existed.
+// A topic that gets a record once a cluster has used `journal`. It outlives the journal, so a new instance can tell a
+// deleted journal from one that never existed. Without a record it means nothing: an administrator may create it.
 std::string MarkerTopicOf(const std::string& journal);
 
-// kFailedPrecondition, naming the settings of `topic` that differ from those of JournalTopic.
+// kFailedPrecondition, naming the settings of `topic` with which Kafka deletes, rejects or misdates records.
 absl::Status CheckJournalSettings(const bus::TopicSpec& topic);
+
+// kFailedPrecondition if `topic` has fewer than `replication` replicas, or settings with which the failure of one
+// broker can lose committed records.
+absl::Status CheckJournalReplication(const bus::TopicSpec& topic, int replication);
 
 // "has lost the first 7 records of partition 2 …"; empty if `range` begins with the first record.
 std::string FindExpiry(const bus::TopicPartition& journal, const bus::OffsetRange& range);

@@ -10,6 +10,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/kept_topic.h"
+#include "daybook/bus/send_and_wait.h"
 #include "daybook/cluster/internal/journal_checks.h"
 
 namespace daybook::cluster::internal {
@@ -31,12 +32,12 @@ bool MissesItsRecord(const PartitionState& replica) {
 absl::StatusOr<std::unique_ptr<JournalWatch>> JournalWatch::Start(Options options, bus::Bus& bus) {
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<bus::Consumer> consumer,
                            bus.NewConsumer({.name = "journal-watch", .isolation = bus::Isolation::kReadUncommitted}));
-  return std::unique_ptr<JournalWatch>(new JournalWatch(std::move(options), bus.admin(), std::move(consumer)));
+  return std::unique_ptr<JournalWatch>(new JournalWatch(std::move(options), bus, std::move(consumer)));
 }
 
-JournalWatch::JournalWatch(Options options, bus::Admin& admin, std::unique_ptr<bus::Consumer> consumer)
+JournalWatch::JournalWatch(Options options, bus::Bus& bus, std::unique_ptr<bus::Consumer> consumer)
     : options_(std::move(options)),
-      admin_(admin),
+      bus_(bus),
       consumer_(std::move(consumer)),
       thread_([this](const std::stop_token& stop) { Run(stop); }) {}
 
@@ -55,12 +56,15 @@ void JournalWatch::Run(const std::stop_token& stop) {
     for (std::size_t i = 0; i < replicas.size(); ++i) ends_[i] = std::max(ends_[i], replicas[i].copy.next);
     if (MonotonicNow() >= next_check && findings().loss.empty()) {
       absl::StatusOr<Findings> found = Check(replicas, stop);
+      if (absl::IsPermissionDenied(found.status())) {  // a loss would go unnoticed
+        found = Findings{.loss = "", .topic = found.status(), .unused_partitions = findings().unused_partitions};
+      }
       if (found.ok()) Publish(*std::move(found));
       next_check = MonotonicNow() + options_.interval;
     }
     // Without a record, the marker would keep the other instances of a new cluster from starting.
     const bool is_empty = std::all_of(ends_.begin(), ends_.end(), [](bus::Offset end) { return end == bus::Offset(); });
-    if (needs_marker_ && !is_empty && !stop.stop_requested()) CreateMarker();
+    if (MonotonicNow() >= marker_at_ && !is_empty && !stop.stop_requested()) TendMarker();
     // It has no records, but its events would pile up.
     [[maybe_unused]] const auto events = consumer_->Poll({.timeout = absl::ZeroDuration()});
     absl::MutexLock lock(&mu_);
@@ -71,7 +75,7 @@ void JournalWatch::Run(const std::stop_token& stop) {
 absl::StatusOr<JournalWatch::Findings> JournalWatch::Check(const std::vector<PartitionState>& replicas,
                                                            const std::stop_token& stop) {
   Findings found;
-  const absl::StatusOr<bus::TopicSpec> topic = admin_.DescribeTopic(options_.topic, kWatchTimeout);
+  const absl::StatusOr<bus::TopicSpec> topic = bus_.admin().DescribeTopic(options_.topic, kWatchTimeout);
   if (absl::IsNotFound(topic.status())) {
     found.loss = "was deleted";
     return found;
@@ -83,6 +87,7 @@ absl::StatusOr<JournalWatch::Findings> JournalWatch::Check(const std::vector<Par
     return found;
   }
   found.topic = CheckJournalSettings(*topic);
+  found.topic.Update(CheckJournalReplication(*topic, options_.replication));
   found.unused_partitions = partitions - ends_.size();
   DAYBOOK_RETURN_IF_ERROR(CheckOffsets(partitions, stop, found));
   if (found.loss.empty() && std::any_of(replicas.begin(), replicas.end(), MissesItsRecord)) {
@@ -115,11 +120,11 @@ absl::Status JournalWatch::CheckOffsets(std::size_t partitions, const std::stop_
 
 void JournalWatch::Publish(Findings found) {
   suspicions_ = found.loss.empty() ? 0 : suspicions_ + 1;
-  if (suspicions_ == 1) needs_marker_ = true;  // it may have been deleted with the journal
+  if (suspicions_ == 1) marker_at_ = MonotonicNow();  // it may have been deleted with the journal
   if (suspicions_ > 0 && suspicions_ < kChecksToConfirmLoss && !has_expired_) return;
   const Findings before = findings();
   if (!found.topic.ok() && found.topic != before.topic) {
-    Log(LogLevel::kError, "the journal is at risk", {{"journal", options_.topic}, {"error", found.topic.ToString()}});
+    Log(LogLevel::kWarning, "the journal is at risk", {{"journal", options_.topic}, {"error", found.topic.ToString()}});
   }
   if (found.unused_partitions > before.unused_partitions) {
     Log(LogLevel::kWarning, "partitions were added to the journal's topic, and stay unused",
@@ -132,14 +137,28 @@ void JournalWatch::Publish(Findings found) {
   findings_ = std::move(found);
 }
 
-void JournalWatch::CreateMarker() {
-  const absl::Status created = bus::EnsureKeptTopic(admin_, MarkerTopicOf(options_.topic), kWatchTimeout);
-  needs_marker_ = absl::IsUnavailable(created) || absl::IsDeadlineExceeded(created);
-  if (created.ok() || needs_marker_) return;
+absl::Status JournalWatch::WriteMarker() {
+  const std::string marker = MarkerTopicOf(options_.topic);
+  DAYBOOK_RETURN_IF_ERROR(bus::EnsureKeptTopic(bus_.admin(), marker, kWatchTimeout));
+  // A new consumer, because the watch's own may remember a marker that was deleted.
+  DAYBOOK_ASSIGN_OR_RETURN(const auto reader, bus_.NewConsumer({.name = "marker"}));
+  DAYBOOK_ASSIGN_OR_RETURN(const bus::OffsetRange range,
+                           reader->Offsets({marker, bus::BusPartition(0)}, kWatchTimeout));
+  if (range.end > bus::Offset()) return absl::OkStatus();
+  const bus::OutgoingRecord record = {
+      .topic = marker, .partition = bus::BusPartition(0), .key = options_.topic, .value = "used"};
+  return bus::SendAndWait(bus_, "marker", {&record, 1}, 2 * kWatchTimeout);
+}
+
+void JournalWatch::TendMarker() {
+  const absl::Status written = WriteMarker();
+  const bool is_refused = absl::IsPermissionDenied(written) || absl::IsInvalidArgument(written);
+  marker_at_ = written.ok() ? absl::InfiniteDuration() : MonotonicNow() + options_.interval * (is_refused ? 5 : 0);
+  if (!is_refused || std::exchange(has_warned_of_marker_, true)) return;
   Log(LogLevel::kWarning,
-      "the marker topic cannot be created. Create it unless it exists: without it, a new instance takes a deleted "
-      "journal for a new one",
-      {{"topic", MarkerTopicOf(options_.topic)}, {"error", created.ToString()}});
+      "the marker topic cannot be written, which is retried. Without it, a new instance takes a deleted journal for a "
+      "new one",
+      {{"topic", MarkerTopicOf(options_.topic)}, {"error", written.ToString()}});
 }
 
 }  // namespace daybook::cluster::internal

@@ -20,7 +20,7 @@
 namespace daybook::cluster::internal {
 
 // Checks periodically that the journal still has all its records and the settings that keep them. A consumer at the end
-// of a topic notices neither an expiry nor, reliably, a deletion. It also creates the marker topic (journal_checks.h).
+// of a topic notices neither an expiry nor, reliably, a deletion. It also writes the marker topic (journal_checks.h).
 //
 // Thread safety: every method from any thread. The bus outlives it.
 class JournalWatch {
@@ -28,6 +28,7 @@ class JournalWatch {
   struct Options {
     std::string topic;
     absl::Duration interval;
+    int replication = 0;  // the least that the topic should have
     // Both are called on the watch's thread, `on_loss` at most once. A loss is final.
     std::function<std::vector<PartitionState>()> replicas;
     std::function<void(const std::string& finding)> on_loss;
@@ -46,24 +47,26 @@ class JournalWatch {
   void RequestStop() { thread_.request_stop(); }
 
  private:
-  JournalWatch(Options options, bus::Admin& admin, std::unique_ptr<bus::Consumer> consumer);
+  JournalWatch(Options options, bus::Bus& bus, std::unique_ptr<bus::Consumer> consumer);
 
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   // An error means that the brokers did not answer, which proves nothing.
   absl::StatusOr<Findings> Check(const std::vector<PartitionState>& replicas, const std::stop_token& stop);
   absl::Status CheckOffsets(std::size_t partitions, const std::stop_token& stop, Findings& found);
   void Publish(Findings found) ABSL_LOCKS_EXCLUDED(mu_);
-  void CreateMarker();
+  void TendMarker();
+  absl::Status WriteMarker();
 
   const Options options_;
-  bus::Admin& admin_;
+  bus::Bus& bus_;
 
   // Used by the thread only.
   const std::unique_ptr<bus::Consumer> consumer_;
   std::vector<bus::Offset> ends_;  // by partition: how far the journal is known to have reached
   int suspicions_ = 0;             // consecutive checks that found a loss
   bool has_expired_ = false;       // no lagging broker reports that, so it needs no confirmation
-  bool needs_marker_ = true;
+  absl::Duration marker_at_;       // when to write it next; infinite once it is written
+  bool has_warned_of_marker_ = false;
 
   mutable absl::Mutex mu_;
   Findings findings_ ABSL_GUARDED_BY(mu_);

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/app/internal/cluster_directory.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/internal/topic_setup.h"
 #include "daybook/bus/new_topic.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/internal/journal_survey.h"
@@ -34,9 +36,41 @@ absl::Status RefuseLoss(const JournalRequest& request, const std::string& findin
                   : absl::StrCat("This instance's replica cannot be read: ", stored.status().message()));
 }
 
+enum class Marker : std::uint8_t { kUnwritten, kWritten };
+
+// A marker that this process may not describe is not listed, and counts as missing.
+absl::StatusOr<Marker> ReadMarker(const JournalRequest& request, bus::Bus& bus) {
+  const std::string topic = cluster::internal::MarkerTopicOf(request.topic);
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> topics, bus.admin().ListTopics(kJournalTimeout));
+  if (std::find(topics.begin(), topics.end(), topic) == topics.end()) return Marker::kUnwritten;
+  DAYBOOK_ASSIGN_OR_RETURN(const auto reader, bus.NewConsumer({.name = "marker"}));
+  const absl::StatusOr<bus::OffsetRange> range = reader->Offsets({topic, bus::BusPartition(0)}, kJournalTimeout);
+  if (!range.ok() && !absl::IsNotFound(range.status())) return range.status();
+  return range.ok() && range->end > bus::Offset() ? Marker::kWritten : Marker::kUnwritten;
+}
+
+bus::TopicSpec WantedTopic(const JournalRequest& request, std::size_t partitions) {
+  return cluster::JournalTopic(request.topic, static_cast<std::int32_t>(partitions),
+                               static_cast<std::int16_t>(request.replication));
+}
+
+// For a journal without records. One that is in use only gets a warning, since a refusal would add an outage.
+absl::Status CheckNewTopic(const JournalRequest& request, const bus::TopicSpec& topic) {
+  DAYBOOK_RETURN_IF_ERROR(cluster::internal::CheckJournalSettings(topic));
+  int in_sync = 0;
+  if (absl::SimpleAtoi(bus::internal::ValueInEffect(topic, "min.insync.replicas"), &in_sync) &&
+      in_sync > topic.replication) {
+    return absl::FailedPreconditionError(absl::StrCat(topic.topic, " has min.insync.replicas=", in_sync,
+                                                      " and a replication factor of only ", topic.replication,
+                                                      ". Add replicas to the topic or correct the setting"));
+  }
+  // If several replicas must all acknowledge each record, fewer of them cost only availability.
+  const bool all_acknowledge = in_sync > 1 && in_sync == topic.replication;
+  return cluster::internal::CheckJournalReplication(topic, all_acknowledge ? topic.replication : request.replication);
+}
+
 // A journal that is missing or empty, as `finding` says, is a new one only if nothing shows that it had records.
-absl::Status CheckIsNew(const JournalRequest& request, const std::vector<std::string>& topics,
-                        const std::string& finding) {
+absl::Status CheckIsNew(const JournalRequest& request, Marker marker, const std::string& finding) {
   DAYBOOK_ASSIGN_OR_RETURN(const StoredLogs stored, app::internal::ReadStoredLogs(request.data_dir));
   if (request.purpose == JournalRequest::For::kImport) {
     if (!stored.has_data()) return absl::OkStatus();
@@ -57,10 +91,11 @@ absl::Status CheckIsNew(const JournalRequest& request, const std::vector<std::st
                                                "log into the journal: --cluster_import=", request.data_dir,
                                                " --data_dir=NEW_DIRECTORY"));
   }
-  const std::string marker = cluster::internal::MarkerTopicOf(request.topic);
-  if (std::find(topics.begin(), topics.end(), marker) == topics.end()) return absl::OkStatus();
+  if (marker == Marker::kUnwritten) return absl::OkStatus();
   return cluster::internal::JournalLost(
-      request.topic, absl::StrCat(finding, ", but the topic ", marker, " shows that a cluster has used it"),
+      request.topic,
+      absl::StrCat(finding, ", but the topic ", cluster::internal::MarkerTopicOf(request.topic),
+                   " shows that a cluster has used it"),
       "This instance has no data. To start an empty service on purpose, give --cluster another name");
 }
 
@@ -103,40 +138,46 @@ absl::StatusOr<std::size_t> CountPartitions(const JournalRequest& request, const
 }  // namespace
 
 absl::StatusOr<JournalPlan> PlanJournal(const JournalRequest& request, bus::Bus& bus) {
-  // Before the journal is read: in a new cluster, the marker appears after the first record.
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> topics, bus.admin().ListTopics(kJournalTimeout));
+  // Before the journal is read: in a new cluster, the marker is written after the first record.
+  DAYBOOK_ASSIGN_OR_RETURN(const Marker marker, ReadMarker(request, bus));
+  const std::size_t wanted = request.partitions > 1 ? request.partitions : request.default_partitions;
   const std::size_t in_directory = request.data_dir.empty() ? 0 : app::PartitionsIn(request.data_dir);
   const absl::StatusOr<bus::TopicSpec> topic = bus.admin().DescribeTopic(request.topic, kJournalTimeout);
   if (absl::IsNotFound(topic.status())) {
-    DAYBOOK_RETURN_IF_ERROR(CheckIsNew(request, topics, "does not exist"));
-    const std::size_t wanted = request.partitions > 1 ? request.partitions : request.default_partitions;
+    DAYBOOK_RETURN_IF_ERROR(CheckIsNew(request, marker, "does not exist"));
     if (in_directory == 0 || in_directory == wanted) return JournalPlan{wanted, true};
     if (in_directory > 1 && request.partitions == 1) return JournalPlan{in_directory, true};
     return NotItsReplica(request, absl::StrCat("was created with ", in_directory, " partitions, not ", wanted,
                                                ". Name a new --data_dir"));
   }
-  DAYBOOK_RETURN_IF_ERROR(topic.status());
+  // A directory with partitions may be the replica of a lost journal, which an empty topic would not replace.
+  if (!topic.ok() && in_directory != 0) return topic.status();
+  DAYBOOK_RETURN_IF_ERROR(bus::internal::WithHowToCreate(topic.status(), WantedTopic(request, wanted)));
   const auto in_topic = static_cast<std::size_t>(topic->partitions);
   const absl::StatusOr<JournalSurvey> survey =
       cluster::internal::SurveyJournal(bus, request.topic, in_topic, kJournalTimeout);
   if (!survey.ok()) return Annotate(survey.status(), absl::StrCat("journal ", request.topic));
   if (!survey->loss.empty()) return RefuseLoss(request, survey->loss);
-  if (survey->used_partitions == 0) DAYBOOK_RETURN_IF_ERROR(CheckIsNew(request, topics, "has no records"));
+  if (survey->used_partitions == 0) DAYBOOK_RETURN_IF_ERROR(CheckIsNew(request, marker, "has no records"));
   DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partitions, CountPartitions(request, *survey, in_topic, in_directory));
   DAYBOOK_RETURN_IF_ERROR(CheckPartitionsFlag(request, partitions));
-  DAYBOOK_RETURN_IF_ERROR(cluster::internal::CheckJournalSettings(*topic));
+  DAYBOOK_RETURN_IF_ERROR(survey->used_partitions == 0 ? CheckNewTopic(request, *topic)
+                                                       : cluster::internal::CheckJournalSettings(*topic));
   return JournalPlan{partitions, false};
 }
 
 absl::Status CreateJournal(const JournalRequest& request, const JournalPlan& plan, bus::Bus& bus) {
   if (!plan.creates_topic) return absl::OkStatus();
-  const bus::TopicSpec wanted = cluster::JournalTopic(request.topic, static_cast<std::int32_t>(plan.partitions),
-                                                      static_cast<std::int16_t>(request.replication));
-  const absl::Status created = bus.admin().CreateTopic(wanted, kJournalTimeout);
-  if (!created.ok() && !absl::IsAlreadyExists(created)) return created;
+  bus::TopicSpec wanted = WantedTopic(request, plan.partitions);
+  absl::Status created = bus.admin().CreateTopic(wanted, kJournalTimeout);
+  if (absl::IsInvalidArgument(created)) {  // some brokers forbid this setting on a topic; their own is checked below
+    wanted.config.erase("unclean.leader.election.enable");
+    created = bus.admin().CreateTopic(wanted, kJournalTimeout);
+  }
+  if (!created.ok() && !absl::IsAlreadyExists(created)) return bus::internal::WithHowToCreate(created, wanted);
   DAYBOOK_ASSIGN_OR_RETURN(const bus::TopicSpec found,
                            bus::DescribeNewTopic(bus.admin(), request.topic, kJournalTimeout));
-  if (found.partitions == wanted.partitions) return cluster::internal::CheckJournalSettings(found);
+  if (found.partitions == wanted.partitions) return CheckNewTopic(request, found);
   return absl::FailedPreconditionError(absl::StrCat("another process has just created the topic ", request.topic,
                                                     " with ", found.partitions, " partitions, not ", wanted.partitions,
                                                     ": give all instances the same --partitions"));

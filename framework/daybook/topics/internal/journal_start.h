@@ -23,8 +23,8 @@ struct JournalRequest {
   std::string topic;
   std::string data_dir;                 // empty = in memory
   std::size_t partitions = 1;           // --partitions; 1 = not given
-  int replication = 3;                  // of a new topic
-  std::size_t default_partitions = 16;  // likewise
+  int replication = 3;                  // the least of a new journal
+  std::size_t default_partitions = 16;  // of a new topic
   For purpose = For::kInstance;         // only an import may replace a journal that was deleted
 };
 
@@ -36,7 +36,7 @@ struct JournalPlan {
 // Changes nothing. kFailedPrecondition, with a safe next step:
 //   JOURNAL_LOST       the topic has lost records, or it is missing or empty although a cluster has used it
 //   REPLICA_MISMATCH   the directory has data that is not from this journal
-//   without a reason   the topic's settings or --partitions are wrong
+//   without a reason   the topic's settings or --partitions are wrong, or a new journal is not replicated safely
 absl::StatusOr<JournalPlan> PlanJournal(const JournalRequest& request, bus::Bus& bus);
 
 // Creates the topic if the plan says so. Several instances may do that at the same time.

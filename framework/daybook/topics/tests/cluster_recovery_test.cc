@@ -121,6 +121,7 @@ struct StartOptions {
   std::string journal = kJournal;
   std::size_t partitions = kPartitions;  // --partitions
   std::size_t copies = 0;
+  int replication = 1;
 };
 
 class ClusterRecoveryTest : public ::testing::Test {
@@ -131,7 +132,7 @@ class ClusterRecoveryTest : public ::testing::Test {
   }
 
   absl::StatusOr<Node> TryJoin(const std::string& name, const StartOptions& start = {}) {
-    const internal::JournalRequest request = {start.journal, Path(name), start.partitions, 1};
+    const internal::JournalRequest request = {start.journal, Path(name), start.partitions, start.replication};
     DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, *bus_));
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, *bus_));
     cluster::InstanceOptions options;
@@ -139,6 +140,7 @@ class ClusterRecoveryTest : public ::testing::Test {
     options.drain_timeout = absl::ZeroDuration();
     options.journal_check_interval = absl::Milliseconds(20);
     options.copies = start.copies;
+    options.replication = start.replication;
     if (start.copies != 0) options.folders = CopyFoldersOf({Path(name), plan.partitions, kRetention});
     const auto log = std::make_shared<internal::ClusterLog>(*bus_, options, plan.partitions);
     DAYBOOK_ASSIGN_OR_RETURN(auto engine, MakeApp(start.copies).Open({.data_dir = Path(name), .shared_log = log}));
@@ -172,7 +174,11 @@ class ClusterRecoveryTest : public ::testing::Test {
   }
   void DeleteTopic(const std::string& topic = kJournal) { ASSERT_TRUE(bus_->admin().DeleteTopic(topic, kLong).ok()); }
   void AwaitMarker() {
-    ASSERT_TRUE(testing::Eventually([&] { return HasTopic("journal.marker"); }));
+    const auto reader = bus_->NewConsumer({}).value();
+    ASSERT_TRUE(testing::Eventually([&] {
+      const absl::StatusOr<bus::OffsetRange> range = reader->Offsets({"journal.marker", bus::BusPartition(0)}, kLong);
+      return range.ok() && range->end > bus::Offset();
+    }));
   }
   bus::Offset End(std::int32_t partition) {
     return bus_->NewConsumer({}).value()->Offsets({kJournal, bus::BusPartition(partition)}, kLong).value().end;
@@ -359,6 +365,56 @@ TEST(JournalSettingsTest, ThoseThatLoseRecordsAreNamed) {
   topic.config.erase("retention.ms");
   EXPECT_THAT(TextOf(cluster::internal::CheckJournalSettings(topic)),
               AllOf(HasSubstr("cleanup.policy=compact, not delete"), HasSubstr("retention.ms=(default), not -1")));
+}
+
+// --- Topics that an administrator has created ------------------------------------------------------------------------
+
+TEST_F(ClusterRecoveryTest, AMarkerThatWasCreatedInAdvanceCountsOnceTheJournalIsUsed) {
+  CreateTopic();
+  ASSERT_TRUE(bus_->admin().CreateTopic({.topic = "journal.marker"}, kLong).ok());
+  {
+    const absl::StatusOr<Node> node = TryJoin("a");
+    ASSERT_EQ(node.status(), absl::OkStatus());
+    node->OpenAccounts();
+    AwaitMarker();
+  }
+  DeleteTopic();
+  CreateTopic();
+  EXPECT_THAT(JoinRefusal("empty"), HasSubstr("JOURNAL_LOST"));
+}
+
+// The error of a start with --cluster_replication=3 on an empty topic, or "".
+std::string PlanNewJournal(std::int16_t replicas, const std::map<std::string, std::string>& inherited) {
+  const std::unique_ptr<bus::Bus> bus = bus::NewMemoryBus();
+  bus::TopicSpec topic = cluster::JournalTopic(kJournal, kPartitions, replicas);
+  topic.inherited = inherited;
+  std::erase_if(topic.config, [&](const auto& setting) { return inherited.contains(setting.first); });
+  EXPECT_EQ(bus->admin().CreateTopic(topic, kLong), absl::OkStatus());
+  return std::string(internal::PlanJournal({.topic = kJournal, .replication = 3}, *bus).status().message());
+}
+
+TEST(JournalSettingsTest, ANewJournalMustBeReplicatedSafely) {
+  EXPECT_EQ(PlanNewJournal(3, {{"unclean.leader.election.enable", "false"}, {"min.insync.replicas", "2"}}), "");
+  EXPECT_EQ(PlanNewJournal(5, {{"min.insync.replicas", "3"}}), "");
+  EXPECT_EQ(PlanNewJournal(2, {{"min.insync.replicas", "2"}}), "");
+  EXPECT_THAT(PlanNewJournal(1, {}), HasSubstr("replication factor of 1, and --cluster_replication is 3"));
+  EXPECT_THAT(PlanNewJournal(2, {{"min.insync.replicas", "1"}}), HasSubstr("min.insync.replicas=1, not 2"));
+  EXPECT_THAT(PlanNewJournal(3, {{"min.insync.replicas", "1"}}), HasSubstr("min.insync.replicas=1, not 2"));
+  EXPECT_THAT(PlanNewJournal(3, {{"min.insync.replicas", "4"}}), HasSubstr("replication factor of only 3"));
+  EXPECT_THAT(PlanNewJournal(3, {{"unclean.leader.election.enable", "true"}}), HasSubstr("enable=true, not false"));
+}
+
+TEST_F(ClusterRecoveryTest, AJournalInUseWithUnsafeReplicationIsReportedAndServed) {
+  bus::TopicSpec topic = cluster::JournalTopic(kJournal, kPartitions, 2);
+  topic.config["min.insync.replicas"] = "1";  // as release 0.2.0 creates it
+  ASSERT_TRUE(bus_->admin().CreateTopic(topic, kLong).ok());
+  for (std::int32_t i = 0; i < 4; ++i) WriteOpen(i, 1);
+  const Node node = Join("a", {.replication = 3});
+  node.OpenAccounts();
+  ASSERT_TRUE(testing::Eventually([&] { return !node.instance->topic_health().ok(); }));
+  EXPECT_THAT(TextOf(node.instance->topic_health()),
+              AllOf(HasSubstr("min.insync.replicas=1, not 2"), HasSubstr("replication factor of 2")));
+  EXPECT_EQ(node.instance->health(), absl::OkStatus());
 }
 
 // --- Added partitions ------------------------------------------------------------------------------------------------

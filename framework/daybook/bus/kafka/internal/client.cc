@@ -351,7 +351,7 @@ absl::StatusOr<std::int32_t> AskPartitionCount(rd_kafka_t* client, const std::st
     const MetadataHandle metadata(raw);
     if (metadata->topic_cnt != 1) return absl::UnavailableError(what + ": the broker did not answer");
     count = metadata->topics[0].partition_cnt;
-    return RdStatus(metadata->topics[0].err, what);
+    return WithRight(RdStatus(metadata->topics[0].err, what), "Describe", "topic " + topic);
   }));
   return count;
 }

@@ -9,6 +9,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/bus/internal/topic_setup.h"
 #include "daybook/bus/kafka/internal/rd_status.h"
 
 namespace daybook::bus::internal {
@@ -111,7 +112,7 @@ absl::Status KafkaAdmin::CreateTopic(const TopicSpec& spec, int replication, abs
   std::size_t count = 0;
   const auto* result = rd_kafka_event_CreateTopics_result(event.get());
   const rd_kafka_topic_result_t** topics = rd_kafka_CreateTopics_result_topics(result, &count);
-  DAYBOOK_RETURN_IF_ERROR(TopicsStatus(topics, count, what));
+  DAYBOOK_RETURN_IF_ERROR(WithRight(TopicsStatus(topics, count, what), "Create", "topic " + spec.topic));
   return AwaitPartitions(spec.topic, spec.partitions, deadline - MonotonicNow());
 }
 
@@ -157,14 +158,18 @@ absl::StatusOr<TopicSpec> KafkaAdmin::DescribeTopic(std::string_view topic, absl
   if (metadata->topic_cnt != 1) return absl::UnavailableError("the broker did not answer");
   const rd_kafka_metadata_topic_t& found = metadata->topics[0];
   TopicSpec spec{.topic = std::string(topic), .partitions = found.partition_cnt, .replication = 0, .config = {}};
-  DAYBOOK_RETURN_IF_ERROR(RdStatus(found.err, "describe topic " + spec.topic));
-  if (found.partition_cnt > 0) spec.replication = static_cast<std::int16_t>(found.partitions[0].replica_cnt);
-  DAYBOOK_ASSIGN_OR_RETURN(spec.config, AskConfig(spec.topic, Which::kOwn, deadline - MonotonicNow()));
+  DAYBOOK_RETURN_IF_ERROR(
+      WithRight(RdStatus(found.err, "describe topic " + spec.topic), "Describe", "topic " + spec.topic));
+  for (int i = 0; i < found.partition_cnt; ++i) {  // the weakest partition counts
+    const auto replicas = static_cast<std::int16_t>(found.partitions[i].replica_cnt);
+    spec.replication = i == 0 ? replicas : std::min(spec.replication, replicas);
+  }
+  DAYBOOK_RETURN_IF_ERROR(AskConfig(spec, deadline - MonotonicNow()));
   return spec;
 }
 
-absl::StatusOr<std::map<std::string, std::string>> KafkaAdmin::AskConfig(const std::string& topic, Which which,
-                                                                         absl::Duration timeout) {
+absl::Status KafkaAdmin::AskConfig(TopicSpec& spec, absl::Duration timeout) {
+  const std::string& topic = spec.topic;
   const std::string what = "settings of topic " + topic;
   const ResourceHandle resource(rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, topic.c_str()));
   DAYBOOK_ASSIGN_OR_RETURN(const EventHandle event, Call(
@@ -178,26 +183,25 @@ absl::StatusOr<std::map<std::string, std::string>> KafkaAdmin::AskConfig(const s
   std::size_t count = 0;
   const rd_kafka_ConfigResource_t** resources =
       rd_kafka_DescribeConfigs_result_resources(rd_kafka_event_DescribeConfigs_result(event.get()), &count);
-  std::map<std::string, std::string> config;
   for (std::size_t i = 0; i < count; ++i) {
     const char* why = rd_kafka_ConfigResource_error_string(resources[i]);
-    DAYBOOK_RETURN_IF_ERROR(RdStatus(rd_kafka_ConfigResource_error(resources[i]), what, why == nullptr ? "" : why));
+    const absl::Status given = RdStatus(rd_kafka_ConfigResource_error(resources[i]), what, why == nullptr ? "" : why);
+    DAYBOOK_RETURN_IF_ERROR(WithRight(given, "DescribeConfigs", "topic " + topic));
     std::size_t entries = 0;
     const rd_kafka_ConfigEntry_t** all = rd_kafka_ConfigResource_configs(resources[i], &entries);
     for (std::size_t k = 0; k < entries; ++k) {
       const char* value = rd_kafka_ConfigEntry_value(all[k]);
       const bool is_own = rd_kafka_ConfigEntry_source(all[k]) == RD_KAFKA_CONFIG_SOURCE_DYNAMIC_TOPIC_CONFIG;
-      if (which == Which::kOwn && !is_own) continue;
-      config[rd_kafka_ConfigEntry_name(all[k])] = value == nullptr ? "" : value;
+      if (value != nullptr) (is_own ? spec.config : spec.inherited)[rd_kafka_ConfigEntry_name(all[k])] = value;
     }
   }
-  return config;
+  return absl::OkStatus();
 }
 
 absl::StatusOr<bool> KafkaAdmin::IsCompacted(std::string_view topic, absl::Duration timeout) {
-  DAYBOOK_ASSIGN_OR_RETURN(const auto config, AskConfig(std::string(topic), Which::kAll, timeout));
-  const auto policy = config.find("cleanup.policy");
-  return policy != config.end() && absl::StrContains(policy->second, "compact");
+  TopicSpec spec{.topic = std::string(topic), .config = {}};
+  DAYBOOK_RETURN_IF_ERROR(AskConfig(spec, timeout));
+  return absl::StrContains(ValueInEffect(spec, "cleanup.policy"), "compact");
 }
 
 absl::StatusOr<std::vector<std::string>> KafkaAdmin::ListTopics(absl::Duration timeout) {

@@ -26,8 +26,6 @@ class KafkaAdmin : public Admin {
   absl::StatusOr<bool> IsCompacted(std::string_view topic, absl::Duration timeout);
 
  private:
-  enum class Which { kOwn, kAll };  // settings: those of the topic itself, or defaults too
-
   explicit KafkaAdmin(std::unique_ptr<Client> client) : client_(std::move(client)) {}
 
   // Calls `ask` with options and a queue, and waits for the one event that it answers with.
@@ -37,8 +35,8 @@ class KafkaAdmin : public Admin {
   void AwaitController(absl::Duration timeout);
   absl::Status CreateTopic(const TopicSpec& spec, int replication, absl::Duration timeout);
   absl::StatusOr<MetadataHandle> Metadata(std::string_view topic, absl::Duration timeout);
-  absl::StatusOr<std::map<std::string, std::string>> AskConfig(const std::string& topic, Which which,
-                                                               absl::Duration timeout);
+  // Fills in `config` and `inherited`.
+  absl::Status AskConfig(TopicSpec& spec, absl::Duration timeout);
   absl::Status AwaitPartitions(std::string_view topic, std::int32_t partitions, absl::Duration timeout);
 
   const std::unique_ptr<Client> client_;

@@ -15,12 +15,12 @@ namespace daybook::bus::internal {
 namespace {
 
 constexpr std::size_t kFetchBytesMinMax = 100'000'000;  // librdkafka's
-constexpr int kLooksMax = 1000;                         // at records in one Poll, once its time is over
 
 constexpr absl::Duration kAskTimeout = absl::Seconds(1);
 constexpr absl::Duration kAskAgain = absl::Milliseconds(200);  // where there was no answer
 constexpr absl::Duration kCheckTimeout = absl::Seconds(5);     // for what is asked where a record is gone
 constexpr absl::Duration kUnseen = absl::Seconds(10);  // without a Poll: topics can have been made anew meanwhile
+constexpr absl::Duration kAfterRefusal = absl::Seconds(1);
 
 absl::Status Gone(const TopicPartition& partition, Offset next) {
   if (next == Offset()) {
@@ -32,22 +32,6 @@ absl::Status Gone(const TopicPartition& partition, Offset next) {
                         partition.ToString(), " does not exist, but it was read up to offset ", next.value(),
                         ": the topic was deleted or recreated; decide what that means, then assign without it")),
                     "PARTITION_GONE");
-}
-
-absl::Status Recreated(const TopicPartition& partition, const ReadMark& last, std::string_view found) {
-  return WithReason(absl::FailedPreconditionError(absl::StrCat(
-                        partition.ToString(), " does not have at offset ", last.offset.value(),
-                        " the record that was read from it (there is ", ToAbsl(found), " instead of one of time ",
-                        last.timestamp.millis(),
-                        "): the topic was recreated, or its brokers have lost records; decide what that means, "
-                        "then assign it from its first record")),
-                    "TOPIC_RECREATED");
-}
-
-// Whether a reader that asked for a place got another one, or none.
-bool IsAboutPlace(rd_kafka_resp_err_t error) {
-  return error == RD_KAFKA_RESP_ERR_NO_ERROR || error == RD_KAFKA_RESP_ERR__PARTITION_EOF ||
-         error == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET || error == RD_KAFKA_RESP_ERR_OFFSET_OUT_OF_RANGE;
 }
 
 struct KafkaHeaders {
@@ -220,8 +204,10 @@ absl::Status KafkaConsumer::Replace(std::vector<std::string> topics, std::span<c
     topics_.clear();
     states_.clear();
     counts_.clear();
+    refused_.clear();
     has_news_ = false;
   }
+  check_ = Check::kNone;
   DAYBOOK_RETURN_IF_ERROR(client_->Assign(nullptr));
   failure_ = absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(CheckStarts(starts, deadline - MonotonicNow()));
@@ -238,7 +224,6 @@ absl::Status KafkaConsumer::Replace(std::vector<std::string> topics, std::span<c
   is_caught_up_ = starts.empty();
   topics_.insert(topics.begin(), topics.end());
   polled_at_ = MonotonicNow();
-  check_ = Check::kNone;
   return absl::OkStatus();
 }
 
@@ -283,77 +268,6 @@ absl::Status KafkaConsumer::CheckStarts(std::span<const Start> starts, absl::Dur
   return absl::OkStatus();
 }
 
-// Reads the record at each mark, which must be the one that was read.
-absl::Status KafkaConsumer::CheckMarks(std::span<const Start> starts, absl::Duration timeout) {
-  DAYBOOK_RETURN_IF_ERROR(BeginCheck(starts));
-  const absl::Duration deadline = MonotonicNow() + timeout;
-  while (!open_marks_.empty()) {
-    if (MonotonicNow() > deadline) return absl::UnavailableError("the broker did not return the last record in time");
-    DAYBOOK_RETURN_IF_ERROR(StepCheck(absl::Milliseconds(100)).status());
-  }
-  return client_->Assign(nullptr);
-}
-
-absl::Status KafkaConsumer::BeginCheck(std::span<const Start> starts) {
-  std::vector<Start> at_marks;
-  open_marks_.clear();
-  checked_leaders_.clear();
-  for (const Start& start : starts) {
-    if (!start.last.has_value() || start.next == Offset()) continue;
-    at_marks.push_back({.partition = start.partition, .next = start.last->offset, .last = std::nullopt});
-    open_marks_[start.partition] = *start.last;
-  }
-  return at_marks.empty() ? absl::OkStatus() : AssignList(at_marks);
-}
-
-// One answer of the broker, waited for at most so long; false: there was none.
-absl::StatusOr<bool> KafkaConsumer::StepCheck(absl::Duration timeout) {
-  const MessageHandle message(rd_kafka_consumer_poll(client_->get(), ToMilliseconds(timeout)));
-  if (message == nullptr) return false;
-  if (message->rkt == nullptr) return true;
-  const auto found =
-      open_marks_.find(TopicPartition{rd_kafka_topic_name(message->rkt), BusPartition(message->partition)});
-  if (found == open_marks_.end()) return true;
-  client_->SayReachable();
-  const auto [partition, mark] = *found;
-  if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR && message->offset == mark.offset.value()) {
-    rd_kafka_timestamp_type_t kind = RD_KAFKA_TIMESTAMP_NOT_AVAILABLE;
-    const std::int64_t time_ms = rd_kafka_message_timestamp(message.get(), &kind);
-    if (time_ms != mark.timestamp.millis()) {
-      return Recreated(partition, mark, ToStd(absl::StrCat("one of time ", time_ms)));
-    }
-  } else if (IsAboutPlace(message->err)) {
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_gone, CheckMarkIsGone(partition, mark, *message));
-    if (!is_gone) return true;
-  }
-  checked_leaders_[partition] = rd_kafka_message_broker_id(message.get());
-  open_marks_.erase(partition);  // other errors: reading on meets them too
-  return true;
-}
-
-// There is no record at the mark. Retention and compaction can have taken it. Where neither can, the topic is another
-// one (with the end of a transaction there), or its leader lacks records. False: a broker that has just become the
-// leader does not show all its records yet, so this one may still come.
-absl::StatusOr<bool> KafkaConsumer::CheckMarkIsGone(const TopicPartition& partition, const ReadMark& mark,
-                                                    const rd_kafka_message_t& answer) {
-  const absl::Duration deadline = MonotonicNow() + kCheckTimeout;
-  DAYBOOK_ASSIGN_OR_RETURN(const OffsetRange range, Offsets(partition, deadline - MonotonicNow()));
-  if (mark.offset < range.begin) return true;
-  if (mark.offset >= range.end) return Recreated(partition, mark, "none");
-  const bool has_ended = answer.err != RD_KAFKA_RESP_ERR_NO_ERROR && answer.err != RD_KAFKA_RESP_ERR__PARTITION_EOF;
-  if (has_ended) return absl::UnavailableError(partition.ToString() + " got more records during the check");
-  if (answer.offset <= mark.offset.value()) return false;
-  const absl::StatusOr<bool> is_compacted = admin_.IsCompacted(partition.topic, deadline - MonotonicNow());
-  if (absl::IsPermissionDenied(is_compacted.status())) {
-    Log(LogLevel::kWarning, "cannot tell whether a topic was recreated, because this process may not read its settings",
-        {{"partition", partition.ToString()}, {"offset", mark.offset.value()}});
-    return true;
-  }
-  DAYBOOK_RETURN_IF_ERROR(is_compacted.status());
-  if (!*is_compacted) return Recreated(partition, mark, "none");
-  return true;
-}
-
 std::vector<Start> KafkaConsumer::Places() const {
   std::vector<Start> all;
   absl::MutexLock lock(&mu_);
@@ -368,36 +282,6 @@ std::vector<Start> KafkaConsumer::Places() const {
   return all;
 }
 
-void KafkaConsumer::CheckAgain(absl::Duration timeout) {
-  const absl::Duration deadline = MonotonicNow() + timeout;
-  if (check_ == Check::kDue) {
-    failure_ = BeginCheck(Places());
-    check_ = Check::kUnderWay;
-  }
-  // Whoever only looks, without time to wait, comes to an end too: some of what is there is taken.
-  absl::StatusOr<bool> step = true;
-  int looks = 0;
-  while (step.ok() && failure_.ok() && !open_marks_.empty() &&
-         (MonotonicNow() < deadline || (*step && ++looks <= kLooksMax))) {
-    step = StepCheck(std::max(deadline - MonotonicNow(), absl::ZeroDuration()));
-  }
-  if (absl::IsUnavailable(step.status()) || (!step.ok() && !std::exchange(is_suspected_, true))) {
-    // Not answered; or what was read ahead before may have been taken for what is there: once more.
-    check_ = Check::kDue;
-    return;
-  }
-  if (failure_.ok()) failure_ = step.status();
-  if (failure_.ok() && !open_marks_.empty()) return;
-  check_ = Check::kNone;
-  is_suspected_ = false;
-  if (!failure_.ok()) return;
-  {
-    absl::MutexLock lock(&mu_);
-    NoteLeaders();
-  }
-  failure_ = AssignList(Places());
-}
-
 absl::StatusOr<RecordBatch> KafkaConsumer::Poll(const PollOptions& options) {
   absl::StatusOr<RecordBatch> batch = PollNow(options);
   polled_at_ = MonotonicNow();
@@ -407,7 +291,9 @@ absl::StatusOr<RecordBatch> KafkaConsumer::Poll(const PollOptions& options) {
 absl::StatusOr<RecordBatch> KafkaConsumer::PollNow(const PollOptions& options) {
   const absl::Duration deadline = MonotonicNow() + options.timeout;
   const bool was_away = client_->TakeConnectionLost() || MonotonicNow() - polled_at_ > kUnseen;
-  if (was_away && failure_.ok()) check_ = Check::kDue;
+  const bool retries = MonotonicNow() >= reassign_at_;
+  if (retries) reassign_at_ = absl::InfiniteDuration();
+  if ((was_away || retries) && failure_.ok()) check_ = Check::kDue;
   if (check_ != Check::kNone) CheckAgain(options.timeout);
   if (check_ != Check::kNone) return RecordBatch();
   if (has_news_.load(std::memory_order_acquire)) TakeNewPartitions();
@@ -456,6 +342,7 @@ void KafkaConsumer::Take(MessageHandle message, Gathered& batch) {
       check_ = Check::kDue;
       return;
     }
+    if (!refused_.empty()) NoteRead(rd_kafka_topic_name(message->rkt), message->partition);
     state->leader = leader;
     state->next = Offset(message->offset + 1);
     rd_kafka_timestamp_type_t kind = RD_KAFKA_TIMESTAMP_NOT_AVAILABLE;
@@ -479,8 +366,12 @@ void KafkaConsumer::TakeError(const rd_kafka_message_t& message) {
   if (state == nullptr) return;
   const std::string what = absl::StrCat("reading ", partition.ToString(), " from offset ", state->next.value());
   switch (message.err) {
+    case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED:
+      failure_ = Refuse(partition, message);
+      return;
     case RD_KAFKA_RESP_ERR__PARTITION_EOF:
       client_->SayReachable();
+      NoteRead(partition.topic, message.partition);
       state->next = std::max(state->next, Offset(message.offset));
       state->end = Offset(message.offset);
       state->was_at_end = true;
@@ -511,6 +402,26 @@ void KafkaConsumer::TakeError(const rd_kafka_message_t& message) {
     return;
   }
   failure_ = status;
+}
+
+// librdkafka reports a refusal once and keeps fetching, but says nothing when a fetch succeeds without records. After a
+// new assignment it reports either the refusal again or the partition's end.
+absl::Status KafkaConsumer::Refuse(const TopicPartition& partition, const rd_kafka_message_t& message) {
+  const absl::Status refusal =
+      WithRight(RdStatus(message.err, "reading " + partition.ToString()), "Read", "topic " + partition.topic);
+  if (options_.on_refusal == OnRefusal::kFail) return refusal;
+  if (refused_.empty()) {
+    Log(LogLevel::kWarning, "the brokers refuse a read. It is retried",
+        {{"client", options_.name}, {"error", refusal.ToString()}});
+  }
+  refused_[partition] = refusal;
+  reassign_at_ = MonotonicNow() + kAfterRefusal;
+  return absl::OkStatus();
+}
+
+void KafkaConsumer::NoteRead(std::string_view topic, std::int32_t partition) {
+  if (refused_.erase({std::string(topic), BusPartition(partition)}) == 0 || !refused_.empty()) return;
+  Log(LogLevel::kInfo, "the brokers allow reads again", {{"client", options_.name}});
 }
 
 // A broker says that it does not know a partition: it is gone, or the broker has just started.
@@ -575,7 +486,7 @@ absl::StatusOr<Offset> KafkaConsumer::AskOffset(const TopicPartition& partition,
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = one->err;
     doubts_leader_ = error != RD_KAFKA_RESP_ERR_NO_ERROR;
     found = Offset(one->offset);
-    return RdStatus(error, "offsets of " + partition.ToString());
+    return WithRight(RdStatus(error, "offsets of " + partition.ToString()), "Describe", "topic " + partition.topic);
   }));
   return found;
 }
@@ -617,7 +528,11 @@ bool KafkaConsumer::CaughtUp() const {
   return is_caught_up_;
 }
 
-absl::Status KafkaConsumer::health() const { return client_->health(); }
+absl::Status KafkaConsumer::health() const {
+  DAYBOOK_RETURN_IF_ERROR(client_->health());
+  absl::MutexLock lock(&mu_);
+  return refused_.empty() ? absl::OkStatus() : refused_.begin()->second;
+}
 
 void KafkaConsumer::TakeNewPartitions() {
   std::vector<Start> added;

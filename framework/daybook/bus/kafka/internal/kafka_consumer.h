@@ -82,6 +82,10 @@ class KafkaConsumer : public Consumer {
   // `which`: RD_KAFKA_OFFSET_BEGINNING or RD_KAFKA_OFFSET_END.
   absl::StatusOr<Offset> AskOffset(const TopicPartition& partition, std::int64_t which, absl::Duration timeout);
   void LookForMissing();
+  // The brokers refuse a fetch. OK if it is retried.
+  absl::Status Refuse(const TopicPartition& partition, const rd_kafka_message_t& message)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void NoteRead(std::string_view topic, std::int32_t partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status OutOfRange(const TopicPartition& partition, Offset next, std::string_view how);
   State* Find(std::string_view topic, std::int32_t number) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
@@ -100,9 +104,11 @@ class KafkaConsumer : public Consumer {
   bool doubts_leader_ = false;                              // the last question for an offset has failed
   std::optional<Start> missing_;                            // a broker does not know it
   absl::Status failure_;                                    // given by every Poll after what was read before it
+  absl::Duration reassign_at_ = absl::InfiniteDuration();   // after a refusal
 
   mutable absl::Mutex mu_;
   States states_ ABSL_GUARDED_BY(mu_);
+  std::map<TopicPartition, absl::Status> refused_ ABSL_GUARDED_BY(mu_);  // with OnRefusal::kRetry
   bool is_caught_up_ ABSL_GUARDED_BY(mu_) = true;
   std::set<std::string> topics_ ABSL_GUARDED_BY(mu_);                // read whole
   std::map<std::string, std::int32_t> counts_ ABSL_GUARDED_BY(mu_);  // as the second thread found them

@@ -103,6 +103,7 @@ void KafkaMembership::Acquire(rd_kafka_topic_partition_list_t* partitions) {
   const absl::Status assigned = client_->Assign(partitions);
   rd_kafka_pause_partitions(client_->get(), partitions);
   if (!assigned.ok()) failure_ = assigned;
+  join_refusal_ = absl::OkStatus();
   ReadMetadata();
   absl::MutexLock lock(&mu_);
   owned_ = ToPartitions(partitions);
@@ -136,12 +137,17 @@ void KafkaMembership::LetGo(OwnershipChange::Kind kind) {
 
 void KafkaMembership::ReadMetadata() {
   const GroupMetadataHandle now(rd_kafka_consumer_group_metadata(client_->get()));
-  char* const member = rd_kafka_memberid(client_->get());
+  ReadMemberId();
   absl::MutexLock lock(&mu_);
   metadata_.group = options_.group;
   metadata_.instance_id = options_.instance_id;
-  metadata_.member_id = member == nullptr ? "" : member;
   metadata_.generation = now == nullptr ? Generation(-1) : GenerationOf(now.get()).value_or(Generation(-1));
+}
+
+void KafkaMembership::ReadMemberId() {
+  char* const member = rd_kafka_memberid(client_->get());
+  absl::MutexLock lock(&mu_);
+  metadata_.member_id = member == nullptr ? "" : member;
   if (member != nullptr) rd_kafka_mem_free(client_->get(), member);
 }
 
@@ -153,11 +159,8 @@ absl::StatusOr<std::optional<OwnershipChange>> KafkaMembership::Poll(absl::Durat
     must_unassign_ = false;
     DAYBOOK_RETURN_IF_ERROR(client_->Assign(nullptr));
   }
-  if (doubts_topics_) {
-    const absl::Status there = CheckTopics();
-    doubts_topics_ = !there.ok();
-    if (absl::IsNotFound(there)) failure_ = there;
-  }
+  if (doubts_topics_ && now >= check_topics_at_) SettleDoubts();
+  if (failure_.ok() && metadata().member_id.empty()) ReadMemberId();
   const absl::Duration deadline = MonotonicNow() + timeout;
   while (true) {
     if (!changes_.empty()) {
@@ -169,8 +172,20 @@ absl::StatusOr<std::optional<OwnershipChange>> KafkaMembership::Poll(absl::Durat
     const MessageHandle message(rd_kafka_consumer_poll(client_->get(), ToMilliseconds(deadline - MonotonicNow())));
     last_poll_ = MonotonicNow();
     if (message != nullptr && message->err != RD_KAFKA_RESP_ERR_NO_ERROR) failure_ = TakeError(*message);
-    if (message == nullptr && changes_.empty() && failure_.ok() && MonotonicNow() >= deadline) return std::nullopt;
+    if (message == nullptr && changes_.empty() && failure_.ok() && MonotonicNow() >= deadline) break;
   }
+  DAYBOOK_RETURN_IF_ERROR(topic_refusal_);
+  // A member that keeps its assignment gets no new one, so nothing would show that a refusal is over.
+  if (!join_refusal_.ok() && metadata().generation < Generation(0)) return join_refusal_;
+  return std::nullopt;
+}
+
+void KafkaMembership::SettleDoubts() {
+  const absl::Status there = CheckTopics();
+  doubts_topics_ = !there.ok();
+  if (absl::IsNotFound(there)) failure_ = there;
+  topic_refusal_ = absl::IsPermissionDenied(there) ? there : absl::OkStatus();
+  if (!topic_refusal_.ok()) check_topics_at_ = MonotonicNow() + absl::Seconds(1);
 }
 
 absl::Status KafkaMembership::CheckTopics() const {
@@ -188,6 +203,9 @@ absl::Status KafkaMembership::TakeError(const rd_kafka_message_t& message) {
       Log(LogLevel::kWarning, "the owner was silent for too long, and loses its partitions",
           {{"group", options_.group}});
       return absl::OkStatus();
+    case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED:
+      doubts_topics_ = true;
+      return absl::OkStatus();
     case RD_KAFKA_RESP_ERR_FENCED_INSTANCE_ID:
     case RD_KAFKA_RESP_ERR__FATAL:
       LetGo(OwnershipChange::Kind::kLost);
@@ -199,6 +217,15 @@ absl::Status KafkaMembership::TakeError(const rd_kafka_message_t& message) {
   }
   const absl::Status status =
       RdStatus(message.err, "membership of group " + options_.group, rd_kafka_message_errstr(&message));
+  if (absl::IsPermissionDenied(status) || absl::IsInvalidArgument(status)) {  // librdkafka tries again by itself
+    join_refusal_ = WithRight(status, "Read", "group " + options_.group);
+    if (message.err != RD_KAFKA_RESP_ERR_INVALID_SESSION_TIMEOUT) return absl::OkStatus();
+    join_refusal_ =
+        Annotate(status, absl::StrCat("the session timeout of ", absl::FormatDuration(options_.session_timeout),
+                                      " must be between the brokers' group.min.session.timeout.ms and "
+                                      "group.max.session.timeout.ms"));
+    return absl::OkStatus();
+  }
   if (absl::IsNotFound(status)) {
     const absl::Status there = CheckTopics();
     if (absl::IsNotFound(there)) return there;

@@ -38,9 +38,11 @@ class KafkaMembership : public Membership {
   void Acquire(rd_kafka_topic_partition_list_t* partitions);
   void LetGo(OwnershipChange::Kind kind);
   void ReadMetadata();
+  void ReadMemberId();
   // OK if the topics are there, kNotFound if one is not; else the brokers did not say. One that has just started may
   // deny it for a moment.
   absl::Status CheckTopics() const;
+  void SettleDoubts();
   absl::Status TakeError(const rd_kafka_message_t& message);
 
   const std::unique_ptr<Client> client_;
@@ -53,6 +55,9 @@ class KafkaMembership : public Membership {
   absl::Duration last_poll_;        // on the monotonic clock
   absl::Duration since_last_poll_;  // how long the driver had been away when it called Poll
   absl::Status failure_;
+  absl::Status join_refusal_;   // since the last assignment
+  absl::Status topic_refusal_;  // by the last check of the topics
+  absl::Duration check_topics_at_;
 
   mutable absl::Mutex mu_;
   std::vector<TopicPartition> owned_ ABSL_GUARDED_BY(mu_);

@@ -36,8 +36,8 @@ absl::Status NotDelivered(absl::string_view why) {
 }
 
 // What the caller is told about a record that was given up.
-absl::Status GivenUp(rd_kafka_resp_err_t error, rd_kafka_msg_status_t status) {
-  const absl::Status why = RdStatus(error, "delivery");
+absl::Status GivenUp(rd_kafka_resp_err_t error, rd_kafka_msg_status_t status, const std::string& topic) {
+  const absl::Status why = WithRight(RdStatus(error, "delivery"), "Write", "topic " + topic);
   if (status != RD_KAFKA_MSG_STATUS_NOT_PERSISTED) return Unknown(why);
   if (absl::IsUnavailable(why) || absl::IsCancelled(why) || absl::IsFailedPrecondition(why)) {
     return NotDelivered(why.message());
@@ -135,7 +135,10 @@ KafkaProducer::~KafkaProducer() {
     client_failure_ = absl::CancelledError("the producer is closed");
   }
   if (last != nullptr) Empty(*last);
-  for (Failed& one : failed_) Answer(std::move(one.pending), GivenUp(one.error, one.status));
+  for (Failed& one : failed_) {
+    const absl::Status why = GivenUp(one.error, one.status, one.pending->topic);
+    Answer(std::move(one.pending), why);
+  }
 }
 
 // Takes back everything that the client still has.
@@ -215,7 +218,8 @@ absl::Status KafkaProducer::SendPending(std::unique_ptr<Pending>& pending) {
     }
     pending->copied = std::move(headers);
     if (rd_kafka_fatal_error(client, nullptr, 0) == RD_KAFKA_RESP_ERR_NO_ERROR) {
-      return RdStatus(error, absl::StrCat("sending ", pending->size, " bytes to ", pending->topic));
+      return WithRight(RdStatus(error, absl::StrCat("sending ", pending->size, " bytes to ", pending->topic)), "Write",
+                       "topic " + pending->topic);
     }
     const std::uint64_t failed = client_number_;
     const auto is_replaced = [this, failed]()
@@ -280,7 +284,7 @@ void KafkaProducer::Run(const std::stop_token& stop) {
         has_failed = client_->fatal_error() != RD_KAFKA_RESP_ERR_NO_ERROR;
       }
     }
-    if (has_failed) Recreate();
+    if (has_failed && MonotonicNow() >= recreate_at_) Recreate();
   }
 }
 
@@ -289,7 +293,13 @@ void KafkaProducer::Recreate() {
   {
     absl::MutexLock lock(&client_mu_);
     warm_.clear();
+    absl::Status refusal;
     if (client_ != nullptr) {
+      // The brokers give no producer id to a client that may write to no topic. The next client would fail likewise.
+      if (client_->fatal_error() == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED) {
+        refusal = RdStatus(client_->fatal_error(), "getting a producer id");
+        recreate_at_ = MonotonicNow() + absl::Seconds(1);
+      }
       failing_ = client_.get();
       Empty(*client_);
       client_ = nullptr;
@@ -303,13 +313,13 @@ void KafkaProducer::Recreate() {
     } else {
       client_failure_ = made.status();
     }
-    answers = SortOut(std::exchange(failed_, {}));
+    answers = SortOut(std::exchange(failed_, {}), refusal);
   }
   for (Answered& one : answers) Answer(std::move(one.pending), std::move(one.why));
 }
 
 // Sends again what is known not to be in the topic, as long as nothing before it in its partition is in doubt.
-std::vector<KafkaProducer::Answered> KafkaProducer::SortOut(std::vector<Failed> failed) {
+std::vector<KafkaProducer::Answered> KafkaProducer::SortOut(std::vector<Failed> failed, const absl::Status& refusal) {
   std::sort(failed.begin(), failed.end(),
             [](const Failed& a, const Failed& b) { return a.pending->number < b.pending->number; });
   std::vector<Answered> answers;
@@ -328,8 +338,10 @@ std::vector<KafkaProducer::Answered> KafkaProducer::SortOut(std::vector<Failed> 
           {std::move(one.pending), NotDelivered("the fate of one before it in its partition is not known")});
       continue;
     }
-    if (client_ == nullptr) {
-      answers.push_back({std::move(one.pending), NotDelivered(client_failure_.message())});
+    const std::string topic = one.pending->topic;
+    if (client_ == nullptr || !refusal.ok()) {
+      answers.push_back({std::move(one.pending), refusal.ok() ? NotDelivered(client_failure_.message())
+                                                              : WithRight(refusal, "Write", "topic " + topic)});
       continue;
     }
     const rd_kafka_resp_err_t error =
@@ -337,7 +349,7 @@ std::vector<KafkaProducer::Answered> KafkaProducer::SortOut(std::vector<Failed> 
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
       one.pending.release();  // OnDelivery has it
     } else {
-      answers.push_back({std::move(one.pending), GivenUp(error, RD_KAFKA_MSG_STATUS_NOT_PERSISTED)});
+      answers.push_back({std::move(one.pending), GivenUp(error, RD_KAFKA_MSG_STATUS_NOT_PERSISTED, topic)});
     }
   }
   return answers;
@@ -374,7 +386,8 @@ void KafkaProducer::OnDelivery(Client& client, const rd_kafka_message_t& message
         {.pending = std::move(pending), .number = message.partition, .error = message.err, .status = status});
     return;
   }
-  Answer(std::move(pending), GivenUp(message.err, status));
+  const absl::Status why = GivenUp(message.err, status, pending->topic);
+  Answer(std::move(pending), why);
 }
 
 void KafkaProducer::Answer(std::unique_ptr<Pending> pending, absl::StatusOr<Delivery> result) {

@@ -53,7 +53,8 @@ class KafkaProducer : public Producer {
   void Run(const std::stop_token& stop);
   void Recreate();
   // What is left to be answered, outside of any lock.
-  std::vector<Answered> SortOut(std::vector<Failed> failed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(client_mu_);
+  std::vector<Answered> SortOut(std::vector<Failed> failed, const absl::Status& refusal)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(client_mu_);
   void Empty(Client& client);
   void OnDelivery(Client& client, const rd_kafka_message_t& message);
   void Answer(std::unique_ptr<Pending> pending, absl::StatusOr<Delivery> result);
@@ -74,6 +75,7 @@ class KafkaProducer : public Producer {
   std::vector<TopicHandle> warm_;
   Client* failing_ = nullptr;   // whose deliveries are kept in failed_
   std::vector<Failed> failed_;  // by a fatal error
+  absl::Duration recreate_at_;  // the earliest time
 
   mutable absl::Mutex mu_;
   std::size_t in_flight_ ABSL_GUARDED_BY(mu_) = 0;

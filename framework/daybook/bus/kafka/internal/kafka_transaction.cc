@@ -21,7 +21,8 @@ void KafkaTransactionalProducer::OnRdDelivery(rd_kafka_t*, const rd_kafka_messag
   if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
     client.SayReachable();
   } else if (&client == producer->client_.get() && producer->undelivered_.ok()) {
-    producer->undelivered_ = RdStatus(message->err, absl::StrCat("delivery to ", rd_kafka_topic_name(message->rkt)));
+    const std::string topic = rd_kafka_topic_name(message->rkt);
+    producer->undelivered_ = WithRight(RdStatus(message->err, "delivery to " + topic), "Write", "topic " + topic);
   }
 }
 
@@ -72,7 +73,8 @@ absl::Status KafkaTransactionalProducer::FatalStatus(std::string_view what) cons
                       error == RD_KAFKA_RESP_ERR_INVALID_PRODUCER_EPOCH;
   const std::string text = absl::StrCat(ToAbsl(what), ": ", why.data(), " (", rd_kafka_err2name(error), ")");
   return fenced ? WithReason(absl::FailedPreconditionError(text), "PRODUCER_FENCED")
-                : WithReason(absl::InternalError(text), "PRODUCER_FATAL");
+                : WithReason(WithRight(absl::InternalError(text), "Write", "transactional id " + options_.id),
+                             "PRODUCER_FATAL");
 }
 
 absl::Status KafkaTransactionalProducer::Judge(rd_kafka_error_t* error, std::string_view what) {
@@ -123,7 +125,7 @@ absl::Status KafkaTransactionalProducer::Send(const OutgoingRecord& record) {
     // No transaction is open, or the present one has failed: only the latter is mended by Abort, which Commit says too.
     return WithReason(absl::AbortedError(RdStatus(error, what).message()), "TRANSACTION_ABORT");
   }
-  const absl::Status refused = RdStatus(error, what);
+  const absl::Status refused = WithRight(RdStatus(error, what), "Write", "topic " + std::string(record.topic));
   const bool is_known =
       std::find(options_.topics.begin(), options_.topics.end(), record.topic) != options_.topics.end();
   // A broker that has just started may deny a topic for a moment: no reason to give a record up.
@@ -155,6 +157,13 @@ absl::Status KafkaTransactionalProducer::Flush(absl::Duration timeout) {
   const rd_kafka_resp_err_t error = rd_kafka_flush(client_->get(), ToMilliseconds(timeout));
   DAYBOOK_RETURN_IF_ERROR(FatalStatus(what));
   if (!undelivered_.ok()) {
+    // The records of a refused transaction are reported as purged. Begin fails with the cause, and changes nothing.
+    const ErrorHandle cause(rd_kafka_begin_transaction(client_->get()));
+    if (rd_kafka_error_code(cause.get()) == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED &&
+        !absl::IsPermissionDenied(undelivered_)) {
+      undelivered_ = WithRight(RdStatus(rd_kafka_error_code(cause.get()), ToStd(undelivered_.message())), "Write",
+                               "every topic of the transaction");
+    }
     return WithReason(absl::AbortedError(absl::StrCat(what, ": ", undelivered_.message())), "TRANSACTION_ABORT");
   }
   if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return absl::OkStatus();

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::bus::internal {
@@ -39,6 +41,10 @@ absl::StatusCode CodeOf(rd_kafka_resp_err_t error) {
     case RD_KAFKA_RESP_ERR_INVALID_REQUEST:
     case RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION:
     case RD_KAFKA_RESP_ERR_POLICY_VIOLATION:
+    case RD_KAFKA_RESP_ERR_INVALID_SESSION_TIMEOUT:
+    case RD_KAFKA_RESP_ERR_INVALID_GROUP_ID:
+    case RD_KAFKA_RESP_ERR_INCONSISTENT_GROUP_PROTOCOL:
+    case RD_KAFKA_RESP_ERR_GROUP_MAX_SIZE_REACHED:
     case RD_KAFKA_RESP_ERR__INVALID_ARG:
       return absl::StatusCode::kInvalidArgument;
     case RD_KAFKA_RESP_ERR__QUEUE_FULL:
@@ -69,6 +75,11 @@ absl::Status RdStatus(rd_kafka_resp_err_t error, std::string_view what, std::str
   if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return absl::OkStatus();
   const std::string text(detail.empty() ? std::string_view(rd_kafka_err2str(error)) : detail);
   return absl::Status(CodeOf(error), absl::StrCat(ToAbsl(what), ": ", text, " (", rd_kafka_err2name(error), ")"));
+}
+
+absl::Status WithRight(const absl::Status& status, std::string_view operation, std::string_view resource) {
+  if (!absl::StrContains(status.message(), "_AUTHORIZATION_FAILED")) return status;
+  return Annotate(status, absl::StrCat("this process needs the right ", ToAbsl(operation), " on ", ToAbsl(resource)));
 }
 
 absl::Status TransactionStatus(const rd_kafka_error_t* error, std::string_view what) {

@@ -14,7 +14,10 @@ namespace daybook::bus::internal {
 // An error of librdkafka or of the broker as a status; `what` says what was tried. NO_ERROR is OK.
 absl::Status RdStatus(rd_kafka_resp_err_t error, std::string_view what, std::string_view detail = "");
 
-// The same for an error object, which says besides what a transaction has to do: with the reasons of bus/transaction.h.
+// If the brokers' ACLs caused `status`, names what is missing: WithRight(status, "Read", "topic orders").
+absl::Status WithRight(const absl::Status& status, std::string_view operation, std::string_view resource);
+
+// RdStatus for an error object, which says besides what a transaction has to do: with the reasons of bus/transaction.h.
 absl::Status TransactionStatus(const rd_kafka_error_t* error, std::string_view what);
 
 // Calls `ask` with the time that is left until it says anything but kUnavailable, or the time is over: a broker that

@@ -1,0 +1,67 @@
+#include "daybook/bus/internal/topic_setup.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "daybook/base/status.h"
+
+namespace daybook::bus::internal {
+namespace {
+
+bool IsAtLeastAsSafe(const std::string& name, const std::string& value, const std::string& wanted) {
+  constexpr std::int64_t kUnlimited = std::int64_t{1} << 62;  // some tools write the largest number instead of -1
+  std::int64_t number = 0;
+  std::int64_t least = 0;
+  if (!absl::SimpleAtoi(value, &number) || !absl::SimpleAtoi(wanted, &least)) return value == wanted;
+  if (name == "retention.ms" || name == "retention.bytes")
+    return number < 0 || number >= (least < 0 ? kUnlimited : least);
+  return name == "max.message.bytes" || name == "min.insync.replicas" ? number >= least : number == least;
+}
+
+}  // namespace
+
+std::string ValueInEffect(const TopicSpec& topic, const std::string& name) {
+  // Managed services hide some settings, and leave them at Kafka's defaults.
+  const std::map<std::string, std::string> defaults = {
+      {"min.insync.replicas", "1"}, {"retention.bytes", "-1"}, {"unclean.leader.election.enable", "false"}};
+  for (const auto* const settings : {&topic.config, &topic.inherited, &defaults}) {
+    if (const auto found = settings->find(name); found != settings->end()) return found->second;
+  }
+  return "(default)";
+}
+
+void AppendDifferences(const std::map<std::string, std::string>& wanted, const TopicSpec& present,
+                       std::vector<std::string>& differences) {
+  for (const auto& [name, value] : wanted) {
+    const std::string in_effect = ValueInEffect(present, name);
+    if (IsAtLeastAsSafe(name, in_effect, value)) continue;
+    differences.push_back(absl::StrCat(present.topic, " has ", name, "=", in_effect, ", not ", value));
+  }
+}
+
+absl::Status WithHowToCreate(const absl::Status& status, const TopicSpec& spec) {
+  if (!absl::IsPermissionDenied(status) && !absl::IsInvalidArgument(status)) return status;
+  std::string text = absl::StrCat(status.message(), ". If the topic is missing, create it: kafka-topics.sh --create",
+                                  " --topic ", spec.topic, " --partitions ", spec.partitions, " --replication-factor ",
+                                  spec.replication == 0 ? 3 : spec.replication);
+  for (const auto& [name, value] : spec.config) absl::StrAppend(&text, " --config ", name, "=", value);
+  return absl::Status(status.code(), text);
+}
+
+absl::Status CreateMissingTopics(Admin& admin, std::span<const TopicSpec> specs, absl::Duration timeout) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> present, admin.ListTopics(timeout));
+  std::vector<std::string> refusals;
+  for (const TopicSpec& spec : specs) {
+    if (std::find(present.begin(), present.end(), spec.topic) != present.end()) continue;
+    const absl::Status created = WithHowToCreate(admin.CreateTopic(spec, timeout), spec);
+    if (created.ok() || absl::IsAlreadyExists(created)) continue;
+    if (!absl::IsPermissionDenied(created)) return created;
+    refusals.emplace_back(created.message());
+  }
+  return refusals.empty() ? absl::OkStatus() : absl::PermissionDeniedError(absl::StrJoin(refusals, "; "));
+}
+
+}  // namespace daybook::bus::internal

@@ -1,0 +1,35 @@
+#ifndef DAYBOOK_BUS_INTERNAL_TOPIC_SETUP_H_
+#define DAYBOOK_BUS_INTERNAL_TOPIC_SETUP_H_
+
+#include <map>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "daybook/bus/admin.h"
+
+// Creates and compares topics on brokers where an administrator may have created them, and where this process may lack
+// the right to. Kafka checks that right before it looks for the topic, so nothing is created without looking first.
+//
+// Thread safety: free functions.
+namespace daybook::bus::internal {
+
+// The topic's own value, or else the brokers'. "(default)" if it is not known.
+std::string ValueInEffect(const TopicSpec& topic, const std::string& name);
+
+// Appends a sentence for each setting whose value in effect is neither the wanted one nor a safer one.
+void AppendDifferences(const std::map<std::string, std::string>& wanted, const TopicSpec& present,
+                       std::vector<std::string>& differences);
+
+// If `status` is a refusal, adds how an administrator creates the topic.
+absl::Status WithHowToCreate(const absl::Status& status, const TopicSpec& spec);
+
+// Does not compare the topics that exist, so it needs only the right to describe them. kPermissionDenied names all that
+// are missing. Other errors as Admin::CreateTopic.
+absl::Status CreateMissingTopics(Admin& admin, std::span<const TopicSpec> specs, absl::Duration timeout);
+
+}  // namespace daybook::bus::internal
+
+#endif  // DAYBOOK_BUS_INTERNAL_TOPIC_SETUP_H_

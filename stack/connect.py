@@ -1,17 +1,20 @@
-"""Kafka Connect in standalone mode with Debezium's PostgreSQL connector, one for each BOS instance."""
+"""Kafka Connect in distributed mode with Debezium's PostgreSQL connector, one for each BOS instance."""
 
+import hashlib
 import json
 import os
 import re
+import subprocess
 
 from stack import java, web
-from stack.base import HOST, ROOT, Problem, free_ports, wait_until
+from stack.base import CACHE, HOST, ROOT, Problem, free_ports, locked, wait_until
 from stack.component import Component
 from stack.postgres import USER
 
-FAILED = ("uncaught and unrecoverable exception", "Failed to create job", "Failed to start connector",
+FAILED = ("uncaught and unrecoverable exception", "Failed to start task", "Failed to start connector",
           "Stopping due to error")
-MAIN = "org.apache.kafka.connect.cli.ConnectStandalone"
+MAIN = "org.apache.kafka.connect.cli.ConnectDistributed"
+SHIPPED = ROOT / "packaging" / "connector"
 CAPTURE_SQL = ROOT / "stack" / "config" / "capture.sql"
 
 # [tables]
@@ -19,36 +22,27 @@ TABLES = ("clients_client", "core_address", "core_bank", "core_bankaccount", "be
           "beneficiaries_alias", "beneficiaries_email", "beneficiaries_regulatory")
 # [tables]
 
+STORAGE = {"config.storage.topic": "connect-configs", "offset.storage.topic": "connect-offsets",
+           "status.storage.topic": "connect-status"}
+
 WORKER = {
+    **STORAGE,
+    "group.id": "connect",
+    "config.storage.replication.factor": "1",
+    "offset.storage.replication.factor": "1",
+    "offset.storage.partitions": "1",
+    "status.storage.replication.factor": "1",
+    "status.storage.partitions": "1",
+    # After kill -9, the next worker waits until the session has expired. It then takes the tasks over at once.
+    "session.timeout.ms": "6000",
+    "heartbeat.interval.ms": "1000",
+    "scheduled.rebalance.max.delay.ms": "0",
+    "fetch.max.wait.ms": "50",  # of the worker's own consumers: it reads its topics to their ends many times
     "key.converter": "org.apache.kafka.connect.json.JsonConverter",
-    "key.converter.schemas.enable": "false",
     "value.converter": "org.apache.kafka.connect.json.JsonConverter",
-    "value.converter.schemas.enable": "false",
-    "value.converter.replace.null.with.default": "false",
     "plugin.discovery": "service_load",
     "offset.flush.interval.ms": "1000",
     "producer.linger.ms": "0",
-    "topic.creation.enable": "true",
-}
-
-CONNECTOR = {
-    "connector.class": "io.debezium.connector.postgresql.PostgresConnector",
-    "tasks.max": "1",
-    "plugin.name": "pgoutput",
-    "publication.name": "daybook",
-    "publication.autocreate.mode": "disabled",
-    "signal.data.collection": "public.dbz_signal",
-    "provide.transaction.metadata": "true",
-    "decimal.handling.mode": "string",
-    "tombstones.on.delete": "true",
-    "skipped.operations": "none",
-    "heartbeat.interval.ms": "10000",
-    "database.sslmode": "disable",
-    "snapshot.mode": "initial",
-    "topic.creation.default.replication.factor": "1",
-    "topic.creation.groups": "single",
-    "topic.creation.single.replication.factor": "1",
-    "topic.creation.single.partitions": "1",
 }
 
 
@@ -91,17 +85,36 @@ class Connect(Component):
     def prepare(self):
         if not self._port_file.exists():
             self._port_file.write_text(str(free_ports(1)[0]), "ascii")
-        self.broker.ensure_topics(self.topics())
+        self.broker.ensure_topics(self.topics(), {"retention.ms": "-1"})
         for source in self.sources:
             self.postgres.sql(CAPTURE_SQL.read_text("utf-8"), source.database)
-            write_properties(self.directory / f"{source.instance}.properties", self._connector(source))
+            self._unregistered(source).write_text(json.dumps(self._connector(source)), "utf-8")
         write_properties(self.directory / "worker.properties", {
             **WORKER, "bootstrap.servers": self.broker.bootstrap, "listeners": self.url,
-            "offset.storage.file.filename": str(self.directory / "offsets"), "plugin.path": str(self.directory)})
+            "plugin.path": str(plugins())})
+
+    def _unregistered(self, source):
+        """Holds the configuration of a connector until the worker has accepted it."""
+        return self.directory / f"{source.instance}.unregistered.json"
+
+    def _register(self, source):
+        """False while the worker cannot accept it. An unchanged one is not sent again: that would restart the task."""
+        file, url = self._unregistered(source), f"{self.url}/connectors/{source.instance}/config"
+        if not file.exists():
+            return True
+        wanted, answer = json.loads(file.read_text("utf-8")), web.ask(url)
+        if answer.status == 404 or (answer.status == 200 and json.loads(answer.body) != wanted):
+            answer = web.ask(url, "PUT", wanted, seconds=120)
+        if answer.status == 400:
+            raise Problem(f"Connect refuses the connector of {source.instance}: {answer}", f"See {self.log}.")
+        if answer.status not in (200, 201):
+            return False
+        file.unlink(missing_ok=True)
+        return True
 
     def _connector(self, source):
         return {
-            **CONNECTOR,
+            **json.loads((SHIPPED / "connector.json").read_text("utf-8")),
             "name": source.instance,
             "topic.prefix": source.prefix,
             "table.include.list": ",".join(f"public.{table}" for table in (*TABLES, "dbz_signal")),
@@ -111,11 +124,12 @@ class Connect(Component):
             "database.user": USER,
             "database.password": "none",
             "database.dbname": source.database,
+            "database.sslmode": "disable",
             "poll.interval.ms": str(self.poll_ms),
             "topic.creation.default.partitions": str(self.partitions),
             # BEGIN and END have different keys, so these would be spread over partitions
             "topic.creation.single.include":
-                rf"{re.escape(source.prefix)}\\.(transaction|message),__debezium-heartbeat\\..*",
+                rf"{re.escape(source.prefix)}\.(transaction|message),__debezium-heartbeat\..*",
             **self.extra,
         }
 
@@ -132,16 +146,16 @@ class Connect(Component):
         jars = java.jars("connect")
         archive = java.archive_of(jars, MAIN)
         self._new_archive = None if archive.exists() else archive.with_suffix(f".{os.getpid()}")
-        files = ["worker", *(source.instance for source in self.sources)]
-        return java.command(jars, MAIN, [self.directory / f"{name}.properties" for name in files], archive,
-                            self._new_archive, self.heap_mb)
+        return java.command(jars, MAIN, [self.directory / "worker.properties"], archive, self._new_archive,
+                            self.heap_mb)
 
     def is_ready(self):
         said = self.said()
-        streams = said.count("Starting streaming") >= len(self.sources)
-        if not streams and not any(sign in said for sign in FAILED):
+        if "Finished starting connectors and tasks" not in said or not all(map(self._register, self.sources)):
             return False
-        failure = self.failure()
+        # The status topic keeps the states of the worker before, so the log must confirm them.
+        streams = said.count("Starting streaming") >= len(self.sources)
+        failure = self.failure() if any(sign in said for sign in FAILED) else ""
         if failure:
             raise Problem(failure, f"./dev stack up starts it again. Its whole output is in {self.log}.")
         return streams and all(self._states(source) == {"RUNNING"} for source in self.sources)
@@ -190,7 +204,7 @@ class Connect(Component):
         As after a lost offset: a row that is deleted meanwhile is in neither, so write nothing until it returns.
         """
         self.stop()
-        (self.directory / "offsets").unlink(missing_ok=True)
+        self.broker.delete_topics([STORAGE["offset.storage.topic"]])
         for source in self.sources:
             slot = f"slot_name = 'daybook_{source.instance}'"
             is_free = f"SELECT 1 FROM pg_replication_slots WHERE {slot} AND active"
@@ -204,6 +218,22 @@ class Connect(Component):
         names = ", ".join(f'"public.{table}"' for table in tables or TABLES)
         self.postgres.sql("INSERT INTO dbz_signal VALUES (gen_random_uuid()::text, 'execute-snapshot', "
                           f"'{{\"data-collections\": [{names}], \"type\": \"incremental\"}}')", source.database)
+
+
+def plugins():
+    """The folder with Daybook's plugin for Connect. Builds it the first time."""
+    sources = sorted((SHIPPED / "plugin").iterdir())
+    digest = hashlib.sha256(b"".join(path.read_bytes() for path in sources)).hexdigest()[:12]
+    folder, libraries = CACHE / f"connect-plugins-{digest}", java.jars("connect")[0].parent
+    with locked("connect-plugins"):
+        if not folder.is_dir():
+            scratch = folder.with_suffix(".part")
+            done = subprocess.run([SHIPPED / "plugin" / "build.sh", libraries, scratch], capture_output=True, text=True,
+                                  check=False)
+            if done.returncode != 0:
+                raise Problem(f"the plugin for Connect cannot be built:\n{done.stderr}", "It needs Java 17 or later.")
+            scratch.rename(folder)
+    return folder
 
 
 def write_properties(path, properties):

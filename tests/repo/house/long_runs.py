@@ -91,6 +91,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests/repo/house/debian13.py",
         [BENEFICIARY],
     ),
+    "connector": (
+        "150 restarts and 20 kills of the connector inside a backlog, without a lost change: 10 minutes",
+        "tests/system/stack/connector_restarts.py",
+        [BINARIES],
+    ),
     "two-writers": (
         "changes in BOS and in Daybook at the same time, with kills, and clients that move between them: 1 hour",
         "tests/system/stack/two_writers.py",

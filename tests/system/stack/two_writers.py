@@ -74,7 +74,7 @@ class Run:
             "kill the service with its gateway": lambda: self.restart(self.service),
             "kill the second follower": lambda: self.restart(self.follower),
             "kill the switch": lambda: self.restart(self.switch),
-            # Killed, it may lose how far it was. What is deleted before its next snapshot then needs an operator.
+            "kill the connector": lambda: self.restart(self.stack.connect),
             "stop the connector": lambda: self.restart(self.stack.connect, clean=True),
             "stop BOS": lambda: self.restart(self.bos, clean=True),
             "stop BOS for a long time": self.stop_bos_for_long,

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <utility>
@@ -29,6 +30,10 @@ constexpr std::string_view kValueConverter = "value.converter";
 constexpr std::string_view kTables = "table.include.list";
 constexpr std::string_view kDecimalMode = "decimal.handling.mode";
 constexpr std::string_view kTimeMode = "time.precision.mode";
+constexpr std::string_view kHeartbeatInterval = "heartbeat.interval.ms";
+constexpr std::string_view kHeartbeatQuery = "heartbeat.action.query";
+constexpr std::string_view kResumeType = "transforms.resume.type";
+constexpr std::string_view kRetention = "topic.creation.default.retention.ms";
 
 constexpr std::array kSettings = {
     ConnectorSetting{"connector.class", "io.debezium.connector.postgresql.PostgresConnector",
@@ -37,7 +42,11 @@ constexpr std::array kSettings = {
     ConnectorSetting{kValueConverter, kJsonConverter, "no change can be read, and all are set aside", ""},
     ConnectorSetting{"value.converter.replace.null.with.default", "false",
                      "NULL in a column that has a default arrives as that default", "true"},
-    ConnectorSetting{"transforms", "", "records lack what the gateway reads, or arrive in other topics", ""},
+    ConnectorSetting{"transforms", "resume",
+                     "without Daybook's plugin for Kafka Connect, a restart can lose changes; other transformations "
+                     "change what the gateway reads. Install the plugin as the manual describes",
+                     ""},
+    ConnectorSetting{kResumeType, "daybook.ResumeAtCommit", "a restart can lose changes", ""},
     ConnectorSetting{"converters", "", "values arrive in another form than the column's type has", ""},
     ConnectorSetting{"topic.delimiter", ".", "records arrive in topics that the gateway does not read", "."},
     ConnectorSetting{"topic.naming.strategy", "io.debezium.schema.SchemaTopicNamingStrategy",
@@ -63,6 +72,14 @@ constexpr std::array kSettings = {
     ConnectorSetting{"event.processing.failure.handling.mode", "fail", "changes are lost silently", "fail"},
     ConnectorSetting{"errors.tolerance", "none", "changes are lost silently", "none"},
     ConnectorSetting{"slot.drop.on.stop", "false", "changes made while the connector is stopped are lost", "false"},
+    ConnectorSetting{kHeartbeatInterval, "10000",
+                     "a dead connector looks like a quiet database, and the replication slot does not advance", "0"},
+    ConnectorSetting{kHeartbeatQuery, "SELECT pg_logical_emit_message(false, 'daybook-heartbeat', '')",
+                     "the database keeps all of its log while the captured tables are quiet, and its disk fills", ""},
+    ConnectorSetting{kRetention, "-1",
+                     "topics expire, and a new gateway cannot start from them. Topics that exist need "
+                     "retention.ms=-1, too",
+                     ""},
 };
 
 // Families of settings that change the values of columns: "column.mask.hash.SHA-256.with.salt.x".
@@ -71,10 +88,8 @@ constexpr std::array<std::string_view, 2> kChangesValues = {"column.mask.", "col
 SettingProblem ProblemWith(std::string_view name) {
   const auto setting =
       std::find_if(kSettings.begin(), kSettings.end(), [name](const ConnectorSetting& s) { return s.name == name; });
-  const std::string remedy =
-      setting->needed.empty()
-          ? std::string("Remove the setting")
-          : absl::StrCat("Set it to ", absl::StrReplaceAll(ToAbsl(setting->needed), {{",", " or "}}));
+  const std::string values = absl::StrReplaceAll(ToAbsl(setting->needed), {{", ", ", "}, {",", " or "}});
+  const std::string remedy = values.empty() ? "Remove the setting" : absl::StrCat("Set it to ", values);
   return {std::string(name), absl::StrCat(ToAbsl(setting->otherwise), ". ", remedy)};
 }
 
@@ -128,6 +143,30 @@ bool IsToldBySchemas(std::string_view name, std::string_view value, const Connec
   const auto enabled = configuration.find("value.converter.schemas.enable");
   return configuration.contains(std::string(kValueConverter)) &&
          (enabled == configuration.end() || absl::EqualsIgnoreCase(enabled->second, "true"));
+}
+
+std::string ValueIn(const ConnectorConfiguration& configuration, const std::string& name) {
+  const auto found = configuration.find(name);
+  return found == configuration.end() ? "" : absl::AsciiStrToLower(absl::StripAsciiWhitespace(found->second));
+}
+
+// Whether the topics of a topic creation group keep their records. True also if Kafka Connect creates no topics.
+bool KeepsTopics(const ConnectorConfiguration& configuration, absl::string_view group) {
+  const std::string prefix = absl::StrCat("topic.creation.", group);
+  const std::string retention = ValueIn(configuration, prefix + ".retention.ms");
+  return retention == "-1" || ValueIn(configuration, prefix + ".cleanup.policy") == "compact" ||
+         (retention.empty() && !configuration.contains("topic.creation.default.partitions"));
+}
+
+// Whether another value than the listed one, or another setting, has the same effect.
+bool IsMetOtherwise(std::string_view name, std::string_view value, const ConnectorConfiguration& configuration) {
+  std::int64_t interval = 0;
+  if (name == kHeartbeatInterval) return absl::SimpleAtoi(ToAbsl(value), &interval) && interval > 0;
+  if (name == kHeartbeatQuery) {
+    return !value.empty() || ValueIn(configuration, "lsn.flush.mode") == "connector_and_driver";
+  }
+  if (name == kResumeType) return ValueIn(configuration, "transforms") != "resume";  // that setting is reported
+  return name == kRetention && KeepsTopics(configuration, "default");
 }
 
 // `list`: patterns of columns, "public.owner.name". True also if it cannot be told.
@@ -226,7 +265,13 @@ std::vector<SettingProblem> CheckConfiguration(const Catalog& catalog, const Con
     if (found == configuration.end() && IsOfTheWorker(setting.name, configuration)) continue;
     const std::string_view value = found == configuration.end() ? setting.preset : std::string_view(found->second);
     if (IsAsNeeded(setting, value) || IsToldBySchemas(setting.name, value, configuration)) continue;
-    problems.push_back(ProblemWith(setting.name));
+    if (!IsMetOtherwise(setting.name, value, configuration)) problems.push_back(ProblemWith(setting.name));
+  }
+  if (const auto groups = configuration.find("topic.creation.groups"); groups != configuration.end()) {
+    for (const absl::string_view group : absl::StrSplit(groups->second, absl::ByAnyChar(", "), absl::SkipEmpty())) {
+      if (group == "default" || KeepsTopics(configuration, group)) continue;
+      problems.push_back({absl::StrCat("topic.creation.", group, ".retention.ms"), ProblemWith(kRetention).what});
+    }
   }
   for (const auto& [name, value] : configuration) {
     const bool changes =

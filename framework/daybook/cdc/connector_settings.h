@@ -38,8 +38,9 @@ struct SettingProblem {
 // Thread safety: pure functions. Parses the record once more: for the first records of a topic, not for all.
 std::vector<SettingProblem> CheckRecord(const Catalog& catalog, const Record& record);
 
-// The first release of Debezium that resumes without losing changes. Earlier ones can skip the beginning of a
-// transaction that was open when they stopped. They count only what they send, so no record shows the loss.
+// The first release of Debezium that resumes at a commit without losing changes. Earlier ones can skip the beginning of
+// a transaction that was open when they stopped. They count only what they send, so no record shows the loss. Later
+// ones still lose changes when they resume inside a transaction; the plugin in packaging/connector prevents that.
 inline constexpr std::string_view kFirstSafeConnectorVersion = "3.7.0";
 
 // Whether a version such as "3.2.3.Final" is earlier than that. False if it is not a version.

@@ -161,6 +161,42 @@ TEST_F(ConnectorSettingsTest, AConfigurationShowsEverything) {
   }
 }
 
+TEST_F(ConnectorSettingsTest, AConnectorThatCanLoseRowsFillADiskOrExpireTopicsIsNamed) {
+  ConnectorConfiguration configuration = AsDocumented();
+  for (const char* name :
+       {"transforms", "transforms.resume.type", "heartbeat.action.query", "topic.creation.default.retention.ms"}) {
+    configuration.erase(name);
+  }
+  configuration["topic.creation.default.partitions"] = "-1";
+  configuration["topic.creation.groups"] = "single, other";
+  configuration["topic.creation.other.retention.ms"] = "-1";
+  EXPECT_THAT(Wrong(configuration),
+              ElementsAre("transforms", "heartbeat.action.query", "topic.creation.default.retention.ms",
+                          "topic.creation.single.retention.ms"));
+  for (const auto& [name, value] : {std::pair("transforms", "resume,unwrap"),
+                                    {"transforms.resume.type", "io.debezium.transforms.ExtractNewRecordState"},
+                                    {"heartbeat.interval.ms", "0"},
+                                    {"heartbeat.action.query", ""},
+                                    {"topic.creation.default.retention.ms", "604800000"}}) {
+    ConnectorConfiguration other = AsDocumented();
+    other[name] = value;
+    EXPECT_THAT(Wrong(other), ElementsAre(name));
+  }
+}
+
+TEST_F(ConnectorSettingsTest, OtherWaysToAdvanceTheSlotAndKeepTopicsAreAccepted) {
+  ConnectorConfiguration configuration = AsDocumented();
+  configuration["heartbeat.interval.ms"] = "1000";
+  configuration["heartbeat.action.query"] = "UPDATE heartbeat SET at = now()";
+  configuration.erase("topic.creation.default.retention.ms");  // Connect creates no topics
+  EXPECT_THAT(Wrong(configuration), IsEmpty());
+  configuration.erase("heartbeat.action.query");
+  configuration["lsn.flush.mode"] = "connector_and_driver";
+  configuration["topic.creation.default.partitions"] = "4";
+  configuration["topic.creation.default.cleanup.policy"] = "compact";
+  EXPECT_THAT(Wrong(configuration), IsEmpty());
+}
+
 TEST_F(ConnectorSettingsTest, ASchemaInEachRecordTellsScalesAndUnits) {
   ConnectorConfiguration configuration = AsDocumented();
   configuration["decimal.handling.mode"] = "precise";

@@ -197,6 +197,15 @@ groups:
           do: "See them with daybook prune-missing {{ $labels.instance }}. Call it again with --yes if BOS has deleted them."
           runbook_url: docs/how-to/monitor.md#deletionslost
 
+      - alert: TransactionsIncomplete
+        expr: gateway_incomplete_transactions > 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} transactions of BOS have arrived only in part, and that part is shown"
+          do: "Check that the connector runs. http://{{ $labels.instance }}/incomplete-transactions names the rows and the repair."
+          runbook_url: docs/how-to/monitor.md#transactionsincomplete
+
       - alert: BosRefusesChanges
         expr: write_back_refused > 0 or (switch_writes_refused > 0 unless on () write_back_refused)
         labels: {severity: ticket}

@@ -8,7 +8,7 @@ daybook_module(capture
           first_snapshot.cc gateway_letters.cc gateway_program.cc gateway_status.cc instance_gateway.cc live_gateway.cc
           live_part.cc live_settings.cc missing_rows.cc missing_rows_page.cc output_records.cc replay.cc
           running_missing_rows.cc source_watch.cc stored_missing_rows.cc topic_publisher.cc transaction_traces.cc
-          internal/live_inputs.cc internal/log_lineage.cc
+          internal/incomplete_page.cc internal/live_inputs.cc internal/log_lineage.cc
   PUBLIC daybook::app daybook::bus daybook::bus_runtime daybook::cdc daybook::kafka daybook::observe daybook::store
          daybook::topics
   PRIVATE daybook::http daybook::rocks Boost::json absl::synchronization protobuf::libprotobuf)

@@ -15,6 +15,7 @@
 #include "daybook/capture/file_feed.h"
 #include "daybook/capture/gateway_status.h"
 #include "daybook/capture/instance_gateway.h"
+#include "daybook/capture/internal/incomplete_page.h"
 #include "daybook/capture/internal/log_lineage.h"
 #include "daybook/capture/live_part.h"
 #include "daybook/capture/live_settings.h"
@@ -141,6 +142,9 @@ absl::Status CaptureInApp::StartFile(app::Engine& engine, app::Host& host) const
   host.AddDeadLetters(host.Keep(std::make_unique<DeadLetterFiles>(options.data_dir, std::move(files))));
   ExposeCounters(
       {}, [&feed] { return feed.counters(); }, host.metrics());
+  internal::AddIncompletePage(host.pages(), [&feed, instance = instance_] {
+    return internal::IncompleteBySource{{instance, feed.incomplete_transactions()}};
+  });
   host.health().AddCheck("gateway", [&feed] { return feed.Readiness(); });
   return absl::OkStatus();
 }

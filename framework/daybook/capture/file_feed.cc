@@ -196,4 +196,8 @@ std::vector<store::OpenStore> FileFeed::stores() const {
 
 cdc::GatewayCounters FileFeed::counters() const { return impl_->gateway->counters(); }
 
+cdc::IncompleteTransactions FileFeed::incomplete_transactions() const {
+  return impl_->gateway->engine().incomplete_transactions();
+}
+
 }  // namespace daybook::capture

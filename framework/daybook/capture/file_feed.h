@@ -47,6 +47,7 @@ class FileFeed {
   absl::Status Readiness() const;
 
   cdc::GatewayCounters counters() const;
+  cdc::IncompleteTransactions incomplete_transactions() const;
 
   // What it keeps in the data directory; nothing if that is in memory.
   std::vector<store::OpenStore> stores() const;

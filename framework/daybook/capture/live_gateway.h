@@ -75,6 +75,7 @@ struct LiveGatewayStatus {
     cdc::GatewayCounters counters;
     cdc::SnapshotCheck snapshot;               // which rows the newest full snapshot lacks
     std::optional<ConnectorReport> connector;  // nullopt: not checked, or not yet
+    cdc::IncompleteTransactions incomplete_transactions = nullptr;
   };
 
   const Database* database = nullptr;

@@ -14,6 +14,7 @@
 #include "daybook/capture/first_snapshot.h"
 #include "daybook/capture/gateway_letters.h"
 #include "daybook/capture/gateway_status.h"
+#include "daybook/capture/internal/incomplete_page.h"
 #include "daybook/capture/missing_rows_page.h"
 #include "daybook/capture/source_watch.h"
 #include "daybook/observe/lag_watch.h"
@@ -104,6 +105,11 @@ absl::Status StartLiveGateway(LivePartOptions options, app::Host& host) {
   DAYBOOK_ASSIGN_OR_RETURN(const bus::DeadLetterBox* const on_topics, AddGatewayLetters(brokers, letters, host));
   host.Keep(std::make_unique<MissingRowsPage>(live, brokers)).AddPages(host.pages());
   AddResyncPages(live, host.pages());
+  internal::AddIncompletePage(host.pages(), [&live] {
+    internal::IncompleteBySource all;
+    for (const auto& one : live.status().instances) all.emplace(one.source.instance, one.incomplete_transactions);
+    return all;
+  });
   host.pages().Add(http::Method::kGet, options.page,
                    http::Answering([&live, on_topics, directory = options.directory](const http::Request&) {
                      LiveGatewayStatus status = live.status();

@@ -2,7 +2,7 @@ daybook_module(cdc
   HEADERS aggregate_mapping.h change_record.h command_sink.h connector_settings.h gateway.h record.h record_file.h
           table_schema.h value.h
   SOURCES change_record.cc command_sink.cc connector_settings.cc gateway.cc gateway_apply.cc gateway_emit.cc
-          gateway_order.cc gateway_resend.cc gateway_share.cc gateway_snapshot.cc
+          gateway_incomplete.cc gateway_order.cc gateway_resend.cc gateway_share.cc gateway_snapshot.cc
           internal/column_reader.cc internal/column_text.cc
           internal/dead_letters.cc internal/likely_cause.cc internal/outbox.cc internal/recent_keys.cc
           internal/record_text.cc internal/row_store.cc internal/transactions.cc record_file.cc table_schema.cc
@@ -13,7 +13,7 @@ daybook_module(cdc
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(cdc_test
     SOURCES tests/change_record_test.cc tests/connector_settings_test.cc tests/gateway_added_test.cc
-            tests/gateway_message_test.cc tests/gateway_resend_test.cc
+            tests/gateway_incomplete_test.cc tests/gateway_message_test.cc tests/gateway_resend_test.cc
             tests/gateway_order_test.cc tests/gateway_rules_test.cc tests/gateway_share_test.cc
             tests/gateway_snapshot_test.cc tests/recent_keys_test.cc tests/record_file_test.cc
             tests/record_shape_test.cc tests/transactions_test.cc

@@ -467,6 +467,11 @@ absl::Status ChangeParser::Impl::ReadKey(std::string_view text, std::string_view
 }
 
 absl::Status ChangeParser::Impl::FinishTransaction(Change& change) {
+  const std::string_view id = envelope.id;
+  change.transaction = TransactionNumber(id);
+  const std::size_t colon = id.find(':');
+  std::uint64_t lsn = 0;
+  if (colon != std::string_view::npos && absl::SimpleAtoi(ToAbsl(id.substr(colon + 1)), &lsn)) change.lsn = lsn;
   if (envelope.status == "BEGIN") {
     change.ignored = "transaction begin";
     return absl::OkStatus();
@@ -474,7 +479,6 @@ absl::Status ChangeParser::Impl::FinishTransaction(Change& change) {
   if (envelope.status != "END")
     return Misread("status", absl::StrCat("neither BEGIN nor END: ", ShapeOf(envelope.status)));
   change.kind = Change::Kind::kTransactionEnd;
-  change.transaction = TransactionNumber(envelope.id);
   return absl::OkStatus();
 }
 

@@ -67,7 +67,7 @@ struct Change {
   std::string message_prefix;
   std::string message_content;  // bytes
 
-  // kTransactionEnd.
+  // kTransactionEnd, whose `lsn` is that of the commit. A "transaction begin" has `transaction` and `lsn`, too.
   std::uint64_t transaction = 0;
   std::vector<std::pair<std::string, std::int64_t>> event_counts;  // by table name
 

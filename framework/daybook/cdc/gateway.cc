@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/cdc/internal/gateway_impl.h"
 
@@ -19,8 +20,8 @@ namespace {
 constexpr char kFormat = 1;
 constexpr std::size_t kCachedAggregatesMax = 100'000;
 
-// First bytes of the keys of the table cdc.state; 'c', 't', 'x' and 'y' are Transactions', 's' is the snapshot's, 'r'
-// the restarts', 'w' the shared work's, 'a' the resend's.
+// First bytes of the keys of the table cdc.state; 'c', 'i', 't', 'x' and 'y' are Transactions', 's' is the snapshot's,
+// 'r' the restarts', 'w' the shared work's, 'a' the resend's.
 constexpr char kFormatEntry = 'm';
 constexpr char kPositionEntry = 'p';
 constexpr char kDirtyEntry = 'd';
@@ -114,6 +115,10 @@ absl::Status Gateway::Impl::Load(CommandSink* sink) {
                                               options.commands_in_flight_max);
   DAYBOOK_RETURN_IF_ERROR(outbox->Load());
   DAYBOOK_RETURN_IF_ERROR(transactions->Load(*kv, now));
+  if (const auto listed = static_cast<std::int64_t>(transactions->abandoned().size()); listed > 0) {
+    Log(LogLevel::kWarning, "source transactions are still incomplete: see /incomplete-transactions",
+        {{"gateway", options.name}, {"count", listed}});
+  }
   DAYBOOK_RETURN_IF_ERROR(ForEach(*kv, state_table, kPositionEntry, [&](std::string_view key, std::string_view value) {
     std::uint64_t offset = 0;
     std::uint64_t timestamp = 0;
@@ -350,6 +355,7 @@ void Gateway::Impl::UpdateCounters() {
   count.held = held.size();
   count.resending = resend_from.has_value();
   count.open_transactions = transactions->size();
+  ShowIncomplete();
   count.parked = parked.size();
   const Timestamp at = options.clock->Now();
   // A first load parks very many for a short time: then now and then is often enough.

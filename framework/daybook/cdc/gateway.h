@@ -60,7 +60,7 @@ struct GatewayOptions {
   TransactionMode transactions = TransactionMode::kMetadata;
   absl::Duration quiet_period = absl::Milliseconds(50);    // debounce: emitted after this long without a change
   absl::Duration delay_max = absl::Seconds(1);             // debounce: emitted after this long in any case
-  absl::Duration transaction_timeout = absl::Seconds(30);  // an incomplete transaction is taken as complete
+  absl::Duration transaction_timeout = absl::Seconds(30);  // then what has arrived of a transaction is sent
   absl::Duration parked_ttl = absl::InfiniteDuration();    // a parked aggregate is also written as a dead letter
   std::string unavailable_value = "__debezium_unavailable_value";
 
@@ -111,7 +111,28 @@ struct GatewayCounters {
   std::uint64_t source_restarts = 0;             // of the source's log positions, as after a move to another server
   std::uint64_t setting_problems = 0;            // seen in the first records of each topic: see connector_settings.h
   bool resending = false;                        // Resend has not reached the last aggregate yet
+  std::uint64_t incomplete_transactions = 0;     // see IncompleteTransaction
 };
+
+// A source transaction that the gateway stopped waiting for, at the time-out or in Flush (rule R4). Commands may show a
+// part of it. It is listed, also after a restart, until its rest arrives or a later full snapshot has been checked.
+struct IncompleteTransaction {
+  static constexpr std::size_t kListedMax = 1000;  // transactions
+  static constexpr std::size_t kNamedMax = 100;    // rows, and aggregates, of one transaction
+
+  struct Table {
+    std::string name;
+    std::int64_t arrived = 0;              // changes
+    std::optional<std::int64_t> expected;  // nullopt: its END has not arrived
+  };
+
+  std::optional<std::uint64_t> id;  // nullopt: stands for all transactions beyond kListedMax
+  Timestamp since;
+  std::vector<Table> tables;
+  std::vector<std::string> rows;        // that arrived, as "table key". The keys of the others are not known
+  std::vector<std::string> aggregates;  // that waited for it, as "name key"
+};
+using IncompleteTransactions = std::shared_ptr<const std::vector<IncompleteTransaction>>;
 
 // What is known of the newest full snapshot of the source (rule R12): rows that it lacks were deleted, or given another
 // key, while nobody listened. Nothing is done about them here.
@@ -160,8 +181,8 @@ struct Published {
 //   while (Poll(records)) DAYBOOK_RETURN_IF_ERROR(gateway->Ingest(records));   // Tick() when there are none
 //   DAYBOOK_RETURN_IF_ERROR(gateway->Flush());                                 // a file's end
 //
-// Thread safety: one thread drives it; counters() and snapshot_check() from any thread. The sink may answer from any
-// thread.
+// Thread safety: one thread drives it; counters(), snapshot_check() and incomplete_transactions() from any thread. The
+// sink may answer from any thread.
 // Invariants:
 //   1. Rows, indexes, open transactions, outbox and input positions of one Ingest are one WriteBatch: killed anywhere,
 //      it goes on from the stored positions, and what was in the outbox is published again with the same command ids.
@@ -169,7 +190,7 @@ struct Published {
 //      it and all before it are durable; it leaves the outbox only when it is acknowledged. Other batches are not
 //      synced: after a crash of the machine their records are read again, and what was published of them is read back.
 //   3. The final state does not depend on how the partitions interleave.
-//   4. With transaction metadata no command shows a part of a transaction (time-out and Flush excepted).
+//   4. With transaction metadata no command shows a part of a transaction unless it is listed as incomplete.
 //   5. A record that cannot be understood is durable among the dead letters before the position moves past it.
 //   6. After an error of the KeyValue every call returns that error: open a new Gateway.
 //   7. Of gateways over the same topics, each with a KeyValue of its own, one active at a time: given all that was
@@ -245,6 +266,8 @@ class Gateway {
   SnapshotCheck snapshot_check() const;
 
   GatewayCounters counters() const;
+  // Never nullptr.
+  IncompleteTransactions incomplete_transactions() const;
 
  private:
   struct Impl;

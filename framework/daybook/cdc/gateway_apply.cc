@@ -20,7 +20,7 @@ Gateway::Impl::Cause Gateway::Impl::CauseOf(const Change& c) const {
     if (!replayed) cause.from = {c.mark ? c.mark->transaction : 0, c.lsn.value_or(0), read_at};
   }
   if (c.mark && options.transactions == TransactionMode::kMetadata &&
-      !transactions->WasCompleted(c.mark->transaction)) {
+      !transactions->WasCompleted(c.mark->transaction) && !transactions->IsAbandoned(c.mark->transaction)) {
     cause.transaction = c.mark->transaction;
     cause.debounced = false;
   }
@@ -58,6 +58,11 @@ absl::Status Gateway::Impl::Handle(const Record& record) {
   switch (change.kind) {
     case Change::Kind::kIgnored:
       if (!record.value && change.table >= 0 && record.key) return ApplyTombstone(record, change);
+      if (change.ignored == "transaction begin" && !replayed && options.transactions == TransactionMode::kMetadata &&
+          !transactions->WasCompleted(change.transaction)) {
+        transactions->Begun(change.transaction, now);
+        transactions->NoteLsn(change.transaction, change.lsn.value_or(0));
+      }
       ++count.ignored;
       return absl::OkStatus();
     case Change::Kind::kTruncate:
@@ -67,10 +72,7 @@ absl::Status Gateway::Impl::Handle(const Record& record) {
           " was truncated at the source. Bulk deletes are not applied: check the source, move the folder of the "
           "captured rows aside and keep it, then take a new snapshot"));
     case Change::Kind::kTransactionEnd:
-      if (replayed && !transactions->IsOpen(change.transaction)) return absl::OkStatus();
-      if (options.transactions == TransactionMode::kMetadata && !transactions->WasCompleted(change.transaction)) {
-        transactions->Ended(change.transaction, change.event_counts, now);
-      }
+      NoteEnd(change);
       return absl::OkStatus();
     case Change::Kind::kMessage:
       NoteMessage(change);
@@ -133,6 +135,18 @@ void Gateway::Impl::CheckConnectorVersion(const Change& c) {
   count.setting_problems = setting_problems.size();
 }
 
+// END records are in the order of their commits, so one at or below an earlier position is a second delivery.
+void Gateway::Impl::NoteEnd(const Change& c) {
+  if (options.transactions != TransactionMode::kMetadata) return;
+  if (replayed) {
+    if (transactions->IsOpen(c.transaction) || transactions->IsAbandoned(c.transaction)) transactions->Ended(c, 0, now);
+    return;
+  }
+  if (std::exchange(place.count, restart.number) < restart.number) place.lsn = 0;
+  if (!transactions->WasCompleted(c.transaction)) transactions->Ended(c, place.lsn, now);
+  place.lsn = std::max(place.lsn, c.lsn.value_or(0));
+}
+
 void Gateway::Impl::NoteMessage(const Change& c) {
   ++count.ignored;  // it changes no row
   if (!options.describe || !c.mark || options.transactions != TransactionMode::kMetadata) return;
@@ -154,20 +168,27 @@ void Gateway::Impl::ResolvePlaceholders(Change& c, const StoredRow* base, std::v
   }
 }
 
+// `row`: the id of the row that was changed; "" = none.
+void Gateway::Impl::CountArrival(const Change& c, std::string_view row) {
+  if (!c.mark || options.transactions != TransactionMode::kMetadata) return;
+  if (transactions->WasCompleted(c.mark->transaction)) return;
+  transactions->Arrived(*c.mark, c.table, row, now);
+  transactions->NoteLsn(c.mark->transaction, c.lsn.value_or(0));
+}
+
 absl::Status Gateway::Impl::ApplyRow(Change& c) {
   DAYBOOK_ASSIGN_OR_RETURN(const StoredRow* stored, rows->Find(c.table, c.key));
   newest_source_time_us = std::max(newest_source_time_us, c.source_time_us);
   const bool is_read = c.operation == Operation::kSnapshotRead;
-  const bool with_metadata = c.mark && options.transactions == TransactionMode::kMetadata;
   NoteLogPosition(c, stored);
   const bool was_forgotten = stored != nullptr && WasForgottenSince(*stored);
   if (was_forgotten || (!is_read && stored != nullptr && !IsNewer(c, *stored))) {
     ++count.skipped_by_lsn;
     if (is_read) NoteSnapshot(c);
     // A second delivery: it may complete its transaction, never open one.
-    if (with_metadata && transactions->IsOpen(c.mark->transaction)) {
-      transactions->Arrived(*c.mark, c.table, "", now);
-    }
+    const bool is_awaited =
+        c.mark && (transactions->IsOpen(c.mark->transaction) || transactions->IsAbandoned(c.mark->transaction));
+    if (is_awaited || was_forgotten) CountArrival(c, "");
     return absl::OkStatus();
   }
   // Where it belonged among the row's records is not known any more: what is stored is as new, or newer.
@@ -179,7 +200,7 @@ absl::Status Gateway::Impl::ApplyRow(Change& c) {
   count.unknown_columns += c.unknown_columns;
   if (!replayed) NoteSnapshot(c);
   const Cause cause = CauseOf(c);
-  if (cause.transaction) transactions->Arrived(*c.mark, c.table, RowId(c.table, c.key), now);
+  if (c.mark) CountArrival(c, RowId(c.table, c.key));
 
   StoredRow row = stored == nullptr ? StoredRow() : *stored;
   // Whatever is said of it after the snapshot was read to its end, it was not deleted before.

@@ -29,26 +29,29 @@ bool Gateway::Impl::IsDue(const Dirty& entry, absl::Duration at) const {
 
 void Gateway::Impl::CloseTransactions(const std::vector<std::uint64_t>& ids) {
   for (const std::uint64_t id : ids) {
-    if (!transactions->IsOpen(id)) continue;
-    ++count.transactions;
-    const internal::Transactions::Closed closed = transactions->Close(id);
-    for (const std::string& row : closed.rows) {
-      const auto found = closed.said.text.empty() ? fan_outs.end() : fan_outs.find(std::string_view(row));
-      if (found == fan_outs.end()) continue;
-      found->second.cause.said.Take(closed.said);
-      fan_outs_changed.insert(row);
-    }
-    for (const std::string& waiter : closed.waiters) {
-      const auto found = dirty.find(std::string_view(waiter));
-      if (found == dirty.end()) continue;
-      found->second.said.Take(closed.said);
-      std::erase(found->second.transactions, id);
-      dirty_touched.insert(waiter);
-      if (found->second.transactions.empty()) ready.push_back(waiter);
-    }
-    if (auto waiting = fan_outs_waiting.extract(id); !waiting.empty()) {
-      for (std::string& row : waiting.mapped()) fan_out_order.push_back(std::move(row));
-    }
+    if (transactions->IsAbandoned(id)) ResolveIncomplete(id, "its rest has arrived");
+    if (transactions->IsOpen(id)) ReleaseWaiters(id, transactions->Close(id));
+  }
+}
+
+void Gateway::Impl::ReleaseWaiters(std::uint64_t id, const internal::Transactions::Closed& closed) {
+  ++count.transactions;
+  for (const std::string& row : closed.rows) {
+    const auto found = closed.said.text.empty() ? fan_outs.end() : fan_outs.find(std::string_view(row));
+    if (found == fan_outs.end()) continue;
+    found->second.cause.said.Take(closed.said);
+    fan_outs_changed.insert(row);
+  }
+  for (const std::string& waiter : closed.waiters) {
+    const auto found = dirty.find(std::string_view(waiter));
+    if (found == dirty.end()) continue;
+    found->second.said.Take(closed.said);
+    std::erase(found->second.transactions, id);
+    dirty_touched.insert(waiter);
+    if (found->second.transactions.empty()) ready.push_back(waiter);
+  }
+  if (auto waiting = fan_outs_waiting.extract(id); !waiting.empty()) {
+    for (std::string& row : waiting.mapped()) fan_out_order.push_back(std::move(row));
   }
 }
 
@@ -62,7 +65,10 @@ absl::Status Gateway::Impl::EmitDue(absl::Duration at) {
     overdue = transactions->Overdue(at, options.transaction_timeout);
   }
   if (!flushing) count.transactions_timed_out += overdue.size();
-  CloseTransactions(overdue);
+  for (const std::uint64_t id : overdue) {
+    if (transactions->IsOpen(id)) ReleaseWaiters(id, AbandonTransaction(id));
+  }
+  if (!overdue.empty()) ResolveIncompleteBySnapshot();
   DAYBOOK_RETURN_IF_ERROR(RunFanOuts(options.fan_out_chunk));
   DAYBOOK_RETURN_IF_ERROR(MarkForResend());
   DAYBOOK_RETURN_IF_ERROR(ForgetLastCommands());

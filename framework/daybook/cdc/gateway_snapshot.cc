@@ -187,6 +187,7 @@ void Gateway::Impl::EndLook() {
   snapshot.looked_to.clear();
   snapshot.stored = false;
   snapshot.shown = false;
+  ResolveIncompleteBySnapshot();
 }
 
 SnapshotCheck Gateway::Impl::ShownSnapshot() const {

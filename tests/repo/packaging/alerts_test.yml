@@ -197,3 +197,16 @@ tests:
         exp_samples:
           - {labels: '{alertname="PublisherStopped", instance="stopped:1"}', value: 1}
           - {labels: '{alertname="DoesNotFollow", instance="slow:1"}', value: 1}
+
+  - name: an incomplete transaction is reported unless its rest arrives soon
+    interval: 15s
+    input_series:
+      - series: 'gateway_incomplete_transactions{instance="lost:1"}'
+        values: '1x20'
+      - series: 'gateway_incomplete_transactions{instance="late:1"}'
+        values: '0x8 1x4 0x8'
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="TransactionsIncomplete", alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{instance="lost:1"}', value: 1}

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""`daybook prune-missing` on a gateway that reads two snapshots from a real broker. The second one lacks a row.
+"""`daybook prune-missing` on a gateway that reads two snapshots from a real broker. The second one lacks a row, and
+repairs a transaction whose END never came.
 
     prune_missing_test.py BENEFICIARY_GATEWAY DAYBOOK
 """
@@ -60,6 +61,9 @@ class PruneMissingTest(unittest.TestCase):
     def send_snapshot(self, lsn, clients):
         phases = ["first", *["true"] * (len(clients) - 2), "last"]
         rows = [row_of_snapshot(client, lsn, phase) for client, phase in zip(clients, phases, strict=True)]
+        self.send(rows)
+
+    def send(self, rows):
         interpreter = python.environment("records", records.REQUIREMENTS) / "bin" / "python"
         subprocess.run([interpreter, "-c", SEND, self.broker.bootstrap, TABLE], input=json.dumps(rows), text=True,
                        check=True, timeout=120)
@@ -78,8 +82,16 @@ class PruneMissingTest(unittest.TestCase):
         gateway = kill_test.Command(GATEWAY, self.folder / "data", self.broker.bootstrap, "--bos=uk:bos-uk")
         self.addCleanup(gateway.end, signal.SIGKILL)
         gateway.wait("the first snapshot", lambda: gateway.metric("gateway_commands") == 3, 120)
+        key, change = row_of_snapshot(9, 15, "false")
+        self.send([(key, change | {"op": "u", "transaction": {"id": "70:15", "data_collection_order": 1}})])
+        gateway.wait("the time-out", lambda: gateway.metric("gateway_incomplete_transactions") == 1, 120)
+        (listed,) = json.loads(gateway.get("/incomplete-transactions")[1])["transactions"]
+        self.assertEqual((listed["source"], listed["transaction"], listed["rows"]),
+                         ("uk", 70, ["public.clients_client 9"]))
+
         self.send_snapshot(20, [7, 9])
         gateway.wait("the second snapshot", lambda: gateway.metric("gateway_rows_missing_from_snapshot") == 1)
+        self.assertEqual(gateway.metric("gateway_incomplete_transactions"), 0)
 
         shown = self.prune(gateway)
         self.assertIn("uk  public.clients_client 8\n", shown)

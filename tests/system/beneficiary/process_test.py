@@ -4,6 +4,7 @@
     process_test.py BINARY
 """
 
+import gzip
 import http.client
 import json
 import os
@@ -179,6 +180,40 @@ class ProcessTest(unittest.TestCase):
         code, text = verify(BINARY, self.data_dir)
         self.assertEqual(code, 0, text)
         self.assertIn("sound", text)
+
+    def test_a_transaction_that_a_file_holds_in_part_is_reported_until_its_rest_is_read(self):
+        with gzip.open(SAMPLE, "rt", encoding="utf-8") as sample:
+            lines = sample.readlines()
+        lost = [line for line in lines if "core_bankaccount" in json.loads(line)["topic"]
+                and (json.loads(json.loads(line)["value"] or "{}").get("transaction"))][-1]
+        record = json.loads(lost)
+        number = json.loads(record["value"])["transaction"]["id"].partition(":")[0]
+        part, rest = (pathlib.Path(self.directory.name, name) for name in ("part.ndjson", "rest.ndjson"))
+        part.write_text("".join(line for line in lines if line is not lost), "utf-8")
+        rest.write_text(json.dumps(record | {"offset": 10 ** 6}), "utf-8")
+
+        def listed(service):
+            service.wait_line("recorded changes were read")
+            status, _, body = service.request("GET", "/incomplete-transactions", edge="admin")
+            self.assertEqual(status, 200)
+            found = json.loads(body)["transactions"]
+            metrics = service.request("GET", "/metrics", edge="admin")[2].decode()
+            self.assertIn(f"gateway_incomplete_transactions {len(found)}\n", metrics)
+            return found
+
+        with Service(BINARY, self.data_dir, f"--bos_records={part}", "--bos_instance=uk") as service:
+            (one,) = listed(service)
+            line = service.wait_line("a source transaction is incomplete")
+            self.assertEqual((line["level"], line["transaction"], line["lacks"]), ("warning", number, "changes"))
+            self.assertIn("public.core_bankaccount", line["arrived"])
+            self.assertEqual((one["source"], one["transaction"]), ("uk", int(number)))
+            self.assertEqual([table["table"] for table in one["tables"] if table["arrived"] < table["expected"]],
+                             ["public.core_bankaccount"])
+            self.assertEqual(service.stop(), 0)
+        for file, wanted in ((part, [one]), (rest, [])):
+            with Service(BINARY, self.data_dir, f"--bos_records={file}", "--bos_instance=uk") as service:
+                self.assertEqual(listed(service), wanted)
+                self.assertEqual(service.stop(), 0)
 
     def test_a_row_that_a_snapshot_lacks_is_named_and_counted(self):
         records = os.path.join(self.directory.name, "records.ndjson")

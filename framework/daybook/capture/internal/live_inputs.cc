@@ -461,6 +461,7 @@ std::vector<LiveGatewayStatus::Instance> LiveInputs::Instances() const {
   std::vector<LiveGatewayStatus::Instance> all;
   for (const std::unique_ptr<Lane>& lane : lanes_) {
     all.push_back({lane->source, lane->gateway->counters(), lane->gateway->engine().snapshot_check()});
+    all.back().incomplete_transactions = lane->gateway->engine().incomplete_transactions();
   }
   return all;
 }

@@ -25,10 +25,10 @@
 
 namespace daybook::cdc {
 
-// The engine behind Gateway, in seven parts: gateway.cc opens, commits and counts, gateway_apply.cc changes rows and
+// The engine behind Gateway, in eight parts: gateway.cc opens, commits and counts, gateway_apply.cc changes rows and
 // marks aggregates, gateway_order.cc tells which of two changes is the newer, gateway_emit.cc turns marked aggregates
 // into commands, gateway_share.cc shares the work with others, gateway_snapshot.cc looks for what a snapshot lacks,
-// gateway_resend.cc sends aggregates again.
+// gateway_resend.cc sends aggregates again, gateway_incomplete.cc reports transactions that stay incomplete.
 struct Gateway::Impl {
   // Why an aggregate is looked at again: because of a transaction, or of a change outside any.
   struct Cause {
@@ -165,6 +165,8 @@ struct Gateway::Impl {
   static void ResolvePlaceholders(Change& change, const internal::StoredRow* base, std::vector<int>& unknown);
   static void NoteVersion(const Change& change, internal::StoredRow& row);
   void NoteMessage(const Change& change);
+  void NoteEnd(const Change& change);
+  void CountArrival(const Change& change, std::string_view row);
   absl::StatusOr<bool> HasItsKey(const Change& change);
   void CheckSettings(const Record& record, const Change& change);
   void CheckConnectorVersion(const Change& change);
@@ -189,6 +191,7 @@ struct Gateway::Impl {
 
   // gateway_emit.cc
   void CloseTransactions(const std::vector<std::uint64_t>& ids);
+  void ReleaseWaiters(std::uint64_t id, const internal::Transactions::Closed& closed);
   absl::Status EmitDue(absl::Duration now);
   absl::Status EmitReady(std::size_t& budget);
   absl::StatusOr<Attempt> TryEmit(const std::string& id);
@@ -208,6 +211,12 @@ struct Gateway::Impl {
   void Settle(const std::string& id);
   void ReportLongParked();
   bool IsDue(const Dirty& dirty, absl::Duration now) const;
+
+  // gateway_incomplete.cc
+  internal::Transactions::Closed AbandonTransaction(std::uint64_t id);
+  void ResolveIncomplete(std::uint64_t id, std::string_view how);
+  void ResolveIncompleteBySnapshot();
+  void ShowIncomplete();
 
   // gateway_snapshot.cc
   absl::Status LoadSnapshot();
@@ -313,6 +322,7 @@ struct Gateway::Impl {
   mutable absl::Mutex mu;
   GatewayCounters published_counters ABSL_GUARDED_BY(mu);
   SnapshotCheck published_snapshot ABSL_GUARDED_BY(mu);
+  IncompleteTransactions published_incomplete ABSL_GUARDED_BY(mu);
 };
 
 }  // namespace daybook::cdc

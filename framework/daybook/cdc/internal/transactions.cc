@@ -13,6 +13,9 @@ constexpr char kHeaderEntry = 't';
 constexpr char kEventEntry = 'x';
 constexpr char kRowEntry = 'y';
 constexpr char kSaidEntry = 'c';
+constexpr char kAbandonedEntry = 'i';
+// First byte of a header entry.
+enum EndState : char { kNoEnd = 0, kFirstEnd = 1, kRepeatedEnd = 2 };
 // What END calls the logical messages of a transaction.
 constexpr std::string_view kMessagesCollection = "LOGICAL_DECODING_MESSAGE";
 // Late duplicates of a completed transaction do not open it again; duplicates are recent, so a few thousand do.
@@ -36,10 +39,16 @@ Transactions::OpenOne& Transactions::Get(std::uint64_t id, absl::Duration now) {
     one.arrived.resize(messages_place() + 1);
   }
   changed_.insert(id);
+  if (IsAbandoned(id)) abandoned_changed_ = true;
   return one;
 }
 
 void Transactions::NoteRow(std::uint64_t id, OpenOne& one, std::string_view row) {
+  if (IsAbandoned(id)) {  // nothing waits for its rows
+    const bool is_full = one.rows.size() >= IncompleteTransaction::kNamedMax;
+    if (!is_full && std::find(one.rows.begin(), one.rows.end(), row) == one.rows.end()) one.rows.emplace_back(row);
+    return;
+  }
   std::vector<std::uint64_t>& ids = rows_[std::string(row)];
   if (std::find(ids.begin(), ids.end(), id) != ids.end()) return;
   ids.push_back(id);
@@ -86,18 +95,26 @@ void Transactions::AddRow(std::uint64_t id, std::string_view row) {
   changed_.insert(id);
 }
 
-void Transactions::Ended(std::uint64_t id, const std::vector<std::pair<std::string, std::int64_t>>& counts,
-                         absl::Duration now) {
-  OpenOne& one = Get(id, now);
+void Transactions::Ended(const Change& end, std::uint64_t lsn_before, absl::Duration now) {
+  OpenOne& one = Get(end.transaction, now);
+  one.repeated = (!one.ended || one.repeated) && end.lsn && *end.lsn <= lsn_before;
   one.ended = true;
   one.header_changed = true;
-  one.expected.assign(messages_place() + 1, 0);
-  for (const auto& [collection, count] : counts) {
-    const int table = catalog_->FindTable(collection);
-    if (table >= 0) one.expected[static_cast<std::size_t>(table)] += count;
-    if (messages_ == Messages::kCounted && collection == kMessagesCollection) one.expected[messages_place()] += count;
+  one.lsn = std::max(one.lsn, end.lsn.value_or(0));
+  one.expected.resize(messages_place() + 1);
+  // A connector that resumes inside a transaction may send a second END, which counts only the rest.
+  const auto expect = [&one](std::size_t place, std::int64_t count) {
+    one.expected[place] = std::max(one.expected[place], count);
+  };
+  for (const auto& [collection, count] : end.event_counts) {
+    if (const int table = catalog_->FindTable(collection); table >= 0) expect(static_cast<std::size_t>(table), count);
+    if (messages_ == Messages::kCounted && collection == kMessagesCollection) expect(messages_place(), count);
   }
-  CheckComplete(id, one);
+  CheckComplete(end.transaction, one);
+}
+
+void Transactions::NoteLsn(std::uint64_t id, std::uint64_t lsn) {
+  if (const auto found = open_.find(id); found != open_.end()) found->second.lsn = std::max(found->second.lsn, lsn);
 }
 
 void Transactions::CheckComplete(std::uint64_t id, const OpenOne& one) {
@@ -121,7 +138,9 @@ const std::vector<std::uint64_t>* Transactions::OfRow(std::string_view row) cons
 
 std::vector<std::uint64_t> Transactions::Open() const {
   std::vector<std::uint64_t> ids;
-  for (const auto& [id, one] : open_) ids.push_back(id);
+  for (const auto& [id, one] : open_) {
+    if (!IsAbandoned(id)) ids.push_back(id);
+  }
   std::sort(ids.begin(), ids.end());
   return ids;
 }
@@ -131,7 +150,7 @@ std::vector<std::uint64_t> Transactions::Overdue(absl::Duration now, absl::Durat
   for (; !opened_.empty(); opened_.pop_front()) {
     const auto [seen, id] = opened_.front();
     const auto found = open_.find(id);
-    if (found == open_.end() || found->second.first_seen != seen) continue;  // closed since
+    if (found == open_.end() || found->second.first_seen != seen || IsAbandoned(id)) continue;  // closed since
     if (now - seen < timeout) break;
     ids.push_back(id);
   }
@@ -140,10 +159,7 @@ std::vector<std::uint64_t> Transactions::Overdue(absl::Duration now, absl::Durat
 
 std::vector<std::uint64_t> Transactions::TakeComplete() { return std::exchange(complete_, {}); }
 
-Transactions::Closed Transactions::Close(std::uint64_t id) {
-  const auto found = open_.find(id);
-  if (found == open_.end()) return {};
-  OpenOne& one = found->second;
+Transactions::Closed Transactions::Release(std::uint64_t id, OpenOne& one) {
   Closed closed;
   closed.waiters.assign(one.waiters.begin(), one.waiters.end());
   std::sort(closed.waiters.begin(), closed.waiters.end());
@@ -155,6 +171,16 @@ Transactions::Closed Transactions::Close(std::uint64_t id) {
   }
   closed.rows = std::move(one.rows);
   closed.said = std::move(one.said);
+  one.waiters.clear();
+  return closed;
+}
+
+Transactions::Closed Transactions::Close(std::uint64_t id) {
+  const auto found = open_.find(id);
+  if (found == open_.end()) return {};
+  OpenOne& one = found->second;
+  Closed closed = Release(id, one);
+  if (abandoned_.erase(id) > 0) abandoned_changed_ = true;
   if (one.stored) stored_and_closed_.push_back(id);
   changed_.erase(id);
   open_.erase(found);
@@ -166,9 +192,62 @@ Transactions::Closed Transactions::Close(std::uint64_t id) {
   return closed;
 }
 
+bool Transactions::IsNew(std::uint64_t id) const {
+  const OpenOne& one = open_.at(id);
+  return !one.rows.empty() || (one.ended ? !one.repeated : one.begun);
+}
+
+Transactions::Closed Transactions::Abandon(std::uint64_t id, Abandoned note) {
+  const bool is_listed = abandoned_.size() < IncompleteTransaction::kListedMax;
+  Closed closed = is_listed ? Release(id, open_.at(id)) : Close(id);
+  const auto first = [](const std::vector<std::string>& all) {
+    const auto count = static_cast<std::ptrdiff_t>(std::min(all.size(), IncompleteTransaction::kNamedMax));
+    return std::vector<std::string>(all.begin(), all.begin() + count);
+  };
+  const std::uint64_t entry = is_listed ? id : kUnlisted;
+  OpenOne& one = Get(entry, absl::ZeroDuration());
+  if (is_listed) {
+    one.rows = first(closed.rows);
+    note.aggregates = first(closed.waiters);
+  } else if (const auto found = abandoned_.find(kUnlisted); found != abandoned_.end() && note.older_snapshot == 0) {
+    note.older_snapshot = found->second.older_snapshot;
+  }
+  std::string value;
+  AppendVarint(value, static_cast<std::uint64_t>(note.since.micros()));
+  AppendVarint(value, note.older_snapshot);
+  for (const std::string& aggregate : note.aggregates) AppendLengthPrefixed(value, aggregate);
+  one.unstored.emplace_back(EntryKey(kAbandonedEntry, entry), std::move(value));
+  abandoned_.insert_or_assign(entry, std::move(note));
+  abandoned_changed_ = true;
+  return closed;
+}
+
+IncompleteTransaction Transactions::Describe(std::uint64_t abandoned_id) const {
+  const OpenOne& one = open_.at(abandoned_id);
+  const Abandoned& note = abandoned_.at(abandoned_id);
+  IncompleteTransaction shown;
+  if (abandoned_id != kUnlisted) shown.id = abandoned_id;
+  shown.since = note.since;
+  for (std::size_t t = 0; t <= messages_place(); ++t) {
+    const std::optional<std::int64_t> expected = one.ended ? std::optional(one.expected[t]) : std::nullopt;
+    if (one.arrived[t] == 0 && expected.value_or(0) == 0) continue;
+    shown.tables.push_back(
+        {t < messages_place() ? catalog_->tables()[t].name : "logical messages", one.arrived[t], expected});
+  }
+  const auto name = [](const auto& kinds, const std::string& id) {
+    return absl::StrCat(kinds[static_cast<std::size_t>(TableOfRowId(id))].name, " ", KeyText(KeyOfRowId(id)));
+  };
+  std::vector<std::string> rows = one.rows;
+  std::sort(rows.begin(), rows.end());  // as they are loaded after a restart
+  for (const std::string& row : rows) shown.rows.push_back(name(catalog_->tables(), row));
+  for (const std::string& id : note.aggregates) shown.aggregates.push_back(name(catalog_->aggregates(), id));
+  return shown;
+}
+
 void Transactions::AppendTo(store::WriteBatch& batch) {
   for (const std::uint64_t id : stored_and_closed_) {
     batch.Delete(state_, EntryKey(kHeaderEntry, id));
+    batch.Delete(state_, EntryKey(kAbandonedEntry, id));
     for (const char kind : {kEventEntry, kRowEntry, kSaidEntry}) {
       const std::string prefix = EntryKey(kind, id);
       batch.DeleteRange(state_, prefix, store::PrefixEnd(prefix));
@@ -177,8 +256,9 @@ void Transactions::AppendTo(store::WriteBatch& batch) {
   stored_and_closed_.clear();
   for (const std::uint64_t id : changed_) {
     OpenOne& one = open_.at(id);
+    if (!one.stored && !one.ended && one.unstored.empty()) continue;  // only its BEGIN has arrived
     if (one.header_changed) {
-      std::string value(1, one.ended ? '\1' : '\0');
+      std::string value(1, !one.ended ? kNoEnd : one.repeated ? kRepeatedEnd : kFirstEnd);
       for (const std::int64_t count : one.expected) AppendVarint(value, static_cast<std::uint64_t>(count));
       batch.Put(state_, EntryKey(kHeaderEntry, id), value);
       one.header_changed = false;
@@ -190,7 +270,34 @@ void Transactions::AppendTo(store::WriteBatch& batch) {
   changed_.clear();
 }
 
+absl::Status Transactions::LoadAbandoned(const store::KeyValueReader& reader) {
+  const absl::Status damaged = absl::DataLossError("a stored incomplete transaction of the gateway cannot be read");
+  const std::string prefix(1, kAbandonedEntry);
+  const auto cursor = reader.Scan(state_, prefix, store::PrefixEnd(prefix));
+  while (true) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool more, cursor->Next());
+    if (!more) return absl::OkStatus();
+    std::string_view value = cursor->value();
+    std::uint64_t since = 0;
+    Abandoned note;
+    if (cursor->key().size() != 9 || !ConsumeVarint(value, since) || !ConsumeVarint(value, note.older_snapshot)) {
+      return damaged;
+    }
+    note.since = Timestamp::FromMicros(static_cast<std::int64_t>(since));
+    for (std::string_view id; !value.empty(); note.aggregates.emplace_back(id)) {
+      if (!ConsumeLengthPrefixed(value, id) || id.size() < 2 ||
+          TableOfRowId(id) >= static_cast<int>(catalog_->aggregates().size())) {
+        return damaged;
+      }
+    }
+    const std::uint64_t id = ReadBigEndian64(cursor->key().data() + 1);
+    Get(id, absl::ZeroDuration()).stored = true;
+    abandoned_.emplace(id, std::move(note));
+  }
+}
+
 absl::Status Transactions::Load(const store::KeyValueReader& reader, absl::Duration now) {
+  DAYBOOK_RETURN_IF_ERROR(LoadAbandoned(reader));
   const absl::Status damaged = absl::DataLossError("a stored transaction of the gateway cannot be read");
   for (const char kind : {kHeaderEntry, kEventEntry, kRowEntry, kSaidEntry}) {
     const std::string prefix(1, kind);
@@ -207,8 +314,9 @@ absl::Status Transactions::Load(const store::KeyValueReader& reader, absl::Durat
       one.header_changed = false;
       if (kind == kHeaderEntry) {
         std::string_view value = cursor->value();
-        one.ended = !value.empty() && value.front() != 0;
+        one.ended = !value.empty() && value.front() != kNoEnd;
         if (!one.ended) continue;
+        one.repeated = value.front() == kRepeatedEnd;
         value.remove_prefix(1);
         for (std::size_t t = 0; t <= messages_place(); ++t) {
           std::uint64_t count = 0;

@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <deque>
+#include <limits>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,6 +17,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/strings.h"
 #include "daybook/cdc/change_record.h"
+#include "daybook/cdc/gateway.h"
 #include "daybook/cdc/table_schema.h"
 #include "daybook/store/key_value.h"
 
@@ -35,7 +38,8 @@ struct SaidChange {
 //
 // A transaction is complete when its END was seen and as many events of every captured table as END counts, and as many
 // logical messages if these are counted. Events are told apart by their place in the transaction, so that a second
-// delivery does not count.
+// delivery does not count. An abandoned transaction is no longer open: nothing waits for it, but its events are still
+// counted, so it can still become complete.
 // Thread safety: one thread.
 class Transactions {
  public:
@@ -48,14 +52,24 @@ class Transactions {
     SaidChange said;
   };
 
+  // What is kept of a transaction when it is abandoned.
+  struct Abandoned {
+    Timestamp since;
+    std::uint64_t older_snapshot = 0;     // lsn of a full snapshot that may lack its changes
+    std::vector<std::string> aggregates;  // the first of its waiters
+  };
+  // The id of an entry that stands for those beyond IncompleteTransaction::kListedMax. It never becomes complete.
+  static constexpr std::uint64_t kUnlisted = std::numeric_limits<std::uint64_t>::max();
+
   Transactions(const Catalog* catalog, store::TableId state, Messages messages)
       : catalog_(catalog), state_(state), messages_(messages) {}
 
   absl::Status Load(const store::KeyValueReader& reader, absl::Duration now);
 
-  bool IsOpen(std::uint64_t id) const { return open_.contains(id); }
+  bool IsOpen(std::uint64_t id) const { return open_.contains(id) && !IsAbandoned(id); }
+  bool IsAbandoned(std::uint64_t id) const { return abandoned_.contains(id); }
   bool WasCompleted(std::uint64_t id) const { return completed_set_.contains(id); }
-  std::size_t size() const { return open_.size(); }
+  std::size_t size() const { return open_.size() - abandoned_.size(); }
   // Ids of all open ones.
   std::vector<std::uint64_t> Open() const;
   // Those open for longer than `timeout`, each told of once. Looks at these only, however many are open.
@@ -67,8 +81,12 @@ class Transactions {
   void Said(const TransactionMark& mark, SaidChange said, absl::Duration now);
   // Another row that the event changed.
   void AddRow(std::uint64_t id, std::string_view row);
-  // END arrived.
-  void Ended(std::uint64_t id, const std::vector<std::pair<std::string, std::int64_t>>& counts, absl::Duration now);
+  // BEGIN arrived.
+  void Begun(std::uint64_t id, absl::Duration now) { Get(id, now).begun = true; }
+  // END arrived. `lsn_before`: the highest lsn of the earlier END records of its partition.
+  void Ended(const Change& end, std::uint64_t lsn_before, absl::Duration now);
+  // The transaction has reached this position of the source's log.
+  void NoteLsn(std::uint64_t id, std::uint64_t lsn);
   // The aggregate waits for the transaction.
   void AddWaiter(std::uint64_t id, std::string_view aggregate);
   // Open transactions that changed the row; nullptr = none.
@@ -79,13 +97,27 @@ class Transactions {
   // Ends it, complete or not.
   Closed Close(std::uint64_t id);
 
+  // Of an open one: false if all that arrived may be a second delivery, whose rest was skipped as known.
+  bool IsNew(std::uint64_t id) const;
+  // Of an open one: the highest position that is known of it; 0 = none.
+  std::uint64_t LsnOf(std::uint64_t id) const { return open_.at(id).lsn; }
+  // Stops waiting for an open one. Fills in the aggregates of `note`.
+  Closed Abandon(std::uint64_t id, Abandoned note);
+  const std::map<std::uint64_t, Abandoned>& abandoned() const { return abandoned_; }
+  IncompleteTransaction Describe(std::uint64_t abandoned_id) const;
+  // Whether an abandoned one has changed since the last call.
+  bool TakeAbandonedChanged() { return std::exchange(abandoned_changed_, false); }
+
   void AppendTo(store::WriteBatch& batch);
 
  private:
   struct OpenOne {
+    bool begun = false;
     bool ended = false;
+    bool repeated = false;        // its END had been delivered before
     bool stored = false;          // there is something of it in the state table
     bool header_changed = false;  // `ended` and `missing` are not stored yet
+    std::uint64_t lsn = 0;
     absl::Duration first_seen;
     std::vector<std::int64_t> expected;  // by table, then of messages; after END
     std::vector<std::int64_t> arrived;   // likewise
@@ -102,11 +134,15 @@ class Transactions {
   OpenOne& Get(std::uint64_t id, absl::Duration now);
   void CheckComplete(std::uint64_t id, const OpenOne& one);
   void NoteRow(std::uint64_t id, OpenOne& one, std::string_view row);
+  Closed Release(std::uint64_t id, OpenOne& one);
+  absl::Status LoadAbandoned(const store::KeyValueReader& reader);
 
   const Catalog* catalog_;
   store::TableId state_;
   const Messages messages_;
-  absl::flat_hash_map<std::uint64_t, OpenOne> open_;
+  absl::flat_hash_map<std::uint64_t, OpenOne> open_;  // and the abandoned ones
+  std::map<std::uint64_t, Abandoned> abandoned_;
+  bool abandoned_changed_ = true;
   std::deque<std::pair<absl::Duration, std::uint64_t>> opened_;  // by first_seen; some are closed by now
   StringMap<std::vector<std::uint64_t>> rows_;
   std::vector<std::uint64_t> complete_;

@@ -1,0 +1,47 @@
+#include "daybook/capture/internal/incomplete_page.h"
+
+#include <boost/json.hpp>
+#include <utility>
+
+#include "daybook/base/clock.h"
+
+namespace daybook::capture::internal {
+namespace {
+
+constexpr char kIncompleteAdvice[] =
+    "Check that the connector runs: the rest of a transaction may still arrive. Otherwise take a full snapshot, and "
+    "then run daybook prune-missing. Either takes the transaction off this list.";
+
+boost::json::object IncompleteJson(const std::string& source, const cdc::IncompleteTransaction& transaction) {
+  boost::json::array tables;
+  for (const cdc::IncompleteTransaction::Table& table : transaction.tables) {
+    tables.push_back(
+        boost::json::object{{"table", table.name},
+                            {"arrived", table.arrived},
+                            {"expected", table.expected ? boost::json::value(*table.expected) : boost::json::value()}});
+  }
+  return {{"source", source},
+          {"transaction", transaction.id ? boost::json::value(*transaction.id) : boost::json::value()},
+          {"since", FormatTimestamp(transaction.since)},
+          {"tables", std::move(tables)},
+          {"rows", boost::json::value_from(transaction.rows)},
+          {"aggregates", boost::json::value_from(transaction.aggregates)}};
+}
+
+}  // namespace
+
+void AddIncompletePage(http::Router& pages, std::function<IncompleteBySource()> list) {
+  const auto answer = [list = std::move(list)](const http::Request&) {
+    boost::json::array transactions;
+    for (const auto& [source, listed] : list()) {
+      for (const cdc::IncompleteTransaction& one : *listed) transactions.push_back(IncompleteJson(source, one));
+    }
+    boost::json::object page;
+    if (!transactions.empty()) page["do"] = kIncompleteAdvice;
+    page["transactions"] = std::move(transactions);
+    return http::Response(http::StatusCode::kOk, http::kJson, boost::json::serialize(page) + "\n");
+  };
+  pages.Add(http::Method::kGet, "/incomplete-transactions", http::Answering(answer));
+}
+
+}  // namespace daybook::capture::internal

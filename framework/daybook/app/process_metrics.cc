@@ -67,6 +67,8 @@ void ExposeProcesses(const std::vector<std::string>& names, std::function<std::v
     add("process_events_not_taken", "Events that a process did not take, because it had ended or was already running",
         &ProcessStatus::not_taken);
     add("process_held", "Processes that wait after a failure", &ProcessStatus::held);
+    add("process_clock_behind_seconds", "How far the wall clock is behind an earlier time; deadlines can be that late",
+        &ProcessStatus::clock_behind_seconds);
   }
 }
 

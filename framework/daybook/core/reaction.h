@@ -3,6 +3,8 @@
 
 #include <chrono>
 #include <concepts>
+#include <cstdint>
+#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -66,6 +68,30 @@ struct CallAnswered {
   }
 };
 
+namespace internal {
+
+// The due time of a deadline that is never reached.
+inline constexpr Timestamp kNever = Timestamp::FromMicros(std::numeric_limits<std::int64_t>::max());
+
+// Rounds up. Saturates where the conversions of <chrono> would overflow.
+template <class Rep, class Period>
+std::chrono::microseconds SaturatedMicros(std::chrono::duration<Rep, Period> time) {
+  using Micros = std::chrono::microseconds;
+  const std::chrono::duration<long double, std::micro> exact = time;
+  if (exact.count() <= static_cast<long double>(Micros::min().count())) return Micros::min();
+  if (exact.count() < static_cast<long double>(Micros::max().count())) return std::chrono::ceil<Micros>(exact);
+  return Micros::max();
+}
+
+// When a deadline that is set at `now` is due. A time before 1970 cannot be stored, and becomes `now`.
+inline Timestamp DueAt(Timestamp now, std::chrono::microseconds after) {
+  std::int64_t due_us = 0;
+  if (__builtin_add_overflow(now.micros(), after.count(), &due_us)) return after.count() > 0 ? kNever : now;
+  return due_us < 0 ? now : Timestamp::FromMicros(due_us);
+}
+
+}  // namespace internal
+
 // What a process does: commands, calls to the outside, deadlines, and its end.
 //
 //   static void React(State& state, const Recorded<pb::Registered>& r, Reaction& out) {
@@ -90,6 +116,7 @@ class Reaction {
     std::string to;
     std::string type;
     std::string payload;
+    std::string key = {};  // as given to Call
   };
   struct Deadline {
     std::string name;
@@ -106,15 +133,24 @@ class Reaction {
   // Asks somebody outside the service, whom the service knows by this name. React gets a CallAnswered, whatever
   // happens. A process has one call to each name: another one replaces it, and the answer to the first one is not
   // taken.
+  //
+  // `key` names the step of the process, such as "issue card". Give every attempt of a step the same key, and a step
+  // that is meant to take effect again a new one. The attempts then share one OutsideCall::key. Keys must differ only
+  // within one process, from its start to its end, and for one name. Without a key, each call is a step of its own.
   template <class Message>
-  void Call(std::string_view to, const Message& question) {
-    calls_.push_back({std::string(to), question.GetTypeName(), question.SerializeAsString()});
+  void Call(std::string_view to, const Message& question, std::string_view key = {}) {
+    calls_.push_back({std::string(to), question.GetTypeName(), question.SerializeAsString(), std::string(key)});
   }
   void CancelCall(std::string_view to) { cancelled_calls_.emplace_back(to); }
 
-  // Calls React with DeadlineReached when `after` has passed. A deadline with the same name is replaced.
+  // Calls React with DeadlineReached when `after` has passed. A deadline with the same name is replaced. One with a
+  // negative duration is reached at once, and one beyond the range of Timestamp, such as hours::max(), never.
   void SetDeadline(std::string_view name, std::chrono::microseconds after) {
     deadlines_.push_back({std::string(name), after});
+  }
+  template <class Rep, class Period>
+  void SetDeadline(std::string_view name, std::chrono::duration<Rep, Period> after) {
+    deadlines_.push_back({std::string(name), internal::SaturatedMicros(after)});
   }
   void CancelDeadline(std::string_view name) { cancelled_.emplace_back(name); }
 

@@ -3,8 +3,8 @@ daybook_module(process
   HEADERS call.h internal/advance.h internal/call_desk.h internal/todo.h process_aggregate.h process_runner.h
           todo_list.h
   SOURCES process_runner.cc internal/advance.cc internal/agenda.cc internal/call_desk.cc internal/catch_up.cc
-          internal/due_deadlines.cc internal/list_front.cc internal/list_news.cc internal/own_processes.cc
-          internal/refusals.cc internal/todo.cc internal/trace_of.cc
+          internal/clock_watch.cc internal/deadline_timers.cc internal/due_deadlines.cc internal/list_front.cc
+          internal/list_news.cc internal/own_processes.cc internal/refusals.cc internal/todo.cc internal/trace_of.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::projection daybook::proto daybook::runtime
   PRIVATE absl::synchronization)
 
@@ -16,7 +16,7 @@ daybook_module(process_testing
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(process_test
-    SOURCES tests/call_test.cc tests/due_deadlines_test.cc tests/growth_test.cc tests/list_front_test.cc
-            tests/partitions_test.cc tests/power_loss_test.cc tests/process_test.cc
+    SOURCES tests/call_test.cc tests/clock_test.cc tests/due_deadlines_test.cc tests/growth_test.cc
+            tests/list_front_test.cc tests/partitions_test.cc tests/power_loss_test.cc tests/process_test.cc
     DEPS daybook::process daybook::rocks daybook::testing daybook::testing_faults daybook_test_proto)
 endif()

@@ -13,11 +13,14 @@ namespace daybook::process {
 
 // A call that a process makes to the outside, as seen by what carries it out.
 struct OutsideCall {
-  std::string id;           // a UUID; the same if the call is repeated, so it can serve as an Idempotency-Key
+  std::string id;           // a UUID; the same after a crash, but new for each Reaction::Call
   std::string process_key;  // who asks
   absl::Duration time_limit;
   std::string type;  // full name of the question's message
   std::string question;
+  // A UUID to send as Idempotency-Key: the same for all attempts that give Reaction::Call the same key, and different
+  // for every other step, process and process manager. It equals `id` if the call has no key.
+  std::string key = {};
 };
 
 // An answer: a message in its wire form.

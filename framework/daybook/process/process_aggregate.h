@@ -42,7 +42,8 @@ struct ProcessAggregate {
     const std::string unknown = Take(input, state, reaction, static_cast<const typename P::Input*>(nullptr));
     if (!unknown.empty()) return Emit(internal::Failed(input, unknown));
     if (input.verb() == v1::ProcessInput::VERB_STOP) reaction.End();
-    v1::ProcessAdvanced advanced = internal::Advance(process, reaction, internal::CauseOf(input, process), context);
+    v1::ProcessAdvanced advanced =
+        internal::Advance(process, reaction, internal::CauseOf(input, process), input.wall_us(), context);
     advanced.set_position(input.position());
     advanced.set_state(state.SerializeAsString());
     return Emit(std::move(advanced));
@@ -55,7 +56,8 @@ struct ProcessAggregate {
     state.ParseFromString(process.state());
     Reaction reaction(context.stream.key());
     if (process.status() == State::STATUS_RUNNING) ReactToAnswer(*sent, answer, state, reaction);
-    v1::ProcessAdvanced advanced = internal::Advance(process, reaction, internal::CauseOf(*sent), context);
+    v1::ProcessAdvanced advanced =
+        internal::Advance(process, reaction, internal::CauseOf(*sent), answer.wall_us(), context);
     advanced.set_answered(answer.command_id());
     advanced.set_state(state.SerializeAsString());
     return Emit(std::move(advanced));
@@ -67,7 +69,8 @@ struct ProcessAggregate {
     state.ParseFromString(process.state());
     Reaction reaction(context.stream.key());
     P::React(state, DeadlineReached{deadline.name(), Timestamp::FromMicros(deadline.due_us())}, reaction);
-    v1::ProcessAdvanced advanced = internal::Advance(process, reaction, internal::CauseOf(process), context);
+    v1::ProcessAdvanced advanced =
+        internal::Advance(process, reaction, internal::CauseOf(process), deadline.wall_us(), context);
     advanced.mutable_reached()->set_name(deadline.name());
     advanced.mutable_reached()->set_due_us(deadline.due_us());
     advanced.set_state(state.SerializeAsString());
@@ -86,7 +89,8 @@ struct ProcessAggregate {
                CallAnswered{call->to(), answer.type(), answer.answer(), answer.has_failure() ? &failure : nullptr},
                reaction);
     }
-    v1::ProcessAdvanced advanced = internal::Advance(process, reaction, internal::CauseOf(process), context);
+    v1::ProcessAdvanced advanced =
+        internal::Advance(process, reaction, internal::CauseOf(process), answer.wall_us(), context);
     advanced.set_call_answered(answer.call_id());
     advanced.set_state(state.SerializeAsString());
     return Emit(std::move(advanced));

@@ -24,6 +24,7 @@
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/agenda.h"
 #include "daybook/process/internal/call_desk.h"
+#include "daybook/process/internal/clock_watch.h"
 #include "daybook/process/internal/list_news.h"
 #include "daybook/process/internal/own_processes.h"
 #include "daybook/process/internal/refusals.h"
@@ -117,7 +118,7 @@ struct ProcessRunner::Impl {
   };
 
   Impl(runtime::Partition& p, const bus::CommandRouter& r, projection::ProjectionRunner& m, ProcessRunnerOptions o)
-      : partition(p), router(r), models(m), options(o), own(p) {}
+      : partition(p), router(r), models(m), options(o), own(p), clock_watch(*o.clock) {}
 
   // These are the thread's.
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu);
@@ -167,6 +168,7 @@ struct ProcessRunner::Impl {
   projection::ProjectionRunner& models;
   const ProcessRunnerOptions options;
   internal::OwnProcesses own;
+  internal::ClockWatch clock_watch;
   const std::shared_ptr<internal::Waker> waker = std::make_shared<internal::Waker>();
   internal::CallDesk desk;
   std::vector<std::unique_ptr<Kind>> kinds;  // fixed once it runs
@@ -199,7 +201,7 @@ absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Call
   DAYBOOK_ASSIGN_OR_RETURN(kind->model, impl_->models.Model(todo));
   auto news = std::make_shared<internal::ListNews>(impl_->waker);
   DAYBOOK_RETURN_IF_ERROR(impl_->models.Follow(todo, news));
-  kind->agenda.emplace(category, *kind->model, std::move(news), impl_->own);
+  kind->agenda.emplace(category, *kind->model, std::move(news), impl_->own, *impl_->options.clock);
   kind->category = std::move(category);
   kind->calls = calls;
   kind->take = std::move(take);
@@ -245,6 +247,7 @@ absl::Duration ProcessRunner::Impl::Pause() const {
 void ProcessRunner::Impl::Run(const std::stop_token& stop) {
   while (!stop.stop_requested()) {
     own.Look();
+    clock_watch.Look(own);
     TakeResults();
     for (const auto& kind : kinds) {
       if (kind->agenda->Update()) Look(*kind);
@@ -492,6 +495,7 @@ void ProcessRunner::Impl::Give(Kind& kind, Side side, const std::string& name, T
   command.actor = kind.category;
   command.fingerprint = kind.category;
   command.traceparent = internal::TraceOf(turn.row.key, partition);
+  std::visit([this](auto& message) { message.set_wall_us(options.clock->Now().micros()); }, input);
   Launch();
   kind.take(ProcessOf(side, name, turn), std::move(input), std::move(command),
             [this, &kind, side, name](const absl::StatusOr<CommandOutcome>& outcome) {
@@ -608,8 +612,9 @@ void ProcessRunner::Impl::MakeCall(Kind& kind, const std::string& name, Turn& tu
     kind.retries.emplace(options.clock->Monotonic() + options.retry_delay_min, std::pair(Side::kCalls, name));
     return;
   }
-  const OutsideCall call{CommandId(UuidOf(todo.call().id())).ToString(), todo.process_key(), absl::ZeroDuration(),
-                         todo.call().type(), todo.call().payload()};
+  OutsideCall call{UuidOf(todo.call().id()).ToString(), todo.process_key(), absl::ZeroDuration(), todo.call().type(),
+                   todo.call().payload()};
+  call.key = todo.call().key().empty() ? call.id : UuidOf(todo.call().key()).ToString();
   todo.mutable_call()->clear_payload();
   const std::string cause = internal::TraceOfCall(turn.row.key, StreamId(kind.category, todo.process_key()), partition);
   std::optional<Span> span = NextSpan(cause, SpanKind::kClient, "call " + to, Clock::System().Now());
@@ -645,6 +650,7 @@ ProcessStatus ProcessRunner::Impl::StatusOf(const Kind& kind) const {
   status.calls = count(internal::kCalls);
   status.deadlines = count(internal::kDeadlines);
   status.not_taken = count(internal::kFailures);
+  status.clock_behind_seconds = clock_watch.behind_seconds();
   absl::MutexLock lock(&mu);
   status.held = kind.held;
   status.last_error = kind.last_error;

@@ -36,6 +36,8 @@ struct ProcessStatus {
   std::uint64_t not_taken = 0;  // events that a process could not take: it had ended, or was running already
   std::uint64_t held = 0;       // processes that wait because something of theirs failed; it is tried again
   std::string last_error;       // why the last one of them waits; "" = none did
+  // How far the wall clock is behind a time that it has shown before. Deadlines can be that late.
+  std::uint64_t clock_behind_seconds = 0;
 };
 
 struct ProcessRunnerOptions {

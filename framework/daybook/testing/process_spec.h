@@ -144,6 +144,7 @@ class ProcessSpec {
   }
 
   // Exactly these calls to the outside, by the name of who is called: a name and its question, the next one, …
+  // ThenCallHasKey checks their keys.
   template <class... NamesAndQuestions>
   ProcessSpec& ThenCalls(const NamesAndQuestions&... expected) {
     Reaction wanted;
@@ -152,7 +153,21 @@ class ProcessSpec {
     return *this;
   }
 
+  // The step has called `to` with this key. Check that a retry has the key of the first attempt.
+  ProcessSpec& ThenCallHasKey(std::string_view to, std::string_view key) {
+    std::string got = "no such call\n";
+    for (const Reaction::Question& question : reaction_.calls()) {
+      if (question.to == to) got = "key: " + question.key + "\n";
+    }
+    CheckSame("key: " + std::string(key) + "\n", got, "the key of the call to " + std::string(to) + " differs");
+    return *this;
+  }
+
   // The step has set this deadline, so much later.
+  template <class Rep, class Period>
+  ProcessSpec& ThenWaits(std::string_view name, std::chrono::duration<Rep, Period> after) {
+    return ThenWaits(name, daybook::internal::SaturatedMicros(after));
+  }
   ProcessSpec& ThenWaits(std::string_view name, std::chrono::microseconds after) {
     for (const Reaction::Deadline& set : reaction_.deadlines()) {
       if (set.name == name && set.after == after) return *this;
@@ -202,7 +217,7 @@ class ProcessSpec {
     }
     for (const std::string& name : reaction_.cancelled()) deadlines_.erase(name);
     for (const Reaction::Deadline& set : reaction_.deadlines()) {
-      deadlines_[set.name] = Timestamp::FromMicros(now_.micros() + set.after.count());
+      deadlines_[set.name] = daybook::internal::DueAt(now_, set.after);
     }
     if (reaction_.ended()) End();
   }
@@ -286,6 +301,9 @@ inline std::string DescribeCalls(const Reaction& reaction) {
 
 inline std::string Describe(const Reaction& reaction) {
   std::string out = DescribeCommands(reaction) + DescribeCalls(reaction);
+  for (const Reaction::Question& question : reaction.calls()) {
+    if (!question.key.empty()) out += "call to " + question.to + " has the key " + question.key + "\n";
+  }
   for (const std::string& to : reaction.cancelled_calls()) out += "call to " + to + " cancelled\n";
   for (const Reaction::Deadline& set : reaction.deadlines()) {
     out += "deadline " + set.name + " in " + std::to_string(set.after.count()) + " us\n";

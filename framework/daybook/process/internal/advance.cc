@@ -21,6 +21,9 @@ namespace {
 // Of the names that the ids of commands and calls are made of.
 constexpr char kCommandNames[] = "process-command";
 constexpr char kCallNames[] = "process-call";
+constexpr char kCallKeyNames[] = "process-call-key";
+// Times of events that are further ahead of the wall clock are not used for deadlines.
+constexpr std::int64_t kEventsAheadMaxUs = 1'000'000;
 
 std::string_view Bytes(const Uuid& id) { return {reinterpret_cast<const char*>(id.bytes().data()), 16}; }
 
@@ -42,8 +45,22 @@ void AddCommands(const Reaction& reaction, const Cause& cause, const Context& co
   }
 }
 
+// A process that begins again reuses its stream and its keys, so the number of the start tells the two apart. The
+// correlation id of the start does so for another service, and for a log that was restored to an earlier time.
+std::string DeriveCallKey(const ProcessState& process, const Reaction::Question& question, const Cause& cause,
+                          const Context& context) {
+  const bool runs = process.status() == ProcessState::STATUS_RUNNING;
+  std::string name = absl::StrCat(kCallKeyNames, "/", process.starts() + (runs ? 0 : 1), "/");
+  AppendLengthPrefixed(name, context.stream.text());
+  AppendLengthPrefixed(name, runs ? process.correlation_id() : cause.correlation_id);
+  AppendLengthPrefixed(name, question.to);
+  AppendLengthPrefixed(name, question.key);
+  return std::string(Bytes(context.DeriveId(Uuid(), name)));
+}
+
 // A new call replaces the one to the same name.
-void AddCalls(const ProcessState& process, const Reaction& reaction, const Context& context, v1::ProcessAdvanced& out) {
+void AddCalls(const ProcessState& process, const Reaction& reaction, const Cause& cause, const Context& context,
+              v1::ProcessAdvanced& out) {
   std::set<std::string> gone(reaction.cancelled_calls().begin(), reaction.cancelled_calls().end());
   std::map<std::string, const Reaction::Question*> made;  // of several to one name the last one counts
   for (const Reaction::Question& question : reaction.calls()) made[question.to] = &question;
@@ -57,6 +74,7 @@ void AddCalls(const ProcessState& process, const Reaction& reaction, const Conte
     call.set_to(to);
     call.set_type(question->type);
     call.set_payload(question->payload);
+    if (!question->key.empty()) call.set_key(DeriveCallKey(process, *question, cause, context));
   }
 }
 
@@ -145,10 +163,10 @@ Cause CauseOf(const v1::SentCommand& answered) { return {answered.correlation_id
 Cause CauseOf(const ProcessState& process) { return {process.correlation_id(), ""}; }
 
 v1::ProcessAdvanced Advance(const ProcessState& process, const Reaction& reaction, const Cause& cause,
-                            const Context& context) {
+                            std::int64_t wall_us, const Context& context) {
   v1::ProcessAdvanced out;
   AddCommands(reaction, cause, context, out);
-  AddCalls(process, reaction, context, out);
+  AddCalls(process, reaction, cause, context, out);
   if (process.status() != ProcessState::STATUS_RUNNING) out.set_correlation_id(cause.correlation_id);
   std::set<std::string> gone(reaction.cancelled().begin(), reaction.cancelled().end());
   for (const Reaction::Deadline& deadline : reaction.deadlines()) gone.insert(deadline.name);
@@ -158,9 +176,11 @@ v1::ProcessAdvanced Advance(const ProcessState& process, const Reaction& reactio
   for (const std::string& name : gone) Cancel(process, name, out);
   out.set_ended(reaction.ended());
   if (reaction.ended()) return out;
+  const bool is_ahead = wall_us > 0 && context.now.micros() - wall_us > kEventsAheadMaxUs;
+  const Timestamp now = is_ahead ? Timestamp::FromMicros(wall_us) : context.now;
   std::map<std::string, std::int64_t> due;  // of several with one name the last one counts
   for (const Reaction::Deadline& deadline : reaction.deadlines()) {
-    due[deadline.name] = context.now.micros() + deadline.after.count();
+    due[deadline.name] = daybook::internal::DueAt(now, deadline.after).micros();
   }
   for (const auto& [name, at] : due) {
     v1::SetDeadline& set = *out.add_deadlines();
@@ -206,6 +226,7 @@ void Evolve(ProcessState& process, const v1::ProcessAdvanced& event) {
   if (process.status() != ProcessState::STATUS_RUNNING && event.position() != 0) {
     process.set_status(ProcessState::STATUS_RUNNING);
     process.set_correlation_id(event.correlation_id());
+    process.set_starts(process.starts() + 1);
   }
   process.set_state(event.state());
   if (!event.answered().empty()) {

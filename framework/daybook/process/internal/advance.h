@@ -47,9 +47,9 @@ Cause CauseOf(const v1::SentCommand& answered);
 Cause CauseOf(const v1::ProcessState& process);
 
 // The reaction as an event. Ids of commands and calls come from the process, its revision and their order, so that a
-// repeated decision gives the same ones.
+// repeated decision gives the same ones. `wall_us` is the input's, as in ProcessInput.
 v1::ProcessAdvanced Advance(const v1::ProcessState& process, const Reaction& reaction, const Cause& cause,
-                            const Context& context);
+                            std::int64_t wall_us, const Context& context);
 
 // nullptr: it was answered, or never sent.
 const v1::SentCommand* FindWaiting(const v1::ProcessState& process, std::string_view command_id);

@@ -26,8 +26,13 @@ Timestamp RecordedAt(std::string_view value) {
 }  // namespace
 
 Agenda::Agenda(std::string category, projection::ReadModel list, std::shared_ptr<ListNews> news,
-               const OwnProcesses& own)
-    : category_(std::move(category)), list_(std::move(list)), news_(std::move(news)), own_(own), needed_(own.logs()) {}
+               const OwnProcesses& own, const Clock& clock)
+    : category_(std::move(category)),
+      list_(std::move(list)),
+      news_(std::move(news)),
+      own_(own),
+      timers_(clock),
+      needed_(own.logs()) {}
 
 bool Agenda::Update() {
   ListNews::News news = news_->Take();
@@ -83,6 +88,7 @@ void Agenda::Add(ListNews::Batch batch) {
       AddCall(std::move(row), batch.shown);
     } else {
       deadlines_->Add(row.key);
+      timers_.Add(row.key);
     }
   }
   for (const std::string& key : batch.removed) Remove(key);
@@ -101,7 +107,10 @@ void Agenda::AddCall(TodoRow row, const LogPlace& shown) {
 }
 
 void Agenda::Remove(const std::string& key) {
-  if (key.starts_with(kDeadlines)) return deadlines_->Remove(key);
+  if (key.starts_with(kDeadlines)) {
+    timers_.Remove(key);
+    return deadlines_->Remove(key);
+  }
   cancelled_.push_back(key);
   const auto known = calls_.find(ReadCallee(key));
   if (known == calls_.end()) return;
@@ -186,10 +195,12 @@ absl::StatusOr<Agenda::Reading> Agenda::Read(TodoRow& row) const {
 
 std::optional<TodoRow> Agenda::NextDeadline(Timestamp now) {
   deadlines_->Refill(list_, now, shown_, stored_);
-  while (std::optional<std::string> key = deadlines_->TakeDue(now)) {
+  while (true) {
+    std::optional<std::string> key = deadlines_->TakeDue(now);
+    if (!key) key = timers_.TakeElapsed();
+    if (!key) return std::nullopt;
     if (own_.Has(category_, ReadDeadlineKey(*key).process_key)) return TodoRow{*std::move(key), ""};
   }
-  return std::nullopt;
 }
 
 std::optional<TodoRow> Agenda::NextInput() {

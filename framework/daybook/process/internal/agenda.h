@@ -16,6 +16,7 @@
 #include "daybook/core/log_place.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/process/internal/catch_up.h"
+#include "daybook/process/internal/deadline_timers.h"
 #include "daybook/process/internal/due_deadlines.h"
 #include "daybook/process/internal/list_front.h"
 #include "daybook/process/internal/list_news.h"
@@ -34,8 +35,9 @@ namespace daybook::process::internal {
 // Thread safety: one thread.
 class Agenda {
  public:
-  // `news` follows the list. `own` outlives it.
-  Agenda(std::string category, projection::ReadModel list, std::shared_ptr<ListNews> news, const OwnProcesses& own);
+  // `news` follows the list. `own` and `clock` outlive it.
+  Agenda(std::string category, projection::ReadModel list, std::shared_ptr<ListNews> news, const OwnProcesses& own,
+         const Clock& clock);
 
   // Takes the news. False: nothing can be given yet, because the list does not show what was done for these processes.
   bool Update();
@@ -103,6 +105,7 @@ class Agenda {
   std::map<std::string, ByPartition, std::less<>> calls_;
   std::optional<LogPlaces> unread_;  // names that were told up to there may be missing in `calls_`
   std::optional<DueDeadlines> deadlines_;
+  DeadlineTimers timers_;
   std::vector<std::string> cancelled_;
   std::size_t turn_ = 0;  // which partition is asked first
 

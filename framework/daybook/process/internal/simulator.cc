@@ -288,7 +288,7 @@ void Simulator::Put(std::string_view key, std::string_view value) {
   const std::string_view kind = key.substr(0, 1);
   if (kind == kFailures) return Fail(value);
   if (kind == kDeadlines) {
-    deadlines_.insert(row);
+    if (ReadDeadlineKey(row).due_us != daybook::internal::kNever.micros()) deadlines_.insert(row);
   } else if (kind == kInputs || kind == kCommands || kind == kCalls) {
     Process& process = ProcessOf(ReadProcessKey(value));
     if (kind == kInputs) process.inputs[row] = publishing_;

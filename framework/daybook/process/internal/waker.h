@@ -1,32 +1,36 @@
 #ifndef DAYBOOK_PROCESS_INTERNAL_WAKER_H_
 #define DAYBOOK_PROCESS_INTERNAL_WAKER_H_
 
-#include "absl/base/thread_annotations.h"
-#include "absl/synchronization/mutex.h"
+#include <algorithm>
+#include <condition_variable>
+#include <mutex>
+
 #include "absl/time/time.h"
 
 namespace daybook::process::internal {
 
-// Ends a thread's sleep. Thread safety: Wake from any thread.
+// Ends a thread's sleep. Abseil's timeouts follow the wall clock, and would last longer if it is set back.
+//
+// Thread safety: Wake from any thread.
 class Waker {
  public:
   void Wake() {
-    absl::MutexLock lock(&mu_);
+    const std::lock_guard lock(mu_);
     if (is_awake_) return;
     is_awake_ = true;
-    woken_.Signal();
+    woken_.notify_one();
   }
   // Also returns at once if Wake was called since the last sleep.
   void SleepAtMost(absl::Duration time) {
-    absl::MutexLock lock(&mu_);
-    if (!is_awake_) woken_.WaitWithTimeout(&mu_, time);
+    std::unique_lock lock(mu_);
+    if (!is_awake_) woken_.wait_for(lock, absl::ToChronoNanoseconds(std::min(time, absl::Hours(1))));
     is_awake_ = false;
   }
 
  private:
-  absl::Mutex mu_;
-  absl::CondVar woken_;
-  bool is_awake_ ABSL_GUARDED_BY(mu_) = false;
+  std::mutex mu_;
+  std::condition_variable woken_;
+  bool is_awake_ = false;  // guarded by mu_
 };
 
 }  // namespace daybook::process::internal

@@ -55,9 +55,10 @@ template <class P, From kFrom>
 class BankWith {
  public:
   BankWith(store::EventStore& events, store::KeyValue& models, const Clock& clock,
-           runtime::CommitPoint* commit_point = nullptr) {
+           runtime::CommitPoint* commit_point = nullptr, const Clock* event_clock = nullptr) {
     runtime::PartitionOptions options;
     options.clock = &clock;
+    options.event_clock = event_clock;
     partition_ = commit_point == nullptr ? *runtime::Partition::Start(options, events)
                                          : *runtime::Partition::Start(options, events, *commit_point);
     accounts_.emplace(*partition_);

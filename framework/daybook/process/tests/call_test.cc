@@ -8,7 +8,9 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -46,14 +48,16 @@ struct Worth {
     return r.event.note() == "worth" ? Route::Ignore() : Route::StartOrContinue(r.stream.key());
   }
 
-  static void Ask(Reaction& out) {
+  static void Ask(Reaction& out, std::string_view key = "worth") {
     StringValue question;
     question.set_value(out.process_key());
-    out.Call("bureau", question);
+    out.Call("bureau", question, key);
   }
   static void React(State&, const Recorded<pb::Opened>&, Reaction& out) { Ask(out); }
   static void React(State&, const Recorded<pb::Deposited>& r, Reaction& out) {
     if (r.event.note() == "ask") return Ask(out);
+    if (r.event.note() == "other step") return Ask(out, "other");
+    if (r.event.note() == "no key") return Ask(out, "");
     out.End();
   }
   static void React(State& state, const CallAnswered& answered, Reaction& out) {
@@ -78,7 +82,7 @@ class Bureau {
     processes.AnswerCalls<StringValue, Int64Value>(
         "bureau", options, [this](const OutsideCall& call, const StringValue& question, Done done) {
           absl::MutexLock lock(&mu_);
-          asked_.push_back({call.id, question.value(), std::move(done)});
+          asked_.push_back({call.id, call.key, question.value(), std::move(done)});
         });
   }
 
@@ -89,6 +93,10 @@ class Bureau {
   std::string id(std::size_t call) {
     absl::MutexLock lock(&mu_);
     return asked_[call].id;
+  }
+  std::string key(std::size_t call) {
+    absl::MutexLock lock(&mu_);
+    return asked_[call].key;
   }
   std::string about(std::size_t call) {
     absl::MutexLock lock(&mu_);
@@ -109,6 +117,7 @@ class Bureau {
  private:
   struct Asked {
     std::string id;
+    std::string key;
     std::string about;
     Done done;
   };
@@ -249,6 +258,47 @@ TEST_F(CallTest, ACallWithoutAnAnswerIsMadeAgainAfterAStartWithTheSameId) {
   EXPECT_EQ(bureau_.id(0), bureau_.id(2));
   bureau_.Answer(2, 6);
   EXPECT_TRUE(Eventually([&] { return bank.Balance("ada") == 6 && IsDone(bank); }));
+}
+
+TEST_F(CallTest, AllAttemptsOfAStepHaveOneKeyOverTimeoutsAndRestarts) {
+  {
+    Bank bank(*events_, *models_, clock_);
+    bureau_.AnswerThe(bank.processes(), {.time_limit = absl::Seconds(5)});
+    bank.Do("ada", Open());
+    ASSERT_TRUE(Eventually([&] { return bureau_.asked() == 1; }));
+    clock_.Advance(absl::Seconds(5));
+    ASSERT_TRUE(Eventually([&] { return bank.Status().deadlines == 1; }));
+    clock_.Advance(absl::Minutes(1));
+    ASSERT_TRUE(Eventually([&] { return bureau_.asked() == 2; }));
+  }
+  const auto rebuilt = store::NewMemoryKeyValue();
+  Bank bank(*events_, *rebuilt, clock_);
+  bureau_.AnswerThe(bank.processes(), {.time_limit = absl::InfiniteDuration()});
+  ASSERT_TRUE(Eventually([&] { return bureau_.asked() == 3; }));
+  bank.Do("ada", Deposit(0, "ask"));
+  ASSERT_TRUE(Eventually([&] { return bureau_.asked() == 4; }));
+  EXPECT_NE(bureau_.id(0), bureau_.id(1));
+  EXPECT_TRUE(Uuid::Parse(bureau_.key(0)).has_value());
+  for (std::size_t call = 1; call < 4; ++call) EXPECT_EQ(bureau_.key(call), bureau_.key(0)) << call;
+}
+
+TEST_F(CallTest, OtherStepsProcessesAndStartsHaveOtherKeys) {
+  Bank bank(*events_, *models_, clock_);
+  bureau_.AnswerThe(bank.processes());
+  std::set<std::string> keys;
+  const auto calls = [&](const std::string& account, Account::Command command) {
+    const std::size_t before = bureau_.asked();
+    bank.Do(account, std::move(command));
+    ASSERT_TRUE(Eventually([&] { return bureau_.asked() > before; }));
+    EXPECT_TRUE(keys.insert(bureau_.key(before)).second) << "call " << before;
+  };
+  calls("ada", Open());
+  calls("bob", Open());
+  calls("ada", Deposit(0, "other step"));
+  bank.Do("ada", Deposit(0, "end"));
+  calls("ada", Deposit(0, "ask"));  // begins again
+  calls("ada", Deposit(0, "no key"));
+  EXPECT_EQ(bureau_.key(4), bureau_.id(4));
 }
 
 // Whatever is durable when it dies, the answer is taken, and only one.

@@ -51,7 +51,8 @@ struct Clerk {
     if (refused.type == "google.protobuf.Int64Value" && refused.rejection.reason == "FULL") out.End();
   }
   static void React(State& state, const CallAnswered& answered, Reaction& out) {
-    if (answered.failure != nullptr && answered.failure->reason == "BUSY") out.Call("expert", Make<StringValue>("ask"));
+    if (answered.failure != nullptr && answered.failure->reason == "BUSY")
+      out.Call("expert", Make<StringValue>("ask"), "again");
     if (const auto lines = answered.As<Int64Value>()) state = *lines;
   }
 };
@@ -96,7 +97,8 @@ TEST(ProcessSpecTest, CallsAndAnswersHaveSentences) {
   const Reject busy{Code::kFailedPrecondition, "BUSY", "", {}};
   ClerkSpec spec;
   spec.Given("letter/1", kBegin).When("letter/1", ask).ThenCalls("expert", ask).ThenSends();
-  spec.WhenCallFails("expert", busy).ThenCalls("expert", ask);
+  spec.WhenCallFails("expert", busy).ThenCalls("expert", ask).ThenCallHasKey("expert", "again");
+  EXPECT_NONFATAL_FAILURE(spec.ThenCallHasKey("expert", "other"), "the key of the call to expert differs");
   spec.WhenAnswered("expert", Make<Int64Value>(7)).ThenNothing().ThenCalls();
   EXPECT_EQ(spec.state().value(), 7);
   EXPECT_NONFATAL_FAILURE(spec.WhenAnswered("expert", ask), "waits for no such answer");

@@ -110,6 +110,7 @@ void Service::Write(const app::Caller& caller, WriteRequest request, WriteHandle
   if (engine_ == nullptr) return done(NotServedHere());
   const auto* const registers = std::get_if<commands::v1::RegisterBeneficiary>(&request.command);
   if (registers != nullptr && !caller.writable.Contains(registers->client_id())) return done(Denied());
+  if (auto* const result = std::get_if<commands::v1::RecordScreeningResult>(&request.command)) result->set_manual(true);
   StreamId stream(Beneficiary::kCategory, request.beneficiary_id);
   auto decided = [this, stream = std::move(stream), wait = std::move(request.wait), answer = request.answer,
                   done = std::move(done)](absl::StatusOr<runtime::CommandOutcome> outcome) mutable {

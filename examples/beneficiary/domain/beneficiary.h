@@ -32,7 +32,9 @@ namespace beneficiary {
 //      active, screening or removed change, and not for addresses, e-mails, aliases, accounts or regulatory details.
 //   6. Aliases, e-mails and accounts lie in legacy key order, then those added here in the order they were added.
 //   7. Unlisted codes do not occur; reasons are ALREADY_REGISTERED, NOT_REGISTERED, REMOVED, VALIDATION_FAILED,
-//      BANK_ACCOUNT_NOT_FOUND, NO_ACTIVE_BANK_ACCOUNT, CHANGED_SINCE.
+//      BANK_ACCOUNT_NOT_FOUND, NO_ACTIVE_BANK_ACCOUNT, CHANGED_SINCE, SCREENING_OUTDATED.
+//   8. While the service runs screening, a change that matters to it makes the screening pending in the same decision.
+//      A block of a person or of BOS stays. See screening_rules.h.
 struct Beneficiary {
   static constexpr std::string_view kCategory = "beneficiary";
 
@@ -106,11 +108,12 @@ struct Beneficiary {
   static Decision Decide(const State& s, const commands::v1::ActivateBeneficiary& c, const Context& context);
   static Decision Decide(const State& s, const commands::v1::DeactivateBeneficiary& c, const Context& context);
 
-  // A result without a time counts as checked now.
+  // A result without a time counts as checked now. That of a provider applies only while the screening waits for it,
+  // and is otherwise Unchanged. kFailedPrecondition SCREENING_OUTDATED: it is not about the beneficiary as it is now.
   static Decision Decide(const State& s, const commands::v1::RecordScreeningResult& c, const Context& context);
 
   // Both make the screening pending, and keep the time of the last check. After the second one a person has to decide:
-  // until there is a result, or another request.
+  // until there is a result, or another request. Neither lifts a block of a person or of BOS.
   static Decision Decide(const State& s, const commands::v1::RequestScreening& c, const Context& context);
   static Decision Decide(const State& s, const commands::v1::RequestScreeningReview& c, const Context& context);
 

@@ -21,6 +21,7 @@
 #include "beneficiary/domain/internal/fields.h"
 #include "beneficiary/domain/internal/lists.h"
 #include "beneficiary/domain/internal/write_notes.h"
+#include "beneficiary/domain/screening_rules.h"
 
 namespace beneficiary {
 
@@ -395,14 +396,30 @@ Event AtTime(std::int64_t updated_at_us) {
   return e;
 }
 
+// A block wins a conflict, whatever the times: the other value may be a provider's, or may make it ask again.
+types::v1::ScreeningStatus MergedScreening(const ThreeWay& w, bool bos_blocks) {
+  const auto base = w.base.screening_status();
+  const auto theirs = w.theirs.screening_status();
+  const auto ours = w.ours.screening().status();
+  const bool is_conflict = theirs != base && ours != base && theirs != ours;
+  if (!is_conflict || !(bos_blocks || IsManualBlock(w.ours.screening()))) {
+    return Merged(w, "screening/status", base, theirs, ours);
+  }
+  w.conflicts.KeepBlock(bos_blocks ? types::v1::SIDE_BOS : types::v1::SIDE_DAYBOOK, internal::WordOf(theirs),
+                        internal::WordOf(ours));
+  return types::v1::SCREENING_STATUS_BLOCKED;
+}
+
 void MergeFlags(const ThreeWay& w, std::vector<Event>& out) {
-  const auto status = Merged(w, "screening/status", w.base.screening_status(), w.theirs.screening_status(),
-                             w.ours.screening().status());
-  if (status != w.ours.screening().status()) {
+  const bool bos_blocks = w.theirs.screening_status() == types::v1::SCREENING_STATUS_BLOCKED &&
+                          w.base.screening_status() != types::v1::SCREENING_STATUS_BLOCKED;
+  const auto status = MergedScreening(w, bos_blocks);
+  if (status != w.ours.screening().status() || (bos_blocks && w.ours.screening().blocked_by_provider())) {
     events::v1::ScreeningResultRecorded e;
     *e.mutable_screening() = w.ours.screening();
     e.mutable_screening()->set_status(status);
     e.mutable_screening()->clear_review();
+    e.mutable_screening()->clear_blocked_by_provider();
     e.set_updated_at_us(w.updated_at_us);
     out.emplace_back(std::move(e));
   }
@@ -519,6 +536,8 @@ Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::Sy
     *synced.mutable_at_bos() = key;
   }
   if (write == NewWrite::kOfOtherLog && s.has_write_notes()) synced.set_differing_mark(DifferingMark(s, out, image));
+  // With a mark, write-back may first undo what differs. The screening process then makes it pending.
+  if (synced.differing_mark().empty() && !(s.removed() && image.deleted())) AddPending(s, &image, context, out);
   out.emplace_back(std::move(synced));
   return Decision(std::move(out));
 }
@@ -532,7 +551,7 @@ Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::Fo
   return Decision(std::move(out));
 }
 
-Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::UndoHere& c, const Context&) {
+Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::UndoHere& c, const Context& context) {
   if (s.lifecycle() != State::LIFECYCLE_REGISTERED) return daybook::Unchanged{};
   if (!c.seen().empty() && c.seen() != MarkOf(c.parts(), s)) {
     return daybook::Reject{
@@ -556,6 +575,7 @@ Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::Un
   internal::Conflicts conflicts(none.source(), s);
   std::vector<Event> out = Merge({before, s.bos_image(), s, s.bos_image().updated_at_us(), NewWrite::kNone, conflicts});
   if (out.empty()) return daybook::Unchanged{};
+  AddPending(s, &s.bos_image(), context, out);
   return Decision(std::move(out));
 }
 

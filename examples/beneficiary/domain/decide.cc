@@ -12,9 +12,11 @@
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/domain/checks.h"
 #include "beneficiary/domain/identity.h"
+#include "beneficiary/domain/internal/event_here.h"
 #include "beneficiary/domain/internal/fields.h"
 #include "beneficiary/domain/internal/lists.h"
 #include "beneficiary/domain/internal/normalise.h"
+#include "beneficiary/domain/screening_rules.h"
 #include "beneficiary/domain/typed_text.h"
 #include "beneficiary/domain/validation.h"
 
@@ -29,6 +31,7 @@ using daybook::Code;
 using daybook::Context;
 using daybook::Reject;
 using daybook::Unchanged;
+using internal::At;
 
 bool Registered(const State& s) { return s.lifecycle() == State::LIFECYCLE_REGISTERED; }
 
@@ -67,17 +70,9 @@ Decision Validated(const State& s, std::vector<Event> events) {
   return Decision(std::move(events));
 }
 
-// An event of a change that is made here, now.
-template <class E>
-E At(const Context& context) {
-  E e;
-  if constexpr (requires { e.set_updated_at_us(0); }) e.set_updated_at_us(context.now.micros());
-  if constexpr (requires { e.mutable_here(); }) {
-    e.mutable_here()->set_at_us(context.now.micros());
-    e.mutable_here()->set_after_revision(static_cast<std::int64_t>(context.revision.value()));
-    e.mutable_here()->set_tagged(true);
-  }
-  return e;
+Decision Screened(const State& s, const Context& context, Decision decision) {
+  if (decision.emits()) AddPending(s, nullptr, context, decision.events());
+  return decision;
 }
 
 events::v1::BeneficiaryDeactivated Deactivated(const Context& context, std::string_view reason) {
@@ -261,14 +256,25 @@ void DeactivateWithoutAccount(const State& s, const Context& context, std::vecto
 
 Decision PendingScreening(const State& s, const std::string& review, const Context& context) {
   if (auto refused = RefuseWrite(s)) return *refused;
+  if (IsManualBlock(s.screening())) return Unchanged{};
   if (s.screening().status() == types::v1::SCREENING_STATUS_PENDING && s.screening().review() == review) {
     return Unchanged{};
   }
-  auto e = At<events::v1::ScreeningResultRecorded>(context);
-  *e.mutable_screening() = s.screening();
-  e.mutable_screening()->set_status(types::v1::SCREENING_STATUS_PENDING);
+  auto e = MadePending(s, context);
   e.mutable_screening()->set_review(review);
   return daybook::Emit(std::move(e));
+}
+
+// Also true of the commands that release 0.2.0 has stored, which have no subject.
+bool IsFromScreening(const Context& context) {
+  return context.actor == kScreeningProcess && context.RunsProcess(kScreeningProcess);
+}
+
+Reject Outdated() {
+  return Reject{Code::kFailedPrecondition,
+                std::string(kScreeningOutdated),
+                "The result is not about the beneficiary as it is now. Screen it again.",
+                {}};
 }
 
 }  // namespace
@@ -336,7 +342,7 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::AmendBeneficiar
   }
   if (c.has_aliases()) AmendAliases(s, c.aliases(), context, out);
   AddAccounts(s, c, context, out);
-  return Validated(s, std::move(out));
+  return Screened(s, context, Validated(s, std::move(out)));
 }
 
 Decision Beneficiary::Decide(const State& s, const commands::v1::AddAlias& c, const Context& context) {
@@ -351,7 +357,7 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::AddAlias& c, co
   State aliases;  // no rule for them looks at anything else, and the accounts may be thousands
   aliases.set_lifecycle(s.lifecycle());
   *aliases.mutable_aliases() = s.aliases();
-  return Validated(aliases, std::move(out));
+  return Screened(s, context, Validated(aliases, std::move(out)));
 }
 
 Decision Beneficiary::Decide(const State& s, const commands::v1::RemoveAlias& c, const Context& context) {
@@ -378,7 +384,7 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::AddBankAccount&
   *e.mutable_bank_account() = account;
   out.emplace_back(std::move(e));
   if (makes_default) out.emplace_back(MadeDefault(context, account.id()));
-  return Validated(s, std::move(out));
+  return Screened(s, context, Validated(s, std::move(out)));
 }
 
 Decision Beneficiary::Decide(const State& s, const commands::v1::AmendBankAccount& c, const Context& context) {
@@ -395,7 +401,7 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::AmendBankAccoun
   std::vector<Event> out;
   out.emplace_back(std::move(e));
   DeactivateWithoutAccount(s, context, out);
-  return Validated(s, std::move(out));
+  return Screened(s, context, Validated(s, std::move(out)));
 }
 
 Decision Beneficiary::Decide(const State& s, const commands::v1::RemoveBankAccount& c, const Context& context) {
@@ -452,21 +458,31 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::RecordScreening
   if (!IsTimeForReaders(checked_at_us)) {
     return Invalid({{"/screening/checked_at", "NOT_A_TIME", "Expected a time of the years 1 to 9999 in UTC."}});
   }
+  const bool is_providers = !c.subject().empty() || (!c.manual() && IsFromScreening(context));
+  if (is_providers && !WaitsForProvider(s.screening())) return Unchanged{};
+  if (is_providers && c.subject() != SubjectDigest(s, *context.ids)) return Outdated();
   if (s.screening().status() == c.status() && s.screening().has_checked_at_us() &&
-      s.screening().checked_at_us() == checked_at_us && s.screening().review().empty()) {
+      s.screening().checked_at_us() == checked_at_us && s.screening().review().empty() &&
+      !s.screening().blocked_by_provider()) {
     return Unchanged{};
   }
   auto e = At<events::v1::ScreeningResultRecorded>(context);
   e.mutable_screening()->set_status(c.status());
   e.mutable_screening()->set_checked_at_us(checked_at_us);
+  e.mutable_screening()->set_blocked_by_provider(is_providers && c.status() == types::v1::SCREENING_STATUS_BLOCKED);
   return daybook::Emit(std::move(e));
 }
 
-Decision Beneficiary::Decide(const State& s, const commands::v1::RequestScreening&, const Context& context) {
+Decision Beneficiary::Decide(const State& s, const commands::v1::RequestScreening& c, const Context& context) {
+  if (c.revision() > 0 && c.revision() <= s.screened_revision()) return Unchanged{};
   return PendingScreening(s, "", context);
 }
 
 Decision Beneficiary::Decide(const State& s, const commands::v1::RequestScreeningReview& c, const Context& context) {
+  if (auto refused = RefuseWrite(s)) return *refused;
+  const bool has_subject = !c.subject().empty();
+  if ((has_subject || IsFromScreening(context)) && !WaitsForProvider(s.screening())) return Unchanged{};
+  if (has_subject && c.subject() != SubjectDigest(s, *context.ids)) return Outdated();
   return PendingScreening(s, c.reason().empty() ? "UNDECIDED" : c.reason(), context);
 }
 
@@ -479,7 +495,7 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::RemoveBeneficia
 Decision Beneficiary::Decide(const State& s, const commands::v1::RestoreBeneficiary&, const Context& context) {
   if (!Registered(s)) return NotRegistered();
   if (!s.removed()) return Unchanged{};
-  return daybook::Emit(At<events::v1::BeneficiaryRestored>(context));
+  return Screened(s, context, daybook::Emit(At<events::v1::BeneficiaryRestored>(context)));
 }
 
 }  // namespace beneficiary

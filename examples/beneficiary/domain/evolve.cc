@@ -143,6 +143,9 @@ void Beneficiary::Evolve(State& s, const events::v1::BeneficiaryDeactivated& e) 
 void Beneficiary::Evolve(State& s, const events::v1::ScreeningResultRecorded& e) {
   internal::NoteChanges(e.screening(), NoteHere(e, s), s);
   *s.mutable_screening() = e.screening();
+  if (e.has_here() && e.screening().status() != types::v1::SCREENING_STATUS_PENDING) {
+    s.set_screened_revision(e.here().after_revision());
+  }
   s.set_updated_at_us(e.updated_at_us());
 }
 

@@ -95,6 +95,7 @@ void CompatProjection::Trim(State& state) {
   state.clear_bos_image();
   state.clear_changes_here();
   state.clear_write_notes();
+  state.clear_screened_revision();
 }
 
 }  // namespace beneficiary

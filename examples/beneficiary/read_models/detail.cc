@@ -95,6 +95,7 @@ void DetailProjection::Trim(State& state) {
   state.clear_bos_image();
   state.clear_changes_here();
   state.clear_write_notes();
+  state.clear_screened_revision();
 }
 
 absl::StatusOr<Detail> DetailQuery::Get(std::string_view id) const { return GetFrom(model_, id); }

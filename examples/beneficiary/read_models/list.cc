@@ -122,6 +122,7 @@ void ListProjection::Trim(State& state) {
   state.clear_bos_image();
   state.clear_changes_here();
   state.clear_write_notes();
+  state.clear_screened_revision();
 }
 
 }  // namespace beneficiary

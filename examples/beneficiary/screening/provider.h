@@ -21,7 +21,7 @@ class Provider {
   // stopping.
   using Done = absl::AnyInvocable<void(absl::StatusOr<v1::Answer::Result>)>;
 
-  // Does not block. A question that is repeated has the same id.
+  // Does not block. `id` is the idempotency key: all tries of one question have the same.
   virtual void Ask(const v1::Subject& subject, const std::string& id, Done done) = 0;
 };
 

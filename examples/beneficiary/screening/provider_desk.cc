@@ -11,6 +11,7 @@
 #include "beneficiary/screening/screening.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/uuid_source.h"
 
 namespace beneficiary::screening {
 
@@ -34,13 +35,17 @@ void ProviderDesk::Ask(const OutsideCall& call, AnswerOf<Answer> done) {
   const auto loaded = engine_.executor<Beneficiary>().Load(call.process_key);
   if (!loaded.ok()) return done(loaded.status());
   const state::v1::BeneficiaryState& state = loaded->state;
-  if (state.lifecycle() != state::v1::BeneficiaryState::LIFECYCLE_REGISTERED || state.removed()) {
+  if (state.lifecycle() != state::v1::BeneficiaryState::LIFECYCLE_REGISTERED || state.removed() ||
+      !WaitsForProvider(state.screening())) {
     Answer gone;
     gone.set_result(Answer::RESULT_NOT_ASKED);
     return done(gone);
   }
-  provider_.Ask(SubjectOf(state), call.id,
-                [this, done = std::move(done)](const absl::StatusOr<Answer::Result>& result) mutable {
+  // The beneficiary can change between two tries before the process knows it. With the same key, the provider would
+  // repeat its answer about the old data.
+  const std::string subject = SubjectDigest(state, daybook::SystemNameBasedIds());
+  provider_.Ask(SubjectOf(state), daybook::NameBasedUuid(daybook::Uuid(), call.key + subject).ToString(),
+                [this, subject, done = std::move(done)](const absl::StatusOr<Answer::Result>& result) mutable {
                   if (absl::IsCancelled(result.status())) return done(result.status());
                   Note(result);
                   Answer answer;
@@ -49,6 +54,7 @@ void ProviderDesk::Ask(const OutsideCall& call, AnswerOf<Answer> done) {
                   if (const auto pause = daybook::RetryAfterOf(result.status())) {
                     answer.set_retry_after_us(absl::ToInt64Microseconds(*pause));
                   }
+                  answer.set_subject(subject);
                   *answer.mutable_patience() = patience_;
                   done(std::move(answer));
                 });

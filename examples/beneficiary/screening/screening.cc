@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <initializer_list>
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -36,47 +36,45 @@ Route If(bool matters, const Recorded<Event>& recorded) {
   return matters ? Route::StartOrContinue(recorded.stream.key()) : Route::Ignore();
 }
 
-template <class Names>
-bool HasAny(const Names& changed, std::initializer_list<std::string_view> wanted) {
-  return std::any_of(changed.begin(), changed.end(), [&](const std::string& name) {
-    return std::find(wanted.begin(), wanted.end(), name) != wanted.end();
-  });
-}
-
-bool IsPending(const types::v1::Screening& screening) {
-  return screening.status() == types::v1::SCREENING_STATUS_PENDING ||
-         screening.status() == types::v1::SCREENING_STATUS_UNSPECIFIED;
-}
-
 daybook::StreamId BeneficiaryOf(const Reaction& out) {
   return daybook::StreamId(Beneficiary::kCategory, out.process_key());
 }
 
-void AskSoon(screening::v1::State& state, Reaction& out) {
+// Only the round outlasts a screening.
+void EndRound(screening::v1::State& state) {
+  const std::uint64_t round = state.round();
   state.Clear();
+  state.set_round(round);
+}
+
+void AskSoon(screening::v1::State& state, Reaction& out) {
+  EndRound(state);
+  state.set_round(state.round() + 1);
   state.set_asking(true);
   out.CancelCall(Screening::kProvider);  // it was about what has changed
   out.SetDeadline(kAsk, kSettling);
 }
 
 void StopAsking(screening::v1::State& state, Reaction& out) {
-  state.Clear();
+  EndRound(state);
   out.CancelCall(Screening::kProvider);
   out.CancelDeadline(kAsk);
 }
 
-void Record(types::v1::ScreeningStatus status, screening::v1::State& state, Reaction& out) {
+void Record(types::v1::ScreeningStatus status, const Answer& answer, screening::v1::State& state, Reaction& out) {
   commands::v1::RecordScreeningResult result;
   result.set_status(status);
+  result.set_subject(answer.subject());
   out.Send(BeneficiaryOf(out), result);
-  state.Clear();
+  EndRound(state);
 }
 
-void LeaveToPeople(const std::string& reason, screening::v1::State& state, Reaction& out) {
+void LeaveToPeople(const std::string& reason, const Answer& answer, screening::v1::State& state, Reaction& out) {
   commands::v1::RequestScreeningReview review;
   review.set_reason(reason);
+  review.set_subject(answer.subject());
   out.Send(BeneficiaryOf(out), review);
-  state.Clear();
+  EndRound(state);
 }
 
 // The call ended without an Answer.
@@ -97,7 +95,7 @@ void TryAgain(const Answer& answer, screening::v1::State& state, Reaction& out) 
   const bool is_set = answer.has_patience();
   state.set_tries(state.tries() + 1);
   if (state.tries() >= (is_set ? answer.patience().tries_max() : kTriesMax)) {
-    return LeaveToPeople(answer.reason(), state, out);
+    return LeaveToPeople(answer.reason(), answer, state, out);
   }
   std::chrono::microseconds pause = is_set ? std::chrono::microseconds(answer.patience().pause_us()) : kPause;
   for (int i = 1; i < state.tries() && pause < kPauseMax; ++i) pause *= 2;
@@ -107,25 +105,25 @@ void TryAgain(const Answer& answer, screening::v1::State& state, Reaction& out) 
 }  // namespace
 
 Route Screening::RouteOf(const Recorded<events::v1::BeneficiaryRegistered>& recorded) {
-  return If(!recorded.event.removed() && IsPending(recorded.event.screening()), recorded);
+  return If(!recorded.event.removed() && WaitsForProvider(recorded.event.screening()), recorded);
 }
 Route Screening::RouteOf(const Recorded<events::v1::DetailsAmended>& recorded) {
-  return If(HasAny(recorded.event.changed(), {"name", "type"}), recorded);
+  return If(NeedsScreening(recorded.event), recorded);
 }
 Route Screening::RouteOf(const Recorded<events::v1::AddressChanged>& recorded) {
-  return If(HasAny(recorded.event.changed(), {"country_code"}), recorded);
+  return If(NeedsScreening(recorded.event), recorded);
 }
-Route Screening::RouteOf(const Recorded<events::v1::AliasAdded>& recorded) { return If(true, recorded); }
+Route Screening::RouteOf(const Recorded<events::v1::AliasAdded>& recorded) {
+  return If(NeedsScreening(recorded.event), recorded);
+}
 Route Screening::RouteOf(const Recorded<events::v1::BankAccountAdded>& recorded) { return If(true, recorded); }
 Route Screening::RouteOf(const Recorded<events::v1::BankAccountAmended>& recorded) {
-  return If(HasAny(recorded.event.changed(), {"account_holder", "swift_code", "bank.name", "bank.country_code"}),
-            recorded);
+  return If(NeedsScreening(recorded.event), recorded);
 }
 Route Screening::RouteOf(const Recorded<events::v1::BeneficiaryRestored>& recorded) { return If(true, recorded); }
 Route Screening::RouteOf(const Recorded<events::v1::ScreeningResultRecorded>& recorded) {
   // Pending without a review asks for a screening, also of a beneficiary that was registered before there was any.
-  const types::v1::Screening& screening = recorded.event.screening();
-  if (IsPending(screening) && screening.review().empty()) return If(true, recorded);
+  if (WaitsForProvider(recorded.event.screening())) return If(true, recorded);
   return Route::Continue(recorded.stream.key());
 }
 Route Screening::RouteOf(const Recorded<events::v1::BeneficiaryRemoved>& recorded) {
@@ -135,9 +133,12 @@ Route Screening::RouteOf(const Recorded<events::v1::BeneficiaryPurged>& recorded
   return Route::Continue(recorded.stream.key());
 }
 
-void Screening::ScreenAgain(State& state, Reaction& out) {
+// The change has usually made the screening pending itself, but not if it was made while screening was off.
+void Screening::ScreenAgain(daybook::Revision changed, State& state, Reaction& out) {
   AskSoon(state, out);
-  out.Send(BeneficiaryOf(out), commands::v1::RequestScreening());  // the last result is not about what is there now
+  commands::v1::RequestScreening request;
+  request.set_revision(static_cast<std::int64_t>(changed.value()));
+  out.Send(BeneficiaryOf(out), request);
 }
 
 void Screening::React(State& state, const Recorded<events::v1::BeneficiaryRegistered>&, Reaction& out) {
@@ -145,9 +146,8 @@ void Screening::React(State& state, const Recorded<events::v1::BeneficiaryRegist
 }
 
 void Screening::React(State& state, const Recorded<events::v1::ScreeningResultRecorded>& recorded, Reaction& out) {
-  const types::v1::Screening& screening = recorded.event.screening();
-  if (!IsPending(screening) || !screening.review().empty()) return StopAsking(state, out);
-  if (!state.asking()) AskSoon(state, out);
+  if (!WaitsForProvider(recorded.event.screening())) return StopAsking(state, out);
+  AskSoon(state, out);  // a call in flight may have found nothing to ask about
 }
 
 void Screening::React(State& state, const Recorded<events::v1::BeneficiaryRemoved>&, Reaction& out) {
@@ -158,28 +158,33 @@ void Screening::React(State& state, const Recorded<events::v1::BeneficiaryPurged
 }
 
 // [call]
-void Screening::React(State&, const DeadlineReached&, Reaction& out) { out.Call(kProvider, screening::v1::Question()); }
+void Screening::React(State& state, const DeadlineReached&, Reaction& out) {
+  // Every try of one screening has the same key.
+  out.Call(kProvider, screening::v1::Question(), "round " + std::to_string(state.round()));
+}
 
 void Screening::React(State& state, const CallAnswered& answered, Reaction& out) {
   const std::optional<Answer> answer = answered.As<Answer>();
   if (!answer) return TryAgain(NoAnswer(answered), state, out);
   switch (answer->result()) {
     case Answer::RESULT_CLEAR:
-      return Record(types::v1::SCREENING_STATUS_CLEAR, state, out);
+      return Record(types::v1::SCREENING_STATUS_CLEAR, *answer, state, out);
     case Answer::RESULT_BLOCKED:
-      return Record(types::v1::SCREENING_STATUS_BLOCKED, state, out);
+      return Record(types::v1::SCREENING_STATUS_BLOCKED, *answer, state, out);
     case Answer::RESULT_UNDECIDED:
-      return LeaveToPeople("UNDECIDED", state, out);
+      return LeaveToPeople("UNDECIDED", *answer, state, out);
     case Answer::RESULT_NOT_ASKED:
-      return state.Clear();
+      return EndRound(state);
     default:
       return TryAgain(*answer, state, out);
   }
 }
 // [call]
 
-// The beneficiary was removed meanwhile. If it is restored, it is screened.
-void Screening::React(State&, const CommandRefused&, Reaction&) {}
+// Any other refusal means that the beneficiary was removed meanwhile. If it is restored, it is screened.
+void Screening::React(State& state, const CommandRefused& refused, Reaction& out) {
+  if (refused.rejection.reason == kScreeningOutdated && !state.asking()) AskSoon(state, out);
+}
 
 screening::v1::Subject SubjectOf(const state::v1::BeneficiaryState& state) {
   screening::v1::Subject subject;

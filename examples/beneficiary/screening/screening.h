@@ -4,6 +4,7 @@
 #include <string_view>
 #include <variant>
 
+#include "beneficiary/domain/screening_rules.h"
 #include "beneficiary/events/v1/events.pb.h"
 #include "beneficiary/screening/v1/screening.pb.h"
 #include "beneficiary/state/v1/state.pb.h"
@@ -17,8 +18,10 @@ namespace beneficiary {
 //
 // A change matters if the provider would be told something new: another name, alias, account holder, bank or country.
 // See SubjectOf. What BOS has screened before it came here is not asked about until it changes.
+//
+// The process lags behind the beneficiary, so the aggregate decides whether each of its commands still applies.
 struct Screening {
-  static constexpr std::string_view kCategory = "screening";
+  static constexpr std::string_view kCategory = kScreeningProcess;
   static constexpr std::string_view kProvider = "provider";  // who is called
 
   using State = screening::v1::State;
@@ -41,8 +44,8 @@ struct Screening {
 
   // Of the events without a function of their own, RouteOf lets only changes through that matter.
   template <class Change>
-  static void React(State& state, const daybook::Recorded<Change>&, daybook::Reaction& out) {
-    ScreenAgain(state, out);
+  static void React(State& state, const daybook::Recorded<Change>& recorded, daybook::Reaction& out) {
+    ScreenAgain(recorded.revision, state, out);
   }
   static void React(State& state, const daybook::Recorded<events::v1::BeneficiaryRegistered>&, daybook::Reaction& out);
   static void React(State& state, const daybook::Recorded<events::v1::ScreeningResultRecorded>& recorded,
@@ -54,7 +57,7 @@ struct Screening {
   static void React(State& state, const daybook::CommandRefused& refused, daybook::Reaction& out);
 
  private:
-  static void ScreenAgain(State& state, daybook::Reaction& out);
+  static void ScreenAgain(daybook::Revision changed, State& state, daybook::Reaction& out);
 };
 static_assert(daybook::CallingProcess<Screening>);
 

@@ -134,6 +134,13 @@ Route WriteBack::RouteOf(const Recorded<events::v1::ConflictResolved>& recorded)
   return Route::StartOrContinue(recorded.stream.key());
 }
 
+Route WriteBack::RouteOf(const Recorded<events::v1::ScreeningResultRecorded>& recorded) {
+  if (recorded.metadata.actor == kBosGateway && recorded.event.has_here()) {
+    return Route::StartOrContinue(recorded.stream.key());
+  }
+  return RouteOfChange(recorded.stream, recorded.metadata);
+}
+
 Route WriteBack::RouteOf(const Recorded<events::v1::SyncedFromBos>& recorded) {
   return recorded.event.differing_mark().empty() ? Route::Ignore() : Route::Continue(recorded.stream.key());
 }

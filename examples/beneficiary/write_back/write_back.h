@@ -42,6 +42,8 @@ struct WriteBack {
   static daybook::Route RouteOf(const daybook::Recorded<events::v1::BeneficiaryPurged>& recorded);
   // A value from here that has won against one from BOS goes there, although the event comes from BOS.
   static daybook::Route RouteOf(const daybook::Recorded<events::v1::ConflictResolved>& recorded);
+  // So does the `pending` that a change from BOS causes here.
+  static daybook::Route RouteOf(const daybook::Recorded<events::v1::ScreeningResultRecorded>& recorded);
   // After a restore, BOS may have a later write that has undone one whose echo this log never got.
   static daybook::Route RouteOf(const daybook::Recorded<events::v1::SyncedFromBos>& recorded);
 

@@ -230,6 +230,7 @@ template <RunnableProcess P, process::From kFrom, Aggregate... As>
 App& App::Process() {
   Add<process::ProcessAggregate<P>>();
   Project<process::TodoList<P, kFrom>, As..., process::ProcessAggregate<P>>();
+  parts_.models.back().process = P::kCategory;
   parts_.processes.emplace_back([](process::ProcessRunner& runner) { return runner.Add<P, kFrom>(); });
   return *this;
 }
@@ -240,8 +241,10 @@ App& App::ProcessIf(std::function<std::optional<process::From>()> from) {
   Add<process::ProcessAggregate<P>>();  // also without it: its events may be in the log
   Project<process::TodoList<P, From::kNow>, As..., process::ProcessAggregate<P>>();
   parts_.models.back().is_wanted = [from] { return from() == From::kNow; };
+  parts_.models.back().process = P::kCategory;
   Project<process::TodoList<P, From::kBeginning>, As..., process::ProcessAggregate<P>>();
   parts_.models.back().is_wanted = [from] { return from() == From::kBeginning; };
+  parts_.models.back().process = P::kCategory;
   parts_.processes.emplace_back([from](process::ProcessRunner& runner) {
     const std::optional<From> begins = from();
     if (!begins) return absl::OkStatus();

@@ -221,6 +221,9 @@ absl::Status Engine::StartPartitions(const ServiceParts& parts, const EngineOpti
   each.clock = options.clock;
   each.ids = options.ids;
   each.state_cache_bytes_max /= events_.size();
+  for (const internal::ModelPart& model : parts.models) {
+    if (!model.process.empty() && (!model.is_wanted || model.is_wanted())) each.processes.push_back(model.process);
+  }
   if (events_.size() > 1) {
     Timestamp last;
     for (const auto& log : events_) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "daybook/core/stream_id.h"
 #include "daybook/core/strong.h"
@@ -50,6 +51,18 @@ struct Context {
   const NameBasedIds* ids = nullptr;  // never null in a running service or under testing::Spec
 
   const TaggedEvents* tagged = nullptr;  // likewise
+
+  const std::vector<std::string>* processes = nullptr;  // see RunsProcess; nullptr = none
+
+  // Whether the service runs the process manager of this category. Settings can switch one off (App::ProcessIf), and a
+  // decision must not leave work to a process manager that will not do it.
+  bool RunsProcess(std::string_view category) const {
+    if (processes == nullptr) return false;
+    for (const std::string& process : *processes) {
+      if (process == category) return true;
+    }
+    return false;
+  }
 
   // The last event of any stream with this tag; nullopt = there is none. Events of commands that were decided before
   // this one count, durable or not, and no other event comes between. core/aggregate.h says how events get tags.

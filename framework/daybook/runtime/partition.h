@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -43,6 +44,7 @@ struct PartitionOptions {
   // Called by Start with a commit point, after the term has begun and before the first command; may be empty. An error
   // is Start's.
   std::function<absl::Status(store::EventStore&, CommitPoint&, WriterEpoch)> prepare_term = {};
+  std::vector<std::string> processes = {};  // categories of the process managers that run, for Context::RunsProcess
 };
 
 // Figures since the start; for metrics.

@@ -89,6 +89,11 @@ class Spec {
     context_.actor = std::string(actor);
     return *this;
   }
+  // The categories of the process managers that run, for Context::RunsProcess. Default: none.
+  Spec& WithProcesses(std::vector<std::string> categories) {
+    processes_ = std::move(categories);
+    return *this;
+  }
   // Default: NumberedCommandId(1).
   Spec& WithCommandId(CommandId id) {
     context_.command_id = id;
@@ -111,6 +116,7 @@ class Spec {
   requires(daybook::internal::IsAlternativeOf<C, typename A::Command>::value) Spec& When(const C& command) {
     if (decision_.has_value() && decision_->emits()) Given(std::vector<Event>(std::move(decision_->events())));
     context_.revision = Revision(given_count_);
+    context_.processes = &processes_;
     command_text_ = internal::Describe(command);
     C decoded;
     CheckWire(command, decoded, "command");
@@ -297,6 +303,7 @@ class Spec {
   // Shared, since the context points to it and a Spec can be copied.
   std::shared_ptr<GivenTags> tagged_ = std::make_shared<GivenTags>();
   Context context_;
+  std::vector<std::string> processes_;
   State state_;
   State after_;
   std::uint64_t given_count_ = 0;

@@ -64,7 +64,7 @@ class Exchange(http.server.BaseHTTPRequestHandler):
         with provider.lock:
             provider.questions.append((key, self.headers["Authorization"], subject))
             provider.lock.notify_all()
-            first = next(question[0] for question in provider.questions if question[2]["id"] == subject["id"]) == key
+            first = sum(question[2]["id"] == subject["id"] for question in provider.questions) == 1
             provider.in_flight += 1
             if subject["name"] == "Hold":
                 provider.lock.wait_for(lambda: provider.released)
@@ -77,7 +77,7 @@ class Exchange(http.server.BaseHTTPRequestHandler):
 
     @staticmethod
     def replies(subject: dict[str, Any], first: bool) -> list[tuple[int, str]]:
-        """Status and body of each answer to one question; `first`: it is the first one, or that one again."""
+        """Status and body of each answer to one question; `first`: it is the first one about this beneficiary."""
         name = subject["name"]
         if name in ("Blocked", "Undecided"):
             return [(200, answer(subject, name.lower()))]

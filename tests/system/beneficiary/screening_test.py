@@ -50,6 +50,14 @@ class ScreeningTest(unittest.TestCase):
             json.dumps({"status": status}))
         self.assertEqual(code, 200, body)
 
+    def rename(self, service, beneficiary, name):
+        """Returns the status of the screening in the response."""
+        code, _, body = service.request(
+            "PATCH", f"/v1/beneficiaries/{beneficiary}",
+            {"If-Match": "*", "Prefer": "wait=30", "Content-Type": "application/json"}, json.dumps({"name": name}))
+        self.assertEqual(code, 200, body)
+        return json.loads(body)["screening"]["status"]
+
     def screening(self, service, beneficiary):
         status, _, body = service.request("GET", f"/v1/beneficiaries/{beneficiary}")
         self.assertEqual(status, 200, body)
@@ -101,6 +109,40 @@ class ScreeningTest(unittest.TestCase):
             self.assertEqual(self.reviews(service), {})
             self.assertEqual(self.screening(service, ids["Hold"])["status"], "clear")
             self.assertEqual(self.screening(service, ids["Twice"])["status"], "clear")  # the first answer counts
+
+    def test_a_changed_name_is_pending_at_once_and_only_while_screening_runs(self):
+        with Provider() as provider, self.start(provider.url) as service:
+            ids = [self.create(service, name) for name in ("Acme", "Acme", "Acme", "Blocked")]
+            self.until(lambda: all(self.screening(service, one)["status"] != "pending" for one in ids), "no results")
+            self.assertEqual([self.rename(service, one, "Other name") for one in ids], ["pending"] * len(ids))
+            for one in ids:
+                self.until_status(service, one, "clear")
+            service.stop()
+        with self.start(None) as service:
+            self.assertEqual(self.rename(service, ids[0], "Blocked"), "clear")
+            service.stop()
+        with Provider() as provider, self.start(provider.url) as service:
+            self.until_status(service, ids[0], "blocked")
+
+    def test_the_provider_lifts_no_block_of_a_person(self):
+        with Provider() as provider, self.start(provider.url) as service:
+            blocked = self.create(service, "Acme")
+            self.until_status(service, blocked, "clear")
+            self.decide(service, blocked, "blocked")
+            self.rename(service, blocked, "Other name")
+            self.until_status(service, self.create(service, "Acme"), "clear")  # its question comes later
+            self.assertEqual(self.screening(service, blocked)["status"], "blocked")
+            self.assertEqual(len(provider.about(blocked)), 1)
+
+    def test_the_tries_of_one_question_share_an_idempotency_key(self):
+        with Provider() as provider, self.start(provider.url) as service:
+            beneficiary = self.create(service, "Later")
+            self.until_status(service, beneficiary, "clear")
+            self.decide(service, beneficiary, "pending")
+            self.until_status(service, beneficiary, "clear")
+            first, retry, other = (question[0] for question in provider.about(beneficiary))
+            self.assertEqual(first, retry)
+            self.assertNotEqual(first, other)
 
     def test_a_provider_that_is_down_leaves_it_to_people(self):
         with socket.socket() as silent:  # has the port, and does not listen

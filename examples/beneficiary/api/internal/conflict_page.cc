@@ -54,6 +54,8 @@ std::string_view ReasonOf(types::v1::ConflictRule rule) {
       return "the owner's: one side removed what the other one changed";
     case types::v1::CONFLICT_RULE_HARD_DELETE:
       return "nothing: BOS deleted the beneficiary for good";
+    case types::v1::CONFLICT_RULE_BLOCK:
+      return "the block: a concurrent change does not lift it";
     default:
       return "";
   }

@@ -57,6 +57,10 @@ bool Conflicts::TakesTheirDefault(std::string_view theirs, std::string_view here
   return takes_theirs;
 }
 
+void Conflicts::KeepBlock(Side blocker, std::string theirs, std::string here) {
+  Keep("/screening/status", std::move(theirs), std::move(here), {blocker, types::v1::CONFLICT_RULE_BLOCK});
+}
+
 void Conflicts::Keep(std::string_view field, std::string theirs, std::string here, const Verdict& verdict) {
   events::v1::ConflictResolved& e = resolved_.emplace_back();
   e.set_field(std::string(field));

@@ -35,6 +35,9 @@ class Conflicts {
   // Each side has made another account the default, given by its id. As TakesTheirs.
   bool TakesTheirDefault(std::string_view theirs, std::string_view here);
 
+  // Each side has changed the screening status, and `blocker` has set a block, which stays.
+  void KeepBlock(types::v1::Side blocker, std::string theirs, std::string here);
+
   // Those so far, in order.
   std::vector<events::v1::ConflictResolved> Take() { return std::move(resolved_); }
 

@@ -101,6 +101,10 @@ class OutcomeTest : public ::testing::TestWithParam<std::uint64_t> {
     return outcome.ok() && outcome->result == daybook::runtime::CommandOutcome::Result::kCommitted;
   }
 
+  void NoteChange(const std::string& id) {
+    if (decided_by_people_[id] != types::v1::SCREENING_STATUS_BLOCKED) decided_by_people_.erase(id);
+  }
+
   // One change by somebody, who does not care about screening.
   void Change(const std::string& id) {
     switch (random_.Below(6)) {
@@ -108,18 +112,18 @@ class OutcomeTest : public ::testing::TestWithParam<std::uint64_t> {
         Do(id, commands::v1::RemoveBeneficiary());
         break;
       case 1:
-        Do(id, commands::v1::RestoreBeneficiary());
+        if (Do(id, commands::v1::RestoreBeneficiary())) NoteChange(id);
         break;
       case 2: {
         commands::v1::RecordScreeningResult decision;
         decision.set_status(static_cast<types::v1::ScreeningStatus>(1 + random_.Below(3)));
-        if (Do(id, decision)) decided_by_people_[id] = true;
+        if (Do(id, decision)) decided_by_people_[id] = decision.status();
         break;
       }
       default: {
         commands::v1::AmendBeneficiary amend;
         amend.set_name(std::string(static_cast<std::size_t>(1 + random_.Below(9)), 'x'));
-        if (Do(id, amend)) decided_by_people_[id] = false;
+        if (Do(id, amend)) NoteChange(id);
       }
     }
   }
@@ -139,7 +143,7 @@ class OutcomeTest : public ::testing::TestWithParam<std::uint64_t> {
   daybook::observe::Metrics metrics_;
   std::unique_ptr<daybook::app::Engine> engine_;
   std::unique_ptr<screening::ProviderDesk> desk_;
-  std::map<std::string, bool> decided_by_people_;  // since the last change of the name
+  std::map<std::string, types::v1::ScreeningStatus> decided_by_people_;  // and not ended by a change
 };
 
 TEST_P(OutcomeTest, EachIsScreenedAsItIsNowOrLeftToPeople) {
@@ -165,7 +169,9 @@ TEST_P(OutcomeTest, EachIsScreenedAsItIsNowOrLeftToPeople) {
     SCOPED_TRACE(id + ": " + state.details().name() + ", " + now.ShortDebugString());
     const bool is_screened = now.status() != types::v1::SCREENING_STATUS_PENDING;
     EXPECT_NE(is_screened, !now.review().empty());
-    if (is_screened && !decided_by_people_[id]) {
+    if (decided_by_people_[id] > types::v1::SCREENING_STATUS_PENDING) {
+      EXPECT_EQ(now.status(), decided_by_people_[id]);
+    } else if (is_screened) {
       EXPECT_EQ(now.status(), VerdictOn(state.details().name()));
     }
   }

@@ -55,6 +55,7 @@ RecordScreeningResult Record(const std::string& status) {
 RequestScreeningReview Review(const std::string& reason) {
   return Make<RequestScreeningReview>("reason: '" + reason + "'");
 }
+RequestScreening RequestFor(int revision) { return Make<RequestScreening>("revision: " + std::to_string(revision)); }
 Answer Says(const std::string& result) { return Make<Answer>("result: RESULT_" + result); }
 Answer SaysNothing(const std::string& reason = "NO_ANSWER") {
   return Make<Answer>("reason: '" + reason + "' patience { tries_max: 3 pause_us: 30000000 }");
@@ -84,13 +85,13 @@ TEST(ScreeningSpec, WhatBosHasScreenedIsNotAskedAboutUntilItChanges) {
   Spec()
       .Given(kOne, Registered("CLEAR"))
       .When(kOne, Make<DetailsAmended>("changed: 'name'"))
-      .ThenSends(kOne, RequestScreening())
+      .ThenSends(kOne, RequestFor(2))
       .ThenWaits("ask", seconds(1));
 }
 
 TEST(ScreeningSpec, AChangeMattersIfTheProviderWouldBeToldSomethingNew) {
   const auto asks = [](const auto& event) {
-    Spec().When(kOne, event).ThenSends(kOne, RequestScreening()).ThenWaits("ask", seconds(1));
+    Spec().When(kOne, event).ThenSends(kOne, RequestFor(1)).ThenWaits("ask", seconds(1));
   };
   asks(Make<DetailsAmended>("changed: 'purpose_code' changed: 'name'"));
   asks(Make<DetailsAmended>("changed: 'type'"));
@@ -103,12 +104,13 @@ TEST(ScreeningSpec, AChangeMattersIfTheProviderWouldBeToldSomethingNew) {
   asks(BeneficiaryRestored());
   Spec().When(kOne, Make<DetailsAmended>("changed: 'email_notification'")).ThenNothing();
   Spec().When(kOne, Make<AddressChanged>("changed: 'city'")).ThenNothing();
+  Spec().When(kOne, Make<AliasAdded>("known: true")).ThenNothing();
   Spec().When(kOne, Make<BankAccountAmended>("changed: 'iban' changed: 'is_default'")).ThenNothing();
 }
 
 TEST(ScreeningSpec, AChangeWhileTheProviderIsAskedAsksAgain) {
   Spec spec = Spec::Asked();
-  spec.When(kOne, Make<DetailsAmended>("changed: 'name'")).ThenSends(kOne, RequestScreening());
+  spec.When(kOne, Make<DetailsAmended>("changed: 'name'")).ThenSends(kOne, RequestFor(2));
   EXPECT_EQ(spec.reaction().cancelled_calls().size(), 1u);
   spec.WhenDeadline("ask").ThenCalls(kProvider, Question());
 }
@@ -144,6 +146,23 @@ TEST(ScreeningSpec, ACallThatFailsIsATryToo) {
   spec.WhenCallFails(kProvider, failure).ThenSends(kOne, Review("NO_ANSWER_IN_TIME"));
 }
 
+TEST(ScreeningSpec, TheTriesOfOneScreeningShareAKey) {
+  Spec spec = Spec::Asked();
+  spec.ThenCallHasKey(kProvider, "round 1");
+  spec.WhenAnswered(kProvider, SaysNothing()).WhenDeadline("ask").ThenCallHasKey(kProvider, "round 1");
+  spec.WhenAnswered(kProvider, Says("CLEAR")).Given(kOne, Recorded("CLEAR")).Given(kOne, Recorded("PENDING"));
+  spec.WhenDeadline("ask").ThenCallHasKey(kProvider, "round 2");
+}
+
+TEST(ScreeningSpec, AnOutdatedResultAsksAgain) {
+  const auto result = Make<RecordScreeningResult>("status: SCREENING_STATUS_CLEAR subject: 's'");
+  Spec::Asked()
+      .WhenAnswered(kProvider, Make<Answer>("result: RESULT_CLEAR subject: 's'"))
+      .ThenSends(kOne, result)
+      .WhenRefused(kOne, result, {daybook::Code::kFailedPrecondition, "SCREENING_OUTDATED", "", {}})
+      .ThenWaits("ask", seconds(1));
+}
+
 TEST(ScreeningSpec, AResultOfSomebodyElseEndsTheQuestions) {
   Spec spec = Spec::Asked();
   spec.When(kOne, Recorded("CLEAR"));
@@ -159,8 +178,8 @@ TEST(ScreeningSpec, AResultOfSomebodyElseEndsTheQuestions) {
 TEST(ScreeningSpec, PendingAsksForAScreening) {
   Spec().When(kOne, Recorded("PENDING")).ThenSends().ThenWaits("ask", seconds(1));  // of an old beneficiary
   Spec().When(kOne, Recorded("CLEAR")).ThenNothing();
-  // Its own request is no second question.
-  Spec().Given(kOne, AliasAdded()).When(kOne, Recorded("PENDING")).ThenNothing();
+  // A call in flight may have found the beneficiary clear.
+  Spec::Asked().When(kOne, Recorded("PENDING")).ThenSends().ThenWaits("ask", seconds(1));
   Spec::Asked()
       .Given(kOne, Recorded("PENDING", "UNDECIDED"))
       .When(kOne, Recorded("PENDING"))
@@ -171,7 +190,7 @@ TEST(ScreeningSpec, ARemovedOneIsScreenedWhenItIsRestored) {
   Spec spec = Spec::Asked();
   spec.Given(kOne, BeneficiaryRemoved());
   EXPECT_FALSE(spec.state().asking());
-  spec.When(kOne, BeneficiaryRestored()).ThenSends(kOne, RequestScreening()).ThenWaits("ask", seconds(1));
+  spec.When(kOne, BeneficiaryRestored()).ThenSends(kOne, RequestFor(3)).ThenWaits("ask", seconds(1));
   spec.WhenDeadline("ask").WhenAnswered(kProvider, Says("NOT_ASKED")).ThenNothing();
   spec.Given(kOne, BeneficiaryPurged()).When(kOne, Registered()).ThenWaits("ask", seconds(1));
 }

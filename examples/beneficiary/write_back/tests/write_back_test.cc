@@ -56,6 +56,20 @@ TEST(WriteBackSpec, AChangeGoesToBosAtOnce) {
   spec.When(kOne, AliasAdded()).ThenCalls(kBos, Asks("written_revision: 7 legacy_id: '12'"));
 }
 
+TEST(WriteBackSpec, ThePendingThatAChangeFromBosCausesGoesThere) {
+  const daybook::StreamId stream("beneficiary", "1");
+  daybook::EventMetadata metadata;
+  metadata.actor = WriteBack::kBosGateway;
+  const auto verb_of = [&](const std::string& text) {
+    const auto event = Make<events::v1::ScreeningResultRecorded>(text);
+    return WriteBack::RouteOf(daybook::Recorded<events::v1::ScreeningResultRecorded>{
+                                  event, stream, daybook::Revision(3), daybook::Position(3), {}, metadata})
+        .verb();
+  };
+  EXPECT_EQ(verb_of("here { at_us: 1 }"), daybook::Route::Verb::kStartOrContinue);
+  EXPECT_EQ(verb_of(""), daybook::Route::Verb::kIgnore);
+}
+
 TEST(WriteBackSpec, ChangesMadeMeanwhileGoTogetherAfterTheFirstOne) {
   Asked()
       .When(kOne, AliasAdded())

@@ -131,6 +131,7 @@ struct ModelPart {
   using UpcastersOf = std::function<codec::Upcasters(std::string_view category)>;
   std::function<absl::Status(projection::ProjectionRunner&, const UpcastersOf&)> add;
   std::function<bool()> is_wanted;  // by the service's settings; empty = always
+  std::string process = {};         // the category of the process manager whose to-do list it is; "" = none
 };
 
 struct ViewPart {

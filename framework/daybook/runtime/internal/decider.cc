@@ -149,6 +149,7 @@ absl::StatusOr<CommandOutcome> Decider::DecideOne(Request& request, Work& work) 
   context.revision = state->revision;
   context.ids = &SystemNameBasedIds();
   context.tagged = &tags_;
+  context.processes = &options_.processes;
   tags_.BeginCommand();
   Decided decided;
   decided.events.swap(spare_.NextAppend().events);

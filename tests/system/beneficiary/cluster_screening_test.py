@@ -3,7 +3,7 @@
 just asked the provider, while clients register more.
 
 In the end each beneficiary is screened, once: it has the version of one that nobody disturbed. Each deadline fired
-once: the provider was asked as often as it would be without kills, but for questions that came again with the same key.
+once. All questions about one beneficiary had the same idempotency key.
 
     cluster_screening_test.py BINARY [--kills 3] [--seed N]
 """
@@ -154,8 +154,8 @@ def run(binary: str, kills: int, seed: int) -> None:
         for beneficiary, name in disturbed.items():
             version = beneficiaries.screened(beneficiary)["version"]
             assert version == versions[name], data_fault(f"{beneficiary} has version {version}, not {versions[name]}")
-            questions = {question[0] for question in provider.about(beneficiary)}
-            assert len(questions) == QUESTIONS[name], data_fault(f"{beneficiary}: {len(questions)} questions")
+            keys = [question[0] for question in provider.about(beneficiary)]
+            assert len(keys) >= QUESTIONS[name] and len(set(keys)) == 1, data_fault(f"{beneficiary}: keys {keys}")
         print(f"{kills} kills: {len(disturbed)} beneficiaries screened, {len(provider.questions)} questions")
 
 

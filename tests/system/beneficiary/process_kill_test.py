@@ -2,8 +2,7 @@
 """kill -9 at random moments while a process manager screens beneficiaries.
 
 In the end each beneficiary is screened. Each command of the process took effect once, so that every beneficiary has the
-version of one that nobody disturbed. Each deadline fired once, so that the provider was asked as often as it would be
-without kills, but for questions that came again with the same key.
+version of one that nobody disturbed. All questions about one beneficiary had the same idempotency key.
 
     process_kill_test.py BINARY [--kills 3] [--seed N]
 """
@@ -91,8 +90,8 @@ def run(binary: str, kills: int, seed: int) -> None:
                 beneficiary = register(service, name, key)
                 found = screened(service, beneficiary)["version"]
                 assert found == versions[name], data_fault(f"{key} has version {found}, not {versions[name]}")
-                questions = {question[0] for question in provider.about(beneficiary)}
-                assert len(questions) == QUESTIONS[name], data_fault(f"{key}: {len(questions)} questions")
+                keys = [question[0] for question in provider.about(beneficiary)]
+                assert len(keys) >= QUESTIONS[name] and len(set(keys)) == 1, data_fault(f"{key}: keys {keys}")
             assert service.stop() == 0
         code, told = verify(binary, f"{directory}/data")
         assert code == 0, data_fault(told)

@@ -30,6 +30,7 @@ class TypeTable {
 
   const std::string& name(std::size_t index) const { return names_[index]; }
   const std::vector<std::string>& names() const { return names_; }
+  const Upcasters& upcasters() const { return upcasters_; }
   // The alternative stored under `type` itself; kUnknown if there is none.
   std::size_t Find(std::string_view type) const;
   bool Knows(std::string_view type) const;
@@ -115,6 +116,9 @@ class EventCodec {
 
   // True if Decode would find the type.
   bool Knows(std::string_view type) const { return table_->Knows(type); }
+
+  // The type that Decode gives for events stored as `type`.
+  std::string_view CurrentType(std::string_view type) const { return table_->upcasters().CurrentType(type); }
 
   // Today's types, by alternative.
   const std::vector<std::string>& TypeNames() const { return table_->names(); }

@@ -60,6 +60,17 @@ absl::Status Upcasters::Check(const std::vector<std::string>& known) const {
   return absl::OkStatus();
 }
 
+std::string_view Upcasters::CurrentType(std::string_view type) const {
+  while (const Step* const step = Find(type)) type = step->to;
+  return type;
+}
+
+std::vector<std::string> Upcasters::OldTypes() const {
+  std::vector<std::string> types;
+  for (const auto& [from, step] : steps_) types.push_back(from);
+  return types;
+}
+
 const Upcasters::Step* Upcasters::Find(std::string_view type) const {
   const auto it = steps_.find(type);
   return it == steps_.end() ? nullptr : &it->second;

@@ -73,6 +73,11 @@ class Upcasters {
 
   bool empty() const { return steps_.empty() && reshapes_.empty(); }
 
+  // The type that events stored as `type` are read as: the end of its chain, or itself. Precondition: Check is OK.
+  std::string_view CurrentType(std::string_view type) const;
+  // The types that have an upcaster.
+  std::vector<std::string> OldTypes() const;
+
   // What a codec uses. Step: nullptr if `type` has no upcaster.
   struct Step {
     std::string to;

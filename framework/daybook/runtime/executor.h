@@ -87,6 +87,11 @@ class Executor {
     return outcome;
   }
 
+  // Decodes the aggregate's stored events, with its upcasters.
+  const codec::EventCodec<typename A::Event>& codec() const {
+    return static_cast<const internal::TypedOps<A>&>(ops_).codec();
+  }
+
   // The outcome stored for an id; kNotFound if it is unknown, expired, or not durable yet. For operation resources.
   absl::StatusOr<CommandOutcome> FindOutcome(CommandId id) { return partition_.FindOutcome(id); }
 

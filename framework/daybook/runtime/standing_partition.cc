@@ -248,8 +248,7 @@ absl::Status StandingPartition::AtEachTerm(Prepare prepare) {
 }
 
 const internal::AggregateOps& StandingPartition::Register(std::unique_ptr<internal::AggregateOps> ops) {
-  absl::MutexLock lock(&mu_);
-  return *ops_.try_emplace(std::string(ops->category()), std::move(ops)).first->second;
+  return ops_.Register(std::move(ops));
 }
 
 }  // namespace daybook::runtime

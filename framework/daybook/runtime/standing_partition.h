@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 
@@ -84,8 +85,9 @@ class StandingPartition final : public Partition {
   const PartitionOptions options_;
   store::EventStore& store_;
 
+  internal::OpsRegistry ops_;
+
   mutable absl::Mutex mu_;
-  std::map<std::string, std::unique_ptr<internal::AggregateOps>, std::less<>> ops_ ABSL_GUARDED_BY(mu_);
   std::vector<Prepare> prepare_ ABSL_GUARDED_BY(mu_);
   std::unique_ptr<Partition> term_ ABSL_GUARDED_BY(mu_);
   std::uint64_t terms_ ABSL_GUARDED_BY(mu_) = 0;  // that have begun

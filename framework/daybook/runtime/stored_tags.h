@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_RUNTIME_STORED_TAGS_H_
 #define DAYBOOK_RUNTIME_STORED_TAGS_H_
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -23,15 +24,18 @@ namespace daybook::runtime {
 struct TaggedCategory {
   std::string category;
   std::function<absl::StatusOr<std::vector<std::string>>(std::string_view type, std::string_view data)> tags_of;
-  std::vector<std::string> types = {};  // the event types that have tags; when one is added, the log is read again
+  std::vector<std::string> types = {};  // that have tags, also by upcasting; a new one has the log read again
 };
 
 namespace internal {
 
 template <class A, class... Es>
-std::vector<std::string> TaggedTypes(const std::variant<Es...>* /*events*/) {
+std::vector<std::string> TaggedTypes(const std::variant<Es...>* /*events*/, const codec::Upcasters& upcasters) {
   std::vector<std::string> types = {(daybook::internal::TagsEvent<A, Es> ? codec::TypeName<Es>() : std::string())...};
   std::erase(types, std::string());
+  for (const std::string& old : upcasters.OldTypes()) {
+    if (std::find(types.begin(), types.end(), upcasters.CurrentType(old)) != types.end()) types.push_back(old);
+  }
   return types;
 }
 
@@ -41,7 +45,7 @@ template <Aggregate A>
 requires kHasTags<A> TaggedCategory TaggedCategoryOf(codec::Upcasters upcasters = {}) {
   return {
       std::string(A::kCategory),
-      [codec = codec::EventCodec<typename A::Event>(std::move(upcasters))](
+      [codec = codec::EventCodec<typename A::Event>(upcasters)](
           std::string_view type, std::string_view data) -> absl::StatusOr<std::vector<std::string>> {
         DAYBOOK_ASSIGN_OR_RETURN(const typename A::Event event, codec.Decode(type, data));
         std::vector<std::string> tags;
@@ -49,12 +53,13 @@ requires kHasTags<A> TaggedCategory TaggedCategoryOf(codec::Upcasters upcasters 
         DAYBOOK_RETURN_IF_ERROR(internal::CheckTagLimits(tags));
         return tags;
       },
-      internal::TaggedTypes<A>(static_cast<const typename A::Event*>(nullptr))};
+      internal::TaggedTypes<A>(static_cast<const typename A::Event*>(nullptr), upcasters)};
 }
 
 // Tags stored events that lack their tags, so that decisions find them: those from before their type had TagsOf, and
 // those that a release without it has written since. It reads the whole log once for each category, and again when a
-// type gets TagsOf. Otherwise it reads on from the last start with tags, and only if another program has written since.
+// type gets TagsOf or is upcast to one that has it. Otherwise it reads on from the last start with tags, and only if
+// another program has written since.
 // Returns the epoch to write under. app::Engine and topics::CommandSide do this when they open.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(options.epoch, TagStoredEvents(*store, {TaggedCategoryOf<Payee>()}));

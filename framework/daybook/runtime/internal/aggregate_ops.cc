@@ -32,6 +32,19 @@ void AppendCommand(const google::protobuf::Message& command, std::string& out) {
 
 }  // namespace
 
+const AggregateOps& OpsRegistry::Register(std::unique_ptr<AggregateOps> ops) {
+  ops->registry = this;
+  std::string category(ops->category());
+  absl::MutexLock lock(&mu_);
+  return *ops_.try_emplace(std::move(category), std::move(ops)).first->second;
+}
+
+const AggregateOps* OpsRegistry::Find(std::string_view category) const {
+  absl::MutexLock lock(&mu_);
+  const auto found = ops_.find(category);
+  return found == ops_.end() ? nullptr : found->second.get();
+}
+
 absl::Status FoldError(const absl::Status& error, std::string_view place) {
   absl::Status placed = Annotate(error, place);
   if (!absl::IsNotFound(placed)) return placed;
@@ -67,14 +80,15 @@ absl::Status CheckEvent(const google::protobuf::Message& message, std::string_vi
 
 // The messages do not have the tags, which may be personal data.
 absl::Status CheckTagLimits(const std::vector<std::string>& tags) {
+  const auto bad = [](const std::string& what) { return WithReason(absl::InvalidArgumentError(what), "BAD_TAG"); };
   if (tags.size() > store::kEventTagsMax) {
-    return absl::InternalError(
-        absl::StrCat("an event has ", tags.size(), " tags; at most ", store::kEventTagsMax, " can be stored"));
+    return bad(
+        absl::StrCat("an event has ", tags.size(), " indexed values (tags); the limit is ", store::kEventTagsMax));
   }
   for (const std::string& tag : tags) {
     if (!tag.empty() && tag.size() <= store::kTagBytesMax) continue;
-    return absl::InternalError(
-        absl::StrCat("a tag has ", tag.size(), " bytes; 1 to ", store::kTagBytesMax, " can be stored"));
+    return bad(
+        absl::StrCat("an indexed value (a tag) has ", tag.size(), " bytes; it must have 1 to ", store::kTagBytesMax));
   }
   return absl::OkStatus();
 }

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,9 +15,11 @@
 #include <variant>
 #include <vector>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/core/aggregate.h"
@@ -47,6 +50,7 @@ struct Decided {
 };
 
 class AggregateOps;
+class OpsRegistry;
 class Request;
 struct CachedState;
 
@@ -117,6 +121,23 @@ class AggregateOps {
   virtual absl::Status ParseState(std::string_view bytes, StateBox& state) const = 0;
   // Decodes one event and folds it in. kNotFound: unknown type; kDataLoss: damaged; kInternal: Evolve threw.
   virtual absl::Status Fold(std::string_view type, std::string_view data, StateBox& state) const = 0;
+  // The type that events stored as `type` are read as.
+  virtual std::string_view CurrentType(std::string_view type) const = 0;
+
+  const OpsRegistry* registry = nullptr;  // that owns it
+};
+
+// The aggregate types of a partition. Thread safety: every method from any thread.
+class OpsRegistry {
+ public:
+  // A category's first operations stay, and are returned.
+  const AggregateOps& Register(std::unique_ptr<AggregateOps> ops);
+  // Null if the category is unknown.
+  const AggregateOps* Find(std::string_view category) const;
+
+ private:
+  mutable absl::Mutex mu_;
+  std::map<std::string, std::unique_ptr<AggregateOps>, std::less<>> ops_ ABSL_GUARDED_BY(mu_);
 };
 
 // Runs user code; what it throws becomes kInternal: "`what` threw: …".
@@ -128,6 +149,7 @@ absl::Status FoldError(const absl::Status& error, std::string_view place);
 // kInternal if the events cannot be stored: too many, too large, or with a string that could not be read back.
 absl::Status CheckEventLimits(std::size_t events, std::string_view category);
 absl::Status CheckEvent(const google::protobuf::Message& message, std::string_view data);
+// kInvalidArgument (reason BAD_TAG): tags usually consist of what a caller has sent.
 absl::Status CheckTagLimits(const std::vector<std::string>& tags);
 
 // Of the stream, and the caller's text or, where that is empty, the command's type and bytes. `bytes` is set to their
@@ -196,6 +218,7 @@ class TypedOps final : public AggregateOps {
     if (absl::Status decoded = codec_.DecodeInto(type, data, event); !decoded.ok()) return decoded;
     return GuardUserCode("Evolve", [&] { Apply(event, Of(state)); });
   }
+  std::string_view CurrentType(std::string_view type) const override { return codec_.CurrentType(type); }
 
   static void Apply(const Event& event, State& state) {
     std::visit([&](const auto& message) { A::Evolve(state, message); }, event);

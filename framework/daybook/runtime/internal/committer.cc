@@ -145,10 +145,7 @@ void Committer::StoreInput(std::shared_ptr<InputProgress> progress, OutcomeHandl
   Submit(std::move(request));
 }
 
-const AggregateOps& Committer::Register(std::unique_ptr<AggregateOps> ops) {
-  absl::MutexLock lock(&ops_mu_);
-  return *ops_.try_emplace(std::string(ops->category()), std::move(ops)).first->second;
-}
+const AggregateOps& Committer::Register(std::unique_ptr<AggregateOps> ops) { return ops_.Register(std::move(ops)); }
 
 absl::StatusOr<CommandOutcome> Committer::FindOutcome(CommandId id) {
   return internal::FindOutcome(store_, options_, id);

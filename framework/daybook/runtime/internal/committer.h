@@ -4,7 +4,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -109,8 +108,7 @@ class Committer final : public Partition {
   Counters counters_;
   std::atomic<std::uint64_t> durable_chunk_{0};
   std::atomic<bool> refuse_rest_{false};  // the grace of Stop is over
-  mutable absl::Mutex ops_mu_;
-  std::map<std::string, std::unique_ptr<AggregateOps>, std::less<>> ops_ ABSL_GUARDED_BY(ops_mu_);
+  OpsRegistry ops_;
   absl::Mutex stop_mu_;  // held by the one who joins
 
   // Queue and mailbox.

@@ -150,7 +150,7 @@ absl::StatusOr<CommandOutcome> Decider::DecideOne(Request& request, Work& work) 
   context.ids = &SystemNameBasedIds();
   context.tagged = &tags_;
   context.processes = &options_.processes;
-  tags_.BeginCommand();
+  tags_.BeginCommand(*request.ops->registry);
   Decided decided;
   decided.events.swap(spare_.NextAppend().events);
   absl::Status status = request.Decide(*state->state, context, decided);

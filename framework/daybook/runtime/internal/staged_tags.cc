@@ -49,7 +49,9 @@ absl::StatusOr<std::optional<TaggedEvent>> StagedTags::FindStored(std::string_vi
   }
   const std::optional<StreamId> stream = StreamId::Parse(events.front().stream);
   if (!stream) return absl::DataLossError(absl::StrCat("position ", position.value(), " does not have a valid stream"));
-  return TaggedEvent{*stream, std::string(events.front().type), position};
+  const AggregateOps* const ops = aggregates_->Find(stream->category());
+  const std::string_view type = events.front().type;
+  return TaggedEvent{*stream, std::string(ops == nullptr ? type : ops->CurrentType(type)), position};
 }
 
 }  // namespace daybook::runtime::internal

@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/context.h"
+#include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::runtime::internal {
@@ -32,8 +33,11 @@ class StagedTags final : public TaggedEvents {
   // Adds the tags of an event that is staged in `chunk`. Positions rise from call to call.
   void Stage(const store::EventData& event, const StreamId& stream, Position position, std::uint64_t chunk);
 
-  // Begins the decision of a command.
-  void BeginCommand() { error_ = absl::OkStatus(); }
+  // Begins the decision of a command. `aggregates` say what the types of stored events are read as.
+  void BeginCommand(const OpsRegistry& aggregates) {
+    aggregates_ = &aggregates;
+    error_ = absl::OkStatus();
+  }
   std::optional<TaggedEvent> Last(std::string_view tag) const override;
   // Not OK: Last could not be answered since BeginCommand, and the decision does not count.
   const absl::Status& error() const { return error_; }
@@ -47,6 +51,7 @@ class StagedTags final : public TaggedEvents {
   absl::StatusOr<std::optional<TaggedEvent>> FindStored(std::string_view tag) const;
 
   store::EventStore& store_;
+  const OpsRegistry* aggregates_ = nullptr;
   StringMap<Staged> staged_;
   std::deque<std::pair<std::uint64_t, std::string>> order_;  // chunk and tag, oldest first
   mutable absl::Status error_;

@@ -21,8 +21,7 @@ void TrialPartition::StoreInput(std::shared_ptr<InputProgress> /*progress*/, Out
 }
 
 const AggregateOps& TrialPartition::Register(std::unique_ptr<AggregateOps> ops) {
-  std::string category(ops->category());
-  return *ops_.try_emplace(std::move(category), std::move(ops)).first->second;
+  return ops_.Register(std::move(ops));
 }
 
 void TrialPartition::Submit(std::unique_ptr<Request> request) {

@@ -1,13 +1,11 @@
 #ifndef DAYBOOK_RUNTIME_INTERNAL_TRIAL_PARTITION_H_
 #define DAYBOOK_RUNTIME_INTERNAL_TRIAL_PARTITION_H_
 
-#include <functional>
-#include <map>
 #include <memory>
-#include <string>
 
 #include "daybook/base/clock.h"
 #include "daybook/core/timestamp.h"
+#include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 
@@ -45,7 +43,7 @@ class TrialPartition final : public Partition {
   store::EventStore& store_;
   TrialClock clock_;
   PartitionOptions options_;
-  std::map<std::string, std::unique_ptr<AggregateOps>, std::less<>> ops_;
+  OpsRegistry ops_;
 };
 
 // The row of an outcome whose command is not known. Every command with its id and stream counts as a duplicate.

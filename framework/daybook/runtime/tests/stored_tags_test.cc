@@ -76,6 +76,31 @@ TEST_F(TagReleasesTest, AnEventTypeThatGetsTagsOfLaterIsTagged) {
   EXPECT_EQ(Start({all_}), 0);
 }
 
+// Named in a release that reads its untagged deposits as Opened.
+struct Merged : PartlyNamed {
+  using Command = std::variant<daybook_test::v1::Withdraw>;
+  using Event = std::variant<daybook_test::v1::Opened>;
+  using Decision = daybook::Decision<Event>;
+  static Decision Decide(const State& /*state*/, const daybook_test::v1::Withdraw& /*command*/,
+                         const Context& /*context*/) {
+    return Unchanged{};
+  }
+};
+
+TEST_F(TagReleasesTest, EventsThatAreUpcastToATaggedTypeAreTagged) {
+  Start({partly_});
+  Execute<PartlyNamed>("1", Deposit(0, "ada"));
+  codec::Upcasters upcasters;
+  upcasters.Add<daybook_test::v1::Deposited, daybook_test::v1::Opened>([](const daybook_test::v1::Deposited& old) {
+    daybook_test::v1::Opened opened;
+    opened.set_owner(old.note());
+    return opened;
+  });
+  Start({TaggedCategoryOf<Merged>(upcasters)});
+  EXPECT_EQ(Tagged("ada"), Position(1));
+  EXPECT_EQ(Start({TaggedCategoryOf<Merged>(upcasters)}), 0);
+}
+
 TEST_F(TagReleasesTest, EventsOfARollbackToFewerTaggedTypesAreTagged) {
   Start({all_});
   Execute<Named>("1", Open("ada"));

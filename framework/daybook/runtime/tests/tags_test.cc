@@ -46,6 +46,40 @@ TEST_F(TagsTest, ANameIsTakenOnceUntilItIsFreed) {
   EXPECT_EQ(OpenFor("4", "ada")->rejection->reason, "OWNER_TAKEN");
 }
 
+// A later release of Named, which has replaced the event Opened.
+struct Upcast : Named {
+  static constexpr std::string_view kCategory = "upcast";
+  using Event = std::variant<daybook_test::v1::Deposited>;
+  using Command = std::variant<daybook_test::v1::Withdraw>;
+  using Decision = daybook::Decision<Event>;
+  static Decision Decide(const State& /*state*/, const daybook_test::v1::Withdraw& /*command*/,
+                         const Context& context) {
+    return Reject{Code::kAlreadyExists, "FOUND", context.LastTagged(TagOf("ada")).value_or(TaggedEvent()).type, {}};
+  }
+};
+struct BeforeUpcast : Named {
+  static constexpr std::string_view kCategory = "upcast";
+};
+struct Asking : Upcast {
+  static constexpr std::string_view kCategory = "asking";
+};
+
+class UpcastTagsTest : public RuntimeTest {};
+
+TEST_F(UpcastTagsTest, AStoredEventIsFoundWithItsCurrentType) {
+  ASSERT_TRUE(Executor<BeforeUpcast>(*partition_).ExecuteAndWait("1", runtime::Open("ada"), {}).ok());
+  Reopen();
+  codec::Upcasters upcasters;
+  upcasters.Rename("daybook_test.v1.Opened", "daybook_test.v1.Between");
+  upcasters.AddRaw("daybook_test.v1.Between", "daybook_test.v1.Deposited",
+                   [](std::string_view /*old*/) { return std::string(); });
+  Executor<Upcast> own(*partition_, {.upcasters = upcasters});
+  Executor<Asking> other(*partition_);
+  const daybook_test::v1::Withdraw ask;
+  EXPECT_EQ(own.ExecuteAndWait("2", ask, {})->rejection.value_or(Reject()).message, "daybook_test.v1.Deposited");
+  EXPECT_EQ(other.ExecuteAndWait("2", ask, {})->rejection.value_or(Reject()).message, "daybook_test.v1.Deposited");
+}
+
 // The memory of stored events is reused for later ones.
 TEST_F(TagsTest, AnEventInheritsNothingFromAnEarlierOne) {
   for (int i = 0; i < 20; ++i) {

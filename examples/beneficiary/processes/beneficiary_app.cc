@@ -5,6 +5,7 @@
 #include "beneficiary/api/api.h"
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/domain/client.h"
+#include "beneficiary/processes/aggregates.h"
 #include "beneficiary/read_models/compat.h"
 #include "beneficiary/read_models/compat_v1.h"
 #include "beneficiary/read_models/conflicts.h"
@@ -21,8 +22,7 @@ daybook::App BeneficiaryApp(api::StartRefusalFinder start_refusal_finder) {
        .version = BENEFICIARY_VERSION,
        .captures = "bos",
        .renamed_settings = {{"sources", "bos"}, {"records", "bos_records"}, {"instance", "bos_instance"}}});
-  app.Add<Beneficiary>();
-  app.Add<Client>();
+  AddAggregates(app);
   app.Project<DetailProjection, Beneficiary>();
   app.Project<ListProjectionV1, Beneficiary>();
   app.Project<ListProjection, Beneficiary>().Replaces<ListProjectionV1>();

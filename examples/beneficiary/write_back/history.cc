@@ -133,20 +133,20 @@ std::string JsonOf(const std::vector<Step>& steps) {
   return json::serialize(json::object{{"items", std::move(items)}}) + "\n";
 }
 
-absl::StatusOr<http::Response> Show(daybook::store::EventStore& log, const http::Request& request) {
+absl::StatusOr<http::Response> Show(daybook::app::Engine& engine, const http::Request& request) {
   const std::string_view beneficiary = request.PathParam("beneficiary");
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Step> steps, HistoryOf(log, beneficiary, kStepsMax));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Step> steps, HistoryOf(engine, beneficiary, kStepsMax));
   if (steps.empty()) return absl::NotFoundError(absl::StrCat("There is no beneficiary ", daybook::ToAbsl(beneficiary)));
   return PageOrJson(request, HtmlOf(beneficiary, steps), JsonOf(steps));
 }
 
 }  // namespace
 
-absl::StatusOr<std::vector<Step>> HistoryOf(daybook::store::EventStore& log, std::string_view beneficiary,
+absl::StatusOr<std::vector<Step>> HistoryOf(daybook::app::Engine& engine, std::string_view beneficiary,
                                             std::size_t limit) {
-  const daybook::codec::EventCodec<Beneficiary::Event> codec;
-  const auto events = log.ReadStream(daybook::StreamId(Beneficiary::kCategory, beneficiary), daybook::Revision(),
-                                     daybook::store::Direction::kBackwards);
+  const auto& codec = engine.executor<Beneficiary>().codec();
+  const auto events = engine.store().ReadStream(daybook::StreamId(Beneficiary::kCategory, beneficiary),
+                                                daybook::Revision(), daybook::store::Direction::kBackwards);
   std::vector<Step> steps;
   while (steps.size() < limit) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, events->Next());
@@ -161,10 +161,10 @@ absl::StatusOr<std::vector<Step>> HistoryOf(daybook::store::EventStore& log, std
   return steps;
 }
 
-void AddHistoryPage(daybook::store::EventStore& log, http::Router& pages) {
-  pages.Add(
-      http::Method::kGet, "/write-back/{beneficiary}",
-      daybook::app::LocalOnly(http::Answering([&log](const http::Request& request) { return Show(log, request); })));
+void AddHistoryPage(daybook::app::Engine& engine, http::Router& pages) {
+  pages.Add(http::Method::kGet, "/write-back/{beneficiary}",
+            daybook::app::LocalOnly(
+                http::Answering([&engine](const http::Request& request) { return Show(engine, request); })));
 }
 
 }  // namespace beneficiary::write_back

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "daybook/app/engine.h"
 #include "daybook/base/clock.h"
 #include "daybook/http/router.h"
-#include "daybook/store/event_store.h"
 
 namespace beneficiary::write_back {
 
@@ -23,12 +23,12 @@ struct Step {
 // The newest first. Empty if there is no such beneficiary.
 //
 // Thread safety: a function.
-absl::StatusOr<std::vector<Step>> HistoryOf(daybook::store::EventStore& log, std::string_view beneficiary,
+absl::StatusOr<std::vector<Step>> HistoryOf(daybook::app::Engine& engine, std::string_view beneficiary,
                                             std::size_t limit);
 
 // GET /write-back/{beneficiary}: what came from where. Browsers get HTML, everybody else JSON; only on this machine,
-// because it shows values. `log` outlives the page.
-void AddHistoryPage(daybook::store::EventStore& log, daybook::http::Router& pages);
+// because it shows values. `engine` outlives the page.
+void AddHistoryPage(daybook::app::Engine& engine, daybook::http::Router& pages);
 
 }  // namespace beneficiary::write_back
 

@@ -51,7 +51,7 @@ struct AppInfo {
 
 struct AggregateOptions {
   runtime::SnapshotPolicy snapshots = runtime::SnapshotPolicy::EveryEvents(100);
-  codec::Upcasters upcasters;  // for commands and read models alike
+  codec::Upcasters upcasters;  // for commands, tags and read models, and for topics::AggregatesOf(app)
 };
 
 // A service while it runs. Thread safety: every method from one thread.
@@ -183,6 +183,8 @@ class App {
   // Adds the routes and gRPC services of the extensions, which live as long as this app.
   absl::Status ServeExtensions(const app::ApiContext& context, http::Router& router,
                                std::vector<rpc::ServiceEntry>& services) const;
+  // For the framework: what Add was given.
+  const std::vector<app::internal::AggregatePart>& aggregates() const { return parts_.aggregates; }
 
  private:
   absl::Status Run(const app::Settings& settings) const;

@@ -283,7 +283,7 @@ absl::Status EventPublisher::Impl::Attempt() {
   DAYBOOK_ASSIGN_OR_RETURN(const Position from, FindWhereToGoOn());
   for (Lane& lane : lanes) {
     lane.types.clear();
-    if (lane.states.has_value()) lane.fold = lane.route->state->New();
+    if (lane.states.has_value()) lane.fold = lane.route->state->NewWith(lane.route->upcasters);
   }
   deliveries->Restart(from);
   ready_count = 0;
@@ -433,7 +433,7 @@ absl::Status EventPublisher::Impl::PrepareState(const store::EventView& event) {
   if (!lane.states.has_value()) return absl::OkStatus();
   Output& states = outputs[*lane.states];
   if (event.position <= states.last) return absl::OkStatus();  // no state ends inside a command, so neither does `last`
-  lane.types.emplace_back(event.type);
+  lane.types.emplace_back(lane.route->upcasters.CurrentType(event.type));
   DAYBOOK_RETURN_IF_ERROR(Annotate(lane.fold->Apply(event, store), absl::StrCat("position ", event.position.value())));
   if (event.index + 1 < event.count) return absl::OkStatus();
   StateChange change;

@@ -27,6 +27,7 @@ struct EventRoute {
   std::string events_topic;                     // "<domain>.<aggregate>.events.v1"
   std::string state_topic;                      // compacted, "<domain>.<aggregate>.state.v1"; "" = none
   std::shared_ptr<const StateFoldMaker> state;  // set iff state_topic is
+  codec::Upcasters upcasters = {};              // for `state`; topics::CommandSide sets those of its aggregates
 };
 
 // A record that is on its topic now; for metrics.

@@ -25,7 +25,7 @@ namespace daybook::bus {
 // What a command did to an aggregate, for the state topic.
 struct StateChange {
   std::string_view stream;
-  std::vector<std::string> event_types;  // of the command, in order
+  std::vector<std::string> event_types;  // of the command, in order, after upcasting
   Revision revision;                     // after it
   EventMetadata metadata;                // of its last event
 };
@@ -53,6 +53,8 @@ class StateFoldMaker {
  public:
   virtual ~StateFoldMaker() = default;
   virtual std::unique_ptr<StateFold> New() const = 0;
+  // The same for a log with events of older types.
+  virtual std::unique_ptr<StateFold> NewWith(const codec::Upcasters& /*upcasters*/) const { return New(); }
 };
 
 // Folds the aggregate A and names its changes: by what the source system says of them (EventMetadata::source_change),
@@ -77,7 +79,8 @@ class TypedStateFold final : public StateFold {
  public:
   using State = typename A::State;
 
-  TypedStateFold(Describe describe, std::size_t states_max) : describe_(std::move(describe)), states_max_(states_max) {}
+  TypedStateFold(Describe describe, std::size_t states_max, codec::Upcasters upcasters)
+      : describe_(std::move(describe)), states_max_(states_max), codec_(std::move(upcasters)) {}
 
   absl::Status Apply(const store::EventView& event, store::EventStore& store) override {
     auto found = states_.find(std::string(event.stream));
@@ -146,8 +149,9 @@ class TypedStateFoldMaker final : public StateFoldMaker {
  public:
   TypedStateFoldMaker(Describe describe, std::size_t states_max)
       : describe_(std::move(describe)), states_max_(states_max) {}
-  std::unique_ptr<StateFold> New() const override {
-    return std::make_unique<TypedStateFold<A, Describe>>(describe_, states_max_);
+  std::unique_ptr<StateFold> New() const override { return NewWith({}); }
+  std::unique_ptr<StateFold> NewWith(const codec::Upcasters& upcasters) const override {
+    return std::make_unique<TypedStateFold<A, Describe>>(describe_, states_max_, upcasters);
   }
 
  private:

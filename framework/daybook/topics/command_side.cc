@@ -12,7 +12,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/app/app.h"
 #include "daybook/app/internal/cluster_directory.h"
+#include "daybook/base/check.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter.h"
@@ -84,6 +86,26 @@ absl::StatusOr<CommandLog> OpenCommandLog(const CommandSideOptions& options) {
 }
 
 }  // namespace
+
+ServiceAggregates internal::AggregatesIn(const App& app, const std::vector<std::string_view>& categories) {
+  auto parts = app.aggregates();
+  std::erase_if(parts, [&](const auto& part) {
+    return !categories.empty() && std::find(categories.begin(), categories.end(), part.category) == categories.end();
+  });
+  DAYBOOK_CHECK(categories.empty() || parts.size() == categories.size(), "App::Add was called once for each aggregate");
+  ServiceAggregates aggregates;
+  for (const auto& part : parts) {
+    if (part.tags) aggregates.tagged.push_back(*part.tags);
+    aggregates.schemas.insert(aggregates.schemas.end(), part.schemas.begin(), part.schemas.end());
+    aggregates.upcasters[part.category] = part.upcasters;
+  }
+  aggregates.open = [parts](runtime::Partition& partition, bus::CommandRouter& router) -> std::shared_ptr<void> {
+    auto commanders = std::make_shared<std::vector<std::unique_ptr<app::internal::Commander>>>();
+    for (const auto& part : parts) commanders->emplace_back(part.open(partition))->AddTo(router);
+    return commanders;
+  };
+  return aggregates;
+}
 
 absl::StatusOr<RecoveredEvents> RecoverFromTopics(const CommandSideOptions& options, bus::Bus& bus) {
   DAYBOOK_ASSIGN_OR_RETURN(const CommandLog log, OpenCommandLog(options));
@@ -169,6 +191,10 @@ absl::Status CommandSide::Impl::Start(const CommandSideOptions& options) {
   bus::EventPublisherOptions publishing;
   publishing.name = options.service.name;
   publishing.routes = options.service.routes;
+  for (bus::EventRoute& route : publishing.routes) {
+    const auto given = options.service.aggregates.upcasters.find(route.category);
+    if (route.upcasters.empty() && given != options.service.aggregates.upcasters.end()) route.upcasters = given->second;
+  }
   publishing.on_published = options.on_published;
   publishing.watch_interval = kTopicsWatchInterval;
   publishing.on_compared = [this](const absl::Status& result) { gate->OnCompared(result); };

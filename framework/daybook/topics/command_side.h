@@ -2,9 +2,11 @@
 #define DAYBOOK_TOPICS_COMMAND_SIDE_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <type_traits>
 #include <variant>
@@ -24,6 +26,10 @@
 #include "daybook/runtime/stored_tags.h"
 #include "daybook/store/event_store.h"
 
+namespace daybook {
+class App;
+}  // namespace daybook
+
 namespace daybook::topics {
 
 // The aggregates of a service.
@@ -33,9 +39,23 @@ struct ServiceAggregates {
   std::function<std::shared_ptr<void>(runtime::Partition&, bus::CommandRouter&)> open;
   std::vector<runtime::TaggedCategory> tagged;                        // those whose events have tags
   std::vector<const google::protobuf::FileDescriptor*> schemas = {};  // of the events
+  std::map<std::string, codec::Upcasters> upcasters = {};             // by category, for the state topics
 };
 
-//   service.aggregates = AggregatesOf<Beneficiary, Client>();
+namespace internal {
+ServiceAggregates AggregatesIn(const App& app, const std::vector<std::string_view>& categories);
+}  // namespace internal
+
+// Aggregates with the upcasters and snapshot policies that App::Add was given; without template arguments, all of them.
+// The result does not refer to `app`. Precondition (checked): the app has these aggregates.
+//
+//   service.aggregates = AggregatesOf<Payee, Client>(PayeeApp());
+template <Aggregate... As>
+ServiceAggregates AggregatesOf(const App& app) {
+  return internal::AggregatesIn(app, {As::kCategory...});
+}
+
+// Aggregates without upcasters, and with the default snapshot policy.
 template <Aggregate... As>
 ServiceAggregates AggregatesOf() {
   ServiceAggregates aggregates;
@@ -58,7 +78,7 @@ ServiceAggregates AggregatesOf() {
 
 // Which commands a service takes from topics, and where its events go.
 struct CommandService {
-  std::string name;  // "beneficiary-command": for the brokers and in dead letters
+  std::string name;  // "payee-command": for the brokers and in dead letters
   ServiceAggregates aggregates;
   std::vector<std::string> command_topics;
   std::vector<bus::EventRoute> routes;  // of every aggregate

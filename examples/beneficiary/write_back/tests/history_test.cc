@@ -39,15 +39,15 @@ TEST(HistoryTest, EachChangeNamesItsSide) {
   execute("app", Make<commands::v1::AmendBeneficiary>("purpose_code: 'GDS' email_notification: true"));
   execute("bos-gateway", Make<commands::v1::SyncFromBos>(
                              "instance: 'uk' legacy_id: '7' image { client_id: 'C' details { name: 'New' } }"));
-  const auto steps = HistoryOf((*engine)->store(), "1", 10);
+  const auto steps = HistoryOf(**engine, "1", 10);
   ASSERT_TRUE(steps.ok()) << steps.status();
   std::vector<std::pair<std::string, std::string>> shown;
   for (const Step& step : *steps) shown.emplace_back(step.side, step.what);
   EXPECT_THAT(shown,
               ElementsAre(Pair("BOS", "name: New"), Pair("Daybook", "purpose_code: GDS, email_notification: yes"),
                           Pair("BOS", "beneficiary registered")));
-  EXPECT_EQ(HistoryOf((*engine)->store(), "1", 2)->size(), 2u);
-  EXPECT_TRUE(HistoryOf((*engine)->store(), "2", 2)->empty());
+  EXPECT_EQ(HistoryOf(**engine, "1", 2)->size(), 2u);
+  EXPECT_TRUE(HistoryOf(**engine, "2", 2)->empty());
 }
 
 }  // namespace

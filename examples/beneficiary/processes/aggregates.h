@@ -1,0 +1,15 @@
+#ifndef BENEFICIARY_PROCESSES_AGGREGATES_H_
+#define BENEFICIARY_PROCESSES_AGGREGATES_H_
+
+#include "beneficiary/domain/beneficiary.h"
+#include "beneficiary/domain/client.h"
+#include "daybook/app/app.h"
+
+namespace beneficiary {
+
+// Every program gets the aggregates and their upcasters from here.
+inline void AddAggregates(daybook::App& app) { app.Add<Beneficiary>().Add<Client>(); }
+
+}  // namespace beneficiary
+
+#endif  // BENEFICIARY_PROCESSES_AGGREGATES_H_

@@ -10,7 +10,8 @@ daybook_add_protos(daybook_rpc_proto ROOT ${PROJECT_SOURCE_DIR}/proto
 
 daybook_module(grpc
   HEADERS named_methods.h server.h status.h unary_call.h
-  SOURCES named_methods.cc server.cc status.cc unary_call.cc $<TARGET_OBJECTS:daybook_rpc_proto>
+  SOURCES named_methods.cc server.cc status.cc unary_call.cc internal/health_descriptor.cc
+          $<TARGET_OBJECTS:daybook_rpc_proto>
   PUBLIC daybook::base
   PRIVATE gRPC::grpc++ gRPC::grpc++_reflection protobuf::libprotobuf)
 target_include_directories(daybook_grpc SYSTEM PRIVATE

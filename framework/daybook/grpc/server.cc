@@ -25,9 +25,13 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/base/trace.h"
+#include "daybook/grpc/internal/health_descriptor.h"
 
 namespace daybook::rpc {
 namespace {
+
+// Before main, and after generated code, whose initializers have a higher priority.
+[[maybe_unused]] const bool kAddedHealthDescriptor = internal::AddHealthDescriptor();
 
 void LogFromLibrary(gpr_log_func_args* args) noexcept {
   const LogLevel level = args->severity == GPR_LOG_SEVERITY_ERROR  ? LogLevel::kError

@@ -285,11 +285,14 @@ TEST_F(GrpcServerTest, ReflectionListsTheServices) {
   for (const auto& service : response.services().service()) names.push_back(service.name());
   EXPECT_THAT(names, Contains("daybook_test.v1.Echo"));
   EXPECT_THAT(names, Contains("grpc.health.v1.Health"));
-  ReflectionRequest file;
-  file.set_file_containing_symbol("daybook_test.v1.Echo");
-  ASSERT_TRUE(stream.Write(file));
-  ASSERT_TRUE(stream.Read(&response));
-  EXPECT_EQ(response.files().file_descriptor_proto_size(), 1);
+  names.insert(names.end(), {"grpc.health.v1.Health.Watch", "grpc.health.v1.HealthCheckResponse"});
+  for (const std::string& name : names) {
+    ReflectionRequest file;
+    file.set_file_containing_symbol(name);
+    ASSERT_TRUE(stream.Write(file));
+    ASSERT_TRUE(stream.Read(&response));
+    EXPECT_THAT(response.files().file_descriptor_proto(), Contains(HasSubstr(name.substr(name.rfind('.') + 1))));
+  }
   ASSERT_TRUE(stream.WritesDone());
   EXPECT_TRUE(stream.Finish().ok());
 }

@@ -169,7 +169,7 @@ std::optional<std::string> Preconditions::WhyNever() const {
                         tag, ".");
   }
   if (!if_match->strong.empty()) return "If-None-Match excludes every ETag in If-Match.";
-  return "No beneficiary ever has the ETag in If-Match. Read the beneficiary, and send the ETag of that answer.";
+  return "No resource ever has the ETag in If-Match. Read the resource, and send the ETag of that response.";
 }
 
 bool NoneMatchNames(const std::vector<std::string_view>& headers, std::string_view tag) {

@@ -8,7 +8,7 @@
 #include "daybook/base/status.h"
 
 DAYBOOK_FLAG(std::string, sources, "Capture", "",
-             "the captured databases, each with the prefix of its topics: uk:bos-uk,eu:bos-eu");
+             "the captured databases, each with the prefix of its topics: uk:db-uk,eu:db-eu");
 DAYBOOK_FLAG(std::string, kafka_connect, "Capture", "",
              "the REST address of Kafka Connect, such as http://connect:8083: the gateway checks the settings and "
              "tasks of its connectors there; empty = it only checks what the records show");

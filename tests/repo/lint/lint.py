@@ -32,6 +32,7 @@ ALLOWED = [
     ("exit", "framework/daybook/base/check.cc", "a broken invariant of the program ends it: DAYBOOK_CHECK"),
     ("clock", "framework/daybook/base/clock.cc", "the one place that reads the machine's clock"),
     ("mutex", "framework/daybook/process/internal/waker.h", "its timeout must follow the monotonic clock"),
+    ("example_words", "framework/daybook/app/identifiers.h", "the default of a released struct must stay"),
     ("raw_id", "framework/daybook/cdc/*.h", "Kafka's partitions are not ours, and are signed 32-bit numbers there"),
 ]
 
@@ -198,6 +199,20 @@ def check_todo(source):
             yield source.line_at(m.start()), "todo", "do it, or return kUnimplemented and say what is not built"
 
 
+EXAMPLE_WORDS = re.compile(r"beneficiar|(?<![a-z])bos(?![a-z])|EBPCLI", re.IGNORECASE)
+
+
+def check_example_words(source):
+    """What the framework says, every service says: its literals and schemas do not speak of one example's domain."""
+    if source.is_test or not source.path.startswith(("framework/", "proto/daybook/")):
+        return
+    includes = {line for line, _, _ in source.includes}
+    for m in EXAMPLE_WORDS.finditer(source.text):
+        line = source.line_at(m.start())
+        if line not in includes and not (source.is_cpp and source.comments[m.start()] != " "):
+            yield line, "example_words", f"{m.group()} belongs to an example: use a general term"
+
+
 def check_listed(source, list_of):
     """Public headers are in their module's HEADERS, sources in some CMakeLists.txt: else nothing compiles them."""
     if not source.is_cpp or not source.path.startswith(("framework/", "examples/", "bench/")):
@@ -223,6 +238,7 @@ def findings_in(source, list_of=read_list):
     """(line, rule, message) of one file, before the allow-list."""
     for check in (check_includes, check_forbidden, check_guard, check_lengths, check_parameters, check_todo):
         yield from check(source)
+    yield from check_example_words(source)
     yield from check_listed(source, list_of)
 
 

@@ -172,6 +172,12 @@ class ForbiddenTest(unittest.TestCase):
         text = 'void F() {\n  // std::mutex\n  Use("std::mutex", R"(assert(x))", 1\'000);  /* rand() */\n}\n'
         self.assertEqual(rules(STORE, text), [])
 
+    def test_the_framework_does_not_speak_of_the_example(self):
+        for text in ('"No such Beneficiary."', '"X-BOS-Instance"', 'R"(<h1>beneficiaries</h1>)"', '"bos_seconds"'):
+            self.assertEqual(rules(STORE, f"auto x = {text};\n"), ["example_words"], text)
+            self.assertEqual(rules("examples/beneficiary/api/x.cc", f"auto x = {text};\n"), [], text)
+        self.assertEqual(rules(STORE, 'auto x = "verbose";  // as for BOS\n'), [])
+
     def test_what_is_the_work_of_one_place_is_allowed_there(self):
         self.assertEqual(rules("framework/daybook/base/x.cc", 'auto* v = std::getenv("A");\n'), [])
         self.assertEqual(rules("framework/daybook/tool/main.cc", 'int main() { printf("x"); }\n'), [])

@@ -67,7 +67,7 @@ TEST(ConditionsTest, WhatCanNeverMatchSaysWhy) {
   EXPECT_EQ(why("\"7\", W/\"8\""), "");
   EXPECT_THAT(why("W/\"7\""), HasSubstr("weak"));
   EXPECT_THAT(why("W/\"7\""), HasSubstr("send \"7\""));
-  EXPECT_THAT(why("\"x\""), HasSubstr("No beneficiary ever has"));
+  EXPECT_THAT(why("\"x\""), HasSubstr("No resource ever has"));
 }
 
 TEST(ConditionsTest, IfNoneMatchComparesWeaklyAndTakesLists) {

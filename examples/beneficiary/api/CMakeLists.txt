@@ -42,6 +42,7 @@ if(DAYBOOK_BUILD_TESTS)
       tests/access_test.cc
       tests/compat_writes_test.cc
       tests/conflicts_test.cc
+      tests/expired_keys_test.cc
       tests/grpc_access_test.cc
       tests/grpc_overload_test.cc
       tests/grpc_test.cc

@@ -8,13 +8,16 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "beneficiary/api/identifiers.h"
+#include "beneficiary/domain/identity.h"
 #include "beneficiary/read_models/render.h"
 #include "daybook/app/conditions.h"
 #include "daybook/app/identifiers.h"
+#include "daybook/app/key_reuse.h"
 #include "daybook/app/read_model_status.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/base/uuid_source.h"
 
 namespace beneficiary {
 
@@ -62,15 +65,27 @@ absl::Status CheckComplete(const daybook::projection::ProjectionRunner& runner, 
 }
 
 // One beneficiary of which changes are parked must not be shown as it was before them.
-absl::Status CheckComplete(const daybook::projection::ProjectionRunner& runner, std::string_view model,
-                           std::string_view id) {
-  DAYBOOK_RETURN_IF_ERROR(CheckComplete(runner, model));
+absl::Status CheckParked(const daybook::projection::ProjectionRunner& runner, std::string_view model,
+                         std::string_view id) {
   if (runner.ParkedEvents(model) == 0 || !runner.IsParked(model, api::CanonicalUuid(id).value_or(""))) {
     return absl::OkStatus();
   }
   return WithReason(absl::UnavailableError("A change of this beneficiary could not be applied to the read model. This "
                                            "process cannot answer until an operator has repaired it."),
                     "CHANGES_PARKED");
+}
+
+// Only a caller who may read a beneficiary learns that its changes are parked.
+template <class T>
+absl::StatusOr<T> UnlessParked(const absl::Status& parked, absl::StatusOr<T> allowed) {
+  if (parked.ok() || absl::IsPermissionDenied(allowed.status())) return allowed;
+  return parked;
+}
+
+bool AddsBankAccount(const Beneficiary::Command& command) {
+  const auto* const amends = std::get_if<commands::v1::AmendBeneficiary>(&command);
+  return amends != nullptr ? amends->new_bank_accounts_size() > 0
+                           : std::holds_alternative<commands::v1::AddBankAccount>(command);
 }
 
 // Null for who may write everything: there is nothing to ask. A stream without a beneficiary is for who creates one,
@@ -129,9 +144,33 @@ void Service::Write(const app::Caller& caller, WriteRequest request, WriteHandle
     }
     done(std::move(outcome).status());
   };
-  engine_->executor<Beneficiary>().ExecuteGuarded(request.beneficiary_id, std::move(request.command),
-                                                  std::move(request.options),
-                                                  GuardOf(caller.writable, registers != nullptr), std::move(decided));
+  Execute(caller, std::move(request), std::move(decided));
+}
+
+void Service::Execute(const app::Caller& caller, WriteRequest request, runtime::OutcomeHandler done) {
+  runtime::Executor<Beneficiary>& executor = engine_->executor<Beneficiary>();
+  const bool registers = std::holds_alternative<commands::v1::RegisterBeneficiary>(request.command);
+  const bool has_key = !request.options.fingerprint.empty();
+  auto guard = GuardOf(caller.writable, registers);
+  if (has_key && registers) {
+    return app::ExecuteCreate(
+        engine_->partition(), std::move(request.options),
+        [](CommandId id) { return StreamId(Beneficiary::kCategory, api::BeneficiaryIdOf(id).ToString()); },
+        [&executor, command = std::move(request.command), guard = std::move(guard)](
+            const StreamId& stream, runtime::CommandOptions options, runtime::OutcomeHandler answer) {
+          executor.ExecuteGuarded(stream.key(), command, std::move(options), guard, std::move(answer));
+        },
+        std::move(done));
+  }
+  if (has_key && AddsBankAccount(request.command)) {
+    const absl::StatusOr<CommandId> id = app::UnexpiredCommandId(
+        engine_->partition(), StreamId(Beneficiary::kCategory, request.beneficiary_id), request.options.id,
+        [](CommandId of) { return daybook::NameBasedUuid(kNamespace, CreatedBankAccountName(of, 0)).ToString(); });
+    if (!id.ok()) return done(id.status());
+    request.options.id = *id;
+  }
+  executor.ExecuteGuarded(request.beneficiary_id, std::move(request.command), std::move(request.options),
+                          std::move(guard), std::move(done));
 }
 
 void Service::AnswerShown(runtime::CommandOutcome outcome, std::optional<ShowWait> wait, WriteRequest::Answer answer,
@@ -235,13 +274,15 @@ absl::StatusOr<Operation> Service::FindAnyOperation(PartitionId partition, Comma
 }
 
 absl::StatusOr<ShownDetail> Service::Get(const app::Caller& caller, std::string_view id) const {
-  DAYBOOK_RETURN_IF_ERROR(CheckComplete(models_, DetailProjection::kName, id));
+  DAYBOOK_RETURN_IF_ERROR(CheckComplete(models_, DetailProjection::kName));
+  const absl::Status parked = CheckParked(models_, DetailProjection::kName, id);
   while (true) {
     const std::string model = models_.ServedVersion(DetailProjection::kName);
     absl::StatusOr<Detail> found = queries_.detail().Get(id);
     if (models_.ServedVersion(DetailProjection::kName) != model) continue;  // switched meanwhile
     const std::string client_id = found.ok() ? found->client_id : "";
-    DAYBOOK_ASSIGN_OR_RETURN(Detail allowed, IfAllowed(caller.readable, std::move(found), client_id));
+    DAYBOOK_ASSIGN_OR_RETURN(Detail allowed,
+                             UnlessParked(parked, IfAllowed(caller.readable, std::move(found), client_id)));
     std::vector<StreamId> stream;  // needed only after a restore
     if (history().timeline() != 0) stream.emplace_back(Beneficiary::kCategory, api::CanonicalUuid(id).value_or(""));
     std::string tag = history().TagOf(stream, allowed.revision, model, kFirstTaggedVersion);
@@ -250,10 +291,12 @@ absl::StatusOr<ShownDetail> Service::Get(const app::Caller& caller, std::string_
 }
 
 absl::StatusOr<std::string> Service::Validation(const app::Caller& caller, std::string_view id) const {
-  DAYBOOK_RETURN_IF_ERROR(CheckComplete(models_, DetailProjection::kName, id));
+  DAYBOOK_RETURN_IF_ERROR(CheckComplete(models_, DetailProjection::kName));
+  const absl::Status parked = CheckParked(models_, DetailProjection::kName, id);
   absl::StatusOr<Warnings> found = queries_.detail().Validation(id);
   const std::string client_id = found.ok() ? found->client_id : "";
-  DAYBOOK_ASSIGN_OR_RETURN(Warnings allowed, IfAllowed(caller.readable, std::move(found), client_id));
+  DAYBOOK_ASSIGN_OR_RETURN(Warnings allowed,
+                           UnlessParked(parked, IfAllowed(caller.readable, std::move(found), client_id)));
   return std::move(allowed.json);
 }
 
@@ -294,7 +337,10 @@ absl::StatusOr<ConflictPage> Service::Conflicts(const app::Caller& caller, Confl
   return queries_.conflicts().Page(request);
 }
 
-std::uint64_t Service::MissingFromLists() const { return models_.ParkedEvents(ListProjection::kName); }
+std::uint64_t Service::MissingFromLists(const app::Caller& caller) const {
+  const std::uint64_t parked = models_.ParkedEvents(ListProjection::kName);
+  return caller.readable.IsAll() ? parked : std::min<std::uint64_t>(parked, 1);
+}
 
 absl::StatusOr<CompatPage> Service::CompatPageOf(const app::Caller& caller, const CompatRequest& request) const {
   if (!caller.readable.Contains(request.client_id)) return Denied();

@@ -111,7 +111,7 @@ class Service {
   // Executes the command, then waits for the read models asked for. A wait that runs out is no error: not shown.
   // Errors as runtime/command.h; kAborted is kNotFound (reason NOT_REGISTERED) where there is no such stream, and has
   // the reason REVISION_CONFLICT otherwise. Whose the beneficiary is, is asked as the command is decided: a move that
-  // is ahead of it counts.
+  // is ahead of it counts. If the idempotency key has expired, a new beneficiary or bank account gets a new id.
   void Write(const daybook::app::Caller& caller, WriteRequest request, WriteHandler done);
 
   // kInvalidArgument (reason UNKNOWN_READ_MODEL), naming those there are. Versions that are not served count as the
@@ -166,14 +166,15 @@ class Service {
                                       std::string& out) const;
   // What was overwritten, of the clients that the caller may read.
   absl::StatusOr<ConflictPage> Conflicts(const daybook::app::Caller& caller, ConflictsRequest request) const;
-  // How many changes lists do not show, because they could not be applied.
-  std::uint64_t MissingFromLists() const;
+  // How many changes lists do not show, because they could not be applied. At most 1 for a restricted caller.
+  std::uint64_t MissingFromLists(const daybook::app::Caller& caller) const;
   absl::StatusOr<CompatPage> CompatPageOf(const daybook::app::Caller& caller, const CompatRequest& request) const;
 
  private:
   // Answers `done`, now or when what `request` waits for is shown.
   void AnswerShown(daybook::runtime::CommandOutcome outcome, std::optional<ShowWait> wait, WriteRequest::Answer answer,
                    WriteHandler done);
+  void Execute(const daybook::app::Caller& caller, WriteRequest request, daybook::runtime::OutcomeHandler done);
   std::vector<std::string> AllModels() const;
   absl::StatusOr<Operation> FindAnyOperation(daybook::PartitionId partition, daybook::CommandId id);
 

@@ -3,7 +3,7 @@ daybook_module(app
   HEADERS admin_server.h admission.h answer_metrics.h answers.h app.h batch.h build_id.h caller.h canonical_json.h
           checkpoints.h conditions.h data_directory.h data_wait.h dead_letter_pages.h edge_settings.h edges.h engine.h
           event_page.h extension.h first_load.h health_watch.h history.h host.h html_text.h identifiers.h
-          internal/service_parts.h
+          internal/service_parts.h key_reuse.h
           json_fields.h json_text.h lag_board.h local_only.h long_reads.h masked_json.h message_json.h model_pages.h
           operation.h parked_letters.h partition_metrics.h process_metrics.h process_watch.h read_model_status.h
           schemas.h settings.h shared_log.h state_page.h status_json.h tracing.h verify.h write_head.h
@@ -16,7 +16,8 @@ daybook_module(app
           status_json.cc tracing.cc verify.cc write_head.cc internal/api.cc internal/grpc_api.cc internal/grpc_batch.cc
           internal/grpc_command.cc internal/openapi.cc internal/ownership.cc internal/path_template.cc internal/reads.cc
           internal/rest_api.cc internal/service_parts.cc internal/writes.cc html_text.cc history.cc
-          internal/cluster_directory.cc internal/model_lineage.cc internal/scratch_copy.cc
+          internal/cluster_directory.cc internal/model_lineage.cc internal/scratch_copy.cc internal/sealed_cursor.cc
+          key_reuse.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe
          daybook::process daybook::projection daybook::rocks daybook::runtime protobuf::libprotobuf
   PRIVATE daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json)
@@ -40,7 +41,7 @@ if(DAYBOOK_BUILD_TESTS)
             tests/dead_letter_pages_test.cc tests/first_load_test.cc tests/grpc_test.cc tests/identifiers_test.cc
             tests/lag_board_test.cc tests/local_only_test.cc tests/long_reads_test.cc tests/message_json_test.cc
             tests/model_pages_test.cc tests/partitions_test.cc tests/processes_test.cc tests/state_page_test.cc
-            tests/history_test.cc tests/tracing_test.cc
+            tests/history_test.cc tests/routes_test.cc tests/tracing_test.cc
     DEPS daybook::app daybook::http_testing daybook::testing daybook_app_test_proto Boost::json gRPC::grpc++)
   target_include_directories(app_test SYSTEM PRIVATE
     $<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>)

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "daybook/app/internal/cluster_directory.h"
 #include "daybook/app/internal/model_lineage.h"
+#include "daybook/app/internal/sealed_cursor.h"
 #include "daybook/base/check.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
@@ -150,6 +151,10 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
   engine->processes_ =
       std::make_unique<process::ProcessRunner>(*engine->partition_, engine->router_, *engine->models_, processes);
   for (const auto& add : parts.processes) DAYBOOK_RETURN_IF_ERROR(add(*engine->processes_));
+  const auto is_list = [](const internal::ViewPart& view) { return view.kind == internal::ViewPart::Kind::kList; };
+  if (std::any_of(parts.views.begin(), parts.views.end(), is_list)) {
+    DAYBOOK_RETURN_IF_ERROR(engine->partitions_.front()->AtEachTerm(internal::EnsureCursorSecret));
+  }
   engine->models_->Start();
   engine->processes_->Start();
   if (engine->is_shared()) DAYBOOK_RETURN_IF_ERROR(engine->shared_log_->Start(engine->router_));

@@ -113,7 +113,7 @@ class Queries : public v1::BeneficiaryQueries::CallbackService {
         [this, context, wanted, response](const app::Caller& caller) -> absl::Status {
           if (!wanted.ok()) return wanted.status();
           std::string page;
-          TellMissing(context);
+          TellMissing(caller, context);
           DAYBOOK_RETURN_IF_ERROR(service_.AppendList(caller, *wanted, page).status());
           return PageFromJson(service_, page, *response);
         },
@@ -129,7 +129,7 @@ class Queries : public v1::BeneficiaryQueries::CallbackService {
           ReviewsRequest reviews;
           DAYBOOK_RETURN_IF_ERROR(ReadPlace(*request, reviews));
           std::string page;
-          TellMissing(context);
+          TellMissing(caller, context);
           DAYBOOK_RETURN_IF_ERROR(service_.AppendReviews(caller, std::move(reviews), page).status());
           return PageFromJson(service_, page, *response);
         },
@@ -191,8 +191,8 @@ class Queries : public v1::BeneficiaryQueries::CallbackService {
 
  private:
   // Says how many changes a list may lack. Before the list is read.
-  void TellMissing(CallbackServerContext* context) const {
-    const std::uint64_t missing = service_.MissingFromLists();
+  void TellMissing(const app::Caller& caller, CallbackServerContext* context) const {
+    const std::uint64_t missing = service_.MissingFromLists(caller);
     if (missing > 0) context->AddTrailingMetadata("missing-changes", std::to_string(missing));
   }
 

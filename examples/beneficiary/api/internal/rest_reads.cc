@@ -108,7 +108,7 @@ void ListBeneficiaries(const SharedContext& context, const app::Caller& caller, 
       context, ListProjection::kName, caller, std::move(request), std::move(responder),
       [context, list = *std::move(list)](const app::Caller& of, const http::Request&) -> Answer {
         std::string body;
-        const std::uint64_t missing = context->service.MissingFromLists();
+        const std::uint64_t missing = context->service.MissingFromLists(of);
         const absl::StatusOr<ListPage> page = context->service.AppendList(of, list, body);
         if (!page.ok()) return ProblemOfStatus(page.status());
         return AsList(std::move(body), missing);
@@ -122,7 +122,7 @@ Answer ListScreeningReviews(const Service& service, const app::Caller& caller, c
   ReviewsRequest reviews;
   if (const absl::Status place = ReadPlace(*query, reviews); !place.ok()) return ProblemOfStatus(place);
   std::string body;
-  const std::uint64_t missing = service.MissingFromLists();
+  const std::uint64_t missing = service.MissingFromLists(caller);
   const absl::StatusOr<ListPage> page = service.AppendReviews(caller, std::move(reviews), body);
   if (!page.ok()) return ProblemOfStatus(page.status());
   return AsList(std::move(body), missing);

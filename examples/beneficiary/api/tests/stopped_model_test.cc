@@ -90,7 +90,10 @@ TEST_F(StoppedModelTest, ADamagedEventTouchesItsBeneficiaryOnly) {
   EXPECT_EQ(ReasonOf(service_->Get(caller_, "157402E8-078D-5764-BEA8-198235E56FD6").status()), "CHANGES_PARKED");
   EXPECT_EQ(ReasonOf(service_->Validation(caller_, id).status()), "CHANGES_PARKED");
   EXPECT_EQ(ReasonOf(service_->Get(caller_, "1").status()), "BENEFICIARY_NOT_FOUND");
-  EXPECT_EQ(service_->MissingFromLists(), 1u);
+  const app::Caller other = {"other", app::ClientSet::Of({"EBPCLI000002"}), {}};
+  EXPECT_EQ(service_->Get(other, id).status(), service_->Get(other, "1").status());
+  EXPECT_EQ(service_->Validation(other, id).status(), service_->Validation(other, "1").status());
+  EXPECT_EQ(service_->MissingFromLists(caller_), 1u);
   // Clients and beneficiaries share its rows, so it cannot leave one out.
   EXPECT_EQ(ReasonOf(engine_->models().WaitUntil("compat.v2", last, kLimit)), "PROJECTION_STOPPED");
 }

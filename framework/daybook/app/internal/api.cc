@@ -69,15 +69,32 @@ const ViewRoute* ShownOnceCreated(const Api& api, const CommandRoute& creating) 
   return nullptr;
 }
 
+// Whether `view` joins a variable of a command's path with other parts to a key.
+bool JoinsToKey(const ViewRoute& view, const PathTemplate& path, const std::string& variable) {
+  const std::vector<std::string>& parts = view.path.variables();
+  if (view.part->kind == ViewPart::Kind::kOne && parts.size() < 2) return false;
+  if (std::find(parts.begin(), parts.end(), variable) == parts.end()) return false;
+  // Each kind of resource has its own {id}.
+  const auto before_id = [](const PathTemplate& of) { return of.resource().substr(0, of.resource().find("{id}")); };
+  return variable != "id" || before_id(view.path) == before_id(path);
+}
+
 }  // namespace
 
-std::string ViewRoute::KeyOf(const VariableValue& value) const {
-  std::string key;
-  for (const std::string& variable : path.variables()) {
-    if (!key.empty()) key.push_back('/');
-    key += value(variable);
+std::string CommandRoute::AmbiguousVariable(const VariableValue& value) const {
+  for (const std::string& variable : key_parts) {
+    if (value(variable).find('/') != std::string::npos) return variable;
   }
-  if (part->kind == ViewPart::Kind::kList && !key.empty()) key.push_back('/');
+  return "";
+}
+
+RowKey ViewRoute::KeyOf(const VariableValue& value) const {
+  RowKey key;
+  for (const std::string& variable : path.variables()) {
+    if (!key.text.empty()) key.text.push_back('/');
+    key.text += key.parts.emplace_back(variable, value(variable)).second;
+  }
+  if (part->kind == ViewPart::Kind::kList && !key.text.empty()) key.text.push_back('/');
   return key;
 }
 
@@ -97,6 +114,10 @@ absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const 
   }
   for (CommandRoute& command : api->commands) {
     if (!command.path.HasId()) command.shows = ShownOnceCreated(*api, command);
+    for (const std::string& variable : command.path.variables()) {
+      const auto joins = [&](const auto& view) { return JoinsToKey(*view, command.path, variable); };
+      if (std::any_of(api->views.begin(), api->views.end(), joins)) command.key_parts.push_back(variable);
+    }
   }
   return api;
 }

@@ -12,6 +12,7 @@
 #include "daybook/app/admission.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/internal/path_template.h"
+#include "daybook/app/internal/reads.h"
 #include "daybook/app/internal/service_parts.h"
 #include "daybook/app/operation.h"
 #include "daybook/core/uuid.h"
@@ -25,13 +26,16 @@ struct CommandRoute {
   const CommandPart* part;
   PathTemplate path;
   const struct ViewRoute* shows = nullptr;  // what a successful write answers with; null = its operation
+  std::vector<std::string> key_parts = {};  // its variables that views or lists join with others to a key
+
+  // The first of them whose value has a slash; "" = none.
+  std::string AmbiguousVariable(const VariableValue& value) const;
 };
 struct ViewRoute {
   const ViewPart* part;
   PathTemplate path;
 
-  // The row's key, or the beginning of all keys of a list.
-  std::string KeyOf(const VariableValue& value) const;
+  RowKey KeyOf(const VariableValue& value) const;
 };
 
 // The routes of a service and what their handlers work with, the same for REST and gRPC.

@@ -110,7 +110,7 @@ Handle HandlerOf(const SharedApi& api, const ViewPart& view, const Message& requ
       const std::vector<std::string_view> tokens = call.call().MetadataAll("consistency-token");
       WhenFresh(api->engine, api->service, view.model, tokens,
                 [api, &view, caller, request, read, call = std::move(call)](const absl::Status& fresh) mutable {
-                  const std::uint64_t missing = MissingChanges(api->engine, view);
+                  const std::uint64_t missing = MissingChanges(api->engine, view, caller);
                   const absl::StatusOr<std::string> response = fresh.ok() ? read(caller, *request) : fresh;
                   if (!response.ok()) return call.Refuse(response.status(), api->service);
                   if (missing > 0) call.call().AddTrailing("missing-changes", absl::StrCat(missing));
@@ -123,7 +123,7 @@ Handle HandlerOf(const SharedApi& api, const ViewPart& view, const Message& requ
 absl::StatusOr<std::string> RowFor(const Api& api, const ViewRoute& route, const Caller& caller,
                                    const Message& request) {
   DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, request));
-  const std::string key = route.KeyOf([&](std::string_view variable) { return TextOf(request, variable); });
+  const RowKey key = route.KeyOf([&](std::string_view variable) { return TextOf(request, variable); });
   DAYBOOK_ASSIGN_OR_RETURN(const ShownRow row, ReadRow(api.engine, *route.part, caller, key));
   return row.message->SerializeAsString();
 }

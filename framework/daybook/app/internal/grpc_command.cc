@@ -47,6 +47,7 @@ absl::StatusOr<WriteRequest> ReadCommand(const CommandRoute& route, const Caller
   DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, *command));
   std::string id = route.path.HasId() ? TextOf(*command, "id") : "";
   const auto value = [&](std::string_view variable) { return TextOf(*command, variable); };
+  std::string ambiguous = route.AmbiguousVariable(value);
   const http::Method method = route.part->method;
   DAYBOOK_ASSIGN_OR_RETURN(WriteHead head, ReadWriteHead(values,
                                                          {.needs_key = method == http::Method::kPost,
@@ -54,6 +55,7 @@ absl::StatusOr<WriteRequest> ReadCommand(const CommandRoute& route, const Caller
                                                          caller.name, route.path.Fill(value)));
   WriteRequest write{route.part, route.path, std::move(command), std::move(head)};
   write.id = std::move(id);
+  write.ambiguous = std::move(ambiguous);
   write.deadline = std::min(deadline, ToAbslTime(Clock::System().Now()) + kCommandWait);
   return write;
 }

@@ -172,6 +172,7 @@ json::object DescribeView(const ViewRoute& route, Schemas& schemas) {
     parameters.push_back(Parameter("If-None-Match", "header", false,
                                    "The ETag that the caller has. The answer is 304 if it is still the same."));
     responses["200"] = Response("It.", schemas.RefTo(type));
+    responses["304"] = json::object{{"description", "Not modified: the ETag in If-None-Match is still current."}};
     responses["default"] = Problems();
     return {{"operationId", OperationIdOf(http::Method::kGet, route.part->path)},
             {"parameters", std::move(parameters)},

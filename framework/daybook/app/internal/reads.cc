@@ -5,13 +5,16 @@
 #include <algorithm>
 
 #include "absl/strings/escaping.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/conditions.h"
 #include "daybook/app/identifiers.h"
+#include "daybook/app/internal/grpc_command.h"
 #include "daybook/app/internal/ownership.h"
 #include "daybook/app/internal/path_template.h"
+#include "daybook/app/internal/sealed_cursor.h"
 #include "daybook/app/message_json.h"
+#include "daybook/base/hash.h"
+#include "daybook/base/internal/seal.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -22,8 +25,11 @@ namespace {
 
 using google::protobuf::FieldDescriptor;
 
-constexpr std::size_t kRowsReadMax = 2'000;     // for one page
+constexpr std::size_t kRowsReadMax = 2'000;     // for one page, of those that the caller may read
 constexpr std::size_t kPageBytesMax = 4 << 20;  // as stored
+// A page skips between this many and twice as many other rows; each KiB of a row counts as one more. With a fixed
+// limit, a caller could find a hidden key by trying cursors.
+constexpr std::size_t kRowsSkippedMin = 50'000;
 constexpr absl::Duration kFreshnessWait = absl::Seconds(2);
 
 absl::Status BadParameter(std::string_view name, std::string_view what) {
@@ -82,14 +88,42 @@ absl::Status CheckParked(Engine& engine, const ViewPart& view, std::string_view 
       "CHANGES_PARKED");
 }
 
-absl::StatusOr<std::string> KeyAfter(const PageRequest& request) {
-  if (request.cursor.empty()) return request.prefix;
-  std::string key;
-  if (!absl::WebSafeBase64Unescape(request.cursor, &key) || !absl::StartsWith(key, request.prefix)) {
-    return BadParameter("cursor", "it is not a next_cursor of this list.");
+// A value with a slash makes keys ambiguous: "acme/uk/7" can be of "acme" or of "acme/uk". The row's fields tell.
+bool IsOfOtherPath(const ViewPart& view, const RowKey& wanted, std::string_view key, const Message& row) {
+  std::size_t begin = 0;
+  for (const auto& [variable, value] : wanted.parts) {
+    const std::string own = TextOf(row, variable);
+    const bool ends_key = view.kind == ViewPart::Kind::kOne && variable == wanted.parts.back().first;
+    if (!own.empty() && own != value &&
+        (ends_key ? begin > 0 && key.ends_with("/" + own) : key.substr(begin).starts_with(own + "/"))) {
+      return true;
+    }
+    begin += value.size() + 1;
   }
-  key.push_back('\0');  // the next key that there can be
-  return key;
+  return false;
+}
+
+bool NamesUnreadableClient(const RowKey& key, const Caller& caller) {
+  return std::any_of(key.parts.begin(), key.parts.end(), [&](const auto& part) {
+    return part.first == "client_id" && !caller.readable.Contains(part.second);
+  });
+}
+
+// What a sealed cursor is valid for.
+std::string ListOf(const ViewPart& view, const PageRequest& request) { return view.path + " " + request.prefix.text; }
+
+absl::StatusOr<std::string> KeyAfter(Engine& engine, const ViewPart& view, const PageRequest& request) {
+  if (request.cursor.empty()) return request.prefix.text;
+  std::optional<std::string> key;
+  if (request.cursor.starts_with(kSealedCursorPrefix)) {
+    DAYBOOK_ASSIGN_OR_RETURN(key, UnsealCursor(*engine.partitions().front(), ListOf(view, request), request.cursor));
+  } else if (!absl::WebSafeBase64Unescape(request.cursor, &key.emplace())) {
+    key.reset();
+  }
+  if (!key || !key->starts_with(request.prefix.text)) {
+    return BadParameter("cursor", "it is not a next_cursor of this list. Start without a cursor.");
+  }
+  return *key + '\0';  // the next key that there can be
 }
 
 std::optional<Revision> RevisionOf(const Message& row) {
@@ -106,6 +140,7 @@ struct StoredRow {
 };
 
 absl::StatusOr<StoredRow> ReadStored(Engine& engine, const ViewPart& view, std::string_view key) {
+  if (key.starts_with('\0')) return StoredRow();  // the framework's own
   DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, engine.models().Model(view.model));
   while (true) {
     StoredRow row;
@@ -127,23 +162,27 @@ std::string TagOfRow(Engine& engine, const ViewPart& view, std::string_view key,
 
 }  // namespace
 
-std::uint64_t MissingChanges(Engine& engine, const ViewPart& view) {
+std::uint64_t MissingChanges(Engine& engine, const ViewPart& view, const Caller& caller) {
   const std::uint64_t parked = engine.models().ParkedEvents(view.model);
-  return parked == 0 || ShowsOneAggregate(view) ? 0 : parked;
+  if (parked == 0 || ShowsOneAggregate(view)) return 0;
+  return caller.readable.IsAll() ? parked : 1;
 }
 
-absl::StatusOr<ShownRow> ReadRow(Engine& engine, const ViewPart& view, const Caller& caller, std::string_view key) {
+absl::StatusOr<ShownRow> ReadRow(Engine& engine, const ViewPart& view, const Caller& caller, const RowKey& key) {
   DAYBOOK_RETURN_IF_ERROR(engine.CheckModel(view.model));
-  DAYBOOK_RETURN_IF_ERROR(CheckParked(engine, view, key));
-  DAYBOOK_ASSIGN_OR_RETURN(const StoredRow stored, ReadStored(engine, view, key));
-  if (!stored.bytes) {
-    if (!caller.readable.IsAll()) return Denied();
-    return WithReason(absl::NotFoundError("There is nothing under this id."), "NOT_FOUND");
-  }
+  const absl::Status parked = CheckParked(engine, view, key.text);
+  DAYBOOK_ASSIGN_OR_RETURN(const StoredRow stored, ReadStored(engine, view, key.text));
   ShownRow row;
-  DAYBOOK_ASSIGN_OR_RETURN(row.message, Parse(view, *stored.bytes));
-  if (!IsAllowed(caller.readable, *row.message)) return Denied();
-  if (const auto revision = RevisionOf(*row.message)) row.tag = TagOfRow(engine, view, key, *revision, stored.model);
+  if (stored.bytes) {
+    DAYBOOK_ASSIGN_OR_RETURN(row.message, Parse(view, *stored.bytes));
+    if (IsOfOtherPath(view, key, key.text, *row.message)) row.message.reset();
+  }
+  if (row.message == nullptr ? !caller.readable.IsAll() : !IsAllowed(caller.readable, *row.message)) return Denied();
+  DAYBOOK_RETURN_IF_ERROR(parked);
+  if (row.message == nullptr) return WithReason(absl::NotFoundError("There is nothing under this id."), "NOT_FOUND");
+  if (const auto revision = RevisionOf(*row.message)) {
+    row.tag = TagOfRow(engine, view, key.text, *revision, stored.model);
+  }
   return row;
 }
 
@@ -158,19 +197,29 @@ absl::StatusOr<Page> ReadPage(Engine& engine, const ViewPart& view, const Caller
     filters.push_back(std::move(filter));
   }
   DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, engine.models().Model(view.model));
-  DAYBOOK_ASSIGN_OR_RETURN(std::string begin, KeyAfter(request));
-  if (begin.empty()) begin.push_back('\1');  // keys that start with a zero byte are the framework's own
-  const std::unique_ptr<store::KeyValueCursor> rows = model.Scan(begin, "");
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string begin, KeyAfter(engine, view, request));
   Page page;
+  if (NamesUnreadableClient(request.prefix, caller)) return page;
+  // Keys that start with a zero byte are the framework's own.
+  const std::unique_ptr<store::KeyValueCursor> rows = model.Scan(std::max<std::string>(begin, "\1"), "");
+  const std::size_t skipped_max = kRowsSkippedMin + Hash64(daybook::internal::RandomBytes(8)) % kRowsSkippedMin;
   std::string last;
-  for (std::size_t read = 0, bytes = 0;; ++read) {
+  for (std::size_t read = 0, bytes = 0, skipped = 0;;) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, rows->Next());
-    if (!more || rows->key().substr(0, request.prefix.size()) != request.prefix) return page;
+    if (!more || !rows->key().starts_with(request.prefix.text)) return page;
+    DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Message> row, Parse(view, rows->value()));
+    if (!IsAllowed(caller.readable, *row)) {
+      skipped += 1 + rows->value().size() / 1024;
+      if (skipped < skipped_max) continue;
+      DAYBOOK_ASSIGN_OR_RETURN(page.next_cursor,
+                               SealCursor(*engine.partitions().front(), ListOf(view, request), rows->key()));
+      return page;
+    }
     if (page.items.size() == request.limit || read == kRowsReadMax || bytes > kPageBytesMax) break;
     last = rows->key();
+    ++read;
     bytes += rows->value().size();
-    DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Message> row, Parse(view, rows->value()));
-    const bool wanted = IsAllowed(caller.readable, *row) &&
+    const bool wanted = !IsOfOtherPath(view, request.prefix, last, *row) &&
                         std::all_of(filters.begin(), filters.end(), [&](const Filter& f) { return f.Admits(*row); });
     if (wanted) page.items.push_back(std::move(row));
   }

@@ -21,8 +21,14 @@ namespace daybook::app::internal {
 // The one way from a request to a read model, for both edges.
 
 // How many changes may be missing from an answer of this view because the read model has parked them. 0 for a view of
-// one aggregate: ReadRow refuses what is parked.
-std::uint64_t MissingChanges(Engine& engine, const ViewPart& view);
+// one aggregate: ReadRow refuses what is parked. At most 1 for a caller who may not read every client.
+std::uint64_t MissingChanges(Engine& engine, const ViewPart& view, const Caller& caller);
+
+// A row's key, or the prefix of all keys of a list.
+struct RowKey {
+  std::string text;
+  std::vector<std::pair<std::string, std::string>> parts;  // the path's variables and their values
+};
 
 // A row as it is shown.
 struct ShownRow {
@@ -33,10 +39,10 @@ struct ShownRow {
 
 // The row with this key. kNotFound NOT_FOUND; CLIENT_NOT_ALLOWED; as Engine::CheckModel. kUnavailable CHANGES_PARKED:
 // the view's path names the aggregate, and events of it are parked.
-absl::StatusOr<ShownRow> ReadRow(Engine& engine, const ViewPart& view, const Caller& caller, std::string_view key);
+absl::StatusOr<ShownRow> ReadRow(Engine& engine, const ViewPart& view, const Caller& caller, const RowKey& key);
 
 struct PageRequest {
-  std::string prefix;  // of the rows' keys
+  RowKey prefix;
   std::size_t limit = 50;
   std::string cursor;                                        // "" = from the start
   std::vector<std::pair<std::string, std::string>> filters;  // a field and its value as text
@@ -49,7 +55,8 @@ struct Page {
 };
 
 // The next rows that the caller may see and that meet the filters. A page may be shorter than its limit, also empty,
-// before the last one: each reads a bounded part of the model. kInvalidArgument BAD_PARAMETER; as Engine::CheckModel.
+// before the last one: each reads a bounded part of the model. Rows that the caller may not read do not affect a page,
+// unless it has to skip tens of thousands. kInvalidArgument BAD_PARAMETER; as Engine::CheckModel.
 absl::StatusOr<Page> ReadPage(Engine& engine, const ViewPart& view, const Caller& caller, const PageRequest& request);
 
 // Calls `done` with OK once the read model shows what the consistency tokens ask for. kInvalidArgument

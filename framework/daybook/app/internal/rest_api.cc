@@ -84,6 +84,7 @@ std::variant<WriteRequest, http::Problem> ReadWrite(const CommandRoute& route, c
   FillFromPath(route, request, *write.command, malformed);
   if (!malformed.empty()) return ProblemOfBody(std::move(malformed), {});
   if (route.path.HasId()) write.id = std::string(request.PathParam("id"));
+  write.ambiguous = route.AmbiguousVariable(ValuesOf(request));
   if (route.shows != nullptr) write.shown_by = route.shows->part->model;
   write.deadline = ToAbslTime(Clock::System().Now()) + kCommandWait;
   return write;
@@ -212,7 +213,7 @@ void HandleRead(const SharedApi& api, const ViewRoute& route, const Caller& call
              responder = std::move(responder)](const absl::Status& fresh) mutable {
               if (!fresh.ok()) return SendAnswer(responder, request.path(), ProblemOfStatus(fresh));
               // Before the answer is read: what is parked later was not there yet.
-              const std::uint64_t missing = MissingChanges(api->engine, *route.part);
+              const std::uint64_t missing = MissingChanges(api->engine, *route.part, caller);
               Answer answer = route.part->kind == ViewPart::Kind::kOne ? AnswerWithRow(*api, route, caller, request)
                                                                        : AnswerWithPage(*api, route, caller, request);
               if (auto* const response = std::get_if<http::Response>(&answer); response != nullptr && missing > 0) {
@@ -229,8 +230,10 @@ Answer AnswerWithOperation(const Api& api, const Caller& caller, const http::Req
   const std::optional<OperationId> id = OperationId::Parse(request.PathParam("operation_id"));
   if (!id) return ProblemOfStatus(unknown);
   absl::StatusOr<runtime::CommandOutcome> outcome = api.engine.FindOutcome(id->partition, id->command_id);
-  if (!outcome.ok()) return ProblemOfStatus(absl::IsNotFound(outcome.status()) ? unknown : outcome.status());
-  if (!caller.readable.IsAll() && !caller.writable.IsAll()) {
+  const bool is_restricted = !caller.readable.IsAll() && !caller.writable.IsAll();
+  if (absl::IsNotFound(outcome.status())) return ProblemOfStatus(is_restricted ? Denied() : unknown);
+  if (!outcome.ok()) return ProblemOfStatus(outcome.status());
+  if (is_restricted) {
     const auto state = api.engine.commander(outcome->stream.category()).Load(outcome->stream.key());
     if (!state.ok()) return ProblemOfStatus(state.status());
     if (!IsAllowed(caller.readable, **state) && !IsAllowed(caller.writable, **state)) return ProblemOfStatus(Denied());

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/conditions.h"
 #include "daybook/app/internal/ownership.h"
+#include "daybook/app/key_reuse.h"
 #include "daybook/app/read_model_status.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/uuid_source.h"
@@ -29,6 +30,12 @@ absl::Status ExplainConflict(const History& history, const StreamId& stream, Rev
   if (now == Revision()) return Conflict("If-Match needs something that exists, but there is nothing yet.");
   return Conflict(absl::StrCat("The ETag is now ", history.TagOf(stream, now),
                                ", which does not meet the request's If-Match or If-None-Match."));
+}
+
+absl::Status AmbiguousKey(const std::string& variable) {
+  return WithReason(absl::InvalidArgumentError(absl::StrCat(
+                        "Parameter ", variable, ": it must not contain a /, which separates the parts of a key.")),
+                    "BAD_PARAMETER");
 }
 
 void AnswerWhenShown(Engine& engine, WriteReply reply, const Prefer& prefer, const std::string& shown_by,
@@ -70,25 +77,30 @@ void ExecuteWrite(Engine& engine, const Uuid& service, const Caller& caller, Wri
   runtime::CommandOptions options =
       OptionsOf(service, request.head, request.command->GetTypeName(), request.head.resource, content);
   options.deadline = request.deadline;
-  if (request.id.empty()) {
-    // The same key creates the same aggregate.
+  const auto stream_of = [service, part = request.part](CommandId id) {
+    return StreamId(part->category, NameBasedUuid(service, id.ToString()).ToString());
+  };
+  const bool creates = request.id.empty();
+  if (creates) {
     if (options.id == CommandId()) options.id = CommandId(UuidSource::System().New(Clock::System().Now()));
-    request.id = NameBasedUuid(service, options.id.ToString()).ToString();
+    request.id = stream_of(options.id).key();
   }
   const auto found = std::make_shared<Revision>();
   StreamId stream;
-  if (conditions.if_match || conditions.if_none_match) {
+  if (conditions.if_match || conditions.if_none_match || !request.ambiguous.empty()) {
     stream = StreamId(request.part->category, request.id);
-    options.admits = [valid = engine.history().WithoutLostTags(conditions, stream), found](Revision now) {
+    options.admits = [valid = engine.history().WithoutLostTags(conditions, stream), found,
+                      may_create = request.ambiguous.empty()](Revision now) {
       *found = now;
-      return valid.AllowRevision(now);
+      return valid.AllowRevision(now) && (may_create || now != Revision());
     };
   }
   const bool names_revision = conditions.if_match && !conditions.if_match->anything;
   auto decided = [&engine, stream = std::move(stream), found, names_revision, prefer = request.head.prefer,
-                  shown_by = request.shown_by,
+                  shown_by = request.shown_by, ambiguous = request.ambiguous,
                   done = std::move(done)](absl::StatusOr<runtime::CommandOutcome> outcome) mutable {
     if (ReasonOf(outcome.status()) == "REVISION_MISMATCH") {
+      if (!ambiguous.empty() && *found == Revision()) return done(AmbiguousKey(ambiguous));
       return done(ExplainConflict(engine.history(), stream, *found, names_revision));
     }
     if (!outcome.ok()) return done(std::move(outcome).status());
@@ -97,8 +109,18 @@ void ExecuteWrite(Engine& engine, const Uuid& service, const Caller& caller, Wri
     reply.operation.outcome = *std::move(outcome);
     AnswerWhenShown(engine, std::move(reply), prefer, shown_by, std::move(done));
   };
-  request.part->execute(engine.commander(request.part->category), request.id, *request.command, std::move(options),
-                        GuardOf(caller.writable, *request.command), std::move(decided));
+  Commander& commander = engine.commander(request.part->category);
+  StateGuard guard = GuardOf(caller.writable, *request.command);
+  if (!creates) {
+    return request.part->execute(commander, request.id, *request.command, std::move(options), std::move(guard),
+                                 std::move(decided));
+  }
+  auto execute = [&commander, part = request.part, command = std::shared_ptr<Message>(std::move(request.command)),
+                  guard = std::move(guard)](const StreamId& target, runtime::CommandOptions attempt,
+                                            runtime::OutcomeHandler answer) {
+    part->execute(commander, target.key(), *command, std::move(attempt), guard, std::move(answer));
+  };
+  ExecuteCreate(engine.partition(), std::move(options), stream_of, std::move(execute), std::move(decided));
 }
 
 }  // namespace daybook::app::internal

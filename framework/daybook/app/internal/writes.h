@@ -29,6 +29,7 @@ struct WriteRequest {
   std::string id = {};        // the aggregate's; "" = a new one
   std::string shown_by = {};  // the read model that the answer is taken from; "" = none
   absl::Time deadline = absl::InfiniteFuture();
+  std::string ambiguous = {};  // CommandRoute::AmbiguousVariable: the aggregate must exist already
 };
 
 struct WriteReply {
@@ -40,7 +41,7 @@ using WriteHandler = absl::AnyInvocable<void(absl::StatusOr<WriteReply>)>;
 
 // Executes it and waits for the read models that head.prefer asks for. `service` is NamespaceOf the service. Errors as
 // runtime/command.h, and: CLIENT_NOT_ALLOWED; kAborted REVISION_CONFLICT; kNotFound NOT_FOUND where If-Match names a
-// revision of nothing.
+// revision of nothing; kInvalidArgument BAD_PARAMETER for a new aggregate with an ambiguous key.
 void ExecuteWrite(Engine& engine, const Uuid& service, const Caller& caller, WriteRequest request, WriteHandler done);
 
 }  // namespace daybook::app::internal

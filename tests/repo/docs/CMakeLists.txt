@@ -2,40 +2,26 @@
 if(DAYBOOK_SANITIZE)
   return()
 endif()
-# docs/reference/configuration.md has the settings of the program.
-function(configuration_test name program)
-  add_test(NAME docs.${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_configuration.py
-                                     $<TARGET_FILE:${program}>)
-  set_tests_properties(docs.${name} PROPERTIES LABELS system)
-endfunction()
-
 add_test(NAME docs.snippets_and_links COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_snippets.py)
 add_test(NAME docs.modules COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_modules.py)
 add_test(NAME docs.api COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_api.py)
 add_test(NAME docs.checks_go_red COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_snippets_test.py)
-add_test(NAME docs.error_codes COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_error_codes.py)
+add_test(NAME docs.reasons COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/generate.py)
+add_test(NAME docs.generators COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/generate_test.py)
 if(TARGET beneficiary)
   add_test(NAME docs.readme_requests
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/readme_requests_test.py $<TARGET_FILE:beneficiary>)
   set_tests_properties(docs.readme_requests PROPERTIES TIMEOUT 300 LABELS system)
-  configuration_test(configuration beneficiary)
 endif()
-if(TARGET beneficiary-gateway)
-  configuration_test(configuration_of_the_gateway beneficiary-gateway)
-endif()
-if(TARGET beneficiary-query)
-  configuration_test(configuration_of_the_query_service beneficiary-query)
-endif()
-if(TARGET beneficiary-switch)
-  configuration_test(configuration_of_the_switch beneficiary-switch)
-endif()
-if(TARGET beneficiary-command)
-  configuration_test(configuration_of_the_command_service beneficiary-command)
+if(TARGET beneficiary AND TARGET beneficiary-switch AND TARGET payee AND TARGET transfers)
+  add_test(NAME docs.generated_pages
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/generate.py ${PROJECT_BINARY_DIR}/examples)
+  set_tests_properties(docs.generated_pages PROPERTIES TIMEOUT 300 LABELS system)
 endif()
 if(TARGET beneficiary::commands)
   daybook_test(docs_standards_test SOURCES standards_test.cc
     DEPS beneficiary::capture beneficiary::commands daybook::bus daybook::http)
   target_compile_definitions(docs_standards_test PRIVATE DAYBOOK_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 endif()
-set_tests_properties(docs.snippets_and_links docs.modules docs.api docs.checks_go_red docs.error_codes
+set_tests_properties(docs.snippets_and_links docs.modules docs.api docs.checks_go_red docs.reasons docs.generators
                      PROPERTIES TIMEOUT 120 LABELS unit)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The documents are true: snippets equal the compiled code, links lead somewhere, and the tests that they name exist.
 
-usage: check_snippets.py [--update] [FILE…]       also as ./dev docs [--update]; without FILE: docs/ and README.md
+usage: check_snippets.py [--update] [FILE…]       also as ./dev docs [--update]; without FILE: the whole manual
 
 In a document, before a fenced block:   <!-- snippet PATH NAME -->   (without NAME: the whole file)
 In the code, around the region:         // [NAME]   …   // [NAME]    (or # in CMake and scripts, -- in SQL)
@@ -153,9 +153,8 @@ def missing_in_index(root):
 
 
 def documents(root):
-    return [file for file in [root / "README.md", root / "CHANGELOG.md"] if file.exists()] + sorted(
-        (root / "docs").rglob("*.md")
-    )
+    patterns = ("README.md", "CHANGELOG.md", "framework/README.md", "docs/**/*.md", "examples/*/docs/*.md")
+    return [file for pattern in patterns for file in sorted(root.glob(pattern))]
 
 
 def main(arguments, root=ROOT):

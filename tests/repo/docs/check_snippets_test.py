@@ -8,7 +8,6 @@ import tempfile
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
-import check_configuration  # noqa: E402
 import check_modules  # noqa: E402
 import check_snippets  # noqa: E402
 
@@ -99,67 +98,31 @@ class ModulesTest(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.root = pathlib.Path(folder.name)
-        self.write("framework/CMakeLists.txt", "foreach(module core http)\n")
-        self.write("framework/daybook/core/CMakeLists.txt", "daybook_module(core HEADERS log.h internal/x.h\nPUBLIC y)")
-        self.write("framework/daybook/core/log.h",
-                   "// How bad it is.\nenum class LogLevel { kInfo };\n\n// Writes a line. Never blocks.\n"
-                   "// Really.\ntemplate <class T>\nvoid Write(const T& line);\n\nclass Forward;\n")
+        self.write("framework/daybook/core/CMakeLists.txt", "daybook_module(core HEADERS log.h)")
+        self.write("framework/README.md", "| [`core`](daybook/core) | |\n")
         self.write("docs/install.md", "| `core` | |\n| `proto` | |\n")
-        self.write("docs/reference/modules.md", "# M\n<!-- headers -->\n<!-- end of headers -->\n")
 
     def write(self, path, text):
         (self.root / path).parent.mkdir(parents=True, exist_ok=True)
         (self.root / path).write_text(text)
 
-    def run_check(self, *arguments):
+    def run_check(self):
         printed = io.StringIO()
         with contextlib.redirect_stdout(printed):
-            code = check_modules.main(list(arguments), self.root)
+            code = check_modules.main(self.root)
         return code, printed.getvalue()
 
-    def test_a_header_that_is_not_listed_is_red_until_the_update(self):
-        self.assertIn("differs from the headers", self.run_check()[1])
-        self.assertEqual(self.run_check("--update")[0], 0)
+    def test_every_module_is_in_the_readme_of_the_framework(self):
         self.assertEqual(self.run_check()[0], 0)
-        page = (self.root / "docs/reference/modules.md").read_text()
-        self.assertIn("| `LogLevel` | How bad it is. |", page)
-        self.assertNotIn("internal", page)
-
-    def test_the_page_chooses_the_declaration(self):
-        self.run_check("--update")
-        page = self.root / "docs/reference/modules.md"
-        page.write_text(page.read_text().replace("`LogLevel`", "`Write`"))
-        self.assertEqual(self.run_check()[0], 1)
-        self.run_check("--update")
-        self.assertIn("| `Write` | Writes a line. |", page.read_text())
+        self.write("framework/daybook/sql/CMakeLists.txt", "")
+        self.assertIn("README.md does not list the module sql", self.run_check()[1])
 
     def test_every_component_is_on_the_page_about_installing(self):
-        self.run_check("--update")
         self.write("docs/install.md", "| `core` | |\n| `sql` | |\n")
         code, text = self.run_check()
         self.assertEqual(code, 1)
         self.assertIn("does not list the component proto", text)
         self.assertIn("lists sql, which is not a component", text)
-
-
-class ConfigurationTest(unittest.TestCase):
-    HELP = "a: b.\n\nData:\n  --data_dir  (default \"a\")\n      where it is\n\nAlways:\n  --help\n      print this\n"
-
-    def test_a_row_names_each_program_that_has_the_setting(self):
-        page = "# S\n<!-- settings: x -->\n<!-- end of settings -->\n"
-        for program in ("gateway", "command"):
-            page = check_configuration.renew(page, program, self.HELP)
-        self.assertIn("| `--data_dir` | `\"a\"` | command, gateway | where it is |", page)
-        for program in ("gateway", "command"):
-            self.assertEqual(check_configuration.renew(page, program, self.HELP), page)
-
-    def test_a_change_in_one_program_leaves_the_rows_of_the_others(self):
-        page = "# S\n<!-- settings: x -->\n<!-- end of settings -->\n"
-        for program in ("gateway", "command"):
-            page = check_configuration.renew(page, program, self.HELP)
-        page = check_configuration.renew(page, "command", self.HELP.replace("where it is", "where the log is"))
-        self.assertIn("| command | where the log is |", page)
-        self.assertIn("| gateway | where it is |", page)
 
 
 if __name__ == "__main__":

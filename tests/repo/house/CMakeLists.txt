@@ -6,5 +6,7 @@ if(NOT DAYBOOK_SANITIZE)
   endforeach()
   add_test(NAME house.every_test_has_one_label
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/labels.py WORKING_DIRECTORY ${PROJECT_BINARY_DIR})
-  set_tests_properties(house.every_test_has_one_label PROPERTIES LABELS unit)
+  add_test(NAME house.every_seeded_bug_has_a_test
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/seeded_bugs.py)
+  set_tests_properties(house.every_test_has_one_label house.every_seeded_bug_has_a_test PROPERTIES LABELS unit)
 endif()

@@ -25,7 +25,7 @@ from tests import ROOT
 
 RECORDED = pathlib.Path(__file__).parent / "recorded"
 OPENAPI = ROOT / "examples" / "beneficiary" / "api" / "openapi.json"
-ERRORS = ROOT / "docs" / "reference" / "errors.md"
+ERRORS = ("docs/reference/errors.md", "docs/reference/reasons.md", "examples/beneficiary/docs/reasons.md")
 EXAMPLES = ("payee", "transfers")
 # With those in proto/daybook and in the examples. Stored messages are left to schema_compat_test.
 API_PROTOS = ROOT / "proto" / "beneficiary" / "api"
@@ -64,8 +64,8 @@ def contracts(old: str, new: str) -> Iterator[Finding]:
 
 
 def reasons() -> list[str]:
-    """The error reasons in the tables of errors.md, which a test compares with the code, and those of the examples."""
-    rows = [line for line in ERRORS.read_text("utf-8").splitlines() if line.startswith("|")]
+    """The error reasons in the tables of ERRORS, which a test compares with the code, and those of the examples."""
+    rows = [line for page in ERRORS for line in (ROOT / page).read_text("utf-8").splitlines() if line.startswith("|")]
     # A word without an underscore is a reason only in the first column.
     found = {name for row in rows for name in REASON.findall(row) if "_" in name or f"`{name}`" in row.split("|")[1]}
     for example in EXAMPLES:

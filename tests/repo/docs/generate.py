@@ -1,0 +1,60 @@
+#!/usr/bin/env python3
+"""Checks the generated reference pages of the framework and of the Beneficiary example, or rewrites them.
+
+usage: generate.py [--update] [EXAMPLES]      also as ./dev docs [--update]
+
+EXAMPLES is the folder with the built examples, such as build/release/examples. Without it, only reasons.md is covered.
+The text above a page's marker is written by hand.
+"""
+
+import difflib
+import functools
+import pathlib
+import sys
+
+sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+import metrics
+import reasons
+import settings
+from pages import EXAMPLE, FRAMEWORK, Mismatch
+from tests import ROOT
+
+FOLDERS = {FRAMEWORK: "docs/reference", EXAMPLE: f"{EXAMPLE}/docs"}
+MARKER = "<!-- generated: do not edit below this line -->\n"
+
+
+def renew(file: pathlib.Path, tables: str, update: bool) -> list[str]:
+    page = file.read_text("utf-8")
+    introduction, marker, _ = page.partition(MARKER)
+    if not marker:
+        return [f"{file} lacks the line {MARKER.strip()}"]
+    renewed = introduction + marker + tables
+    if renewed == page:
+        return []
+    if update:
+        file.write_text(renewed, "utf-8")
+        print(f"updated {file}")
+        return []
+    changes = list(difflib.unified_diff(page.splitlines(), renewed.splitlines(), n=0, lineterm=""))[2:]
+    return ["\n".join([f"{file} is out of date: ./dev docs --update", *changes])]
+
+
+def main(arguments: list[str], root: pathlib.Path = ROOT) -> int:
+    generators = {"reasons.md": functools.partial(reasons.tables, root)}
+    for examples in (pathlib.Path(argument) for argument in arguments if not argument.startswith("--")):
+        binaries = {name: examples / name.partition("-")[0] / name for name in settings.PROGRAMS}
+        generators["settings.md"] = functools.partial(settings.tables, root, binaries)
+        generators["metrics.md"] = functools.partial(metrics.tables, root, binaries)
+    problems = []
+    for page, generate in generators.items():
+        try:
+            for owner, tables in generate().items():
+                problems += renew(root / FOLDERS[owner] / page, tables, "--update" in arguments)
+        except Mismatch as mismatch:
+            problems.append(str(mismatch))
+    print("\n".join([*problems, f"generated pages ({', '.join(generators)}): {len(problems)} problems"]))
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

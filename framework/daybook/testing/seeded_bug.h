@@ -8,7 +8,7 @@
 
 namespace daybook::testing {
 
-// Puts a known bug back while it lives, to show that a test sees it. docs/reference/seeded-bugs.md lists the names.
+// Puts a known bug back while it lives, to show that a test sees it.
 //
 //   const SeededBug bug("ack_before_sync");
 //   EXPECT_FALSE(AckedWritesSurvive());

@@ -37,8 +37,8 @@ INDIRECT = {
     "bus_.*_total": ("counter", "client"),
     "bus_.*": ("gauge", "client"),
     "cluster_(copies|epoch|lag_records)": ("gauge", "partition"),
-    "cluster_(copies_here|is_well|owned_partitions|partitions_without_owner|stopped_copies|void_records)":
-        ("gauge", ""),
+    "cluster_(copies_here|is_well|journal_at_risk|stopped_copies|void_records)": ("gauge", ""),
+    "cluster_(owned_partitions|partitions_without_owner)": ("gauge", ""),
     "(decided|durable)_to_topic_seconds": ("histogram", "topic"),
 }
 # Flags and edges of the programs that serve metrics without a broker. {server} is a local stand-in for what they call.

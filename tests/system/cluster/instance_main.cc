@@ -1,6 +1,6 @@
 // An instance of a clustered service, which a test tells when to take over.
 //
-// usage: journal_instance BROKERS TOPIC DIRECTORY [BUG]      with a known bug put back (docs/reference/seeded-bugs.md)
+// usage: journal_instance BROKERS TOPIC DIRECTORY [BUG]      with a seeded bug enabled
 //
 // Says "ready", and then answers each line of its standard input with one line:
 //   begin     "ok", or why it did not take over

@@ -1,5 +1,5 @@
 // No event is on its topic twice after a crash or a retry: the sequence is in the headers, and the end of the output is
-// read back at the start. docs/reference/seeded-bugs.md lists the bug put back here.
+// read back at the start.
 #include <gtest/gtest.h>
 
 #include "daybook/bus/event_publisher.h"

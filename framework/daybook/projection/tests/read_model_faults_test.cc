@@ -1,4 +1,4 @@
-// Read models that are torn or show a position too early; docs/reference/seeded-bugs.md lists the bugs put back here.
+// Read models that are torn or show a position too early.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

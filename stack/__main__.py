@@ -27,14 +27,14 @@ EPILOG = """
 DEMO = """Shows Daybook at work next to an old system. Only this machine can reach it. The demo
 
   1. starts PostgreSQL, Kafka, Kafka Connect with Debezium, BOS (the old system) and Daybook's processes,
-  2. changes data in BOS while callers ask for it, and compares Daybook's answers with those of BOS,
-  3. changes the same beneficiary on both sides, and shows what came from where,
+  2. changes data in BOS while callers query it, and compares the responses of Daybook and BOS,
+  3. changes the same beneficiary on both sides, and shows its change history,
   4. prints the result, the addresses of everything, and a page to open in a browser.
 
 It takes less than a minute; the first time a few minutes more, to build Daybook and to download 90 MB.
 
-With --instances=3 it instead starts three instances of the Beneficiary service that share one log on Kafka. Clients
-write through all of them. It kills one, shows that the others take over and that no request fails, and starts it
+With --instances=3 it instead starts three instances of the Beneficiary service that share one log on Kafka. Callers
+write through all of them. It kills one, shows that its partitions fail over and that no request fails, and starts it
 again."""
 
 DEMO_EPILOG = """
@@ -164,13 +164,13 @@ def parser():
     reads.add_argument("--follow", action="store_true", help="continue with new records")
     reads.add_argument("topic", nargs="+", help="a name, or ^ and a regular expression")
     add_demo(commands)
-    commands.add_parser("soak", help="an hour of changes and faults on a stack of its own; soak --help tells more")
+    commands.add_parser("soak", help="an hour of changes and faults on a stack of its own; soak --help shows details")
     return made
 
 
 def several(text):
     if text not in map(str, range(3, 10)):
-        raise argparse.ArgumentTypeError("3 to 9 instances are possible: two must go on when one is killed")
+        raise argparse.ArgumentTypeError("3 to 9 instances are possible: two must remain when one is killed")
     return int(text)
 
 
@@ -180,7 +180,7 @@ def add_demo(commands):
                                formatter_class=argparse.RawDescriptionHelpFormatter)
     made.set_defaults(function=demo)
     made.add_argument("--count", type=int, default=100, help="transactions in BOS (default: 100)")
-    made.add_argument("--rate", type=float, default=10, help="transactions a second; 0: no limit (default: 10)")
+    made.add_argument("--rate", type=float, default=10, help="transactions per second; 0: no limit (default: 10)")
     made.add_argument("--seed", type=int, default=1, help="the same seed on a fresh stack makes the same changes")
     parts = made.add_mutually_exclusive_group()
     parts.add_argument("--without-daybook", action="store_true", help="only the systems around it")

@@ -31,7 +31,7 @@ def change_on_both_sides(stack: Stack) -> None:
     _wait_until_same(bos, service["http"], key, [f"invoices.{number}@", f"Invoice {number}"])
     page = f"{service['admin']}/write-back/{here}"
     steps = json.loads(web.ask(page).body)["items"]
-    print("\nBOS and Daybook show the same for this beneficiary. What came from where, the newest first:\n")
+    print("\nBOS and Daybook show the same for this beneficiary. Its change history, newest first:\n")
     for step in steps[:8]:
         print(f"  {step['at'][11:23]}  {SIDES[step['side']]:8} {step['what']}")
     print(f"\nThe same in a browser: {page}", flush=True)
@@ -40,7 +40,7 @@ def change_on_both_sides(stack: Stack) -> None:
 def _change(url: str, values: dict[str, Any]) -> None:
     answer = web.ask(url, "PATCH", values, headers={"If-Match": "*"})
     if answer.status >= 300 or not answer.status:
-        raise Problem(f"{url} does not take a change: {answer}")
+        raise Problem(f"{url} rejects a change: {answer}")
 
 
 def _wait_until_same(bos: Bos, daybook: str, key: str, texts: list[str]) -> None:

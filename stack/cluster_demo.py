@@ -66,7 +66,7 @@ class Traffic:
         while True:
             with self._lock:
                 if not self._serving:
-                    return web.Answer(0, silence="no instance answers")
+                    return web.Answer(0, silence="no instance responds")
                 instance = chance.choice(self._serving)
             answer = web.ask(f"http://{instance.address('http')}/v1/clients/{CLIENT}/beneficiaries", "POST",
                              {"name": name, "type": "business", "email_notification": False}, PATIENCE_SECONDS,
@@ -83,7 +83,7 @@ def page(instance: Service) -> dict[str, Any]:
     """What its page /cluster says."""
     status, body = instance.admin("/cluster")
     if status != 200:
-        return {"well": False, "summary": f"it does not answer ({status or 'silence'})", "partitions": []}
+        return {"well": False, "summary": f"it does not respond ({status or 'silence'})", "partitions": []}
     shown: dict[str, Any] = json.loads(body)
     return shown
 
@@ -103,7 +103,7 @@ def wait_until_shared(instances: list[Service]) -> None:
     if not wait_until(is_so, PATIENCE_SECONDS, 0.02):
         said = "\n".join(f"  {one.name}: {page(one)['summary']}" for one in instances)
         raise Problem(f"the instances do not share the work:\n{said}",
-                      f"See what they said: ./dev stack logs {instances[0].name}")
+                      f"See their logs: ./dev stack logs {instances[0].name}")
 
 
 def names(instance: Service) -> collections.Counter[str]:
@@ -129,7 +129,7 @@ def compare(instances: list[Service], traffic: Traffic, before: collections.Coun
             found = names(instance)
             raise Problem(f"{instance.name} lacks {(expected - found).total()} beneficiaries, and shows "
                           f"{(found - expected).total()} that nobody has created",
-                          f"See what it said: ./dev stack logs {instance.name}")
+                          f"See its log: ./dev stack logs {instance.name}")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -148,7 +148,7 @@ def take_over(killed: Service, others: list[Service]) -> TakeOver:
     killed.stop(clean=False)
     wait_until_shared(others)
     seconds = time.monotonic() - begin
-    say(f"{' and '.join(one.name for one in others)} have taken them over")
+    say(f"{' and '.join(one.name for one in others)} now lead them")
     return TakeOver(killed, partitions, seconds)
 
 
@@ -157,7 +157,7 @@ def run(stack: Stack, seed: int) -> None:
     instances = [stack.find(f"beneficiary-{number}") for number in range(1, stack.cluster + 1)]
     wait_until_shared(instances)
     before = names(instances[0])
-    say(f"clients write through all {len(instances)} instances. Watch it at {instances[0].about()['admin']}/cluster")
+    say(f"callers write through all {len(instances)} instances. Watch it at {instances[0].about()['admin']}/cluster")
     traffic = Traffic(instances, seed)
     try:
         time.sleep(STEP_SECONDS)
@@ -179,12 +179,12 @@ def run(stack: Stack, seed: int) -> None:
 def tell(traffic: Traffic, happened: TakeOver, count: int) -> None:
     if traffic.failures:
         raise Problem(f"{len(traffic.failures)} of {len(traffic.created) + len(traffic.failures)} requests failed. The "
-                      f"first one:\n  {traffic.failures[0]}", "See what the instances said: ./dev stack logs NAME")
+                      f"first one:\n  {traffic.failures[0]}", "See the instances' logs: ./dev stack logs NAME")
     name = happened.killed.name
     print(f"""
-{count} instances on one log answered {len(traffic.created)} requests. None failed.
+{count} instances on one log served {len(traffic.created)} requests. None failed.
 
-{name} was killed, and {happened.seconds:.1f} s later the others decided its {happened.partitions} partitions.
-Requests that {name} left without an answer, and that were sent again to another instance: {traffic.sent_again}.
+{name} was killed, and {happened.seconds:.1f} s later the others were leading its {happened.partitions} partitions.
+Requests that {name} left without a response, and that were retried on another instance: {traffic.sent_again}.
 The longest request took {traffic.longest_seconds:.1f} s.
 {name} was started again, and has a share of the partitions again.""")

@@ -38,7 +38,7 @@ class Callers:
         self._over.set()
         self._thread.join()
         if not self.answered:
-            raise Problem(f"the switch has answered none of {len(self.failures)} requests. The last one:\n"
+            raise Problem(f"the switch has served none of {len(self.failures)} requests. The last one:\n"
                           f"  {self.failures[-1]}", "See its log: ./dev stack logs beneficiary-switch")
 
     def _run(self) -> None:
@@ -81,7 +81,7 @@ def run(stack: Stack, count: int, rate: float, seed: int) -> None:
     agreement.wait_for(stack.bos[0].url, daybook, clients, stack.check)
     set_mode(switch, "shadow", by="./dev demo", reason="to compare")
     before = evidence(switch)
-    say("callers now ask through the switch: BOS answers, and the switch compares that with Daybook's answer")
+    say("callers now query through the switch: BOS responds, and the switch compares that with Daybook's response")
     callers = Callers(switch.address("http"), clients, seed)
     for bos in stack.bos:
         change(bos, count, rate, seed)
@@ -100,7 +100,7 @@ def run(stack: Stack, count: int, rate: float, seed: int) -> None:
 
 def change(bos: Bos, count: int, rate: float, seed: int) -> None:
     """Makes the transactions, and says how far it is and how they ended."""
-    say(f"{bos.name}: making {count} transactions" + (f", {rate:g} a second" if rate else ""))
+    say(f"{bos.name}: making {count} transactions" + (f", {rate:g} per second" if rate else ""))
     made, told = 0, time.monotonic()
 
     def on_transaction() -> None:
@@ -133,7 +133,7 @@ def evidence_when_compared(switch: Service) -> dict[str, Any]:
 def _document(switch: Service, path: str) -> dict[str, Any]:
     status, body = switch.admin(path)
     if status != 200:
-        raise Problem(f"the switch does not answer {path} ({status or 'silence'})",
+        raise Problem(f"the switch does not respond to {path} ({status or 'silence'})",
                       "See its log: ./dev stack logs beneficiary-switch")
     document: dict[str, Any] = json.loads(body)
     return document
@@ -149,7 +149,7 @@ VERDICTS = {
     "equal": "equal at once",
     "lag": "equal a moment later: BOS had just changed, and Daybook follows it",
     "different": "not equal within ten seconds, but equal now",
-    "unanswered": "not compared: one side gave no answer",
+    "unanswered": "not compared: one side did not respond",
     "dropped": "not compared: there were too many at once",
 }
 
@@ -157,14 +157,14 @@ VERDICTS = {
 def tell(callers: Callers, before: dict[str, Any], now: dict[str, Any], agreed: str) -> None:
     verdicts = since(before, now)
     if not verdicts["equal"] + verdicts["lag"]:
-        raise Problem(f"the switch found no equal answers: {verdicts}",
+        raise Problem(f"the switch found no equal responses: {verdicts}",
                       "See Daybook's log: ./dev stack logs beneficiary-query")
     print(f"\nBOS and Daybook show the same for {agreed}.\n")
-    print(f"While BOS changed, the switch answered {callers.answered} requests and compared both sides:")
+    print(f"While BOS changed, the switch served {callers.answered} requests and compared both sides:")
     for name, words in VERDICTS.items():
         if verdicts[name]:
             print(f"  {verdicts[name]:5} {words}")
     if callers.failures:
         print(f"  {len(callers.failures):5} requests failed. The first: {callers.failures[0]}")
     bos, daybook = (now["latency"][side]["p50_ms"] for side in ("bos", "daybook"))
-    print(f"Half of the answers took less than {bos:.3g} ms in BOS, and {daybook:.3g} ms in Daybook.", flush=True)
+    print(f"The p50 latency was {bos:.3g} ms in BOS, and {daybook:.3g} ms in Daybook.", flush=True)

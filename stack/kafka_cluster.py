@@ -3,7 +3,7 @@
     python3 -m stack.kafka_cluster [--brokers 3] [--dir DIR] …
 
 prints one line of JSON when all of them serve: {"bootstrap": "127.0.0.1:…,127.0.0.1:…,…", "brokers": 3, "dir": "…"}.
-Then it reads orders from its standard input, one a line, and answers each with a line of JSON:
+Then it reads commands from standard input, one per line, and responds to each with a line of JSON:
 
     kill N                  ends broker N at once (SIGKILL)
     start N                 starts it again, with its data and its ports
@@ -11,7 +11,7 @@ Then it reads orders from its standard input, one a line, and answers each with 
     lead N TOPIC PARTITION  makes broker N the leader; it must be in sync
     show TOPIC              {"partitions": [{"leader": 1, "replicas": [1, 2, 3], "in_sync": [1, 2, 3]}, …]}
 
-An answer is {} if there is nothing to say, and {"error": "…"} if the order was not carried out. It ends when its
+The response is {} if there is nothing to report, and {"error": "…"} if the command failed. It ends when its
 standard input does, or by SIGTERM or SIGINT. Then nothing is left: no process and, unless --dir named one, no
 directory.
 """

@@ -42,9 +42,9 @@ def suggest(stack: Stack) -> str:
     parts = {
         f"The beneficiaries of client {client}:": _requests(stack, runs, client),
         "Change something in BOS, and see what Debezium makes of it:": _changes(stack, runs),
-        "How far each process is:": _states(stack, runs),
+        "The progress of each program:": _states(stack, runs),
         "Compare BOS and Daybook in a browser:": _pages(runs),
-        "Which instance decides what, in a browser:": _cluster_pages(stack, runs),
+        "Partition leaders and replicas, in a browser:": _cluster_pages(stack, runs),
         "Kill an instance, and start it again:": _kills(stack, runs),
     }
     text = ""

@@ -34,8 +34,8 @@ def ask(url: str, method: str = "GET", document: Any = None, seconds: float = 30
         reply = connection.getresponse()
         return Answer(reply.status, reply.read(), reply.headers)
     except TimeoutError:
-        return Answer(0, silence=f"no answer within {seconds:g} s")
+        return Answer(0, silence=f"no response within {seconds:g} s")
     except (OSError, http.client.HTTPException) as error:
-        return Answer(0, silence=f"no answer: {error or type(error).__name__}")
+        return Answer(0, silence=f"no response: {error or type(error).__name__}")
     finally:
         connection.close()

@@ -112,7 +112,8 @@ void Callbacks::Send(const absl::StatusOr<std::string>& endpoint, http::ClientRe
   clients_.Send(*endpoint, std::move(request), [done = std::move(done)](const auto& answer) mutable {
     if (!answer.ok()) return done(answer.status());
     const int status = http::ToInt(answer->status);
-    if (status / 100 != 2) return done(absl::UnavailableError(absl::StrCat("the participant answered ", status)));
+    if (status / 100 != 2)
+      return done(absl::UnavailableError(absl::StrCat("the participant responded with status ", status)));
     done(v1::Told());
   });
 }

@@ -8,8 +8,8 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.job }} at {{ $labels.instance }} does not answer"
-          do: "Start it if it does not run, and restart it if it hangs. Its log says why it ended."
+          summary: "{{ $labels.job }} at {{ $labels.instance }} does not respond"
+          do: "Start it if it does not run, and restart it if it hangs. Its log says why it exited."
           runbook_url: docs/how-to/monitor.md#processdown
 
       - alert: NobodyPublishes
@@ -17,7 +17,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "No gateway publishes: changes in BOS do not reach Daybook"
+          summary: "No gateway is active: changes in BOS do not reach Daybook"
           do: "Start a gateway. If one runs, its /readyz says what keeps it from publishing."
           runbook_url: docs/how-to/monitor.md#nobodypublishes
 
@@ -27,7 +27,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.job }} at {{ $labels.instance }} does not publish its events"
-          do: "Ask http://{{ $labels.instance }}/readyz for the reason and the next step. Keep the data directories and the topics: each may hold changes that the others lack."
+          do: "Check http://{{ $labels.instance }}/readyz for the reason and the next step. Keep the data directories and the topics: each may hold changes that the others lack."
           runbook_url: docs/how-to/monitor.md#publisherstopped
 
       - alert: DoesNotFollow
@@ -36,7 +36,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.job }} at {{ $labels.instance }} does not follow its source"
-          do: "Ask http://{{ $labels.instance }}/readyz for the reason. CONNECTOR_SILENT: start Kafka Connect, or restart its failed tasks. DATABASE_SILENT: make room on the disk of BOS's PostgreSQL. BROKERS_AWAY: check the Kafka brokers. FALLEN_BEHIND: wait, unless it gives another reason too."
+          do: "Check http://{{ $labels.instance }}/readyz for the reason. CONNECTOR_SILENT: start Kafka Connect, or restart its failed tasks. DATABASE_SILENT: make room on the disk of BOS's PostgreSQL. BROKERS_AWAY: check the Kafka brokers. FALLEN_BEHIND: wait, unless it gives another reason too."
           runbook_url: docs/how-to/monitor.md#doesnotfollow
 
       - alert: NotReady
@@ -45,7 +45,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.job }} at {{ $labels.instance }} is not ready: {{ $labels.check }}"
-          do: "Ask http://{{ $labels.instance }}/readyz for the reason, which says what to do."
+          do: "Check http://{{ $labels.instance }}/readyz for the reason, which says what to do."
           runbook_url: docs/how-to/monitor.md#notready
 
       - alert: DaybookDoesNotFollowBos
@@ -53,7 +53,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "Daybook does not follow BOS, so its answers get old"
+          summary: "Daybook does not follow BOS, so its responses are stale"
           do: "Open http://{{ $labels.instance }}/: the first sentence names the cause and the next step."
           runbook_url: docs/how-to/monitor.md#daybookdoesnotfollowbos
 
@@ -62,8 +62,8 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "A tenth of the changes in BOS take longer than {{ $value | humanizeDuration }} to be shown"
-          do: "Find the stage that takes the time: query_stage_seconds on the dashboard."
+          summary: "The p90 latency from a commit in BOS to the query service is {{ $value | humanizeDuration }}"
+          do: "Find the slow stage: query_stage_seconds on the dashboard."
           runbook_url: docs/how-to/monitor.md#changesarrivelate
 
       - alert: DiskAlmostFull
@@ -89,7 +89,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} cannot reach an owner of {{ $value }} partitions, so their commands fail"
+          summary: "{{ $labels.instance }} cannot reach the leader of {{ $value }} partitions, so their commands fail"
           do: "Open http://{{ $labels.instance }}/cluster: it names the cause and the next step."
           runbook_url: docs/how-to/monitor.md#partitionwithoutowner
 
@@ -125,7 +125,7 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "Partition {{ $labels.partition }} has changed its owner {{ $value }} times in 15 minutes"
+          summary: "Partition {{ $labels.partition }} has changed its leader {{ $value }} times in 15 minutes"
           do: "Look for instances that restart or lose their sessions. Give them more CPU time, or raise --cluster_session_timeout."
           runbook_url: docs/how-to/monitor.md#frequentfailovers
 
@@ -134,15 +134,15 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.side }} gives the switch no good answer"
-          do: "{{ if eq $labels.side \"bos\" }}Check BOS and its PostgreSQL, whose disk may be full.{{ else }}Check the query service. If it lasts, flip the mode to bos.{{ end }}"
+          summary: "{{ $labels.side }} is failing all requests from the switch"
+          do: "{{ if eq $labels.side \"bos\" }}Check BOS and its PostgreSQL, whose disk may be full.{{ else }}Check the query service. If this persists, set the mode to bos.{{ end }}"
           runbook_url: docs/how-to/monitor.md#sidedoesnotanswer
 
       - alert: RequestsFail
         expr: rate(switch_unanswered_total[5m]) > 0
         labels: {severity: page}
         annotations:
-          summary: "Clients get errors: neither BOS nor Daybook answers the switch"
+          summary: "Callers get errors: neither BOS nor Daybook responds to the switch"
           do: "Look at both sides; the log of the switch has the cause."
           runbook_url: docs/how-to/monitor.md#requestsfail
 
@@ -169,15 +169,15 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "BOS answers in Daybook's place: {{ $labels.reason }}"
-          do: "Look at the query service. If it lasts, flip the mode to bos."
+          summary: "Requests fall back from Daybook to BOS: {{ $labels.reason }}"
+          do: "Look at the query service. If this persists, set the mode to bos."
           runbook_url: docs/how-to/monitor.md#bosstandsin
 
       - alert: AnswersDiffer
         expr: increase(switch_comparisons_total{verdict="different"}[10m]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "BOS and Daybook give different answers"
+          summary: "BOS and Daybook return different responses"
           do: "Open http://{{ $labels.instance }}/ and look at the latest differences."
           runbook_url: docs/how-to/monitor.md#answersdiffer
 
@@ -185,8 +185,8 @@ groups:
         expr: dead_letters{kept_in!~"read-models/.*"} > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.job }} at {{ $labels.instance }} has set records aside, and {{ $value }} wait for a decision"
-          do: "See daybook dead-letters {{ $labels.instance }}. When the cause is gone, send them back. Discard only those that you do not need."
+          summary: "{{ $labels.job }} at {{ $labels.instance }} has dead-lettered records, and {{ $value }} are pending"
+          do: "See daybook dead-letters {{ $labels.instance }}. Fix the cause, then resend them. Discard only those that you do not need."
           runbook_url: docs/how-to/monitor.md#deadletters
 
       - alert: DeletionsLost
@@ -211,7 +211,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "BOS refuses changes of {{ $value }} beneficiaries that were made in Daybook"
-          do: "Decide about each at /write-back on the admin address of the writer. The page of the switch names that address."
+          do: "Resolve each at /write-back on the admin address of the writer. The page of the switch names that address."
           runbook_url: docs/how-to/monitor.md#bosrefuseschanges
 
       - alert: ChangesWaitForBos
@@ -219,7 +219,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "A change that was made in Daybook has been waiting for BOS for {{ $value | humanizeDuration }}"
-          do: "See what waits at http://{{ $labels.instance }}/write-back. If BOS answers, look for lost deletions with daybook prune-missing."
+          do: "See the pending changes at http://{{ $labels.instance }}/write-back. If BOS responds, look for lost deletions with daybook prune-missing."
           runbook_url: docs/how-to/monitor.md#changeswaitforbos
 
       - alert: CommandServiceAway
@@ -237,7 +237,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The journal of {{ $labels.job }} has too few replicas or unsafe settings"
-          do: "Open http://{{ $labels.instance }}/cluster, which names them, and correct the topic. Commands are still taken."
+          do: "Open http://{{ $labels.instance }}/cluster, which names them, and correct the topic. Commands are still accepted."
           runbook_url: docs/how-to/monitor.md#journalatrisk
 
       - alert: EventsParked

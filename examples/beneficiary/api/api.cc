@@ -44,15 +44,14 @@ class BeneficiaryApi final : public app::Extension {
     if (start_refusal_finder_ != nullptr) options_.find_refusal = start_refusal_finder_(engine, host);
     const auto queries = std::make_shared<const Queries>(engine.models());
     host.metrics().AddCallback("screening_reviews_waiting",
-                               "Beneficiaries whose screening a person has to decide, counted up to 10000", {},
-                               [queries] {
+                               "Beneficiaries whose screening needs manual review (capped at 10000)", {}, [queries] {
                                  const absl::StatusOr<std::size_t> count = queries->list().CountReviews(kCountedAtMost);
                                  return count.ok() ? static_cast<double>(*count) : std::nan("");
                                });
     for (int rule = types::v1::CONFLICT_RULE_LATER; rule <= types::v1::ConflictRule_MAX; ++rule) {
       const auto known = static_cast<types::v1::ConflictRule>(rule);
       host.metrics().AddCallback("conflicts_resolved",
-                                 "Values overwritten because BOS and Daybook had changed the same, by rule",
+                                 "Write conflicts between BOS and Daybook that overwrote a value, by rule",
                                  {{"rule", RuleName(known)}}, [queries, known] {
                                    const absl::StatusOr<std::uint64_t> count = queries->conflicts().Count(known);
                                    return count.ok() ? static_cast<double>(*count) : std::nan("");

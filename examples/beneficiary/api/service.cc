@@ -58,7 +58,7 @@ absl::Status CheckComplete(const daybook::projection::ProjectionRunner& runner, 
     return WithReason(
         absl::UnavailableError(absl::StrCat(
             "The read model ", status.name,
-            " has stopped, and lacks changes. This process cannot answer from it until an operator has repaired it.")),
+            " has stopped, and lacks changes. This process cannot serve it until an operator has repaired it.")),
         "READ_MODEL_STOPPED");
   }
   return absl::OkStatus();
@@ -70,8 +70,8 @@ absl::Status CheckParked(const daybook::projection::ProjectionRunner& runner, st
   if (runner.ParkedEvents(model) == 0 || !runner.IsParked(model, api::CanonicalUuid(id).value_or(""))) {
     return absl::OkStatus();
   }
-  return WithReason(absl::UnavailableError("A change of this beneficiary could not be applied to the read model. This "
-                                           "process cannot answer until an operator has repaired it."),
+  return WithReason(absl::UnavailableError("A change to this beneficiary could not be applied to the read model. This "
+                                           "process cannot serve requests until an operator has repaired it."),
                     "CHANGES_PARKED");
 }
 
@@ -103,9 +103,8 @@ runtime::Executor<Beneficiary>::Guard GuardOf(const app::ClientSet& writable, bo
 
 absl::Status Service::NotServedHere() {
   return WithReason(
-      absl::UnimplementedError(
-          "This process only answers queries. Send writes, and questions about "
-          "operations, to the process beneficiary, or start this one and beneficiary-command with --writes_address."),
+      absl::UnimplementedError("This process only serves queries. Send writes and operation lookups to the process "
+                               "beneficiary, or start this one and beneficiary-command with --writes_address."),
       "NOT_SERVED_HERE");
 }
 
@@ -239,8 +238,8 @@ void Service::WhenFresh(std::string_view model, const LogPlaces& places, absl::D
                         if (absl::Status complete = CheckComplete(models_, name); !complete.ok())
                           return done(std::move(complete));
                         done(WithReason(absl::UnavailableError(absl::StrCat(
-                                            "The read model ", name,
-                                            " does not show what the consistency token asks for ", "yet; try again.")),
+                                            "The read model ", name, " has not caught up with the consistency token ",
+                                            "yet; try again.")),
                                         "NOT_YET_SHOWN"));
                       });
 }
@@ -303,9 +302,10 @@ absl::StatusOr<std::string> Service::Validation(const app::Caller& caller, std::
 void Service::FindRefusal(const app::Caller& caller, std::string_view id, const LogPlaces& places,
                           absl::Duration timeout, RefusalHandler done) {
   if (options_.find_refusal == nullptr) {
-    return done(WithReason(
-        absl::UnimplementedError("This process does not know what BOS has refused. Ask the process beneficiary."),
-        "NOT_SERVED_HERE"));
+    return done(
+        WithReason(absl::UnimplementedError(
+                       "This process does not know what BOS has refused. Send the request to the process beneficiary."),
+                   "NOT_SERVED_HERE"));
   }
   const absl::Duration until = daybook::MonotonicNow() + timeout;
   auto find = [this, caller, id = std::string(id), until, done = std::move(done)](const absl::Status& fresh) mutable {

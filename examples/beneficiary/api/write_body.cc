@@ -358,7 +358,7 @@ Body<commands::v1::AmendBeneficiary> ReadAmendAtBos(std::string_view text) {
     commands::v1::AmendBeneficiary& command = body.command;
     if (fields.Text("client_id")) {
       fields.Malformed("client_id", "NOT_HERE",
-                       "Only BOS can give a beneficiary to another client: let the writes of this client go there.");
+                       "Only BOS can give a beneficiary to another client: route this client's writes to BOS.");
     }
     if (auto name = fields.Text("name")) command.set_name(*std::move(name));
     if (const auto type = ReadTypeAtBos(fields)) command.set_type(*type);

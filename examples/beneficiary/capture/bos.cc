@@ -12,10 +12,9 @@
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
 
-DAYBOOK_FLAG(
-    std::string, switch_admin, "BOS", "",
-    "admin address of the beneficiary-switch, HOST:PORT: if BOS and Daybook have changed the same value, the side "
-    "wins to which the switch sends the client's writes; empty = BOS wins");
+DAYBOOK_FLAG(std::string, switch_admin, "BOS", "",
+             "admin address of the beneficiary-switch, HOST:PORT: in a write conflict between BOS and Daybook, the "
+             "side that receives the client's writes wins; empty = BOS wins");
 
 namespace beneficiary {
 
@@ -28,7 +27,8 @@ Database::OwnerOf OwnersOfSwitch() {
   if (address.empty()) return nullptr;
   absl::StatusOr<std::unique_ptr<Owners>> started = Owners::Start(address);
   if (!started.ok()) {
-    daybook::Log(daybook::LogLevel::kError, "--switch_admin cannot be used: BOS counts as the owner of all clients",
+    daybook::Log(daybook::LogLevel::kError,
+                 "--switch_admin cannot be used: BOS is treated as the system of record for all clients",
                  {{"error", started.status().ToString()}});
     return nullptr;
   }

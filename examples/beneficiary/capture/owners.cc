@@ -35,7 +35,7 @@ std::optional<std::string> SideOf(const json::value* value) {
 }
 
 absl::StatusOr<OwnerTable> Read(const std::string& text) {
-  const auto wrong = absl::DataLossError("it is not a table of writes");
+  const auto wrong = absl::DataLossError("the response is not a write routing table");
   boost::system::error_code error;
   const json::value document = json::parse(text, error);
   const json::object* const object = error ? nullptr : document.if_object();
@@ -94,7 +94,7 @@ void Owners::Impl::Take(const absl::StatusOr<http::ClientResponse>& answer) {
   } else if (answer.ok() && answer->status != http::StatusCode::kNotModified) {
     const bool is_refused = answer->status == http::StatusCode::kForbidden;
     failed = absl::UnavailableError(
-        absl::StrCat("it answered ", http::ToInt(answer->status),
+        absl::StrCat("it responded with status ", http::ToInt(answer->status),
                      is_refused ? ": add the name in --switch_admin to --admin_host_names of the switch" : ""));
   }
   absl::MutexLock lock(&mu);
@@ -106,10 +106,11 @@ void Owners::Impl::Take(const absl::StatusOr<http::ClientResponse>& answer) {
   if (fails == !failed.ok() || stopping) return;
   fails = !failed.ok();
   if (fails) {
-    daybook::Log(daybook::LogLevel::kWarning, "the switch does not say who owns the clients: its last answer counts",
+    daybook::Log(daybook::LogLevel::kWarning, "cannot read the write routing from the switch: using its last response",
                  {{"switch", address}, {"error", std::string(failed.message())}});
   } else {
-    daybook::Log(daybook::LogLevel::kInfo, "the switch says again who owns the clients", {{"switch", address}});
+    daybook::Log(daybook::LogLevel::kInfo, "the write routing can be read from the switch again",
+                 {{"switch", address}});
   }
 }
 

@@ -6,8 +6,7 @@ int main(int argc, char** argv) {
   return daybook::topics::RunCommands(
       argc, argv,
       {.program = "beneficiary-command",
-       .about =
-           "Carries out the commands for beneficiaries and clients that arrive on topics, and publishes every event.",
+       .about = "Executes the commands for beneficiaries and clients that arrive on topics, and publishes every event.",
        .version = BENEFICIARY_VERSION,
        .env_prefix = "BENEFICIARY_COMMAND"},
       beneficiary::BeneficiaryCommands(), "bos");

@@ -7,7 +7,7 @@ int main(int argc, char** argv) {
   return daybook::topics::RunQueries(
       argc, argv,
       {.program = "beneficiary-query",
-       .about = "Answers queries about the beneficiaries of clients, from the event topics.",
+       .about = "Serves queries about the beneficiaries of clients, from the event topics.",
        .version = BENEFICIARY_VERSION,
        .env_prefix = "QUERY"},
       beneficiary::BeneficiaryApp(),

@@ -17,19 +17,18 @@
 #include "daybook/base/status.h"
 
 DAYBOOK_FLAG(std::string, screening_url, "Screening", "",
-             "the service that is asked whether a beneficiary may be paid, such as "
+             "URL of the screening provider, which checks whether a beneficiary may be paid, such as "
              "https://screening.example/v1/checks; empty = none");
 DAYBOOK_FLAG(std::string, screening_token_file, "Screening", "",
              "the token that is sent as Authorization: Bearer; empty = none");
 DAYBOOK_FLAG(std::string, screening_from, "Screening", "now",
              "now, or beginning: then existing beneficiaries are screened, too. It cannot be changed later");
 DAYBOOK_FLAG(absl::Duration, screening_timeout, "Screening", absl::Seconds(10),
-             "how long an answer of the provider may take");
-DAYBOOK_FLAG(int, screening_in_flight_max, "Screening", 16, "how many questions the provider gets at a time");
-DAYBOOK_FLAG(int, screening_tries, "Screening", 10,
-             "how many questions without a result there may be before people have to decide");
+             "timeout for a request to the provider");
+DAYBOOK_FLAG(int, screening_in_flight_max, "Screening", 16, "maximum concurrent requests to the provider");
+DAYBOOK_FLAG(int, screening_tries, "Screening", 10, "maximum attempts before manual review");
 DAYBOOK_FLAG(absl::Duration, screening_pause, "Screening", absl::Seconds(30),
-             "how long to wait after a question without a result; twice as long after each further one, up to 1h");
+             "initial backoff after an attempt without a result; doubles with each attempt, up to 1h");
 
 namespace beneficiary {
 
@@ -67,8 +66,7 @@ absl::StatusOr<int> Count(int value, std::string_view name, int max) {
 
 absl::StatusOr<absl::Duration> Time(absl::Duration value, std::string_view name) {
   if (value > absl::ZeroDuration() && value <= absl::Hours(1)) return value;
-  return absl::InvalidArgumentError(
-      absl::StrCat("--", daybook::ToAbsl(name), " must be longer than nothing and at most 1h"));
+  return absl::InvalidArgumentError(absl::StrCat("--", daybook::ToAbsl(name), " must be positive and at most 1h"));
 }
 
 absl::StatusOr<Options> ReadOptions() {

@@ -47,15 +47,16 @@ std::string_view TextOf(const json::object& object, const char* name) {
 absl::StatusOr<v1::Answer::Result> ReadAnswer(const http::ClientResponse& response, std::string_view id) {
   if (response.status != http::StatusCode::kOk) {
     const absl::Status wrong = WithReason(
-        absl::UnavailableError(absl::StrCat("the provider answers with status ", static_cast<int>(response.status))),
+        absl::UnavailableError(absl::StrCat("the provider responded with status ", static_cast<int>(response.status))),
         "WRONG_STATUS");
     const auto pause = http::RetryAfter(response, kRetryAfterMax);
     return pause ? daybook::WithRetryAfter(wrong, *pause) : wrong;
   }
   json::error_code error;
   const json::value answer = json::parse(response.body, error);
-  if (error || !answer.is_object()) return WrongAnswer("the provider's answer is not a JSON object");
-  if (TextOf(answer.get_object(), "id") != id) return WrongAnswer("the provider's answer is about another beneficiary");
+  if (error || !answer.is_object()) return WrongAnswer("the provider's response is not a JSON object");
+  if (TextOf(answer.get_object(), "id") != id)
+    return WrongAnswer("the provider's response is about another beneficiary");
   const std::string_view result = TextOf(answer.get_object(), "result");
   if (result == "clear") return v1::Answer::RESULT_CLEAR;
   if (result == "blocked") return v1::Answer::RESULT_BLOCKED;

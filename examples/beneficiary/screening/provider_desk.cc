@@ -65,16 +65,16 @@ void ProviderDesk::Note(const absl::StatusOr<Answer::Result>& result) {
   const std::string what = result.ok() ? std::string(absl::StripPrefix(Answer::Result_Name(*result), "RESULT_"))
                                        : daybook::ReasonOf(result.status());
   metrics_
-      .GetCounter("screening_answers_total", "Answers of the screening provider, or why there was none, by result",
+      .GetCounter("screening_answers_total", "Requests to the screening provider, by result",
                   {{"result", absl::AsciiStrToLower(what)}})
       .Increment();
   const std::size_t error =
       result.ok() ? 0 : std::hash<std::string>()(result.status().ToString(absl::StatusToStringMode::kWithNoExtraData));
   if (error_.exchange(error) == error) return;
   if (result.ok()) {
-    daybook::Log(daybook::LogLevel::kInfo, "the screening provider gives results again");
+    daybook::Log(daybook::LogLevel::kInfo, "the screening provider returns results again");
   } else {
-    daybook::Log(daybook::LogLevel::kWarning, "the screening provider gives no results. It will be asked again",
+    daybook::Log(daybook::LogLevel::kWarning, "the screening provider returns no results; retrying",
                  {{"reason", what}, {"error", std::string(result.status().message())}});
   }
 }

@@ -90,7 +90,7 @@ std::optional<Trouble> DaybookWatch::AllWait(const std::vector<ProcessReport>& r
   }
   const absl::Duration lasted = now - absl::Microseconds(published_at);
   if (lasted < kTakeover) return std::nullopt;
-  return Trouble{Trouble::Kind::kFault, lasted, "no gateway publishes, and those that run wait to take over",
+  return Trouble{Trouble::Kind::kFault, lasted, "no gateway is active, and the running gateways are on standby",
                  absl::StrCat("Restart a gateway that hangs. If none does, see what http://", reports.front().address,
                               "/readyz?verbose says.")};
 }
@@ -112,7 +112,7 @@ Following DaybookWatch::Now(absl::Duration now) const {
     const auto ready = std::find_if(reports.begin(), reports.end(), [](const auto& one) { return one.ready; });
     following.behind = BehindOf(ready->status);  // the last stage is the one that knows
     if (following.IsLate()) {
-      following.next_step = absl::StrCat("See at http://", ready->address, "/status?text which stage takes the time.");
+      following.next_step = absl::StrCat("Check http://", ready->address, "/status?text for the slow stage.");
     }
   }
   if (!root) return following;

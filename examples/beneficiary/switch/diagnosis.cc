@@ -33,13 +33,14 @@ constexpr Remedy kFaults[] = {
     {"HISTORY_CONFLICT", kKeepBothCopies},
     {"TOPIC_OF_ANOTHER_LOG", kKeepBothCopies},
     {"TOPIC_AHEAD_OF_LOG", kKeepBothCopies},
-    {"BROKERS_AWAY", "Check the Kafka brokers, and the network to them. Daybook continues by itself when they answer."},
+    {"BROKERS_AWAY",
+     "Check the Kafka brokers, and the network to them. Daybook resumes automatically when they respond."},
     {"DATABASE_SILENT",
-     "Make room on the disk of BOS's PostgreSQL if it is full: BOS can still answer then. If it is not full, restart "
-     "the connector: POST /connectors/NAME/restart?includeTasks=true."},
+     "Make room on the disk of BOS's PostgreSQL if it is full: BOS can still serve reads in that state. If it is not "
+     "full, restart the connector: POST /connectors/NAME/restart?includeTasks=true."},
     {"Kafka Connect does not answer", "Start Kafka Connect if it does not run, and restart it if it hangs."},
     {"CONNECTOR_SILENT",
-     "Start Kafka Connect if it does not answer. Otherwise restart the connector's failed tasks there: POST "
+     "Start Kafka Connect if it does not respond. Otherwise restart the connector's failed tasks there: POST "
      "/connectors/NAME/restart?includeTasks=true&onlyFailed=true. If none has failed, see whether the disk of BOS's "
      "PostgreSQL is full."},
     {"includeTasks",
@@ -56,8 +57,7 @@ constexpr Remedy kDelays[] = {
     {"FIRST_LOAD", kWaitForData},
     {"full snapshot", kWaitForData},
     {"to their end yet", kWaitForData},
-    {"FALLEN_BEHIND",
-     "Wait while the number that waits falls. If it rises, the process needs more processor time or a faster disk."},
+    {"FALLEN_BEHIND", "Wait while the backlog shrinks. If it grows, the process needs more CPU time or a faster disk."},
     {"to its end yet", kWaitForData},
     {"not all published yet", kWaitForData},
     {" is at ", kSeeReadyz},  // a read model that catches up
@@ -140,9 +140,9 @@ std::optional<Trouble> Diagnose(const Role& role, const std::vector<daybook::app
     for (const std::string& check : SplitChecks(report.why)) symptoms.push_back(Classify(check, report.address));
   }
   if (symptoms.empty()) {
-    return Trouble{Trouble::Kind::kFault, now - ready_at, absl::StrCat("the ", role.name, " does not answer"),
+    return Trouble{Trouble::Kind::kFault, now - ready_at, absl::StrCat("the ", role.name, " does not respond"),
                    absl::StrCat("Start ", role.program,
-                                " if it does not run, and restart it if it hangs. Its log says why it ended.")};
+                                " if it does not run, and restart it if it hangs. Its log says why it exited.")};
   }
   const Symptom& root = *std::min_element(symptoms.begin(), symptoms.end(), [](const Symptom& a, const Symptom& b) {
     return std::pair(a.kind, a.order) < std::pair(b.kind, b.order);

@@ -65,9 +65,9 @@ WriteHealth::Backlog BacklogOf(const std::vector<ProcessReport>& reports, dayboo
     oldest_at = report.address;
   }
   if (backlog.refused > 0) {
-    backlog.next_step = absl::StrCat("Open http://", refused_at, "/write-back and decide about each refused change.");
+    backlog.next_step = absl::StrCat("Open http://", refused_at, "/write-back and resolve each refused change.");
   } else if (backlog.oldest > kWriteBackPatience) {
-    backlog.next_step = absl::StrCat("Check BOS, and see what waits at http://", oldest_at, "/write-back.");
+    backlog.next_step = absl::StrCat("Check BOS, and see the pending changes at http://", oldest_at, "/write-back.");
   }
   return backlog;
 }

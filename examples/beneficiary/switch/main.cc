@@ -8,7 +8,7 @@ int main(int argc, char** argv) {
   return daybook::observe::RunProgram(
       argc, argv,
       {.program = "beneficiary-switch",
-       .about = "Answers client/beneficiaries from BOS or from Daybook, and compares the two.",
+       .about = "Serves client/beneficiaries from BOS or from Daybook, and compares the two.",
        .version = BENEFICIARY_VERSION,
        .env_prefix = "SWITCH"},
       beneficiary::switching::ReadSettings, [](const beneficiary::switching::Settings& settings) {

@@ -86,14 +86,14 @@ bool AreDigits(std::string_view text) {
 bool IsPage(std::string_view text) { return text.size() <= 5 && AreDigits(text); }
 
 std::string HintOf(const Difference& difference) {
-  if (difference.kind == Difference::Kind::kOrder) return "the same, in another order";
+  if (difference.kind == Difference::Kind::kOrder) return "same values in a different order";
   const bool text = difference.kind == Difference::Kind::kText;
   if (!text && difference.kind != Difference::Kind::kValue && difference.kind != Difference::Kind::kHeader) return "";
   const std::string& bos = difference.bos;
   const std::string& daybook = difference.daybook;
   if (bos.empty() || daybook.empty()) return "";
   if (absl::EqualsIgnoreCase(bos, daybook)) return "only upper and lower case";
-  if (WithoutBlanks(bos) == WithoutBlanks(daybook)) return "only blanks";
+  if (WithoutBlanks(bos) == WithoutBlanks(daybook)) return "only whitespace";
   if (bos == "null" || daybook == "null" || bos == "\"\"" || daybook == "\"\"") return "empty on one side";
   if (bos.front() != '"' || daybook.front() != '"') return "";
   const auto [at, other] = std::mismatch(bos.begin(), bos.end(), daybook.begin(), daybook.end());

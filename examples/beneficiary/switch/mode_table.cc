@@ -53,7 +53,7 @@ struct Names {
 };
 
 const Names& NamesOf(ModesOf of) {
-  static constexpr Names kReads = {"/modes.json", "/lock", "the mode has changed", "--initial_mode counts"};
+  static constexpr Names kReads = {"/modes.json", "/lock", "the mode has changed", "--initial_mode applies"};
   static constexpr Names kWrites = {"/writes.json", "/writes.lock", "writes have moved", "all writes go to BOS"};
   return of == ModesOf::kReads ? kReads : kWrites;
 }
@@ -81,7 +81,7 @@ absl::Status CheckRequest(const ModeChangeRequest& request, ModesOf of) {
   if (of == ModesOf::kWrites && request.to && Compares(*request.to)) {
     return absl::InvalidArgumentError("writes go to bos or to daybook");
   }
-  if (request.client.empty() && !request.to) return absl::InvalidArgumentError("there is always a mode for all");
+  if (request.client.empty() && !request.to) return absl::InvalidArgumentError("the default mode cannot be removed");
   // What has a mode already can lose it, whatever its name.
   const bool named = IsPrintable(request.client) && (!request.to || VisibleText(request.client) == request.client);
   if (request.client.size() > 64 || !named) {
@@ -118,7 +118,7 @@ absl::StatusOr<Modes> Changed(const Modes& before, const ModeChangeRequest& requ
   }
   if (after.for_clients.size() > ModeTable::kClientsMax) {
     return absl::ResourceExhaustedError(
-        absl::StrCat(ModeTable::kClientsMax, " clients have a mode of their own: change the mode for all instead"));
+        absl::StrCat(ModeTable::kClientsMax, " clients have a mode of their own: change the default mode instead"));
   }
   ++after.change_count;
   after.changes.push_back(std::move(change));
@@ -166,7 +166,7 @@ absl::StatusOr<std::unique_ptr<ModeTable>> ModeTable::Open(const std::string& di
     }
     modes = *std::move(read);
   } else if (of == ModesOf::kReads) {
-    daybook::Log(daybook::LogLevel::kWarning, "the data directory holds no modes: --initial_mode counts",
+    daybook::Log(daybook::LogLevel::kWarning, "the data directory holds no modes: --initial_mode applies",
                  {{"data_dir", directory}, {"mode", std::string(ModeName(initial))}});
   }
   {
@@ -190,7 +190,7 @@ std::shared_ptr<const Modes> ModeTable::Current() const {
 absl::Status ModeTable::Check(const ModeChangeRequest& request) const {
   DAYBOOK_RETURN_IF_ERROR(CheckRequest(request, impl_->of));
   if (request.if_change_count && *request.if_change_count != Current()->change_count) {
-    return absl::AbortedError("somebody else has changed the modes: look again");
+    return absl::AbortedError("the modes were changed concurrently: reload and try again");
   }
   return absl::OkStatus();
 }

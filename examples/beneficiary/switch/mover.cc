@@ -138,7 +138,7 @@ void Mover::Move(ModeChangeRequest request, Done done) {
       refused = absl::UnavailableError("the switch is stopping");
     } else if (impl_->status.moving) {
       refused = absl::UnavailableError(
-          absl::StrCat("the writes of ", Words(*impl_->status.moving), " are moving: try again when they have"));
+          absl::StrCat("the writes of ", Words(*impl_->status.moving), " are being moved: try again afterwards"));
     } else {
       impl_->status.moving = std::move(request);
       impl_->done = std::move(done);
@@ -209,17 +209,17 @@ absl::StatusOr<Mover::Result> Mover::Impl::HoldAndChange(const ModeChangeRequest
   gate.Hold();
   if (!gate.AwaitQuiet(options.hold_max)) {
     return Refuse(request, "WRITES_UNDER_WAY",
-                  absl::StrCat("A write was still under way after ", absl::FormatDuration(options.hold_max)), {});
+                  absl::StrCat("A write was still in flight after ", absl::FormatDuration(options.hold_max)), {});
   }
   if (compares) {
     written.merge(gate.TakeWritten());
     std::vector<Violation> open = CompareWritten(written, deadline - clock.Monotonic(), request, accepted);
     DAYBOOK_RETURN_IF_ERROR(CheckRuns());
     if (!open.empty()) {
-      return Refuse(request, "SIDES_DIFFER",
-                    absl::StrCat("What had just been written was not equal on both sides after ",
-                                 absl::FormatDuration(options.hold_max)),
-                    std::move(open));
+      return Refuse(
+          request, "SIDES_DIFFER",
+          absl::StrCat("Recent writes still differed between the sides after ", absl::FormatDuration(options.hold_max)),
+          std::move(open));
     }
   }
   ModeChangeRequest change = request;
@@ -262,7 +262,7 @@ std::vector<Violation> Mover::Impl::CompareWritten(const std::set<std::string>& 
   const std::vector<std::string> beneficiaries(written.begin(), written.end());
   return CompareEach(beneficiaries.size(), request, accepted, [&](std::size_t i) -> std::vector<Violation> {
     if (beneficiaries[i].empty()) {
-      return {{"/new", "status", "It is not known whether a beneficiary was created: its request got no answer"}};
+      return {{"/new", "status", "It is not known whether a beneficiary was created: its request got no response"}};
     }
     std::vector<Violation> found = sides.CompareBeneficiary(beneficiaries[i], deadline - clock.Monotonic());
     // It was not known whose it was when it was written.
@@ -302,7 +302,7 @@ Mover::Result Mover::Impl::Refuse(const ModeChangeRequest& request, std::string 
   std::string message = absl::StrCat(ToAbsl(why));
   if (count > 0) absl::StrAppend(&message, ", in ", count, count == 1 ? " place" : " places");
   absl::StrAppend(&message, ". The writes of ", Words(request), " still go to ", ToAbsl(ModeName(stay)),
-                  count > 0 ? ". Correct what differs, or accept it." : ". Try again.");
+                  count > 0 ? ". Correct the differences, or accept them." : ". Try again.");
   daybook::Log(daybook::LogLevel::kWarning, "writes have not moved",
                {{"client", Words(request)}, {"reason", message}, {"first", count > 0 ? differences[0].pointer : "-"}});
   return {now,

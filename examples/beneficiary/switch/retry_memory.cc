@@ -123,8 +123,8 @@ Side RetryMemory::SideOf(std::string_view attempt, Side side) {
   const auto news = stored.ok() ? outage_.End(now) : outage_.Add(std::string(stored.message()), now);
   if (news) {
     daybook::Log(stored.ok() ? daybook::LogLevel::kInfo : daybook::LogLevel::kError,
-                 stored.ok() ? "keys of retries are stored again"
-                             : "keys of retries cannot be stored: after a restart, a retry may be carried out twice",
+                 stored.ok() ? "idempotency keys are stored again"
+                             : "idempotency keys cannot be stored: after a restart, a retry may be executed twice",
                  {{"error", news->cause}});
   }
   return side;

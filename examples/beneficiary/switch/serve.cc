@@ -55,7 +55,7 @@ absl::StatusOr<const http::Server*> ServeClients(const Settings& settings, Switc
   options.address = settings.http_address;
   options.io_threads = settings.http_threads;
   options.on_answered = [latency = host.metrics().GetHistogram(
-                             "switch_answer_seconds", "Time from a request to its answer",
+                             "switch_answer_seconds", "Time from a request to its response",
                              observe::Metrics::LatencyBounds())](const http::Answered& answered) mutable {
     latency.Observe(absl::ToDoubleSeconds(answered.latency));
   };

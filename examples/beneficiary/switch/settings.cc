@@ -11,56 +11,57 @@
 
 DAYBOOK_FLAG(std::string, data_dir, "Data", "switch-data", "where the modes are stored; created if it does not exist");
 DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
-             "if another process uses data_dir, wait until it ends instead of failing at once");
+             "if another process uses data_dir, wait until it exits instead of failing immediately");
 
-DAYBOOK_FLAG(std::string, http_address, "Edges", "127.0.0.1:8070", "where client/beneficiaries is served");
-DAYBOOK_FLAG(std::string, admin_address, "Edges", "127.0.0.1:8071",
-             "where the page, its API, /livez, /readyz, /metrics and /version are; clients must never reach it");
+DAYBOOK_FLAG(std::string, http_address, "Edges", "127.0.0.1:8070", "listen address for client/beneficiaries");
+DAYBOOK_FLAG(
+    std::string, admin_address, "Edges", "127.0.0.1:8071",
+    "listen address for the admin page, its API, /livez, /readyz, /metrics and /version; never expose it to callers");
 DAYBOOK_FLAG(std::vector<std::string>, admin_host_names, "Edges", {},
-             "host names under which admin_address can be used; IP addresses and localhost always work");
+             "host names that are allowed for admin_address; IP addresses and localhost always work");
 DAYBOOK_FLAG(std::string, identity_header, "Edges", "X-Caller-Identity",
-             "the header (and gRPC metadata) in which the proxy in front names the caller");
-DAYBOOK_FLAG(int, http_threads, "Edges", 1, "how many threads serve http_address");
+             "the header (and gRPC metadata) in which the reverse proxy identifies the caller");
+DAYBOOK_FLAG(int, http_threads, "Edges", 1, "number of threads that serve http_address");
 DAYBOOK_FLAG(absl::Duration, drain_timeout, "Edges", absl::Seconds(15),
              "how long requests in flight may take to finish after SIGTERM");
 
-DAYBOOK_FLAG(std::string, bos_address, "Sides", "127.0.0.1:8000", "where BOS answers, HOST:PORT");
-DAYBOOK_FLAG(std::string, daybook_address, "Sides", "127.0.0.1:8080", "where Daybook's REST API answers, HOST:PORT");
-DAYBOOK_FLAG(absl::Duration, bos_timeout, "Sides", absl::Seconds(10), "how long an answer of BOS may take");
-DAYBOOK_FLAG(absl::Duration, daybook_timeout, "Sides", absl::Seconds(1), "how long an answer of Daybook may take");
-DAYBOOK_FLAG(int, connections_max, "Sides", 64, "connections to each side for answers");
+DAYBOOK_FLAG(std::string, bos_address, "Sides", "127.0.0.1:8000", "address of BOS, HOST:PORT");
+DAYBOOK_FLAG(std::string, daybook_address, "Sides", "127.0.0.1:8080", "address of Daybook's REST API, HOST:PORT");
+DAYBOOK_FLAG(absl::Duration, bos_timeout, "Sides", absl::Seconds(10), "timeout for a request to BOS");
+DAYBOOK_FLAG(absl::Duration, daybook_timeout, "Sides", absl::Seconds(1), "timeout for a request to Daybook");
+DAYBOOK_FLAG(int, connections_max, "Sides", 64, "connections to each side for serving requests");
 DAYBOOK_FLAG(bool, bos_tls, "Sides", false, "use TLS for connections to BOS");
 DAYBOOK_FLAG(bool, daybook_tls, "Sides", false, "use TLS for connections to Daybook");
 DAYBOOK_FLAG(std::string, tls_ca_file, "Sides", "",
-             "the authorities that sign the sides' certificates (PEM); empty = the system's");
+             "CA certificates for verifying the sides (PEM); empty = the system's");
 DAYBOOK_FLAG(std::string, tls_certificate_file, "Sides", "",
-             "the certificate that the switch shows to the sides, with its chain (PEM); empty = none");
-DAYBOOK_FLAG(std::string, tls_key_file, "Sides", "", "the key of that certificate (PEM)");
+             "the client certificate that the switch presents to the sides, with its chain (PEM); empty = none");
+DAYBOOK_FLAG(std::string, tls_key_file, "Sides", "", "the certificate's private key (PEM)");
 DAYBOOK_FLAG(std::string, initial_mode, "Sides", "bos",
              "bos, shadow, daybook-shadowed or daybook; used until the mode is first changed at runtime");
 DAYBOOK_FLAG(std::string, fallback, "Sides", "to-bos",
-             "who may stand in for a side that fails or is slow: none, to-bos (BOS for Daybook) or both");
+             "fallback when a side fails or is slow: none, to-bos (from Daybook to BOS) or both");
 DAYBOOK_FLAG(int, suspend_after, "Sides", 5,
-             "failures in a row after which a side is suspended, if the other may stand in for it");
+             "consecutive failures after which a side is suspended, if fallback to the other side is allowed");
 DAYBOOK_FLAG(absl::Duration, suspend_for, "Sides", absl::Seconds(1),
-             "how long a suspended side rests before it is asked again");
+             "how long a side stays suspended before it is retried");
 
 DAYBOOK_FLAG(std::string, daybook_write_address, "Writes", "",
-             "where Daybook carries out writes, HOST:PORT; empty = daybook_address");
-DAYBOOK_FLAG(absl::Duration, write_timeout, "Writes", absl::Seconds(10), "how long a side may take to answer a write");
-DAYBOOK_FLAG(std::vector<std::string>, own_headers, "Writes", {},
-             "headers that tell the sides who asks when the switch compares clients, such as X-Caller-Identity:switch");
-
+             "address of the Daybook service that executes writes, HOST:PORT; empty = daybook_address");
+DAYBOOK_FLAG(absl::Duration, write_timeout, "Writes", absl::Seconds(10), "timeout for a write to either side");
 DAYBOOK_FLAG(
-    std::vector<std::string>, gateway_admin, "Health", {},
-    "admin addresses of the gateways: the page then says whether Daybook follows BOS; empty = it does not ask");
+    std::vector<std::string>, own_headers, "Writes", {},
+    "headers that identify the switch to the sides when it compares clients, such as X-Caller-Identity:switch");
+
+DAYBOOK_FLAG(std::vector<std::string>, gateway_admin, "Health", {},
+             "admin addresses of the gateways: the page then shows whether Daybook follows BOS; empty = not checked");
 DAYBOOK_FLAG(std::vector<std::string>, command_admin, "Health", {},
-             "the same for the command service; empty = it does not ask");
+             "admin addresses of the command service, checked like gateway_admin; empty = not checked");
 DAYBOOK_FLAG(std::vector<std::string>, query_admin, "Health", {},
-             "the same for the query services; empty = it does not ask");
+             "admin addresses of the query services, checked like gateway_admin; empty = not checked");
 DAYBOOK_FLAG(std::vector<std::string>, writer_admin, "Health", {},
-             "admin addresses of the processes behind daybook_write_address: the page then says whether they are ready "
-             "and whether BOS refuses their changes; empty = it does not ask");
+             "admin addresses of the processes behind daybook_write_address: the page then shows whether they are "
+             "ready and whether BOS refuses their changes; empty = not checked");
 
 DAYBOOK_FLAG(std::vector<std::string>, compare_headers, "Comparison",
              (std::vector<std::string>{"Content-Type", "X-Total-Count", "X-Page", "X-Page-Size"}),
@@ -69,11 +70,13 @@ DAYBOOK_FLAG(std::vector<std::string>, compare_ignore, "Comparison", {},
              "JSON pointers that are not compared, with * for any one segment, such as /*/aliases");
 DAYBOOK_FLAG(absl::Duration, settling_time, "Comparison", absl::Seconds(10),
              "how long a difference may last and still count as lag");
-DAYBOOK_FLAG(int, compare_in_flight_max, "Comparison", 256, "comparisons at once; more are dropped and counted");
-DAYBOOK_FLAG(int, compare_settling_max, "Comparison", 64, "differences watched at once; more are dropped and counted");
+DAYBOOK_FLAG(int, compare_in_flight_max, "Comparison", 256,
+             "maximum concurrent comparisons; more are dropped and counted");
+DAYBOOK_FLAG(int, compare_settling_max, "Comparison", 64,
+             "maximum differences tracked at a time; more are dropped and counted");
 DAYBOOK_FLAG(int, compare_connections_max, "Comparison", 16, "connections to each side for comparisons");
 DAYBOOK_FLAG(absl::Duration, compare_timeout, "Comparison", absl::Seconds(10),
-             "how long an answer that is only used for comparison may take");
+             "timeout for a shadow request, whose response is only compared");
 
 namespace beneficiary::switching {
 
@@ -83,7 +86,7 @@ namespace {
 
 absl::Status Positive(absl::Duration value, const char* name) {
   if (value > absl::ZeroDuration() && value <= absl::Hours(1)) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("--", name, " must be longer than nothing and at most 1h"));
+  return absl::InvalidArgumentError(absl::StrCat("--", name, " must be positive and at most 1h"));
 }
 
 absl::StatusOr<std::size_t> Count(int value, const char* name, int max) {
@@ -131,7 +134,7 @@ absl::Status ReadSides(SwitchOptions& options) {
                            Count(FlagValue(FLAGS_connections_max), "connections_max", 1'000));
   options.daybook.connections_max = options.bos.connections_max;
   if (FlagValue(FLAGS_tls_certificate_file).empty() != FlagValue(FLAGS_tls_key_file).empty()) {
-    return absl::InvalidArgumentError("--tls_certificate_file and --tls_key_file belong together");
+    return absl::InvalidArgumentError("--tls_certificate_file and --tls_key_file must be set together");
   }
   const daybook::http::ClientTls tls{FlagValue(FLAGS_tls_ca_file), "", FlagValue(FLAGS_tls_certificate_file),
                                      FlagValue(FLAGS_tls_key_file)};

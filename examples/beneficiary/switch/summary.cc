@@ -42,16 +42,17 @@ std::string AgreementText(const Recent& recent, Mode mode) {
   const std::uint64_t compared = Compared(recent);
   const std::uint64_t different = Count(recent, Verdict::kDifferent);
   if (compared == 0) {
-    if (!Compares(mode)) return absl::StrCat("Answers are not compared in mode ", daybook::ToAbsl(ModeName(mode)), ".");
+    if (!Compares(mode))
+      return absl::StrCat("Responses are not compared in mode ", daybook::ToAbsl(ModeName(mode)), ".");
     const bool tried = Count(recent, Verdict::kUnanswered) + Count(recent, Verdict::kDropped) > 0;
-    return tried ? "No answers could be compared in the last 5 minutes." : "Nobody has asked in the last 5 minutes.";
+    return tried ? "No responses could be compared in the last 5 minutes." : "No requests in the last 5 minutes.";
   }
   if (different == 0) return absl::StrCat("Equal in the last 5 minutes (", Equal(recent), " of ", compared, ").");
   if (recent.equal_since > 0) {
     return absl::StrCat("Equal for ", Words(recent.since_difference), " (", recent.equal_since, " of ",
-                        recent.equal_since, "); ", different, " answers differed before that.");
+                        recent.equal_since, "); ", different, " responses differed before that.");
   }
-  return absl::StrCat(different, " of ", compared, " answers differed in the last 5 minutes.");
+  return absl::StrCat(different, " of ", compared, " responses differed in the last 5 minutes.");
 }
 
 std::string FollowingText(const Following& following) {
@@ -97,7 +98,7 @@ std::string SilentText(const Recent& recent) {
     const absl::Duration age = recent.since_failure[static_cast<std::size_t>(side)];
     if (!failing_for) continue;
     text += side == Side::kBos ? " BOS" : " Daybook's API";
-    text += Fails(recent, side) ? " has not answered for " + Words(std::max(*failing_for, absl::Seconds(1))) + "."
+    text += Fails(recent, side) ? " has not responded for " + Words(std::max(*failing_for, absl::Seconds(1))) + "."
                                 : " failed its last requests " + Words(age) + " ago, and has had none since.";
   }
   return text;

@@ -169,7 +169,7 @@ void Switch::Impl::Handle(http::Request request, http::Responder responder) {
   if (MayStandIn(OtherSide(chosen)) && !SuspensionOf(chosen).Admits(clock.Monotonic())) {
     exchange->fallback = FallbackReason::kSuspended;
     if (exchange->comparing != nullptr) {
-      exchange->comparing->Put(chosen, absl::UnavailableError("not asked: it keeps failing"));
+      exchange->comparing->Put(chosen, absl::UnavailableError("skipped: it keeps failing"));
     }
     return Serve(exchange, OtherSide(chosen));
   }

@@ -21,25 +21,24 @@ const std::vector<double>& LagBounds() {
 // The handles, made once: every label has few values.
 struct Handles {
   explicit Handles(observe::Metrics& metrics)
-      : unanswered(metrics.GetCounter("switch_unanswered_total", "Requests that neither side answered")),
-        lag(metrics.GetHistogram("switch_lag_seconds", "How long differences lasted that disappeared by themselves",
+      : unanswered(metrics.GetCounter("switch_unanswered_total", "Requests that neither side served")),
+        lag(metrics.GetHistogram("switch_lag_seconds", "Duration of differences that resolved themselves",
                                  LagBounds())) {
     for (const Mode mode : kModes) {
       for (const Side side : {Side::kBos, Side::kDaybook}) {
         requests.push_back(
-            metrics.GetCounter("switch_requests_total", "Requests answered, by mode and by the side that answered",
+            metrics.GetCounter("switch_requests_total", "Requests served, by mode and by the side that served them",
                                {{"mode", std::string(ModeName(mode))}, {"answered_by", std::string(SideName(side))}}));
       }
     }
     for (const Side side : {Side::kBos, Side::kDaybook}) {
       const std::string name(SideName(side));
-      seconds.push_back(metrics.GetHistogram("switch_side_seconds", "Time that each side took to answer",
+      seconds.push_back(metrics.GetHistogram("switch_side_seconds", "Response time of each side",
                                              observe::Metrics::LatencyBounds(), {{"side", name}}));
       for (std::size_t i = 0; i < kFallbackReasons; ++i) {
-        fallbacks.push_back(
-            metrics.GetCounter("switch_fallbacks_total",
-                               "Requests that the other side answered, by the side that did not answer and the reason",
-                               {{"from", name}, {"reason", std::string(FallbackReasonName(FallbackReason(i)))}}));
+        fallbacks.push_back(metrics.GetCounter(
+            "switch_fallbacks_total", "Requests that fell back to the other side, by failed side and reason",
+            {{"from", name}, {"reason", std::string(FallbackReasonName(FallbackReason(i)))}}));
       }
     }
     for (std::size_t i = 0; i < kVerdicts; ++i) {
@@ -84,7 +83,7 @@ EvidenceObserver CountingObserver(observe::Metrics& metrics) {
 
 void ExposeSwitch(const ModeTable& modes, const Switch& parallel, observe::Metrics& metrics) {
   for (const Mode mode : kModes) {
-    metrics.AddCallback("switch_mode", "1 for the mode that counts for all clients without a mode of their own",
+    metrics.AddCallback("switch_mode", "1 for the default mode, which applies to clients without a mode of their own",
                         {{"mode", std::string(ModeName(mode))}},
                         [&modes, mode] { return modes.Current()->for_all == mode ? 1.0 : 0.0; });
   }
@@ -93,42 +92,40 @@ void ExposeSwitch(const ModeTable& modes, const Switch& parallel, observe::Metri
   };
   metrics.AddCallback("switch_clients_with_mode", "Clients that have a mode of their own", {},
                       [&modes] { return static_cast<double>(modes.Current()->for_clients.size()); });
-  metrics.AddCallback("switch_mode_changes", "Changes of modes since the data directory was created", {},
+  metrics.AddCallback("switch_mode_changes", "Mode changes since the data directory was created", {},
                       [&modes] { return static_cast<double>(modes.Current()->change_count); });
-  add("switch_comparisons_in_flight", "Comparisons that are under way or waiting",
+  add("switch_comparisons_in_flight", "Comparisons in flight or queued",
       [](const SwitchStats& stats) { return stats.comparer.in_flight; });
   add("switch_settling", "Differences being watched", [](const SwitchStats& stats) { return stats.comparer.settling; });
-  add("switch_bos_in_flight", "Requests being answered by BOS",
+  add("switch_bos_in_flight", "Requests in flight to BOS",
       [](const SwitchStats& stats) { return stats.bos.in_flight; });
-  add("switch_daybook_in_flight", "Requests being answered by Daybook",
+  add("switch_daybook_in_flight", "Requests in flight to Daybook",
       [](const SwitchStats& stats) { return stats.daybook.in_flight; });
-  add("switch_bos_suspended", "1 while Daybook answers because BOS keeps failing",
+  add("switch_bos_suspended", "1 while Daybook serves requests because BOS keeps failing",
       [](const SwitchStats& stats) { return stats.bos_suspended ? 1 : 0; });
-  add("switch_daybook_suspended", "1 while BOS answers because Daybook keeps failing",
+  add("switch_daybook_suspended", "1 while BOS serves requests because Daybook keeps failing",
       [](const SwitchStats& stats) { return stats.daybook_suspended ? 1 : 0; });
 }
 
 void ExposeWrites(const Writes& writes, observe::Metrics& metrics) {
-  metrics.AddCallback(
-      "switch_writes_in_daybook",
-      "1 if writes go to Daybook, 0 if they go to BOS: those of all clients without a mode of their own", {},
-      [&writes] { return writes.modes().Current()->for_all == Mode::kDaybook ? 1.0 : 0.0; });
+  metrics.AddCallback("switch_writes_in_daybook", "1 if writes go to Daybook by default, 0 if they go to BOS", {},
+                      [&writes] { return writes.modes().Current()->for_all == Mode::kDaybook ? 1.0 : 0.0; });
   metrics.AddCallback("switch_clients_with_write_mode", "Clients whose writes have a mode of their own", {},
                       [&writes] { return static_cast<double>(writes.modes().Current()->for_clients.size()); });
-  metrics.AddCallback("switch_writes_held", "Writes that wait until their client's writes have moved", {},
+  metrics.AddCallback("switch_writes_held", "Writes held while their client's writes are being moved", {},
                       [&writes] { return static_cast<double>(writes.gate().held()); });
 }
 
 void ExposeHealth(const Evidence& evidence, const std::function<Following()>& following, observe::Metrics& metrics) {
   for (const Side side : {Side::kBos, Side::kDaybook}) {
     metrics.AddCallback("switch_side_failing_seconds",
-                        "For how long a side has given no good answer; 0 = it gives some",
+                        "How long all requests to a side have been failing; 0 = some succeed",
                         {{"side", std::string(SideName(side))}}, [&evidence, side] {
                           const auto failing = evidence.recent().failing_for[static_cast<std::size_t>(side)];
                           return failing ? absl::ToDoubleSeconds(*failing) : 0.0;
                         });
   }
-  metrics.AddCallback("switch_daybook_follows", "1 if Daybook follows BOS, 0 if it does not; NaN: not known", {},
+  metrics.AddCallback("switch_daybook_follows", "1 if Daybook follows BOS, 0 if it does not; NaN if unknown", {},
                       [following] {
                         const Following::State state = following().state;
                         if (state == Following::State::kUnknown) return std::nan("");
@@ -157,7 +154,7 @@ void ExposeWriteHealth(const std::function<WriteHealth()>& writes, observe::Metr
                         {{"side", std::string(SideName(side))}},
                         [writes, side] { return writes().failing[static_cast<std::size_t>(side)] ? 1.0 : 0.0; });
   }
-  metrics.AddCallback("switch_writer_down", "1 while writes go to Daybook and no writer is ready; NaN: not known", {},
+  metrics.AddCallback("switch_writer_down", "1 while writes go to Daybook and no writer is ready; NaN if unknown", {},
                       [writes] {
                         const WriteHealth health = writes();
                         if (!health.is_known) return std::nan("");

@@ -102,7 +102,7 @@ void TwoSides::Ask(Side side, std::string target, absl::Duration timeout, http::
 TwoSides::Answer TwoSides::AskAndWait(Side side, std::string target, absl::Duration end) {
   struct Waiting {
     absl::Notification answered;
-    Answer answer = absl::UnknownError("not answered");
+    Answer answer = absl::UnknownError("no response");
   };
   const auto waiting = std::make_shared<Waiting>();
   Ask(side, std::move(target), end - clock_.Monotonic(), [waiting](Answer answer) {
@@ -207,12 +207,12 @@ absl::StatusOr<std::vector<std::string>> TwoSides::Clients() {
                                         clock_.Monotonic() + options_.compare_timeout));
     const json::value page = Parse(answer.body);
     if (answer.status != http::StatusCode::kOk || !page.is_array()) {
-      return absl::UnavailableError(absl::StrCat("Daybook did not list its clients: it answered ",
+      return absl::UnavailableError(absl::StrCat("Daybook did not list its clients: it responded with status ",
                                                  http::ToInt(answer.status), " to GET /clients"));
     }
     if (page.get_array().empty()) return clients;
     for (const json::value& client : page.get_array()) {
-      if (!client.is_string()) return absl::DataLossError("Daybook's list of clients holds something else");
+      if (!client.is_string()) return absl::DataLossError("Daybook's list of clients is malformed");
       clients.emplace_back(client.get_string().data(), client.get_string().size());
     }
   }

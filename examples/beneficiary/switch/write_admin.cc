@@ -97,7 +97,7 @@ http::Handler Deleting(const SharedContext& context) {
     const absl::Status allowed = internal::CheckOrigin(context->host_names, request);
     absl::StatusOr<ModeChangeRequest> change = allowed.ok() ? internal::ReadRemoval(request) : allowed;
     if (change.ok() && !context->modes.Current()->for_clients.contains(change->client)) {
-      change = absl::NotFoundError("The writes of this client go where those of all go.");
+      change = absl::NotFoundError("This client's writes already go to the default side.");
     }
     Move(*context, std::move(change), std::move(responder));
   };

@@ -148,7 +148,7 @@ void WriteSwitch::Impl::Route(const SharedWrite& write) {
     case WriteGate::Entry::kNeedsClient:
       return LookUp(write);
     case WriteGate::Entry::kFull:
-      return write->responder.Send(TryAgain("Too many writes wait until this client's writes have moved."));
+      return write->responder.Send(TryAgain("Too many writes are held while this client's writes are being moved."));
     case WriteGate::Entry::kOpen:
       break;
   }
@@ -193,7 +193,7 @@ void WriteSwitch::Impl::OnFound(const SharedWrite& write, Side asked, const Answ
     parts.on_result(asked, {WriteResult::Kind::kFailed,
                             absl::StrCat("looking up the beneficiary's client: ", internal::CauseOf(answer))});
   }
-  write->responder.Send(TryAgain("Neither side could say whose beneficiary this is. Try again."));
+  write->responder.Send(TryAgain("Neither side could identify this beneficiary's client. Try again."));
 }
 
 void WriteSwitch::Impl::Send(const SharedWrite& write, Side side) {

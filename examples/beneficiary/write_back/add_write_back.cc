@@ -19,12 +19,12 @@
 #include "daybook/http/client.h"
 
 DAYBOOK_FLAG(std::string, write_back_address, "Write-back", "",
-             "the BOS that gets the changes made here, HOST:PORT; empty = none");
+             "the BOS that changes made here are written back to, HOST:PORT; empty = none");
 DAYBOOK_FLAG(std::string, write_back_instance, "Write-back", "",
              "the instance of that BOS, as in --bos. Beneficiaries of other instances are not sent to it");
 DAYBOOK_FLAG(bool, write_back_tls, "Write-back", false, "use TLS for connections to that BOS");
-DAYBOOK_FLAG(absl::Duration, write_back_timeout, "Write-back", absl::Seconds(10), "how long an answer of BOS may take");
-DAYBOOK_FLAG(int, write_back_in_flight_max, "Write-back", 8, "how many changes BOS gets at a time");
+DAYBOOK_FLAG(absl::Duration, write_back_timeout, "Write-back", absl::Seconds(10), "timeout for a request to BOS");
+DAYBOOK_FLAG(int, write_back_in_flight_max, "Write-back", 8, "maximum concurrent requests to BOS");
 
 namespace beneficiary {
 
@@ -48,7 +48,7 @@ absl::StatusOr<http::ClientOptions> ReadOptions() {
     return absl::InvalidArgumentError(absl::StrCat("--write_back_in_flight_max must be 1 to ", kInFlightMax));
   }
   if (timeout <= absl::ZeroDuration() || timeout > absl::Hours(1)) {
-    return absl::InvalidArgumentError("--write_back_timeout must be longer than nothing and at most 1h");
+    return absl::InvalidArgumentError("--write_back_timeout must be positive and at most 1h");
   }
   if (WhereToBegin() && FlagValue(FLAGS_write_back_instance).empty()) {
     return absl::InvalidArgumentError("--write_back_address needs --write_back_instance, such as uk");

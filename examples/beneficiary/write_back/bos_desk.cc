@@ -114,7 +114,7 @@ BosDesk::BosDesk(http::Client& bos, std::string instance, daybook::app::Engine& 
     : bos_(bos), instance_(std::move(instance)), engine_(engine), metrics_(metrics), queue_(ProcessesOf(engine)) {}
 
 void BosDesk::AddMetrics() {
-  metrics_.AddCallback("write_back_waiting", "Beneficiaries with changes that BOS may not have, counted up to 10000",
+  metrics_.AddCallback("write_back_waiting", "Beneficiaries with changes that BOS has not confirmed (capped at 10000)",
                        {}, [this] {
                          for (const daybook::process::ProcessStatus& status : engine_.processes().Status()) {
                            if (status.name != WriteBack::kCategory) continue;
@@ -122,13 +122,13 @@ void BosDesk::AddMetrics() {
                          }
                          return 0.0;
                        });
-  metrics_.AddCallback("write_back_oldest_seconds", "Age of the oldest change that BOS may not have", {}, [this] {
+  metrics_.AddCallback("write_back_oldest_seconds", "Age of the oldest change that BOS has not confirmed", {}, [this] {
     const std::vector<Queue::Waiting> waiting = queue_.GetWaiting();
     if (waiting.empty()) return 0.0;
     const std::int64_t now_us = daybook::Clock::System().Now().micros();
     return static_cast<double>(now_us - waiting.front().since_us) / 1e6;
   });
-  metrics_.AddCallback("write_back_refused", "Beneficiaries with changes that BOS refuses and a person has to decide",
+  metrics_.AddCallback("write_back_refused", "Beneficiaries with changes that BOS refused and that need manual review",
                        {}, [this] { return static_cast<double>(queue_.GetRefused().size()); });
 }
 
@@ -194,7 +194,7 @@ void BosDesk::Send(const std::string& beneficiary, const v1::Change& change, Don
     if (absl::IsCancelled(response.status())) return done(response.status());
     const Answer answer = ReadAnswer(response, revision);
     if (answer.result() == Answer::RESULT_REFUSED) {
-      daybook::Log(daybook::LogLevel::kWarning, "BOS refuses a change. Decide what to do at /write-back",
+      daybook::Log(daybook::LogLevel::kWarning, "BOS refused a change. Resolve it at /write-back",
                    {{"beneficiary", beneficiary}, {"reason", answer.reason()}});
     }
     done(answer);
@@ -206,7 +206,7 @@ void BosDesk::Note(const std::string& beneficiary, int tries, Answer& answer) {
                                ? answer.reason()
                                : std::string(absl::StripPrefix(Answer::Result_Name(answer.result()), "RESULT_"));
   metrics_
-      .GetCounter("write_back_answers_total", "Answers of BOS to changes made here, or why there was none, by result",
+      .GetCounter("write_back_answers_total", "Write-back requests to BOS, by result",
                   {{"result", absl::AsciiStrToLower(what)}})
       .Increment();
   if (answer.result() == Answer::RESULT_APPLIED) queue_.NoteTaken();
@@ -225,10 +225,10 @@ void BosDesk::Note(const std::string& beneficiary, int tries, Answer& answer) {
   if (answer.reason() == WriteBack::kNotBackYet || answer.result() == Answer::RESULT_NOTHING) return;
   if (std::exchange(error_, answer.error()) == answer.error()) return;
   if (!error_.empty()) {
-    daybook::Log(daybook::LogLevel::kWarning, "BOS does not take the changes made here. They are sent again",
+    daybook::Log(daybook::LogLevel::kWarning, "write-back to BOS is failing; retrying",
                  {{"reason", what}, {"error", error_}, {"beneficiary", beneficiary}});
   } else {
-    daybook::Log(daybook::LogLevel::kInfo, "BOS takes the changes made here again");
+    daybook::Log(daybook::LogLevel::kInfo, "write-back to BOS has recovered");
   }
 }
 

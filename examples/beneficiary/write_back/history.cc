@@ -103,7 +103,7 @@ std::string WhatOf(const events::v1::AliasRemoved& event) { return "alias remove
 std::string WhatOf(const events::v1::ConflictResolved& event) {
   const bool is_ours = event.winner() == types::v1::SIDE_DAYBOOK;
   return absl::StrCat("both sides had changed ", absl::StripPrefix(event.field(), "/"), ": ",
-                      is_ours ? event.value_here() : event.value_at_bos(), " stayed, and ",
+                      is_ours ? event.value_here() : event.value_at_bos(), " was kept, and ",
                       is_ours ? event.value_at_bos() : event.value_here(), " was overwritten");
 }
 
@@ -113,7 +113,7 @@ std::string_view SideOf(const Beneficiary::Event& event, const daybook::EventMet
 }
 
 std::string HtmlOf(std::string_view beneficiary, const std::vector<Step>& steps) {
-  std::string page = absl::StrCat(PageHead("What came from where"), "<p>Beneficiary ", EscapedHtml(beneficiary),
+  std::string page = absl::StrCat(PageHead("Change history"), "<p>Beneficiary ", EscapedHtml(beneficiary),
                                   ". The newest change is first.</p>\n<div class=\"scroll\"><table>\n",
                                   "<tr><th>When</th><th>Changed in</th><th>What</th></tr>\n");
   for (const Step& step : steps) {

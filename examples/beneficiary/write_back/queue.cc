@@ -126,15 +126,16 @@ absl::Status Queue::Decide(const std::string& beneficiary, v1::Decision::What wh
       return absl::UnavailableError(absl::StrCat(beneficiary, " cannot be read now. Try again."));
     }
     if (!seen.empty() && seen != decision.seen()) {
-      return absl::AbortedError(absl::StrCat("What BOS has refused of ", beneficiary,
-                                             " has changed since you read the list. Read it again, and decide then."));
+      return absl::AbortedError(
+          absl::StrCat("The refused change of ", beneficiary,
+                       " has changed since you read the list. Reload the list before you decide."));
     }
     absl::MutexLock lock(&mu_);
     if (auto found = refused_.extract(beneficiary); !found.empty()) question = std::move(found.mapped());
   }
   if (!question) {
     return absl::NotFoundError(
-        absl::StrCat("BOS has refused no change of ", beneficiary, " that waits here. Read the list again."));
+        absl::StrCat("There is no refused change of ", beneficiary, " to resolve. Reload the list."));
   }
   question->done(decision);
   return absl::OkStatus();

@@ -44,7 +44,7 @@ constexpr Verb kVerbs[] = {{"repeat", Decision::WHAT_REPEAT, "Send it again"},
 std::string TimeOf(std::int64_t micros) { return daybook::FormatTimestamp(daybook::Timestamp::FromMicros(micros)); }
 
 std::string PartsOf(const v1::Refusal& refusal) {
-  return refusal.parts().empty() ? "all that differs" : absl::StrJoin(refusal.parts(), ", ");
+  return refusal.parts().empty() ? "all differences" : absl::StrJoin(refusal.parts(), ", ");
 }
 
 std::ptrdiff_t CountParked(const std::vector<Queue::Waiting>& waiting) {
@@ -117,7 +117,7 @@ std::string HtmlOf(const Queue& queue, const std::vector<Queue::Waiting>& waitin
       PageHead("Changes for BOS"), "<p>", waiting.size(), " beneficiaries have changes on their way to BOS",
       waiting.empty() ? "" : ", the oldest since ", waiting.empty() ? "" : TimeOf(waiting.front().since_us), ".</p>\n",
       FailuresOf(waiting), "<h2>Refused by BOS: ", refused.size(), "</h2>\n");
-  if (refused.empty()) return page + "<p>Nothing has to be decided.</p></body></html>\n";
+  if (refused.empty()) return page + "<p>Nothing needs review.</p></body></html>\n";
   page += "<div class=\"scroll\"><table><tr><th>Beneficiary</th><th>Changed</th><th>Reason</th><th>Parts</th></tr>\n";
   for (std::size_t i = 0; i < std::min(refused.size(), kShownAtMost); ++i) page += RowOf(queue, refused[i]);
   return page + "</table></div></body></html>\n";
@@ -134,7 +134,8 @@ absl::Status CheckOrigin(const http::Request& request) {
   const std::string_view origin = request.Header("Origin").value_or("");
   const std::string_view host = request.Header("Host").value_or("");
   if (origin.empty() || origin == absl::StrCat("http://", daybook::ToAbsl(host))) return absl::OkStatus();
-  return absl::PermissionDeniedError("Only the page /write-back and programs can decide.");
+  return absl::PermissionDeniedError(
+      "Cross-origin requests are not allowed. Use the page /write-back or an API client.");
 }
 
 // Why nothing was decided, for a person.
@@ -142,7 +143,7 @@ http::Response Sorry(const absl::Status& why) {
   return http::Response(
       http::HttpStatusOf(why.code()), "text/html; charset=utf-8",
       absl::StrCat(PageHead("Changes for BOS"), "<p>Nothing was decided. ", EscapedHtml(daybook::ToStd(why.message())),
-                   "</p>\n<p><a href=\"/write-back\">Read the list again</a></p></body></html>\n"));
+                   "</p>\n<p><a href=\"/write-back\">Reload the list</a></p></body></html>\n"));
 }
 
 absl::StatusOr<http::Response> ResponseTo(const http::Request& request, const absl::Status& decided) {
@@ -167,7 +168,7 @@ absl::StatusOr<http::Response> Retry(Queue& queue, const std::string& beneficiar
   if (queue.Retry(beneficiary) > 0 || beneficiary.empty()) return ResponseTo(request, absl::OkStatus());
   return ResponseTo(request,
                     absl::NotFoundError(absl::StrCat("No change of ", beneficiary,
-                                                     " is parked here. Other changes are retried by themselves.")));
+                                                     " is parked here. Other changes are retried automatically.")));
 }
 
 }  // namespace

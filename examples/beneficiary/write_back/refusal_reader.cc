@@ -18,7 +18,8 @@ constexpr absl::Duration kLookEvery = absl::Milliseconds(2);  // a copy tells no
 
 absl::Status CopyIsBehind() {
   return daybook::WithReason(
-      absl::UnavailableError("This instance may not have the latest answer of BOS yet; try again."), "NOT_YET_SHOWN");
+      absl::UnavailableError("This instance may not have the latest response from BOS yet; try again."),
+      "NOT_YET_SHOWN");
 }
 
 }  // namespace

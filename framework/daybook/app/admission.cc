@@ -44,7 +44,7 @@ absl::StatusOr<ClientSet> ReadClients(std::string_view header, const std::vector
   constexpr std::string_view kReason = "CLIENTS_MALFORMED";
   if (values.empty()) return ClientSet();
   // Which of two would be the proxy's own?
-  if (values.size() > 1) return Malformed(kReason, header, "comes more than once");
+  if (values.size() > 1) return Malformed(kReason, header, "occurs more than once");
   const std::string_view text = ToStd(absl::StripAsciiWhitespace(ToAbsl(values.front())));
   if (text.empty()) return ClientSet();
   if (text == "*") return ClientSet::All();
@@ -82,7 +82,7 @@ std::string CountedAs(const std::vector<std::string_view>& identities, std::stri
 
 absl::Status Admission::Check(const AdmissionOptions& options) {
   if (options.read_clients_header.empty() != options.write_clients_header.empty()) {
-    return absl::InvalidArgumentError("read_clients_header and write_clients_header belong together");
+    return absl::InvalidArgumentError("read_clients_header and write_clients_header must be set together");
   }
   std::vector<std::string> names;
   if (!options.read_clients_header.empty()) {
@@ -99,12 +99,13 @@ absl::Status Admission::Check(const AdmissionOptions& options) {
   }
   std::sort(names.begin(), names.end());
   if (std::adjacent_find(names.begin(), names.end()) != names.end()) {
-    return absl::InvalidArgumentError("the caller's identity and its lists of clients need headers of their own");
+    return absl::InvalidArgumentError("the caller's identity and its lists of clients need separate headers");
   }
   const auto within = [](double value, double low) { return value >= low && value <= kRateMax; };
   if (options.requests_per_second_max == 0) return absl::OkStatus();
   if (!within(options.requests_per_second_max, 1e-3) || !within(options.requests_burst, 1)) {
-    return absl::InvalidArgumentError("a limit of requests is 0.001 to 1000000 a second, with a burst of 1 to 1000000");
+    return absl::InvalidArgumentError(
+        "a rate limit must be 0.001 to 1000000 requests per second, with a burst of 1 to 1000000");
   }
   if (options.callers_max < 1) return absl::InvalidArgumentError("callers_max must be at least 1");
   return absl::OkStatus();
@@ -150,22 +151,22 @@ absl::Status Admission::IsOpen() {
         absl::Seconds(1));
   }
   // It holds only part of the data, and no more will come. Why is for the operator: /readyz?verbose says it.
-  return WithReason(absl::UnavailableError("A read model stopped before it had caught up. This process cannot answer "
-                                           "until an operator has repaired it."),
+  return WithReason(absl::UnavailableError("A read model stopped before it had caught up. This process cannot serve "
+                                           "requests until an operator has repaired it."),
                     "READ_MODEL_STOPPED");
 }
 
 absl::StatusOr<Caller> Admission::Identify(const std::vector<std::string_view>& identities, Values values) const {
   if (identities.empty() || (identities.size() == 1 && identities.front().empty())) {
     if (!Restricts()) return Caller::Unlimited("anonymous");
-    return WithReason(
-        absl::UnauthenticatedError("The request does not say who calls. The proxy in front has to add that."),
-        "IDENTITY_REQUIRED");
+    return WithReason(absl::UnauthenticatedError("The request has no caller identity. The reverse proxy must add it."),
+                      "IDENTITY_REQUIRED");
   }
   if (identities.size() > 1 || !IsIdentity(identities.front())) {
-    return Malformed("IDENTITY_MALFORMED", options_.identity_header,
-                     absl::StrCat("must come exactly once, with 1 to ", kIdentityBytesMax,
-                                  " visible ASCII characters; the proxy in front must remove the client's own"));
+    return Malformed(
+        "IDENTITY_MALFORMED", options_.identity_header,
+        absl::StrCat("must occur exactly once, with 1 to ", kIdentityBytesMax,
+                     " visible ASCII characters; the reverse proxy must remove any value that the caller sent"));
   }
   if (!Restricts()) return Caller::Unlimited(std::string(identities.front()));
   Caller caller;

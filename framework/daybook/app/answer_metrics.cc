@@ -38,10 +38,11 @@ Handles HandlesOf(const http::Answered& answered, observe::Metrics& metrics) {
   const std::string route = answered.route.empty() ? "(none)" : std::string(answered.route);
   const std::string method(http::MethodName(answered.method));
   const std::string status = std::to_string(http::ToInt(answered.status));
-  return {metrics.GetCounter("http_requests_total", "Requests answered, by route and status",
-                             {{"method", method}, {"route", route}, {"status", status}}),
-          metrics.GetHistogram("http_request_seconds", "Time from the complete request to the last byte of the answer",
-                               observe::Metrics::LatencyBounds(), {{"method", method}, {"route", route}})};
+  return {
+      metrics.GetCounter("http_requests_total", "Requests served, by route and status",
+                         {{"method", method}, {"route", route}, {"status", status}}),
+      metrics.GetHistogram("http_request_seconds", "Time from the complete request to the last byte of the response",
+                           observe::Metrics::LatencyBounds(), {{"method", method}, {"route", route}})};
 }
 
 Handles HandlesOf(const rpc::Answered& answered, observe::Metrics& metrics) {

@@ -57,12 +57,11 @@ http::Problem ProblemOfStatus(const absl::Status& status) {
 }
 
 http::Problem ProblemOfBody(std::vector<Violation> malformed, std::vector<Violation> broken_rules) {
-  http::Problem problem =
-      malformed.empty()
-          ? ProblemWith(http::StatusCode::kUnprocessableContent, "VALIDATION_FAILED",
-                        "The request breaks rules. `errors` lists them.")
-          : ProblemWith(http::StatusCode::kBadRequest, "MALFORMED_BODY",
-                        "The body does not have the form that this request needs. `errors` lists each mistake.");
+  http::Problem problem = malformed.empty()
+                              ? ProblemWith(http::StatusCode::kUnprocessableContent, "VALIDATION_FAILED",
+                                            "The request failed validation. `errors` lists the violations.")
+                              : ProblemWith(http::StatusCode::kBadRequest, "MALFORMED_BODY",
+                                            "The request body is malformed. `errors` lists each error.");
   problem.errors = std::move(malformed);
   problem.errors.insert(problem.errors.end(), std::make_move_iterator(broken_rules.begin()),
                         std::make_move_iterator(broken_rules.end()));

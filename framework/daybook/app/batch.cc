@@ -63,7 +63,7 @@ void ReadHeaders(const json::value& object, const std::string& pointer, Headers&
                            "own; send others with the whole batch."});
     } else if (value == nullptr || value->size() > kHeaderBytesMax) {
       malformed.push_back(
-          {place, "WRONG_TYPE", absl::StrCat("Expected a text of at most ", kHeaderBytesMax, " bytes.")});
+          {place, "WRONG_TYPE", absl::StrCat("Expected a string of at most ", kHeaderBytesMax, " bytes.")});
     } else {
       headers.emplace_back(name, std::string(value->data(), value->size()));
     }
@@ -113,7 +113,7 @@ std::variant<std::vector<http::InnerRequest>, http::Problem> ReadBatch(const htt
   std::vector<http::InnerRequest> out;
   if (const std::optional<json::value> body = ParseJson(request.body(), malformed)) {
     Fields fields(*body, "", malformed);
-    if (!fields.Has("requests")) fields.Malformed("requests", "REQUIRED", "Expected the writes to carry out.");
+    if (!fields.Has("requests")) fields.Malformed("requests", "REQUIRED", "Expected the writes to execute.");
     const auto elements = fields.Elements("requests");
     if (elements.size() > kBatchRequestsMax) {
       return ProblemWith(http::StatusCode::kContentTooLarge, "BATCH_TOO_LARGE",

@@ -165,7 +165,7 @@ std::optional<std::string> Preconditions::WhyNever() const {
     }
     const std::string tag = newest.Encode();
     return absl::StrCat("If-Match contains the weak ETag W/", tag,
-                        ", and weak ETags never match. A proxy that compresses ", "answers makes ETags weak: send ",
+                        ", and weak ETags never match. A proxy that compresses ", "responses makes ETags weak: send ",
                         tag, ".");
   }
   if (!if_match->strong.empty()) return "If-None-Match excludes every ETag in If-Match.";

@@ -143,8 +143,8 @@ void ExposeDataDirectory(const DataDirectory& directory, observe::Metrics& metri
       return error ? std::nan("") : static_cast<double>(space.*value);
     });
   };
-  add_space("data_dir_free_bytes", "Room that is left on the disk of the data directory", &fs::space_info::available);
-  add_space("data_dir_disk_bytes", "Size of that disk", &fs::space_info::capacity);
+  add_space("data_dir_free_bytes", "Free space on the disk that holds the data directory", &fs::space_info::available);
+  add_space("data_dir_disk_bytes", "Size of the disk that holds the data directory", &fs::space_info::capacity);
   metrics.AddCallback("data_dir_bytes", "Size of the files in the data directory", {},
                       [&directory] { return BytesBelow(directory.path); });
 }

@@ -79,7 +79,7 @@ absl::StatusOr<http::Response> ShowList(const std::vector<bus::DeadLetterBox*>& 
   if (const std::optional<std::string_view> after = query.Last("after")) {
     next = std::find_if(all.begin(), all.end(), [&](const auto& one) { return one.id == *after; });
     if (next == all.end()) {
-      return absl::NotFoundError(absl::StrCat("Dead letter ", ToAbsl(*after), " does not wait. Read the list again."));
+      return absl::NotFoundError(absl::StrCat("Dead letter ", ToAbsl(*after), " is not pending. Reload the list."));
     }
     ++next;
   }
@@ -292,7 +292,7 @@ void DeadLetterPages::AddPages(http::Router& router) {
 void AddDeadLetterPages(std::vector<bus::DeadLetterBox*> boxes, Host& host) {
   for (bus::DeadLetterBox* const box : boxes) {
     for (const auto& [place, count] : box->Counts()) {
-      host.metrics().AddCallback("dead_letters", "Dead letters that were neither sent back nor discarded",
+      host.metrics().AddCallback("dead_letters", "Dead letters that were neither resent nor discarded",
                                  {{"kept_in", place}},
                                  [box, place = place] { return static_cast<double>(box->Counts()[place]); });
     }

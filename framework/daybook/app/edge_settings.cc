@@ -3,26 +3,28 @@
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
 
-DAYBOOK_FLAG(std::string, http_address, "Edges", "127.0.0.1:8080", "where the REST API listens");
-DAYBOOK_FLAG(std::string, grpc_address, "Edges", "127.0.0.1:9090", "where the gRPC API listens; empty = nowhere");
+DAYBOOK_FLAG(std::string, http_address, "Edges", "127.0.0.1:8080", "listen address of the REST API");
+DAYBOOK_FLAG(std::string, grpc_address, "Edges", "127.0.0.1:9090", "listen address of the gRPC API; empty = disabled");
 DAYBOOK_FLAG(std::string, admin_address, "Edges", "127.0.0.1:9091",
-             "where /livez, /readyz, /status, /metrics and /version are; empty = nowhere");
-DAYBOOK_FLAG(int, http_threads, "Edges", 1, "how many threads serve http_address");
+             "listen address for /livez, /readyz, /status, /metrics and /version; empty = disabled");
+DAYBOOK_FLAG(int, http_threads, "Edges", 1, "number of threads that serve http_address");
 DAYBOOK_FLAG(std::string, identity_header, "Edges", "X-Caller-Identity",
-             "the header (and gRPC metadata) in which the proxy in front names the caller");
+             "the header (and gRPC metadata) in which the reverse proxy identifies the caller");
 DAYBOOK_FLAG(std::string, read_clients_header, "Edges", "",
              "the header in which the proxy lists the clients that the caller may read: ids separated by commas, or *; "
              "empty = every caller may read and write every client");
 DAYBOOK_FLAG(std::string, write_clients_header, "Edges", "",
              "the header in which the proxy lists the clients that the caller may write; needs read_clients_header");
-DAYBOOK_FLAG(double, caller_rate, "Edges", 0, "requests a second that one caller may send on average; 0 = no limit");
-DAYBOOK_FLAG(double, caller_burst, "Edges", 100, "requests that one caller may send at once after a pause");
-DAYBOOK_FLAG(int, callers_max, "Edges", 10'000, "how many callers are counted separately; all others share one count");
+DAYBOOK_FLAG(double, caller_rate, "Edges", 0,
+             "average rate limit for each caller, in requests per second; 0 = no limit");
+DAYBOOK_FLAG(double, caller_burst, "Edges", 100, "burst size of the rate limit, in requests");
+DAYBOOK_FLAG(int, callers_max, "Edges", 10'000,
+             "maximum number of callers with their own rate limit; all others share one");
 DAYBOOK_FLAG(std::string, tls_certificate_file, "Edges", "",
              "TLS for REST and gRPC: the server's certificate with its chain (PEM); empty = no TLS");
-DAYBOOK_FLAG(std::string, tls_key_file, "Edges", "", "the key of that certificate (PEM)");
+DAYBOOK_FLAG(std::string, tls_key_file, "Edges", "", "the certificate's private key (PEM)");
 DAYBOOK_FLAG(std::string, tls_client_ca_file, "Edges", "",
-             "the authorities that sign clients' certificates (PEM); empty = clients need no certificate");
+             "CA certificates for verifying callers (PEM); empty = no client certificate is required");
 DAYBOOK_FLAG(absl::Duration, drain_timeout, "Edges", absl::Seconds(10),
              "how long requests in flight may take to finish after SIGTERM");
 

@@ -78,8 +78,8 @@ absl::Status CheckNeeds(const ServiceParts& parts, const SharedLog& log) {
   return absl::FailedPreconditionError(absl::StrCat(
       "--copies lets this instance keep only some partitions, but the service has read models or process managers (",
       absl::StrJoin(models, ", "),
-      "), which need the events of all. Start it without --copies. To keep fewer copies, run the commands as a service "
-      "of their own, without read models, in the same cluster"));
+      "), which need the events of all partitions. Start it without --copies. To keep fewer replicas, run separate "
+      "command-only instances, without read models, in the same cluster"));
 }
 
 // Opens logs into the places of their partitions. After a crash, each reads the end of its log again, so they do it at
@@ -113,7 +113,7 @@ std::unique_ptr<runtime::Partition> PartitionInConflict(const runtime::Partition
                                                         store::EventStore& log) {
   auto partition = std::make_unique<runtime::StandingPartition>(options, log);
   partition->Refuse(WithReason(absl::UnavailableError("The service's log lacks changes that its read models have. It "
-                                                      "takes no writes until an operator has resolved this."),
+                                                      "accepts no writes until an operator has resolved this."),
                                "HISTORY_CONFLICT"));
   return partition;
 }

@@ -24,9 +24,9 @@ constexpr absl::Duration kSoon = absl::Seconds(5);
 absl::Status Unfinished(const std::string& why) { return WithReason(absl::UnavailableError(why), "FIRST_LOAD"); }
 
 std::string WhyNot(const std::vector<ProcessReport>& reports) {
-  if (reports.empty()) return "it has not been asked yet";
+  if (reports.empty()) return "it has not been checked yet";
   const ProcessReport& first = reports.front();
-  return absl::StrCat(first.address, first.answers ? " is not ready: " : " does not answer: ", first.why);
+  return absl::StrCat(first.address, first.answers ? " is not ready: " : " does not respond: ", first.why);
 }
 
 }  // namespace
@@ -63,7 +63,7 @@ absl::Status FirstLoad::Check(std::uint64_t reached, std::uint64_t end, absl::Du
     target_ = end;
     target_at_ = now;
   }
-  if (!has_reached(target_)) return Unfinished(absl::StrCat("reads the rest of the data: ", end - reached, " left"));
+  if (!has_reached(target_)) return Unfinished(absl::StrCat("reading the remaining data: ", end - reached, " left"));
   std::error_code error;
   fs::remove(mark_, error);  // if it stays, the next start asks again
   ends_unlocked = std::move(writers_);

@@ -121,7 +121,7 @@ absl::StatusOr<LogPlaces> PlacesOfTokens(std::string_view category, std::size_t 
     const std::optional<ConsistencyToken> token = ConsistencyToken::Parse(text);
     const LogPlaces places = token ? token->places() : LogPlaces();
     if (!token || token->category != category || places.back().partition.value() >= partitions) {
-      return WithReason(absl::InvalidArgumentError("The consistency token is not one of this service."),
+      return WithReason(absl::InvalidArgumentError("The consistency token was not issued by this service."),
                         "CONSISTENCY_TOKEN_MALFORMED");
     }
     for (const LogPlace& place : places) {

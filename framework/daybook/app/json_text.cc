@@ -57,7 +57,7 @@ std::optional<json::value> ParseJson(std::string_view text, std::vector<Violatio
   json::value value = parser.release();
   // The parser keeps the last of several members of one name; which one was meant, nobody knows.
   if (MembersWritten(text) != MembersKept(value)) {
-    malformed.push_back({"", "DUPLICATE_FIELD", "An object has a field twice."});
+    malformed.push_back({"", "DUPLICATE_FIELD", "An object has a duplicate field."});
     return std::nullopt;
   }
   return value;

@@ -129,9 +129,9 @@ struct LagBoard::Window {
                                           "Time from the commit in the source until the read model shows it",
                                           observe::Metrics::LatencyBounds(), {{"model", name}})) {
     for (std::size_t i = 0; i < kStages; ++i) {
-      stages.push_back(board.metrics_.GetHistogram("query_stage_seconds", "The same time by stage",
-                                                   observe::Metrics::LatencyBounds(),
-                                                   {{"model", name}, {"stage", board.NameOf(static_cast<Stage>(i))}}));
+      stages.push_back(board.metrics_.GetHistogram(
+          "query_stage_seconds", "Time from the commit in the source until the read model shows it, by stage",
+          observe::Metrics::LatencyBounds(), {{"model", name}, {"stage", board.NameOf(static_cast<Stage>(i))}}));
     }
   }
 

@@ -25,13 +25,14 @@ bool IsThisMachine(std::string_view host) {
 
 absl::Status CheckLocal(std::string_view peer, std::string_view host, std::string_view origin) {
   if (!IsThisMachine(AuthorityHost(peer))) {
-    return absl::PermissionDeniedError("This shows stored data, so it answers only on the machine of the service.");
+    return absl::PermissionDeniedError(
+        "This endpoint exposes stored data, so it only accepts requests from the service's own machine.");
   }
   // A web page can make a browser send requests here, or let its own host name point here.
   if (!origin.empty() || !IsThisMachine(AuthorityHost(host))) {
     return absl::PermissionDeniedError(
-        "This shows stored data, so it answers only to http://localhost and 127.0.0.1, "
-        "and not to pages in a browser.");
+        "This endpoint exposes stored data, so it only accepts requests to http://localhost and 127.0.0.1, and none "
+        "from web pages.");
   }
   return absl::OkStatus();
 }

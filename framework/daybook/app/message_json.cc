@@ -83,7 +83,7 @@ std::string TypeNameOf(const pb::FieldDescriptor& field) {
     case pb::FieldDescriptor::CPPTYPE_BOOL:
       return "true or false";
     case pb::FieldDescriptor::CPPTYPE_STRING:
-      return field.type() == pb::FieldDescriptor::TYPE_BYTES ? "a text in base64" : "a text";
+      return field.type() == pb::FieldDescriptor::TYPE_BYTES ? "a base64 string" : "a string";
     case pb::FieldDescriptor::CPPTYPE_ENUM: {
       std::string names;
       for (int i = 0; i < field.enum_type()->value_count(); ++i) {
@@ -97,13 +97,13 @@ std::string TypeNameOf(const pb::FieldDescriptor& field) {
     case pb::FieldDescriptor::CPPTYPE_FLOAT:
       return "a number";
     case pb::FieldDescriptor::CPPTYPE_INT32:
-      return "a whole number of 32 bits";
+      return "a 32-bit integer";
     case pb::FieldDescriptor::CPPTYPE_UINT32:
-      return "a whole number of 32 bits, not negative";
+      return "an unsigned 32-bit integer";
     case pb::FieldDescriptor::CPPTYPE_INT64:
-      return "a whole number of 64 bits";
+      return "a 64-bit integer";
     case pb::FieldDescriptor::CPPTYPE_UINT64:
-      return "a whole number of 64 bits, not negative";
+      return "an unsigned 64-bit integer";
   }
   return "a value";
 }
@@ -124,7 +124,7 @@ class Reader {
       if (field == nullptr) {
         malformed_.push_back({place, "UNKNOWN_FIELD", "There is no such field here."});
       } else if (std::find(seen.begin(), seen.end(), field) != seen.end()) {
-        malformed_.push_back({place, "DUPLICATE_FIELD", "The field is also there under its other name."});
+        malformed_.push_back({place, "DUPLICATE_FIELD", "The field also occurs under its other name."});
       } else {
         seen.push_back(field);
         ReadField(*field, member.value(), place);

@@ -26,14 +26,14 @@ void ExposePartition(runtime::Partition& partition, observe::Metrics& metrics, c
   commands("failed", &Stats::commands_failed);
   expose("partition_events", "Events written since the start", labels, &Stats::events);
   expose("partition_batches", "Synced batches since the start", labels, &Stats::batches);
-  expose("partition_queue_commands", "Commands that are waiting", labels, &Stats::queue_commands);
-  expose("partition_cache_bytes", "Memory of cached states", labels, &Stats::cache_bytes);
+  expose("partition_queue_commands", "Queued commands", labels, &Stats::queue_commands);
+  expose("partition_cache_bytes", "Memory used by cached aggregate states", labels, &Stats::cache_bytes);
   expose("partition_states_loaded", "Aggregate states read from the log since the start", labels,
          &Stats::states_loaded);
   expose("partition_snapshots_written", "Snapshots written since the start", labels, &Stats::snapshots_written);
   metrics.AddCallback("store_durable_position", "The last durable position of the log", labels,
                       [&partition] { return static_cast<double>(partition.store().DurableWatermark().value()); });
-  metrics.AddCallback("partition_stopped", "1 if no commands are taken, or a commit hangs", labels,
+  metrics.AddCallback("partition_stopped", "1 if no commands are accepted, or a commit hangs", labels,
                       [&partition] { return partition.health().ok() ? 0.0 : 1.0; });
   metrics.AddCallback("store_healthy", "1, or 0 while writes are refused", labels,
                       [&partition] { return partition.store().health().ok() ? 1.0 : 0.0; });

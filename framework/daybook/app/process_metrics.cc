@@ -60,13 +60,16 @@ void ExposeProcesses(const std::vector<std::string>& names, std::function<std::v
       metrics.AddCallback(name, help, {{"process", process}},
                           [counts, process, name, field] { return counts->Of(process, name, field); });
     };
-    add("process_inputs_waiting", "Events that processes have not taken yet", &ProcessStatus::inputs);
-    add("process_commands_waiting", "Commands of processes that have no answer yet", &ProcessStatus::commands);
-    add("process_calls_waiting", "Calls of processes to other services that have no answer yet", &ProcessStatus::calls);
+    add("process_inputs_waiting", "Events that process instances have not handled yet", &ProcessStatus::inputs);
+    add("process_commands_waiting", "Commands sent by process instances that have no outcome yet",
+        &ProcessStatus::commands);
+    add("process_calls_waiting", "External calls by process instances that have no response yet",
+        &ProcessStatus::calls);
     add("process_deadlines", "Deadlines that are set", &ProcessStatus::deadlines);
-    add("process_events_not_taken", "Events that a process did not take, because it had ended or was already running",
+    add("process_events_not_taken",
+        "Events that a process instance did not handle, because it had ended or was already running",
         &ProcessStatus::not_taken);
-    add("process_held", "Processes that wait after a failure", &ProcessStatus::held);
+    add("process_held", "Process instances waiting for a retry after a failure", &ProcessStatus::held);
     add("process_clock_behind_seconds", "How far the wall clock is behind an earlier time; deadlines can be that late",
         &ProcessStatus::clock_behind_seconds);
   }

@@ -225,17 +225,18 @@ void ExposeReadModels(const projection::ProjectionRunner& runner, observe::Metri
     add("projection_lag_events", "Events between the log's end and the read model",
         [](const Status& s) { return s.lag_events; });
     if (runner.partitions() > 1) ExposePartitions(runner, name, metrics);
-    add("projection_stopped", "1 if it has stopped at an event", [](const Status& s) { return s.error.ok() ? 0 : 1; });
-    add("projection_waiting", "1 if it waits for events that it cannot get now",
+    add("projection_stopped", "1 if the read model has stopped at an event",
+        [](const Status& s) { return s.error.ok() ? 0 : 1; });
+    add("projection_waiting", "1 if the read model is waiting for events that are unavailable",
         [](const Status& s) { return s.waiting.ok() ? 0 : 1; });
-    add("projection_served", "1, or 0 if another version of the read model answers instead",
+    add("projection_served", "1, or 0 if another version of the read model is served instead",
         [](const Status& s) { return s.served ? 1 : 0; });
-    add("projection_seconds_left", "Estimated time until it has caught up after a start; 0 once it has",
+    add("projection_seconds_left", "Estimated time until the read model has caught up after a start; 0 once it has",
         [](const Status& s) { return absl::ToDoubleSeconds(s.time_left.value_or(absl::ZeroDuration())); });
-    add("projection_parked_events", "Events that it could not apply, and later ones that wait for them",
+    add("projection_parked_events", "Events that the read model failed to apply, and later events queued behind them",
         [](const Status& s) { return s.parked.events; });
     add("projection_parked_keys", "Keys whose events are parked", [](const Status& s) { return s.parked.keys; });
-    add("projection_oldest_parked_seconds", "How long ago the oldest parked event was recorded; 0 if there is none",
+    add("projection_oldest_parked_seconds", "Age of the oldest parked event; 0 if there is none",
         [&clock](const Status& s) {
           if (!s.parked.oldest) return 0.0;
           return absl::ToDoubleSeconds(absl::Microseconds(clock.Now().micros() - s.parked.oldest->micros()));

@@ -9,12 +9,12 @@ DAYBOOK_FLAG(std::string, data_dir, "Data", "",
              "where events and read models are stored; created if it does not exist");
 DAYBOOK_FLAG(bool, must_exist, "Data", false, "refuse to start if the data directory holds no data");
 DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
-             "if another process uses data_dir, wait until it ends instead of failing at once");
-DAYBOOK_FLAG(absl::Duration, outcome_retention, "Data", absl::Hours(168),
-             "how long outcomes are kept: until then, a command that is sent again gets the same answer");
+             "if another process uses data_dir, wait until it exits instead of failing immediately");
 DAYBOOK_FLAG(
-    int, partitions, "Data", 1,
-    "how many logs there are, each with a thread that decides its commands; cannot be changed once there is data");
+    absl::Duration, outcome_retention, "Data", absl::Hours(168),
+    "how long outcomes are kept for deduplication: within this time, a retried command gets the same response");
+DAYBOOK_FLAG(int, partitions, "Data", 1,
+             "number of partitions, each with its own log and command thread; cannot be changed once there is data");
 DAYBOOK_FLAG(
     bool, verify, "Instead of serving", false,
     "check that the log in data_dir is complete, and that each read model equals a rebuild; the exit code is 0 or 1");
@@ -34,7 +34,7 @@ absl::StatusOr<Settings> ReadSettings(const std::string& service) {
   settings.wait_for_data = FlagValue(FLAGS_wait_for_data);
   settings.outcome_retention = FlagValue(FLAGS_outcome_retention);
   if (settings.outcome_retention <= absl::ZeroDuration()) {
-    return absl::InvalidArgumentError("--outcome_retention must be longer than nothing");
+    return absl::InvalidArgumentError("--outcome_retention must be positive");
   }
   const int partitions = FlagValue(FLAGS_partitions);
   if (partitions < 1 || partitions > static_cast<int>(runtime::kPartitionsMax)) {

@@ -72,7 +72,7 @@ absl::StatusOr<std::string> Send(http::Client& collector, const std::string& pat
     if (!response.ok()) {
       answer = response.status();
     } else if (const int status = http::ToInt(response->status); status < 200 || status > 299) {
-      answer = absl::UnavailableError(absl::StrCat("the collector answers ", status));
+      answer = absl::UnavailableError(absl::StrCat("the collector responded with status ", status));
       if (const auto pause = http::RetryAfter(*response, kCollectorPauseMax)) {
         answer = WithRetryAfter(answer.status(), *pause);
       }
@@ -111,11 +111,11 @@ absl::Status ExportTraces(const observe::BuildInfo& program, Host& host) {
     exporter.Stop();
     StopTracing();
   });
-  host.metrics().AddCallback("trace_spans_sent_total", "Steps of traces that the collector has taken", {},
+  host.metrics().AddCallback("trace_spans_sent_total", "Spans that the collector has accepted", {},
                              [&exporter] { return static_cast<double>(exporter.sent()); });
   host.metrics().AddCallback("trace_spans_dropped_total",
-                             "Steps of traces that were dropped, because the collector was too slow or did not answer",
-                             {}, [&exporter] { return static_cast<double>(exporter.dropped()); });
+                             "Spans dropped because the collector was too slow or did not respond", {},
+                             [&exporter] { return static_cast<double>(exporter.dropped()); });
   return absl::OkStatus();
 }
 

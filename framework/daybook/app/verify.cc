@@ -63,7 +63,7 @@ absl::Status CheckDensity(store::EventStore& events, const std::string& which, V
     }
     head = event.revision.value();
     const bool begins = event.index == 0;
-    if (begins != (left_of_command == 0)) Find(report, absl::StrCat(place, ": a command's events are not together"));
+    if (begins != (left_of_command == 0)) Find(report, absl::StrCat(place, ": a command's events are not contiguous"));
     left_of_command = event.count - event.index - 1;
   }
   if (left_of_command != 0) Find(report, which + "the log ends inside a command");

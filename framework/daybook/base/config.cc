@@ -183,7 +183,7 @@ bool LacksPort(std::string_view name, std::string_view value) {
 // What a setting takes, for somebody who gave it something else; `why` is what its type says.
 std::string ExpectedBy(const absl::CommandLineFlag& flag, const std::string& why) {
   if (flag.IsOfType<bool>()) return "expected true or false";
-  if (flag.IsOfType<int>()) return "expected a whole number";
+  if (flag.IsOfType<int>()) return "expected an integer";
   if (flag.IsOfType<double>()) return "expected a number";
   if (flag.IsOfType<absl::Duration>()) return "expected a time with a unit, such as 30s or 2h";
   return why;
@@ -238,8 +238,8 @@ std::string PortHint(std::string_view why) {
     }
     if (names.empty()) continue;
     const bool ended = absl::ascii_ispunct(static_cast<unsigned char>(why.back()));
-    return absl::StrCat(ended ? " Port " : ". Port ", ToAbsl(port), " is that of ", absl::StrJoin(names, " and "),
-                        ": choose another one there, or stop the program that has it");
+    return absl::StrCat(ended ? " Port " : ". Port ", ToAbsl(port), " is set by ", absl::StrJoin(names, " and "),
+                        ": choose another port, or stop the program that uses it");
   }
   return "";
 }

@@ -299,7 +299,7 @@ absl::Status CommandConsumer::Impl::ForgetPositions(std::vector<bus::Start>& sta
       absl::MutexLock lock(&mu);
       ++awaiting;
     }
-    Log(LogLevel::kWarning, "a stored position is forgotten, as --forget_positions asks",
+    Log(LogLevel::kWarning, "resetting a stored position because of --forget_positions",
         {{"partition", start->partition.ToString()}, {"was", start->next.value()}});
     const auto nothing = std::make_shared<AnsweredOffsets>(start->partition, std::nullopt);
     partition.StoreInput(nothing, [this, answers](const absl::StatusOr<runtime::CommandOutcome>& stored_now) {
@@ -471,7 +471,7 @@ void CommandConsumer::Impl::OnOutcome(const Place& place, absl::StatusOr<runtime
 void CommandConsumer::Impl::SetAside(Place place, std::string_view stage, const absl::Status& why) {
   if (daybook::internal::SeededBug("dead_letter_not_awaited")) [[unlikely]]
     place.offsets->Answered(place.record().offset);
-  Log(LogLevel::kWarning, "a command goes to the dead letters",
+  Log(LogLevel::kWarning, "dead-lettering a command",
       {{"topic", std::string(place.record().topic)},
        {"partition", std::int64_t{place.record().partition.value()}},
        {"offset", place.record().offset.value()},
@@ -544,10 +544,10 @@ std::size_t CommandConsumer::Impl::SendRound(Producer& producer, std::vector<Let
       continue;
     }
     if (left.empty()) {
-      Log(LogLevel::kError, "a dead letter cannot be sent. It will be tried again",
+      Log(LogLevel::kError, "a dead letter cannot be sent; retrying",
           {{"topic", DeadLetterTopic(letters_now[i].place.record().topic)}, {"error", round->answers[i].ToString()}});
       absl::MutexLock lock(&mu);
-      lettering = Annotate(round->answers[i], "dead letters wait");
+      lettering = Annotate(round->answers[i], "dead letters are waiting to be sent");
     }
     left.push_back(std::move(letters_now[i]));
   }
@@ -585,7 +585,7 @@ absl::StatusOr<std::unique_ptr<CommandConsumer>> CommandConsumer::Start(CommandC
   }
   for (const std::string& topic : options.forget_positions) {
     if (std::binary_search(topics.begin(), topics.end(), topic)) continue;
-    return absl::InvalidArgumentError(absl::StrCat(topic, ", whose positions are to be forgotten, is not read here"));
+    return absl::InvalidArgumentError(absl::StrCat(topic, ", whose positions are to be reset, is not consumed here"));
   }
   auto impl = std::make_unique<Impl>(std::move(options), bus, partition, router);
   {

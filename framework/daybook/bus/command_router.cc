@@ -56,7 +56,7 @@ absl::Status CommandRouter::Execute(const BusCommand& command, runtime::CommandO
                                     runtime::OutcomeHandler done) const {
   const auto found = handlers_.find(KeyOf(command.stream.category(), command.type));
   if (found == handlers_.end()) {
-    return WithReason(absl::InvalidArgumentError(absl::StrCat("no aggregate takes a ", TypeNameOrShape(command.type),
+    return WithReason(absl::InvalidArgumentError(absl::StrCat("no aggregate accepts a ", TypeNameOrShape(command.type),
                                                               " for a ", ToAbsl(command.stream.category()))),
                       "UNKNOWN_COMMAND_TYPE");
   }

@@ -24,7 +24,7 @@ constexpr std::string_view kGatewaysId = "daybook.dead_letter.id";
 
 absl::Status AlreadyHandled(std::string_view id, LetterEnd end) {
   return absl::FailedPreconditionError(absl::StrCat(
-      "dead letter ", ToAbsl(id), end == LetterEnd::kSentBack ? " was sent back before" : " was discarded before"));
+      "dead letter ", ToAbsl(id), end == LetterEnd::kSentBack ? " was already resent" : " was already discarded"));
 }
 
 absl::Status NoSuchLetter(std::string_view id) {

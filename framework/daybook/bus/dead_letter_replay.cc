@@ -261,7 +261,7 @@ absl::Status StatusOf(Verdict verdict, const std::string& id) {
       return absl::OkStatus();
     case Verdict::kHasNoKey:
       return absl::FailedPreconditionError(
-          "the record has no key, so it is not known which later records belong to the same thing");
+          "the record has no key, so later records for the same entity cannot be identified");
     case Verdict::kSentBefore:
       return absl::AlreadyExistsError(AlreadyHandled(id, LetterEnd::kSentBack).message());
     case Verdict::kOvertaken:
@@ -304,7 +304,7 @@ absl::StatusOr<ReplayReport> ReplayDeadLetters(Bus& bus, std::string_view topic,
   for (const std::string& id : sent) marks.push_back({id, LetterEnd::kSentBack});
   const absl::Status noted = WriteLetterMarks(bus, topic, marks, replay.Left());
   if (!noted.ok()) {
-    Log(LogLevel::kWarning, "the dead letters were sent back, but still count as waiting",
+    Log(LogLevel::kWarning, "the dead letters were resent, but are still listed as pending",
         {{"topic", std::string(topic)}, {"error", noted.ToString()}});
   }
   return report;

@@ -162,8 +162,7 @@ void DeadLetterTopics::Impl::Run() {
     if (stopping) return;
     reading = Annotate(failed, "dead letters cannot be read");
     if (failed.code() != said.code()) {
-      Log(LogLevel::kWarning, "dead letters cannot be listed now. It will be tried again",
-          {{"error", failed.ToString()}});
+      Log(LogLevel::kWarning, "dead letters cannot be listed now; retrying", {{"error", failed.ToString()}});
     }
     said = failed;
     mu.AwaitWithTimeout(absl::Condition(&stopping), options.retry_delay);
@@ -321,7 +320,7 @@ void DeadLetterTopics::Impl::Mark(const std::string& topic, LetterEnd end, Resul
     absl::Status& result = results[mark.letter];
     if (absl::IsAlreadyExists(result)) result = AlreadyHandled(mark.letter, end);
     if (result.ok() && end == LetterEnd::kSentBack) {
-      result = Annotate(noted, "the record was sent back, but the letter stays on the list: discard it later");
+      result = Annotate(noted, "the record was resent, but the dead letter stays on the list: discard it later");
     } else if (result.ok()) {
       result = noted;
     }

@@ -147,7 +147,7 @@ void DeadLetterWriter::Impl::Run() {
       delay = options.retry_delay_min;
       continue;
     }
-    Log(LogLevel::kError, "a dead letter cannot be written. It will be tried again",
+    Log(LogLevel::kError, "a dead letter cannot be written; retrying",
         {{"record", absl::StrCat(letter.Place().partition.ToString(), "@", letter.offset.value())},
          {"error", written.ToString()}});
     mu.AwaitWithTimeout(absl::Condition(&stopping), delay);

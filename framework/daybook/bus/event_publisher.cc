@@ -87,7 +87,7 @@ absl::Status CheckRoutes(const std::vector<EventRoute>& routes) {
       return absl::InvalidArgumentError("EventRoute: category and events_topic must be given");
     }
     if (route.state_topic.empty() != (route.state == nullptr)) {
-      return absl::InvalidArgumentError(absl::StrCat(route.category, ": state_topic and state go together"));
+      return absl::InvalidArgumentError(absl::StrCat(route.category, ": state_topic and state must be set together"));
     }
     for (const std::string& name : {"category " + route.category, route.events_topic, route.state_topic}) {
       if (!name.empty() && !seen.emplace(name, true).second) {
@@ -368,7 +368,7 @@ Ready& EventPublisher::Impl::NextReady() {
 absl::Status EventPublisher::Impl::WaitUntilAnswered(std::span<const std::size_t> of) {
   while (!deliveries->WaitUntilAnswered(of, kNoticeWithin)) {
     DAYBOOK_RETURN_IF_ERROR(deliveries->failure());
-    if (MustEnd()) return absl::CancelledError("there was no time left to finish");
+    if (MustEnd()) return absl::CancelledError("the shutdown timeout expired");
   }
   return absl::OkStatus();
 }
@@ -397,7 +397,7 @@ absl::Status EventPublisher::Impl::SendReady(Producer& producer, TopicKind kind)
     const absl::Status room =
         producer.WaitForRoom(next.key->size() + next.value.value_or("").size() + kHeadersMax, kNoticeWithin);
     if (!room.ok() && !absl::IsDeadlineExceeded(room)) return room;
-    if (MustEnd()) return absl::CancelledError("there was no time left to finish");
+    if (MustEnd()) return absl::CancelledError("the shutdown timeout expired");
   }
   return absl::OkStatus();
 }

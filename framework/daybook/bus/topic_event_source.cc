@@ -177,7 +177,7 @@ class TopicEventSource::Feed final : public projection::EventFeed {
     source_.RaiseEnd(log_.highest());
     if (log_.repeats() > repeats) {
       source_.repeats_ += log_.repeats() - repeats;
-      Log(LogLevel::kWarning, "dropped records that repeat events",
+      Log(LogLevel::kWarning, "dropped duplicate event records",
           {{"records", static_cast<std::int64_t>(log_.repeats() - repeats)}});
     }
     return absl::OkStatus();

@@ -84,16 +84,16 @@ absl::Status CaptureInApp::Check(const app::Settings& settings) const {
     return absl::InvalidArgumentError(absl::StrCat("--dry_run needs ", Setting("records")));
   }
   if (dry_run_ + settings.verify + (missing_rows_ != MissingRowsAction::kNone) > 1) {
-    return absl::InvalidArgumentError("--dry_run, --verify and --missing_rows exclude each other");
+    return absl::InvalidArgumentError("--dry_run, --verify and --missing_rows are mutually exclusive");
   }
   if (missing_rows_ != MissingRowsAction::kNone && instance_.empty() && !live) {
     return absl::InvalidArgumentError(absl::StrCat("--missing_rows needs ", Setting("instance"), " or ",
-                                                   Setting("sources"), ", as the service has it"));
+                                                   Setting("sources"), ", with the same value as the service"));
   }
   if (live && kafka_.brokers.empty()) return NeedsBoth();
   if (live && !instance_.empty()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(Setting("sources"), " (live topics) and ", Setting("instance"), " (a file) exclude each other"));
+    return absl::InvalidArgumentError(absl::StrCat(Setting("sources"), " (live topics) and ", Setting("instance"),
+                                                   " (a file) are mutually exclusive"));
   }
   return absl::OkStatus();
 }

@@ -106,8 +106,9 @@ ConnectorReport ReportOf(const json::object& connectors, const Database& databas
         absl::NotFoundError(absl::StrCat("Kafka Connect has no connector whose topic.prefix is ", source.prefix,
                                          ". Register it, or correct the prefix in --", SettingName("sources")));
   } else if (names.size() > 1) {
-    report.problems.push_back({"topic.prefix", absl::StrCat("changes of several databases count as those of one. Give ",
-                                                            absl::StrJoin(names, " and "), " prefixes of their own")});
+    report.problems.push_back(
+        {"topic.prefix", absl::StrCat("changes of several databases are treated as one database's. Give ",
+                                      absl::StrJoin(names, " and "), " prefixes of their own")});
   }
   return report;
 }
@@ -136,7 +137,7 @@ absl::StatusOr<std::vector<ConnectorReport>> ReadConnectors(std::string_view ans
                                                             const std::vector<Source>& sources) {
   boost::system::error_code error;
   const json::value page = json::parse(json::string_view(answer.data(), answer.size()), error);
-  if (error || !page.is_object()) return absl::InvalidArgumentError("the answer is not that of Kafka Connect");
+  if (error || !page.is_object()) return absl::InvalidArgumentError("the response is not from Kafka Connect");
   std::vector<ConnectorReport> reports;
   reports.reserve(sources.size());
   for (const Source& source : sources) reports.push_back(ReportOf(page.as_object(), database, source));
@@ -201,7 +202,7 @@ std::vector<ConnectorReport> ConnectorWatch::Impl::Ask() {
 
 void ConnectorWatch::Impl::TellOf(const Source& source, const ConnectorReport& report) {
   if (!report.running.ok()) {
-    Log(LogLevel::kWarning, "the connector does not run: changes do not arrive",
+    Log(LogLevel::kWarning, "the connector is not running: changes do not arrive",
         {{options.database->name, source.instance}, {"error", std::string(report.running.message())}});
   }
   for (const cdc::SettingProblem& problem : report.problems) {

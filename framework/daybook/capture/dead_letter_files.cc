@@ -165,7 +165,7 @@ absl::StatusOr<Letter> DeadLetterFiles::Impl::Find(std::string_view id) {
   ReadNew();
   if (const auto letter = letters.find(id); letter != letters.end()) return letter->second;
   if (!handled.contains(id)) return bus::NoSuchLetter(id);
-  return absl::FailedPreconditionError(absl::StrCat("dead letter ", ToAbsl(id), " was sent back or discarded before"));
+  return absl::FailedPreconditionError(absl::StrCat("dead letter ", ToAbsl(id), " was already resent or discarded"));
 }
 
 absl::StatusOr<json::object> DeadLetterFiles::Impl::LineOf(const Letter& letter) const {
@@ -174,7 +174,7 @@ absl::StatusOr<json::object> DeadLetterFiles::Impl::LineOf(const Letter& letter)
   in.seekg(static_cast<std::streamoff>(letter.begin));
   std::string line;
   boost::system::error_code wrong;
-  if (!std::getline(in, line)) return absl::NotFoundError(absl::StrCat(path, " has changed: read the list again"));
+  if (!std::getline(in, line)) return absl::NotFoundError(absl::StrCat(path, " has changed: reload the list"));
   json::value parsed = json::parse(line, wrong);
   if (wrong || !parsed.is_object()) return absl::DataLossError(absl::StrCat(path, " is damaged at ", letter.begin));
   parsed.as_object().erase("error");
@@ -188,8 +188,8 @@ absl::StatusOr<Sendable> DeadLetterFiles::Impl::SendableOf(std::string_view id) 
   const File& file = files[letter.file];
   if (!line.contains("topic")) {
     return absl::FailedPreconditionError(
-        "only change records can be sent back. The gateway tries this again when one of its rows changes: remove the "
-        "cause, and discard this letter");
+        "only change records can be resent. The gateway retries this when one of its rows changes: remove the cause, "
+        "and discard this dead letter");
   }
   if (!file.source.resend) {
     return absl::FailedPreconditionError(absl::StrCat("this process reads recorded changes. Restart it with ",

@@ -44,7 +44,7 @@ void LogProgress(const IngestProgress& progress, absl::Duration elapsed) {
 
 void LogResult(const absl::Status& result, const cdc::GatewayCounters& counters, absl::Duration elapsed) {
   if (counters.dead_letters > 0) {
-    Log(LogLevel::kWarning, "records were set aside as dead letters",
+    Log(LogLevel::kWarning, "records were dead-lettered",
         {{"count", Number(counters.dead_letters)}, {"look_at", "dead-letters in the data directory"}});
   }
   Log(result.ok() ? LogLevel::kInfo : LogLevel::kError,

@@ -26,21 +26,21 @@ DAYBOOK_FLAG(std::string, data_dir, "Data", "",
              "where captured rows and dead letters are stored; created if it does not exist");
 DAYBOOK_FLAG(bool, must_exist, "Data", false, "refuse to start if the data directory holds no data");
 DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
-             "if another process uses data_dir, wait until it ends instead of failing at once");
+             "if another process uses data_dir, wait until it exits instead of failing immediately");
 DAYBOOK_FLAG(std::string, admin_address, "Edges", "127.0.0.1:9092",
-             "where /livez, /readyz, /status, /metrics and /version are; empty = nowhere");
+             "listen address for /livez, /readyz, /status, /metrics and /version; empty = disabled");
 DAYBOOK_FLAG(absl::Duration, drain_timeout, "Edges", absl::Seconds(10),
              "how long the gateway may take to publish waiting commands after SIGTERM");
 DAYBOOK_FLAG(std::string, group, "Sharing", "",
-             "the gateways of one group share the work: one publishes, and another takes over if it dies or hangs");
+             "failover group: one gateway is active and publishes, and a standby replaces it if it dies or hangs");
 DAYBOOK_FLAG(absl::Duration, session_timeout, "Sharing", absl::Seconds(6),
-             "how long the gateway that publishes may be silent before another takes over");
+             "how long the active gateway may be unreachable before failover");
 DAYBOOK_FLAG(absl::Duration, hang_timeout, "Sharing", absl::Seconds(30),
-             "how long the gateway that publishes may make no progress before another takes over");
+             "how long the active gateway may make no progress before failover");
 DAYBOOK_FLAG(int, command_partitions, "Sharing", 1,
              "partitions of the command topics, if it creates them; the command service needs 1");
 DAYBOOK_FLAG(std::string, replay_dead_letters, "Instead of serving", "",
-             "send the dead letters of this captured topic back to the running gateways, then exit");
+             "resend the dead letters of this captured topic to the running gateways, then exit");
 
 namespace daybook::capture {
 
@@ -111,7 +111,7 @@ absl::Status Replay(const GatewaySettings& settings) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto bus, bus::OpenKafkaBus(settings.kafka));
   DAYBOOK_ASSIGN_OR_RETURN(const ReplayReport report,
                            ReplayDeadLetters(*bus, *settings.live.database, *source, topic, kReplayTimeout));
-  std::cout << report.sent << " dead letters sent back, " << report.sent_before << " had been before";
+  std::cout << report.sent << " dead letters resent, " << report.sent_before << " had already been resent";
   if (report.discarded > 0) std::cout << ", " << report.discarded << " were discarded";
   std::cout << std::endl;
   return absl::OkStatus();

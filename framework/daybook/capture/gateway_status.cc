@@ -28,30 +28,31 @@ struct Field {
 constexpr Field kFields[] = {
     {"records", "Change records read since the start", &Counters::records},
     {"applied", "Change records applied", &Counters::applied},
-    {"skipped_by_offset", "Records that were delivered before", &Counters::skipped_by_offset},
-    {"skipped_by_lsn", "Records that were delivered before under another offset", &Counters::skipped_by_lsn},
+    {"skipped_by_offset", "Duplicate records with the same offset", &Counters::skipped_by_offset},
+    {"skipped_by_lsn", "Duplicate records with a different offset", &Counters::skipped_by_lsn},
     {"ignored", "Records that are not for the gateway", &Counters::ignored},
     {"transactions", "Source transactions completed", &Counters::transactions},
-    {"transactions_timed_out", "Source transactions that the gateway stopped waiting for after the time-out",
+    {"transactions_timed_out", "Source transactions that the gateway stopped waiting for after the timeout",
      &Counters::transactions_timed_out},
     {"commands", "Commands put into the outbox", &Counters::commands},
     {"suppressed", "Commands that were not sent, because they equal the last one", &Counters::suppressed},
     {"published", "Commands acknowledged", &Counters::published},
     {"observed", "Commands of other gateways that were read back", &Counters::observed},
-    {"dead_letters", "Records, aggregates and commands set aside", &Counters::dead_letters},
-    {"replayed", "Dead letters sent back", &Counters::replayed},
+    {"dead_letters", "Records, aggregates and commands dead-lettered", &Counters::dead_letters},
+    {"replayed", "Dead letters resent", &Counters::replayed},
     {"unknown_columns", "Columns that no mapping knows", &Counters::unknown_columns},
     {"outbox", "Commands waiting or in flight", &Counters::outbox},
     {"dirty", "Aggregates that have changed, and have no command yet", &Counters::dirty},
     {"held", "Aggregates whose command a standby has not read back yet", &Counters::held},
-    {"open_transactions", "Source transactions whose rest the gateway waits for", &Counters::open_transactions},
+    {"open_transactions", "Source transactions whose remaining records the gateway is waiting for",
+     &Counters::open_transactions},
     {"incomplete_transactions", "Source transactions of which only a part was sent; see /incomplete-transactions",
      &Counters::incomplete_transactions},
     {"parked", "Aggregates that wait for a row", &Counters::parked},
     {"incomplete", "Parked aggregates with an unknown value", &Counters::incomplete},
     {"rows_missing_from_snapshot", "Stored rows that are not in the newest full snapshot",
      &Counters::rows_missing_from_snapshot},
-    {"source_restarts", "How often the source's log positions began again, as after a move to another server",
+    {"source_restarts", "How often the source's log positions restarted, as after a move to another server",
      &Counters::source_restarts},
     {"setting_problems", "Wrong settings of the connector, or a Debezium that is too old", &Counters::setting_problems},
 };
@@ -162,11 +163,11 @@ void ExposeLiveGateway(const LiveGateway& live, const std::vector<Source>& sourc
     metrics.AddCallback("gateway_input_lag_records", "Records on the topics that were not applied yet", labels,
                         [&live, source] { return static_cast<double>(InputLag(live.status(), source)); });
   }
-  metrics.AddCallback("gateway_active", "1 if this process publishes", {},
+  metrics.AddCallback("gateway_active", "1 if this is the active gateway", {},
                       [&live] { return live.status().phase == Phase::kActive ? 1.0 : 0.0; });
-  metrics.AddCallback("gateway_stopped", "1 if it has stopped and a person must act; /readyz?verbose says why", {},
-                      [&live] { return live.status().error.ok() ? 0.0 : 1.0; });
-  metrics.AddCallback("gateway_takeovers", "How often this process took over publishing", {},
+  metrics.AddCallback("gateway_stopped", "1 if the gateway has stopped and needs an operator; /readyz?verbose says why",
+                      {}, [&live] { return live.status().error.ok() ? 0.0 : 1.0; });
+  metrics.AddCallback("gateway_takeovers", "Number of times this process became the active gateway", {},
                       [&live] { return static_cast<double>(live.status().takeovers); });
 }
 

@@ -89,7 +89,8 @@ absl::StatusOr<std::unique_ptr<InstanceGateway>> InstanceGateway::Open(InstanceG
 
 absl::Status InstanceGateway::Impl::IngestBatch(const cdc::RecordBatch& batch) {
   for (const cdc::BadLine& bad : batch.bad_lines()) {
-    Log(LogLevel::kWarning, "a line of the records file was set aside", {{"error", std::string(bad.why.message())}});
+    Log(LogLevel::kWarning, "a line of the records file was dead-lettered",
+        {{"error", std::string(bad.why.message())}});
     DAYBOOK_RETURN_IF_ERROR(gateway->SetAside(bad.raw, absl::StrCat("line ", bad.line), bad.why));
   }
   while (!cancelled.load()) {

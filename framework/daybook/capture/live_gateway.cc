@@ -144,7 +144,7 @@ absl::Status LiveGateway::Impl::Stall() const {
   if (now == Phase::kStarting || now == Phase::kStopped) return absl::OkStatus();
   const absl::Duration idle = options.clock->Monotonic() - absl::Microseconds(alive_at.load());
   if (idle <= options.hang_timeout) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat("it has done nothing for ", absl::ToInt64Seconds(idle),
+  return absl::UnavailableError(absl::StrCat("it has made no progress for ", absl::ToInt64Seconds(idle),
                                              " s: check its disk, then restart this process"));
 }
 
@@ -171,7 +171,7 @@ absl::Status LiveGateway::Impl::Prepare(const std::stop_token& stop) {
     SetRefusal(is_refused ? status : absl::OkStatus());
     if (!is_refused && !absl::IsUnavailable(status)) return status;
     if (!is_refused && !std::exchange(said, true)) {
-      Log(LogLevel::kWarning, "the brokers do not answer yet", {{"error", std::string(status.message())}});
+      Log(LogLevel::kWarning, "the brokers do not respond yet", {{"error", std::string(status.message())}});
     }
     Wait(is_refused ? kAgainIfRefused : kAgain);
   }
@@ -240,7 +240,7 @@ absl::Status LiveGateway::Impl::TakeOver() {
       const bool is_refused = absl::IsPermissionDenied(fenced) || failure == bus::TransactionFailure::kFatal;
       if (failure == bus::TransactionFailure::kOther && !is_refused && !absl::IsUnavailable(fenced)) return fenced;
       if (is_refused) SetDelivery(fenced);
-      Log(LogLevel::kWarning, "the former gateway could not be shut out yet. It will be tried again",
+      Log(LogLevel::kWarning, "the previous active gateway could not be fenced yet; retrying",
           {{"error", fenced.ToString()}});
       not_before = options.clock->Monotonic() + (is_refused ? kAgainIfRefused : kAgain);
       return absl::OkStatus();
@@ -271,7 +271,7 @@ absl::Status LiveGateway::Impl::ActivateAtEnds() {
   if (!IsShared() || inputs->outbox() == 0) SetDelivery(absl::OkStatus());
   if (!IsShared()) return absl::OkStatus();
   ++takeovers;
-  Log(LogLevel::kInfo, "this gateway publishes now", {{"outbox", static_cast<std::int64_t>(inputs->outbox())}});
+  Log(LogLevel::kInfo, "this gateway is now active", {{"outbox", static_cast<std::int64_t>(inputs->outbox())}});
   return absl::OkStatus();
 }
 
@@ -436,12 +436,12 @@ absl::Status LiveGateway::Resend() {
   const Phase phase = impl_->phase.load();
   if (phase != Phase::kActive) {
     return WithReason(absl::FailedPreconditionError(absl::StrCat(
-                          "This gateway does not publish: its phase is \"", ToAbsl(PhaseName(phase)),
-                          "\". Ask the one whose metric gateway_active is 1, or wait until this one is ready.")),
+                          "This gateway is not active: its phase is \"", ToAbsl(PhaseName(phase)),
+                          "\". Use the gateway whose metric gateway_active is 1, or wait until this one is ready.")),
                       "NOT_PUBLISHING");
   }
   ++impl_->resend_requests;
-  Log(LogLevel::kInfo, "every aggregate is sent again, as an operator has asked");
+  Log(LogLevel::kInfo, "resending every aggregate at an operator's request");
   return absl::OkStatus();
 }
 
@@ -478,7 +478,7 @@ absl::Status LiveGateway::Readiness() const {
   if (now.phase == Phase::kStopped) return absl::UnavailableError("stopped");
   DAYBOOK_RETURN_IF_ERROR(now.bus);
   if (!now.delivery.ok()) {
-    return absl::UnavailableError(absl::StrCat("commands wait that could not be published: ", now.delivery.message()));
+    return absl::UnavailableError(absl::StrCat("pending commands could not be published: ", now.delivery.message()));
   }
   if (!now.caught_up) return absl::UnavailableError("has not read every topic to its end yet");
   const bool holds_back = !impl_->IsShared() && (now.phase != Phase::kActive || IsResending(now.instances));

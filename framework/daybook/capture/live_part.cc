@@ -39,7 +39,7 @@ void AddFollowingChecks(const LiveGateway& live, SourceWatch& connectors, const 
   host.health().AddNote("follows", [&live, &connectors] { return connectors.Note(live.database()); });
   for (std::size_t i = 0; i < sources.size(); ++i) {
     host.metrics().AddCallback("gateway_connector_silent_seconds",
-                               "Since the last change or heartbeat of the connector; NaN without heartbeats",
+                               "Time since the last change or heartbeat of the connector; NaN without heartbeats",
                                {{live.database().name, sources[i].instance}},
                                [&connectors, i] { return connectors.SilentSeconds(i); });
   }

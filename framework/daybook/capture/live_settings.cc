@@ -12,10 +12,9 @@ DAYBOOK_FLAG(std::string, sources, "Capture", "",
 DAYBOOK_FLAG(std::string, kafka_connect, "Capture", "",
              "the REST address of Kafka Connect, such as http://connect:8083: the gateway checks the settings and "
              "tasks of its connectors there; empty = it only checks what the records show");
-DAYBOOK_FLAG(
-    absl::Duration, heartbeat_timeout, "Capture", absl::Seconds(30),
-    "how long the connector may send neither changes nor heartbeats before it counts as dead: at least three times its "
-    "heartbeat.interval.ms; 0 = it is not watched");
+DAYBOOK_FLAG(absl::Duration, heartbeat_timeout, "Capture", absl::Seconds(30),
+             "how long the connector may send neither changes nor heartbeats before it is considered dead: at least "
+             "three times its heartbeat.interval.ms; 0 = not monitored");
 DAYBOOK_FLAG(std::vector<std::string>, forget_positions, "Capture", {},
              "topics to read from their first record again: they were recreated, or records were deleted unread");
 DAYBOOK_FLAG(std::string, missing_history, "Capture", "refuse",

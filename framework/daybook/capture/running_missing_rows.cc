@@ -50,7 +50,7 @@ absl::StatusOr<std::string> Ask(const GatewayPage& page) {
   answered.WaitForNotification();
   if (response.ok()) return std::move(response->body);
   return absl::UnavailableError(
-      absl::StrCat("no gateway answers at ", page.admin_address, " (--admin_address): ", response.status().message()));
+      absl::StrCat("no gateway responds at ", page.admin_address, " (--admin_address): ", response.status().message()));
 }
 
 }  // namespace
@@ -61,7 +61,7 @@ absl::StatusOr<std::vector<MissingRows>> ReadMissingRows(const Database& databas
   const json::object* const members = error ? nullptr : page.if_object();
   const json::value* const instances = members == nullptr ? nullptr : members->if_contains("instances");
   if (instances == nullptr || !instances->is_array()) {
-    return absl::InvalidArgumentError("the answer is not that of a gateway: check --admin_address");
+    return absl::InvalidArgumentError("the response is not from a gateway: check --admin_address");
   }
   std::vector<MissingRows> all;
   for (const json::value& instance : instances->as_array()) {

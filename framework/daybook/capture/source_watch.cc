@@ -163,10 +163,10 @@ absl::Status SourceWatch::Impl::CheckOne(const LiveGatewayStatus& status, const 
     return WithReason(
         absl::UnavailableError(absl::StrCat("nothing has come from the database of ", called, " ", since,
                                             ", although its connector runs. See whether the disk of the database is "
-                                            "full: it can still answer queries then")),
+                                            "full: it can still serve queries in that state")),
         "DATABASE_SILENT");
   }
-  return Silent(absl::StrCat("the connector of ", called, " has given no sign of life ", since,
+  return Silent(absl::StrCat("the connector of ", called, " has sent no change or heartbeat ", since,
                              ", so changes do not arrive. ",
                              has_failed ? std::string(one.connector->running.message())
                                         : "Check that Kafka Connect runs, and restart the connector's failed tasks. "

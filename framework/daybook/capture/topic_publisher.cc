@@ -139,7 +139,7 @@ absl::Status TopicPublisher::Impl::EnsureDeadLetterTopic(const std::string& topi
 
 absl::Status TopicPublisher::Impl::Send(const bus::OutgoingRecord& record, cdc::CommandSink::Done done,
                                         Timestamp source_time) {
-  if (!ready) return absl::UnavailableError("this gateway does not publish at present");
+  if (!ready) return absl::UnavailableError("this gateway is not active");
   if (!broken.ok()) return absl::UnavailableError(broken.message());
   if (!open) {
     open = true;
@@ -237,7 +237,7 @@ void TopicPublisher::Close() {
     absl::Status ended = impl.Flush();
     if (ended.ok()) ended = impl.Commit();
     if (!ended.ok()) {
-      Log(LogLevel::kInfo, "an open transaction was left to the next gateway that publishes",
+      Log(LogLevel::kInfo, "an open transaction was left to the next active gateway",
           {{"reason", impl.Fail(ended).ToString()}});
     }
   }

@@ -262,7 +262,7 @@ absl::Status ChangeParser::Impl::ReadTransactionBlock(json::value value) {
       envelope.transaction = std::string(id);
     } else if (name == "data_collection_order") {
       if (field.value().get_int64().get(envelope.collection_order) != simdjson::SUCCESS) {
-        return Misread("transaction.data_collection_order", "expected a whole number");
+        return Misread("transaction.data_collection_order", "expected an integer");
       }
     }
   }

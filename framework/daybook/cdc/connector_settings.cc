@@ -37,9 +37,9 @@ constexpr std::string_view kRetention = "topic.creation.default.retention.ms";
 
 constexpr std::array kSettings = {
     ConnectorSetting{"connector.class", "io.debezium.connector.postgresql.PostgresConnector",
-                     "its records are not understood, and all are set aside", ""},
-    ConnectorSetting{kKeyConverter, kJsonConverter, "keys cannot be read, and deletes are set aside", ""},
-    ConnectorSetting{kValueConverter, kJsonConverter, "no change can be read, and all are set aside", ""},
+                     "its records are not understood, and all are dead-lettered", ""},
+    ConnectorSetting{kKeyConverter, kJsonConverter, "keys cannot be read, and deletes are dead-lettered", ""},
+    ConnectorSetting{kValueConverter, kJsonConverter, "no change can be read, and all are dead-lettered", ""},
     ConnectorSetting{"value.converter.replace.null.with.default", "false",
                      "NULL in a column that has a default arrives as that default", "true"},
     ConnectorSetting{"transforms", "resume",
@@ -64,7 +64,7 @@ constexpr std::array kSettings = {
     ConnectorSetting{kTimeMode, "adaptive,adaptive_time_microseconds",
                      "times are in a unit that the record does not name", "adaptive"},
     ConnectorSetting{"unavailable.value.placeholder", "__debezium_unavailable_value",
-                     "the mark of a value that an update leaves out is stored as the value",
+                     "the placeholder for a value that an update omits is stored as the value",
                      "__debezium_unavailable_value"},
     ConnectorSetting{"tombstones.on.delete", "true", "a compacted topic forgets that a row was deleted", "true"},
     ConnectorSetting{"message.key.columns", "",
@@ -278,9 +278,9 @@ std::vector<SettingProblem> CheckConfiguration(const Catalog& catalog, const Con
         std::any_of(kChangesValues.begin(), kChangesValues.end(),
                     [&name = name](std::string_view family) { return absl::StartsWith(name, ToAbsl(family)); });
     if (changes && NamesCapturedTable(catalog, value)) {
-      problems.push_back(
-          {name,
-           "columns arrive changed, and so does the mark of a left-out value. Remove the captured columns from it"});
+      problems.push_back({name,
+                          "columns arrive changed, and so does the placeholder for an omitted value. Remove the "
+                          "captured columns from it"});
     }
   }
   if (const std::vector<std::string> missing = TablesLeftOut(catalog, configuration); !missing.empty()) {

@@ -97,8 +97,8 @@ void Gateway::Impl::NoteLogPosition(const Change& c, const StoredRow* stored) {
 
 void Gateway::Impl::BeginCount(const Change& c) {
   Log(LogLevel::kWarning,
-      "the source's log positions have begun again, as after a move to another server. Changes from now on count as "
-      "newer",
+      "the source's log positions have restarted, as after a move to another server. Changes from now on are treated "
+      "as newer",
       {{"gateway", options.name},
        {"position_before", static_cast<std::int64_t>(place.lsn)},
        {"position", static_cast<std::int64_t>(*c.lsn)}});
@@ -116,8 +116,8 @@ void Gateway::Impl::NoteDatabase(const Change& c) {
   if (before.empty() || !setting_problems.insert(absl::StrCat("database ", before, " ", c.database)).second) return;
   count.setting_problems = setting_problems.size();
   Log(LogLevel::kWarning,
-      "changes come from a database of another name than before: unless the source has moved, stop the gateway and "
-      "correct the connector's database.dbname",
+      "changes come from a database with a different name than before: unless the source has moved, stop the gateway "
+      "and correct the connector's database.dbname",
       {{"gateway", options.name}, {"before", before}, {"database", c.database}});
 }
 

@@ -86,7 +86,7 @@ absl::Status ReadBase64(std::string_view member, json::value value, std::string&
 }
 
 absl::Status ReadNumber(std::string_view member, json::value value, std::int64_t& out) {
-  if (value.get_int64().get(out) != simdjson::SUCCESS) return Bad(member, "expected a whole number");
+  if (value.get_int64().get(out) != simdjson::SUCCESS) return Bad(member, "expected an integer");
   return absl::OkStatus();
 }
 

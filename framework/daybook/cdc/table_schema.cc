@@ -144,7 +144,7 @@ absl::StatusOr<Catalog> Catalog::Make(std::vector<Table> tables, std::vector<Agg
     for (const Column& column : table.columns) {
       if (is_added && column.presence != Presence::kAdded) {
         return absl::InvalidArgumentError(
-            absl::StrCat("table ", table.name, ": ", column.name, " must stand before the columns that were added"));
+            absl::StrCat("table ", table.name, ": ", column.name, " must come before the columns that were added"));
       }
       is_added = column.presence == Presence::kAdded;
       if (is_added && column.nullability != Nullability::kNull) {

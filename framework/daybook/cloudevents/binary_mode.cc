@@ -55,7 +55,7 @@ absl::Status CheckExtensions(const Context& context) {
     const auto& [name, value] = extensions[i];
     if (!IsAttributeName(name)) return Malformed(name, "is not named by lower-case letters and digits");
     if (IndexOf(name) < codec::kCloudEventAttributes.size() || name == "datacontenttype" || name == "data") {
-      return Malformed(name, "is not free to be an extension");
+      return Malformed(name, "is reserved and cannot be an extension");
     }
     for (std::size_t before = 0; before < i; ++before) {
       if (extensions[before].first == name) return Malformed(name, "occurs twice");

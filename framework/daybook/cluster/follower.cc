@@ -60,11 +60,11 @@ absl::StatusOr<std::optional<JournalPlace>> FindStart(const bus::TopicPartition&
     DAYBOOK_ASSIGN_OR_RETURN(const auto timelines, store.FindInputPosition(store::internal::Timelines::kSource));
     DAYBOOK_ASSIGN_OR_RETURN(const auto identity, store.FindInputPosition(store::internal::LogIdentity::kSource));
     if (store.DurableWatermark() == Position() && !timelines && !identity) return place;
-    return Mismatch(absl::StrCat("the log is that of a service that ran alone: its ", store.DurableWatermark().value(),
+    return Mismatch(absl::StrCat("the log is that of a standalone service: its ", store.DurableWatermark().value(),
                                  " events do not come from the journal ", journal.ToString()));
   }
   if (place->journal != journal) {
-    return Mismatch(absl::StrCat("the log is a copy of the journal ", place->journal.ToString(), ", not of ",
+    return Mismatch(absl::StrCat("the log is a replica of the journal ", place->journal.ToString(), ", not of ",
                                  journal.ToString(), ": check --cluster"));
   }
   DAYBOOK_RETURN_IF_ERROR(CheckOnlyFollowed(*place, store));
@@ -88,8 +88,8 @@ absl::Status Follower::CannotContinue(const absl::Status& why, const std::string
   // The consumer's own advice is for programmers.
   const absl::string_view finding = why.message().substr(0, why.message().find("; decide what"));
   return WithReason(absl::FailedPreconditionError(absl::StrCat("the journal ", journal,
-                                                               " is not the one that was copied here: ", finding, ". ",
-                                                               internal::AdviceOnMismatch())),
+                                                               " is not the one that was replicated here: ", finding,
+                                                               ". ", internal::AdviceOnMismatch())),
                     ReasonOf(why));
 }
 
@@ -146,12 +146,13 @@ void Follower::Close() {
   mu_.Lock();
   is_reading_ = false;
   has_read_.SignalAll();
-  if (!closed.ok()) Log(LogLevel::kWarning, "a stopped copy still reads its journal", {{"error", closed.ToString()}});
+  if (!closed.ok())
+    Log(LogLevel::kWarning, "a stopped replica still reads its journal", {{"error", closed.ToString()}});
 }
 
 void Follower::Stop(const absl::Status& cause) {
-  stopped_ = Annotate(cause, absl::StrCat("the copy of the journal ", options_.journal.ToString(), " has stopped"));
-  Log(LogLevel::kError, "a copy of the journal has stopped",
+  stopped_ = Annotate(cause, absl::StrCat("the replica of the journal ", options_.journal.ToString(), " has stopped"));
+  Log(LogLevel::kError, "a replica of the journal has stopped",
       {{"journal", options_.journal.ToString()}, {"offset", next_.value()}, {"error", cause.ToString()}});
 }
 
@@ -317,7 +318,7 @@ absl::Status Follower::Apply(const Judgement& judged, const bus::ReadMark& mark)
     if (appended.ok()) ++batches_;
     return appended;
   }
-  return absl::Status(appended.code(), absl::StrCat("this copy differs from the journal: ", appended.message(), ". ",
+  return absl::Status(appended.code(), absl::StrCat("this replica differs from the journal: ", appended.message(), ". ",
                                                     internal::AdviceOnMismatch()));
 }
 
@@ -327,7 +328,7 @@ void Follower::SetClock(const store::Batch& batch) {
   if (clocks_agree_ && !agree) {
     Log(LogLevel::kError,
         "an event is dated more than a minute ahead of this machine's clock: synchronise the clocks of all instances, "
-        "or process managers may take events in the wrong order",
+        "or process managers may handle events in the wrong order",
         {{"journal", options_.journal.ToString()}, {"time", FormatTimestamp(batch.outcomes.back().decided_at)}});
   }
   clocks_agree_ = agree;

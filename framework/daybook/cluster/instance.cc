@@ -290,8 +290,8 @@ absl::Status Instance::DescribeLoss(const std::string& finding) const {
 // The replicas continue to follow. After an expiry, they therefore all end at the same positions.
 void Instance::Fence(const std::string& finding) {
   const absl::Status refusal = WithReason(
-      absl::UnavailableError("The service's journal has lost records. It takes no writes until an operator has "
-                             "recovered it."),
+      absl::UnavailableError(
+          "The service's journal has lost records. It accepts no writes until an operator has recovered it."),
       "JOURNAL_LOST");
   for (internal::GatedPartition* const gate : gates_) gate->Close(refusal);
   for (const auto& hosted : hosted_) hosted->Fence(refusal);

@@ -142,7 +142,7 @@ absl::Status CopyFrom(const std::string& address, const InstanceCopyOptions& opt
   const fs::path& folder = arrival.path();
   std::error_code error;
   DAYBOOK_RETURN_IF_ERROR(arrival.Clear());
-  Log(LogLevel::kInfo, "this new instance asks another one for its data", {{"address", address}});
+  Log(LogLevel::kInfo, "this new instance requests the data of another instance", {{"address", address}});
   CopiedFiles files(folder);
   DAYBOOK_RETURN_IF_ERROR(
       forwarding::CopyFolder({.address = address, .journal = options.journal, .tls = options.tls},
@@ -169,7 +169,7 @@ absl::Status CopyFromInstance(const InstanceCopyOptions& options, bus::Bus& bus)
   ArrivalFolder arrival(options.data_dir);
   DAYBOOK_RETURN_IF_ERROR(arrival.Lock());
   std::set<std::string> asked = {""};
-  absl::Status last = absl::NotFoundError("no other instance is there");
+  absl::Status last = absl::NotFoundError("no other instance is available");
   for (std::size_t i = 0; i < options.partitions; ++i) {
     const bus::TopicPartition journal = {options.journal, bus::BusPartition(static_cast<std::int32_t>(i))};
     DAYBOOK_ASSIGN_OR_RETURN(const std::string address, FindOwner(bus, journal, kFindTimeout));

@@ -20,22 +20,23 @@ using daybook::internal::SeededBug;
 constexpr std::size_t kSnapshotBytesMax = 1024 * 1024;
 
 absl::Status TermOver(const bus::TopicPartition& journal) {
-  return WithReason(absl::AbortedError(absl::StrCat("another instance has taken over the partition of the journal ",
+  return WithReason(absl::AbortedError(absl::StrCat("another instance now leads the partition of the journal ",
                                                     journal.ToString(), ": send the command to it")),
                     "TERM_OVER");
 }
 
 absl::Status FateUnknown(const bus::TopicPartition& journal, const std::string& cause) {
-  return WithReason(absl::UnavailableError(absl::StrCat("whether the batch counts in the journal ", journal.ToString(),
-                                                        " is not known until the next term begins: ", cause)),
-                    "FATE_UNKNOWN");
+  return WithReason(
+      absl::UnavailableError(absl::StrCat("whether the batch is committed in the journal ", journal.ToString(),
+                                          " is not known until the next term begins: ", cause)),
+      "FATE_UNKNOWN");
 }
 
 absl::Status CheckInputs(const store::Batch& batch) {
   for (const store::InputPosition& input : batch.inputs) {
     if (input.source != kJournalInput) continue;
     return absl::InvalidArgumentError(
-        absl::StrCat("the input ", input.source, " is the copy's own place in the journal: use another name"));
+        absl::StrCat("the input ", input.source, " is the replica's own position in the journal: use another name"));
   }
   return absl::OkStatus();
 }
@@ -156,7 +157,7 @@ absl::Status JournalCommitPoint::Write(const std::vector<JournalRecord>& records
     case Follower::Fate::kUnknown:
       break;
   }
-  return FateUnknown(journal, "the brokers have acknowledged it, but it does not count yet");
+  return FateUnknown(journal, "the brokers have acknowledged it, but it is not committed yet");
 }
 
 }  // namespace daybook::cluster

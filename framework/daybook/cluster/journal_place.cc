@@ -45,7 +45,7 @@ absl::StatusOr<std::optional<JournalPlace>> FindPlace(store::EventStore& store) 
   }
   internal::FieldReader fields(*value);
   if (const std::uint8_t version = fields.Byte(); version != kPlaceVersion) {
-    return absl::FailedPreconditionError(absl::StrCat("the copy's place in its journal has version ", version,
+    return absl::FailedPreconditionError(absl::StrCat("the replica's position in its journal has version ", version,
                                                       ", and this release reads ", kPlaceVersion,
                                                       " only: use the release that wrote it, or a later one"));
   }
@@ -59,7 +59,7 @@ absl::StatusOr<std::optional<JournalPlace>> FindPlace(store::EventStore& store) 
   place.term.next = RecordNumber(fields.Number());
   place.term.generation = bus::Generation(static_cast<std::int32_t>(fields.Fixed64()));
   place.term.address = fields.Text();
-  if (!fields.at_end()) return absl::DataLossError("the copy's place in its journal is damaged");
+  if (!fields.at_end()) return absl::DataLossError("the replica's position in its journal is damaged");
   return place;
 }
 

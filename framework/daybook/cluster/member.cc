@@ -77,7 +77,7 @@ void Member::Run(const std::stop_token& stop, absl::StatusOr<std::optional<bus::
     absl::Status status = is_refused ? absl::OkStatus() : change.status();
     if (status.ok()) status = Check();
     if (!status.ok()) {
-      Log(LogLevel::kError, "this instance leaves the group, and decides no partition until it is started again",
+      Log(LogLevel::kError, "this instance leaves the group, and leads no partition until it is restarted",
           {{"error", status.ToString()}});
       why = std::move(status);
       break;

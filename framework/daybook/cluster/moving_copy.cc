@@ -148,7 +148,7 @@ void MovingCopy::Run(const std::stop_token& stop) {
     if (step == Step::kGet) done = Get(stop);
     if (step == Step::kRemove) done = Remove();
     if (!done.ok()) {
-      Log(LogLevel::kWarning, "a copy of a partition could not be made or removed, which is tried again",
+      Log(LogLevel::kWarning, "a partition replica could not be created or removed; retrying",
           {{"partition", static_cast<std::int64_t>(number().value())}, {"error", done.ToString()}});
     }
     const bool is_waiting = !done.ok() || step == Step::kRemove;
@@ -212,7 +212,7 @@ absl::Status MovingCopy::Get(const std::stop_token& stop) {
   while (health.ok() && !is_complete) {
     if (MonotonicNow() >= log_at) {
       log_at = MonotonicNow() + kProgressInterval;
-      Log(LogLevel::kInfo, "reading the journal for a copy of a partition",
+      Log(LogLevel::kInfo, "reading the journal for a partition replica",
           {{"partition", static_cast<std::int64_t>(number().value())},
            {"records_left", static_cast<std::int64_t>(copy->replica->follower().stats().lag())}});
     }
@@ -241,7 +241,7 @@ absl::Status MovingCopy::Use(const std::shared_ptr<Copy>& copy) {
   copy_ = copy;
   copy_->replica->Announce(address_);
   if (assigned_) copy_->replica->Assign(*assigned_);
-  Log(LogLevel::kInfo, "this instance has a copy of a partition",
+  Log(LogLevel::kInfo, "this instance has a replica of a partition",
       {{"partition", static_cast<std::int64_t>(number().value())}});
   return absl::OkStatus();
 }
@@ -262,7 +262,7 @@ absl::Status MovingCopy::Remove() {
   DAYBOOK_RETURN_IF_ERROR(partition_.Use(nullptr));
   if (copy != nullptr) Close(std::move(copy));
   DAYBOOK_RETURN_IF_ERROR(options_.folders.remove(number()));
-  Log(LogLevel::kInfo, "this instance has removed its copy of a partition, which others have",
+  Log(LogLevel::kInfo, "this instance has removed its replica of a partition, which other instances hold",
       {{"partition", static_cast<std::int64_t>(number().value())}});
   return absl::OkStatus();
 }

@@ -30,7 +30,7 @@ absl::Status NotOwner(const Term& term) {
         "NOT_OWNER");
   }
   const std::string where = term.address.empty() ? "another instance" : absl::StrCat("the instance at ", term.address);
-  return WithReason(absl::UnavailableError(absl::StrCat(where, " decides this partition: send the command there")),
+  return WithReason(absl::UnavailableError(absl::StrCat(where, " leads this partition: send the command there")),
                     "NOT_OWNER");
 }
 
@@ -209,7 +209,7 @@ void Replica::BeginTerm() {
   if (!begun.ok()) {
     Postpone();
     Log(LogLevel::kWarning,
-        "this instance could not begin to decide a partition, and tries again unless another one has",
+        "this instance could not become the leader of a partition, and retries unless another instance has",
         {{"journal", follower_->journal().ToString()},
          {"error", begun.ToString()},
          {"again_after_ms", absl::ToInt64Milliseconds(pause_)}});
@@ -219,7 +219,7 @@ void Replica::BeginTerm() {
     return;
   }
   epoch_ = commit_point->epoch();
-  Log(LogLevel::kInfo, "this instance decides a partition now",
+  Log(LogLevel::kInfo, "this instance is now the leader of a partition",
       {{"journal", follower_->journal().ToString()}, {"epoch", static_cast<std::int64_t>(epoch_.value())}});
   absl::MutexLock lock(&mu_);
   refusal_ = absl::OkStatus();
@@ -242,7 +242,7 @@ void Replica::EndTerm(absl::Duration grace) {
     standing_.End(grace);
     has_ended.Notify();
   }
-  Log(LogLevel::kInfo, "this instance has stopped deciding a partition",
+  Log(LogLevel::kInfo, "this instance is no longer the leader of a partition",
       {{"journal", follower_->journal().ToString()}, {"epoch", static_cast<std::int64_t>(epoch_.value())}});
   absl::MutexLock lock(&mu_);
   commit_point_.reset();

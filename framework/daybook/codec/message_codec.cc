@@ -197,7 +197,7 @@ absl::Status CheckSerializedStrings(const Descriptor& type, std::string_view dat
       default:
         whole = false;  // groups are not written by proto3
     }
-    if (!whole) return absl::InvalidArgumentError(absl::StrCat(type.full_name(), " is not in wire form"));
+    if (!whole) return absl::InvalidArgumentError(absl::StrCat(type.full_name(), " is not in wire format"));
   }
   return absl::OkStatus();
 }

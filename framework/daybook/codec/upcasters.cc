@@ -26,7 +26,7 @@ Upcasters& Upcasters::AddReshape(std::string type, ReshapeFunction function) {
 
 absl::Status Upcasters::Check(const std::vector<std::string>& known) const {
   if (!twice_.empty()) {
-    return absl::InvalidArgumentError(absl::StrCat("two upcasters for ", twice_.front(), ": one type has one"));
+    return absl::InvalidArgumentError(absl::StrCat("two upcasters for ", twice_.front(), ": a type can have only one"));
   }
   const auto is_known = [&](const std::string& type) {
     return std::find(known.begin(), known.end(), type) != known.end();
@@ -49,7 +49,7 @@ absl::Status Upcasters::Check(const std::vector<std::string>& known) const {
       absl::StrAppend(&chain, " -> ", step->to);
       if (is_known(step->to)) break;
       if (!seen.insert(step->to).second) {
-        return absl::InvalidArgumentError(absl::StrCat("upcaster chain ", chain, ": it goes round in a circle"));
+        return absl::InvalidArgumentError(absl::StrCat("upcaster chain ", chain, ": it has a cycle"));
       }
       if (Find(step->to) == nullptr) {
         return absl::InvalidArgumentError(absl::StrCat("upcaster chain ", chain, ": ", step->to,

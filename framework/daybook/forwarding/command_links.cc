@@ -173,7 +173,7 @@ class CommandLinks::Link {
       streams_.push_back(std::make_unique<Stream>(*stub_, address_, options_));
       if (streams_.back()->Execute(command, done)) return;
     }
-    done(Broken(address_, "it ended at once"));
+    done(Broken(address_, "it closed immediately"));
   }
 
   absl::StatusOr<std::vector<CopyState>> DescribeCopies(absl::Duration timeout) {

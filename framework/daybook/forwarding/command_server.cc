@@ -214,8 +214,7 @@ absl::StatusOr<std::unique_ptr<CommandServer>> CommandServer::Start(const Comman
                                                                     const bus::CommandRouter& router,
                                                                     runtime::Partition& partition) {
   if (options.tls && options.tls->client_authority.empty()) {
-    return absl::InvalidArgumentError(
-        "instances must show certificates to each other: name the file of the authority that signs them");
+    return absl::InvalidArgumentError("instances must use mutual TLS: specify the CA file for their certificates");
   }
   auto impl = std::make_unique<Impl>(options, router, partition);
   rpc::ServerOptions server;

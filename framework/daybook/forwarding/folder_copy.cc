@@ -33,7 +33,7 @@ absl::Status CopyFolder(const FolderCopyOptions& options,
                         absl::FunctionRef<absl::Status(const FolderPiece& piece)> take) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto credentials, CredentialsOf(options.tls));
   const auto channel = ::grpc::CreateCustomChannel(options.address, credentials, ChannelArgumentsOfInstances());
-  if (!Connects(*channel)) return absl::UnavailableError(absl::StrCat("no instance answers at ", options.address));
+  if (!Connects(*channel)) return absl::UnavailableError(absl::StrCat("no instance responds at ", options.address));
   const std::unique_ptr<v1::Copying::Stub> stub = v1::Copying::NewStub(channel);
   ::grpc::ClientContext context;
   v1::CopyRequest request;
@@ -43,7 +43,7 @@ absl::Status CopyFolder(const FolderCopyOptions& options,
   absl::Status taken;
   while (taken.ok() && pieces->Read(&piece)) {
     if (Hash64(piece.bytes()) != piece.checksum()) {
-      taken = absl::DataLossError(absl::StrCat(piece.path(), " was changed on the way"));
+      taken = absl::DataLossError(absl::StrCat(piece.path(), " was altered in transit"));
     } else {
       taken = take({piece.path(), piece.bytes(), piece.folder_bytes()});
     }

@@ -32,7 +32,7 @@ absl::Status RemoteCopy::Asked::Read(const v1::ReadRequest& question, v1::ReadAn
   const std::string address = place.address();
   v1::ReadRequest sent = question;
   sent.set_partition(partition.value());
-  absl::Status read = address.empty() ? absl::UnavailableError("its owner is not known")
+  absl::Status read = address.empty() ? absl::UnavailableError("its leader is not known")
                                       : links->Read(address, sent, kAnswerTimeout, answer);
   if (absl::IsUnimplemented(read)) {
     return absl::FailedPreconditionError(absl::StrCat(
@@ -41,15 +41,15 @@ absl::Status RemoteCopy::Asked::Read(const v1::ReadRequest& question, v1::ReadAn
   if (!absl::IsUnavailable(read) && !absl::IsDeadlineExceeded(read) && !absl::IsCancelled(read)) return read;
   if (place.is_wrong) place.is_wrong();
   DAYBOOK_RETURN_IF_ERROR(place.if_silent);
-  return WithReason(absl::UnavailableError(absl::StrCat("this instance has no copy of partition ", partition.value(),
-                                                        ", and cannot ask another one: ", read.message())),
+  return WithReason(absl::UnavailableError(absl::StrCat("this instance has no replica of partition ", partition.value(),
+                                                        ", and cannot query another instance: ", read.message())),
                     "LINK_BROKEN");
 }
 
 absl::Status RemoteCopy::Asked::NeedsCopy() const {
   return absl::FailedPreconditionError(
-      absl::StrCat("this instance has no copy of partition ", partition.value(),
-                   ", because --copies lets it keep only some: ask an instance without --copies"));
+      absl::StrCat("this instance has no replica of partition ", partition.value(),
+                   ", because --copies lets it keep only some: query an instance without --copies"));
 }
 
 // Reads on while there are more events than one answer holds.

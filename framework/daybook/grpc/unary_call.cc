@@ -29,7 +29,7 @@ UnaryCall& UnaryCall::operator=(UnaryCall&& other) noexcept {
 
 UnaryCall::~UnaryCall() {
   if (reactor_ == nullptr) return;
-  Finish(absl::InternalError("a handler dropped a call without an answer"), "");
+  Finish(absl::InternalError("a handler dropped a call without a response"), "");
 }
 
 void UnaryCall::Finish(const absl::Status& status, std::string_view domain) { Finish(ToGrpc(status, domain)); }

@@ -57,7 +57,7 @@ absl::Status CheckOptions(const ClientOptions& options) {
     return bad("head_bytes_max must be 256 B to 1 MiB");
   }
   for (const absl::Duration limit : {options.connect_timeout, options.request_timeout, options.idle_timeout}) {
-    if (limit <= absl::ZeroDuration()) return bad("every time-out must be positive");
+    if (limit <= absl::ZeroDuration()) return bad("every timeout must be positive");
   }
   return absl::OkStatus();
 }
@@ -185,7 +185,7 @@ void Client::Send(ClientRequest request, Callback done) {
   if (in_flight.fetch_add(1) >= options.connections_max + options.waiting_max) {
     --in_flight;
     return done(absl::ResourceExhaustedError(
-        absl::StrCat(options.waiting_max, " requests to ", options.address, " wait already")));
+        absl::StrCat(options.waiting_max, " requests to ", options.address, " are already waiting")));
   }
   auto call = std::make_shared<internal::ClientCall>(impl_->pool.context());
   call->head = RenderHead(request, options.address);

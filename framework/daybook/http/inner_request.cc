@@ -43,7 +43,7 @@ using internal::Exchange;
 std::optional<Problem> RefusalOf(const Exchange& outer, const Exchange& inner) {
   const Router::Route& route = *inner.match.route;
   if (&route == outer.match.route) {
-    return Problem(StatusCode::kBadRequest, "A request cannot hold others that go to the same resource as itself.");
+    return Problem(StatusCode::kBadRequest, "A request cannot contain requests to its own resource.");
   }
   const std::size_t limit = route.options.body_bytes_max.value_or(inner.parser.get().body().size());
   if (inner.parser.get().body().size() <= limit) return std::nullopt;

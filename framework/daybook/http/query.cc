@@ -43,8 +43,8 @@ bool Unescape(std::string_view text, Plus plus, std::string& out) {
 absl::StatusOr<std::string> DecodeStrictly(std::string_view text, Plus plus) {
   std::string out;
   if (!Unescape(text, plus, out)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("\"", ToAbsl(ReplaceInvalidUtf8(text)), "\" has a '%' that two hexadecimal digits do not follow"));
+    return absl::InvalidArgumentError(absl::StrCat("\"", ToAbsl(ReplaceInvalidUtf8(text)),
+                                                   "\" has a '%' that is not followed by two hexadecimal digits"));
   }
   if (out.find('\0') != std::string::npos || !IsValidUtf8(out)) {
     return absl::InvalidArgumentError(

@@ -59,7 +59,7 @@ absl::Status CheckOptions(const ServerOptions& options) {
   if (options.connections_max < 1) return bad("connections_max must be at least 1");
   for (const absl::Duration limit :
        {options.head_timeout, options.body_timeout, options.idle_timeout, options.write_timeout}) {
-    if (limit <= absl::ZeroDuration()) return bad("every time-out must be positive");
+    if (limit <= absl::ZeroDuration()) return bad("every timeout must be positive");
   }
   return absl::OkStatus();
 }

@@ -105,7 +105,7 @@ std::string AdminEndpoints::HealthMetrics() const {
         "# TYPE health_check gauge\n" +
         checks;
   }
-  return absl::StrCat("# HELP health_ready 1 if /readyz answers 200\n# TYPE health_ready gauge\nhealth_ready ",
+  return absl::StrCat("# HELP health_ready 1 if /readyz returns 200\n# TYPE health_ready gauge\nhealth_ready ",
                       ready ? 1 : 0, "\n", checks);
 }
 

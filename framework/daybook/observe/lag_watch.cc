@@ -24,7 +24,7 @@ absl::Status LagWatch::Check(std::uint64_t reached, std::uint64_t end, absl::Dur
   if (now - unreached_.back().seen_at > std::max(behind, patience_) / kEndsPerLag) unreached_.push_back({end, now});
   if (behind <= patience_) return absl::OkStatus();
   return WithReason(absl::UnavailableError(absl::StrCat("has been behind for ", absl::ToInt64Seconds(behind),
-                                                        " s: ", end - reached, " ", what_, " wait")),
+                                                        " s: ", end - reached, " ", what_, " are waiting")),
                     "FALLEN_BEHIND");
 }
 

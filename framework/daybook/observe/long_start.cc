@@ -20,7 +20,7 @@ void LongStart::Watch() {
     if (is_over_.WaitForNotificationWithTimeout(kBetweenLooks)) return;
   }
   if (is_over_.WaitForNotificationWithTimeout(kGrace)) return;
-  Log(LogLevel::kInfo, "the process was asked to end before it had started, and ends at once");
+  Log(LogLevel::kInfo, "the process was told to stop during startup, and exits immediately");
   std::_Exit(EXIT_SUCCESS);
 }
 

@@ -159,9 +159,9 @@ void Metrics::Remove(CallbackId id) {
 
 void Metrics::AddProcessMetrics() {
   const double started = 1e-6 * static_cast<double>(Clock::System().Now().micros());
-  AddCallback("process_resident_memory_bytes", "Memory in RAM", {}, ResidentBytes);
+  AddCallback("process_resident_memory_bytes", "Resident memory size", {}, ResidentBytes);
   AddCallback("process_open_fds", "Open files and sockets", {}, OpenFiles);
-  AddCallback("process_cpu_seconds_total", "Processor time used", {}, CpuSeconds);
+  AddCallback("process_cpu_seconds_total", "CPU time used", {}, CpuSeconds);
   AddCallback("process_start_time_seconds", "When the process started, in Unix time", {},
               [started] { return started; });
 }

@@ -9,13 +9,13 @@
 #include "daybook/base/url.h"
 
 DAYBOOK_FLAG(std::string, log_level, "Logging", "info",
-             "debug, info, warning or error; less important lines are left out");
+             "debug, info, warning or error; messages below this level are omitted");
 DAYBOOK_FLAG(std::string, trace_endpoint, "Tracing", "",
-             "the OpenTelemetry collector that gets traces, by OTLP over HTTP, as in http://127.0.0.1:4318; empty = no "
-             "traces");
+             "the OpenTelemetry collector that receives traces, by OTLP over HTTP, as in http://127.0.0.1:4318; empty "
+             "= no traces");
 DAYBOOK_FLAG(double, trace_share, "Tracing", 1,
-             "how many of the traces that begin here are recorded: 0.01 = one in a hundred. If a caller sends a "
-             "traceparent, its flag decides instead");
+             "sampling rate for traces that start here: 0.01 = one in a hundred. If a caller sends a traceparent, its "
+             "flag decides instead");
 
 namespace daybook::observe {
 

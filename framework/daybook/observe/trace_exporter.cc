@@ -73,7 +73,7 @@ absl::StatusOr<std::string> TraceExporter::Send(const std::string& message) {
     const std::optional<absl::Duration> pause = RetryAfterOf(answer.status());
     if (!pause) return answer;
     if (is_first) {
-      Log(LogLevel::kWarning, "the collector asks for a pause: spans wait, and are dropped if too many do",
+      Log(LogLevel::kWarning, "the collector is throttling: spans are queued, and dropped if the queue is full",
           {{"reason", std::string(answer.status().message())}});
     }
     absl::MutexLock lock(&mu_);
@@ -92,10 +92,10 @@ void TraceExporter::Drop(const RefusedSpans& refused) {
   if (is_dropping_ == (refused.count > 0)) return;
   is_dropping_ = refused.count > 0;
   if (is_dropping_) {
-    Log(LogLevel::kWarning, "the collector does not take the traces: they are dropped until it does",
+    Log(LogLevel::kWarning, "the collector does not accept traces: they are dropped until it does",
         {{"reason", refused.reason}});
   } else {
-    Log(LogLevel::kInfo, "the collector takes the traces again", {{"dropped", static_cast<std::int64_t>(dropped())}});
+    Log(LogLevel::kInfo, "the collector accepts traces again", {{"dropped", static_cast<std::int64_t>(dropped())}});
   }
 }
 

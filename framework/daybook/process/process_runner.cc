@@ -311,7 +311,7 @@ void ProcessRunner::Impl::Fail(Kind& kind, Side side, const std::string& name, T
     kind.last_error = std::string(status.message());
   }
   if (!is_new || absl::IsResourceExhausted(status) || absl::IsCancelled(status)) return;
-  Log(LogLevel::kWarning, "a process waits after a failure. It will be tried again",
+  Log(LogLevel::kWarning, "a process instance has failed; retrying",
       {{"process", absl::StrCat(kind.category, "/", ProcessOf(side, name, turn))}, {"error", status.ToString()}});
 }
 
@@ -434,11 +434,12 @@ void ProcessRunner::Impl::NoteUnanswered(Kind& kind, const std::string& to) cons
   const auto since = kind.unanswered.try_emplace(to, now).first;
   if (now - since->second < kNobodyIsNewsAfter) return;
   since->second = absl::InfiniteDuration();  // said once
-  Log(LogLevel::kError, "the calls of a process cannot be made, and wait",
+  Log(LogLevel::kError, "the calls of a process instance cannot be made, and stay pending",
       {{"process", kind.category},
        {"to", to},
-       {"why", kind.calls == Calls::kTaken ? "the service does not say who answers them: see ProcessRunner::AnswerCalls"
-                                           : "the process has no React for CallAnswered"}});
+       {"why", kind.calls == Calls::kTaken
+                   ? "the service has registered no handler for them: see ProcessRunner::AnswerCalls"
+                   : "the process has no React for CallAnswered"}});
 }
 
 ProcessRunner::Impl::Start ProcessRunner::Impl::Begin(Kind& kind, Side side, const std::string& name, Turn& turn) {

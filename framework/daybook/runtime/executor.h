@@ -77,7 +77,7 @@ class Executor {
   absl::StatusOr<CommandOutcome> ExecuteAndWait(std::string_view key, typename A::Command command,
                                                 CommandOptions options) {
     absl::Notification answered;
-    absl::StatusOr<CommandOutcome> outcome = absl::InternalError("not answered");
+    absl::StatusOr<CommandOutcome> outcome = absl::InternalError("no outcome");
     Execute(key, std::move(command), std::move(options), [&](absl::StatusOr<CommandOutcome> answer) {
       outcome = std::move(answer);
       answered.Notify();

@@ -60,10 +60,10 @@ bool WasBehind(const internal::Request& request, Revision seen, const CommandOut
 // For a command that nobody will send again.
 absl::Status GiveUp(const internal::Request& request, std::string_view why, const absl::Status& if_not_done) {
   if (!request.may_be_done) return if_not_done;
-  return WithReason(absl::UnavailableError(absl::StrCat(ToAbsl(why),
-                                                        ", and the command may have been carried out: ask "
-                                                        "for its outcome, or send it again with the same id")),
-                    "OUTCOME_UNKNOWN");
+  return WithReason(
+      absl::UnavailableError(absl::StrCat(
+          ToAbsl(why), ", and the command may have been executed: look up its outcome, or retry it with the same id")),
+      "OUTCOME_UNKNOWN");
 }
 
 absl::Status Stopping(const internal::Request& request) {
@@ -73,15 +73,16 @@ absl::Status Stopping(const internal::Request& request) {
 }
 
 absl::Status TooLate(const internal::Request& request) {
-  return GiveUp(request, "the deadline passed before the partition's owner answered",
+  return GiveUp(request, "the deadline passed before the partition's leader responded",
                 absl::DeadlineExceededError(
-                    "the deadline passed before an owner of the partition could be reached. Nothing was written"));
+                    "the deadline passed before a leader of the partition could be reached. Nothing was written"));
 }
 
 absl::Status Mismatch(const internal::Request& request, Revision revision) {
-  return WithReason(absl::AbortedError(absl::StrCat("stream ", request.stream.text(), " is at revision ",
-                                                    revision.value(), ", which the command does not admit")),
-                    "REVISION_MISMATCH");
+  return WithReason(
+      absl::AbortedError(absl::StrCat("stream ", request.stream.text(), " is at revision ", revision.value(),
+                                      ", which does not meet the command's precondition")),
+      "REVISION_MISMATCH");
 }
 
 void Finish(std::unique_ptr<internal::Request> request, absl::StatusOr<CommandOutcome> outcome) {
@@ -207,7 +208,7 @@ absl::Status ForwardingPartition::CheckRoom() const {
   if (open < options().queue_commands_max) return absl::OkStatus();
   return WithRetryAfter(
       WithReason(absl::ResourceExhaustedError(
-                     absl::StrCat(open, " commands are already waiting for the partition's owner. Try again later")),
+                     absl::StrCat(open, " commands are already waiting for the partition's leader. Try again later")),
                  "QUEUE_FULL"),
       kQueueFullRetryAfter);
 }

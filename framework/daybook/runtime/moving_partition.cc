@@ -7,10 +7,10 @@
 namespace daybook::runtime {
 
 MovingPartition::MovingPartition(const PartitionOptions& options, store::EventStore& store) : away_(options, store) {
-  away_.Refuse(WithReason(
-      absl::UnavailableError(absl::StrCat("this instance has no copy of partition ", options.partition.value(),
-                                          ": send the command to the one that decides it")),
-      "NOT_OWNER"));
+  away_.Refuse(
+      WithReason(absl::UnavailableError(absl::StrCat("this instance has no replica of partition ",
+                                                     options.partition.value(), ": send the command to its leader")),
+                 "NOT_OWNER"));
 }
 
 absl::Status MovingPartition::Use(std::shared_ptr<Partition> here) {

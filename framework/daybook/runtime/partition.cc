@@ -54,10 +54,10 @@ absl::Status CheckOptions(const PartitionOptions& options) {
     return absl::InvalidArgumentError("PartitionOptions: clock and ids must be given");
   }
   if (options.queue_commands_max == 0 || options.batch_commands_max == 0 || options.batch_bytes_max == 0) {
-    return absl::InvalidArgumentError("PartitionOptions: queue_commands_max and batch_*_max must be above 0");
+    return absl::InvalidArgumentError("PartitionOptions: queue_commands_max and batch_*_max must be positive");
   }
   if (options.outcome_retention <= absl::ZeroDuration()) {
-    return absl::InvalidArgumentError("PartitionOptions: outcome_retention must be above 0");
+    return absl::InvalidArgumentError("PartitionOptions: outcome_retention must be positive");
   }
   return absl::OkStatus();
 }

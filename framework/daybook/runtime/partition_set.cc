@@ -17,7 +17,7 @@ namespace {
 
 absl::Status InputOfSeveral() {
   return WithReason(absl::FailedPreconditionError(
-                        "how far an input was read is stored in one partition: read it into one of Partition::parts"),
+                        "the position of an input is stored in one partition: read it into one of Partition::parts"),
                     "INPUT_NEEDS_ONE_PARTITION");
 }
 
@@ -57,7 +57,7 @@ class RequestWithoutTags final : public internal::Request {
     if (!none.was_asked) return status;
     return WithReason(
         absl::FailedPreconditionError(absl::StrCat(
-            "the decision asks for events with a tag, and other partitions may hold some, because the streams of ",
+            "the decision queries events with a tag, and other partitions may hold some, because the streams of ",
             spread_, " are spread over all of them. Give ", spread_,
             " a PlacementOf (daybook/core/aggregate.h), or start the service with one partition and new data")),
         "TAGS_IN_SEVERAL_PARTITIONS");

@@ -151,7 +151,7 @@ absl::Status StandingPartition::WhyNot() const {
   if (!refusal_.ok()) return refusal_;
   return WithRetryAfter(
       WithReason(absl::UnavailableError(absl::StrCat("partition ", options_.partition.value(),
-                                                     " is between two owners: commands wait for the next one")),
+                                                     " is failing over: commands wait for the next leader")),
                  "NO_OWNER"),
       kRetryAfter);
 }
@@ -161,10 +161,11 @@ absl::Status StandingPartition::Keep(Requests& requests) {
   const std::size_t bytes = BytesOf(requests);
   if (waiting_commands_ + requests.size() > options_.queue_commands_max ||
       waiting_bytes_ + bytes > options_.queue_bytes_max) {
-    return WithRetryAfter(WithReason(absl::ResourceExhaustedError(absl::StrCat(
-                                         waiting_commands_, " commands already wait for the partition's next owner")),
-                                     "QUEUE_FULL"),
-                          kRetryAfter);
+    return WithRetryAfter(
+        WithReason(absl::ResourceExhaustedError(absl::StrCat(
+                       waiting_commands_, " commands are already waiting for the partition's next leader")),
+                   "QUEUE_FULL"),
+        kRetryAfter);
   }
   waiting_commands_ += requests.size();
   waiting_bytes_ += bytes;

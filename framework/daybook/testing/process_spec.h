@@ -97,7 +97,7 @@ class ProcessSpec {
   // Whoever the process has called answers.
   template <class Answer>
   ProcessSpec& WhenAnswered(std::string_view to, const Answer& answer) {
-    step_ = "answer of " + std::string(to) + ": " + internal::Describe(answer);
+    step_ = "response from " + std::string(to) + ": " + internal::Describe(answer);
     const std::string type = answer.GetTypeName();
     const std::string bytes = internal::WireBytes(answer);
     return TakeAnswer({to, type, bytes, nullptr});
@@ -206,10 +206,11 @@ class ProcessSpec {
     reaction_ = Reaction(key_);
     P::React(state_, input, reaction_);
     P::React(again, input, second);
-    CheckSame(internal::Describe(reaction_), internal::Describe(second), "reacting twice differs");
-    CheckSame(internal::Describe(state_), internal::Describe(again), "reacting twice gives another state");
+    CheckSame(internal::Describe(reaction_), internal::Describe(second),
+              "React is not deterministic: the reactions differ");
+    CheckSame(internal::Describe(state_), internal::Describe(again), "React is not deterministic: the states differ");
     State decoded;
-    if (!decoded.ParseFromString(internal::WireBytes(state_))) Fail("the state does not survive the wire");
+    if (!decoded.ParseFromString(internal::WireBytes(state_))) Fail("the state does not survive serialization");
     for (const std::string& to : reaction_.cancelled_calls()) calls_.erase(to);
     for (const Reaction::Question& question : reaction_.calls()) calls_.insert(question.to);
     if (!CallingProcess<P> && !calls_.empty()) {
@@ -225,7 +226,7 @@ class ProcessSpec {
   ProcessSpec& TakeAnswer(const CallAnswered& answered) {
     reaction_ = Reaction();
     if (calls_.erase(std::string(answered.to)) == 0) {
-      Fail("the process waits for no such answer");
+      Fail("the process is not waiting for such a response");
       return *this;
     }
     if constexpr (CallingProcess<P>) React(answered);

@@ -27,13 +27,14 @@ absl::Status ErrorOf(const http::ClientResponse& response) {
       error || !body.is_object() ? nullptr : body.as_object().if_contains("detail");
   std::string text = detail != nullptr && detail->is_string() ? std::string(detail->as_string()) : response.body;
   const int code = static_cast<int>(response.status);
-  if (detail == nullptr) text = absl::StrCat("the service answers with status ", code, text.empty() ? "" : ": ", text);
+  if (detail == nullptr)
+    text = absl::StrCat("the service responded with status ", code, text.empty() ? "" : ": ", text);
   return code == 404 ? absl::NotFoundError(text) : absl::FailedPreconditionError(text);
 }
 
 absl::Status NotAdmin(const std::string& address) {
   return absl::FailedPreconditionError(absl::StrCat(
-      "what answers at ", address, " is not the admin address of a service: look for admin_address in its settings"));
+      "the server at ", address, " is not the admin address of a service: look for admin_address in its settings"));
 }
 
 absl::StatusOr<http::ClientResponse> SendOnce(http::Client& client, http::ClientRequest request) {
@@ -82,7 +83,7 @@ absl::StatusOr<std::string> AskAdmin(const std::string& address, http::Method me
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<http::Client> client, http::Client::Start(std::move(options)));
   const auto cannot = [&](const absl::Status& error) {
     const bool has_answered = http::FailureReason(error) == "WRONG_ANSWER";
-    return Annotate(error, absl::StrCat(has_answered ? "cannot read the response from " : "no service answers at ",
+    return Annotate(error, absl::StrCat(has_answered ? "cannot read the response from " : "no service responds at ",
                                         address, " (its --admin_address)"));
   };
   // Every admin address has this page, and the ports for callers do not. What hangs is noticed here.

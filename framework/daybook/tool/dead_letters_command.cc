@@ -34,15 +34,15 @@ Shows the commands, change records and events of read models that a running serv
 resend or discard each. ADDRESS is the --admin_address of the process that reads them: the command service, the gateway,
 the query service, or a single process that does all of this.
 
-  daybook dead-letters 127.0.0.1:9092                         those that wait for a decision, the oldest first
-  daybook dead-letters 127.0.0.1:9092 show 3f0c1b9a77e2       one of them with its content
-  daybook dead-letters 127.0.0.1:9092 resend 3f0c1b9a77e2     try it again: send it back to where it was read
-  daybook dead-letters 127.0.0.1:9092 discard 3f0c1b9a77e2    take it off the list, and never try it again
+  daybook dead-letters 127.0.0.1:9092                         list pending dead letters, oldest first
+  daybook dead-letters 127.0.0.1:9092 show 3f0c1b9a77e2       show one with its content
+  daybook dead-letters 127.0.0.1:9092 resend 3f0c1b9a77e2     retry it: resend it to where it was read
+  daybook dead-letters 127.0.0.1:9092 discard 3f0c1b9a77e2    remove it from the list without a retry
 
-Letters are sent back in the order of the list, whatever order you name them in. One that fails again returns to the
+Dead letters are resent in list order, regardless of the order of the arguments. One that fails again returns to the
 list. If you discard events of a read model, it never shows them.
 
-  --all         resend, discard: all that wait now. Later ones are left for the next call
+  --all         resend, discard: all pending dead letters. Later ones are left for the next call
   --overtaken   resend: even if this could undo a later record of the same key
   --plain       show: values as they are, not masked; only on the machine of the service
   --json        print JSON
@@ -57,7 +57,7 @@ absl::StatusOr<json::object> ReadList(const std::string& address) {
     absl::StatusOr<json::value> page = AskAdminForJson(address, http::Method::kGet, target);
     if (absl::IsNotFound(page.status()) && letters.empty()) {
       return absl::FailedPreconditionError(
-          absl::StrCat("the service at ", address, " has no page for dead letters: it is of an earlier release"));
+          absl::StrCat("the service at ", address, " has no dead-letter endpoint: it runs an earlier release"));
     }
     DAYBOOK_RETURN_IF_ERROR(page.status());
     json::array& some = page->at("letters").as_array();
@@ -87,7 +87,8 @@ absl::Status List(const std::string& address, bool as_json, std::ostream& out) {
   for (const json::value& letter : letters) PrintEntry(letter, out);
   if (list.at("more").as_bool()) out << "There are more. They are listed when half of these are dealt with.\n";
   if (letters.empty()) {
-    out << (list.at("waiting").as_object().empty() ? "This service sets nothing aside.\n" : "No dead letters wait.\n");
+    out << (list.at("waiting").as_object().empty() ? "This service does not dead-letter anything.\n"
+                                                   : "No dead letters are pending.\n");
   }
   return absl::OkStatus();
 }
@@ -148,7 +149,7 @@ absl::Status DecideAll(const std::string& address, const std::string& command, c
     progress.Add(count);
   }
   const std::size_t undone = ids.size() - done.size();
-  const std::string verb = command == "resend" ? "sent back" : "discarded";
+  const std::string verb = command == "resend" ? "resent" : "discarded";
   if (call.Has("json")) {
     out << json::serialize(json::object{{"done", std::move(done)}, {"left", std::move(left)}}) << "\n";
   } else {
@@ -201,8 +202,7 @@ absl::Status RunDeadLetters(const std::vector<std::string>& arguments, std::ostr
   const bool decides = command == "resend" || command == "discard";
   const bool is_right = command.empty() || (command == "show" && words.size() == 3 && !call.Has("all")) ||
                         (decides && call.Has("all") == (words.size() == 2));
-  if (!is_right)
-    return absl::InvalidArgumentError("these arguments do not fit together; see daybook dead-letters --help");
+  if (!is_right) return absl::InvalidArgumentError("invalid combination of arguments; see daybook dead-letters --help");
   const std::string& address = words[0];
   if (!IsAdminAddress(address)) return NeedsService(address);
   if (command.empty()) return List(address, call.Has("json"), out);
@@ -210,14 +210,14 @@ absl::Status RunDeadLetters(const std::vector<std::string>& arguments, std::ostr
   DAYBOOK_ASSIGN_OR_RETURN(const Chosen chosen, Choose(call, address));
   DAYBOOK_RETURN_IF_ERROR(DecideAll(address, command, call, chosen.ids, out));
   if (!chosen.has_more) return absl::OkStatus();
-  return absl::FailedPreconditionError("more dead letters wait than the service lists at once: call this again");
+  return absl::FailedPreconditionError(
+      "more dead letters are pending than the service lists at once: run this command again");
 }
 
 }  // namespace
 
 Subcommand DeadLettersCommand() {
-  return {"dead-letters", "show, send back and discard what a service has set aside", kDeadLettersUsage,
-          &RunDeadLetters};
+  return {"dead-letters", "list, resend and discard the dead letters of a service", kDeadLettersUsage, &RunDeadLetters};
 }
 
 }  // namespace daybook::tool

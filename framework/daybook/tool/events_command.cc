@@ -38,10 +38,10 @@ of a stopped one, or a backup.
 
   daybook events 127.0.0.1:9091 --stream=payee/7                  one aggregate
   daybook events 127.0.0.1:9091 --stream=payee --last=20          the last events of all payees
-  daybook events 127.0.0.1:9091 --last=1 --follow                 what happens from now on
+  daybook events 127.0.0.1:9091 --last=1 --follow                 new events as they are stored
   daybook events /backup/payees --from=2026-03-01T12:00:00Z --to=2026-03-01T12:05:00Z --json
 
-  --stream=NAME      only those of one aggregate, such as payee/7, or of all aggregates of a type, such as payee
+  --stream=NAME      only the events of one aggregate, such as payee/7, or of all aggregates of a type, such as payee
   --type=NAME        only events of this type: payee.v1.Renamed, or Renamed
   --from=PLACE       from this position or time on, inclusive
   --to=PLACE         up to this position or time, inclusive
@@ -208,7 +208,7 @@ absl::Status RunEvents(const std::vector<std::string>& arguments, std::ostream& 
   DAYBOOK_ASSIGN_OR_RETURN(auto logs, OpenLogs(*source, &faults));
   if (logs.empty()) {
     return absl::FailedPreconditionError(
-        absl::StrCat(call.words()[0], " has no event log. Ask the service that takes the commands"));
+        absl::StrCat(call.words()[0], " has no event log. Use the service that executes the commands"));
   }
   DAYBOOK_ASSIGN_OR_RETURN(const auto messages, MessagesOf(*source, call));
   const bool several = logs.size() > 1;

@@ -40,7 +40,7 @@ service, the data directory of a stopped one, or a backup.
   daybook inspect 127.0.0.1:9091
   daybook inspect /var/lib/payees --json
 
-It reads the index of each log, which takes about a second for a million events.
+It reads the index of each log, which takes about one second per million events.
 )";
 
 // When the event at this position was recorded.

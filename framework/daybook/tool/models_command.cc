@@ -29,16 +29,16 @@ constexpr char kModelsUsage[] =
 Shows and repairs read models. SERVICE is the --admin_address of a running service, the data directory of a stopped one,
 or a backup; without it, 127.0.0.1:9091.
 
-  daybook models 127.0.0.1:9091                             each read model, and how far it is
+  daybook models 127.0.0.1:9091                             each read model and its position
   daybook models 127.0.0.1:9091 parked payees.v1            the events that it could not apply, by key
   daybook models 127.0.0.1:9091 retry payees.v1 payee/7     apply the parked events of a key again, in order
   daybook models 127.0.0.1:9091 skip payees.v1 payee/7      drop the command that fails, and apply the later ones
   daybook models 127.0.0.1:9091 drop payees.v1 payee/7      drop all parked events of a key: the model never shows them
-  daybook models 127.0.0.1:9091 retry payees.v1 --all       the same for all keys; also with skip and drop
+  daybook models 127.0.0.1:9091 retry payees.v1 --all       retry all keys; --all also works with skip and drop
 
 A new version of a read model (App::Replaces) is built next to the old one:
 
-  daybook models 127.0.0.1:9091 serve payees.v2             answer from this version; also to go back to the old one
+  daybook models 127.0.0.1:9091 serve payees.v2             serve this version; also to roll back to the old one
   daybook models 127.0.0.1:9091 remove payees.v1            remove the data of a version that is not served
 
 To build a read model again from the log, stop the service:
@@ -158,7 +158,7 @@ absl::StatusOr<Action> ActionOf(const Call& call) {
         "a running service uses its read models. Stop it and name its data directory, or give the read model a new "
         "version: App::Replaces");
   }
-  return absl::InvalidArgumentError("these arguments do not fit together; see daybook models --help");
+  return absl::InvalidArgumentError("invalid combination of arguments; see daybook models --help");
 }
 
 // On a data directory or a backup.

@@ -17,7 +17,7 @@ constexpr char kUsage[] =
     R"(usage: daybook new FOLDER
 
 Creates a project that uses Daybook: a small service with an aggregate, a read model, an API and tests. The folder must
-be new or empty. Its name becomes that of the project:
+be new or empty. Its name becomes the project's name:
 
   daybook new orders            the program orders, with the C++ namespace orders
   daybook new ~/src/order-desk  the program order-desk, with the C++ namespace order_desk

@@ -112,8 +112,8 @@ absl::StatusOr<json::value> AfterForgetting(const json::value& sent, const Wante
     Pause(kPause);
   }
   return absl::DeadlineExceededError(
-      "the deletions were sent, but the gateway has not taken them in yet. See its /readyz?verbose, and call this "
-      "again");
+      "the deletions were sent, but the gateway has not applied them yet. See its /readyz?verbose, and run this "
+      "command again");
 }
 
 // At most 1,000 rows have names at a time, so this goes on until none is left.

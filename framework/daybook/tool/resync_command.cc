@@ -19,9 +19,9 @@ namespace {
 constexpr char kResyncUsage[] =
     R"(usage: daybook resync ADDRESS [--json]
 
-Has a gateway send every aggregate of its captured databases again, and waits until it has. A log that differs from the
-database takes what it lacks. Changes that still wait to be written back are kept. ADDRESS is the --admin_address of
-the gateway that publishes, or of the service that reads the topics itself.
+Makes a gateway resend every aggregate of its captured databases, and waits until it has. A log that differs from the
+database gets what it lacks. Changes that still wait to be written back are kept. ADDRESS is the --admin_address of
+the active gateway, or of the service that reads the topics itself.
 
   daybook resync 127.0.0.1:9092
 
@@ -41,8 +41,8 @@ absl::StatusOr<boost::json::value> AwaitResync(const std::string& address) {
     DAYBOOK_ASSIGN_OR_RETURN(boost::json::value progress, AskAdminForJson(address, http::Method::kGet, "/resync"));
     if (!progress.at("active").as_bool()) {
       return absl::FailedPreconditionError(
-          "the gateway has stopped publishing. See its /readyz?verbose. If another gateway has taken over, repeat "
-          "this command with its address");
+          "the gateway has stopped publishing. See its /readyz?verbose. After a failover, repeat this command with the "
+          "address of the active gateway");
     }
     if (!progress.at("resending").as_bool()) {
       const std::uint64_t commands = ResyncFigure(progress, "commands");
@@ -68,7 +68,7 @@ absl::Status RunResync(const std::vector<std::string>& arguments, std::ostream& 
   if (absl::IsNotFound(begun)) {
     return absl::FailedPreconditionError(absl::StrCat(
         "the service at ", address,
-        " reads no database over topics, or is of an earlier release. Give the --admin_address of the gateway"));
+        " reads no database over topics, or runs an earlier release. Give the --admin_address of the gateway"));
   }
   DAYBOOK_RETURN_IF_ERROR(begun);
   DAYBOOK_ASSIGN_OR_RETURN(const boost::json::value done, AwaitResync(address));

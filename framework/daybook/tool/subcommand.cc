@@ -20,7 +20,7 @@ bool AsksForHelp(const std::string& argument) { return argument == "--help" || a
 void PrintHelp(std::span<const Subcommand> subcommands, std::ostream& out) {
   std::size_t width = 0;
   for (const Subcommand& one : subcommands) width = std::max(width, one.name.size());
-  out << "usage: daybook COMMAND [ARGUMENTS]        daybook COMMAND --help tells more\n\n";
+  out << "usage: daybook COMMAND [ARGUMENTS]        daybook COMMAND --help shows details\n\n";
   for (const Subcommand& one : subcommands) {
     out << "  " << one.name << std::string(width - one.name.size() + 2, ' ') << one.about << "\n";
   }
@@ -32,13 +32,13 @@ absl::Status RunGuarded(const Subcommand& command, const std::vector<std::string
   try {
     DAYBOOK_RETURN_IF_ERROR(command.run(arguments, out));
     if (out.flush()) return absl::OkStatus();
-    return absl::UnavailableError("the output could not be written whole. Is the disk full?");
+    return absl::UnavailableError("the output could not be written completely. Is the disk full?");
   } catch (const std::filesystem::filesystem_error& error) {
     return absl::UnavailableError(absl::StrCat(error.path1().string(), ": ", error.code().message()));
   } catch (const std::exception& error) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("it does not understand what it has read (", error.what(),
-                     "). Is it of the same release as the service, and is this the service's --admin_address?"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "cannot parse the data (", error.what(),
+        "). Is this tool from the same release as the service, and is this the service's --admin_address?"));
   }
 }
 

@@ -184,6 +184,6 @@ absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& 
 
 }  // namespace
 
-Subcommand VerifyCommand() { return {"verify", "read everything, and name what is damaged", kVerifyUsage, &RunVerify}; }
+Subcommand VerifyCommand() { return {"verify", "check all stored data for damage", kVerifyUsage, &RunVerify}; }
 
 }  // namespace daybook::tool

@@ -32,32 +32,31 @@
 
 DAYBOOK_FLAG(
     std::string, cluster, "Cluster", "",
-    "the topic that keeps the log for all instances, such as payee.journal; empty = this is the only instance");
+    "the journal topic that holds the log of all instances, such as payee.journal; empty = this is the only instance");
 DAYBOOK_FLAG(std::string, cluster_address, "Cluster", "127.0.0.1:0",
              "host:port where the other instances reach this one; port 0 = any free port");
 DAYBOOK_FLAG(int, cluster_replication, "Cluster", 3,
-             "how many replicas the topic must have; with 1, commands can be lost with one broker, and with 2, they "
-             "wait while one is away");
+             "required replication factor of the journal topic; with 1, losing a broker can lose commands, and with 2, "
+             "commands wait while a broker is down");
 DAYBOOK_FLAG(std::string, cluster_certificate_file, "Cluster", "",
-             "TLS between the instances: the certificate of this one (PEM); empty = no TLS");
+             "TLS between the instances: this instance's certificate (PEM); empty = no TLS");
 DAYBOOK_FLAG(std::string, cluster_key_file, "Cluster", "",
-             "TLS between the instances: the key of that certificate (PEM)");
+             "TLS between the instances: the certificate's private key (PEM)");
 DAYBOOK_FLAG(std::string, cluster_ca_file, "Cluster", "",
-             "TLS between the instances: the authority that has signed their certificates (PEM)");
+             "TLS between the instances: the CA that signed their certificates (PEM)");
 DAYBOOK_FLAG(
     std::string, cluster_import, "Instead of serving", "",
     "copy the log of a stopped service or instance into the cluster's new topic: its data directory, or a backup");
 DAYBOOK_FLAG(bool, leave_cluster, "Cluster", false,
-             "take data_dir out of its cluster for good, and run alone on it; it can never rejoin");
+             "take data_dir out of its cluster permanently, and run standalone on it; it can never rejoin");
 DAYBOOK_FLAG(absl::Duration, cluster_session_timeout, "Cluster", absl::Seconds(6),
-             "how long an instance may be silent before the others take over; the brokers set a minimum");
-DAYBOOK_FLAG(
-    int, copies, "Cluster", 0,
-    "how many instances have a copy of each partition, from 2 on; 0 = all. For services without read models and "
-    "process managers");
+             "how long an instance may be unreachable before its partitions fail over; the brokers set a minimum");
+DAYBOOK_FLAG(int, copies, "Cluster", 0,
+             "number of replicas of each partition, at least 2; 0 = one on every instance. For services without read "
+             "models and process managers");
 DAYBOOK_FLAG(absl::Duration, copies_move_after, "Cluster", absl::Minutes(5),
-             "with --copies: how long the same instances must be there before copies are made for the next loss, and "
-             "others removed; longer than a restart takes");
+             "with --copies: how long membership must be stable before replicas are rebalanced; set it longer than a "
+             "restart takes");
 
 namespace daybook::topics {
 namespace {
@@ -102,7 +101,7 @@ class ClusterExtension final : public app::Extension {
     options_.copies_move_after = FlagValue(FLAGS_copies_move_after);
     if (copies < 0 || copies == 1 || options_.copies_move_after < absl::ZeroDuration()) {
       return absl::InvalidArgumentError(
-          "--copies must be 0 or at least 2: with a single copy, no instance could take over. --copies_move_after must "
+          "--copies must be 0 or at least 2: with a single replica, failover is impossible. --copies_move_after must "
           "not be negative");
     }
     options_.copies = static_cast<std::size_t>(copies);
@@ -181,7 +180,7 @@ class ClusterExtension final : public app::Extension {
     const absl::Status copied = cluster::CopyFromInstance(
         {.journal = options_.journal, .partitions = partitions, .tls = options_.tls, .data_dir = data_dir}, bus);
     if (copied.ok()) return;
-    Log(LogLevel::kInfo, "this new instance reads the whole journal, since no other one gave it a copy",
+    Log(LogLevel::kInfo, "this new instance reads the whole journal, since no other instance sent it a replica",
         {{"journal", options_.journal}, {"reason", copied.ToString()}});
   }
 

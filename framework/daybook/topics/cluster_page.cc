@@ -116,8 +116,8 @@ th, td { text-align: left; padding: .3rem .6rem; border-bottom: 1px solid var(--
 )";
 
 constexpr char kFoot[] = R"(
-<p class="soft">Lag: records of the journal that a copy lacks. Void records: those that do not count, since this
-instance was started. A few after a new owner has begun are normal.</p></body></html>
+<p class="soft">Lag: journal records that a replica has not applied. Void records: journal records ignored since this
+instance was started. A few are normal after a failover.</p></body></html>
 )";
 
 // A figure with its name, which narrow windows show beside it.
@@ -129,9 +129,9 @@ std::string RowOf(const PartitionState& known, const ClusterReport::Partition& p
   const bool is_wrong = !known.health.ok() || !partition.has_owner;
   const std::string owner = known.term.address.empty() ? "nobody" : known.term.address;
   return absl::StrCat("<tr>", Cell("Partition", absl::StrCat(known.partition.value()), "number"),
-                      Cell("Owner", owner, known.is_owner ? "here" : ""),
+                      Cell("Leader", owner, known.is_owner ? "here" : ""),
                       Cell("Epoch", absl::StrCat(known.term.epoch.value()), "number"),
-                      Cell("Copies", absl::StrCat(partition.copies), "number"),
+                      Cell("Replicas", absl::StrCat(partition.copies), "number"),
                       Cell("Void records", absl::StrCat(partition.void_records), "number"),
                       Cell("", partition.state, is_wrong ? "wrong" : ""), "</tr>\n");
 }
@@ -153,7 +153,7 @@ std::string LagsOf(const std::string& address, const OtherCopies& copies, const 
 }
 
 std::string LagTable(const ClusterView& view) {
-  std::string table = "<h2>Lag of each copy</h2>\n<div class=\"scroll copies\"><table><tr><th>Partition</th>";
+  std::string table = "<h2>Replica lag</h2>\n<div class=\"scroll copies\"><table><tr><th>Partition</th>";
   std::vector<CopyState> here;
   for (const PartitionState& known : view.partitions) {
     absl::StrAppend(&table, "<th class=\"number\">", known.partition.value(), "</th>");
@@ -168,8 +168,8 @@ std::string HtmlOf(const ClusterView& view, const ClusterReport& report) {
   std::string page = absl::StrCat(
       kHead, "<h1>Cluster</h1><p class=\"soft\">As the instance at ", app::EscapedHtml(view.address), " sees it</p>\n",
       "<p role=\"status\" class=\"summary", report.is_well ? "" : " wrong", "\">", app::EscapedHtml(report.summary),
-      "</p>\n<div class=\"scroll partitions\"><table><tr><th class=\"number\">Partition</th><th>Owner</th>",
-      "<th class=\"number\">Epoch</th><th class=\"number\">Copies</th><th class=\"number\">Void records</th>",
+      "</p>\n<div class=\"scroll partitions\"><table><tr><th class=\"number\">Partition</th><th>Leader</th>",
+      "<th class=\"number\">Epoch</th><th class=\"number\">Replicas</th><th class=\"number\">Void records</th>",
       "<th>State</th></tr>\n");
   for (std::size_t i = 0; i < view.partitions.size(); ++i) {
     page += RowOf(view.partitions[i], report.partitions[i]);
@@ -233,29 +233,29 @@ void ExposeCluster(ClusterLook look, std::size_t partitions, observe::Metrics& m
     });
   };
   using Partition = ClusterReport::Partition;
-  add("cluster_is_well", "1 if /cluster says that all is well, otherwise 0", {},
+  add("cluster_is_well", "1 if /cluster reports a healthy cluster, otherwise 0", {},
       [](const ClusterView&, const ClusterReport& report) { return report.is_well ? 1.0 : 0.0; });
   add("cluster_journal_at_risk", "1 if the journal's topic has too few replicas or unsafe settings, otherwise 0", {},
       [](const ClusterView& view, const ClusterReport&) { return view.topic_health.ok() ? 0.0 : 1.0; });
-  sum("cluster_owned_partitions", "Partitions that this instance decides",
+  sum("cluster_owned_partitions", "Partitions that this instance leads",
       [](const PartitionState& known, const Partition&) { return known.is_owner ? 1 : 0; });
-  sum("cluster_partitions_without_owner", "Partitions without an owner that this instance can reach",
+  sum("cluster_partitions_without_owner", "Partitions without a leader that this instance can reach",
       [](const PartitionState&, const Partition& partition) { return partition.has_owner ? 0 : 1; });
-  sum("cluster_stopped_copies", "Partitions whose copy has stopped here",
+  sum("cluster_stopped_copies", "Partitions whose local replica has stopped",
       [](const PartitionState& known, const Partition&) { return known.health.ok() ? 0 : 1; });
-  sum("cluster_copies_here", "Partitions of which this instance has a copy",
+  sum("cluster_copies_here", "Partitions with a replica on this instance",
       [](const PartitionState& known, const Partition&) { return known.kind == CopyState::Kind::kNone ? 0 : 1; });
-  sum("cluster_void_records", "Records of the journal that do not count, since the start",
+  sum("cluster_void_records", "Void journal records ignored since the start",
       [](const PartitionState&, const Partition& partition) { return partition.void_records; });
   for (std::size_t i = 0; i < partitions; ++i) {
     const observe::Labels labels = {{"partition", std::to_string(i)}};
-    add("cluster_lag_records", "Records of the journal that the copy here lacks", labels,
+    add("cluster_lag_records", "Journal records that the local replica has not applied", labels,
         [i](const ClusterView&, const ClusterReport& report) { return static_cast<double>(report.partitions[i].lag); });
-    add("cluster_copies", "Copies of the partition that this instance knows, with the one here", labels,
+    add("cluster_copies", "Known replicas of the partition, including the local one", labels,
         [i](const ClusterView&, const ClusterReport& report) {
           return static_cast<double>(report.partitions[i].copies);
         });
-    add("cluster_epoch", "How many owners the partition has had", labels,
+    add("cluster_epoch", "Leader epoch: how many leaders the partition has had", labels,
         [i](const ClusterView& view, const ClusterReport&) {
           return static_cast<double>(view.partitions[i].term.epoch.value());
         });

@@ -35,15 +35,15 @@ std::size_t CopiesOf(const PartitionState& known, const ClusterView& view) {
 }
 
 std::string StateOf(const PartitionState& known, const Partition& partition) {
-  if (!known.health.ok()) return "The copy here has stopped.";
-  if (known.term.epoch == WriterEpoch()) return "No instance has decided it yet.";
-  if (!partition.has_owner) return "Its owner does not answer.";
+  if (!known.health.ok()) return "The local replica has stopped.";
+  if (known.term.epoch == WriterEpoch()) return "It has had no leader yet.";
+  if (!partition.has_owner) return "Its leader does not respond.";
   if (known.kind == CopyState::Kind::kNone) {
-    return known.copy.next == bus::Offset() ? "There is no copy here." : "A copy is being made here.";
+    return known.copy.next == bus::Offset() ? "There is no local replica." : "A local replica is being created.";
   }
-  if (known.kind == CopyState::Kind::kUnneeded) return "The copy here will be removed.";
-  if (partition.lag > kLagMax) return "The copy here is catching up.";
-  return known.is_owner ? "This instance decides it." : "The copy here is up to date.";
+  if (known.kind == CopyState::Kind::kUnneeded) return "The local replica will be removed.";
+  if (partition.lag > kLagMax) return "The local replica is catching up.";
+  return known.is_owner ? "This instance is its leader." : "The local replica is up to date.";
 }
 
 Partition Describe(const PartitionState& known, const ClusterView& view) {
@@ -67,18 +67,17 @@ std::string FindTroubleHere(const ClusterView& view) {
   const auto stopped = std::count_if(view.partitions.begin(), view.partitions.end(),
                                      [](const PartitionState& known) { return !known.health.ok(); });
   if (stopped > 0) {
-    return absl::StrCat(
-        "The copies of ", Partitions(static_cast<std::size_t>(stopped)),
-        " have stopped here, so this instance decides nothing. The others take over if their copies are well. "
-        "The first error: ",
-        view.health.message());
+    return absl::StrCat("The replicas of ", Partitions(static_cast<std::size_t>(stopped)),
+                        " have stopped here, so this instance leads no partition. Its partitions fail over to "
+                        "instances with healthy replicas. The first error: ",
+                        view.health.message());
   }
   constexpr char kRefused[] = "Kafka refuses this instance, which keeps trying and needs no restart. The reason: ";
   if (absl::IsPermissionDenied(view.health) || absl::IsInvalidArgument(view.health)) {
     return absl::StrCat(kRefused, view.health.message());
   }
   if (!view.health.ok()) {
-    return absl::StrCat("This instance decides nothing, and the others continue. Start it again. The reason: ",
+    return absl::StrCat("This instance leads no partition, and the others continue. Restart it. The reason: ",
                         view.health.message());
   }
   for (const PartitionState& known : view.partitions) {
@@ -99,7 +98,7 @@ std::string FindTroubleElsewhere(const ClusterView& view) {
     for (const CopyState& copy : *copies) {
       if (copy.health.ok()) continue;
       return absl::StrCat("The instance at ", address,
-                          " has a copy that has stopped, so it decides nothing. The error: ", copy.health.message());
+                          " has a stopped replica, so it leads no partition. The error: ", copy.health.message());
     }
   }
   for (const auto& [address, copies] : view.others) {
@@ -107,7 +106,7 @@ std::string FindTroubleElsewhere(const ClusterView& view) {
     if (std::all_of(copies->begin(), copies->end(), [](const CopyState& copy) { return copy.lag <= kLagMax; }))
       continue;
     return absl::StrCat("The instance at ", address,
-                        " is behind, so it shows an earlier state. Wait until it has caught up. If its lag grows, that "
+                        " is behind, so it serves stale reads. Wait until it has caught up. If its lag grows, that "
                         "machine is too slow.");
   }
   return "";
@@ -120,16 +119,16 @@ std::string FindTrouble(const ClusterView& view, const std::vector<Partition>& p
   };
   const std::size_t orphans = count([](const Partition& partition) { return !partition.has_owner; });
   if (orphans > 0) {
-    return absl::StrCat(Partitions(orphans), orphans == 1 ? " has" : " have",
-                        " no owner that answers, so commands wait. Another instance takes over after "
-                        "--cluster_session_timeout. If that does not happen, start the instances that do not run, and "
-                        "check that they reach each other's --cluster_address.");
+    return absl::StrCat(
+        Partitions(orphans), orphans == 1 ? " has" : " have",
+        " no reachable leader, so commands wait. Failover starts after --cluster_session_timeout. If it does not, "
+        "start the instances that are not running, and check that they reach each other's --cluster_address.");
   }
   const std::size_t late = count([](const Partition& partition) { return partition.lag > kLagMax; });
   if (late > 0) {
-    return absl::StrCat("The copies of ", Partitions(late),
-                        " are behind, so this instance shows an earlier state. Wait until they have caught up. If the "
-                        "lag grows, this machine is too slow.");
+    return absl::StrCat("The replicas of ", Partitions(late),
+                        " are behind, so this instance serves stale reads. Wait until they have caught up. If the lag "
+                        "grows, this machine is too slow.");
   }
   return FindTroubleElsewhere(view);
 }
@@ -141,10 +140,11 @@ ClusterReport ReportOn(const ClusterView& view) {
   for (const PartitionState& known : view.partitions) report.partitions.push_back(Describe(known, view));
   report.summary = FindTrouble(view, report.partitions);
   report.is_well = report.summary.empty();
-  if (report.is_well) report.summary = "All is well. Every partition has an owner, and the copies are up to date.";
+  if (report.is_well)
+    report.summary = "The cluster is healthy. Every partition has a leader, and the replicas are up to date.";
   if (report.is_well && view.unused_partitions > 0) {
     absl::StrAppend(&report.summary, " The journal does not use the ", Partitions(view.unused_partitions),
-                    " that somebody added to its topic.");
+                    " added to its topic.");
   }
   return report;
 }

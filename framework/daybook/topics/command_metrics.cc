@@ -79,9 +79,9 @@ std::function<void(const bus::AnsweredCommand&)> CommandLatencies(const std::str
 
 std::function<void(const bus::PublishedRecord&)> PublishLatencies(observe::Metrics& metrics) {
   const auto durable = std::make_shared<ByTopic>(
-      metrics, "durable_to_topic_seconds", "Time from reading an event from the log until it is safe on its topic");
+      metrics, "durable_to_topic_seconds", "Time from reading an event from the log until its topic acknowledges it");
   const auto decided = std::make_shared<ByTopic>(metrics, "decided_to_topic_seconds",
-                                                 "Time from the decision on an event until it is safe on its topic");
+                                                 "Time from the decision on an event until its topic acknowledges it");
   return [durable, decided](const bus::PublishedRecord& published) {
     durable->Observe(published.topic, published.since_read);
     decided->Observe(published.topic, published.since_recorded);
@@ -96,26 +96,26 @@ void ExposeCommandSide(CommandSide& side, observe::Metrics& metrics) {
   Add(metrics, "command_topic_answered", "Commands with an outcome since the start", consumer, &Consumer::answered);
   Add(metrics, "command_topic_duplicates", "Commands since the start that already had an outcome", consumer,
       &Consumer::duplicates);
-  Add(metrics, "command_topic_dead_letters", "Commands set aside since the start", consumer, &Consumer::dead_letters);
+  Add(metrics, "command_topic_dead_letters", "Commands dead-lettered since the start", consumer,
+      &Consumer::dead_letters);
   Add(metrics, "command_topic_dead_letters_waiting", "Dead letters that are not durable yet", consumer,
       &Consumer::dead_letters_waiting);
-  Add(metrics, "command_topic_retries", "Repeated attempts since the start", consumer, &Consumer::retries);
+  Add(metrics, "command_topic_retries", "Retries since the start", consumer, &Consumer::retries);
   Add(metrics, "command_topic_in_flight", "Commands that were read, and have no outcome yet", consumer,
       &Consumer::in_flight);
   Add(metrics, "command_topic_lag_records", "Commands on the topics that were not read yet", consumer,
       &Consumer::lag_records);
 
-  metrics.AddCallback("command_topic_stopped", "1 if commands are not carried out; /readyz?verbose says why", {},
+  metrics.AddCallback("command_topic_stopped", "1 if commands are not executed; /readyz?verbose says why", {},
                       [&side] { return side.consumer().Readiness().ok() ? 0.0 : 1.0; });
 
   using Publisher = bus::EventPublisherStats;
   const auto publisher = [&side] { return side.publisher().stats(); };
   Add(metrics, "publisher_events", "Events published since the start", publisher, &Publisher::events);
   Add(metrics, "publisher_states", "States published since the start", publisher, &Publisher::states);
-  Add(metrics, "publisher_restarts", "How often publishing began again at the ends of the topics", publisher,
+  Add(metrics, "publisher_restarts", "Number of times publishing restarted from the ends of the topics", publisher,
       &Publisher::restarts);
-  Add(metrics, "publisher_in_flight", "Records that were sent, and are not acknowledged yet", publisher,
-      &Publisher::in_flight);
+  Add(metrics, "publisher_in_flight", "Records sent and not yet acknowledged", publisher, &Publisher::in_flight);
   metrics.AddCallback("publisher_stopped", "1 if events are not published; /readyz?verbose says why", {},
                       [&side] { return side.publisher().Readiness().ok() ? 0.0 : 1.0; });
   metrics.AddCallback("publisher_position", "All events up to this position are on their topics", {},

@@ -29,29 +29,30 @@
 DAYBOOK_FLAG(std::string, data_dir, "Data", "", "where the log is stored; created if it does not exist");
 DAYBOOK_FLAG(bool, must_exist, "Data", false, "refuse to start if the data directory holds no data");
 DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
-             "if another process uses data_dir, wait until it ends instead of failing at once");
-DAYBOOK_FLAG(absl::Duration, outcome_retention, "Data", absl::Hours(168),
-             "how long outcomes are kept: until then, a command that is sent again gets the same answer");
+             "if another process uses data_dir, wait until it exits instead of failing immediately");
+DAYBOOK_FLAG(
+    absl::Duration, outcome_retention, "Data", absl::Hours(168),
+    "how long outcomes are kept for deduplication: within this time, a retried command gets the same response");
 
 DAYBOOK_FLAG(std::string, admin_address, "Edges", "127.0.0.1:9092",
-             "where /livez, /readyz, /status, /metrics and /version are");
+             "listen address for /livez, /readyz, /status, /metrics and /version");
 DAYBOOK_FLAG(absl::Duration, drain_timeout, "Edges", absl::Seconds(10),
              "how long commands in flight may take after SIGTERM; publishing their events may then take as long again");
 
-DAYBOOK_FLAG(int, in_flight_max, "Topics", 4096,
-             "how many commands are carried out at a time; the others stay on their topics");
+DAYBOOK_FLAG(int, in_flight_max, "Topics", 4096, "maximum commands in flight; the others stay on their topics");
 DAYBOOK_FLAG(std::vector<std::string>, forget_positions, "Topics", {},
              "command topics to read from their first record again, because they were recreated");
 DAYBOOK_FLAG(std::vector<std::string>, upstream_admin, "Topics", {},
              "admin addresses of the gateways: on its first start, this process is not ready until one of them is, "
-             "because commands may still be missing; empty = they are not asked");
+             "because commands may still be missing; empty = not checked");
 DAYBOOK_FLAG(bool, create_topics, "Topics", true, "create the topics that do not exist");
-DAYBOOK_FLAG(int, replication, "Topics", 0,
-             "how many brokers get a copy of each topic that it creates; 0 = three, or all if there are fewer");
+DAYBOOK_FLAG(
+    int, replication, "Topics", 0,
+    "replication factor of the topics that it creates; 0 = three, or the number of brokers if there are fewer");
 
-DAYBOOK_FLAG(std::string, replay_dead_letters, "Instead of serving", "",
-             "send the dead letters of this command topic back to it, unless there is a later command for the same "
-             "aggregate, then exit");
+DAYBOOK_FLAG(
+    std::string, replay_dead_letters, "Instead of serving", "",
+    "resend the dead letters of this command topic, unless there is a later command for the same aggregate, then exit");
 DAYBOOK_FLAG(bool, recover_from_topics, "Instead of serving", false,
              "append the events that the event topics have and the log lacks, as after a restore, then exit");
 
@@ -77,7 +78,7 @@ struct CommandSettings {
 
 absl::Status CheckNumbers(const CommandSideOptions& side, int in_flight_max) {
   if (side.outcome_retention <= absl::ZeroDuration()) {
-    return absl::InvalidArgumentError("--outcome_retention must be longer than nothing");
+    return absl::InvalidArgumentError("--outcome_retention must be positive");
   }
   if (in_flight_max < 1 || in_flight_max > 1'000'000) {
     return absl::InvalidArgumentError("--in_flight_max must be 1 to 1000000");
@@ -123,9 +124,9 @@ absl::Status Replay(const CommandSettings& settings) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto bus, bus::OpenKafkaBus(settings.kafka));
   DAYBOOK_ASSIGN_OR_RETURN(const bus::ReplayReport report,
                            bus::ReplayDeadLetters(*bus, settings.replay_dead_letters, kReplayTimeout));
-  std::cout << report.sent << " dead letters sent back; left alone: " << report.overtaken
+  std::cout << report.sent << " dead letters resent; skipped: " << report.overtaken
             << " with a later command for the same aggregate, " << report.without_key << " without a key";
-  if (report.handled > 0) std::cout << ", " << report.handled << " that were sent back or discarded one by one";
+  if (report.handled > 0) std::cout << ", " << report.handled << " that were resent or discarded individually";
   std::cout << std::endl;
   return absl::OkStatus();
 }

@@ -10,15 +10,15 @@ DAYBOOK_FLAG(std::string, kafka_brokers, "Kafka", "",
              "the addresses of the brokers: host:port,host:port; every process that uses topics needs them");
 DAYBOOK_FLAG(std::string, kafka_security, "Kafka", "plaintext", "plaintext, or tls");
 DAYBOOK_FLAG(std::string, kafka_ca_file, "Kafka", "",
-             "TLS: the authorities that sign the brokers' certificates (PEM); empty = the system's");
+             "TLS: CA certificates for verifying the brokers (PEM); empty = the system's");
 DAYBOOK_FLAG(std::string, kafka_certificate_file, "Kafka", "", "TLS: this process's own certificate (PEM)");
-DAYBOOK_FLAG(std::string, kafka_key_file, "Kafka", "", "TLS: the key of that certificate (PEM)");
+DAYBOOK_FLAG(std::string, kafka_key_file, "Kafka", "", "TLS: the certificate's private key (PEM)");
 DAYBOOK_FLAG(std::string, kafka_key_password, "Kafka", "", "TLS: the password of that key");
 DAYBOOK_FLAG(std::string, kafka_sasl_mechanism, "Kafka", "", "PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512; empty = no SASL");
-DAYBOOK_FLAG(std::string, kafka_sasl_username, "Kafka", "", "SASL: the name of this process");
-DAYBOOK_FLAG(std::string, kafka_sasl_password, "Kafka", "", "SASL: its password; best set in the environment");
+DAYBOOK_FLAG(std::string, kafka_sasl_username, "Kafka", "", "SASL: the username");
+DAYBOOK_FLAG(std::string, kafka_sasl_password, "Kafka", "", "SASL: the password; best set in the environment");
 DAYBOOK_FLAG(std::vector<std::string>, kafka_properties, "Kafka", {},
-             "more settings of librdkafka as name=value, separated by commas");
+             "additional librdkafka properties as name=value, separated by commas");
 
 namespace daybook::topics {
 

@@ -39,17 +39,16 @@ DAYBOOK_FLAG(std::string, data_dir, "Data", "",
              "the events that the topics still hold");
 DAYBOOK_FLAG(bool, must_exist, "Data", false, "refuse to start if the data directory holds no data");
 DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
-             "if another process uses data_dir, wait until it ends instead of failing at once");
+             "if another process uses data_dir, wait until it exits instead of failing immediately");
 DAYBOOK_FLAG(std::vector<std::string>, events_topics, "Events", {},
              "all topics to which the command service publishes its events");
 
-DAYBOOK_FLAG(
-    std::vector<std::string>, upstream_admin, "Events", {},
-    "the admin address of the command service: on its first start, this process is not ready until that one is, "
-    "because events may still be missing; empty = it is not asked");
+DAYBOOK_FLAG(std::vector<std::string>, upstream_admin, "Events", {},
+             "the admin address of the command service: on its first start, this process is not ready until that one "
+             "is, because events may still be missing; empty = not checked");
 
 DAYBOOK_FLAG(absl::Duration, writes_timeout, "Writes", absl::Seconds(10),
-             "how long a write waits for the answer of the command service");
+             "timeout for a write that is forwarded to the command service");
 
 namespace daybook::topics {
 
@@ -92,7 +91,7 @@ absl::StatusOr<QuerySettings> ReadQuerySettings(const std::string& program, cons
   DAYBOOK_ASSIGN_OR_RETURN(settings.writes, internal::ReadWritesSettings());
   settings.writes_timeout = FlagValue(FLAGS_writes_timeout);
   if (settings.writes_timeout <= absl::ZeroDuration() || settings.writes_timeout > absl::Seconds(30)) {
-    return absl::InvalidArgumentError("--writes_timeout must be more than 0s, and at most 30s");
+    return absl::InvalidArgumentError("--writes_timeout must be positive and at most 30s");
   }
   app::Settings shared;
   shared.data_dir = settings.data_dir;
@@ -104,7 +103,7 @@ absl::StatusOr<QuerySettings> ReadQuerySettings(const std::string& program, cons
 
 void ExposeReading(const Reading& reading, observe::Metrics& metrics) {
   app::ExposeReadModels(*reading.models, metrics);
-  metrics.AddCallback("topic_repeats", "Records dropped because they repeat an event, since the start", {},
+  metrics.AddCallback("topic_repeats", "Duplicate event records dropped since the start", {},
                       [&reading] { return static_cast<double>(reading.source->repeats()); });
   metrics.AddCallback("topic_dead_letters", "Records that were not events, skipped since the start", {},
                       [&reading] { return static_cast<double>(reading.source->foreign()); });
@@ -149,7 +148,7 @@ absl::StatusOr<Reading*> StartReading(const std::string& program, const QuerySet
   letters.name = program;
   letters.topics = settings.events_topics;
   letters.stays_because =
-      "the record is still on its topic, and was passed over because it is no event: discard the letter";
+      "the record is still on its topic, and was skipped because it is not an event: discard the dead letter";
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<bus::DeadLetterTopics> followed,
                            bus::DeadLetterTopics::Start(std::move(letters), *reading.bus));
   host.AddDeadLetters(host.Keep(std::move(followed)));

@@ -21,7 +21,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations:
-              summary: "No gateway publishes: changes in BOS do not reach Daybook"
+              summary: "No gateway is active: changes in BOS do not reach Daybook"
               do: "Start a gateway. If one runs, its /readyz says what keeps it from publishing."
               runbook_url: docs/how-to/monitor.md#nobodypublishes
       - eval_time: 5m
@@ -29,8 +29,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: beneficiary-gateway, instance: "a:1"}
             exp_annotations:
-              summary: "beneficiary-gateway at a:1 does not answer"
-              do: "Start it if it does not run, and restart it if it hangs. Its log says why it ended."
+              summary: "beneficiary-gateway at a:1 does not respond"
+              do: "Start it if it does not run, and restart it if it hangs. Its log says why it exited."
               runbook_url: docs/how-to/monitor.md#processdown
 
   - name: the whole service in one process, which is gone

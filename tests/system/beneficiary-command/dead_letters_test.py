@@ -94,13 +94,13 @@ class DeadLettersTest(unittest.TestCase):
         self.assertEqual(self.wait_for_one(), first)
         self.assertEqual(self.process.metric(f'dead_letters{{kept_in="{topic}.dlq"}}'), 1)
 
-        self.assertIn("1 sent back", self.daybook("resend", "--all"))
+        self.assertIn("1 resent", self.daybook("resend", "--all"))
         second = self.wait_for_one(but=first)  # it fails again, and stays
-        self.assertIn("sent back before", self.daybook("resend", first, code=1))
+        self.assertIn("was already resent", self.daybook("resend", first, code=1))
         self.assertIn("1 discarded", self.daybook("discard", second))
         self.start(binary, *flags)
         self.process.wait("the list", lambda: self.ids() == [])
-        self.assertIn("No dead letters wait", self.daybook())
+        self.assertIn("No dead letters are pending", self.daybook())
         self.assertEqual(self.count(f"{topic}.dlq"), 2, "one for each time that it failed")
 
     def test_of_the_command_service(self):
@@ -111,7 +111,7 @@ class DeadLettersTest(unittest.TestCase):
         replayed = subprocess.run([self.BINARIES[0], f"--kafka_brokers={self.broker.bootstrap}",
                                    f"--replay_dead_letters={COMMANDS}"], capture_output=True, text=True, timeout=120,
                                   check=True)
-        self.assertIn("0 dead letters sent back", replayed.stdout)
+        self.assertIn("0 dead letters resent", replayed.stdout)
 
     def test_of_the_gateway(self):
         self.send(TABLE)  # a gateway looks for new topics every few minutes only

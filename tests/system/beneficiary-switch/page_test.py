@@ -127,7 +127,7 @@ class PageTest(unittest.TestCase):
         self.open()
         text = self.browser.evaluate("document.body.innerText")
         self.assertIn("Nothing has been compared yet", text)
-        self.assertIn("Answers are not compared in mode bos.", text)
+        self.assertIn("Responses are not compared in mode bos.", text)
         self.assertIn("No differences", text)
         self.screenshot("empty")
         seen = self.refreshes()
@@ -224,7 +224,7 @@ class PageTest(unittest.TestCase):
         # As if the page's next look were still to come.
         self.browser.evaluate(f"state.status.modes.change_count = {known};"
                               "change('PUT', '/api/modes/all', {mode: 'daybook'})")
-        self.assertIn("somebody else", self.browser.evaluate("document.getElementById('message').textContent"))
+        self.assertIn("changed concurrently", self.browser.evaluate("document.getElementById('message').textContent"))
         self.assertEqual(self.switch.admin("GET", "/api/modes")[1]["for_all"], "shadow")
 
     def text_of(self, place):

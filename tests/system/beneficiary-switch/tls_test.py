@@ -109,7 +109,7 @@ class TlsTest(unittest.TestCase):
             self.assertIn(path, str(failed.exception))
         with self.assertRaises(RuntimeError) as failed:
             self.switch("127.0.0.1:1", f"--tls_certificate_file={self.ours.certificate}")
-        self.assertIn("belong together", str(failed.exception))
+        self.assertIn("must be set together", str(failed.exception))
 
 
 if __name__ == "__main__":

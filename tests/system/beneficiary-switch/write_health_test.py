@@ -120,7 +120,7 @@ class WriteHealthTest(unittest.TestCase):
         self.assertEqual([self.create(name=7) for _ in range(5)], [400] * 5)
         self.expect("good", "")
         writer.kill()
-        self.expect("bad", "^Writes go to Daybook, .*the writer does not answer.* Do: Start beneficiary ")
+        self.expect("bad", "^Writes go to Daybook, .*the writer does not respond.* Do: Start beneficiary ")
         self.assertEqual([self.create() for _ in range(15)], [502] * 15)
         self.assertEqual(self.create(OTHER_CLIENT), 201)
         self.assertEqual(self.switch.get()[0], 200)
@@ -164,7 +164,7 @@ class WriteHealthTest(unittest.TestCase):
         self.bos.write_status = 500
         for _ in range(3):
             self.assertEqual((self.create(), self.switch.get()[0]), (500, 200))
-        self.expect("bad", r"^3 of the last 3 writes to BOS failed \(it answered 500\).* Do: Check BOS")
+        self.expect("bad", r"^3 of the last 3 writes to BOS failed \(it responded with status 500\).* Do: Check BOS")
         self.bos.write_status = 201
         self.assertEqual(self.create(), 201)
         self.assertEqual(self.status()["state"], "good")

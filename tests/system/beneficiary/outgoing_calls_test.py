@@ -163,7 +163,7 @@ class OutgoingCallsTest(unittest.TestCase):
                         f"--write_back_address={plain.address}", "--write_back_instance=uk") as service, \
              mock.patch.object(Exchange, "handle", lambda it: it.wfile.write(b"HTTP/1.1 400 No\r\n\r\n")):
             self.assertEqual(self.screened(service, self.create(service, "One")), "TLS_FAILED")
-            self.assertIn("TLS: ", service.wait_line("BOS does not take")["error"])
+            self.assertIn("TLS: ", service.wait_line("write-back to BOS is failing")["error"])
             self.assertIn(b"TLS: ", service.request("GET", "/write-back", edge="admin")[2])
 
     def test_the_proxy_is_used_only_with_the_setting_if_the_server_is_reachable(self) -> None:
@@ -213,7 +213,7 @@ class OutgoingCallsTest(unittest.TestCase):
 
         with self.start(*flags) as service:
             large = self.create(service, "Large")
-            self.assertIn("status 413", str(service.wait_line("BOS does not take")))
+            self.assertIn("status 413", str(service.wait_line("write-back to BOS is failing")))
             self.assertEqual(service.wait_line("BOS keeps rejecting", 120)["beneficiary"], large)
             small = self.create(service, "Small")
             self.assertTrue(wait_until(lambda: small in str(bos.calls) and page()["waiting_count"] == 1, 60))

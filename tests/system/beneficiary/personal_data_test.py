@@ -189,7 +189,7 @@ class PersonalDataTest(unittest.TestCase):
                 letters += file.read()
         self.assertGreater(letters.count("\n"), 20)
         self.assertIn(MARK, letters)
-        self.assertIn("a line of the records file was set aside", said)
+        self.assertIn("a line of the records file was dead-lettered", said)
 
         # The same directory again, with limits on callers; and a port that is taken.
         with self.serve("--caller_rate=1", "--caller_burst=2", "--read_clients_header=X-Read-Clients",

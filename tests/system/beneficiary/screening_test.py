@@ -150,7 +150,7 @@ class ScreeningTest(unittest.TestCase):
             with self.start(f"http://127.0.0.1:{silent.getsockname()[1]}") as service:
                 beneficiary = self.create(service, "Acme")
                 self.until(lambda: self.reviews(service) == {beneficiary: "NO_ANSWER"}, "no review")
-                service.wait_line("the screening provider gives no result")
+                service.wait_line("the screening provider returns no results")
 
     def test_no_write_waits_for_the_provider(self):
         with Provider() as provider, self.start(provider.url, "--screening_in_flight_max=2",

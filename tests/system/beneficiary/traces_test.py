@@ -68,9 +68,9 @@ class TracesTest(unittest.TestCase):
                 self.assertEqual(self.create(service, str(number))[0], 202)
             self.assertEqual(collector.messages, [])
             self.assertTrue(wait_until(lambda: self.dropped(service) > 0, 60))
-            service.wait_line("the collector does not take the traces")
+            service.wait_line("the collector does not accept traces")
             collector.answers.set()
-            service.wait_line("the collector takes the traces again")
+            service.wait_line("the collector accepts traces again")
             self.assertEqual(service.stop(), 0)
 
     def test_the_log_level_is_changed_while_it_runs(self) -> None:

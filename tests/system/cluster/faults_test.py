@@ -63,7 +63,7 @@ class Trial:
         """It keeps its partitions, so a command succeeds only on its owner's side of the cut."""
         with self.deployment.to_peers.cut(owner.machine):
             for instance in self.instances:
-                self.await_report(instance, "no owner that answers")
+                self.await_report(instance, "no reachable leader")
             self.roaming.wait_for_more(20)
             self.await_deadline(owner)
 

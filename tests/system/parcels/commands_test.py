@@ -87,7 +87,7 @@ class CommandsTest(case.ParcelsCase):
         self.kill()
         rest, errors = follower.communicate(timeout=60)
         self.assertEqual((rest, follower.returncode), ("", 1))
-        self.assertIn("no service answers", errors)
+        self.assertIn("no service responds", errors)
 
 
 if __name__ == "__main__":

@@ -45,7 +45,7 @@ class ModelsTest(case.ParcelsCase):
         self.assertIn("13 grams", self.daybook("dead-letters", self.admin))
         shown = json.loads(self.daybook("dead-letters", self.admin, "show", letter, "--json"))
         self.assertEqual(shown["value"], [{"daybook_test.v1.Weighed": {"grams": "99"}}])
-        self.assertIn("1 of 1 were not sent back", self.daybook("dead-letters", self.admin, "resend", letter, code=1))
+        self.assertIn("1 of 1 were not resent", self.daybook("dead-letters", self.admin, "resend", letter, code=1))
         self.assertIn("13 grams", self.models("parked", "parcels.v1"))
         self.assertIn("0 events applied, 0 dropped, 1 still parked", self.models("retry", "parcels.v1", key))
         other = next(one["id"] for one in letters if one["kept_in"] == "read-models/parcels_by_client.v1")

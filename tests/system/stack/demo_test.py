@@ -81,7 +81,7 @@ class CallersTest(unittest.TestCase):
 
     def test_a_switch_that_answers_nothing_of_bos_is_a_failure(self):
         for answer in (NO_CLIENT, PAGE):
-            with self.assertRaisesRegex(Problem, "(?s)has answered none.*dev stack logs beneficiary-switch"):
+            with self.assertRaisesRegex(Problem, "(?s)has served none.*dev stack logs beneficiary-switch"):
                 self.ask(answer)
         with self.assertRaisesRegex(Problem, "500 broken"):
             self.ask((500, b"broken"), X_Answered_By="bos")

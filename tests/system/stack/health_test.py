@@ -39,8 +39,8 @@ SLOW_QUERIES = {"stands": 0.6, "runs": 0.004, "responds": True}  # it has too ma
 SLOW_CONNECTOR = {"stands": 7, "runs": 0.7}  # shorter than it takes to be called silent
 SLOW_BROKER = {"stands": 4, "runs": 0.4}  # so that the gateway's session does not end
 
-AGREEMENT = r"Equal |differed|could be compared|Nobody has asked"
-LATE = r"Daybook follows BOS, but is up to .* behind\..* Do: See at "
+AGREEMENT = r"Equal |differed|could be compared|No requests"
+LATE = r"Daybook follows BOS, but is up to .* behind\..* Do: Check http://"
 
 
 class Cell:
@@ -54,7 +54,7 @@ class Cell:
 
 
 def of_service(name, full, slow):
-    silent = f"Daybook has not followed BOS for .*: the {name} does not answer.* Do: Start"
+    silent = f"Daybook has not followed BOS for .*: the {name} does not respond.* Do: Start"
     unready = f"Daybook has not followed BOS for .*: the {name} is not ready"
     return {
         "killed": Cell(parts.killed, "ProcessDown", name, "^0 ", silent),
@@ -78,7 +78,7 @@ def of_system(reason, step, slow):
 
 
 BOS_IS_GONE = ("SideDoesNotAnswer", "gateway", "^503 .*(_SILENT|includeTasks)",
-               "BOS has not answered for .* Do: Check BOS")
+               "BOS has not responded for .* Do: Check BOS")
 MATRIX = {
     "PostgreSQL": {
         "killed": Cell(parts.killed, *BOS_IS_GONE),

@@ -28,13 +28,13 @@ th, td { text-align: left; vertical-align: top; padding: .3rem .6rem; border-bot
 .time { white-space: nowrap; font-variant-numeric: tabular-nums; }
 </style></head><body>
 <h1>Overwritten values</h1>
-<p class="soft">BOS and Daybook had changed the same. The newest is first, and the value that did not stay is struck
+<p class="soft">Write conflicts between BOS and Daybook, newest first. The overwritten value is struck
 out.</p>
 )";
 
 constexpr char kColumns[] =
-    "<tr><th>When</th><th>Client</th><th>Beneficiary</th><th>Field</th><th>In BOS</th><th>In Daybook</th>"
-    "<th>What stayed</th></tr>\n";
+    "<tr><th>When</th><th>Client</th><th>Beneficiary</th><th>Field</th><th>In BOS</th><th>In Daybook</th><th>Value "
+    "kept</th></tr>\n";
 
 // Whatever a text holds, it changes nothing around it, the direction of writing included.
 std::string Shown(std::string_view text) { return absl::StrCat("<bdi>", app::EscapedHtml(text), "</bdi>"); }
@@ -49,11 +49,11 @@ std::string_view ReasonOf(types::v1::ConflictRule rule) {
     case types::v1::CONFLICT_RULE_LATER:
       return "the later change";
     case types::v1::CONFLICT_RULE_OWNER:
-      return "the owner's: the times are too close, or unknown";
+      return "the system of record's: the times are too close, or unknown";
     case types::v1::CONFLICT_RULE_REMOVAL:
-      return "the owner's: one side removed what the other one changed";
+      return "the system of record's: one side removed what the other one changed";
     case types::v1::CONFLICT_RULE_HARD_DELETE:
-      return "nothing: BOS deleted the beneficiary for good";
+      return "nothing: BOS deleted the beneficiary permanently";
     case types::v1::CONFLICT_RULE_BLOCK:
       return "the block: a concurrent change does not lift it";
     default:
@@ -81,7 +81,7 @@ std::string HtmlOf(const ConflictPage& page, const std::string& client_id) {
   html += "</table></div>\n";
   if (!page.next_cursor.empty()) {
     absl::StrAppend(&html, "<p><a href=\"?client_id=", http::PercentEncode(client_id), "&amp;cursor=", page.next_cursor,
-                    "\">Older ones</a></p>\n");
+                    "\">Older conflicts</a></p>\n");
   }
   return html + "</body></html>\n";
 }

@@ -112,7 +112,7 @@ void FillBeneficiary(const Service& service, const json::object& object, v1::Ben
 absl::StatusOr<json::value> ParseObject(std::string_view text) {
   json::error_code error;
   json::value value = json::parse(json::string_view(text.data(), text.size()), error);
-  if (error || !value.is_object()) return absl::InternalError("a read model holds what is not the definitive JSON");
+  if (error || !value.is_object()) return absl::InternalError("a read model row is not valid JSON of the /v1 API");
   return value;
 }
 

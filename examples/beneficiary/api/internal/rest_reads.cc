@@ -64,7 +64,7 @@ absl::Status ReadPlace(const http::Query& query, Request& list) {
   if (error == std::errc() && end == last && list.limit >= 1 && list.limit <= ListQuery::kLimitMax) {
     return absl::OkStatus();
   }
-  return BadParameter("limit", absl::StrCat("expected a whole number from 1 to ", ListQuery::kLimitMax, "."));
+  return BadParameter("limit", absl::StrCat("expected an integer from 1 to ", ListQuery::kLimitMax, "."));
 }
 
 absl::StatusOr<ListRequest> ReadListRequest(const http::Request& request) {

@@ -186,7 +186,7 @@ TEST_F(GatewayHealthTest, OneThatHangsInAWriteSaysSo) {
   Produce(*bus_, GetFixture("sample"), "bos-uk");
   ASSERT_TRUE(Eventually([&] { return gateway.gate().IsHolding(); }));
   EXPECT_TRUE(Eventually([&] { return absl::IsUnavailable(gateway->Readiness()); }));
-  EXPECT_THAT(capture::StatusJson(gateway->status()), HasSubstr("has done nothing for"));
+  EXPECT_THAT(capture::StatusJson(gateway->status()), HasSubstr("has made no progress for"));
   EXPECT_THAT(MetricsOf(gateway), HasSubstr("gateway_stopped 1"));
   gateway.gate().Open();
   EXPECT_TRUE(Eventually([&] { return gateway->Readiness().ok(); })) << gateway->Readiness();

@@ -30,7 +30,7 @@ absl::StatusOr<std::string> DecodeCursor(std::string_view cursor, std::uint64_t 
   const std::optional<std::string> bytes = DecodeBase64Url(cursor);
   if (!bytes || bytes->size() <= kCursorFixedSize || bytes->size() > kCursorFixedSize + kLastBytesMax ||
       bytes->front() != kCursorFormat) {
-    return daybook::WithReason(absl::InvalidArgumentError("the cursor is not from a page of this list"),
+    return daybook::WithReason(absl::InvalidArgumentError("the cursor does not belong to this list"),
                                "CURSOR_MALFORMED");
   }
   if (daybook::ReadBigEndian64(bytes->data() + 1) != hash) {

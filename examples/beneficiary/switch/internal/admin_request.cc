@@ -52,7 +52,7 @@ absl::Status CheckHost(const std::vector<std::string>& host_names, absl::string_
   const bool named = std::any_of(host_names.begin(), host_names.end(),
                                  [&](const std::string& name) { return absl::EqualsIgnoreCase(name, host); });
   if (named || IsNumber(host) || absl::EqualsIgnoreCase(host, "localhost")) return absl::OkStatus();
-  return absl::PermissionDeniedError("This name is not known: add it to --admin_host_names.");
+  return absl::PermissionDeniedError("Unknown host name: add it to --admin_host_names.");
 }
 
 absl::Status ReadIfMatch(const http::Request& request, ModeChangeRequest& change) {
@@ -68,7 +68,7 @@ absl::Status ReadIfMatch(const http::Request& request, ModeChangeRequest& change
 
 absl::StatusOr<std::string> ReadText(const json::value& value, const char* name) {
   const json::string* text = value.if_string();
-  if (text == nullptr) return absl::InvalidArgumentError(absl::StrCat("\"", name, "\" is a text."));
+  if (text == nullptr) return absl::InvalidArgumentError(absl::StrCat("\"", name, "\" must be a string."));
   return std::string(text->data(), text->size());
 }
 
@@ -85,7 +85,7 @@ absl::Status CheckOrigin(const std::vector<std::string>& host_names, const http:
   absl::string_view authority = ToAbsl(*origin);
   if (!absl::ConsumePrefix(&authority, "http://")) absl::ConsumePrefix(&authority, "https://");
   if (!absl::EqualsIgnoreCase(authority, ToAbsl(request.Header("Host").value_or("")))) {
-    return absl::PermissionDeniedError("Only this address's own page may use it.");
+    return absl::PermissionDeniedError("Cross-origin requests are not allowed.");
   }
   return CheckHost(host_names, authority);
 }
@@ -112,7 +112,7 @@ absl::StatusOr<ModeChangeRequest> ReadChange(const http::Request& request) {
   DAYBOOK_ASSIGN_OR_RETURN(change.by, ReadMember(*object, "by"));
   DAYBOOK_ASSIGN_OR_RETURN(change.reason, ReadMember(*object, "reason"));
   if (const json::value* accept = object->if_contains("accept")) {
-    if (!accept->is_array()) return absl::InvalidArgumentError("\"accept\" is a list of places.");
+    if (!accept->is_array()) return absl::InvalidArgumentError("\"accept\" must be a list of JSON pointers.");
     for (const json::value& place : accept->get_array()) {
       DAYBOOK_ASSIGN_OR_RETURN(std::string text, ReadText(place, "accept"));
       change.accepted.push_back(std::move(text));

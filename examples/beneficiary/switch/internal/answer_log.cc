@@ -37,12 +37,12 @@ void AnswerLog::LogStandIn(Side chosen, const Outage::News& news) const {
   const std::string name = NameOf(chosen);
   const auto requests = static_cast<std::int64_t>(news.requests);
   if (news.kind == Kind::kEnds) {
-    return Log(LogLevel::kInfo, absl::StrCat(name, " answers again"),
+    return Log(LogLevel::kInfo, absl::StrCat(name, " responds again"),
                {{"requests", requests}, {"seconds", absl::ToInt64Seconds(news.lasted)}});
   }
   Log(LogLevel::kWarning,
-      absl::StrCat(NameOf(OtherSide(chosen)), news.kind == Kind::kBegins ? " answers" : " still answers", " in ", name,
-                   "'s place"),
+      absl::StrCat(NameOf(OtherSide(chosen)), news.kind == Kind::kBegins ? " responds" : " still responds", " in ",
+                   name, "'s place"),
       {{"cause", news.cause},
        {"address", addresses_[static_cast<std::size_t>(chosen)]},
        {"requests", requests},
@@ -53,7 +53,7 @@ void AnswerLog::LogStandIn(Side chosen, const Outage::News& news) const {
 void AnswerLog::LogUnanswered(Side chosen, const Outage::News& news) const {
   const auto requests = static_cast<std::int64_t>(news.requests);
   if (news.kind == Kind::kEnds) {
-    return Log(LogLevel::kInfo, "requests are answered again",
+    return Log(LogLevel::kInfo, "requests succeed again",
                {{"failed", requests}, {"seconds", absl::ToInt64Seconds(news.lasted)}});
   }
   Log(LogLevel::kError, news.kind == Kind::kBegins ? "requests fail" : "requests still fail",

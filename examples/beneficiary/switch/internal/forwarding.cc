@@ -57,7 +57,7 @@ bool Failed(const absl::StatusOr<http::ClientResponse>& answer) {
 }
 
 std::string CauseOf(const absl::StatusOr<http::ClientResponse>& answer) {
-  return answer.ok() ? absl::StrCat("it answered ", http::ToInt(answer->status))
+  return answer.ok() ? absl::StrCat("it responded with status ", http::ToInt(answer->status))
                      : std::string(answer.status().message());
 }
 

@@ -5,13 +5,13 @@
 
 const VERDICTS = ["equal", "lag", "different", "unanswered", "dropped"];
 const VERDICT_WORDS = {
-  equal: "equal", lag: "lag", different: "different", unanswered: "no answer", dropped: "dropped",
+  equal: "equal", lag: "lag", different: "different", unanswered: "no response", dropped: "dropped",
 };
 const MODES = [
-  ["bos", "BOS", "BOS answers alone"],
-  ["shadow", "Shadow", "BOS answers, Daybook is compared"],
-  ["daybook-shadowed", "Daybook, shadowed", "Daybook answers, BOS is compared"],
-  ["daybook", "Daybook", "Daybook answers alone"],
+  ["bos", "BOS", "Only BOS responds"],
+  ["shadow", "Shadow", "BOS responds, Daybook is compared"],
+  ["daybook-shadowed", "Daybook, shadowed", "Daybook responds, BOS is compared"],
+  ["daybook", "Daybook", "Only Daybook responds"],
 ];
 const MODE_WORDS = Object.fromEntries(MODES.map(([name, words]) => [name, words]));
 const REFRESH_MS = 2000;
@@ -99,8 +99,8 @@ function showAgreement(evidence) {
   $("agreement").dataset.value = share === null ? "" : share;
   const judged = counts.equal + counts.lag + counts.different;
   $("agreement-text").textContent = share === null
-    ? "Nothing has been compared yet. Answers are compared in the modes “Shadow” and “Daybook, shadowed”."
-    : `of ${whole(judged)} compared answers agree` + (counts.lag ? `, ${whole(counts.lag)} of them after some lag ` +
+    ? "Nothing has been compared yet. Responses are compared in the modes “Shadow” and “Daybook, shadowed”."
+    : `of ${whole(judged)} compared responses agree` + (counts.lag ? `, ${whole(counts.lag)} of them after some lag ` +
       `(p50 ${milliseconds(evidence.lag.p50_ms)}, p99 ${milliseconds(evidence.lag.p99_ms)})` : "");
   draw("shares", counts, () => VERDICTS.filter((name) => counts[name] > 0).map((name) => {
     const part = element("span", { class: name });
@@ -211,7 +211,7 @@ function decades(values) {
 // How many of a side's answers came within how long.
 function curveChart(latency) {
   const sides = ["bos", "daybook"].filter((side) => latency[side].count > 0);
-  if (sides.length === 0) return empty("No answers in this period.");
+  if (sides.length === 0) return empty("No responses in this period.");
   const { box, svg } = canvas("curve", 230);
   const [low, high] = decades(sides.flatMap((side) => latency[side].at_most.map(([ms]) => ms * 0.86)));
   const x = logScale(low, high, box.left, box.right);
@@ -241,7 +241,7 @@ function speedChart(evidence) {
   const points = evidence.course.buckets.flatMap((bucket) => ["bos", "daybook"].map((side) => ({
     side, at: Date.parse(bucket.from), ...bucket.latency[side],
   }))).filter((point) => point.count > 0);
-  if (points.length === 0) return empty("No answers in this period.");
+  if (points.length === 0) return empty("No responses in this period.");
   const { box, svg } = canvas("speed", 230);
   const { width, from, to } = timeSpan(evidence);
   const [low, high] = decades(points.flatMap((point) => [point.p50_ms, point.p99_ms]));
@@ -288,7 +288,7 @@ function sideCell(side, address) {
 
 function showTables(status, evidence) {
   const latency = evidence.course.latency;
-  draw("latency", latency, () => rows(["", "answers", "p50", "p90", "p99", "max"], ["bos", "daybook"].map((side) => [
+  draw("latency", latency, () => rows(["", "responses", "p50", "p90", "p99", "max"], ["bos", "daybook"].map((side) => [
     sideCell(side), number(`course.latency.${side}.count`, latency[side].count),
     ...["p50_ms", "p90_ms", "p99_ms", "max_ms"].map((field) =>
       number(`course.latency.${side}.${field}`, latency[side][field],
@@ -298,10 +298,10 @@ function showTables(status, evidence) {
   const missed = (side) => Object.values(evidence.totals.fallbacks_from[side]).reduce((a, b) => a + b, 0);
   const sides = ["bos", "daybook"].map((side) => [side, answered(side), missed(side), status.sides[side].suspended,
     status.sides[side].timeout_seconds, status.sides[side].address]);
-  draw("sides", sides, () => rows(["", "answered", "fallbacks", "limit", "state"],
+  draw("sides", sides, () => rows(["", "served", "fallbacks", "timeout", "state"],
     sides.map(([side, given, fell, suspended, limit, address]) => [
       sideCell(side, address), number(`answered.${side}`, given), number(`fallbacks.${side}`, fell),
-      milliseconds(limit * 1000), suspended ? "suspended" : "asked",
+      milliseconds(limit * 1000), suspended ? "suspended" : "in use",
     ])));
   const counted = (list, field, words) => list.length === 0 ? element("caption", { class: "empty" }, words) : rows(
     [field, "differences", "lags", "last", ""], list.map((entry) => [
@@ -310,7 +310,7 @@ function showTables(status, evidence) {
       entry.agreed_at ? `equal since ${clock(entry.agreed_at)}` : ""]));
   draw("places", evidence.places, (list) => counted(list, "place", "No differences so far."));
   draw("clients", evidence.clients, (list) => counted(list, "client", "No differences so far."));
-  const words = (mode) => (mode === null ? "that of all" : MODE_WORDS[mode]);
+  const words = (mode) => (mode === null ? "default" : MODE_WORDS[mode]);
   draw("record", status.modes.changes, (changes) => changes.length === 0
     ? element("caption", { class: "empty" }, "The mode has never been changed.")
     : rows(["when", "client", "from", "to", "who", "why"], [...changes].reverse().map((change) => [
@@ -415,7 +415,7 @@ async function change(method, path, body) {
     });
     const told = await reply.json();
     if (!reply.ok) throw new Error(told.detail ?? told.title);
-    $("message").textContent = "Changed. It stays after a restart.";
+    $("message").textContent = "Changed. The setting survives a restart.";
     $("reason").value = "";
   } catch (error) {
     $("message").className = "message bad";
@@ -428,7 +428,7 @@ function wireModes() {
   $("flip").addEventListener("click", () => {
     const chosen = chosenMode();
     const own = Object.keys(state.status.modes.clients).length;
-    $("confirm-text").textContent = `${chosen.startsWith("daybook") ? "Daybook" : "BOS"} will answer all clients` +
+    $("confirm-text").textContent = `${chosen.startsWith("daybook") ? "Daybook" : "BOS"} will serve all clients` +
       (own ? ` except the ${whole(own)} with a mode of their own.` : ".");
     $("confirm").hidden = false;
     $("confirm-yes").focus();
@@ -459,13 +459,13 @@ function showWrites(writes) {
       own.length ? `, except for ${whole(own.length)} ${own.length === 1 ? "client" : "clients"} listed below.` : "."];
     if (!writes.moving) return words;
     const { client, to, compared, to_compare: all } = writes.moving;
-    return [...words, ` Those of ${client || "all clients"} are moving to ${SIDE_WORDS[to ?? writes.for_all]}: ` +
-      `${whole(compared)} of ${whole(all)} compared, ${whole(writes.held)} writes wait.`];
+    return [...words, ` The writes of ${client || "all clients"} are moving to ${SIDE_WORDS[to ?? writes.for_all]}: ` +
+      `${whole(compared)} of ${whole(all)} compared, ${whole(writes.held)} writes held.`];
   });
   document.documentElement.dataset.writes = writes.for_all;
   $("writes-count").textContent = whole(own.length);
   draw("writes-own", own, () => own.slice(0, 200).map(([client, side]) => {
-    const remove = element("button", { type: "button" }, "As for all");
+    const remove = element("button", { type: "button" }, "Use default");
     remove.addEventListener("click", () => move({ client, to: null }));
     return element("li", {}, element("code", {}, client), sideKey(side), remove);
   }).concat(own.length > 200 ? [element("li", {}, `and ${whole(own.length - 200)} more, at /api/writes`)] : []));
@@ -473,7 +473,7 @@ function showWrites(writes) {
   draw("moves", moves, () => moves.length === 0
     ? element("caption", { class: "empty" }, "No writes have been moved.")
     : rows(["when", "client", "to", "who", "why", "result"], moves.map((one) => [
-      clock(one.at), one.client || "all", one.to === null ? "as for all" : SIDE_WORDS[one.to], one.by || "–",
+      clock(one.at), one.client || "all", one.to === null ? "default" : SIDE_WORDS[one.to], one.by || "–",
       one.reason || "–", resultOf(one)])));
 }
 
@@ -503,7 +503,7 @@ async function move({ client, to, accept = [] }) {
     });
     const told = await reply.json();
     if (reply.ok) {
-      said("Moved. It stays after a restart.");
+      said("Moved. The setting survives a restart.");
     } else {
       said(told.detail ?? told.title, true);
       offerToAccept({ client, to, accept }, told.errors ?? []);

@@ -36,14 +36,14 @@ class AnswerLogTest : public ::testing::Test {
 TEST_F(AnswerLogTest, AStandInIsLoggedWhenItBeginsOnceAMinuteAndWhenItEnds) {
   EXPECT_THAT(Lines(50, Side::kDaybook, Outcome::kAnswered), IsEmpty());
   EXPECT_THAT(Lines(1, Side::kDaybook, Outcome::kStoodIn, kRefused),
-              ElementsAre(AllOf(HasSubstr(R"("level":"warning")"), HasSubstr("BOS answers in Daybook's place"),
+              ElementsAre(AllOf(HasSubstr(R"("level":"warning")"), HasSubstr("BOS responds in Daybook's place"),
                                 HasSubstr(kRefused), HasSubstr("daybook:8080"), HasSubstr("/readyz?verbose"))));
   EXPECT_THAT(Lines(59, Side::kDaybook, Outcome::kStoodIn), IsEmpty()) << "it is suspended, and not asked";
   EXPECT_THAT(Lines(60, Side::kDaybook, Outcome::kStoodIn),
-              ElementsAre(AllOf(HasSubstr("BOS still answers in Daybook's place"), HasSubstr(kRefused),
+              ElementsAre(AllOf(HasSubstr("BOS still responds in Daybook's place"), HasSubstr(kRefused),
                                 HasSubstr(R"("requests":61)"), HasSubstr(R"("seconds":60)"))));
   EXPECT_THAT(Lines(50, Side::kDaybook, Outcome::kAnswered),
-              ElementsAre(AllOf(HasSubstr(R"("level":"info")"), HasSubstr("Daybook answers again"),
+              ElementsAre(AllOf(HasSubstr(R"("level":"info")"), HasSubstr("Daybook responds again"),
                                 HasSubstr(R"("requests":120)"), HasSubstr(R"("seconds":120)"))));
 }
 
@@ -56,11 +56,11 @@ TEST_F(AnswerLogTest, ASideThatComesAndGoesCausesAFewLinesAMinute) {
 }
 
 TEST_F(AnswerLogTest, RequestsThatNobodyAnswersAreAnError) {
-  EXPECT_THAT(Lines(30, Side::kBos, Outcome::kUnanswered, "it answered 500"),
+  EXPECT_THAT(Lines(30, Side::kBos, Outcome::kUnanswered, "it responded with status 500"),
               ElementsAre(AllOf(HasSubstr(R"("level":"error")"), HasSubstr("requests fail"),
-                                HasSubstr("BOS: it answered 500"), HasSubstr("bos:8000"))));
-  EXPECT_THAT(Lines(30, Side::kBos, Outcome::kStoodIn, "it answered 500"),
-              ElementsAre(HasSubstr("requests are answered again"), HasSubstr("Daybook answers in BOS's place")));
+                                HasSubstr("BOS: it responded with status 500"), HasSubstr("bos:8000"))));
+  EXPECT_THAT(Lines(30, Side::kBos, Outcome::kStoodIn, "it responded with status 500"),
+              ElementsAre(HasSubstr("requests succeed again"), HasSubstr("Daybook responds in BOS's place")));
 }
 
 TEST_F(AnswerLogTest, TheSidesAreApart) {

@@ -64,7 +64,7 @@ TEST(DaybookWatchTest, ItNamesTheFirstStageThatDoesNotFollow) {
   ASSERT_TRUE(Eventually([&] { return now().why == "the gateway is not ready (follows: the connector is silent)"; }));
   gateway.Stop();
   standby.Stop();
-  ASSERT_TRUE(Eventually([&] { return now().why == "the gateway does not answer"; }));
+  ASSERT_TRUE(Eventually([&] { return now().why == "the gateway does not respond"; }));
   EXPECT_THAT(now().next_step, HasSubstr("Start beneficiary-gateway"));
   EXPECT_GT(now().lasted, absl::ZeroDuration());
 }
@@ -81,7 +81,7 @@ TEST(DaybookWatchTest, GatewaysThatOnlyWaitForEachOtherDoNotFollow) {
   absl::Duration now = begin;
   const auto later = [&] { return (*watch)->Now(now += absl::Minutes(1)); };
   ASSERT_TRUE(Eventually([&] { return later().state == WatchState::kDoesNot; }));
-  EXPECT_EQ(later().why, "no gateway publishes, and those that run wait to take over");
+  EXPECT_EQ(later().why, "no gateway is active, and the running gateways are on standby");
   EXPECT_THAT(later().next_step, HasSubstr("Restart a gateway that hangs"));
 }
 

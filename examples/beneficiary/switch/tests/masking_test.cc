@@ -44,7 +44,7 @@ TEST(MaskingTest, AnElementOfAListIsMaskedAsTheListIs) {
 
 TEST(MaskingTest, HintsTellHowTheyDiffer) {
   EXPECT_EQ(MaskedValue("/*/name", "\"Ana\"", "\"ANA\"").hint, "only upper and lower case");
-  EXPECT_EQ(MaskedValue("/*/name", "\"Ana B\"", "\"AnaB \"").hint, "only blanks");
+  EXPECT_EQ(MaskedValue("/*/name", "\"Ana B\"", "\"AnaB \"").hint, "only whitespace");
   EXPECT_EQ(MaskedValue("/*/name", "\"Ana\"", "null").hint, "empty on one side");
   EXPECT_EQ(MaskedValue("/*/name", "\"Anna\"", "\"Anne B\"").hint, "from byte 4 on; 4 and 6 bytes");
 }

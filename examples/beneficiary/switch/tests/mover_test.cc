@@ -69,8 +69,9 @@ TEST_F(MoverTest, IfAWriteTakesTooLongTheOthersGoWhereTheyWentBefore) {
   ASSERT_TRUE(Eventually([&] { return bos_.hanging() == 1; }));
   const Reply refused = Move(kAna, "daybook");
   EXPECT_EQ(refused.status, 409);
-  EXPECT_THAT(refused.body, HasSubstr("A write was still under way after 200ms. The writes of EBPCLI000001 still go to "
-                                      "bos. Try again."));
+  EXPECT_THAT(
+      refused.body,
+      HasSubstr("A write was still in flight after 200ms. The writes of EBPCLI000001 still go to bos. Try again."));
   bos_.Resume();
   EXPECT_EQ(first.get().status, 200);
   EXPECT_EQ(Rename("11").Header("X-Answered-By"), "bos");

@@ -37,12 +37,12 @@ TEST_F(SummaryTest, WhatIsWrongComesFirstWithTheNextStep) {
   const Following bad = {.state = Following::State::kDoesNot,
                          .is_watched = true,
                          .lasted = absl::Seconds(50),
-                         .why = "the gateway does not answer",
+                         .why = "the gateway does not respond",
                          .next_step = "Start it."};
   const Summary now = Now(bad);
   EXPECT_EQ(now.text,
-            "Daybook has not followed BOS for 50 s: the gateway does not answer. Equal in the last 5 minutes (3 of 3). "
-            "Do: Start it.");
+            "Daybook has not followed BOS for 50 s: the gateway does not respond. Equal in the last 5 minutes (3 of "
+            "3). Do: Start it.");
   EXPECT_EQ(now.state, State::kBad);
   EXPECT_THAT(ToJson(now, evidence_.recent(), bad, writes_),
               HasSubstr(R"("follows":false,"behind_seconds":null,"not_for_seconds":5E1,"why":"the gateway does not)"));
@@ -63,22 +63,22 @@ TEST_F(SummaryTest, AfterADifferenceItSaysWhetherTheyAgreeNow) {
   Find(Verdict::kEqual, 30);
   Find(Verdict::kDifferent, 7);
   EXPECT_EQ(Now(good_).state, State::kBad);
-  EXPECT_THAT(Now(good_).text, HasSubstr("7 of 37 answers differed in the last 5 minutes."));
+  EXPECT_THAT(Now(good_).text, HasSubstr("7 of 37 responses differed in the last 5 minutes."));
   clock_.Advance(absl::Minutes(3));
   Find(Verdict::kEqual, 20);
   EXPECT_EQ(Now(good_).state, State::kGood);
-  EXPECT_THAT(Now(good_).text, HasSubstr("Equal for 3 minutes (20 of 20); 7 answers differed before that."));
+  EXPECT_THAT(Now(good_).text, HasSubstr("Equal for 3 minutes (20 of 20); 7 responses differed before that."));
   clock_.Advance(absl::Minutes(3));
   EXPECT_THAT(Now(good_).text, HasSubstr("Equal in the last 5 minutes (20 of 20)."));
 }
 
 TEST_F(SummaryTest, WithoutComparisonsItClaimsNothing) {
-  EXPECT_THAT(Now(good_).text, HasSubstr("Nobody has asked in the last 5 minutes."));
+  EXPECT_THAT(Now(good_).text, HasSubstr("No requests in the last 5 minutes."));
   EXPECT_EQ(Now(good_).state, State::kUnknown);
-  EXPECT_THAT(Now(good_, Mode::kDaybook).text, HasSubstr("Answers are not compared in mode daybook."));
+  EXPECT_THAT(Now(good_, Mode::kDaybook).text, HasSubstr("Responses are not compared in mode daybook."));
   EXPECT_EQ(Now(good_, Mode::kDaybook).state, State::kGood);
   Find(Verdict::kUnanswered, 1);
-  EXPECT_THAT(Now(good_).text, HasSubstr("No answers could be compared in the last 5 minutes."));
+  EXPECT_THAT(Now(good_).text, HasSubstr("No responses could be compared in the last 5 minutes."));
   EXPECT_THAT(Now(Following()).next_step, HasSubstr("--gateway_admin"));
 }
 
@@ -86,7 +86,7 @@ TEST_F(SummaryTest, ASideThatHasHadNoRequestSinceItFailedIsNotCalledDown) {
   evidence_.AddAnswer(Side::kBos, false);
   clock_.Advance(absl::Milliseconds(5));
   evidence_.AddAnswer(Side::kBos, false);
-  EXPECT_THAT(Now(good_).text, HasSubstr("BOS has not answered for 1"));
+  EXPECT_THAT(Now(good_).text, HasSubstr("BOS has not responded for 1"));
   clock_.Advance(absl::Minutes(3));
   EXPECT_THAT(Now(good_).text, HasSubstr("BOS failed its last requests 3 minutes ago, and has had none since."));
   EXPECT_EQ(Now(good_).next_step, "");
@@ -97,7 +97,7 @@ TEST_F(SummaryTest, ASideThatDoesNotAnswerIsNamedUntilItDoes) {
   evidence_.AddAnswer(Side::kBos, false);
   clock_.Advance(absl::Seconds(20));
   evidence_.AddAnswer(Side::kBos, false);
-  EXPECT_THAT(Now(good_).text, HasSubstr("BOS has not answered for 20 s. Do: Check BOS"));
+  EXPECT_THAT(Now(good_).text, HasSubstr("BOS has not responded for 20 s. Do: Check BOS"));
   EXPECT_EQ(Now(good_).state, State::kBad);
   const Following bad = {.state = Following::State::kDoesNot, .is_watched = true, .next_step = "Start it."};
   EXPECT_THAT(Now(bad).next_step, HasSubstr("Check BOS")) << "the cause comes first";
@@ -124,14 +124,16 @@ TEST_F(SummaryTest, FailuresThatNobodyHasSeenForMinutesAreOver) {
 
 TEST_F(SummaryTest, FailingWritesComeFirstAndTheWriterExplainsThem) {
   Find(Verdict::kEqual, 3);
-  writes_.failing[1] = WriteFailures::Failing{2, 5, "it answered 503", "Check it."};
+  writes_.failing[1] = WriteFailures::Failing{2, 5, "it responded with status 503", "Check it."};
   EXPECT_EQ(Now(good_).text,
-            "2 of the last 5 writes to Daybook failed (it answered 503). Equal in the last 5 minutes (3 of 3). "
-            "Daybook follows BOS, 0.1 s behind. Do: Check it.");
+            "2 of the last 5 writes to Daybook failed (it responded with status 503). Equal in the last 5 minutes (3 "
+            "of 3). Daybook follows BOS, 0.1 s behind. Do: Check it.");
   EXPECT_EQ(Now(good_).state, State::kBad);
-  writes_.writer = Trouble{Trouble::Kind::kFault, absl::Seconds(12), "the writer does not answer", "Start it."};
-  EXPECT_THAT(Now(good_).text, ::testing::StartsWith("Writes go to Daybook, but no writer has been ready for 12 s: the "
-                                                     "writer does not answer. 2 of the last 5"));
+  writes_.writer = Trouble{Trouble::Kind::kFault, absl::Seconds(12), "the writer does not respond", "Start it."};
+  EXPECT_THAT(
+      Now(good_).text,
+      ::testing::StartsWith(
+          "Writes go to Daybook, but no writer has been ready for 12 s: the writer does not respond. 2 of the last 5"));
   EXPECT_EQ(Now(good_).next_step, "Start it.");
 }
 

@@ -407,9 +407,10 @@ TEST_F(SwitchTest, TheLogSaysOnceThatBosAnswersInDaybooksPlace) {
   switch_.reset();  // it logs after it has answered
   std::vector<std::string> lines = absl::StrSplit(::testing::internal::GetCapturedStderr(), '\n', absl::SkipEmpty());
   std::erase_if(lines, [](const std::string& line) { return line.find("Daybook") == line.npos; });
-  EXPECT_THAT(lines, ::testing::ElementsAre(AllOf(HasSubstr("BOS answers in Daybook's place"),
-                                                  HasSubstr("it answered 503"), HasSubstr(daybook_.address())),
-                                            HasSubstr("Daybook answers again")));
+  EXPECT_THAT(lines,
+              ::testing::ElementsAre(AllOf(HasSubstr("BOS responds in Daybook's place"),
+                                           HasSubstr("it responded with status 503"), HasSubstr(daybook_.address())),
+                                     HasSubstr("Daybook responds again")));
 }
 
 TEST_F(SwitchTest, ASuspendedSideComesBackByItself) {

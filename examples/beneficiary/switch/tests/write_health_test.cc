@@ -20,7 +20,7 @@ class WriteFailuresTest : public ::testing::Test {
     for (const char write : writes) {
       using Kind = WriteResult::Kind;
       const Kind kind = write == 'x' ? Kind::kFailed : (write == '4' ? Kind::kRejected : Kind::kSucceeded);
-      failures_.Add(Side::kDaybook, {kind, "it answered 503"});
+      failures_.Add(Side::kDaybook, {kind, "it responded with status 503"});
     }
     return failures_.Of(Side::kDaybook).has_value();
   }

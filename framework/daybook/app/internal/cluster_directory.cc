@@ -22,7 +22,7 @@ absl::Status BelongsToCluster(const std::string& data_dir, const std::string& jo
       absl::FailedPreconditionError(absl::StrCat(
           data_dir, " is a replica of the cluster with the journal ", journal,
           ", and writes without the cluster would never reach its other instances. Start the service with --cluster=",
-          journal, ". To take this directory out of the cluster for good, start it once with --leave_cluster",
+          journal, ". To take this directory out of the cluster permanently, start it once with --leave_cluster",
           partitions > 1 ? absl::StrCat(" --partitions=", partitions) : "", " instead")),
       "CLUSTER_DIRECTORY");
 }

@@ -72,11 +72,10 @@ void RespondTo(const Api& api, const CommandRoute& route, const Caller& caller, 
     return variable == "id" ? std::string(outcome.stream.key()) : TextOf(command, variable);
   };
   absl::StatusOr<ShownRow> row =
-      reply->shown
-          ? ReadRow(api.engine, *route.shows->part, caller, route.shows->KeyOf(value))
-          : WithReason(absl::UnavailableError("The command was carried out, but the read model does not show it yet. "
-                                              "Read it later, or send the same idempotency-key again."),
-                       "NOT_YET_SHOWN");
+      reply->shown ? ReadRow(api.engine, *route.shows->part, caller, route.shows->KeyOf(value))
+                   : WithReason(absl::UnavailableError("The command was executed, but the read model does not show it "
+                                                       "yet. Read it later, or send the same idempotency-key again."),
+                                "NOT_YET_SHOWN");
   if (!row.ok()) return call.Refuse(row.status(), api.service);
   if (!row->tag.empty()) call.call().AddTrailing("etag", row->tag);
   call.Respond(row->message->SerializeAsString());
@@ -223,7 +222,7 @@ std::vector<std::unique_ptr<rpc::NamedMethods>> MakeServices(const SharedApi& ap
         if (Handle handle = FindRoute(api, *service.method(m))) {
           methods.push_back({service.method(m)->name(), std::move(handle)});
         } else {
-          Log(LogLevel::kWarning, "this gRPC method is not served: no route takes and returns its messages",
+          Log(LogLevel::kWarning, "this gRPC method is not served: no route has its request and response types",
               {{"method", service.method(m)->full_name()}});
         }
       }

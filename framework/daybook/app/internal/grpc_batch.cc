@@ -40,7 +40,7 @@ absl::StatusOr<WriteRequest> ReadOne(const Api& api, const Caller& caller, const
   const CommandRoute* const route = RouteOf(api, one.command());
   if (route == nullptr) {
     return WithReason(
-        absl::InvalidArgumentError(absl::StrCat("no route takes the command \"", one.command().type_url(), "\"")),
+        absl::InvalidArgumentError(absl::StrCat("no route accepts the command \"", one.command().type_url(), "\"")),
         "UNKNOWN_COMMAND_TYPE");
   }
   std::unique_ptr<Message> command(route->part->type->New());

@@ -46,7 +46,7 @@ absl::Status CheckModelLineage(const ServiceParts& parts, store::KeyValue& read_
             "the read model ", model.model, " has reached position ", model.mark.position.value(),
             is_partitioned ? absl::StrCat(" of partition ", model.partition) : "", ", but ", instead,
             ". The folder events or read-models was deleted, rolled back or replaced, so writes are refused. Stop the "
-            "service. If you have the matching folder, move the present one aside and put that in its place. Otherwise "
+            "service. If you have the matching folder, move the current one aside and put that in its place. Otherwise "
             "run `daybook promote ",
             directory, "`: it continues from this log, and keeps the read models in the folder superseded")),
         "HISTORY_CONFLICT");

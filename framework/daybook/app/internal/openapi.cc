@@ -135,12 +135,12 @@ json::object DescribeCommand(const CommandRoute& route, Schemas& schemas) {
   json::array parameters = PathParameters(route.path);
   parameters.push_back(
       Parameter("Idempotency-Key", "header", method == http::Method::kPost,
-                "1 to 128 printable ASCII characters. A retry with the same key gets the first outcome."));
+                "1 to 128 printable ASCII characters. A retry with the same key returns the original outcome."));
   parameters.push_back(Parameter("If-Match", "header", method == http::Method::kPatch,
                                  "The ETag of the version that the caller has seen, or *."));
-  parameters.push_back(Parameter("If-None-Match", "header", false, "* = only if there is nothing yet."));
+  parameters.push_back(Parameter("If-None-Match", "header", false, "* = only if the resource does not exist."));
   parameters.push_back(Parameter("Prefer", "header", false,
-                                 "wait=SECONDS: answer once the read models show the change, at most 60 seconds."));
+                                 "wait=SECONDS: respond once the read models show the change, at most 60 seconds."));
   json::object responses;
   const json::value shown =
       route.shows != nullptr ? schemas.RefTo(*route.shows->part->type->GetDescriptor()) : Ref("schemas", "Operation");
@@ -164,13 +164,13 @@ json::object DescribeCommand(const CommandRoute& route, Schemas& schemas) {
 json::object DescribeView(const ViewRoute& route, Schemas& schemas) {
   const pb::Descriptor& type = *route.part->type->GetDescriptor();
   json::array parameters = PathParameters(route.path);
-  parameters.push_back(
-      Parameter("Consistency-Token", "header", false,
-                "The token from the answer to a write. The read then shows that write, or is refused with 503."));
+  parameters.push_back(Parameter(
+      "Consistency-Token", "header", false,
+      "The token from a write's response, for read-your-writes: the read reflects that write, or fails with 503."));
   json::object responses;
   if (route.part->kind == ViewPart::Kind::kOne) {
     parameters.push_back(Parameter("If-None-Match", "header", false,
-                                   "The ETag that the caller has. The answer is 304 if it is still the same."));
+                                   "The ETag that the caller has. The response is 304 if it still matches."));
     responses["200"] = Response("It.", schemas.RefTo(type));
     responses["304"] = json::object{{"description", "Not modified: the ETag in If-None-Match is still current."}};
     responses["default"] = Problems();
@@ -178,7 +178,7 @@ json::object DescribeView(const ViewRoute& route, Schemas& schemas) {
             {"parameters", std::move(parameters)},
             {"responses", std::move(responses)}};
   }
-  parameters.push_back(Parameter("limit", "query", false, "How many rows a page has at most.",
+  parameters.push_back(Parameter("limit", "query", false, "Maximum number of rows per page.",
                                  {{"type", "integer"}, {"minimum", 1}, {"maximum", kPageLimitMax}, {"default", 50}}));
   parameters.push_back(Parameter("cursor", "query", false, "next_cursor of the previous page."));
   for (int i = 0; i < type.field_count(); ++i) {
@@ -242,17 +242,16 @@ json::object DescribeBatch(const std::vector<CommandRoute>& commands, Schemas& s
        json::object{
            {"status", json::object{{"type", "integer"}}},
            {"headers", json::object{{"type", "object"}, {"additionalProperties", json::object{{"type", "string"}}}}},
-           {"body", json::object{{"description", "The answer that the request would get on its own."}}}}}};
+           {"body", json::object{{"description", "The response that the request would get on its own."}}}}}};
   const json::object answers = {
       {"type", "object"}, {"properties", json::object{{"responses", json::object{{"type", "array"}, {"items", one}}}}}};
-  return {
-      {"operationId", "Batch"},
-      {"description",
-       "Carries out many writes in order, and stores them with one sync. Each is answered as if it had been sent on "
-       "its own; one that is refused does not stop the later ones."},
-      {"requestBody", json::object{{"required", true}, {"content", Content(body)}}},
-      {"responses", json::object{{"200", Response("An answer for each request, in the same order.", answers)},
-                                 {"default", Problems()}}}};
+  return {{"operationId", "Batch"},
+          {"description",
+           "Executes many writes in order, and commits them with one fsync. Each gets the response that it would get "
+           "on its own; a rejected write does not stop later ones."},
+          {"requestBody", json::object{{"required", true}, {"content", Content(body)}}},
+          {"responses", json::object{{"200", Response("A response for each request, in the same order.", answers)},
+                                     {"default", Problems()}}}};
 }
 
 void AddCommonSchemas(json::object& schemas) {
@@ -289,7 +288,7 @@ json::object DescribeOperations() {
   return {{"get", json::object{{"operationId", "GetOperation"},
                                {"parameters", json::array{Parameter("operation_id", "path", true, "")}},
                                {"responses",
-                                json::object{{"200", Response("What became of a write.", Ref("schemas", "Operation"))},
+                                json::object{{"200", Response("The outcome of a write.", Ref("schemas", "Operation"))},
                                              {"default", Problems()}}}}}};
 }
 

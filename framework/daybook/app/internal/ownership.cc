@@ -29,7 +29,7 @@ bool IsAllowed(const ClientSet& allowed, const Message& message) {
 }
 
 absl::Status Denied() {
-  return WithReason(absl::PermissionDeniedError("The caller may not have this client's data, or it does not exist."),
+  return WithReason(absl::PermissionDeniedError("The caller may not access this client's data, or it does not exist."),
                     "CLIENT_NOT_ALLOWED");
 }
 

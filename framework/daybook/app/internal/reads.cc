@@ -83,8 +83,8 @@ absl::Status CheckParked(Engine& engine, const ViewPart& view, std::string_view 
   if (engine.models().ParkedEvents(view.model) == 0 || !ShowsOneAggregate(view)) return absl::OkStatus();
   if (!engine.models().IsParked(view.model, key)) return absl::OkStatus();
   return WithReason(
-      absl::UnavailableError(absl::StrCat("The read model ", view.model,
-                                          " could not apply a change of this. An operator has to repair it.")),
+      absl::UnavailableError(absl::StrCat(
+          "The read model ", view.model, " failed to apply an event for this resource. An operator has to repair it.")),
       "CHANGES_PARKED");
 }
 
@@ -179,7 +179,7 @@ absl::StatusOr<ShownRow> ReadRow(Engine& engine, const ViewPart& view, const Cal
   }
   if (row.message == nullptr ? !caller.readable.IsAll() : !IsAllowed(caller.readable, *row.message)) return Denied();
   DAYBOOK_RETURN_IF_ERROR(parked);
-  if (row.message == nullptr) return WithReason(absl::NotFoundError("There is nothing under this id."), "NOT_FOUND");
+  if (row.message == nullptr) return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND");
   if (const auto revision = RevisionOf(*row.message)) {
     row.tag = TagOfRow(engine, view, key.text, *revision, stored.model);
   }
@@ -189,7 +189,7 @@ absl::StatusOr<ShownRow> ReadRow(Engine& engine, const ViewPart& view, const Cal
 absl::StatusOr<Page> ReadPage(Engine& engine, const ViewPart& view, const Caller& caller, const PageRequest& request) {
   DAYBOOK_RETURN_IF_ERROR(engine.CheckModel(view.model));
   if (request.limit < 1 || request.limit > kPageLimitMax) {
-    return BadParameter("limit", absl::StrCat("expected a whole number from 1 to ", kPageLimitMax, "."));
+    return BadParameter("limit", absl::StrCat("expected an integer from 1 to ", kPageLimitMax, "."));
   }
   std::vector<Filter> filters;
   for (const auto& [name, value] : request.filters) {
@@ -238,7 +238,7 @@ void WhenFresh(Engine& engine, std::string_view service, std::string_view model,
         if (ReasonOf(reached) == "CHANGES_PARKED") return done(reached);
         if (absl::Status complete = engine.CheckModel(name); !complete.ok()) return done(std::move(complete));
         done(WithReason(absl::UnavailableError(absl::StrCat(
-                            "The read model ", name, " does not show what the consistency token asks for. Try again.")),
+                            "The read model ", name, " has not caught up with the consistency token. Try again.")),
                         "NOT_YET_SHOWN"));
       });
 }

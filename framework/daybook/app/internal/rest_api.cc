@@ -57,7 +57,8 @@ void FillFromPath(const CommandRoute& route, const http::Request& request, Messa
     if (!fits) {
       malformed.push_back({PointerStep(variable), "WRONG_TYPE", "The field cannot have the value in the path."});
     } else if (in_body != absent && in_body != in_path) {
-      malformed.push_back({PointerStep(variable), "NOT_AS_IN_PATH", "The path has another value. Leave this one out."});
+      malformed.push_back(
+          {PointerStep(variable), "NOT_AS_IN_PATH", "The value differs from the one in the path. Omit this field."});
     }
   }
 }

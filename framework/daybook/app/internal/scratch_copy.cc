@@ -28,7 +28,7 @@ absl::StatusOr<std::shared_ptr<const std::string>> MakeScratchCopy(const std::st
   std::error_code error;
   const auto failure = [&] {
     return absl::UnavailableError(absl::StrCat("a temporary copy of the backup ", backup, " cannot be made: ",
-                                               error.message(), ". Set TMPDIR to a folder with enough room"));
+                                               error.message(), ". Set TMPDIR to a folder with enough free space"));
   };
   std::string folder = (std::filesystem::temp_directory_path(error) / "daybook-verify-XXXXXX").string();
   if (!error && mkdtemp(folder.data()) == nullptr) error.assign(errno, std::generic_category());

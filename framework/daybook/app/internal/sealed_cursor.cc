@@ -29,7 +29,7 @@ class NewCursorSecret final : public runtime::InputProgress {
 
 absl::StatusOr<std::string> CursorSecretOf(runtime::Partition& first) {
   DAYBOOK_ASSIGN_OR_RETURN(std::optional<std::string> secret, first.store().FindInputPosition(kCursorSecretSource));
-  if (!secret) return absl::UnavailableError("This list cannot be paged until the service takes writes. Try again.");
+  if (!secret) return absl::UnavailableError("This list cannot be paged until the service accepts writes. Try again.");
   return *std::move(secret);
 }
 

@@ -32,8 +32,8 @@ absl::Status AddModels(const ServiceParts& parts, store::KeyValue& read_models, 
     if (!declared.ok()) return absl::InvalidArgumentError(absl::StrCat("App::Replaces: ", declared.message()));
     if (EntityTag(Revision(1), version.newer) == EntityTag(Revision(1), version.older)) {
       return absl::InvalidArgumentError(absl::StrCat("App::Replaces: ", version.newer, " replaces ", version.older,
-                                                     ", but their answers would have the same ETags: end the new name "
-                                                     "with a higher version, as in directory.v2"));
+                                                     ", but their responses would have the same ETags: end the new "
+                                                     "name with a higher version, as in directory.v2"));
     }
   }
   // A read model skips the events of aggregates that it does not show.

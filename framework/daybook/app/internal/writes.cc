@@ -25,9 +25,9 @@ absl::Status Conflict(std::string_view why) {
 // In place of "the revision did not hold": what the caller can do about it. `now`: what the command found.
 absl::Status ExplainConflict(const History& history, const StreamId& stream, Revision now, bool names_revision) {
   if (now == Revision() && names_revision) {
-    return WithReason(absl::NotFoundError("There is nothing under this id."), "NOT_FOUND");
+    return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND");
   }
-  if (now == Revision()) return Conflict("If-Match needs something that exists, but there is nothing yet.");
+  if (now == Revision()) return Conflict("If-Match requires an existing resource, but this one does not exist.");
   return Conflict(absl::StrCat("The ETag is now ", history.TagOf(stream, now),
                                ", which does not meet the request's If-Match or If-None-Match."));
 }

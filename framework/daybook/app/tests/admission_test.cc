@@ -73,7 +73,8 @@ TEST_F(AdmissionTest, WithoutListsAnIdentityIsStillOneNameOrRefused) {
   Admission admission((AdmissionOptions()));
   const auto twice = Admit(admission, {{"X-Caller-Identity", "root"}, {"x-caller-identity", "ebo"}});
   EXPECT_EQ(ReasonOf(twice), "IDENTITY_MALFORMED");
-  EXPECT_THAT(std::string(twice.status().message()), HasSubstr("the proxy in front must remove the client's own"));
+  EXPECT_THAT(std::string(twice.status().message()),
+              HasSubstr("the reverse proxy must remove any value that the caller sent"));
   EXPECT_EQ(ReasonOf(Admit(admission, {{"X-Caller-Identity", ""}, {"X-Caller-Identity", "ebo"}})),
             "IDENTITY_MALFORMED");
   for (const std::string& identity : {std::string("e bo"), std::string(" ebo"), std::string("ebo\t"), std::string(" "),
@@ -160,12 +161,13 @@ TEST_F(AdmissionTest, OptionsThatMakeNoSenseAreNamed) {
     change(options);
     return std::string(Admission::Check(options).message());
   };
-  EXPECT_THAT(check([](AdmissionOptions& o) { o.write_clients_header.clear(); }), HasSubstr("belong together"));
+  EXPECT_THAT(check([](AdmissionOptions& o) { o.write_clients_header.clear(); }), HasSubstr("must be set together"));
   EXPECT_THAT(check([](AdmissionOptions& o) { o.identity_header.clear(); }),
               HasSubstr("cannot be the name of a header"));
   EXPECT_THAT(check([](AdmissionOptions& o) { o.read_clients_header = "X Read"; }), HasSubstr("X Read"));
   EXPECT_THAT(check([](AdmissionOptions& o) { o.read_clients_header = "X-Read-Bin"; }), HasSubstr("X-Read-Bin"));
-  EXPECT_THAT(check([](AdmissionOptions& o) { o.read_clients_header = "x-write-clients"; }), HasSubstr("of their own"));
+  EXPECT_THAT(check([](AdmissionOptions& o) { o.read_clients_header = "x-write-clients"; }),
+              HasSubstr("need separate headers"));
   EXPECT_THAT(check([](AdmissionOptions& o) { o.requests_per_second_max = -1; }), HasSubstr("limit"));
   EXPECT_THAT(check([](AdmissionOptions& o) { o.requests_per_second_max = 5; }), HasSubstr("burst"));
   EXPECT_EQ(check([](AdmissionOptions&) {}), "");

@@ -67,7 +67,7 @@ absl::StatusOr<std::string_view> ParseValue(std::string_view name, std::string_v
 // What in `path` looks like syntax that nothing has parsed; empty if nothing does.
 std::string_view UnparsedSyntax(std::string_view path, std::string_view place) {
   if (StartsWithQuote(path)) return "starts with a quote";
-  if (path != StripBlanks(path)) return "starts or ends with white space";
+  if (path != StripBlanks(path)) return "starts or ends with whitespace";
   if (path == "~" || path.starts_with("~/")) return "starts with ~, which is not expanded";
   if (place == "command line") return "";  // The shell has parsed the rest.
   if (path.starts_with('$') || path.find("${") != std::string_view::npos)

@@ -136,7 +136,7 @@ TEST_F(ConfigTest, BadValuesAreErrorsThatSayWhere) {
 }
 
 TEST_F(ConfigTest, BadValuesAreErrorsThatSayWhatIsExpected) {
-  EXPECT_THAT(Error({"--test_count=many"}), EndsWith("\"many\" is not a valid value: expected a whole number"));
+  EXPECT_THAT(Error({"--test_count=many"}), EndsWith("\"many\" is not a valid value: expected an integer"));
   EXPECT_THAT(Error({"--test_delay=5"}), EndsWith("expected a time with a unit, such as 30s or 2h"));
   EXPECT_THAT(Error({"--test_verbose=perhaps"}), EndsWith("expected true or false"));
 }
@@ -214,7 +214,7 @@ TEST_F(ConfigTest, APortThatIsTakenIsNamedWithItsSetting) {
        {"HTTP address 127.0.0.1:8080: bind: Address already in use",
         "gRPC address [::1]:8080: is another process using it?", "cannot start: HTTP address 0.0.0.0:8080"}) {
     EXPECT_THAT(said(absl::FailedPreconditionError(why)),
-                ContainsRegex("[a-z0?]\\.? Port 8080 is that of --test_address: choose"));
+                ContainsRegex("[a-z0?]\\.? Port 8080 is set by --test_address: choose"));
   }
   for (const char* why : {"HTTP address 127.0.0.1:80801: bind", "HTTP address 127.0.0.1:808: bind",
                           "broker 127.0.0.1:8080", "HTTP address 127.0.0.1:0: bind", "address", "address :"}) {

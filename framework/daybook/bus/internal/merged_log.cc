@@ -107,7 +107,7 @@ absl::Status MergedLog::Add(const Record& record, Timestamp received, std::share
     return lane.taken.partition.topic == record.topic && lane.taken.partition.partition == record.partition;
   };
   const auto lane = std::find_if(lanes_.begin(), lanes_.end(), is_its);
-  if (lane == lanes_.end()) return absl::InternalError("a record of a topic that was not asked for");
+  if (lane == lanes_.end()) return absl::InternalError("a record from an unexpected topic");
   absl::StatusOr<EventRecord> event = DecodeEvent(record);
   if (!event.ok()) return event.status();
   if (event->position <= lane->added.position) {

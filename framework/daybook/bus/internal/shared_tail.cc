@@ -32,7 +32,8 @@ absl::StatusOr<std::optional<SharedTail::Block>> SharedTail::Read(std::uint64_t 
     const auto goes_on = [&]() ABSL_SHARED_LOCKS_REQUIRED(mu_) { return number < end() || !reading_; };
     absl::MutexLock lock(&mu_);
     if (!mu_.AwaitWithTimeout(absl::Condition(&goes_on), poll.timeout)) return std::nullopt;
-    if (number < first_) return absl::OutOfRangeError("others are so far ahead that this is no longer kept");
+    if (number < first_)
+      return absl::OutOfRangeError("other readers are so far ahead that this position is no longer buffered");
     if (number < end()) return blocks_[number - first_];
     if (!failed_.ok()) return failed_;
     reading_ = true;

@@ -62,7 +62,7 @@ absl::Status CheckNeverWritten(Bus& bus, const TopicPartition& partition, absl::
   if (range.end == Offset(0)) return absl::OkStatus();
   ends.gap = WithReason(
       absl::FailedPreconditionError(absl::StrCat(
-          partition.ToString(), " had ", range.end.value(), " records and has lost all of them, so nobody knows what ",
+          partition.ToString(), " had ", range.end.value(), " records and has lost all of them, so it is unknown what ",
           "was published. The topic is empty. Recreate it with retention.ms=-1. The log is then published again")),
       "TOPIC_EXPIRED");
   return absl::OkStatus();

@@ -182,7 +182,7 @@ TEST_F(DeadLetterTopicsTest, EachIsHandledOnceAlsoAfterARestart) {
     EXPECT_TRUE(letters_->List()->empty());
     const absl::Status again = letters_->SendBack(ids[0], IfOvertaken::kSendAnyway);
     EXPECT_TRUE(absl::IsFailedPrecondition(again)) << again;
-    EXPECT_THAT(std::string(letters_->Discard(ids[1]).message()), HasSubstr("was discarded before"));
+    EXPECT_THAT(std::string(letters_->Discard(ids[1]).message()), HasSubstr("was already discarded"));
     Restart();
   }
   const auto replayed = ReplayDeadLetters(*bus_, kTopic, kLimit);
@@ -323,7 +323,7 @@ TEST_F(DeadLetterTopicsTest, ALetterThatWasSentBackBeforeACrashIsNotSentAgain) {
   const RecordPlace place{{DeadLetterTopic(kTopic), BusPartition(0)}, Offset(0)};
   const auto sent = SendLettersBack(*bus_, {.topic = kTopic, .letters = {{id, place}}}, kLimit);
   ASSERT_TRUE(sent.ok() && sent->at(id).ok()) << sent.status();
-  EXPECT_THAT(std::string(letters_->SendBack(id, IfOvertaken::kRefuse).message()), HasSubstr("was sent back before"));
+  EXPECT_THAT(std::string(letters_->SendBack(id, IfOvertaken::kRefuse).message()), HasSubstr("was already resent"));
   EXPECT_TRUE(letters_->List()->empty());
   EXPECT_EQ(Read(kTopic).size(), 2u);
 }

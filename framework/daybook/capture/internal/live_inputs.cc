@@ -49,8 +49,7 @@ constexpr std::string_view kAdviceForChanges =
     "--forget_positions=TOPIC. It reads the topic from its first record. Rows that have not changed cause no command";
 constexpr std::string_view kAdviceForOutput =
     ". The gateways read back their own commands from it. Once the topic exists, start every gateway once with "
-    "--forget_positions=TOPIC. If commands were deleted before they were carried out, see "
-    "docs/how-to/recreate-a-topic.md";
+    "--forget_positions=TOPIC. If commands were deleted before they were executed, see docs/how-to/recreate-a-topic.md";
 
 // What an operator can do about an error of the consumer. Its message begins with the topic's name.
 absl::Status WithAdvice(const Database& database, const absl::Status& status) {
@@ -117,7 +116,7 @@ absl::Status LiveInputs::OpenLane(const Source& source, TopicPublisher* publishe
   if (gateway.sink_may_be_ahead) DAYBOOK_RETURN_IF_ERROR(options_.check_sink(*lane->rows, lane->engine()));
   DAYBOOK_ASSIGN_OR_RETURN(const std::size_t forgotten, lane->engine().ForgetPositions(options_.forget_positions));
   if (forgotten > 0) {
-    Log(LogLevel::kWarning, "stored positions were forgotten, as --forget_positions asks",
+    Log(LogLevel::kWarning, "stored positions were reset because of --forget_positions",
         {{database().name, source.instance}, {"partitions", static_cast<std::int64_t>(forgotten)}});
   }
   if (lane->engine().Positions().empty()) {
@@ -253,7 +252,7 @@ absl::Status LiveInputs::SortReadBack(const bus::Record& record, const Route& ro
 absl::Status LiveInputs::Sort(const bus::Record& record) {
   const auto found = routes_.find(record.topic);
   if (found == routes_.end()) {
-    return absl::InternalError(absl::StrCat("a record of a topic that was not asked for: ", ToAbsl(record.topic)));
+    return absl::InternalError(absl::StrCat("a record from an unexpected topic: ", ToAbsl(record.topic)));
   }
   if (found->second.kind != Route::Kind::kChanges) return SortReadBack(record, found->second);
   cdc::Record& change = found->second.lane->records.emplace_back();
@@ -367,7 +366,7 @@ void LiveInputs::LogDeadLetters(Lane& lane) const {
   const std::uint64_t before = std::exchange(lane.dead_letters_logged, now);
   if (now == before) return;
   const std::string directory = absl::StrCat(options_.data_dir, "/dead-letters");
-  Log(LogLevel::kWarning, "records or commands were set aside as dead letters",
+  Log(LogLevel::kWarning, "records or commands were dead-lettered",
       {{database().name, lane.source.instance},
        {"count", static_cast<std::int64_t>(now - before)},
        {"look_at",

@@ -101,13 +101,13 @@ absl::Status ColumnReader::ReadDecimal(json::value value, const Column& column, 
 absl::Status ColumnReader::ReadTime(json::value value, const Column& column, Value& out) const {
   std::int64_t number = 0;
   if (value.get_int64().get(number) != simdjson::SUCCESS) {
-    return Misread(column.name, "expected a whole number. Set the connector's time.precision.mode to adaptive");
+    return Misread(column.name, "expected an integer. Set the connector's time.precision.mode to adaptive");
   }
   const TimeUnit declared = column.type == ColumnType::kTimestampMillis ? TimeUnit::kMillis : TimeUnit::kMicros;
   const std::optional<TimeUnit> unit = FormOf(column).unit;
   if (!unit && !IsPlausibleTime(number, declared)) {
     return Misread(column.name,
-                   "a time in another unit than the column's. Set the connector's time.precision.mode to adaptive");
+                   "a time whose unit differs from the column's. Set the connector's time.precision.mode to adaptive");
   }
   out = MicrosFromNumber(number, unit.value_or(declared));
   return absl::OkStatus();
@@ -140,7 +140,7 @@ absl::Status ColumnReader::Read(json::value value, const Column& column, Value& 
     case ColumnType::kInt64:
     case ColumnType::kDate: {
       std::int64_t number = 0;
-      if (value.get_int64().get(number) != simdjson::SUCCESS) return Misread(column.name, "expected a whole number");
+      if (value.get_int64().get(number) != simdjson::SUCCESS) return Misread(column.name, "expected an integer");
       out = column.type == ColumnType::kDate ? DaysFromNumber(number) : number;
       return absl::OkStatus();
     }

@@ -59,7 +59,7 @@ DeadLetters::~DeadLetters() {
 
 void DeadLetters::Finish(const absl::Status& why, Timestamp now) {
   if (directory_.empty()) {
-    Log(LogLevel::kWarning, "a record was set aside, and is not stored anywhere",
+    Log(LogLevel::kWarning, "a dead-lettered record is not stored anywhere",
         {{"error", Printable(ToStd(why.message()))}});
     return lines_.clear();
   }

@@ -364,7 +364,7 @@ void Outbox::TakeAnswers() {
       ++published_;
     } else {
       ++set_aside_;
-      Log(LogLevel::kError, "a command of the gateway was refused, and set aside",
+      Log(LogLevel::kError, "a command of the gateway was refused and dead-lettered",
           {{"command", command.id.ToString()}, {"error", std::string(status.ToString())}});
       if (node.mapped().letter) {
         AddToDirectory(*node.mapped().letter, *dead_letters_);

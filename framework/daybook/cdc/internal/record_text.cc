@@ -248,7 +248,7 @@ absl::StatusOr<bool> RecordText::NextValue(RecordPiece& piece) {
       if (at_end_) break;
       if (size > limits_.piece_bytes_max) {
         return Damaged(absl::StrCat("a record is longer than ", limits_.piece_bytes_max,
-                                    " bytes, or its brackets do not match. Save the records one a line"));
+                                    " bytes, or its brackets do not match. Save one record per line"));
       }
       DAYBOOK_RETURN_IF_ERROR(Fill());
       continue;

@@ -134,8 +134,8 @@ TEST_F(ChangeRecordTest, ATopicThatCarriesAnotherTableIsReadByItsSource) {
 TEST_F(ChangeRecordTest, ErrorsNameTopicPartitionOffsetAndThePlace) {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {R"({"id":1})", "after.name: a mandatory column is missing"},
-      {R"({"id":"x","name":"a"})", "after: id: expected a whole number"},
-      {R"({"id":1.5,"name":"a"})", "after: id: expected a whole number"},
+      {R"({"id":"x","name":"a"})", "after: id: expected an integer"},
+      {R"({"id":1.5,"name":"a"})", "after: id: expected an integer"},
       {R"({"id":1,"name":null})", "after: name: null in a column that is not nullable"},
       {R"({"id":1,"name":true})", "after: name: expected text"},
       {R"({"id":1,"name":"a","size":true})", "after: size: expected a decimal number"},

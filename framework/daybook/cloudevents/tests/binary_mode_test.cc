@@ -170,7 +170,7 @@ TEST(BinaryModeTest, WhatCannotBeWrittenIsRefusedAndLeavesTheHeadersAlone) {
   refused([](Context& c) { c.metadata.actor = "\xff"; }, "actor is not UTF-8");
   refused([](Context& c) { c.subject.assign(5000, 'x'); }, "subject has 5000 bytes");
   refused([](Context& c) { c.extensions = {{"Tenant", "uk"}}; }, "Tenant is not named by");
-  refused([](Context& c) { c.extensions = {{"sequence", "1"}}; }, "sequence is not free");
+  refused([](Context& c) { c.extensions = {{"sequence", "1"}}; }, "sequence is reserved");
   refused([](Context& c) { c.extensions = {{"a", "1"}, {"a", "2"}}; }, "a occurs twice");
 }
 

@@ -125,7 +125,7 @@ absl::Status ImportTarget::Compare(const store::EventView& event, const std::vec
     return std::tie(one.stream, one.revision, one.index, one.count, one.type, one.envelope, one.data);
   };
   if (!more || all(cursor_->event()) != all(event))
-    return Differs(absl::StrCat("the event ", passed_.value(), " is another one"));
+    return Differs(absl::StrCat("the event ", passed_.value(), " differs"));
   for (const std::string& tag : tags) {
     DAYBOOK_ASSIGN_OR_RETURN(const Position last, copy_.FindTag(tag));
     if (last < passed_) return Differs(absl::StrCat("the event ", passed_.value(), " has other tags"));

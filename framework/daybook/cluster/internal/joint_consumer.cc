@@ -84,7 +84,7 @@ class JointConsumer::Part final : public bus::Consumer {
         return !joint_.is_asking_;
       };
       if (!joint_.mu_.AwaitWithTimeout(absl::Condition(&is_free), timeout)) {
-        return absl::UnavailableError("the brokers have not answered an earlier question yet");
+        return absl::UnavailableError("the brokers have not responded to an earlier request yet");
       }
       joint_.is_asking_ = true;
     }

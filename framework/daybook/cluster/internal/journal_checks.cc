@@ -77,7 +77,7 @@ absl::Status JournalLost(const std::string& journal, const std::string& finding,
 
 std::string AdviceOnMismatch() {
   return absl::StrCat(
-      "Keep this data directory: it may have events that exist nowhere else. If other instances run well on this "
+      "Keep this data directory: it may have events that exist nowhere else. If other instances are healthy on this "
       "journal, start this one with a new --data_dir. If the journal was lost, ",
       kImportSteps);
 }

@@ -156,8 +156,7 @@ void JournalWatch::TendMarker() {
   marker_at_ = written.ok() ? absl::InfiniteDuration() : MonotonicNow() + options_.interval * (is_refused ? 5 : 0);
   if (!is_refused || std::exchange(has_warned_of_marker_, true)) return;
   Log(LogLevel::kWarning,
-      "the marker topic cannot be written, which is retried. Without it, a new instance takes a deleted journal for a "
-      "new one",
+      "the marker topic cannot be written; retrying. Without it, a new instance takes a deleted journal for a new one",
       {{"topic", MarkerTopicOf(options_.topic)}, {"error", written.ToString()}});
 }
 

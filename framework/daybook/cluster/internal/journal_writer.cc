@@ -13,7 +13,7 @@ namespace {
 // How late a full producer notices Cancel.
 constexpr absl::Duration kWaitForRoom = absl::Milliseconds(100);
 
-absl::Status GivenUp() { return absl::CancelledError("the term was given up"); }
+absl::Status GivenUp() { return absl::CancelledError("the leader resigned"); }
 
 }  // namespace
 

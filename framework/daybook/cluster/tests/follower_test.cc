@@ -136,7 +136,7 @@ TEST_F(FollowerTest, ACopyOfAnotherJournalIsRefused) {
   EXPECT_NE(ReasonOf(made_anew.status()), "");
   EXPECT_THAT(std::string(made_anew.status().message()), HasSubstr("--cluster_import"));
   const auto another = Follower::Open({.journal = {"other", bus::BusPartition(0)}}, *bus_, a.store());
-  EXPECT_THAT(std::string(another.status().message()), HasSubstr("a copy of the journal test.journal/0"));
+  EXPECT_THAT(std::string(another.status().message()), HasSubstr("a replica of the journal test.journal/0"));
 }
 
 TEST_F(FollowerTest, AStoreWithEventsOfItsOwnIsRefused) {
@@ -162,7 +162,7 @@ TEST_F(FollowerTest, ACopyThatDiffersStops) {
   ASSERT_TRUE(b.store().Append(strange).ok());
   ASSERT_TRUE(a.Write("x", "2").ok());
   const absl::Status status = b.follower().ReadToEnd(kLong);
-  EXPECT_THAT(std::string(status.message()), HasSubstr("this copy differs from the journal"));
+  EXPECT_THAT(std::string(status.message()), HasSubstr("this replica differs from the journal"));
   EXPECT_EQ(b.follower().health(), status);
 }
 

@@ -168,7 +168,7 @@ TEST_F(InstanceCopyTest, WithoutAnotherInstanceNothingIsLeft) {
   fs::create_directories(PathOf("second") + "/copy.unfinished/events/0");  // of an interrupted call
   const absl::Status gone = CopyTo("second");
   EXPECT_EQ(gone.code(), absl::StatusCode::kUnavailable);
-  EXPECT_THAT(std::string(gone.message()), HasSubstr("no instance answers"));
+  EXPECT_THAT(std::string(gone.message()), HasSubstr("no instance responds"));
   EXPECT_TRUE(fs::is_empty(PathOf("second")));
 }
 

@@ -82,8 +82,7 @@ TEST(UpcastersTest, AChainThatEndsNowhereIsNamed) {
 TEST(UpcastersTest, ACircleIsNamed) {
   const absl::Status status = Codec::CheckUpcasters(
       Upcasters().Rename("acme.A", "acme.B").Rename("acme.B", "acme.C").Rename("acme.C", "acme.B"));
-  EXPECT_THAT(std::string(status.message()),
-              HasSubstr("acme.A -> acme.B -> acme.C -> acme.B: it goes round in a circle"));
+  EXPECT_THAT(std::string(status.message()), HasSubstr("acme.A -> acme.B -> acme.C -> acme.B: it has a cycle"));
 }
 
 TEST(UpcastersTest, AnEventOfTodayIsNoSource) {

@@ -77,11 +77,11 @@ absl::Status ReadCopy(store::EventStore& copy, const v1::ReadRequest& question, 
     case v1::ReadRequest::QUESTION_NOT_SET:
       break;
   }
-  return absl::UnimplementedError("this release does not know the question: update this instance");
+  return absl::UnimplementedError("this release does not support the request: update this instance");
 }
 
 absl::Status NoCopy(std::uint32_t partition) {
-  return WithReason(absl::UnavailableError(absl::StrCat("this instance has no copy of partition ", partition)),
+  return WithReason(absl::UnavailableError(absl::StrCat("this instance has no replica of partition ", partition)),
                     "NOT_OWNER");
 }
 

@@ -77,7 +77,7 @@ class FolderService::Call final : public ::grpc::ServerWriteReactor<v1::CopiedPi
   absl::Status refused;
   absl::MutexLock lock(&mu_);
   if (make_ == nullptr || request->journal() != journal_) {
-    refused = absl::NotFoundError(absl::StrCat("this instance has no copy of ", request->journal()));
+    refused = absl::NotFoundError(absl::StrCat("this instance has no replica of ", request->journal()));
   } else if (is_sending_) {
     refused = absl::UnavailableError("this instance is sending its data to another one");
   }

@@ -48,7 +48,7 @@ void ClientConnection::Connect(std::shared_ptr<ClientCall> first) {
   connect_timer_.async_wait([self = shared_from_this()](const boost::system::error_code& error) {
     if (error || self->connected_ || self->closed_) return;
     self->Fail(absl::UnavailableError(
-        absl::StrCat("connect: no answer within ", absl::FormatDuration(self->pool_.options().connect_timeout))));
+        absl::StrCat("connect: no response within ", absl::FormatDuration(self->pool_.options().connect_timeout))));
   });
   boost::system::error_code not_numeric;
   const asio::ip::address address = asio::ip::make_address(host, not_numeric);
@@ -264,10 +264,10 @@ void ClientConnection::FailParse(const boost::system::error_code& error) {
   if (error == beast_http::error::header_limit || error == beast_http::error::body_limit) {
     const ClientOptions& options = pool_.options();
     const std::size_t limit = error == beast_http::error::body_limit ? options.body_bytes_max : options.head_bytes_max;
-    return Fail(
-        absl::OutOfRangeError(absl::StrCat("the answer is over the limit: ", error.message(), " (", limit, " bytes)")));
+    return Fail(absl::OutOfRangeError(
+        absl::StrCat("the response is over the limit: ", error.message(), " (", limit, " bytes)")));
   }
-  Fail(absl::DataLossError(absl::StrCat("the answer is not HTTP: ", error.message())));
+  Fail(absl::DataLossError(absl::StrCat("the response is not HTTP: ", error.message())));
 }
 
 void ClientConnection::OnAnswer() {

@@ -37,9 +37,9 @@ absl::Status ClientPool::PrepareTls() {
   tls_->set_options(ssl::context::no_tlsv1 | ssl::context::no_tlsv1_1, error);
   tls_->set_verify_mode(ssl::verify_peer, error);
   if (files.ca_file.empty()) {
-    if (tls_->set_default_verify_paths(error)) return failed("the system's authorities", "");
+    if (tls_->set_default_verify_paths(error)) return failed("the system's CA certificates", "");
   } else if (tls_->load_verify_file(files.ca_file, error)) {
-    return failed("the authorities in", files.ca_file);
+    return failed("the CA certificates in", files.ca_file);
   }
   if (files.certificate_file.empty()) return absl::OkStatus();
   if (tls_->use_certificate_chain_file(files.certificate_file, error)) {
@@ -131,7 +131,7 @@ void ClientPool::OnTimeout(const std::shared_ptr<ClientCall>& call) {
   const absl::Duration timeout = call->timeout;
   if (connection == nullptr) waiting_.remove(call);
   // First the call: closing its connection must not retry it.
-  Finish(call, absl::DeadlineExceededError(absl::StrCat("no complete answer from ", options_.address, " within ",
+  Finish(call, absl::DeadlineExceededError(absl::StrCat("no complete response from ", options_.address, " within ",
                                                         absl::FormatDuration(timeout))));
   if (connection != nullptr) connection->Close();
 }

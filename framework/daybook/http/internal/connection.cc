@@ -97,7 +97,7 @@ void Connection::BeginServing() {
 }
 
 void Connection::Refuse() {
-  Problem problem(StatusCode::kServiceUnavailable, "The server has no room for another connection.");
+  Problem problem(StatusCode::kServiceUnavailable, "The server has no capacity for another connection.");
   problem.retry_after = absl::Seconds(1);
   Reject(std::move(problem));
 }
@@ -417,7 +417,7 @@ void Connection::GiveRoomBack() {
 void Connection::WriteResponse(Response response) {
   if (shard_.draining()) keep_alive_ = false;
   if (!TakeRoom(response.body().size())) {
-    Problem problem(StatusCode::kServiceUnavailable, "Too many large answers are waiting to be read.");
+    Problem problem(StatusCode::kServiceUnavailable, "Too many large responses are waiting to be read.");
     problem.retry_after = absl::Seconds(1);
     if (exchange_ != nullptr) problem.instance = std::string(exchange_->path);
     response = ToResponse(problem);

@@ -84,8 +84,9 @@ absl::Status UnpackMember(zlib::inflate_stream& stream, std::string_view& packed
     stream.write(params, zlib::Flush::none, error);
     if (error && error != zlib::error::end_of_stream) return Damaged();
     const std::size_t grown = piece.size() - params.avail_out;
-    if (grown > bytes_max - out.size()) return absl::OutOfRangeError("it is larger than the limit when unpacked");
-    if (grown > 0 && !may_grow(grown)) return absl::ResourceExhaustedError("there is no room to unpack it");
+    if (grown > bytes_max - out.size()) return absl::OutOfRangeError("it is larger than the limit when decompressed");
+    if (grown > 0 && !may_grow(grown))
+      return absl::ResourceExhaustedError("there is not enough memory to decompress it");
     out.append(piece.data(), grown);
   }
   // Beast reads ahead; as in zlib, the low bits of data_type count the bits that it has taken and not used.

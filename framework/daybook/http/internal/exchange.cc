@@ -51,7 +51,7 @@ bool DescribesTheBody(std::string_view header) {
 Exchange::~Exchange() {
   if (budget_ != nullptr) budget_->GiveBack(charged_);
   if (!span_) return;
-  span_->error = "the connection ended before the answer was sent";
+  span_->error = "the connection ended before the response was sent";
   daybook::EndSpan(*std::move(span_));
 }
 
@@ -205,25 +205,25 @@ Responder& Responder::operator=(Responder&& other) {
 
 Responder::~Responder() {
   if (exchange_ == nullptr) return;
-  Log(LogLevel::kError, "a handler dropped a request without an answer",
+  Log(LogLevel::kError, "a handler dropped a request without a response",
       {{"route", exchange_->match.route->path_template}});
   Send(Problem(StatusCode::kInternalServerError));
 }
 
 void Responder::Send(Response response) {
-  DAYBOOK_CHECK(exchange_ != nullptr, "a request is answered once");
+  DAYBOOK_CHECK(exchange_ != nullptr, "a request gets one response");
   const std::shared_ptr<internal::Exchange> exchange = std::move(exchange_);
   exchange->Answer(std::move(response));
 }
 
 void Responder::Send(Problem problem) {
-  DAYBOOK_CHECK(exchange_ != nullptr, "a request is answered once");
+  DAYBOOK_CHECK(exchange_ != nullptr, "a request gets one response");
   if (problem.instance.empty()) problem.instance = std::string(exchange_->path);
   Send(ToResponse(problem));
 }
 
 void Responder::Send(const absl::Status& status) {
-  DAYBOOK_CHECK(exchange_ != nullptr, "a request is answered once");
+  DAYBOOK_CHECK(exchange_ != nullptr, "a request gets one response");
   Problem problem = ProblemOf(status);
   if (problem.status == StatusCode::kInternalServerError) {
     Log(LogLevel::kError, "a request failed",

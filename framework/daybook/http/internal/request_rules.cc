@@ -63,7 +63,7 @@ Problem UnpackingProblem(const absl::Status& why) {
     case absl::StatusCode::kUnimplemented:
       return Problem(StatusCode::kUnsupportedMediaType, "The only Content-Encoding supported is gzip, once.");
     case absl::StatusCode::kOutOfRange:
-      return Problem(StatusCode::kContentTooLarge, "The request's body is larger than the limit when unpacked.");
+      return Problem(StatusCode::kContentTooLarge, "The request's body is larger than the limit when decompressed.");
     case absl::StatusCode::kResourceExhausted:
       return NoRoomForBody();
     default:
@@ -72,7 +72,7 @@ Problem UnpackingProblem(const absl::Status& why) {
 }
 
 Problem NoRoomForBody() {
-  Problem problem(StatusCode::kServiceUnavailable, "The server has no room for another body.");
+  Problem problem(StatusCode::kServiceUnavailable, "The server has no capacity for another body.");
   problem.retry_after = absl::Seconds(1);
   return problem;
 }

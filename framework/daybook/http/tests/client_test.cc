@@ -370,7 +370,7 @@ TEST_F(ClientTest, ADeadAddressOfANameDoesNotBlockTheNext) {
   for (const char* const name : {"2.1.test", "2.3.1.test", "1.2.test"}) {
     EXPECT_EQ(get(name, absl::Seconds(5)), absl::OkStatus()) << name;
   }
-  EXPECT_THAT(get("2.3.test", absl::Milliseconds(100)).ToString(), HasSubstr("connect: no answer within 100ms"));
+  EXPECT_THAT(get("2.3.test", absl::Milliseconds(100)).ToString(), HasSubstr("connect: no response within 100ms"));
 }
 
 TEST_F(ClientTest, ReadsEveryFramingOfABody) {

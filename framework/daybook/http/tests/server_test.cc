@@ -299,7 +299,7 @@ TEST_F(ServerTest, EachRequestIsAStepOfItsTraceAlsoIfItIsCutOff) {
     EXPECT_EQ(steps[0].name, "GET /hold/{id}");
     EXPECT_EQ(steps[0].parent, "00f067aa0ba902b7");
     EXPECT_EQ(steps[0].context, seen);
-    EXPECT_EQ(steps[0].error, is_answered ? "" : "the connection ended before the answer was sent");
+    EXPECT_EQ(steps[0].error, is_answered ? "" : "the connection ended before the response was sent");
     steps.clear();
   }
   StopTracing();

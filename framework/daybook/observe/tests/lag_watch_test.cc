@@ -24,7 +24,7 @@ TEST(LagWatchTest, OneThatDoesNotReachWhatWasTheEndIsBehindUntilItDoes) {
   EXPECT_EQ(watch.Check(30, 200, 5 * kStep), absl::OkStatus());
   const absl::Status behind = watch.Check(60, 300, 7 * kStep);
   EXPECT_TRUE(absl::IsUnavailable(behind));
-  EXPECT_THAT(std::string(behind.message()), HasSubstr("behind for 5 s: 240 events wait"));
+  EXPECT_THAT(std::string(behind.message()), HasSubstr("behind for 5 s: 240 events are waiting"));
   EXPECT_EQ(watch.Check(300, 310, 8 * kStep), absl::OkStatus());
 }
 

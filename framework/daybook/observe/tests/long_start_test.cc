@@ -19,7 +19,7 @@ TEST(LongStartDeathTest, AProcessThatIsAskedToEndDoesNotFinishItsStartFirst) {
         kill(getpid(), SIGTERM);
         absl::Notification().WaitForNotification();  // a start that does not end
       },
-      ::testing::ExitedWithCode(0), "asked to end before it had started");
+      ::testing::ExitedWithCode(0), "told to stop during startup");
 }
 
 TEST(LongStartDeathTest, AfterAShortStartItEndsInOrder) {

@@ -145,7 +145,7 @@ void Agenda::FindCallees() {
     const auto rows = list_.Scan(begin, kCallsEnd);
     const absl::StatusOr<bool> more = rows->Next();
     if (!more.ok()) {
-      return Log(LogLevel::kError, "a to-do list cannot be read. It will be tried again",
+      return Log(LogLevel::kError, "a to-do list cannot be read; retrying",
                  {{"process", category_}, {"error", more.status().ToString()}});
     }
     if (!*more) break;

@@ -93,7 +93,7 @@ void CallDesk::Start(std::string_view to, OutsideCall call, absl::Duration now, 
   try {
     handler(call, answer);
   } catch (const std::exception& thrown) {
-    answer(absl::InternalError(absl::StrCat("the code that carries out the call threw an exception: ", thrown.what())));
+    answer(absl::InternalError(absl::StrCat("the call handler threw an exception: ", thrown.what())));
   }
 }
 
@@ -112,7 +112,7 @@ void CallDesk::EndLate(absl::Duration now) {
     }
   }
   for (const std::string& id : late) {
-    state_->Answer(id, WithReason(absl::DeadlineExceededError("there was no answer in time"), "NO_ANSWER_IN_TIME"));
+    state_->Answer(id, WithReason(absl::DeadlineExceededError("there was no response in time"), "NO_ANSWER_IN_TIME"));
   }
 }
 

@@ -41,7 +41,7 @@ void DueDeadlines::Refill(const projection::ReadModel& list, Timestamp now, cons
   while (true) {
     const absl::StatusOr<bool> more = unread->Next();
     if (!more.ok()) {
-      return Log(LogLevel::kError, "the deadlines of processes cannot be read. It will be tried again",
+      return Log(LogLevel::kError, "the deadlines of process instances cannot be read; retrying",
                  {{"error", more.status().ToString()}});
     }
     if (!*more) break;

@@ -66,8 +66,7 @@ void ListFront::Refill(const projection::ReadModel& list, Position stored) {
   while (rows_.HasRoom()) {
     const absl::StatusOr<bool> more = unread->Next();
     if (!more.ok()) {
-      return Log(LogLevel::kError, "a to-do list cannot be read. It will be tried again",
-                 {{"error", more.status().ToString()}});
+      return Log(LogLevel::kError, "a to-do list cannot be read; retrying", {{"error", more.status().ToString()}});
     }
     if (!*more) return Join(stored);
     rows_.Add({std::string(unread->key()), std::string(unread->value())});

@@ -74,7 +74,8 @@ absl::Status Simulator::Run() {
     Step();
     if (!failure_.empty()) return absl::InternalError(failure_);
   }
-  return absl::DeadlineExceededError(absl::StrCat("it did not come to rest within ", options_.steps_max, " steps"));
+  return absl::DeadlineExceededError(
+      absl::StrCat("the simulation did not finish within ", options_.steps_max, " steps"));
 }
 
 void Simulator::Kill() {
@@ -179,10 +180,10 @@ void Simulator::MakeCall(Process& process, const std::string& row) {
     return Give(process, answer, {});
   }
   const auto callee = callees_.find(todo.call().to());
-  if (callee == callees_.end()) return Fail(absl::StrCat("nobody answers the calls to ", todo.call().to()));
+  if (callee == callees_.end()) return Fail(absl::StrCat("no handler is registered for calls to ", todo.call().to()));
   absl::StatusOr<OutsideAnswer> given = absl::UnavailableError("lost");
   if (!Happens(options_.lost_calls)) given = callee->second(process.key, todo.call());
-  if (Happens(options_.lost_calls)) given = absl::UnavailableError("the answer is lost");
+  if (Happens(options_.lost_calls)) given = absl::UnavailableError("the response was lost");
   const v1::ProcessCallAnswer answer = AnswerTo(todo.call(), std::move(given));
   answers_[row] = {answer.GetTypeName(), answer.SerializeAsString(), {}};
 }
@@ -210,7 +211,7 @@ std::optional<v1::Refusal> Simulator::Execute(const SimulatedCommand& command) {
       now_.micros() + 1 +
       static_cast<std::int64_t>(Random(static_cast<std::size_t>(absl::ToInt64Microseconds(options_.step_max)))));
   const auto kind = kinds_.find(command.stream.category());
-  if (kind == kinds_.end()) return RefusalOf(absl::InvalidArgumentError("no aggregate takes this command"));
+  if (kind == kinds_.end()) return RefusalOf(absl::InvalidArgumentError("no aggregate accepts this command"));
   // Processes have to know themselves what they have taken: the outcomes of old inputs are forgotten.
   const bool is_input = command.stream.category() == process_category_;
   const auto outcome = outcomes_.find(command.id);

@@ -89,7 +89,7 @@ class Simulation {
                                      const v1::SentCall& call) -> absl::StatusOr<process::OutsideAnswer> {
           Question question;
           if (call.type() != question.GetTypeName() || !question.ParseFromString(call.payload())) {
-            return absl::InvalidArgumentError("the question is not a " + question.GetTypeName());
+            return absl::InvalidArgumentError("the request is not a " + question.GetTypeName());
           }
           const absl::StatusOr<Answer> given = answer(process_key, question);
           if (!given.ok()) return given.status();

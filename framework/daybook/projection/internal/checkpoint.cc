@@ -38,7 +38,7 @@ absl::StatusOr<Checkpoint> DecodeCheckpoint(std::string_view bytes) {
         absl::StrCat("the checkpoint is of format ", static_cast<int>(format), ", this program knows 1 to 4",
                      ": a newer program wrote it. Start that one, or build the read models again. ", kRebuildAdvice));
   }
-  if (bytes.size() < kFixedSize) return absl::DataLossError("the checkpoint is cut");
+  if (bytes.size() < kFixedSize) return absl::DataLossError("the checkpoint is truncated");
   Checkpoint out;
   out.position = Position(ReadBigEndian64(bytes.data() + 1));
   out.events = ReadBigEndian64(bytes.data() + 9);

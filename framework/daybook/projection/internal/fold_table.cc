@@ -16,7 +16,7 @@ constexpr std::size_t kParsedFactor = 4;
 constexpr std::size_t kEntryOverheadBytes = 512;
 
 absl::Status Damaged(std::string_view stream) {
-  return absl::DataLossError(absl::StrCat("the kept state of stream ", ToAbsl(stream), " does not parse: rebuild"));
+  return absl::DataLossError(absl::StrCat("the stored state of stream ", ToAbsl(stream), " does not parse: rebuild"));
 }
 
 }  // namespace
@@ -58,9 +58,10 @@ absl::StatusOr<FoldTable::Entry*> FoldTable::Advance(const store::EventView& eve
   }
   Entry& entry = *found->second;
   if (entry.revision.Next() != event.revision) {
-    return absl::DataLossError(absl::StrCat(
-        "the kept state of stream ", ToAbsl(event.stream), " is at revision ", entry.revision.value(), ", so revision ",
-        event.revision.value(), " is not its next event. The read model was built from another log. ", kRebuildAdvice));
+    return absl::DataLossError(absl::StrCat("the stored state of stream ", ToAbsl(event.stream), " is at revision ",
+                                            entry.revision.value(), ", so revision ", event.revision.value(),
+                                            " is not its next event. The read model was built from another log. ",
+                                            kRebuildAdvice));
   }
   entry.revision = event.revision;
   if (!entry.dirty) {

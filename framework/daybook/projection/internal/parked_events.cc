@@ -103,10 +103,9 @@ absl::Status ParkedEvents::Add(const store::EventView& event, std::string_view k
     const std::size_t events = places_.size() + added_.size();
     if (events >= limits.events_max || bytes_ + added_bytes_ + row.size() > limits.bytes_max) {
       return WithReason(
-          absl::FailedPreconditionError(
-              absl::StrCat(events,
-                           " events are parked, and there is no room for more. Start a release that can apply them, or "
-                           "retry, skip or drop them with: daybook models")),
+          absl::FailedPreconditionError(absl::StrCat(events,
+                                                     " events are parked, which is the limit. Start a release that can "
+                                                     "apply them, or retry, skip or drop them with: daybook models")),
           "PARKED_EVENTS_FULL");
     }
   }

@@ -101,7 +101,7 @@ absl::Status Worker::stall(const Clock& clock) const {
   const absl::Duration busy = since == 0 ? absl::ZeroDuration() : clock.Monotonic() - absl::Microseconds(since);
   if (busy <= kBatchHangs) return absl::OkStatus();
   return absl::UnavailableError(
-      absl::StrCat("a batch has been under way for ", absl::ToInt64Seconds(busy), " s: check the disk"));
+      absl::StrCat("a batch has been in progress for ", absl::ToInt64Seconds(busy), " s: check the disk"));
 }
 
 absl::StatusOr<Checkpoint> Worker::Load(const PartitionLog& log) {

@@ -29,7 +29,7 @@ void Worker::Release(Unpark how, std::optional<std::string> key, UnparkedHandler
   }
   if (parked_.empty()) return done(NothingParked(name(), key));
   done(WithReason(absl::UnavailableError(absl::StrCat("projection ", ToAbsl(name()),
-                                                      " does not run; /status says why. Try again when it does")),
+                                                      " is not running; /status says why. Try again when it is")),
                   "PROJECTION_STOPPED"));
 }
 

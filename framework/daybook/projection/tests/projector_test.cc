@@ -333,7 +333,7 @@ TEST_F(ProjectionRunnerTest, OneWhoseWriteHangsSaysSoAndIsNotReady) {
   arrived.WaitForNotification();
   EXPECT_TRUE(runner.Readiness().ok()) << "it may take a while";
   clock.Advance(absl::Seconds(31));
-  EXPECT_THAT(std::string(runner.Readiness().message()), HasSubstr("tally.v1: a batch has been under way for"));
+  EXPECT_THAT(std::string(runner.Readiness().message()), HasSubstr("tally.v1: a batch has been in progress for"));
   EXPECT_TRUE(absl::IsUnavailable(runner.Status().front().waiting));
   go.Notify();
   ASSERT_TRUE(runner.WaitUntil("tally.v1", last, absl::InfiniteDuration()).ok());

@@ -158,7 +158,7 @@ absl::Status Committer::health() const {
   const absl::Duration taken = commit_began_ ? options_.clock->Monotonic() - *commit_began_ : absl::ZeroDuration();
   if (taken <= kCommitHangs) return absl::OkStatus();
   return absl::UnavailableError(
-      absl::StrCat("a commit has been under way for ", absl::ToInt64Seconds(taken),
+      absl::StrCat("a commit has been in progress for ", absl::ToInt64Seconds(taken),
                    " s, and all commands wait for it: check the disk of the log, or the brokers that keep it"));
 }
 
@@ -493,8 +493,8 @@ void Committer::Poison(const absl::Status& cause) {
   // No error: another instance continues.
   const bool is_replaced = ReasonOf(cause) == "TERM_OVER";
   Log(is_replaced ? LogLevel::kInfo : LogLevel::kError,
-      is_replaced ? "another instance has taken over a partition"
-                  : "a commit failed. The partition takes no more commands until it is opened again",
+      is_replaced ? "a partition has failed over to another instance"
+                  : "a commit failed. The partition accepts no more commands until it is opened again",
       {{"partition", std::int64_t{options_.partition.value()}}, {"error", cause.ToString()}});
   absl::MutexLock lock(&mu_);
   poisoned_ =

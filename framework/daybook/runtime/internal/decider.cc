@@ -137,9 +137,10 @@ absl::StatusOr<CommandOutcome> Decider::DecideOne(Request& request, Work& work) 
         "REVISION_MISMATCH");
   }
   if (options.admits && !options.admits(state->revision)) {
-    return WithReason(absl::AbortedError(absl::StrCat("stream ", request.stream.text(), " is at revision ",
-                                                      state->revision.value(), ", which the command does not admit")),
-                      "REVISION_MISMATCH");
+    return WithReason(
+        absl::AbortedError(absl::StrCat("stream ", request.stream.text(), " is at revision ", state->revision.value(),
+                                        ", which does not meet the command's precondition")),
+        "REVISION_MISMATCH");
   }
   Context context;
   context.now = now_;
@@ -211,8 +212,8 @@ absl::StatusOr<std::optional<CommandOutcome>> Decider::FindEarlier(const Request
   const std::optional<Timestamp> made_at = TimeOfUuid(id.uuid());
   if (made_at.has_value() && *made_at < OutcomesKeptFrom() && !SeededBug("expired_ids_accepted")) {
     return WithReason(absl::InvalidArgumentError(absl::StrCat(
-                          "command id ", id.ToString(), " was made at ", FormatTimestamp(*made_at),
-                          ", and outcomes are not kept for so long. Nobody knows whether it was carried out")),
+                          "command id ", id.ToString(), " was created at ", FormatTimestamp(*made_at),
+                          ", which is before the outcome retention period. It is unknown whether it was executed")),
                       "COMMAND_ID_EXPIRED");
   }
   return std::nullopt;

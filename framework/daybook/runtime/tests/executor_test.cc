@@ -190,7 +190,7 @@ TEST_F(ExecutorTest, APartitionWhoseCommitHangsIsNotHealthy) {
   EXPECT_TRUE(partition_->health().ok()) << "it may take a while";
   clock_.Advance(absl::Seconds(31));
   EXPECT_TRUE(absl::IsUnavailable(partition_->health()));
-  EXPECT_THAT(std::string(partition_->health().message()), HasSubstr("under way for 31 s"));
+  EXPECT_THAT(std::string(partition_->health().message()), HasSubstr("in progress for 31 s"));
   gate_.Open();
   answers_.Wait(1);
   EXPECT_TRUE(partition_->health().ok()) << partition_->health();

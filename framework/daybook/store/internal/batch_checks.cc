@@ -78,7 +78,7 @@ absl::Status CheckBatch(const Batch& batch) {
 absl::Status CheckEpoch(WriterEpoch epoch, WriterEpoch seen) {
   if (epoch >= seen) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat("writer epoch ", epoch.value(), " is fenced: epoch ", seen.value(),
-                                                    " owns the partition now; stop writing"));
+                                                    " leads the partition now; stop writing"));
 }
 
 absl::Status CheckFirstPosition(Position wanted, Position next) {

@@ -101,7 +101,7 @@ TEST(ProcessSpecTest, CallsAndAnswersHaveSentences) {
   EXPECT_NONFATAL_FAILURE(spec.ThenCallHasKey("expert", "other"), "the key of the call to expert differs");
   spec.WhenAnswered("expert", Make<Int64Value>(7)).ThenNothing().ThenCalls();
   EXPECT_EQ(spec.state().value(), 7);
-  EXPECT_NONFATAL_FAILURE(spec.WhenAnswered("expert", ask), "waits for no such answer");
+  EXPECT_NONFATAL_FAILURE(spec.WhenAnswered("expert", ask), "is not waiting for such a response");
   EXPECT_NONFATAL_FAILURE(ClerkSpec().Given("letter/1", kBegin).When("letter/1", ask).ThenCalls(), "the calls differ");
   EXPECT_NONFATAL_FAILURE(ProcessSpec<Deaf>().When("x/1", kBegin), "lacks: static void React(State&, const CallAns");
 }
@@ -124,7 +124,7 @@ TEST(ProcessSpecTest, MistakesAreNamed) {
                               .WhenDeadline("answer"),
                           "is not set");
   EXPECT_NONFATAL_FAILURE(ClerkSpec().Given("letter/1", kBegin).When("letter/1", Make<StringValue>("impure")),
-                          "reacting twice differs");
+                          "the reactions differ");
   EXPECT_NONFATAL_FAILURE(
       ClerkSpec().Given("letter/1", kBegin).When("letter/1", kLine).ThenSends("letter/1", Make<Int64Value>(1)),
       "the commands differ");

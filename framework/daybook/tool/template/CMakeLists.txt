@@ -12,7 +12,7 @@ find_package(Daybook 0.1 CONFIG REQUIRED COMPONENTS app testing http_testing tes
 
 daybook_add_protos(my_service_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto PROTOS my_service/v1/item.proto)
 
-# All but main, for the program and for the tests.
+# Everything except main, shared by the program and the tests.
 add_library(my_service_parts STATIC item.cc items.cc service.cc)
 target_include_directories(my_service_parts PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(my_service_parts PUBLIC my_service_proto daybook::app)

@@ -156,7 +156,7 @@ TEST(EventsOfAQueryServiceTest, AreElsewhere) {
   ASSERT_TRUE(store::OpenRocksKeyValue({.path = directory.path() + "/read-models"}).ok());
   std::ostringstream out;
   const absl::Status shown = EventsCommand().run({directory.path()}, out);
-  EXPECT_THAT(std::string(shown.message()), HasSubstr("has no event log. Ask the service that takes the commands"));
+  EXPECT_THAT(std::string(shown.message()), HasSubstr("has no event log. Use the service that executes the commands"));
 }
 
 }  // namespace

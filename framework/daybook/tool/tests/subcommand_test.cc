@@ -61,7 +61,7 @@ TEST_F(SubcommandTest, AWrongCallExitsWithTwoAndAFailureWithOne) {
 TEST_F(SubcommandTest, WhatCannotBeWrittenIsAFailure) {
   out_.setstate(std::ios::badbit);  // as on a full disk
   EXPECT_EQ(Run({"greet", "Alice"}), 1);
-  EXPECT_THAT(errors_.str(), HasSubstr("could not be written whole"));
+  EXPECT_THAT(errors_.str(), HasSubstr("could not be written completely"));
 }
 
 }  // namespace

@@ -22,8 +22,9 @@ absl::Status TopicsNotCompared(const std::string& why) {
 // For callers, who are not told about topics and flags.
 absl::Status CommandsRefused() {
   return WithRetryAfter(
-      WithReason(absl::UnavailableError("The command service takes no commands now, so this request was not executed."),
-                 "COMMAND_SERVICE_AWAY"),
+      WithReason(
+          absl::UnavailableError("The command service accepts no commands now, so this request was not executed."),
+          "COMMAND_SERVICE_AWAY"),
       absl::Seconds(1));
 }
 

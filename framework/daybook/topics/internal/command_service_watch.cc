@@ -30,16 +30,16 @@ absl::Status CommandServiceWatch::Ask() const {
   const auto logs = links_.DescribeCopies(address_, kSilenceMax);
   if (absl::IsUnimplemented(logs.status()) || (logs.ok() && logs->size() != 1)) {
     return absl::FailedPreconditionError(
-        absl::StrCat("what answers at ", address_,
-                     " is not a command service: set --writes_address to that of the command service"));
+        absl::StrCat("the server at ", address_,
+                     " is not a command service: set --writes_address to the command service's address"));
   }
   if (!logs.ok()) {
     return absl::UnavailableError(
-        absl::StrCat("the command service does not answer at ", address_, " (", logs.status().message(),
+        absl::StrCat("the command service does not respond at ", address_, " (", logs.status().message(),
                      "): check that it runs with this --writes_address, and that both sides agree on TLS"));
   }
   if (logs->front().health.ok()) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat("the command service at ", address_, " takes no commands (",
+  return absl::UnavailableError(absl::StrCat("the command service at ", address_, " accepts no commands (",
                                              logs->front().health.message(), "): see its /readyz?verbose"));
 }
 
@@ -49,7 +49,7 @@ void CommandServiceWatch::Update() {
     absl::MutexLock lock(&mu_);
     if (std::exchange(health_, now).code() == now.code()) return;
   }
-  if (now.ok()) return Log(LogLevel::kInfo, "the command service takes writes", {{"writes_address", address_}});
+  if (now.ok()) return Log(LogLevel::kInfo, "the command service accepts writes", {{"writes_address", address_}});
   Log(LogLevel::kWarning, "writes are refused", {{"reason", std::string(now.message())}});
 }
 

@@ -86,8 +86,8 @@ absl::Status CheckIsNew(const JournalRequest& request, Marker marker, const std:
                               ". Correct --cluster. ", cluster::internal::AdviceOnMismatch()));
   }
   if (stored.has_data()) {
-    return NotItsReplica(request, absl::StrCat("has the log of a service that runs alone, and the journal ",
-                                               request.topic, " ", finding, ". Start without --cluster, or copy the ",
+    return NotItsReplica(request, absl::StrCat("has the log of a standalone service, and the journal ", request.topic,
+                                               " ", finding, ". Start without --cluster, or copy the ",
                                                "log into the journal: --cluster_import=", request.data_dir,
                                                " --data_dir=NEW_DIRECTORY"));
   }

@@ -68,7 +68,7 @@ absl::Status LeaveCluster(const CopyFoldersOptions& directory) {
     batch.inputs.push_back({std::string(store::internal::kJournalSource), std::string(store::internal::kLeftCluster)});
     DAYBOOK_RETURN_IF_ERROR(log->Append(batch).status());
   }
-  Log(LogLevel::kWarning, "this directory has left its cluster for good: later starts do not need --leave_cluster",
+  Log(LogLevel::kWarning, "this directory has left its cluster permanently: later starts do not need --leave_cluster",
       {{"data_dir", directory.data_dir}, {"journal", stored.journal}});
   return absl::OkStatus();
 }

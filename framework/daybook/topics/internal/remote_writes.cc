@@ -24,10 +24,11 @@ constexpr absl::Duration kAnyRetention = absl::Hours(24 * 365 * 30);
 
 // For callers, who are not told internal addresses.
 absl::Status CommandServiceAway() {
-  return WithRetryAfter(WithReason(absl::UnavailableError("The command service is not available, so this request was "
-                                                          "not carried out. Try again later."),
-                                   "COMMAND_SERVICE_AWAY"),
-                        absl::Seconds(1));
+  return WithRetryAfter(
+      WithReason(absl::UnavailableError(
+                     "The command service is not available, so this request was not executed. Try again later."),
+                 "COMMAND_SERVICE_AWAY"),
+      absl::Seconds(1));
 }
 
 // The log of the command service, for the engine. Nothing of it is stored here.
@@ -75,7 +76,7 @@ void ExposeCommandService(const CommandServiceLog& log, const runtime::Partition
   host.metrics().AddCallback("command_service_away",
                              "1 while writes are refused because the command service is not available", {},
                              [&log] { return log.health().ok() ? 0.0 : 1.0; });
-  host.metrics().AddCallback("command_service_waiting", "Writes that wait for an answer of the command service", {},
+  host.metrics().AddCallback("command_service_waiting", "Writes waiting for a response from the command service", {},
                              [&partition] { return static_cast<double>(partition.stats().queue_commands); });
 }
 

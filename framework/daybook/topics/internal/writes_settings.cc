@@ -9,13 +9,13 @@
 #include "daybook/base/log.h"
 
 DAYBOOK_FLAG(std::string, writes_address, "Writes", "",
-             "where the command service takes the writes that query services pass on: host:port, or a port on "
-             "127.0.0.1; empty = nowhere, and query services answer writes with 501");
+             "address at which the command service accepts writes that query services forward: host:port, or a port on "
+             "127.0.0.1; empty = disabled, and query services reject writes with 501");
 DAYBOOK_FLAG(std::string, writes_certificate_file, "Writes", "",
              "TLS at writes_address: the certificate of this process (PEM); empty = no TLS");
-DAYBOOK_FLAG(std::string, writes_key_file, "Writes", "", "TLS at writes_address: the key of that certificate (PEM)");
+DAYBOOK_FLAG(std::string, writes_key_file, "Writes", "", "TLS at writes_address: the certificate's private key (PEM)");
 DAYBOOK_FLAG(std::string, writes_ca_file, "Writes", "",
-             "TLS at writes_address: the authority that has signed the certificates of both sides (PEM)");
+             "TLS at writes_address: the CA that signed the certificates of both sides (PEM)");
 
 namespace daybook::topics::internal {
 
@@ -45,7 +45,7 @@ absl::StatusOr<WritesSettings> ReadWritesSettings() {
 }
 
 void LogWrites(const WritesSettings& settings, const std::string& note) {
-  Log(LogLevel::kInfo, "query services pass writes on to the command service",
+  Log(LogLevel::kInfo, "query services forward writes to the command service",
       {{"writes_address", settings.address},
        {"note", absl::StrCat("No process managers run in these programs.", note.empty() ? "" : " ", note)}});
   const std::string host = settings.host();

@@ -46,11 +46,11 @@ TEST(ClusterReportTest, AFewRecordsBehindIsWell) {
   view.partitions[1].copy.end = bus::Offset(105);
   const ClusterReport report = ReportOn(view);
   EXPECT_TRUE(report.is_well);
-  EXPECT_THAT(report.summary, StartsWith("All is well."));
+  EXPECT_THAT(report.summary, StartsWith("The cluster is healthy."));
   EXPECT_EQ(report.partitions[0].lag, 0u);
   EXPECT_EQ(report.partitions[1].lag, 5u);
-  EXPECT_EQ(report.partitions[0].state, "This instance decides it.");
-  EXPECT_EQ(report.partitions[1].state, "The copy here is up to date.");
+  EXPECT_EQ(report.partitions[0].state, "This instance is its leader.");
+  EXPECT_EQ(report.partitions[1].state, "The local replica is up to date.");
 }
 
 TEST(ClusterReportTest, AnOwnerThatDoesNotAnswerIsNoOwner) {
@@ -58,7 +58,8 @@ TEST(ClusterReportTest, AnOwnerThatDoesNotAnswerIsNoOwner) {
   view.others[kOther] = absl::UnavailableError("refused");
   const ClusterReport report = ReportOn(view);
   EXPECT_FALSE(report.is_well);
-  EXPECT_THAT(report.summary, AllOf(StartsWith("1 partition has no owner"), HasSubstr("--cluster_session_timeout")));
+  EXPECT_THAT(report.summary,
+              AllOf(StartsWith("1 partition has no reachable leader"), HasSubstr("--cluster_session_timeout")));
   EXPECT_TRUE(report.partitions[0].has_owner);
   EXPECT_FALSE(report.partitions[1].has_owner);
 }
@@ -74,29 +75,30 @@ TEST(ClusterReportTest, TroubleOfAnotherInstanceIsSaid) {
   view.others[kOther] = OtherCopies({CopyState{}, CopyState{.lag = 1000000, .health = {}}});
   EXPECT_THAT(ReportOn(view).summary, StartsWith("The instance at b:7000 is behind"));
   view.others[kOther]->front().health = absl::DataLossError("records are missing");
-  EXPECT_THAT(ReportOn(view).summary, AllOf(StartsWith("The instance at b:7000 has a copy that has stopped"),
-                                            HasSubstr("records are missing")));
+  EXPECT_THAT(ReportOn(view).summary,
+              AllOf(StartsWith("The instance at b:7000 has a stopped replica"), HasSubstr("records are missing")));
 }
 
 TEST(ClusterReportTest, TheWorstIsSaidFirstWithItsCause) {
   ClusterView view = Healthy();
   view.partitions[0].copy.end = bus::Offset(1000000);
-  EXPECT_THAT(ReportOn(view).summary, StartsWith("The copies of 1 partition are behind"));
+  EXPECT_THAT(ReportOn(view).summary, StartsWith("The replicas of 1 partition are behind"));
   view.partitions[1].term = {};
-  EXPECT_THAT(ReportOn(view).summary, StartsWith("1 partition has no owner"));
+  EXPECT_THAT(ReportOn(view).summary, StartsWith("1 partition has no reachable leader"));
   view.partitions[1].copy.connection = absl::UnavailableError("no route");
   EXPECT_THAT(ReportOn(view).summary, AllOf(HasSubstr("cannot reach Kafka"), HasSubstr("no route")));
   view.health = absl::CancelledError("it has left");
-  EXPECT_THAT(ReportOn(view).summary, AllOf(StartsWith("This instance decides nothing"), HasSubstr("it has left")));
+  EXPECT_THAT(ReportOn(view).summary, AllOf(StartsWith("This instance leads no partition"), HasSubstr("it has left")));
   view.partitions[0].health = view.health = absl::DataLossError("records are missing");
   EXPECT_THAT(ReportOn(view).summary,
-              AllOf(StartsWith("The copies of 1 partition have stopped"), HasSubstr("records are missing")));
+              AllOf(StartsWith("The replicas of 1 partition have stopped"), HasSubstr("records are missing")));
 }
 
 TEST(ClusterReportTest, TroubleWithTheJournalComesBeforeItsEffects) {
   ClusterView view = Healthy();
   view.unused_partitions = 2;
-  EXPECT_THAT(ReportOn(view).summary, AllOf(StartsWith("All is well."), HasSubstr("does not use the 2 partitions")));
+  EXPECT_THAT(ReportOn(view).summary,
+              AllOf(StartsWith("The cluster is healthy."), HasSubstr("does not use the 2 partitions")));
   view.others[kOther] = absl::UnavailableError("refused");
   view.topic_health = absl::FailedPreconditionError("retention.ms=5000");
   EXPECT_EQ(ReportOn(view).summary, "The journal is at risk: retention.ms=5000.");
@@ -115,9 +117,9 @@ TEST(ClusterReportTest, CopiesAreCountedWhereverTheyAre) {
   EXPECT_TRUE(report.is_well);
   EXPECT_EQ(report.partitions[0].copies, 2u);
   EXPECT_EQ(report.partitions[1].copies, 2u);
-  EXPECT_EQ(report.partitions[1].state, "A copy is being made here.");
+  EXPECT_EQ(report.partitions[1].state, "A local replica is being created.");
   view.partitions[1].copy.next = bus::Offset();
-  EXPECT_EQ(ReportOn(view).partitions[1].state, "There is no copy here.");
+  EXPECT_EQ(ReportOn(view).partitions[1].state, "There is no local replica.");
 }
 
 class ClusterPageTest : public ::testing::Test {
@@ -154,7 +156,7 @@ TEST_F(ClusterPageTest, BrowsersGetAPageThatShowsTextAsItIs) {
   EXPECT_THAT(Ask("text/html,*/*;q=0.8"),
               AllOf(StartsWith("text/html; charset=utf-8\n<!doctype html>"), HasSubstr("class=\"summary wrong\""),
                     HasSubstr("&lt;b&gt; &amp; more"), Not(HasSubstr("<b>")),
-                    HasSubstr("<td data-name=\"Owner\" class=\"\">b:7000</td>"),
+                    HasSubstr("<td data-name=\"Leader\" class=\"\">b:7000</td>"),
                     HasSubstr("<td>b:7000</td><td class=\"number\">7</td><td class=\"number wrong\">?</td>")));
 }
 

@@ -45,7 +45,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 25> kOurs = 
     {"partition.assignment.strategy", "partitions are always assigned eagerly"},
     {"partitioner", "records are always placed by murmur2"},
     {"statistics.interval.ms", "use KafkaOptions::figures_interval"},
-    {"allow.auto.create.topics", "topics are created on purpose"},
+    {"allow.auto.create.topics", "topics are only created explicitly"},
     {"plugin.library.paths", "plug-ins are not allowed"},
 }};
 
@@ -291,11 +291,11 @@ void Client::SaySilent(absl::Duration silence) {
   absl::MutexLock lock(&mu_);
   if (!is_reachable_.load(std::memory_order_relaxed) && !is_silent_.load(std::memory_order_relaxed)) return;
   if (is_reachable_.exchange(false)) {
-    Log(LogLevel::kWarning, "no broker answers", {{"client", name_}, {"brokers", options_.brokers}});
+    Log(LogLevel::kWarning, "no broker responds", {{"client", name_}, {"brokers", options_.brokers}});
   }
   is_silent_.store(true, std::memory_order_relaxed);
   health_ = BrokersAway(
-      absl::StrCat("no broker of ", options_.brokers, " has answered for ", absl::ToInt64Seconds(silence), " s"));
+      absl::StrCat("no broker of ", options_.brokers, " has responded for ", absl::ToInt64Seconds(silence), " s"));
 }
 
 void Client::OnError(rd_kafka_resp_err_t error, std::string_view reason) {
@@ -349,7 +349,7 @@ absl::StatusOr<std::int32_t> AskPartitionCount(rd_kafka_t* client, const std::st
     const rd_kafka_resp_err_t error = rd_kafka_metadata(client, 0, handle.get(), &raw, ToMilliseconds(left));
     if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return RdStatus(error, what);
     const MetadataHandle metadata(raw);
-    if (metadata->topic_cnt != 1) return absl::UnavailableError(what + ": the broker did not answer");
+    if (metadata->topic_cnt != 1) return absl::UnavailableError(what + ": the broker did not respond");
     count = metadata->topics[0].partition_cnt;
     return WithRight(RdStatus(metadata->topics[0].err, what), "Describe", "topic " + topic);
   }));
@@ -359,7 +359,8 @@ absl::StatusOr<std::int32_t> AskPartitionCount(rd_kafka_t* client, const std::st
 absl::StatusOr<std::int32_t> AskKnownPartitionCount(rd_kafka_t* client, const std::string& topic,
                                                     std::int32_t partitions, absl::Duration timeout) {
   constexpr absl::Duration kPatience = absl::Seconds(5);
-  absl::StatusOr<std::int32_t> count = absl::UnavailableError("metadata of topic " + topic + ": no time to ask");
+  absl::StatusOr<std::int32_t> count =
+      absl::UnavailableError("metadata of topic " + topic + ": timed out before the request was sent");
   const absl::Status asked = AskAgain(std::min(timeout, kPatience), [&](absl::Duration left) {
     absl::StatusOr<std::int32_t> answer = AskPartitionCount(client, topic, left);
     // The last question has little time. That it got no answer does not count against an earlier one.

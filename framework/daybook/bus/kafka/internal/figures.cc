@@ -30,10 +30,9 @@ class Reader {
   Reader(std::string_view client, ClientFigures& out) : client_(client), out_(out) {}
 
   void Read(const json::object& all) {
-    Add(Figure::Kind::kGauge, "bus_queue_records", "Records that were sent, and are not acknowledged yet", {},
+    Add(Figure::Kind::kGauge, "bus_queue_records", "Records sent and not yet acknowledged", {},
         NumberAt(all, "msg_cnt"));
-    Add(Figure::Kind::kGauge, "bus_queue_bytes", "Bytes that were sent, and are not acknowledged yet", {},
-        NumberAt(all, "msg_size"));
+    Add(Figure::Kind::kGauge, "bus_queue_bytes", "Bytes sent and not yet acknowledged", {}, NumberAt(all, "msg_size"));
     Add(Figure::Kind::kCounter, "bus_sent_records_total", "Records sent to brokers", {}, NumberAt(all, "txmsgs"));
     Add(Figure::Kind::kCounter, "bus_sent_bytes_total", "Bytes sent to brokers", {}, NumberAt(all, "txmsg_bytes"));
     Add(Figure::Kind::kCounter, "bus_received_records_total", "Records received", {}, NumberAt(all, "rxmsgs"));
@@ -65,9 +64,9 @@ class Reader {
     }
     Add(Figure::Kind::kGauge, "bus_brokers_up", "Brokers with a connection", {}, out_.brokers_up);
     Add(Figure::Kind::kCounter, "bus_request_errors_total", "Requests that failed or timed out", {}, errors);
-    Add(Figure::Kind::kCounter, "bus_request_retries_total", "Requests sent again", {}, retries);
-    Add(Figure::Kind::kGauge, "bus_round_trip_p99_seconds",
-        "99th percentile of the time of a request to the slowest broker", {}, round_trip_us / 1e6);
+    Add(Figure::Kind::kCounter, "bus_request_retries_total", "Requests retried", {}, retries);
+    Add(Figure::Kind::kGauge, "bus_round_trip_p99_seconds", "p99 round-trip time to the slowest broker", {},
+        round_trip_us / 1e6);
   }
 
   void ReadTopics(const json::object& topics) {

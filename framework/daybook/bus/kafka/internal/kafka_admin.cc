@@ -73,7 +73,7 @@ absl::StatusOr<EventHandle> KafkaAdmin::Call(rd_kafka_admin_op_t operation, cons
   const QueueHandle queue(rd_kafka_queue_new(client_->get()));
   ask(options.get(), queue.get());
   EventHandle event(rd_kafka_queue_poll(queue.get(), timeout_ms + 1000));
-  if (event == nullptr) return absl::UnavailableError(absl::StrCat(ToAbsl(what), ": no answer in time"));
+  if (event == nullptr) return absl::UnavailableError(absl::StrCat(ToAbsl(what), ": no response in time"));
   const char* said = rd_kafka_event_error_string(event.get());
   DAYBOOK_RETURN_IF_ERROR(RdStatus(rd_kafka_event_error(event.get()), what, said == nullptr ? "" : said));
   return event;
@@ -155,7 +155,7 @@ absl::Status KafkaAdmin::AwaitPartitions(std::string_view topic, std::int32_t pa
 absl::StatusOr<TopicSpec> KafkaAdmin::DescribeTopic(std::string_view topic, absl::Duration timeout) {
   const absl::Duration deadline = MonotonicNow() + timeout;
   DAYBOOK_ASSIGN_OR_RETURN(const MetadataHandle metadata, Metadata(topic, timeout));
-  if (metadata->topic_cnt != 1) return absl::UnavailableError("the broker did not answer");
+  if (metadata->topic_cnt != 1) return absl::UnavailableError("the broker did not respond");
   const rd_kafka_metadata_topic_t& found = metadata->topics[0];
   TopicSpec spec{.topic = std::string(topic), .partitions = found.partition_cnt, .replication = 0, .config = {}};
   DAYBOOK_RETURN_IF_ERROR(

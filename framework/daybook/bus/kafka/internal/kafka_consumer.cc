@@ -159,7 +159,7 @@ absl::Status KafkaConsumer::AssignTopics(std::vector<std::string> topics, std::s
   }
   for (const Start& start : starts) {
     if (!counts.contains(start.partition.topic)) {
-      return absl::InvalidArgumentError(start.partition.ToString() + " is of none of the topics to read");
+      return absl::InvalidArgumentError(start.partition.ToString() + " does not belong to a subscribed topic");
     }
     if (start.partition.partition.value() < counts[start.partition.topic]) continue;
     if (start.next > Offset()) return Gone(start.partition, start.next);
@@ -397,8 +397,7 @@ void KafkaConsumer::TakeError(const rd_kafka_message_t& message) {
   }
   const absl::Status status = RdStatus(message.err, what, rd_kafka_message_errstr(&message));
   if (absl::IsUnavailable(status)) {  // librdkafka tries again by itself
-    Log(LogLevel::kWarning, "a partition cannot be read now. It will be tried again",
-        {{"why", std::string(status.message())}});
+    Log(LogLevel::kWarning, "a partition cannot be read now; retrying", {{"why", std::string(status.message())}});
     return;
   }
   failure_ = status;

@@ -200,7 +200,7 @@ absl::Status KafkaMembership::TakeError(const rd_kafka_message_t& message) {
     case RD_KAFKA_RESP_ERR__PARTITION_EOF:
       return absl::OkStatus();
     case RD_KAFKA_RESP_ERR__MAX_POLL_EXCEEDED:
-      Log(LogLevel::kWarning, "the owner was silent for too long, and loses its partitions",
+      Log(LogLevel::kWarning, "this member stalled for too long, and loses its partitions",
           {{"group", options_.group}});
       return absl::OkStatus();
     case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED:

@@ -309,7 +309,7 @@ void KafkaProducer::Recreate() {
     absl::StatusOr<std::unique_ptr<Client>> made = MakeClient();
     if (made.ok()) {
       client_ = *std::move(made);
-      Log(LogLevel::kWarning, "a new Kafka client takes over", {{"client", options_.name}});
+      Log(LogLevel::kWarning, "a new Kafka client replaces the failed one", {{"client", options_.name}});
     } else {
       client_failure_ = made.status();
     }
@@ -335,7 +335,7 @@ std::vector<KafkaProducer::Answered> KafkaProducer::SortOut(std::vector<Failed> 
     const bool is_behind = one.number == RD_KAFKA_PARTITION_UA ? !doubts.empty() : doubts.contains(one.number);
     if (is_behind) {
       answers.push_back(
-          {std::move(one.pending), NotDelivered("the fate of one before it in its partition is not known")});
+          {std::move(one.pending), NotDelivered("the delivery of an earlier record in its partition is uncertain")});
       continue;
     }
     const std::string topic = one.pending->topic;

@@ -378,7 +378,7 @@ TEST(KafkaBrokerFaultsTest, ABrokerThatHangsIsUnhealthyUntilItAnswersAgain) {
   EXPECT_EQ(reader->health(), absl::OkStatus());
   broker.Hang();
   EXPECT_TRUE(poll_until([&] { return absl::IsUnavailable(reader->health()); }));
-  EXPECT_THAT(std::string(reader->health().message()), ::testing::HasSubstr("answer"));
+  EXPECT_THAT(std::string(reader->health().message()), ::testing::HasSubstr("respond"));
   broker.GoOn();
   EXPECT_TRUE(poll_until([&] { return reader->health().ok(); })) << reader->health();
 }

@@ -75,7 +75,7 @@ absl::StatusOr<MemoryBroker::Writer*> MemoryBroker::Find(const std::string& id, 
   if (epoch == ProducerEpoch()) return absl::FailedPreconditionError(id + " is not initialised");
   Writer& writer = writers_[id];
   if (writer.epoch != epoch) {
-    return WithReason(absl::FailedPreconditionError(id + " was taken over, or its transaction took too long"),
+    return WithReason(absl::FailedPreconditionError(id + " was fenced, or its transaction timed out"),
                       "PRODUCER_FENCED");
   }
   return &writer;

@@ -67,7 +67,7 @@ absl::Status MemoryConsumer::AssignTopics(std::vector<std::string> topics, std::
     Replace({}, {}, all.topics);
     for (const Start& start : starts) {
       if (std::find(topics.begin(), topics.end(), start.partition.topic) == topics.end()) {
-        status = absl::InvalidArgumentError(start.partition.ToString() + " is of none of the topics to read");
+        status = absl::InvalidArgumentError(start.partition.ToString() + " does not belong to a subscribed topic");
       } else {
         status = CheckStart(start, all.topics);
       }

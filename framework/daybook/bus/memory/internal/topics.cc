@@ -71,7 +71,7 @@ std::shared_ptr<const StoredRecord> PartitionLog::At(Offset offset, Isolation is
 }
 
 absl::Status Topics::Create(const TopicSpec& spec) {
-  if (!IsTopicName(spec.topic)) return absl::InvalidArgumentError(absl::StrCat("no topic's name: ", spec.topic));
+  if (!IsTopicName(spec.topic)) return absl::InvalidArgumentError(absl::StrCat("invalid topic name: ", spec.topic));
   if (spec.partitions < 1) return absl::InvalidArgumentError(absl::StrCat(spec.topic, ": no partitions"));
   if (spec.replication < 0) return absl::InvalidArgumentError(absl::StrCat(spec.topic, ": no replicas"));
   if (topics_.contains(spec.topic)) return absl::AlreadyExistsError(absl::StrCat("topic ", spec.topic, " exists"));

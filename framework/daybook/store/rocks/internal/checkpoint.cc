@@ -130,7 +130,7 @@ absl::StatusOr<Checkpoint> MakeCheckpoint(const std::vector<OpenStore>& stores, 
 
   std::error_code error;
   if (std::filesystem::exists(directory, error)) {
-    return absl::AlreadyExistsError(absl::StrCat(directory, " is there already"));
+    return absl::AlreadyExistsError(absl::StrCat(directory, " already exists"));
   }
   absl::Cleanup remove = [&] { std::filesystem::remove_all(directory, error); };
   for (const internal::LogCopy& log : logs) {

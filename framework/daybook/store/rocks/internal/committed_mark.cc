@@ -36,8 +36,8 @@ absl::StatusOr<std::uint64_t> NumberIn(std::string_view bytes, const std::string
   }
   if (!number && bytes.find_first_not_of('\0') != std::string_view::npos && bytes.size() == 2 * kSlotSize) {
     return absl::DataLossError(absl::StrCat(name,
-                                            ": both slots are damaged. If you know that the log is complete, move "
-                                            "the file aside: it only detects a log that was cut short"));
+                                            ": both slots are damaged. If you know that the log is complete, move the "
+                                            "file aside: it only detects a log that was truncated"));
   }
   return number.value_or(0);
 }

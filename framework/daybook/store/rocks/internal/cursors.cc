@@ -146,7 +146,7 @@ class StreamCursor : public EventCursor {
     DAYBOOK_RETURN_IF_ERROR(Annotate(page.Read(event_), path_));
     if (event_.revision != revision || event_.stream != stream_) {
       return Explain(Damaged(
-          revision, absl::StrCat("the index points to position ", position.value(), ", where another event lies")));
+          revision, absl::StrCat("the index points to position ", position.value(), ", which holds another event")));
     }
     return absl::OkStatus();
   }

@@ -42,7 +42,7 @@ char* WritePrefixed(char* to, std::string_view bytes) {
   return to + bytes.copy(to, bytes.size());  // unlike memcpy, it takes an empty text without an address
 }
 
-constexpr std::string_view kCutShort = "the record is cut short";
+constexpr std::string_view kCutShort = "the record is truncated";
 
 // Takes one record off the front of a page; false, and `rest` is as it was, if it is cut short.
 bool TakeRecord(std::string_view& rest, std::uint32_t& checksum, std::string_view& body) {

@@ -133,7 +133,7 @@ void LogCheck::CheckEvent(const EventView& event) {
     stream.sum += PlaceSum(event.revision, event.position);
   }
   if ((event.index == 0) != (left_of_command_ == 0) && unread_.empty()) {
-    Report(Part::kLog, absl::StrCat(place(), ": a command's events are not together"));
+    Report(Part::kLog, absl::StrCat(place(), ": a command's events are not contiguous"));
   }
   left_of_command_ = event.count - event.index - 1;
 }

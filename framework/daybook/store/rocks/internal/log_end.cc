@@ -80,7 +80,7 @@ absl::Status CheckLogEnd(const CommitRow& last, Position end, std::uint64_t ackn
   if (last.number >= acknowledged) return absl::OkStatus();
   return absl::DataLossError(absl::StrCat("batch ", acknowledged, " was acknowledged (", CommittedMark::kFileName,
                                           "), but the write-ahead log ends with batch ", last.number,
-                                          ": the files *.log are damaged or were cut short. Restore a backup"));
+                                          ": the files *.log are damaged or were truncated. Restore a backup"));
 }
 
 absl::Status ReadLogEnd(const OpenDatabase& opened, const std::string& path, StoredEnd& found) {

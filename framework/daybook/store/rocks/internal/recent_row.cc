@@ -74,10 +74,10 @@ absl::StatusOr<bool> RecentRow::NextOutcome(std::string_view& id, std::string_vi
   if (entries_.empty() || entries_.front() == kTag) return false;
   if (entries_.front() != kOutcome) return Unknown();
   entries_.remove_prefix(1);
-  if (entries_.size() < Uuid::kSize) return Damaged(batch_.number, "an outcome is cut short");
+  if (entries_.size() < Uuid::kSize) return Damaged(batch_.number, "an outcome is truncated");
   id = entries_.substr(0, Uuid::kSize);
   entries_.remove_prefix(Uuid::kSize);
-  if (!ConsumeLengthPrefixed(entries_, value)) return Damaged(batch_.number, "an outcome is cut short");
+  if (!ConsumeLengthPrefixed(entries_, value)) return Damaged(batch_.number, "an outcome is truncated");
   return true;
 }
 
@@ -85,10 +85,10 @@ absl::StatusOr<bool> RecentRow::NextTag(TagRow& tag) {
   if (entries_.empty()) return false;
   if (entries_.front() != kTag) return Unknown();
   entries_.remove_prefix(1);
-  if (entries_.size() < 8) return Damaged(batch_.number, "a tag is cut short");
+  if (entries_.size() < 8) return Damaged(batch_.number, "a tag is truncated");
   tag.position = Position(ReadBigEndian64(entries_.data()));
   entries_.remove_prefix(8);
-  if (!ConsumeLengthPrefixed(entries_, tag.tag)) return Damaged(batch_.number, "a tag is cut short");
+  if (!ConsumeLengthPrefixed(entries_, tag.tag)) return Damaged(batch_.number, "a tag is truncated");
   return true;
 }
 

@@ -82,8 +82,8 @@ void CheckSeals(const OpenDatabase& opened, std::size_t family, Verification& ve
                                                       " is damaged: its checksum does not match its bytes")});
   }
   if (rows->status().ok()) return;
-  verification.on_fault(
-      {PartOf(name), absl::StrCat("the table ", ToAbsl(name), " cannot be read whole: ", rows->status().ToString())});
+  verification.on_fault({PartOf(name), absl::StrCat("the table ", ToAbsl(name),
+                                                    " cannot be read completely: ", rows->status().ToString())});
 }
 
 // The last position that the index has.

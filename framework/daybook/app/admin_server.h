@@ -15,26 +15,26 @@
 
 namespace daybook::app {
 
-// What operators see of a process, on an address of its own: /livez, /readyz, /metrics, /version
-// (daybook/observe/admin_endpoints.h) and what the process adds.
+// Serves a program's admin address: /livez, /readyz, /metrics, /version (daybook/observe/admin_endpoints.h) and the
+// endpoints that the program adds.
 //
 //   http::Router more;
 //   more.Add(http::Method::kGet, "/status", …);
 //   DAYBOOK_ASSIGN_OR_RETURN(auto admin, AdminServer::Start(settings.admin_address, {"beneficiary-x", "0.1.0", ""},
 //                                                           health, metrics, std::move(more)));
 //
-// Thread safety: Start and the destructor from one thread. Health and metrics outlive it.
+// Thread safety: call Start and the destructor from one thread. `health` and `metrics` must outlive it.
 class AdminServer {
  public:
-  // Serves when it returns; adds figures of the process to the metrics. kFailedPrecondition: another process has the
-  // address.
+  // Starts the server, which is listening when this returns, and adds the OS process's figures to the metrics.
+  // kFailedPrecondition: the address is in use.
   static absl::StatusOr<std::unique_ptr<AdminServer>> Start(const std::string& address, observe::BuildInfo build,
                                                             const observe::Health& health, observe::Metrics& metrics,
                                                             http::Router more = {});
-  // Gives requests in flight a second.
+  // Gives requests in flight one second to finish.
   ~AdminServer();
 
-  // With the port in force.
+  // Returns the address with the port that was actually bound.
   std::string address() const { return server_->address(); }
   std::uint16_t port() const { return server_->port(); }
 

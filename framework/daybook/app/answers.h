@@ -20,36 +20,37 @@
 
 namespace daybook::app {
 
-// What a REST handler comes to.
+// The result of a REST handler.
 using Answer = std::variant<http::Response, http::Problem>;
 
-// Answers a request for `path`. The answer is for this caller only, so caches must not keep it.
+// Responds to a request for `path`. The response is specific to the caller, so it is marked as not cacheable.
 void SendAnswer(http::Responder& responder, std::string_view path, Answer answer);
 
 // Adds the headers that keep a response out of caches.
 void ForbidCaching(http::Response& response);
 
-// A problem with a type of its own: urn:daybook:problem:<reason>, the reason as in "IF_MATCH_REQUIRED".
+// Returns a problem with the type urn:daybook:problem:<reason>, for a reason such as "IF_MATCH_REQUIRED".
 http::Problem ProblemWith(http::StatusCode status, std::string_view reason, std::string detail);
 
-// An error of a service over HTTP. An Idempotency-Key that was used for another request is 422. What becomes a 500 is
-// logged, since the answer does not say why.
+// Converts a service error to an HTTP problem. Reusing an Idempotency-Key for a different request gives 422. Errors
+// that become a 500 are logged, because the response does not reveal the cause.
 http::Problem ProblemOfStatus(const absl::Status& status);
 
-// What is wrong with a body, as a problem: 400 if any finding is about its form, else 422. Precondition: there is one.
+// Converts the violations in a request body to a problem: 400 if the body is malformed, otherwise 422. Precondition:
+// there is at least one violation.
 http::Problem ProblemOfBody(std::vector<Violation> malformed, std::vector<Violation> broken_rules);
 
-// True if a Content-Type means JSON. The type that curl -d sends by itself counts too.
+// Returns whether a Content-Type means JSON. The default type of curl -d is accepted too.
 bool SaysJson(std::string_view content_type);
 
-// Serves a request of a caller that has been admitted. The caller lives as long as the call.
+// Handles a request from an admitted caller. The Caller is valid only during the call.
 using CallerHandler = absl::AnyInvocable<void(const Caller&, http::Request, http::Responder) const>;
 
-// How a route answers a caller that is not admitted.
+// Builds the response for a caller that is not admitted.
 using Refuse = http::Response (*)(const absl::Status&, const http::Request&);
 http::Response RefuseWithProblem(const absl::Status& refusal, const http::Request& request);
 
-// The one way from such a handler to one of the router: admits the caller, or refuses. `realm` names the service in the
+// Wraps a CallerHandler as a router handler that first admits or refuses the caller. `realm` names the service in the
 // challenge of a 401.
 http::Handler Admitting(std::shared_ptr<Admission> admission, std::string realm, CallerHandler handler,
                         Refuse refuse = RefuseWithProblem);

@@ -36,34 +36,34 @@
 
 namespace daybook {
 
-// Who a service is.
+// The identity of a service.
 struct AppInfo {
-  std::string name;     // "payee": the program, its tokens and PAYEE_… in the environment; never changes
+  std::string name;     // "payee": names the program, its tokens and its PAYEE_… variables; never change it
   std::string about;    // one sentence for --help
   std::string version;  // "0.1.0"
-  // Names the captured database, if there is one, in the metrics and on /status: "bos" gives bos_to_query_seconds.
+  // The name of the captured database, if any, in metrics and on /status: "bos" gives bos_to_query_seconds.
   std::string captures = "source";
-  // Settings that have other names in this program: {"sources", "bos"} makes --sources --bos.
+  // Renames settings in this program: {"sources", "bos"} turns --sources into --bos.
   std::map<std::string, std::string> renamed_settings;
-  // Defaults for settings, by their original names: {"http_address", "127.0.0.1:8081"}.
+  // Overrides the defaults of settings, by their original names: {"http_address", "127.0.0.1:8081"}.
   std::map<std::string, std::string> default_settings;
 };
 
 struct AggregateOptions {
   runtime::SnapshotPolicy snapshots = runtime::SnapshotPolicy::EveryEvents(100);
-  codec::Upcasters upcasters;  // for commands, tags and read models, and for topics::AggregatesOf(app)
+  codec::Upcasters upcasters;  // applied for commands, tags, read models and topics::AggregatesOf(app)
 };
 
-// A service while it runs. Thread safety: every method from one thread.
+// A running service. Thread safety: call all methods from one thread.
 class RunningApp {
  public:
-  // As Stop().
+  // Calls Stop().
   ~RunningApp();
 
-  // Ends in order: requests in flight finish within --drain_timeout, everything is stored. Idempotent.
+  // Shuts down gracefully: requests in flight get --drain_timeout to finish, and all data is stored. Idempotent.
   void Stop();
 
-  // The ports in force.
+  // Return the ports that were actually bound.
   std::uint16_t http_port() const;
   std::uint16_t grpc_port() const;
   std::uint16_t admin_port() const;
@@ -75,7 +75,7 @@ class RunningApp {
   std::unique_ptr<Impl> impl_;
 };
 
-// A whole service: aggregates, projections and the routes of its API.
+// Declares a whole service: its aggregates, read models and API routes.
 //
 //   int main(int argc, char** argv) {
 //     daybook::App app({.name = "payee", .about = "Payees.", .version = "0.1.0"});
@@ -87,103 +87,106 @@ class RunningApp {
 //     return app.Main(argc, argv);
 //   }
 //
-// It listens for REST and gRPC, describes its routes at /openapi.json, and has an address for operators with /livez,
-// /readyz, /status, /metrics, /version and /log_level. Writes take Idempotency-Key, If-Match, If-None-Match and Prefer;
-// reads take Consistency-Token. docs/reference/app.md has the rules.
+// The service listens for REST and gRPC, and describes its routes at /openapi.json. Its admin address serves /livez,
+// /readyz, /status, /metrics, /version and /log_level. Writes accept Idempotency-Key, If-Match, If-None-Match and
+// Prefer; reads accept Consistency-Token. docs/reference/app.md has the rules.
 //
-// A path's {id} names the aggregate; its other variables are fields of the command. A POST without {id} creates an
-// aggregate under a new id. What `rpc` methods of the messages' .proto take or give is served over gRPC.
+// In a path, {id} is the aggregate's key, and other variables are fields of the command. A POST without {id} creates an
+// aggregate with a new id. An `rpc` method in the messages' .proto file is served over gRPC if a route has its types.
 //
-// Thread safety: one thread. Mistakes (a path twice, an aggregate that was not added) are reported by Main and Start.
+// Thread safety: use it from one thread. Main and Start report declaration errors, such as a duplicate path or a route
+// to an aggregate that was not added.
 class App {
  public:
   explicit App(AppInfo info);
   ~App();
   App(App&&) noexcept;
 
-  // An aggregate, with its commands and events.
+  // Adds an aggregate with its commands and events.
   template <Aggregate A>
   App& Add(AggregateOptions options = {});
 
-  // A read model of the aggregates' events. A new P::kName is built from the first event; until it has caught up, its
-  // views answer 503, unless it replaces another one (Replaces).
+  // Adds a read model of the aggregates' events. A read model with a new P::kName is built from the first event. Until
+  // it has caught up, its views return 503, unless it replaces another read model (see Replaces).
   template <class P, Aggregate... As>
   App& Project();
 
-  // Makes the read model that was added last a new version of Old's, which stays in the program:
+  // Declares the most recently added read model to be a new version of Old, which stays in the program:
   //
   //   app.Project<Directory, Payee>();
   //   app.Project<Directory2, Payee>().Replaces<Directory>();
   //
-  // It is built beside the old one. Routes that show either of them answer from the old one until
-  // `daybook models serve` switches them, so both need rows of the same message. Once the old one is not needed, delete
-  // its code and call Replaced.
+  // The new version is built alongside the old one. Routes of either version serve the old one until `daybook models
+  // serve` switches them, so the rows of both must have the same protobuf type. Once the old version is no longer
+  // needed, delete its code and call Replaced.
   template <class Old>
   App& Replaces() {
     parts_.versions.push_back({parts_.models.empty() ? "" : parts_.models.back().name, std::string(Old::kName)});
     return *this;
   }
 
-  // A process manager that listens to the aggregates' events. With From::kNow it ignores what happened before it first
-  // ran. Its processes are aggregates of their own, which need no Add.
+  // Adds a process manager that subscribes to the aggregates' events. With From::kNow, it ignores events from before
+  // its first run. Its process instances are stored as aggregates, which need no Add.
   template <RunnableProcess P, process::From kFrom, Aggregate... As>
   App& Process();
 
-  // The same, if the settings of the service ask for it: `from` is asked once they are read, and says where it begins;
-  // nullopt: it does not run. What happens while it does not run, it takes after the next start with it.
+  // Like Process, but controlled by the service's settings. `from` is called once they have been read, and returns
+  // where the process manager starts, or nullopt to disable it. Events that are stored while it is disabled are handled
+  // when it is enabled again.
   template <RunnableProcess P, Aggregate... As>
   App& ProcessIf(std::function<std::optional<process::From>()> from);
 
-  // A route that hands its body to the aggregate as a command C.
+  // Adds a route that sends its request body to the aggregate as a command C.
   template <Aggregate A, class C>
   App& Command(http::Method method, std::string_view path);
 
-  // A route that shows a row of P's read model, a serialised M. The row's key is the path's variables, with / between
-  // several. If M has a field `version`, it is the ETag: set it to the revision of the event.
+  // Adds a route that returns one row of P's read model. The row is a serialized M, and its key is the path's
+  // variables, joined with /. If M has a field `version`, that field is the ETag: set it to the event's revision.
   template <class P, class M>
   App& View(std::string_view path);
 
-  // A route that shows the rows of P's read model a page at a time: all, or those whose keys begin with the path's
-  // variables and a /.
+  // Adds a route that lists the rows of P's read model, page by page. If the path has variables, it lists only the rows
+  // whose keys start with those variables and a /.
   template <class P, class M>
   App& List(std::string_view path);
 
-  // Something besides: an API of its own form, the capture of a database, work in the background.
+  // Adds an extension, such as a custom API, change data capture or background work.
   App& With(std::unique_ptr<app::Extension> extension);
 
-  // Removes a read model that an earlier release built under this name.
+  // Deletes the data of a read model that an earlier release built under this name.
   App& Replaced(std::string_view model);
 
-  // The main of the program: reads the settings, serves until SIGTERM or SIGINT, and returns the exit code. --verify
+  // Runs the program: reads the settings, serves until SIGTERM or SIGINT, and returns the exit code. With --verify, it
   // checks the data directory instead.
   int Main(int argc, char** argv);
 
-  // Serves when it returns. Errors name what could not be opened or bound; kInvalidArgument: a mistake of this program.
+  // Starts the service, which is listening when this returns. Errors name what could not be opened or bound;
+  // kInvalidArgument indicates a declaration error in this program.
   absl::StatusOr<std::unique_ptr<RunningApp>> Start(const app::Settings& settings) const;
 
-  // The parts on their own, for tests, tools, and processes that are put together otherwise.
+  // The remaining methods expose the parts separately, for tests, tools and programs with a different structure.
 
-  // Log, aggregates, read models and process managers, without edges.
+  // Opens the log, aggregates, read models and process managers, without any listener.
   absl::StatusOr<std::unique_ptr<app::Engine>> Open(app::EngineOptions options) const;
-  // The same without read models and process managers.
+  // Like Open, but without read models and process managers.
   absl::StatusOr<std::unique_ptr<app::Engine>> OpenAggregates(app::EngineOptions options) const;
-  // In which of so many partitions a stream is. kInternal: PlacementOf of its aggregate threw.
+  // Returns the partition that holds a stream, out of `partitions`. kInternal: the aggregate's PlacementOf threw.
   absl::StatusOr<PartitionId> PartitionOf(const StreamId& stream, std::size_t partitions) const;
-  // The aggregates whose events have tags.
+  // Returns the categories of the aggregates whose events have tags.
   std::vector<std::string> TaggedCategories() const;
-  // Those of them that have no PlacementOf: in several partitions, decisions cannot ask for their tags.
+  // Returns the tagged categories without a PlacementOf. With several partitions, Decide cannot query their tags.
   std::vector<std::string> SpreadTaggedCategories() const;
-  // Whether it has process managers. They run only next to the log.
+  // Returns whether the app has process managers. They run only in the program that holds the log.
   bool HasProcesses() const;
-  // Adds the read models to a runner, which reads the events from anywhere. Those of other releases that were replaced
-  // are removed from `read_models`, which is the runner's.
+  // Adds the read models to a runner, which may read events from any source. Replaced read models of earlier releases
+  // are deleted from `read_models`, which must be the runner's store.
   absl::Status AddModels(store::KeyValue& read_models, projection::ProjectionRunner& runner) const;
-  // Lets the extensions read their settings, which the program must have parsed.
+  // Lets the extensions read their settings. The program must have parsed them already.
   absl::Status ReadExtensionSettings(const app::Settings& settings) const;
-  // Adds the routes and gRPC services of the extensions, which live as long as this app.
+  // Adds the routes and gRPC services of the extensions. The extensions live as long as this app.
   absl::Status ServeExtensions(const app::ApiContext& context, http::Router& router,
                                std::vector<rpc::ServiceEntry>& services) const;
-  // For the framework: what Add was given.
+  // Internal to the framework: returns the aggregates that were added.
   const std::vector<app::internal::AggregatePart>& aggregates() const { return parts_.aggregates; }
 
  private:
@@ -240,7 +243,7 @@ App& App::Process() {
 template <RunnableProcess P, Aggregate... As>
 App& App::ProcessIf(std::function<std::optional<process::From>()> from) {
   using process::From;
-  Add<process::ProcessAggregate<P>>();  // also without it: its events may be in the log
+  Add<process::ProcessAggregate<P>>();  // even if it is disabled: its events may be in the log
   Project<process::TodoList<P, From::kNow>, As..., process::ProcessAggregate<P>>();
   parts_.models.back().is_wanted = [from] { return from() == From::kNow; };
   parts_.models.back().process = P::kCategory;

@@ -12,22 +12,24 @@ namespace daybook::app {
 
 inline constexpr std::size_t kBatchRequestsMax = 1000;
 
-// The handler of a route that takes many writes in one request:
+// Returns the handler of a route that accepts many writes in one request:
 //
 //   {"requests":[{"method":"POST","path":"/payees/7:suspend","headers":{"Idempotency-Key":"a1"},"body":{}}]}
 //
-// Each is served by its own route, with the caller of the whole request, and comes to what it would come to on its own.
-// They are decided in order and stored with one sync. The answer has a `status`, `headers` and `body` for each:
+// Each write is served by its own route, with the caller of the batch, and has the result that it would have on its
+// own. The writes are executed in order and committed with one fsync. The response has a `status`, `headers` and `body`
+// for each:
 //
 //   {"responses":[{"status":202,"headers":{"Consistency-Token":"…"},"body":{…}}]}
 //
-// Thread safety: from any thread. The partition outlives the route. `admission` is that of the routes.
+// Thread safety: from any thread. The partition must outlive the route. `admission` must be the one that the routes
+// use.
 // Invariants:
-//   1. Only Idempotency-Key, If-Match, If-None-Match and Prefer are a write's own. The other headers, who calls among
-//      them, are those of the whole request.
-//   2. A limit counts each write, and not the batch itself: admission lets a write in or refuses it, and the queue has
-//      room for all of them or none.
-//   3. Consistency-Token of the whole answer stands for all of them.
+//   1. Only Idempotency-Key, If-Match, If-None-Match and Prefer are set per write. All other headers, including the
+//      caller's identity, come from the batch request.
+//   2. Rate limits count each write, not the batch itself. Admission accepts or refuses each write separately, and the
+//      queue accepts all admitted writes or none.
+//   3. The Consistency-Token of the batch response covers all of its writes.
 CallerHandler BatchHandler(runtime::Partition& partition, std::shared_ptr<Admission> admission);
 
 }  // namespace daybook::app

@@ -18,25 +18,26 @@
 
 namespace daybook::app {
 
-// Who may come in at all the edges of a process, so that a caller's requests count together. Refusals are counted in
-// the host's metrics. `opens_when`: see AdmissionOptions; may be empty.
+// Creates the admission control that all listeners of a program share, so that a caller has one rate limit for REST and
+// gRPC. Refusals are counted in the host's metrics. `opens_when` may be empty; see AdmissionOptions.
 std::shared_ptr<Admission> MakeAdmission(const EdgeSettings& settings, std::function<absl::Status()> opens_when,
                                          Host& host);
 
-// What clients see of a process: REST and gRPC, on addresses of their own.
+// The public listeners of a program: REST and gRPC, each on its own address.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(const Edges* edges, Edges::Serve(settings, std::move(router), services, host));
 //
 // Thread safety: const, from any thread.
 class Edges {
  public:
-  // Both serve when it returns. The host drains them before the parts that were started earlier end: no new
-  // connections, and what is in flight finishes within drain_timeout. kFailedPrecondition: another process has an
-  // address; kInvalidArgument: a route that cannot work. The services outlive the edges.
+  // Starts both servers, which are listening when this returns. The host drains them before it stops the parts that
+  // were started earlier: they accept no new connections, and requests in flight get drain_timeout to finish. The
+  // services must outlive the listeners. kFailedPrecondition: an address is in use. kInvalidArgument: a route is
+  // invalid.
   static absl::StatusOr<const Edges*> Serve(const EdgeSettings& settings, http::Router router,
                                             std::vector<rpc::ServiceEntry> services, Host& host);
 
-  // With the ports in force; "-" and 0 = not served.
+  // Return the addresses and ports that were actually bound; "-" and 0 if a listener is disabled.
   std::string rest_address() const;
   std::string grpc_address() const;
   std::uint16_t rest_port() const;

@@ -33,83 +33,83 @@ namespace daybook::app {
 
 struct EngineOptions {
   std::string data_dir;     // holds events/0 and read-models; "" = in memory, for tests
-  bool must_exist = false;  // refuse to begin without data
-  // Logs, each with a decider of its own (runtime/partition_set.h). Fixed once there is data.
+  bool must_exist = false;  // refuse to start without data
+  // The number of logs, each with its own command thread (runtime/partition_set.h). Fixed once there is data.
   std::size_t partitions = 1;
-  // Set if several instances share the log: `partitions` is then ignored, and the data directory holds a copy.
+  // Set if several instances share the log. `partitions` is then ignored, and the data directory holds a replica.
   std::shared_ptr<SharedLog> shared_log;
   absl::Duration outcome_retention = absl::Hours(168);
   projection::ShownHandler on_shown;  // see projection/shown.h; may be empty
   const Clock* clock = &Clock::System();
   UuidSource* ids = &UuidSource::System();
-  // Limits of queue, batches and cache; retention, clock and ids are those above. Several partitions share out the
-  // cache.
+  // Limits for the queue, batches and cache. The fields above override its retention, clock and ids. Several partitions
+  // divide the cache size among them.
   runtime::PartitionOptions partition;
 };
 
-// A service's log, aggregates, read models and process managers, without edges. App::Open makes one.
+// A service's log, aggregates, read models and process managers, without any listener. App::Open creates it.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(auto engine, app.Open({.data_dir = "/var/lib/payee"}));
 //   engine->executor<Payee>().Execute(id, command, options, done);
 //   engine->models().WhenReached("directory.v1", position, absl::Seconds(2), shown);
 //
-// Thread safety: Open and Stop from one thread; everything else from any thread.
+// Thread safety: call Open and Stop from one thread, and everything else from any thread.
 class Engine {
  public:
-  // As Stop(zero).
+  // Calls Stop without a grace period.
   ~Engine();
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
 
-  // If the log is shared: gives this instance's work to the others, and continues to take commands.
+  // If the log is shared, hands this instance's partitions over to the other instances. It still accepts commands.
   void Leave();
-  // Ends the process managers, refuses new commands, lets those that wait finish within `grace`, and ends the read
+  // Stops the process managers, rejects new commands, gives queued commands `grace` to finish, and stops the read
   // models. Idempotent.
   void Stop(absl::Duration grace);
 
   const DataDirectory& directory() const { return directory_; }
-  // Whether other instances write to the log, too. Each of them then does what this one does.
+  // Returns whether other instances also write to the log. Each of them then runs the same code as this one.
   bool is_shared() const { return shared_log_ != nullptr; }
-  // The log. Of several partitions: all streams, to read.
+  // Returns the log. With several partitions, this is a read-only view of all streams.
   store::EventStore& store() { return partition_->store(); }
   store::KeyValue& read_models() { return *read_models_; }
-  // All that it keeps in its directory; nothing if it is in memory.
+  // Returns all stores in the data directory; none if the engine is in memory.
   std::vector<store::OpenStore> stores() const;
-  // Takes the commands of all aggregates.
+  // Returns the partition that accepts the commands of all aggregates.
   runtime::Partition& partition() { return *partition_; }
-  // Each partition on its own, by its number.
+  // Returns the individual partitions, indexed by number.
   const std::vector<runtime::Partition*>& partitions() const { return partitions_; }
   // Issues and checks the ETags and consistency tokens of this log.
   History& history() { return history_; }
-  // OK, or kFailedPrecondition (reason HISTORY_CONFLICT): the read models have changes that the log lacks. All commands
-  // are then refused, and the message tells an operator what to do.
+  // Returns OK, or kFailedPrecondition (reason HISTORY_CONFLICT) if the read models have changes that the log lacks.
+  // All commands are then refused, and the message tells the operator what to do.
   const absl::Status& conflict() const { return conflict_; }
-  // Where the logs end now.
+  // Returns the current end of each log.
   LogPlaces LogEnds() const;
-  // kNotFound if the partition does not exist, or has no outcome for this id.
+  // Looks up a command's stored outcome. kNotFound: the partition does not exist, or has no outcome for this id.
   absl::StatusOr<runtime::CommandOutcome> FindOutcome(PartitionId partition, CommandId id);
   projection::ProjectionRunner& models() { return *models_; }
-  // For AnswerCalls and Status: it has been started.
+  // Returns the process runner, for AnswerCalls and Status. It has already been started.
   process::ProcessRunner& processes() { return *processes_; }
   const process::ProcessRunner& processes() const { return *processes_; }
 
-  // Precondition (checked): the service has this aggregate.
+  // Returns an aggregate's executor. Precondition (checked): the service has this aggregate.
   template <Aggregate A>
   runtime::Executor<A>& executor() {
     return static_cast<internal::CommanderOf<A>&>(commander(A::kCategory)).executor();
   }
-  // Takes every command of the service's aggregates, by its type.
+  // Returns the router that dispatches any command of the service's aggregates by its type.
   const bus::CommandRouter& router() const { return router_; }
 
-  // OK if the read model shows everything that it should. kUnavailable: CATCHING_UP while it is built after a start,
-  // READ_MODEL_STOPPED once it misses changes.
+  // Returns OK if the read model can be served. Otherwise returns kUnavailable, with the reason CATCHING_UP while it
+  // catches up after a start, or READ_MODEL_STOPPED once it has stopped and lacks changes.
   absl::Status CheckModel(std::string_view name);
 
-  // For this module: App::Open calls it.
+  // Internal to this module: App::Open calls it.
   static absl::StatusOr<std::unique_ptr<Engine>> Open(const internal::ServiceParts& parts, EngineOptions options);
-  // For this module. Precondition (checked): the service has such an aggregate.
+  // Internal to this module. Precondition (checked): the service has such an aggregate.
   internal::Commander& commander(std::string_view category);
-  // For this module: the categories of all aggregates.
+  // Internal to this module: returns the categories of all aggregates.
   std::vector<std::string> categories() const;
 
  private:
@@ -130,7 +130,7 @@ class Engine {
   absl::Status ClaimLogs(const internal::ServiceParts& parts);
   absl::Status FollowTimelines();
 
-  // Each uses those above it.
+  // Each member depends on the members above it.
   DataDirectory directory_;
   std::vector<std::string> folders_;                        // of the logs, by partition; none in memory
   std::vector<std::unique_ptr<store::EventStore>> events_;  // by partition
@@ -138,9 +138,9 @@ class Engine {
   std::unique_ptr<store::KeyValue> read_models_;
   absl::Status conflict_;
   History history_;
-  std::unique_ptr<const Clock> clock_;  // of several partitions
+  std::unique_ptr<const Clock> clock_;  // shared by several partitions
   std::shared_ptr<SharedLog> shared_log_;
-  std::unique_ptr<runtime::Partition> own_partition_;  // of several: a PartitionSet; null if the log is shared
+  std::unique_ptr<runtime::Partition> own_partition_;  // a PartitionSet if there are several; null if the log is shared
   runtime::Partition* partition_ = nullptr;
   std::vector<runtime::Partition*> partitions_;
   std::vector<Named> commanders_;

@@ -23,16 +23,15 @@ class Engine;
 class History;
 struct EngineOptions;
 
-// What the routes of an extension work with. All of it outlives the edges.
+// The dependencies of an extension's routes. All of them outlive the listeners.
 struct ApiContext {
   projection::ProjectionRunner& models;
-  Engine* engine;  // nullptr: this process only answers queries
+  Engine* engine;  // nullptr if this program only serves queries
   std::shared_ptr<Admission> admission;
   const History* history = nullptr;  // for ETags and consistency tokens; Daybook's programs always set it
 };
 
-// Something that a service does besides what App declares: an API of its own form, the capture of a database, work in
-// the background.
+// Adds something to a service beyond what App declares, such as a custom API, change data capture or background work.
 //
 //   class Reminders final : public app::Extension {
 //     absl::Status Start(app::Engine& engine, app::Host& host) override {
@@ -43,24 +42,25 @@ struct ApiContext {
 //   };
 //   app.With(std::make_unique<Reminders>());
 //
-// Thread safety: one thread, in this order.
+// Thread safety: the methods are called from one thread, in the order of their declaration.
 class Extension {
  public:
   virtual ~Extension() = default;
 
-  // Reads its own settings. kInvalidArgument: one that makes no sense; the message names it.
+  // Reads the extension's own settings. kInvalidArgument: a setting is invalid; the message names it.
   virtual absl::Status ReadSettings(const Settings& settings);
 
-  // Does what the settings ask for instead of serving, and says how it went; nullopt: they ask for nothing like that.
+  // Runs a one-off task instead of serving, if the settings request one, and returns its result. Otherwise returns
+  // nullopt.
   virtual std::optional<absl::Status> RunInstead(const App& app, const Settings& settings);
 
-  // Changes how the engine will be opened.
+  // Adjusts the options with which the engine is opened.
   virtual absl::Status Configure(EngineOptions& options, Host& host);
 
-  // Starts what works next to the engine, and leaves it to the host. The engine ends after it.
+  // Starts the extension's background parts and hands them to the host. They are stopped before the engine.
   virtual absl::Status Start(Engine& engine, Host& host);
 
-  // Adds its routes and gRPC services, which belong to the extension.
+  // Adds the extension's routes and gRPC services. The extension owns the services.
   virtual absl::Status Serve(const ApiContext& context, http::Router& router, std::vector<rpc::ServiceEntry>& services);
 };
 

@@ -26,7 +26,7 @@ class DeadLetterBox;
 
 namespace daybook::app {
 
-// A process: what its operators see, and its parts, which end in the reverse order of their start.
+// Owns the parts of a running program, and serves its admin address. The parts stop in reverse order of their start.
 //
 //   absl::Status StartGateway(const Settings& settings, Host& host) {
 //     DAYBOOK_ASSIGN_OR_RETURN(auto opened, OpenKafkaBus(settings.kafka));
@@ -38,20 +38,20 @@ namespace daybook::app {
 //     return host.ServeAdmin(settings.admin_address);
 //   }
 //
-// Thread safety: one thread; metrics() and health() as they say.
+// Thread safety: use it from one thread. metrics() and health() have their own rules.
 class Host {
  public:
   explicit Host(observe::BuildInfo build);
-  // As Stop().
+  // Calls Stop().
   ~Host();
   Host(const Host&) = delete;
   Host& operator=(const Host&) = delete;
 
-  // They outlive every part.
+  // The metrics and the health checks outlive every part.
   observe::Metrics& metrics() { return metrics_; }
   observe::Health& health() { return health_; }
 
-  // Keeps a part until the process has stopped.
+  // Takes ownership of a part until the program has stopped.
   template <class Part>
   Part& Keep(std::unique_ptr<Part> part) {
     Part& kept = *part;
@@ -59,31 +59,32 @@ class Host {
     return kept;
   }
 
-  // Calls `end` when the process stops: the last one first, all of them before any part is destroyed.
+  // Registers `end` to be called at shutdown. The callbacks run in reverse order, before any part is destroyed.
   void AtStop(std::function<void()> end) { ends_.push_back(std::move(end)); }
 
-  // A store that the process keeps in its data directory. A backup of the running process has those that were added
-  // before the admin address is served (checkpoints.h). Each is one of the parts, or belongs to one.
+  // Registers a store in the program's data directory. Online backups include the stores that were added before
+  // ServeAdmin (checkpoints.h). The store must be one of the parts, or belong to one.
   void AddStore(const std::string& data_dir, store::OpenStore store);
 
-  // What operators decide about one by one, at the admin address (dead_letter_pages.h). The box is one of the parts.
-  // Add it before the address is served.
+  // Exposes dead letters at the admin address, where operators resend or discard them (dead_letter_pages.h). The box
+  // must be one of the parts. Call it before ServeAdmin.
   void AddDeadLetters(bus::DeadLetterBox& box) { dead_letters_.push_back(&box); }
 
-  // More pages of the admin address. Add them before it is served.
+  // Returns the router for additional admin endpoints. Add them before ServeAdmin.
   http::Router& pages() { return pages_; }
 
-  // Serves /livez, /readyz, /metrics, /version and pages(); "" = nowhere. kFailedPrecondition: another process has the
-  // address.
+  // Serves /livez, /readyz, /metrics, /version and pages(); "" disables the admin address. kFailedPrecondition: the
+  // address is in use.
   absl::Status ServeAdmin(const std::string& address);
-  // With the port in force; "-" = not served.
+  // Returns the admin address with the port that was actually bound; "-" if it is disabled.
   std::string admin_address() const;
   std::uint16_t admin_port() const;
 
-  // Ready as soon as every check is OK. Until then /readyz says that the process is starting.
+  // Marks the end of startup: the program is ready as soon as every check passes. Before this call, /readyz reports
+  // that it is starting.
   void NoteStarted();
 
-  // Ends the parts in order. The admin address answers until they have ended. Idempotent.
+  // Stops the parts in order. The admin address keeps responding until they have stopped. Idempotent.
   void Stop();
 
  private:
@@ -101,13 +102,13 @@ class Host {
   std::unique_ptr<HealthWatch> watch_;
 };
 
-// Starts a process with `start`, and stops it after the first SIGTERM or SIGINT. Errors: as `start`.
+// Starts a program with `start`, and stops it after the first SIGTERM or SIGINT. Returns the errors of `start`.
 //
 //   return ServeUntilShutdown({"beneficiary-gateway", "0.1.0", ""},
 //                             [&](Host& host) { return StartGateway(settings, host); });
 absl::Status ServeUntilShutdown(observe::BuildInfo build, absl::FunctionRef<absl::Status(Host&)> start);
 
-// The same, once no other process has the data.
+// Like the overload above, but first waits until no other OS process uses the data directory.
 absl::Status ServeUntilShutdown(observe::BuildInfo build, const DataWait& wait,
                                 absl::FunctionRef<absl::Status(Host&)> start);
 

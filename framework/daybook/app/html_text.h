@@ -6,7 +6,7 @@
 
 namespace daybook::app {
 
-// Text for a page, as an element's content or an attribute in quotes: whatever it holds, it stays text.
+// Escapes text for use as the content of an HTML element or as a quoted attribute value.
 //
 //   absl::StrCat("<td>", EscapedHtml(name), "</td>")
 std::string EscapedHtml(std::string_view text);

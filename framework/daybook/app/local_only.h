@@ -9,15 +9,16 @@
 
 namespace daybook::app {
 
-// For pages of the admin address that show stored data. That address does not know who calls, and other machines can
-// often reach it, for metrics and health checks.
+// Protects admin endpoints that expose stored data. The admin address does not authenticate callers, and other machines
+// can often reach it for metrics and health checks.
 //
 //   router.Add(http::Method::kGet, "/state", LocalOnly(http::Answering(…)));
 
-// The same handler for programs on this machine; 403 for everybody else, and for pages in a browser.
+// Wraps a handler so that it serves only programs on this machine. Other callers, including web pages, get 403.
 http::Handler LocalOnly(http::Handler handler);
 
-// `peer` is the other end, and `host` and `origin` are headers of the request; "" = absent. kPermissionDenied says why.
+// Checks that a request is local. `peer` is the remote address. `host` and `origin` are request headers, or "" if
+// absent. kPermissionDenied gives the reason for a refusal.
 absl::Status CheckLocal(std::string_view peer, std::string_view host, std::string_view origin);
 
 }  // namespace daybook::app

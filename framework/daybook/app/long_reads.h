@@ -12,8 +12,7 @@
 
 namespace daybook::app {
 
-// Answers requests that may take long, such as searches, on a thread of their own. Short ones on the I/O threads do not
-// have to wait for them.
+// Runs slow reads, such as searches, on a separate thread, so that they do not delay fast reads on the I/O threads.
 //
 //   LongReads searches;
 //   searches.Run([responder = std::move(responder)](const absl::Status& admitted) mutable { … });
@@ -23,20 +22,20 @@ class LongReads {
  public:
   static constexpr std::size_t kWaitingMaxDefault = 1024;
 
-  // Is called with OK when it is its turn.
+  // A queued read. It is called with OK when its turn comes.
   using Read = absl::AnyInvocable<void(const absl::Status& admitted)>;
 
   explicit LongReads(std::size_t waiting_max = kWaitingMaxDefault);
-  // As End. Waits for the one that runs.
+  // Calls End, and waits for the running read.
   ~LongReads();
   LongReads(const LongReads&) = delete;
   LongReads& operator=(const LongReads&) = delete;
 
-  // Runs `read` behind those that were handed in before. If `waiting_max` of them wait already, calls it at once with
-  // kUnavailable (reason TOO_MANY_SEARCHES).
+  // Queues `read`. If `waiting_max` reads are already queued, calls it immediately with kUnavailable (reason
+  // TOO_MANY_SEARCHES).
   void Run(Read read) ABSL_LOCKS_EXCLUDED(mu_);
 
-  // Refuses what still waits, and what is handed in later: calls it with kUnavailable (reason STOPPING).
+  // Rejects all queued and future reads by calling them with kUnavailable (reason STOPPING).
   void End() ABSL_LOCKS_EXCLUDED(mu_);
 
  private:

@@ -7,8 +7,8 @@ class value;
 
 namespace daybook::app {
 
-// The same JSON with the shape of each text and number instead of its value (base/shape.h): "Acme-7" is "Xxxx-9". Names
-// of members, true, false and null stay. So people see how something is made up without anything of a person in it.
+// Masks every string and number in a JSON value with its shape (base/shape.h): "Acme-7" becomes "Xxxx-9". Member names,
+// true, false and null are kept. Operators can then see the structure of a value without seeing personal data.
 // Thread safety: a free function.
 boost::json::value MaskedJson(const boost::json::value& value);
 

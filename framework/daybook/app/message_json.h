@@ -18,32 +18,34 @@ class Message;
 
 namespace daybook::app {
 
-// Messages as the JSON of an API. What AppendJson writes, every protobuf library's JSON reader takes.
+// Converts between protobuf messages and the JSON of an API. Any protobuf JSON parser accepts the output of AppendJson.
 //
 //   Register command;
 //   std::vector<Violation> malformed;
 //   if (!ReadJson(text, command, malformed)) return Refuse(malformed);
 //
-// Thread safety: free functions on their arguments.
+// Thread safety: these are free functions that use only their arguments.
 
-// Fills `message` from a JSON object. Names of members are the fields', as in the .proto or in lowerCamelCase; null
-// is an absent member. Numbers may be given as text, enum values in any case and without the type's prefix.
-// Findings, each with the JSON pointer of its place below `pointer`: WRONG_TYPE, UNKNOWN_FIELD, DUPLICATE_FIELD.
+// Fills `message` from a JSON object. Members have the field names of the .proto file or their lowerCamelCase forms,
+// and null is treated as absent. Numbers may be strings. Enum values are case-insensitive and may omit the type's
+// prefix. Adds the violations WRONG_TYPE, UNKNOWN_FIELD and DUPLICATE_FIELD, each with a JSON pointer below `pointer`.
 void ReadMessage(const boost::json::value& object, const std::string& pointer, google::protobuf::Message& message,
                  std::vector<Violation>& malformed);
 
-// The same from a text, with ParseJson's findings (json_text.h). False: there are findings.
+// Like ReadMessage, but parses `text` first and also reports ParseJson's violations (json_text.h). Returns false if
+// there are violations.
 bool ReadJson(std::string_view text, google::protobuf::Message& message, std::vector<Violation>& malformed);
 
-// Sets one scalar field from its text, as from a path or a query. False: the text is not a value of the field's type.
+// Sets a scalar field from a path or query parameter. Returns false if the text is not a value of the field's type.
 bool SetFromText(const google::protobuf::FieldDescriptor& field, std::string_view text,
                  google::protobuf::Message& message);
 
-// Appends the message as JSON, with every field under its name in the .proto: null for an absent message or optional
-// value, numbers as numbers, enums by name, bytes in base64.
+// Appends the message as JSON, with every field under its name in the .proto file. Absent messages and optional values
+// are null, numbers are JSON numbers, enums are names, and bytes are base64.
 void AppendJson(const google::protobuf::Message& message, std::string& out);
 
-// A serialised message as AppendJson writes it. nullopt: this program has no such type, or the bytes are no message.
+// Converts a serialized message to JSON, as AppendJson does. Returns nullopt if this program does not know the type, or
+// the bytes do not parse.
 std::optional<std::string> JsonOfMessage(std::string_view type, std::string_view bytes);
 
 // Appends the value of one field as AppendJson writes it.

@@ -8,23 +8,23 @@
 
 namespace daybook::app {
 
-// A command's fate, as far as it is known: what an accepted write answers, and what its operation resource shows.
+// The known state of a command. It is the response to an accepted write, and the content of its operation resource.
 struct Operation {
   runtime::CommandOutcome outcome;
-  std::vector<std::string> pending;  // read models that do not show it yet; empty for a rejection
+  std::vector<std::string> pending;  // read models that do not reflect it yet; empty for a rejection
 };
 
-// Where an operation and what it changed are found.
+// Links to an operation and to the resource that it changed.
 struct OperationLinks {
-  std::string operations;  // "/v1/operations/": its id follows
+  std::string operations;  // "/v1/operations/"; the operation's id is appended
   std::string resource;    // "/payees/7"
   std::string token;       // the consistency token
 };
 
-// The path of the operation.
+// Returns the path of the operation.
 std::string PathOf(const runtime::CommandOutcome& outcome, const OperationLinks& links);
 
-// {"id":…,"status":…,"resource":…,"version":…,"consistency_token":…,"pending":[…],"error":…}
+// Renders {"id":…,"status":…,"resource":…,"version":…,"consistency_token":…,"pending":[…],"error":…}.
 std::string RenderOperation(const Operation& operation, const OperationLinks& links);
 
 }  // namespace daybook::app

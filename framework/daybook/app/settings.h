@@ -10,27 +10,27 @@
 
 namespace daybook::app {
 
-// The settings of a service that daybook::App runs, as the command line, the environment and --config give them.
+// The settings of a service that daybook::App runs, from the command line, the environment and --config.
 //
 // Thread safety: a value type.
 struct Settings {
   std::string data_dir;
-  bool must_exist = false;     // refuse to begin without data
-  bool wait_for_data = false;  // wait if another process uses it: data_wait.h
+  bool must_exist = false;     // refuse to start without data
+  bool wait_for_data = false;  // wait if another OS process uses data_dir: see data_wait.h
   absl::Duration outcome_retention = absl::Hours(168);
   std::size_t partitions = 1;  // fixed once there is data
   EdgeSettings edges;
   bool verify = false;  // check the data directory instead of serving
-  // Show this stream's state instead, as it was at a revision or a time; "" = now.
+  // Prints this stream's state instead of serving. show_state_at is a revision or a time; "" = the current state.
   std::string show_state;
   std::string show_state_at;
 
-  // For tests: the given directory, and free ports of this machine.
+  // Returns settings for tests, with the given directory and free local ports.
   static Settings ForTests(std::string data_dir);
 };
 
-// kInvalidArgument: a setting that makes no sense; the message names it. `service` names the data directory if nobody
-// does: "payee-data".
+// Reads the parsed settings. `service` determines the default data directory, such as "payee-data". kInvalidArgument: a
+// setting is invalid; the message names it.
 absl::StatusOr<Settings> ReadSettings(const std::string& service);
 
 }  // namespace daybook::app

@@ -14,30 +14,31 @@
 
 namespace daybook::app {
 
-// The log of a service that runs as several instances, each with a copy (topics/cluster.h).
+// The log of a service that runs as several instances, each with a replica (topics/cluster.h).
 //
-// Thread safety: the engine calls it from one thread, in this order.
+// Thread safety: the engine calls the methods from one thread, in the order of their declaration.
 class SharedLog {
  public:
   virtual ~SharedLog() = default;
 
   virtual std::size_t partitions() const = 0;
 
-  // Brings the copies in `stores`, one for each partition, up to date. Returns the partition that takes all commands,
-  // which this object owns. `each` has the limits, clock and ids. The stores outlive this object.
+  // Brings the replicas in `stores`, one per partition, up to date. Returns the partition that accepts all commands,
+  // which this object owns. `each` has the limits, clock and ids. The stores must outlive this object.
   virtual absl::StatusOr<runtime::Partition*> Open(const runtime::PartitionOptions& each,
                                                    const std::vector<store::EventStore*>& stores) = 0;
 
-  // Takes a share of the work. The router knows the commands of all aggregates, and outlives this object.
+  // Joins the cluster and leads a share of the partitions. The router knows the commands of all aggregates, and must
+  // outlive this object.
   virtual absl::Status Start(const bus::CommandRouter& router) = 0;
 
-  // Gives the work to the other instances, and continues to take commands, which it passes on.
+  // Hands its partitions over to the other instances. It still accepts commands, and forwards them.
   virtual void Leave() = 0;
-  // The same, and then ends.
+  // Like Leave, and then stops.
   virtual void Stop(absl::Duration grace) = 0;
 
-  // False: there is not always a copy of each partition here. Then MakeStores gives a store for each, before Open,
-  // which the engine keeps. It reads what is missing here from other instances.
+  // Returns false if this instance may lack a replica of some partition. The engine then calls MakeStores before Open,
+  // and owns the result: one store per partition, which reads missing data from other instances.
   virtual bool has_all_partitions() const { return true; }
   virtual std::vector<std::unique_ptr<store::EventStore>> MakeStores() { return {}; }
 };

@@ -7,11 +7,11 @@
 
 namespace daybook::app {
 
-// Records the traces of this process and sends them to the collector that the setting trace_endpoint names; without one
-// it does nothing. Call it before other parts are started, so that their last steps are sent too. It adds the metrics
+// Records this program's traces and exports them to the collector in the setting trace_endpoint. Without that setting,
+// it does nothing. Call it before starting other parts, so that their last spans are exported too. It adds the metrics
 // trace_spans_sent_total and trace_spans_dropped_total.
 //
-// kInvalidArgument: a setting that makes no sense; the message names it.
+// kInvalidArgument: a setting is invalid; the message names it.
 absl::Status ExportTraces(const observe::BuildInfo& program, Host& host);
 
 }  // namespace daybook::app

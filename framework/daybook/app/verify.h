@@ -17,33 +17,33 @@ class App;
 
 namespace daybook::app {
 
-// What a check of a data directory found.
+// The result of verifying a data directory.
 struct VerifyReport {
   std::uint64_t events = 0;
   std::uint64_t streams = 0;
-  std::uint64_t rows = 0;             // compared, of all read models
-  std::vector<std::string> findings;  // empty = sound; at most 100
+  std::uint64_t rows = 0;             // rows compared, in all read models
+  std::vector<std::string> findings;  // empty if the data is consistent; at most 100
 };
 
-// Checks that the log is dense (positions from 1, every stream's revisions from 1, every command whole) and that every
-// read model equals one that is built from zero, entry for entry. The models are first brought to the log's end. Parked
-// events are findings, too. So is a log that lacks events which the read models or the directory have recorded; then
-// nothing else is checked. A backup stays unchanged: the check runs on a temporary copy below TMPDIR.
+// Checks that the log has no gaps in its positions, stream revisions or commands, and that every read model equals a
+// rebuild, row for row. The read models first catch up with the log. Parked events are reported as findings. So is a
+// log that lacks events which the read models or the directory have recorded; nothing else is checked in that case. A
+// backup is not modified, because the check runs on a temporary copy below TMPDIR.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(VerifyReport report, Verify(app, "/var/lib/payee"));
 //   return report.findings.empty() ? 0 : 1;
 //
-// kFailedPrecondition: a running service has the directory open; kNotFound: it holds no events; kDataLoss: something is
-// damaged, with its place. Memory: the read models' size, once.
+// kFailedPrecondition: a running service has the directory open. kNotFound: it holds no events. kDataLoss: data is
+// damaged; the message says where. The check needs memory for one copy of the read models.
 absl::StatusOr<VerifyReport> Verify(const App& app, const std::string& data_dir);
 
-// The same on what is open; `read_models` is what projections have written so far.
+// Like Verify, for stores that are already open. `read_models` holds what the projections have written so far.
 absl::StatusOr<VerifyReport> VerifyStores(const App& app, store::EventStore& events, store::KeyValue& read_models);
-// The same with the logs of all partitions, in their order.
+// Like the overload above, with the logs of all partitions in order.
 absl::StatusOr<VerifyReport> VerifyStores(const App& app, const std::vector<store::EventStore*>& logs,
                                           store::KeyValue& read_models);
 
-// Verifies, and prints the findings and a line that sums them up. kDataLoss: there are findings.
+// Verifies a directory, and prints the findings and a summary line. kDataLoss: there are findings.
 absl::Status PrintVerification(const App& app, const std::string& data_dir, std::ostream& out);
 
 }  // namespace daybook::app

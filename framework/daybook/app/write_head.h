@@ -12,30 +12,30 @@
 
 namespace daybook::app {
 
-// What a write says besides its content: in HTTP headers or, under the same names, in gRPC metadata.
+// The metadata of a write, from HTTP headers or from gRPC metadata with the same names.
 struct WriteHead {
   std::string caller;
   std::string resource;         // scope of the idempotency key
   std::string idempotency_key;  // "" = none
-  std::string condition_text;   // of If-Match and If-None-Match; "" = none
+  std::string condition_text;   // the text of If-Match and If-None-Match; "" = none
   Preconditions conditions;
   Prefer prefer;
-  std::string traceparent;  // "" = none, or not one
+  std::string traceparent;  // "" = absent or malformed
 };
 
-// What a write must say.
+// The headers that a write requires.
 struct WriteRules {
-  bool needs_key = false;       // Idempotency-Key: a POST, which would otherwise be carried out twice by a retry
-  bool needs_if_match = false;  // If-Match: a PATCH, which changes what the caller has seen
+  bool needs_key = false;       // Idempotency-Key: for a POST, which a retry would otherwise execute twice
+  bool needs_if_match = false;  // If-Match: for a PATCH, which changes the version that the caller has seen
 };
 
-// Reads it. kInvalidArgument: IDEMPOTENCY_KEY_REQUIRED, IDEMPOTENCY_KEY_MALFORMED, PREFER_MALFORMED,
-// IF_MATCH_MALFORMED, IF_NONE_MATCH_MALFORMED. kFailedPrecondition: IF_MATCH_REQUIRED.
+// Parses a write's headers. kInvalidArgument has the reason IDEMPOTENCY_KEY_REQUIRED, IDEMPOTENCY_KEY_MALFORMED,
+// PREFER_MALFORMED, IF_MATCH_MALFORMED or IF_NONE_MATCH_MALFORMED. kFailedPrecondition has IF_MATCH_REQUIRED.
 absl::StatusOr<WriteHead> ReadWriteHead(Admission::Values values, const WriteRules& rules, std::string caller,
                                         std::string resource);
 
-// Turns it into the options of a command: id, fingerprint and actor. `verb` and `path` tell requests with the same
-// content apart. `service` is NamespaceOf the service.
+// Derives a command's id, fingerprint and actor from the headers. `verb` and `path` distinguish requests with the same
+// content. `service` is the result of NamespaceOf.
 runtime::CommandOptions OptionsOf(const Uuid& service, const WriteHead& head, std::string_view verb,
                                   std::string_view path, std::string_view canonical_content);
 

@@ -37,7 +37,7 @@ struct CommandConsumerOptions {
   Isolation isolation = Isolation::kReadCommitted;
   std::size_t in_flight_max = 4096;  // commands read and not answered; more are not read
   // Of `topics`: those whose stored positions are forgotten at the start, because they were made anew. They are read
-  // from their first record; what was answered before meets its own outcome.
+  // from their first record; duplicates return their stored outcome.
   std::vector<std::string> forget_positions;
   absl::Duration assign_timeout = absl::Seconds(10);
   absl::Duration retry_delay_min = absl::Milliseconds(50);

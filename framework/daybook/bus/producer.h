@@ -31,7 +31,7 @@ struct ProducerOptions {
 // Stands for the leader of a partition when it took a record, as this producer saw it.
 using Leadership = StrongNumber<struct LeadershipTag>;
 
-// Where a record came to lie.
+// The partition, offset and timestamp of a delivered record.
 struct Delivery {
   BusPartition partition;
   // -1: the record is in the topic, but the broker did not say where. The time-stamp then means nothing, either.

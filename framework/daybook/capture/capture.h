@@ -8,12 +8,12 @@
 
 namespace daybook::capture {
 
-// Captures a database in the process of an App: its commands go to the app's aggregates.
+// Adds change data capture to an App: changes in the database become commands for the app's aggregates.
 //
 //   app.With(capture::Capture(Shop()));
 //
 // The program then has settings for live topics (--sources, --kafka_brokers …) and for recorded changes (--records,
-// --instance). docs/how-to/capture-a-table.md explains them. The database outlives the app.
+// --instance). docs/how-to/capture-a-table.md explains them. `database` must outlive the app.
 std::unique_ptr<app::Extension> Capture(const Database& database);
 
 }  // namespace daybook::capture

@@ -16,7 +16,7 @@
 
 namespace daybook::capture {
 
-// A kind of database that a service captures: its tables, and the commands that their rows become.
+// Describes a kind of database that a service captures: its tables, and how their rows map to commands.
 //
 //   const capture::Database& Shop() {
 //     static const capture::Database shop = {
@@ -29,32 +29,33 @@ namespace daybook::capture {
 //     return shop;
 //   }
 //
-// Thread safety: a value type. Name and service are part of stored data and never change.
+// Thread safety: a value type. `name` and `service` are part of stored data, so never change them.
 struct Database {
   using Mappings = std::vector<std::unique_ptr<cdc::AggregateMapping>>;
   using OwnerOf = std::function<std::string(const cdc::Command& command)>;
 
-  std::string name;     // in metrics, logs, headers and files: "bos"
-  std::string title;    // in messages for people: "BOS"
-  std::string service;  // whose aggregates take the commands: "beneficiary"
+  std::string name;     // used in metrics, logs, headers and files: "bos"
+  std::string title;    // used in human-readable messages: "BOS"
+  std::string service;  // the service whose aggregates receive the commands: "beneficiary"
   cdc::Catalog catalog;
-  // Of one instance, one for each aggregate of the catalog, in its order.
+  // Returns the mappings for one instance: one for each aggregate of the catalog, in the catalog's order.
   std::function<Mappings(const std::string& instance)> mappings;
-  // What a logical message says its transaction was: see cdc::GatewayOptions. May be empty.
+  // Derives a transaction's description from a logical message; see cdc::GatewayOptions. May be empty.
   std::function<std::string(std::string_view prefix, std::string_view content)> describe;
-  // Where commands go if the gateway is a process of its own, by the category of their stream.
+  // The command topic for each stream category, used if the gateway runs as a separate program.
   std::map<std::string, std::string, std::less<>> command_topics;
-  // Of data that other systems write, too: made once for each instance that begins to send commands, and then asked
-  // whose each of them is (bus/source_owner.h). "" = not known. May be empty.
+  // For data that other systems also write. It is called once for each instance that starts sending commands. The
+  // function that it returns names each command's system of record (bus/source_owner.h), or "" if unknown. May be
+  // empty.
   std::function<OwnerOf()> owners;
 
-  // "BOS uk".
+  // Returns an instance's display name, such as "BOS uk".
   std::string Called(const std::string& instance) const { return title + " " + instance; }
-  // The actor of the commands: "bos-gateway".
+  // Returns the actor of the commands, such as "bos-gateway".
   std::string actor() const { return name + "-gateway"; }
 };
 
-// One database of that kind, and the prefix of the topics that its connector writes.
+// One instance of a captured database, and the prefix of the topics that its connector writes.
 struct Source {
   std::string instance;  // part of every id: "uk"
   std::string prefix;    // "bos-uk": its topics are bos-uk.public.core_bank …
@@ -62,18 +63,18 @@ struct Source {
   friend bool operator==(const Source&, const Source&) = default;
 };
 
-// "instance" must be [a-z0-9_-]{1,32}: kInvalidArgument otherwise.
+// Returns kInvalidArgument unless `instance` matches [a-z0-9_-]{1,32}.
 absl::Status CheckInstance(const std::string& instance);
 
-// Reads "uk:bos-uk,eu:bos-eu", or "uk", whose prefix is then bos-uk, after the database's name. kInvalidArgument: a
-// malformed instance or prefix, or one of them twice.
+// Parses a list such as "uk:bos-uk,eu:bos-eu". Without a prefix, "uk" gets one from the database's name: bos-uk.
+// kInvalidArgument: an instance or prefix is malformed or duplicated.
 absl::StatusOr<std::vector<Source>> ParseSources(const Database& database, std::string_view text);
 
-// The connector's topics of the captured tables.
+// Returns the connector's topics for the captured tables.
 std::vector<std::string> TableTopics(const Database& database, const Source& source);
-// The same, and those of transactions and logical messages.
+// Returns the table topics, and the topics for transactions and logical messages.
 std::vector<std::string> CapturedTopics(const Database& database, const Source& source);
-// Where dead letters are sent back, of all topics of a source: "bos-uk.replay".
+// Returns the topic to which all dead letters of a source are resent: "bos-uk.replay".
 std::string ReplayTopic(const Source& source);
 
 }  // namespace daybook::capture

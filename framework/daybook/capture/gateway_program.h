@@ -6,8 +6,8 @@
 
 namespace daybook::capture {
 
-// The main of a gateway that is a process of its own: from the live topics of captured tables to command topics.
-// Several with one group share the work. docs/how-to/run-the-gateway.md explains it.
+// Runs a gateway as a separate program, which turns the live topics of captured tables into command topics. Of the
+// gateways in one group, one is active and the others are standbys. docs/how-to/run-the-gateway.md explains it.
 //
 //   int main(int argc, char** argv) {
 //     return daybook::capture::RunGateway(argc, argv, {.program = "shop-gateway", .env_prefix = "GATEWAY"}, Shop());

@@ -17,7 +17,8 @@ struct LogPlace {
   friend bool operator==(const LogPlace&, const LogPlace&) = default;
 };
 
-// A place as one number. In partition 0 it is the position itself; otherwise the partition is in the upper 16 bits.
+// Packs a place into one number: the partition in the upper 16 bits, and the position in the rest. In partition 0, the
+// result equals the position.
 constexpr std::uint64_t Pack(const LogPlace& place) {
   return std::uint64_t{place.partition.value()} << 48 | place.position.value();
 }
@@ -25,10 +26,10 @@ constexpr LogPlace Unpack(std::uint64_t packed) {
   return {PartitionId(static_cast<std::uint32_t>(packed >> 48)), Position(packed & 0xffff'ffff'ffff)};
 }
 
-// Positions in several logs, at most one in each, in the order of the partitions.
+// Positions in several logs: at most one per partition, sorted by partition.
 using LogPlaces = std::vector<LogPlace>;
 
-// Adds a place, unless `places` has one in this partition that is not before it.
+// Raises the partition's position in `places` to `place`, or adds `place` if the partition has no entry.
 inline void RaiseTo(const LogPlace& place, LogPlaces& places) {
   const auto at =
       std::find_if(places.begin(), places.end(), [&](const LogPlace& one) { return one.partition >= place.partition; });

@@ -21,13 +21,13 @@
 
 namespace daybook {
 
-// A deadline of a process that has passed.
+// Tells a process instance that one of its deadlines has passed.
 struct DeadlineReached {
   std::string_view name;
   Timestamp due;
 };
 
-// A command that the process sent and its aggregate carried out, or had nothing to do for.
+// Tells a process instance that an aggregate has executed one of its commands, with or without new events.
 struct CommandDone {
   const StreamId& stream;
   std::string_view type;  // full name of the command's message
@@ -38,7 +38,7 @@ struct CommandDone {
   }
 };
 
-// A command that the process sent and its aggregate refused.
+// Tells a process instance that an aggregate has rejected one of its commands.
 struct CommandRefused {
   const StreamId& stream;
   std::string_view type;  // full name of the command's message
@@ -50,14 +50,14 @@ struct CommandRefused {
   }
 };
 
-// What a call to the outside came to: an answer, or the reason why there is none.
+// The result of an external call: a response, or the reason why the call failed.
 struct CallAnswered {
-  std::string_view to;              // as it was given to Reaction::Call
-  std::string_view type;            // full name of the answer's message; "" if there is none
-  std::string_view answer;          // the message
-  const Reject* failure = nullptr;  // why there is no answer; nullptr: there is one
+  std::string_view to;              // the name that was passed to Reaction::Call
+  std::string_view type;            // full name of the response's message; "" if the call failed
+  std::string_view answer;          // the serialized response
+  const Reject* failure = nullptr;  // why the call failed; nullptr if it succeeded
 
-  // The answer; nullopt if there is none, or if it is not such a message.
+  // Parses the response. Returns nullopt if the call failed or the response is not a Message.
   template <class Message>
   std::optional<Message> As() const {
     Message message;
@@ -92,19 +92,19 @@ inline Timestamp DueAt(Timestamp now, std::chrono::microseconds after) {
 
 }  // namespace internal
 
-// What a process does: commands, calls to the outside, deadlines, and its end.
+// Collects what a process instance does in one step: it can send commands, make external calls, set deadlines and end.
 //
 //   static void React(State& state, const Recorded<pb::Registered>& r, Reaction& out) {
 //     out.Send(StreamId("check", out.process_key()), StartCheck(r.event));
 //     out.SetDeadline("no answer", std::chrono::minutes(1));
 //   }
 //
-// Thread safety: one thread, during the call.
+// Thread safety: use it from one thread, and only during the call to React.
 class Reaction {
  public:
   explicit Reaction(std::string_view process_key = {}) : process_key_(process_key) {}
 
-  // The process that reacts: what RouteOf gave.
+  // Returns the key of the reacting process instance, as RouteOf chose it.
   const std::string& process_key() const { return process_key_; }
 
   struct Command {
@@ -123,28 +123,28 @@ class Reaction {
     std::chrono::microseconds after;
   };
 
-  // Sends a command, a protobuf message, to an aggregate. The commands of one process are sent in order, each after the
-  // one before it was answered.
+  // Sends a command, which is a protobuf message, to an aggregate. The commands of one process instance are sent in
+  // order, each after the previous one has an outcome.
   template <class Message>
   void Send(StreamId stream, const Message& command) {
     commands_.push_back({std::move(stream), command.GetTypeName(), command.SerializeAsString()});
   }
 
-  // Asks somebody outside the service, whom the service knows by this name. React gets a CallAnswered, whatever
-  // happens. A process has one call to each name: another one replaces it, and the answer to the first one is not
-  // taken.
+  // Calls the external service that is registered under the name `to`. React always gets a CallAnswered, whether the
+  // call succeeds or fails. A process instance has at most one pending call per name: a new call replaces the pending
+  // one, whose response is then ignored.
   //
-  // `key` names the step of the process, such as "issue card". Give every attempt of a step the same key, and a step
-  // that is meant to take effect again a new one. The attempts then share one OutsideCall::key. Keys must differ only
-  // within one process, from its start to its end, and for one name. Without a key, each call is a step of its own.
+  // `key` makes retries idempotent. It names the step, such as "issue card": all attempts with the same key share one
+  // OutsideCall::key. Use a new key for a step that should take effect again. Keys need to be unique only for one name
+  // and within one process instance, from its start to its end. Without a key, each call is a separate step.
   template <class Message>
   void Call(std::string_view to, const Message& question, std::string_view key = {}) {
     calls_.push_back({std::string(to), question.GetTypeName(), question.SerializeAsString(), std::string(key)});
   }
   void CancelCall(std::string_view to) { cancelled_calls_.emplace_back(to); }
 
-  // Calls React with DeadlineReached when `after` has passed. A deadline with the same name is replaced. One with a
-  // negative duration is reached at once, and one beyond the range of Timestamp, such as hours::max(), never.
+  // Schedules a call to React with DeadlineReached once `after` has passed. Replaces a deadline with the same name. A
+  // negative duration fires immediately. A duration beyond the range of Timestamp, such as hours::max(), never fires.
   void SetDeadline(std::string_view name, std::chrono::microseconds after) {
     deadlines_.push_back({std::string(name), after});
   }
@@ -154,8 +154,8 @@ class Reaction {
   }
   void CancelDeadline(std::string_view name) { cancelled_.emplace_back(name); }
 
-  // The process is done: its deadlines and calls are cancelled, and it reacts to nothing more. Its commands are still
-  // sent.
+  // Ends the process instance: its deadlines and calls are cancelled, and it reacts to no further input. Its commands
+  // are still sent.
   void End() { ended_ = true; }
 
   const std::vector<Command>& commands() const { return commands_; }
@@ -195,33 +195,33 @@ struct CheckReactions<P, std::variant<Es...>> : std::bool_constant<(CheckReact<P
 
 }  // namespace internal
 
-// A process manager that can run. For each event that it listens to, RouteOf says which process it concerns, and React
-// says what that process does. It also reacts to deadlines, and to commands that were refused; and if it calls the
-// outside, to the answers.
+// A process manager (saga) that Daybook can run. For each event that it subscribes to, RouteOf selects the process
+// instance, and React decides what that instance does. React also handles deadlines, rejected commands and, if the
+// process manager makes external calls, their responses.
 //
 //   struct Onboarding {
-//     static constexpr std::string_view kCategory = "onboarding";     // stream prefix; on disk for ever
+//     static constexpr std::string_view kCategory = "onboarding";     // stream prefix; stored, so never change it
 //     using State = pb::OnboardingState;
 //     using Input = std::variant<pb::Registered, pb::Verified>;
-//     static Route RouteOf(const Recorded<pb::Registered>&);          // …one each
-//     static void React(State&, const Recorded<pb::Registered>&, Reaction&);   // …one each
+//     static Route RouteOf(const Recorded<pb::Registered>&);          // one for each input
+//     static void React(State&, const Recorded<pb::Registered>&, Reaction&);   // one for each input
 //     static void React(State&, const DeadlineReached&, Reaction&);
 //     static void React(State&, const CommandRefused&, Reaction&);
 //     static void React(State&, const CallAnswered&, Reaction&);   // only if it uses Reaction::Call
-//     static void React(State&, const CommandDone&, Reaction&);    // only if it wants to know
+//     static void React(State&, const CommandDone&, Reaction&);    // optional
 //   };
 //   static_assert(daybook::RunnableProcess<Onboarding>);
 //
-// Invariant: React reads nothing but its arguments, so the same input gives the same reaction.
+// Invariant: React is deterministic. It reads only its arguments, so the same input gives the same reaction.
 template <class P>
 concept RunnableProcess = ProcessManager<P> && internal::CheckReactions<P, typename P::Input>::value &&
     internal::ReactsTo<P, DeadlineReached> && internal::ReactsTo<P, CommandRefused>;
 
-// A process manager that hears of its commands that were carried out.
+// A process manager that is notified when its commands have been executed.
 template <class P>
 concept HearsCommandsDone = RunnableProcess<P> && internal::ReactsTo<P, CommandDone>;
 
-// A process manager that may call the outside.
+// A process manager that may make external calls.
 template <class P>
 concept CallingProcess = RunnableProcess<P> && internal::ReactsTo<P, CallAnswered>;
 

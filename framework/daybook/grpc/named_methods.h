@@ -17,18 +17,18 @@ class ByteBuffer;
 
 namespace daybook::rpc {
 
-// A unary call whose messages are bytes. As UnaryCall: exactly one Respond or Refuse.
+// A unary call with serialized messages. As with UnaryCall, call Respond or Refuse exactly once.
 class BytesCall {
  public:
   BytesCall(UnaryCall call, ::grpc::ByteBuffer* response) : call_(std::move(call)), response_(response) {}
 
-  // Metadata, deadline and peer.
+  // Returns the underlying call, with its metadata, deadline and peer.
   UnaryCall& call() { return call_; }
   const UnaryCall& call() const { return call_; }
 
-  // Ends the call with a serialised response.
+  // Completes the call with a serialized response.
   void Respond(std::string_view response);
-  // Ends it with an error, or with a domain's refusal.
+  // Completes the call with an error or a domain rejection.
   void Refuse(const absl::Status& status, std::string_view domain) { call_.Finish(status, domain); }
   void Refuse(const Reject& reject, std::string_view domain) { call_.Finish(reject, domain); }
 
@@ -37,22 +37,22 @@ class BytesCall {
   ::grpc::ByteBuffer* response_;
 };
 
-// A gRPC service whose methods are known by name when the program runs, instead of by generated code.
+// A gRPC service whose methods are registered by name at run time, without generated code.
 //
 //   NamedMethods payees("payee.v1.Payees",
 //                       {{"Register", [](std::string request, BytesCall call) { call.Respond(…); }}});
 //   Server::Start(options, {payees.entry()});
 //
-// Thread safety: methods are called from any thread. It outlives the server.
+// Thread safety: the handlers are called from any thread. This object must outlive the server.
 class NamedMethods {
  public:
   struct Method {
     std::string name;
-    // Gets the serialised request. It must not block: it runs on one of the library's threads.
+    // Receives the serialized request. It must not block, because it runs on one of gRPC's threads.
     std::function<void(std::string request, BytesCall call)> handle;
   };
 
-  // `service` is its full name, as in the .proto.
+  // `service` is the service's full name, as in the .proto file.
   NamedMethods(std::string service, std::vector<Method> methods);
   ~NamedMethods();
 

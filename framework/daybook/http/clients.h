@@ -14,28 +14,29 @@
 
 namespace daybook::http {
 
-// Clients of servers whose addresses the program learns while it runs: one for each address, from its first request on.
+// HTTP clients for servers whose addresses are only known at run time. The first request to an address creates its
+// client.
 //
 //   Clients clients;
 //   clients.Send("127.0.0.1:9001", {.target = "/transfers"}, [](absl::StatusOr<ClientResponse> answer) { … });
 //
-// Each address has a thread of its own until the end.
+// Each address keeps its own thread until this object is stopped.
 //
-// Thread safety: every method from any thread, but no callback may stop or destroy it.
+// Thread safety: every method from any thread, but a callback must not stop or destroy this object.
 class Clients {
  public:
   static constexpr std::size_t kAddressesMax = 1000;
 
-  // `options` are those of each client; their address is not used.
+  // `options` apply to every client, except that their address is ignored.
   explicit Clients(ClientOptions options = {}) : options_(std::move(options)) {}
-  // As Stop().
+  // Calls Stop().
   ~Clients() { Stop(); }
 
-  // As Client::Send. Also, within Send: kInvalidArgument: that is no address; kResourceExhausted: there are
-  // kAddressesMax others; kCancelled: it was stopped.
+  // Like Client::Send. `done` may also be called before Send returns, with kInvalidArgument if the address is
+  // malformed, kResourceExhausted if kAddressesMax other addresses are in use, or kCancelled after Stop.
   void Send(const std::string& address, ClientRequest request, Client::Callback done);
 
-  // Ends every request with kCancelled. Idempotent.
+  // Completes every pending request with kCancelled. Idempotent.
   void Stop();
 
  private:

@@ -12,19 +12,19 @@
 
 namespace daybook::http {
 
-// A request that came inside another one, as a batch has many.
+// A request that is embedded in another request, such as one write of a batch.
 struct InnerRequest {
   Method method = Method::kPost;
   std::string target;  // "/payees/7:suspend", encoded as in a request line
-  // Its own, at most 60,000 bytes each. It also has those of the request around it that are not here, without the ones
-  // that describe the body.
+  // The request's own headers, at most 60,000 bytes each. It inherits all other headers of the outer request, except
+  // those that describe the body.
   std::vector<std::pair<std::string, std::string>> headers;
   std::string body;
 };
 
-// Serves `inner` with the routes of the server that received `outer`, as if the same client had sent it on its own.
-// The handler runs within this call. `done` gets the answer once, from any thread. What goes to the route of `outer`
-// itself is refused with 400, so that requests cannot be nested without end.
+// Serves `inner` with the routes of the server that received `outer`, as if the same caller had sent it separately. The
+// handler runs within this call. `done` receives the response once, on any thread. A request to the route of `outer`
+// itself is refused with 400, which prevents unbounded nesting.
 //
 //   ServeInside(request, {Method::kPost, "/payees/7:suspend", headers, "{}"}, [](Response answer) { … });
 //

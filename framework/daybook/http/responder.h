@@ -10,7 +10,7 @@
 
 namespace daybook::http {
 
-// The right and the duty to answer one request, once.
+// A one-shot handle for sending the response to a request.
 //
 //   executor.Execute(command, [responder = std::move(responder)](auto outcome) mutable {
 //     responder.Send(Response(StatusCode::kOk, kJson, Render(outcome)));

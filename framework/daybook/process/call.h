@@ -11,40 +11,40 @@
 
 namespace daybook::process {
 
-// A call that a process makes to the outside, as seen by what carries it out.
+// An external call by a process instance, as its handler sees it.
 struct OutsideCall {
   std::string id;           // a UUID; the same after a crash, but new for each Reaction::Call
-  std::string process_key;  // who asks
+  std::string process_key;  // the calling process instance
   absl::Duration time_limit;
-  std::string type;  // full name of the question's message
+  std::string type;  // full name of the request's message
   std::string question;
   // A UUID to send as Idempotency-Key: the same for all attempts that give Reaction::Call the same key, and different
-  // for every other step, process and process manager. It equals `id` if the call has no key.
+  // for every other step, process instance and process manager. It equals `id` if the call has no key.
   std::string key = {};
 };
 
-// An answer: a message in its wire form.
+// The response to an external call, as a serialized message.
 struct OutsideAnswer {
   std::string type;
   std::string answer;
 };
 
-// Takes the answer, or why there is none. kCancelled means that nobody was asked, because the service is stopping: the
-// call is made again.
+// Receives the response, or the error. kCancelled means that the request was not sent because the service is stopping;
+// the call is then retried.
 //
-// Thread safety: from any thread. Only the first answer to a call is taken, and none after the time limit.
+// Thread safety: from any thread. Only the first response to a call is used, and only if it arrives within the timeout.
 using AnswerHandler = absl::AnyInvocable<void(absl::StatusOr<OutsideAnswer>)>;
 
-// The same for answers of one type of message.
+// Like AnswerHandler, for responses of one message type.
 template <class Answer>
 using AnswerOf = absl::AnyInvocable<void(absl::StatusOr<Answer>)>;
 
-// Carries out a call. It must not block: it hands the call on, and answers later.
+// Executes a call. It must not block: it starts the call, and invokes `done` later.
 using CallHandler = std::function<void(const OutsideCall& call, AnswerHandler done)>;
 
 struct CallOptions {
-  std::size_t in_flight_max = 16;                 // calls at a time; the others wait
-  absl::Duration time_limit = absl::Seconds(30);  // for each; then the process is told that there is no answer
+  std::size_t in_flight_max = 16;                 // maximum concurrent calls; further calls wait
+  absl::Duration time_limit = absl::Seconds(30);  // timeout per call; the process instance then gets a failure
 };
 
 }  // namespace daybook::process

@@ -14,14 +14,15 @@
 
 namespace daybook::process {
 
-// The aggregate behind a process manager: each process is a stream of its own, whose commands are the events that
-// concern it, deadlines, and answers to what it has sent. It is decided and stored like every other aggregate.
+// The aggregate that implements a process manager. Each process instance is a stream, whose commands are the events
+// routed to it, its deadlines, and the results of its commands and calls. It is executed and stored like any other
+// aggregate.
 //
 //   runtime::Executor<ProcessAggregate<Onboarding>> processes(*partition);
 //
 // Invariants:
-//   1. An event is taken once, in the order of the log, however often it comes.
-//   2. A deadline is taken once, and only if it still counts. So is the answer to a command or a call.
+//   1. Each event is handled once, in log order, however often it is delivered.
+//   2. Each deadline is handled once, and only if it is still set. So is the result of each command or call.
 template <RunnableProcess P>
 struct ProcessAggregate {
   static constexpr std::string_view kCategory = P::kCategory;
@@ -96,7 +97,7 @@ struct ProcessAggregate {
     return Emit(std::move(advanced));
   }
 
-  // Marks the place in the log from which a process looks at events that begins "now".
+  // Marks the log position at which a process manager with From::kNow starts.
   static Decision Decide(const State& process, const v1::ProcessDeclared& declared, const Context& context) {
     if (process.status() != State::STATUS_UNSPECIFIED || context.revision != Revision()) return Unchanged{};
     return Emit(declared);
@@ -117,14 +118,14 @@ struct ProcessAggregate {
     }
   }
 
-  // What is there when an event comes: nothing, if the event begins the process.
+  // Returns the state that an event is applied to. It is empty if the event starts the process instance.
   static typename P::State StateOf(const State& process) {
     typename P::State state;
     if (process.status() == State::STATUS_RUNNING) state.ParseFromString(process.state());
     return state;
   }
 
-  // "" if one of the process's inputs has this type.
+  // Passes the event to React. Returns "" on success, and otherwise the reason why it cannot be handled.
   template <class... Es>
   static std::string Take(const v1::ProcessInput& input, typename P::State& state, Reaction& reaction,
                           const std::variant<Es...>*) {

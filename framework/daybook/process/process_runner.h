@@ -26,31 +26,31 @@
 
 namespace daybook::process {
 
-// What the processes of one kind have yet to do.
+// The pending work of all instances of one process manager.
 struct ProcessStatus {
   std::string name;             // the category
-  std::uint64_t inputs = 0;     // events to take; this and the next four are counted up to 10,000
-  std::uint64_t commands = 0;   // to send, or not answered yet
-  std::uint64_t calls = 0;      // to the outside, to make or not answered yet
-  std::uint64_t deadlines = 0;  // set
-  std::uint64_t not_taken = 0;  // events that a process could not take: it had ended, or was running already
-  std::uint64_t held = 0;       // processes that wait because something of theirs failed; it is tried again
-  std::string last_error;       // why the last one of them waits; "" = none did
+  std::uint64_t inputs = 0;     // events to handle; this and the next four are capped at 10,000
+  std::uint64_t commands = 0;   // commands to send, or without an outcome yet
+  std::uint64_t calls = 0;      // external calls to make, or without a response yet
+  std::uint64_t deadlines = 0;  // deadlines that are set
+  std::uint64_t not_taken = 0;  // events not handled because the instance had ended or was already running
+  std::uint64_t held = 0;       // process instances waiting for a retry after a failure
+  std::string last_error;       // the most recent failure; "" if there was none
   // How far the wall clock is behind a time that it has shown before. Deadlines can be that late.
   std::uint64_t clock_behind_seconds = 0;
 };
 
 struct ProcessRunnerOptions {
-  std::size_t in_flight_max = 1024;  // inputs and commands of all processes
+  std::size_t in_flight_max = 1024;  // inputs and commands of all process instances
   absl::Duration retry_delay_min = absl::Milliseconds(50);
   absl::Duration retry_delay_max = absl::Minutes(1);
-  // How often the clock is looked at; a deadline may be that late.
+  // The interval at which deadlines are checked. A deadline may fire this much too late.
   absl::Duration tick = absl::Milliseconds(100);
   const Clock* clock = &Clock::System();
 };
 
-// Works off the to-do lists of process managers: gives events, deadlines and answers to the processes, their commands
-// to the aggregates, and their calls to whoever carries them out.
+// Runs process managers from their to-do lists. It delivers events, deadlines and results to the process instances,
+// their commands to the aggregates, and their external calls to the registered handlers.
 //
 //   DAYBOOK_RETURN_IF_ERROR((runner.Add<TodoList<Onboarding, From::kNow>, Payee, ProcessAggregate<Onboarding>>()));
 //   ProcessRunner processes(*partition, router, runner, {});
@@ -58,31 +58,31 @@ struct ProcessRunnerOptions {
 //   runner.Start();
 //   processes.Start();
 //
-// If several instances share the log, each works for the processes whose partition it decides, and takes over what
-// others have left (docs/adr/0040-processes-run-with-their-partition.md).
+// If several service instances share the log, each runs the process instances of the partitions that it leads, and
+// resumes the previous leader's work after a failover (docs/adr/0040-processes-run-with-their-partition.md).
 //
-// Thread safety: Add and Start from one thread, in this order; everything else from any thread. Partition, router and
-// projections outlive it.
+// Thread safety: call Add and then Start from one thread, and everything else from any thread. The partition, router
+// and projections must outlive it.
 // Invariants:
-//   1. Whatever is in the log is done, over any crash: each event is taken once, each deadline once, and each command
-//      takes effect once: a repeated one has the same id, and meets its stored outcome or its events.
-//   2. One process takes one thing at a time, in order. What fails holds back that process only.
-//   3. Nothing is sent before the to-do list has caught up with the log. The same is true after each take-over.
-//   4. Events of different partitions reach a process in the order in which they were recorded, if one follows from the
-//      other and the partitions share a RisingClock (base/rising_clock.h).
-//   5. A call to the outside is made at least once, and one answer to it is taken. Calls in flight hold back nothing
-//      but other calls to the same name.
+//   1. All work recorded in the log survives a crash. Each event and deadline is handled once, and each command takes
+//      effect once: a retry has the same id, and is deduplicated by its stored outcome or its events.
+//   2. A process instance handles one input at a time, in order. A failure delays only that instance.
+//   3. Nothing is sent until the to-do list has caught up with the log, both at the start and after each failover.
+//   4. Causally related events of different partitions reach a process instance in the order in which they were
+//      recorded, provided that the partitions share a RisingClock (base/rising_clock.h).
+//   5. An external call is made at least once, and one response is used. Calls in flight delay only other calls to the
+//      same name.
 class ProcessRunner {
  public:
   ProcessRunner(runtime::Partition& partition, const bus::CommandRouter& router, projection::ProjectionRunner& models,
                 ProcessRunnerOptions options);
-  // As Stop().
+  // Calls Stop().
   ~ProcessRunner();
 
-  // A process manager whose TodoList the projections have. With From::kNow the first call stores where it begins: in
-  // front of every event that is added after this call. If instances share the log, the first of them that has the
-  // process manager and decides a partition does so there, before it decides anything else. kFailedPrecondition: it has
-  // begun so, and is now to begin with the first event.
+  // Adds a process manager, whose TodoList must be among the projections. With From::kNow, the first call stores the
+  // starting position, which precedes every event that is appended after the call. In a cluster, the first leader of a
+  // partition that has this process manager stores the position before it executes any other command.
+  // kFailedPrecondition: the process manager has started with From::kNow, and is now added with From::kBeginning.
   template <RunnableProcess P, From kFrom>
   absl::Status Add() {
     auto executor = std::make_shared<runtime::Executor<ProcessAggregate<P>>>(partition_);
@@ -107,13 +107,13 @@ class ProcessRunner {
 
   void Start();
 
-  // Says who carries out the calls to `to`, which is the name in Reaction::Call. Until then, these calls wait.
+  // Registers the handler for calls to `to`, the name that is passed to Reaction::Call. Until then, these calls wait.
   //
   //   processes.AnswerCalls<v1::Question, v1::Verdict>("provider", {.in_flight_max = 8},
   //       [&](const OutsideCall& call, const v1::Question& question, AnswerOf<v1::Verdict> done) {…});
   //
-  // `ask` must not block. An error is given to the process as the reason why there is no answer, except kCancelled: see
-  // call.h. From any thread, also while it runs.
+  // `ask` must not block. An error is passed to the process instance as the call's failure, except for kCancelled (see
+  // call.h). It may be called from any thread, even after Start.
   template <class Question, class Answer, class Ask>
   void AnswerCalls(std::string_view to, CallOptions options, Ask ask) {
     CarryOut(to, options, [ask = std::move(ask)](const OutsideCall& call, AnswerHandler done) {
@@ -127,22 +127,22 @@ class ProcessRunner {
           }));
     });
   }
-  // The same with messages in their wire form.
+  // Like AnswerCalls, with serialized messages.
   void CarryOut(std::string_view to, CallOptions options, CallHandler handler);
 
-  // Starts nothing new, and waits for what is in flight, except for calls to the outside: these are made again. What is
-  // left is done after the next start. Idempotent.
+  // Stops starting new work, and waits for work in flight. It does not wait for external calls: they are retried after
+  // the next start, like all remaining work. Idempotent.
   void Stop();
-  // The first half of Stop: it does not wait. Commands that wait for other instances end only with the partition.
+  // Like Stop, but does not wait. Commands that wait for other service instances finish only when the partition stops.
   void BeginStop();
 
-  // The categories of the process managers.
+  // Returns the categories of the process managers.
   std::vector<std::string> Names() const;
-  // Counts the lists: takes time if they are long.
+  // Counts the pending work. This is slow if the to-do lists are long.
   std::vector<ProcessStatus> Status() const;
 
  private:
-  // Key of the stream that says where a process manager begins.
+  // The key of the stream that records where a process manager starts.
   static constexpr std::string_view kBeginning = "~from";
 
   using Input = std::variant<v1::ProcessInput, v1::ProcessAnswer, v1::ProcessDeadline, v1::ProcessCallAnswer>;
@@ -152,7 +152,7 @@ class ProcessRunner {
 
   enum class Calls : bool { kNone, kTaken };
 
-  // Stores where P begins, unless the log has it already.
+  // Stores P's starting position, unless the log already has it.
   template <RunnableProcess P>
   static absl::Status Declare(runtime::Partition& log) {
     runtime::Executor<ProcessAggregate<P>> in_log(log);

@@ -12,17 +12,17 @@
 
 namespace daybook::process {
 
-// Where a process manager begins.
+// Where in the log a process manager starts.
 enum class From {
-  kNow,        // with the events that are stored after it has first run; it ignores older ones
-  kBeginning,  // with the first event of the log
+  kNow,        // at the events stored after its first run; older events are ignored
+  kBeginning,  // at the first event of the log
 };
 
-// What the names of all to-do lists begin with.
+// The prefix of the names of all to-do lists.
 inline constexpr std::string_view kTodoListPrefix = "todo.";
 
-// What the processes of P have yet to do, as a read model: events to take, commands to send, deadlines to wait for. It
-// depends on the log alone, so a crash removes nothing from it and adds nothing to it. ProcessRunner does what it says.
+// A read model of the pending work of P's instances: events to handle, commands to send and deadlines to wait for. It
+// is derived from the log alone, so a crash neither loses nor duplicates entries. ProcessRunner executes them.
 template <RunnableProcess P, From kFrom>
 struct TodoList {
   // "todo.onboarding", or "todo.onboarding.now"

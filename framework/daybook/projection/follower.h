@@ -8,28 +8,27 @@
 
 namespace daybook::projection {
 
-// Sees the rows of a read model as soon as the log's events are folded into them. They are stored up to two seconds
-// later, many events at a time, and a row that came and went in between never is. So a list that is worked off costs
-// little.
+// Observes the rows of a read model as soon as events are applied to them. The rows are stored in batches, up to two
+// seconds later. A row that is created and deleted in between is never stored, which makes work queues cheap.
 //
-// Thread safety: called on the projection's threads, by one at a time. A call is quick.
+// Thread safety: it is called on the projection's threads, by one at a time. Calls must return quickly.
 class RowFollower {
  public:
   virtual ~RowFollower() = default;
 
-  // Whether a row with this key is only put while the read model has no such row.
+  // Returns whether a row with this key is only ever inserted, never overwritten.
   virtual bool IsPutOnce(std::string_view key) const = 0;
 
-  // The row has another value now; nullptr: it is gone. The rows of a batch come in any order, each once.
+  // Reports a row's new value, or nullptr if it was deleted. The rows of a batch arrive in any order, each once.
   virtual void OnRow(std::string_view key, const std::string* value) = 0;
 
-  // What OnRow has told shows the log up to there.
+  // Reports that the rows passed to OnRow reflect the log up to `place`.
   virtual void OnShown(const LogPlace& place) = 0;
 
-  // And the read model does, too.
+  // Reports that the stored read model reflects the log up to `place`.
   virtual void OnStored(const LogPlace& place) = 0;
 
-  // Whether it cannot go on before OnStored. Then what was told is stored within a few milliseconds.
+  // Returns whether the follower is blocked until OnStored. If so, pending rows are stored within a few milliseconds.
   virtual bool IsWaiting() const { return false; }
 };
 

@@ -6,8 +6,8 @@
 
 namespace daybook::projection {
 
-// Whether the model has taken events from an event store of its own process. False if it reads topics, or has no events
-// yet. Of several partitions, it looks at the first. kDataLoss: the checkpoint is damaged.
+// Returns whether the read model was built from its own program's event store. Returns false if it reads topics, or has
+// no events yet. With several partitions, only the first is checked. kDataLoss: the checkpoint is damaged.
 //
 // Thread safety: from any thread.
 absl::StatusOr<bool> IsBuiltFromOwnLog(const ReadModel& model);

@@ -10,21 +10,21 @@
 #include "daybook/core/strong.h"
 #include "daybook/core/timestamp.h"
 
-// Events that a projection could not apply. They are kept with its rows until they are applied or dropped, and so is
-// every later event of the same key. Thread safety: value types.
+// An event that a projection fails to apply is parked, together with all later events of the same key. Parked events
+// are stored with the read model's rows until they are applied or dropped. Thread safety: these are value types.
 namespace daybook::projection {
 
-// What is parked of one key: one event that failed, and those that wait behind it.
+// The parked events of one key: the event that failed, and the events queued behind it.
 struct ParkedKey {
   std::string key;                       // P::ParkingKey; by default the stream, "account/7"
-  std::uint64_t events = 0;              // all of them
-  Position first;                        // of the oldest one
-  std::optional<Timestamp> recorded_at;  // of the oldest one; nullopt: its envelope is damaged
+  std::uint64_t events = 0;              // including the event that failed
+  Position first;                        // position of the oldest event
+  std::optional<Timestamp> recorded_at;  // time of the oldest event; nullopt if its envelope is damaged
   std::string why;                       // why it failed, and where
-  PartitionId partition;                 // in whose log `first` is
+  PartitionId partition;                 // the partition that `first` refers to
 };
 
-// What is parked of one projection.
+// The totals of a projection's parked events.
 struct ParkedCount {
   std::uint64_t events = 0;
   std::uint64_t keys = 0;
@@ -34,16 +34,16 @@ struct ParkedCount {
 // What to do with the parked events of a key.
 enum class Unpark {
   kRetry,  // applies them in order, up to the first that fails again
-  kSkip,   // drops the command that fails, then as kRetry
-  kDrop,   // drops all of them: the read model never shows them
+  kSkip,   // drops the events of the failing command, then continues like kRetry
+  kDrop,   // drops all of them, so the read model never reflects them
 };
 
-// What came of it.
+// The result of retrying, skipping or dropping parked events.
 struct Unparked {
   std::uint64_t applied = 0;  // events
   std::uint64_t dropped = 0;
-  std::uint64_t parked = 0;  // still, of the keys that were asked for
-  std::string why;           // the last event that failed again; "" = none did
+  std::uint64_t parked = 0;  // events of the requested keys that are still parked
+  std::string why;           // the error of the last event that failed again; "" if none did
 };
 using UnparkedHandler = absl::AnyInvocable<void(absl::StatusOr<Unparked>)>;
 

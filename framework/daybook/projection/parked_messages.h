@@ -13,11 +13,12 @@ namespace daybook::projection {
 // A parked event with its content.
 struct ParkedMessage {
   std::string type;  // full name of its message
-  std::string data;  // the message, serialised
+  std::string data;  // the serialized message
 };
 
-// The events of the command that is parked first under a key (ParkedKey::key): one of them failed. Empty: nothing is
-// parked there. It reads all that the model has parked. kDataLoss: a row is damaged. Thread safety: a free function.
+// Returns the events of the oldest command that is parked under a key (ParkedKey::key); one of them has failed. The
+// result is empty if nothing is parked under the key. It scans all parked events of the read model. kDataLoss: a row is
+// damaged. Thread safety: a free function.
 absl::StatusOr<std::vector<ParkedMessage>> OldestParked(const ReadModel& model, std::string_view key);
 
 }  // namespace daybook::projection

@@ -10,22 +10,22 @@
 
 namespace daybook::projection {
 
-// A read model that shows the states of an aggregate as they are. Each row is an A::State, under the aggregate's key.
+// A read model that exposes the current states of an aggregate. Each row is an A::State, under the aggregate's key.
 //
 //   struct Accounts : daybook::projection::States<Account> {
 //     static constexpr std::string_view kName = "accounts.v1";
 //   };
 //   app.Project<Accounts, Account>().View<Accounts, v1::AccountState>("/accounts/{id}");
 //
-// If the state has the fields `string id` and `uint64 version`, the rows have the key and the revision there. The
-// aggregate itself leaves them alone.
+// If the state has the fields `string id` and `uint64 version`, the rows have the key and the revision in them. The
+// aggregate itself does not set these fields.
 template <class A>
 struct States {
   static void On(const Folded<typename A::State>& folded, ViewWriter& out) {
     typename A::State name;
     if constexpr (requires { name.set_id(std::string()); }) name.set_id(std::string(folded.stream.key()));
     if constexpr (requires { name.set_version(std::uint64_t{}); }) name.set_version(folded.revision.value());
-    // Messages in a row are read as one.
+    // Protobuf parses concatenated messages as one merged message.
     std::string row = codec::SerializeDeterministically(folded.state);
     codec::AppendDeterministically(name, row);
     out.Put(folded.stream.key(), row);

@@ -11,8 +11,8 @@ namespace internal {
 class Request;
 }  // namespace internal
 
-// Makes one call of many commands. What its thread gives to the partition's executors while it lives is kept back, then
-// decided in order and made durable with one sync.
+// Submits many commands together. While the batch exists, it collects the commands that its thread passes to the
+// partition's executors. They are then executed in order and committed with one fsync.
 //
 //   {
 //     CommandBatch batch(*partition);
@@ -20,33 +20,33 @@ class Request;
 //     accounts.Execute("2", Close(), {.id = second}, done);
 //   }  // now they are submitted
 //
-// Thread safety: one thread, the one that made it.
+// Thread safety: use it only on the thread that created it.
 // Invariants:
-//   1. Each command comes to what it would have come to on its own: outcome, id, expected revision, refusal. A refused
-//      one does not stop the later ones.
-//   2. The queue takes all of them or none: then each handler gets QUEUE_FULL, or BATCH_TOO_LARGE (kInvalidArgument) if
-//      the queue could never hold them.
-//   3. No other command is decided between them. Only more than PartitionOptions::batch_commands_max commands, more
-//      than batch_bytes_max of events, or user code that throws makes a second sync necessary.
-//   4. A batch within another one of the same partition adds to that one.
+//   1. Each command behaves as it would on its own, with the same outcome, id, expected revision and rejection. A
+//      rejected command does not stop later ones.
+//   2. The queue accepts all commands or none. In the latter case, each handler gets QUEUE_FULL, or BATCH_TOO_LARGE
+//      (kInvalidArgument) if the queue could never hold them.
+//   3. No other command is executed between them. A second fsync is needed only for more than
+//      PartitionOptions::batch_commands_max commands, more than batch_bytes_max of events, or user code that throws.
+//   4. A batch that is nested in another batch of the same partition adds its commands to the outer one.
 class CommandBatch {
  public:
-  // The partition outlives it.
+  // The partition must outlive the batch.
   explicit CommandBatch(Partition& partition);
   ~CommandBatch();
   CommandBatch(const CommandBatch&) = delete;
   CommandBatch& operator=(const CommandBatch&) = delete;
 
-  // For Executor. Submits `request`, or keeps it for the batch that this thread has open.
+  // For Executor. Submits `request`, or adds it to this thread's open batch.
   static void Submit(Partition& partition, std::unique_ptr<internal::Request> request);
-  // For Executor. Submits what this thread's batch has so far: somebody is about to wait for it.
+  // For Executor. Submits the commands that this thread's batch has collected, because the thread is about to wait.
   static void SubmitKept(Partition& partition);
 
  private:
   static CommandBatch* Of(const Partition& partition);
 
   Partition& partition_;
-  CommandBatch* const around_;  // this thread's next one; null = none
+  CommandBatch* const around_;  // this thread's enclosing batch; null = none
   std::vector<std::unique_ptr<internal::Request>> kept_;
 };
 

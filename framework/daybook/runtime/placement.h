@@ -12,11 +12,11 @@
 
 namespace daybook::runtime {
 
-// How the streams of one category are spread over partitions. Thread safety: a value type.
+// Describes how the streams of one category are assigned to partitions. Thread safety: a value type.
 struct Placement {
-  // Gives the key that says where the stream `key` is; null = `key` itself does.
+  // Maps a stream's key to its partitioning key. If it is null, the stream's key is used.
   std::string (*key_of)(std::string_view key) = nullptr;
-  bool has_tags = false;  // decisions find its events by their tags
+  bool has_tags = false;  // whether Decide looks up this category's events by tag
 };
 
 template <Aggregate A>
@@ -24,7 +24,7 @@ Placement PlacementOf() {
   return {kHasPlacement<A> ? &daybook::internal::PlacementOf<A> : nullptr, kHasTags<A>};
 }
 
-// In which of so many partitions a stream is. kInternal: PlacementOf threw.
+// Returns the partition that holds a stream, out of `partitions`. kInternal: PlacementOf threw.
 absl::StatusOr<PartitionId> PartitionOf(const StreamId& stream, const Placement& placement, std::size_t partitions);
 
 }  // namespace daybook::runtime

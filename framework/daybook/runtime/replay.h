@@ -13,7 +13,7 @@
 
 namespace daybook::runtime {
 
-// An aggregate after its last event.
+// An aggregate's revision and state after its last event.
 template <Aggregate A>
 struct Replayed {
   Revision revision;
@@ -27,11 +27,11 @@ struct Replayed {
 //   DAYBOOK_ASSIGN_OR_RETURN(const auto payees, Replay<Payee>(*log->ReadAll(Position(1))));
 //   for (const auto& [key, payee] : payees) std::cout << key << ' ' << payee.state.name() << '\n';
 //
-// An aggregate stays in one partition, so replay each log by itself. kInvalidArgument: `events` skips a position.
+// An aggregate stays in one partition, so replay each log separately. kInvalidArgument: `events` skips a position.
 //
-// An error about an event names its position and its stream. kDataLoss: the log is damaged, a stream lacks a revision,
-// or a type is unknown (reason UNKNOWN_EVENT_TYPE). kInternal: Evolve threw. Upcasters must pass
-// EventCodec::CheckUpcasters. Memory: all states, and 64 decoded events.
+// An error about an event names its position and stream. kDataLoss: the log is damaged, a stream lacks a revision, or a
+// type is unknown (reason UNKNOWN_EVENT_TYPE). kInternal: Evolve threw. Upcasters must pass EventCodec::CheckUpcasters.
+// It holds all states and 64 decoded events in memory.
 template <Aggregate A>
 absl::StatusOr<StringMap<Replayed<A>>> Replay(store::EventCursor& events, codec::Upcasters upcasters = {}) {
   DAYBOOK_RETURN_IF_ERROR(codec::EventCodec<typename A::Event>::CheckUpcasters(upcasters));

@@ -20,8 +20,8 @@
 
 namespace daybook::runtime {
 
-// A partition for executors that stays while those that decide come and go: an instance that shares a log with others
-// has a new one for each of its terms.
+// A partition that survives leader changes, so that executors can keep a reference to it. In a cluster, an instance has
+// a new underlying partition for each of its terms as the leader.
 //
 //   StandingPartition standing(options, *store);
 //   Executor<Payee> payees(standing);
@@ -30,35 +30,35 @@ namespace daybook::runtime {
 //   standing.End(absl::Seconds(10));
 //   standing.Refuse(WithReason(absl::UnavailableError("instance b2 decides this partition"), "NOT_OWNER"));
 //
-// Thread safety: every method from any thread; Begin, End and Refuse from one at a time.
+// Thread safety: every method from any thread, but Begin, End and Refuse from one thread at a time.
 // Invariants:
-//   1. Between End and Begin commands wait, up to the limits of PartitionOptions, in their order. After Refuse they are
-//      answered at once.
-//   2. A command is given to one term only. If that fails, its handler gets the term's error, and may send the command
-//      again with the same id.
+//   1. Between End and Begin, commands are queued in order, up to the limits of PartitionOptions. After Refuse, they
+//      fail immediately.
+//   2. A command is submitted to only one term. If that term fails, the handler gets its error, and may retry the
+//      command with the same id.
 class StandingPartition final : public Partition {
  public:
-  // The store outlives it.
+  // The store must outlive it.
   StandingPartition(const PartitionOptions& options, store::EventStore& store);
   ~StandingPartition() override;
 
-  // Gives `term` the commands that wait, and all later ones. The error of one that prepares it: the term has ended.
+  // Submits all queued and later commands to `term`. If a Prepare callback fails, ends the term and returns the error.
   absl::Status Begin(std::unique_ptr<Partition> term);
-  // Takes no more commands for the term, stops it within `grace`, and destroys it. Not from a handler.
+  // Stops submitting commands to the term, stops it within `grace`, and destroys it. Do not call it from a handler.
   void End(absl::Duration grace);
-  // While there is no term, commands are refused with `why`. OK: they wait.
+  // While there is no term, refuses commands with `why`. If `why` is OK, they are queued instead.
   void Refuse(const absl::Status& why);
-  // Answers commands that wait and whose deadline has passed.
+  // Fails the queued commands whose deadline has passed.
   void Expire();
 
   // Ends the term, and refuses all later commands.
   void Stop(absl::Duration grace) override;
-  // The health of the term. Without a term: why commands are refused, or that they wait.
+  // Returns the health of the term. Without a term, it reports why commands are refused, or that they are queued.
   absl::Status health() const override;
-  // Those of the present term.
+  // Returns the statistics of the current term.
   PartitionStats stats() const override;
   std::uint64_t term() const override;
-  // Before the first Begin.
+  // Call it before the first Begin.
   absl::Status AtEachTerm(Prepare prepare) override;
   void StoreInput(std::shared_ptr<InputProgress> progress, OutcomeHandler done) override;
   store::EventStore& store() override { return store_; }
@@ -66,17 +66,17 @@ class StandingPartition final : public Partition {
   const internal::AggregateOps& Register(std::unique_ptr<internal::AggregateOps> ops) override;
   void Submit(std::unique_ptr<internal::Request> request) override;
   void SubmitTogether(std::vector<std::unique_ptr<internal::Request>> requests) override;
-  // Only the one who decides knows whether a command was done: without a term it is an error.
+  // Fails without a term, because only the leader knows whether a command was executed.
   absl::StatusOr<CommandOutcome> FindOutcome(CommandId id) override;
 
  private:
   using Requests = std::vector<std::unique_ptr<internal::Request>>;
 
-  // The term, which stays until Release. Null if there is none.
+  // Returns the term, which stays valid until Release, or null if there is none.
   Partition* Use() const;
   Partition* UseLocked() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Release() const;
-  // OK if `requests` wait now, and are moved from.
+  // Returns OK if `requests` were moved into the queue.
   absl::Status Keep(Requests& requests) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Never OK.
   absl::Status WhyNot() const ABSL_SHARED_LOCKS_REQUIRED(mu_);
@@ -90,12 +90,12 @@ class StandingPartition final : public Partition {
   mutable absl::Mutex mu_;
   std::vector<Prepare> prepare_ ABSL_GUARDED_BY(mu_);
   std::unique_ptr<Partition> term_ ABSL_GUARDED_BY(mu_);
-  std::uint64_t terms_ ABSL_GUARDED_BY(mu_) = 0;  // that have begun
+  std::uint64_t terms_ ABSL_GUARDED_BY(mu_) = 0;  // terms that have begun
   bool is_ending_ ABSL_GUARDED_BY(mu_) = false;
   bool is_stopped_ ABSL_GUARDED_BY(mu_) = false;
   mutable int users_ ABSL_GUARDED_BY(mu_) = 0;  // calls that are inside the term
   absl::Status refusal_ ABSL_GUARDED_BY(mu_);
-  std::deque<Requests> waiting_ ABSL_GUARDED_BY(mu_);  // each decided together
+  std::deque<Requests> waiting_ ABSL_GUARDED_BY(mu_);  // each entry is submitted as a batch
   std::size_t waiting_commands_ ABSL_GUARDED_BY(mu_) = 0;
   std::size_t waiting_bytes_ ABSL_GUARDED_BY(mu_) = 0;
 };

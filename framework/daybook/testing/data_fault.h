@@ -6,12 +6,12 @@
 
 namespace daybook::testing {
 
-// The message of a check that finds data lost, duplicated or different.
+// Returns the failure message for a check that finds lost, duplicated or altered data.
 //
 //   EXPECT_EQ(found, acknowledged) << DataFault("acknowledged events are missing after a power cut");
 //
-// It prints a line "DATA FAULT: …". CI repeats a test that failed, in case it is only unstable. It never repeats one
-// that printed this line: lost data is a failure even if it happens once in a thousand runs.
+// The message has a line "DATA FAULT: …". CI retries a failed test in case it is flaky, but never a test that printed
+// this line: data loss is a failure even if it happens once in a thousand runs.
 //
 // Thread safety: a pure function.
 inline std::string DataFault(std::string_view what) {

@@ -20,7 +20,7 @@ namespace daybook::testing {
 
 namespace internal {
 
-// One line for the stream and the command's type, then its fields.
+// Formats the stream and the command's type on one line, followed by the command's fields.
 std::string Describe(const Reaction::Command& command);
 
 std::string DescribeCommands(const Reaction& reaction);
@@ -31,15 +31,14 @@ std::string Describe(const Reaction& reaction);
 
 }  // namespace internal
 
-// Given-when-then for a process manager whose messages are protobuf messages. One object follows one process.
+// Given-when-then tests for a process manager with protobuf messages. Each object follows one process instance.
 //
 //   using ExpirySpec = daybook::testing::ProcessSpec<Expiry>;
 //   ExpirySpec().When("payee/7", Registered("Alice")).ThenWaits("expired", std::chrono::days(365));
 //   ExpirySpec().Given("payee/7", Registered("Alice")).WhenDeadline("expired").ThenSends("payee/7", Suspend("late"));
 //
-// Thread safety: one thread. A failure is a gtest failure at the line of `ExpirySpec()`.
-// What every step checks besides the expectation: reacting twice gives the same, so nothing but the arguments was read;
-// and the state survives its wire form.
+// Thread safety: use it from one thread. A failure is reported as a gtest failure at the line of `ExpirySpec()`.
+// Every step also checks that React is deterministic, by calling it twice, and that the state survives serialization.
 template <RunnableProcess P>
 class ProcessSpec {
  public:
@@ -47,7 +46,7 @@ class ProcessSpec {
 
   explicit ProcessSpec(const char* file = __builtin_FILE(), int line = __builtin_LINE()) : file_(file), line_(line) {}
 
-  // An event of this stream comes. Given and When do the same: they tell the reader what the test is about.
+  // Delivers an event of this stream. Given and When are equivalent; they only show the reader what the test is about.
   template <class E>
   ProcessSpec& Given(std::string_view stream, const E& event) {
     return When(stream, event);
@@ -64,7 +63,7 @@ class ProcessSpec {
     if (route.verb() == Route::Verb::kIgnore) return *this;
     const bool may_start = route.verb() == Route::Verb::kStartOrContinue;
     const bool starts = route.verb() == Route::Verb::kStart || (may_start && !runs_);
-    if (!starts && !was_started_) return *this;  // of a process that never began
+    if (!starts && !was_started_) return *this;  // the process instance was never started
     if (starts == runs_) {
       Fail(starts ? "the process is running already and cannot be started" : "the process has ended");
       return *this;
@@ -79,7 +78,7 @@ class ProcessSpec {
     return *this;
   }
 
-  // The time has come: everything that is due earlier is left alone.
+  // Fires this deadline. Deadlines that are due earlier do not fire.
   ProcessSpec& WhenDeadline(std::string_view name) {
     step_ = "deadline " + std::string(name);
     reaction_ = Reaction();
@@ -94,7 +93,7 @@ class ProcessSpec {
     return *this;
   }
 
-  // Whoever the process has called answers.
+  // Delivers the response to a pending external call.
   template <class Answer>
   ProcessSpec& WhenAnswered(std::string_view to, const Answer& answer) {
     step_ = "response from " + std::string(to) + ": " + internal::Describe(answer);
@@ -103,13 +102,13 @@ class ProcessSpec {
     return TakeAnswer({to, type, bytes, nullptr});
   }
 
-  // The call fails: there is no answer.
+  // Fails a pending external call.
   ProcessSpec& WhenCallFails(std::string_view to, const Reject& failure) {
     step_ = "failure of the call to " + std::string(to) + ": " + failure.reason;
     return TakeAnswer({to, "", "", &failure});
   }
 
-  // The aggregate carries out a command of the process.
+  // Reports that an aggregate has executed a command of the process instance.
   template <class C>
   ProcessSpec& WhenDone(std::string_view stream, const C& command) {
     step_ = "after " + internal::Describe(command);
@@ -122,7 +121,7 @@ class ProcessSpec {
     return *this;
   }
 
-  // The aggregate refuses a command of the process.
+  // Reports that an aggregate has rejected a command of the process instance.
   template <class C>
   ProcessSpec& WhenRefused(std::string_view stream, const C& command, const Reject& rejection) {
     step_ = "refusal of " + internal::Describe(command);
@@ -134,7 +133,7 @@ class ProcessSpec {
     return *this;
   }
 
-  // Exactly these commands, in this order: a stream and its command, the next stream and its command, …
+  // Expects exactly these commands, in this order. The arguments alternate between a stream and its command.
   template <class... StreamsAndCommands>
   ProcessSpec& ThenSends(const StreamsAndCommands&... expected) {
     Reaction wanted;
@@ -143,7 +142,7 @@ class ProcessSpec {
     return *this;
   }
 
-  // Exactly these calls to the outside, by the name of who is called: a name and its question, the next one, …
+  // Expects exactly these external calls. The arguments alternate between the callee's name and the request.
   // ThenCallHasKey checks their keys.
   template <class... NamesAndQuestions>
   ProcessSpec& ThenCalls(const NamesAndQuestions&... expected) {
@@ -153,7 +152,7 @@ class ProcessSpec {
     return *this;
   }
 
-  // The step has called `to` with this key. Check that a retry has the key of the first attempt.
+  // Expects that the last step has called `to` with this key. Check that a retry has the key of the first attempt.
   ProcessSpec& ThenCallHasKey(std::string_view to, std::string_view key) {
     std::string got = "no such call\n";
     for (const Reaction::Question& question : reaction_.calls()) {
@@ -163,7 +162,7 @@ class ProcessSpec {
     return *this;
   }
 
-  // The step has set this deadline, so much later.
+  // Expects that the last step has set this deadline with this delay.
   template <class Rep, class Period>
   ProcessSpec& ThenWaits(std::string_view name, std::chrono::duration<Rep, Period> after) {
     return ThenWaits(name, daybook::internal::SaturatedMicros(after));
@@ -176,19 +175,19 @@ class ProcessSpec {
     return *this;
   }
 
-  // The process has ended, in this step or before.
+  // Expects that the process instance has ended, in the last step or earlier.
   ProcessSpec& ThenEnds() {
     if (runs_ || !was_started_) Fail("the process has not ended");
     return *this;
   }
 
-  // No command, no call, nothing set or cancelled, no end.
+  // Expects that the last step has sent no command, made no call, set or cancelled nothing, and not ended the instance.
   ProcessSpec& ThenNothing() {
     CheckSame(internal::Describe(Reaction()), internal::Describe(reaction_), "the process did something");
     return *this;
   }
 
-  // What the sentences above cannot say.
+  // Return the state and the last reaction, for checks that the methods above cannot express.
   const State& state() const { return state_; }
   const Reaction& reaction() const { return reaction_; }
 
@@ -264,7 +263,7 @@ class ProcessSpec {
   State state_;
   Reaction reaction_;
   std::map<std::string, Timestamp> deadlines_;
-  std::set<std::string> calls_;  // who has yet to answer
+  std::set<std::string> calls_;  // the names of pending calls
   Timestamp now_;
   std::uint64_t events_ = 0;
   bool was_started_ = false;

@@ -7,12 +7,12 @@
 
 namespace daybook::topics {
 
-// Lets a service run as several instances that share one log. The setting `cluster` names the log's topic; without it,
-// the service runs alone. The instances find each other through Kafka (kafka_settings.h).
+// Lets a service run as a cluster of instances that share one log. The setting `cluster` names the journal topic;
+// without it, the service runs standalone. The instances discover each other through Kafka (kafka_settings.h).
 //
 //   app.With(topics::Cluster());
 //
-// Thread safety: as app::Extension.
+// Thread safety: see app::Extension.
 std::unique_ptr<app::Extension> Cluster();
 
 }  // namespace daybook::topics

@@ -14,16 +14,18 @@ namespace daybook::topics {
 struct ClusterImport {
   std::string from;  // the data directory of a stopped service or instance, or a backup
   std::string journal;
-  // Of the journal. 0: as many as the topic has. A new topic gets as many as `from` has, or 16 for a single log.
+  // The journal's number of partitions. 0 keeps the number of an existing topic; a new topic then gets as many as
+  // `from` has, or 16 for a single log.
   std::size_t partitions = 0;
-  int replication = 3;  // of a new topic
+  int replication = 3;  // the replication factor of a new topic
 };
 
-// Copies a log into the journal of a cluster (cluster/journal_import.h), and creates its topic if it is missing. The
-// data directory in `settings` becomes that of the cluster's first instance. The journal starts a new timeline if
-// `from` may lack acknowledged events: it is a backup, was restored or rolled back, or is a replica of another journal.
+// Copies a log into the journal of a cluster (cluster/journal_import.h), and creates the journal topic if it is
+// missing. The first instance of the cluster then uses the data directory in `settings`. The journal starts a new
+// timeline if `from` may lack acknowledged events: if it is a backup, was restored or rolled back, or is a replica of
+// another journal.
 //
-// Thread safety: a free function. Errors as cluster::ImportLogs; kFailedPrecondition, too, if a process uses `from`.
+// Thread safety: a free function. Fails like cluster::ImportLogs, and with kFailedPrecondition if `from` is in use.
 absl::Status ImportIntoCluster(const ClusterImport& import, const App& app, const app::Settings& settings,
                                bus::Bus& bus);
 

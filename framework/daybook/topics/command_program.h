@@ -6,8 +6,8 @@
 
 namespace daybook::topics {
 
-// The main of a process that executes the commands on a service's topics and publishes every event. It has an address
-// for operators and, with --writes_address, one for the writes that query services pass on.
+// Runs a command service: a program that executes the commands on a service's topics and publishes every event. It has
+// an admin address and, with --writes_address, an address for the writes that query services forward.
 // docs/reference/command-service.md lists its settings.
 //
 //   int main(int argc, char** argv) {

@@ -34,11 +34,11 @@ namespace daybook::topics {
 
 // The aggregates of a service.
 struct ServiceAggregates {
-  // Opens them on a partition, and makes the router pass their commands to them. What it returns is kept as long as
-  // they are used.
+  // Opens the aggregates on a partition, and registers their commands with the router. The returned object is kept
+  // alive as long as they are in use.
   std::function<std::shared_ptr<void>(runtime::Partition&, bus::CommandRouter&)> open;
-  std::vector<runtime::TaggedCategory> tagged;                        // those whose events have tags
-  std::vector<const google::protobuf::FileDescriptor*> schemas = {};  // of the events
+  std::vector<runtime::TaggedCategory> tagged;                        // the aggregates whose events have tags
+  std::vector<const google::protobuf::FileDescriptor*> schemas = {};  // the schemas of the events
   std::map<std::string, codec::Upcasters> upcasters = {};             // by category, for the state topics
 };
 
@@ -46,8 +46,8 @@ namespace internal {
 ServiceAggregates AggregatesIn(const App& app, const std::vector<std::string_view>& categories);
 }  // namespace internal
 
-// Aggregates with the upcasters and snapshot policies that App::Add was given; without template arguments, all of them.
-// The result does not refer to `app`. Precondition (checked): the app has these aggregates.
+// Returns the app's aggregates with the upcasters and snapshot policies that App::Add was given. Without template
+// arguments, it returns all of them. The result does not refer to `app`. Precondition (checked): the app has them.
 //
 //   service.aggregates = AggregatesOf<Payee, Client>(PayeeApp());
 template <Aggregate... As>
@@ -55,7 +55,7 @@ ServiceAggregates AggregatesOf(const App& app) {
   return internal::AggregatesIn(app, {As::kCategory...});
 }
 
-// Aggregates without upcasters, and with the default snapshot policy.
+// Returns the aggregates without upcasters, and with the default snapshot policy.
 template <Aggregate... As>
 ServiceAggregates AggregatesOf() {
   ServiceAggregates aggregates;
@@ -76,71 +76,73 @@ ServiceAggregates AggregatesOf() {
   return aggregates;
 }
 
-// Which commands a service takes from topics, and where its events go.
+// Declares the topics from which a service consumes commands, and the topics to which it publishes events.
 struct CommandService {
-  std::string name;  // "payee-command": for the brokers and in dead letters
+  std::string name;  // "payee-command": identifies it to the brokers and in dead letters
   ServiceAggregates aggregates;
   std::vector<std::string> command_topics;
-  std::vector<bus::EventRoute> routes;  // of every aggregate
+  std::vector<bus::EventRoute> routes;  // one for every aggregate
 };
 
-// All topics of the service, as they must be: one partition for the one log, events kept for ever, states compacted,
-// and dead letters next to each topic that is read.
+// Returns the required configuration of all topics of the service: one partition for its single log, unlimited
+// retention for events, compaction for states, and a dead-letter topic for each topic that it consumes.
 std::vector<bus::TopicSpec> TopicsOf(const CommandService& service, int replication);
 
 struct CommandSideOptions {
   CommandService service;
   std::string data_dir;  // holds events/0; "" = in memory, for tests
   absl::Duration outcome_retention = absl::Hours(168);
-  // Is given the last position of the log when it has been opened, and may refuse it; may be empty.
+  // Checks the log's last position once the log is open, and may return an error to prevent the start. May be empty.
   std::function<absl::Status(Position)> check_log;
   std::size_t in_flight_max = 4096;
-  std::vector<std::string> forget_positions;  // as bus::CommandConsumerOptions
-  // Whether to make the topics that are not there.
+  std::vector<std::string> forget_positions;  // see bus::CommandConsumerOptions
+  // Whether to create missing topics.
   enum class Topics { kExpect, kCreate } topics = Topics::kCreate;
-  int replication = 1;                                            // as bus::TopicSpec
+  int replication = 1;                                            // see bus::TopicSpec
   std::function<void(const bus::AnsweredCommand&)> on_answered;   // may be empty
-  std::function<void(const bus::PublishedRecord&)> on_published;  // likewise
+  std::function<void(const bus::PublishedRecord&)> on_published;  // may be empty
 };
 
-// The command side with topics on both ends: commands in, one committer, events and states out.
+// The command side of a CQRS service on topics. It consumes commands, commits them to one log, and publishes events and
+// states.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(auto side, CommandSide::Start({.service = Payees(), .data_dir = "/var/lib/payee"}, *bus));
 //   …
 //   side->Stop(absl::Seconds(10));
 //
-// Thread safety: every method from any thread. The bus outlives it.
+// Thread safety: every method from any thread. The bus must outlive it.
 // Invariant: it executes no commands while its topics have events that the log lacks. Commands wait until the topics
-// have been compared with the log. If the brokers are away, only a log that continues the last run takes commands.
+// have been compared with the log. If the brokers are unreachable, it accepts commands only if the log continues the
+// last run.
 class CommandSide {
  public:
-  // Does not wait for the brokers: the readinesses say what is missing. Errors as OpenRocksEventStore:
-  // kFailedPrecondition says that another process has the directory open, or that process managers have run on its log;
-  // and as CommandConsumer::Start.
+  // Starts without waiting for the brokers; the readiness methods report what is missing. Fails like
+  // OpenRocksEventStore and CommandConsumer::Start. kFailedPrecondition: another OS process has the directory open, or
+  // process managers have run on its log.
   static absl::StatusOr<std::unique_ptr<CommandSide>> Start(const CommandSideOptions& options, bus::Bus& bus);
 
-  // As Stop(zero).
+  // Calls Stop without a grace period.
   ~CommandSide();
   CommandSide(const CommandSide&) = delete;
   CommandSide& operator=(const CommandSide&) = delete;
 
-  // Reads no more commands, lets those that were read finish, publishes what is durable; each as far as it gets in
-  // `grace`. Idempotent.
+  // Stops consuming commands, finishes the commands in flight, and publishes the durable events. Each of these steps is
+  // limited to `grace`. Idempotent.
   void Stop(absl::Duration grace);
 
   store::EventStore& store();
   runtime::Partition& partition();
-  // Takes every command of the service's aggregates, by its type.
+  // Returns the router that dispatches any command of the service's aggregates by its type.
   const bus::CommandRouter& router() const;
   const bus::CommandConsumer& consumer() const;
   const bus::EventPublisher& publisher() const;
 
-  // OK once the topics are as they must be; kFailedPrecondition names those that are not.
+  // Returns OK once the topics have the required configuration. kFailedPrecondition names the topics that do not.
   absl::Status TopicsReadiness() const;
-  // OK while commands are executed. Otherwise the cause, for operators: TOPICS_NOT_COMPARED, TOPIC_AHEAD_OF_LOG,
-  // TOPIC_OF_ANOTHER_LOG, or the partition's health.
+  // Returns OK while commands are executed. Otherwise returns the cause for operators: TOPICS_NOT_COMPARED,
+  // TOPIC_AHEAD_OF_LOG, TOPIC_OF_ANOTHER_LOG, or the partition's health.
   absl::Status CommandsReadiness() const;
-  // The log's timelines, as forwarding::CommandServerOptions wants them. nullopt until commands may be executed.
+  // Returns the log's timelines for forwarding::CommandServerOptions, or nullopt until commands may be executed.
   std::optional<std::string> timelines() const;
 
  private:
@@ -149,10 +151,10 @@ class CommandSide {
   std::unique_ptr<Impl> impl_;
 };
 
-// What RecoverFromTopics has appended.
+// The range of events that RecoverFromTopics has appended.
 struct RecoveredEvents {
-  Position after;  // the end of the log before
-  Position end;    // and now
+  Position after;  // the end of the log before the recovery
+  Position end;    // the end of the log after it
 };
 
 // Appends the events that the service's topics have and its log lacks: after a restore, or to an empty directory. It

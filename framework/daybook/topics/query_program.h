@@ -10,16 +10,16 @@
 namespace daybook::topics {
 
 struct QueryService {
-  std::vector<std::string> events_topics;  // all over which the command service spreads its events
+  std::vector<std::string> events_topics;  // all topics to which the command service publishes events
   std::string captured = "source";         // the captured database in the metrics: "bos" gives bos_to_query_seconds
-  std::string writes_note = {};            // for the log, with --writes_address: what writes do not cause here
+  std::string writes_note = {};            // logged with --writes_address: what forwarded writes do not trigger
 };
 
-// The main of a process that builds the app's read models from its events topics, and serves what the app's extensions
-// add: routes that App declares are not served here. Any number of such processes run side by side, each with its own
-// data_dir. docs/reference/query-service.md lists their settings.
+// Runs a query service: a program that builds the app's read models from its event topics, and serves the routes of the
+// app's extensions. It does not serve the routes that App declares. Any number of query services can run side by side,
+// each with its own data_dir. docs/reference/query-service.md lists their settings.
 //
-// With --writes_address, extensions get an ApiContext::engine that passes commands on to the command service, and reads
+// With --writes_address, extensions get an ApiContext::engine that forwards commands to the command service, and reads
 // single streams and outcomes from it. That engine has no read models: use ApiContext::models.
 //
 //   int main(int argc, char** argv) {

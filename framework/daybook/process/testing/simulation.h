@@ -34,17 +34,18 @@ namespace daybook::testing {
 
 struct SimulationOptions {
   std::uint64_t seed = 0;
-  // Events of different partitions reach a process in any order, unless one follows from the other.
+  // Events of different partitions reach a process instance in any order, unless they are causally related.
   std::size_t partitions = 1;
-  int kills = 5;        // of the service, in 1,000 steps
-  int repeats = 50;     // of a command, or of anything that a process has taken; in 1,000 steps
-  int lost_calls = 50;  // of 1,000 questions and answers
-  absl::Duration step_max = absl::Milliseconds(2);  // a step takes up to so long
+  int kills = 5;                                    // service crashes per 1,000 steps
+  int repeats = 50;                                 // duplicate commands and process inputs per 1,000 steps
+  int lost_calls = 50;                              // losses per 1,000 requests and responses of external calls
+  absl::Duration step_max = absl::Milliseconds(2);  // maximum simulated duration of a step
   std::uint64_t steps_max = 100'000'000;
 };
 
-// Runs aggregates and a process manager in any order that can occur: the service is killed, clients repeat their
-// commands, calls are lost, deadlines come late. The same seed does the same again.
+// A deterministic simulation of aggregates and a process manager. It explores the orderings that can occur in
+// production: the service crashes, callers retry commands, calls are lost, and deadlines fire late. The same seed gives
+// the same run.
 //
 //   Simulation<Clearing, Account, Transfer> simulation({.seed = seed});
 //   simulation.AnswerCalls<v1::Notice, v1::Told>("payee", [&](const std::string& process, const v1::Notice&) {…});
@@ -53,10 +54,10 @@ struct SimulationOptions {
 //   ASSERT_TRUE(simulation.Run().ok());
 //   EXPECT_EQ(simulation.StateOf<Account>("alpha.USD").position(), 0);
 //
-// Deciders, processes and the to-do list are the real ones. What lies between them is simulated, so that a run takes
-// milliseconds. Events do not have tags here.
+// The aggregates, the process manager and its to-do list are the real code. The infrastructure between them is
+// simulated, so a run takes milliseconds. Event tags are not supported.
 //
-// Thread safety: one thread.
+// Thread safety: use it from one thread.
 template <RunnableProcess P, Aggregate... As>
 class Simulation {
  public:
@@ -70,16 +71,16 @@ class Simulation {
   Simulation(const Simulation&) = delete;
   Simulation& operator=(const Simulation&) = delete;
 
-  // A client sends a command at any time within `within`, and again until it is answered. From anywhere, also while it
-  // runs.
+  // Simulates a caller that sends a command at a random time within `within`, and retries until it gets a response. It
+  // may also be called from a callback during Run.
   template <Aggregate A, class Command>
   CommandId Send(std::string_view key, const Command& command, absl::Duration within = absl::ZeroDuration()) {
     static_assert(std::is_constructible_v<typename A::Command, const Command&>, "the aggregate has no such command");
     return simulator_.Send(StreamId(A::kCategory, key), command.GetTypeName(), command.SerializeAsString(), within);
   }
 
-  // Who carries out the calls to `to`, as ProcessRunner::AnswerCalls. `answer` gets the process's key and the question,
-  // and gives the answer, or why there is none. Some questions do not reach it, and some of its answers are lost.
+  // Registers the handler for calls to `to`, like ProcessRunner::AnswerCalls. `answer` receives the process instance's
+  // key and the request, and returns the response or an error. Some requests and some responses are lost.
   template <class Question, class Answer>
   void AnswerCalls(std::string_view to,
                    std::function<absl::StatusOr<Answer>(const std::string& process_key, const Question&)> answer) {
@@ -97,15 +98,15 @@ class Simulation {
         });
   }
 
-  // Shows each event of this type once, when it is stored.
+  // Calls `see` once for each event of this type, when the event is stored.
   template <class E>
   void Watch(std::function<void(const Recorded<E>&)> see) {
     watchers_[E::descriptor()].push_back(
         [see = std::move(see)](const void* recorded) { see(*static_cast<const Recorded<E>*>(recorded)); });
   }
 
-  // Goes on until nothing is left to do and no deadline is set. kInternal: a process could not take an event, or nobody
-  // answers its calls. kDeadlineExceeded: there is no end.
+  // Runs until no work is left and no deadline is set. kInternal: a process instance could not handle an event, or a
+  // call has no handler. kDeadlineExceeded: the run did not finish within steps_max.
   absl::Status Run() { return simulator_.Run(); }
 
   template <Aggregate A>
@@ -113,7 +114,7 @@ class Simulation {
     return Load<A>(key).state;
   }
 
-  // A number below `limit`, from the same seed.
+  // Returns a random number below `limit`, derived from the simulation's seed.
   std::size_t Random(std::size_t limit) { return simulator_.Random(limit); }
   Timestamp now() const { return simulator_.now(); }
 
@@ -126,7 +127,7 @@ class Simulation {
   struct Stream {
     typename A::State state;
     std::vector<StoredEvent> events;
-    std::size_t folded = 0;  // so many of them are in the state
+    std::size_t folded = 0;  // the number of events applied to the state
   };
   template <class A>
   struct Streams {

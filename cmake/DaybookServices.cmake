@@ -24,8 +24,8 @@ foreach(program IN LISTS daybook_services)
   string(APPEND conffiles "/etc/beneficiary/${program}.conf\n")
 endforeach()
 install(DIRECTORY ${packaging}/monitoring DESTINATION share/beneficiary COMPONENT units EXCLUDE_FROM_ALL)
-install(FILES ${PROJECT_SOURCE_DIR}/docs/how-to/monitor.md DESTINATION share/doc/beneficiary COMPONENT units
-        EXCLUDE_FROM_ALL)
+install(FILES ${PROJECT_SOURCE_DIR}/examples/beneficiary/docs/alerts.md DESTINATION share/doc/beneficiary
+        COMPONENT units EXCLUDE_FROM_ALL)
 file(CONFIGURE OUTPUT ${generated}/conffiles CONTENT "${conffiles}")
 set(DAYBOOK_PACKAGE_MAINTAINER "Daybook <packages@daybook.invalid>" CACHE STRING "Maintainer of the Debian packages")
 set(about_daybook_tool "Shows, checks and backs up what a service has stored")

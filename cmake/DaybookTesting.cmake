@@ -43,7 +43,7 @@ file(WRITE ${daybook_test_sources} "")
 #              [PREFIX before the tests' names] [SHARED target of daybook_shared_tests])
 #
 # One test executable; each of its tests is a ctest test of its own, so that a failure is named by its sentence. Its
-# label says what it needs (docs/how-to/work-on-daybook.md); without one it is a unit test. SLOW is a GoogleTest filter:
+# label says what it needs (CONTRIBUTING.md); without one it is a unit test. SLOW is a GoogleTest filter:
 # tests that match it are also labelled slow, and ./dev test --quick leaves them out.
 function(daybook_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "LABEL;PREFIX;SHARED;SLOW;TIMEOUT" "SOURCES;DEPS")

@@ -1,4 +1,4 @@
-# In layer order: a module may depend on those above it only (docs/reference/layers.md; tests/repo/lint checks it).
+# In layer order: a module may depend on those above it only (CONTRIBUTING.md; tests/repo/lint checks it).
 foreach(module core base codec store cloudevents runtime projection bus process cdc grpc forwarding cluster http observe
         app topics capture testing tool)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/daybook/${module}/CMakeLists.txt")

@@ -56,5 +56,5 @@ def _when_shown(page: str, text: str) -> float:
     """The time of the first answer that has the text, in milliseconds."""
     if not wait_until(lambda: text.encode() in web.ask(page).body, SHOWN_SECONDS, 0.002):
         raise Problem(f"the query API has not shown a change in BOS after {SHOWN_SECONDS} s",
-                      "docs/how-to/run-beside-bos.md, \"Where is it stuck\", tells how to find the reason.")
+                      "examples/beneficiary/docs/migrate.md, \"Where is it stuck\", tells how to find the reason.")
     return time.time() * 1000

@@ -1,5 +1,5 @@
 """Writes the rows of a BOS database as the records that Debezium's snapshot of it would bring, one a line, in the form
-of docs/reference/formats/gateway.md: what `beneficiary --bos_records` reads.
+of docs/internals/formats/gateway.md: what `beneficiary --bos_records` reads.
 
 Runs in BOS's environment (psycopg): python snapshot.py --port 5432 --database bos_uk FILE. Nobody may write meanwhile.
 Each beneficiary's rows stand together, itself last, so that one command comes of them; a connector would write table

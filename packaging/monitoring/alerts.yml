@@ -1,4 +1,4 @@
-# Alerts of the Beneficiary service for Prometheus. docs/how-to/monitor.md explains each; runbook_url is relative to this
+# Alerts of the Beneficiary service for Prometheus. examples/beneficiary/docs/alerts.md explains each; runbook_url is relative to this
 # repository. `job` is the name of the program, as in prometheus.yml.
 groups:
   - name: beneficiary
@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} at {{ $labels.instance }} does not respond"
           do: "Start it if it does not run, and restart it if it hangs. Its log says why it exited."
-          runbook_url: docs/how-to/monitor.md#processdown
+          runbook_url: examples/beneficiary/docs/alerts.md#processdown
 
       - alert: NobodyPublishes
         expr: absent(gateway_active == 1)
@@ -19,7 +19,7 @@ groups:
         annotations:
           summary: "No gateway is active: changes in BOS do not reach Daybook"
           do: "Start a gateway. If one runs, its /readyz says what keeps it from publishing."
-          runbook_url: docs/how-to/monitor.md#nobodypublishes
+          runbook_url: examples/beneficiary/docs/alerts.md#nobodypublishes
 
       - alert: PublisherStopped
         expr: health_check{check="events"} == 0
@@ -28,7 +28,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} at {{ $labels.instance }} does not publish its events"
           do: "Check http://{{ $labels.instance }}/readyz for the reason and the next step. Keep the data directories and the topics: each may hold changes that the others lack."
-          runbook_url: docs/how-to/monitor.md#publisherstopped
+          runbook_url: examples/beneficiary/docs/alerts.md#publisherstopped
 
       - alert: DoesNotFollow
         expr: health_check{check="follows"} == 0 unless on (job, instance) health_check{check="events"} == 0
@@ -37,7 +37,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} at {{ $labels.instance }} does not follow its source"
           do: "Check http://{{ $labels.instance }}/readyz for the reason. CONNECTOR_SILENT: start Kafka Connect, or restart its failed tasks. DATABASE_SILENT: make room on the disk of BOS's PostgreSQL. BROKERS_AWAY: check the Kafka brokers. FALLEN_BEHIND: wait, unless it gives another reason too."
-          runbook_url: docs/how-to/monitor.md#doesnotfollow
+          runbook_url: examples/beneficiary/docs/alerts.md#doesnotfollow
 
       - alert: NotReady
         expr: health_check{check!~"follows|events"} == 0
@@ -46,7 +46,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} at {{ $labels.instance }} is not ready: {{ $labels.check }}"
           do: "Check http://{{ $labels.instance }}/readyz for the reason, which says what to do."
-          runbook_url: docs/how-to/monitor.md#notready
+          runbook_url: examples/beneficiary/docs/alerts.md#notready
 
       - alert: DaybookDoesNotFollowBos
         expr: switch_daybook_follows == 0
@@ -55,7 +55,7 @@ groups:
         annotations:
           summary: "Daybook does not follow BOS, so its responses are stale"
           do: "Open http://{{ $labels.instance }}/: the first sentence names the cause and the next step."
-          runbook_url: docs/how-to/monitor.md#daybookdoesnotfollowbos
+          runbook_url: examples/beneficiary/docs/alerts.md#daybookdoesnotfollowbos
 
       - alert: ChangesArriveLate
         expr: histogram_quantile(0.9, sum by (le) (rate(bos_to_query_seconds_bucket[5m]))) > 5
@@ -64,7 +64,7 @@ groups:
         annotations:
           summary: "The p90 latency from a commit in BOS to the query service is {{ $value | humanizeDuration }}"
           do: "Find the slow stage: query_stage_seconds on the dashboard."
-          runbook_url: docs/how-to/monitor.md#changesarrivelate
+          runbook_url: examples/beneficiary/docs/alerts.md#changesarrivelate
 
       - alert: DiskAlmostFull
         expr: data_dir_free_bytes / data_dir_disk_bytes < 0.1
@@ -73,7 +73,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the disk of {{ $labels.job }} at {{ $labels.instance }} is free"
           do: "Make room, or give it a larger disk. After a disk was full, restart the process."
-          runbook_url: docs/how-to/monitor.md#diskalmostfull
+          runbook_url: examples/beneficiary/docs/alerts.md#diskalmostfull
 
       - alert: DiskLowForCompaction
         expr: data_dir_free_bytes < data_dir_bytes / 2
@@ -82,7 +82,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} at {{ $labels.instance }} has only {{ $value | humanize1024 }}B free, which a compaction may exceed"
           do: "Enlarge the disk until half the size of the data is free."
-          runbook_url: docs/how-to/monitor.md#disklowforcompaction
+          runbook_url: examples/beneficiary/docs/alerts.md#disklowforcompaction
 
       - alert: PartitionWithoutOwner
         expr: cluster_partitions_without_owner > 0
@@ -91,7 +91,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach the leader of {{ $value }} partitions, so their commands fail"
           do: "Open http://{{ $labels.instance }}/cluster: it names the cause and the next step."
-          runbook_url: docs/how-to/monitor.md#partitionwithoutowner
+          runbook_url: examples/beneficiary/docs/alerts.md#partitionwithoutowner
 
       - alert: ReplicaStopped
         expr: cluster_stopped_copies > 0
@@ -100,16 +100,16 @@ groups:
         annotations:
           summary: "{{ $value }} replicas at {{ $labels.instance }} have stopped"
           do: "Open http://{{ $labels.instance }}/cluster: it names the cause and the next step."
-          runbook_url: docs/how-to/monitor.md#replicastopped
+          runbook_url: examples/beneficiary/docs/alerts.md#replicastopped
 
       - alert: ClusterDegraded
-        expr: cluster_is_well == 0 unless on (job, instance) (cluster_partitions_without_owner > 0 or cluster_stopped_copies > 0)
+        expr: cluster_is_well == 0 unless on (job, instance) (cluster_partitions_without_owner > 0 or cluster_stopped_copies > 0 or cluster_journal_at_risk == 1)
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} reports a problem in its cluster"
           do: "Open http://{{ $labels.instance }}/cluster: it names the cause and the next step."
-          runbook_url: docs/how-to/monitor.md#clusterdegraded
+          runbook_url: examples/beneficiary/docs/alerts.md#clusterdegraded
 
       - alert: ReplicaFallsBehind
         expr: cluster_lag_records > 1000 and deriv(cluster_lag_records[5m]) > 0
@@ -118,7 +118,7 @@ groups:
         annotations:
           summary: "The replica of partition {{ $labels.partition }} at {{ $labels.instance }} is {{ $value }} records behind, and the lag grows"
           do: "Give the instance more CPU time or a faster disk. Its reads are stale until it has caught up."
-          runbook_url: docs/how-to/monitor.md#replicafallsbehind
+          runbook_url: examples/beneficiary/docs/alerts.md#replicafallsbehind
 
       - alert: FrequentFailovers
         expr: max by (job, partition) (changes(cluster_epoch[15m])) > 8
@@ -127,7 +127,7 @@ groups:
         annotations:
           summary: "Partition {{ $labels.partition }} has changed its leader {{ $value }} times in 15 minutes"
           do: "Look for instances that restart or lose their sessions. Give them more CPU time, or raise --cluster_session_timeout."
-          runbook_url: docs/how-to/monitor.md#frequentfailovers
+          runbook_url: examples/beneficiary/docs/alerts.md#frequentfailovers
 
       - alert: SideDoesNotAnswer
         expr: switch_side_failing_seconds > 10
@@ -136,7 +136,7 @@ groups:
         annotations:
           summary: "{{ $labels.side }} is failing all requests from the switch"
           do: "{{ if eq $labels.side \"bos\" }}Check BOS and its PostgreSQL, whose disk may be full.{{ else }}Check the query service. If this persists, set the mode to bos.{{ end }}"
-          runbook_url: docs/how-to/monitor.md#sidedoesnotanswer
+          runbook_url: examples/beneficiary/docs/alerts.md#sidedoesnotanswer
 
       - alert: RequestsFail
         expr: rate(switch_unanswered_total[5m]) > 0
@@ -144,7 +144,7 @@ groups:
         annotations:
           summary: "Callers get errors: neither BOS nor Daybook responds to the switch"
           do: "Look at both sides; the log of the switch has the cause."
-          runbook_url: docs/how-to/monitor.md#requestsfail
+          runbook_url: examples/beneficiary/docs/alerts.md#requestsfail
 
       - alert: WritesFail
         expr: switch_writes_failing == 1 or increase(switch_write_failures_total[5m]) > 5
@@ -153,7 +153,7 @@ groups:
         annotations:
           summary: "Writes to {{ $labels.side }} fail"
           do: "Open http://{{ $labels.instance }}/: the first sentence names the cause and the next step. If it is over, the log of the switch has the cause."
-          runbook_url: docs/how-to/monitor.md#writesfail
+          runbook_url: examples/beneficiary/docs/alerts.md#writesfail
 
       - alert: WriterDown
         expr: switch_writer_down == 1
@@ -162,7 +162,7 @@ groups:
         annotations:
           summary: "Writes go to Daybook, but no writer is ready"
           do: "Open http://{{ $labels.instance }}/: the first sentence names the cause and the next step."
-          runbook_url: docs/how-to/monitor.md#writerdown
+          runbook_url: examples/beneficiary/docs/alerts.md#writerdown
 
       - alert: BosStandsIn
         expr: rate(switch_fallbacks_total{from="daybook"}[5m]) > 0
@@ -171,7 +171,7 @@ groups:
         annotations:
           summary: "Requests fall back from Daybook to BOS: {{ $labels.reason }}"
           do: "Look at the query service. If this persists, set the mode to bos."
-          runbook_url: docs/how-to/monitor.md#bosstandsin
+          runbook_url: examples/beneficiary/docs/alerts.md#bosstandsin
 
       - alert: AnswersDiffer
         expr: increase(switch_comparisons_total{verdict="different"}[10m]) > 0
@@ -179,7 +179,7 @@ groups:
         annotations:
           summary: "BOS and Daybook return different responses"
           do: "Open http://{{ $labels.instance }}/ and look at the latest differences."
-          runbook_url: docs/how-to/monitor.md#answersdiffer
+          runbook_url: examples/beneficiary/docs/alerts.md#answersdiffer
 
       - alert: DeadLetters
         expr: dead_letters{kept_in!~"read-models/.*"} > 0
@@ -187,7 +187,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} at {{ $labels.instance }} has dead-lettered records, and {{ $value }} are pending"
           do: "See daybook dead-letters {{ $labels.instance }}. Fix the cause, then resend them. Discard only those that you do not need."
-          runbook_url: docs/how-to/monitor.md#deadletters
+          runbook_url: examples/beneficiary/docs/alerts.md#deadletters
 
       - alert: DeletionsLost
         expr: gateway_rows_missing_from_snapshot > 0
@@ -195,7 +195,7 @@ groups:
         annotations:
           summary: "{{ $value }} rows are known here that the newest snapshot of BOS does not have"
           do: "See them with daybook prune-missing {{ $labels.instance }}. Call it again with --yes if BOS has deleted them."
-          runbook_url: docs/how-to/monitor.md#deletionslost
+          runbook_url: examples/beneficiary/docs/alerts.md#deletionslost
 
       - alert: TransactionsIncomplete
         expr: gateway_incomplete_transactions > 0
@@ -204,7 +204,7 @@ groups:
         annotations:
           summary: "{{ $value }} transactions of BOS have arrived only in part, and that part is shown"
           do: "Check that the connector runs. http://{{ $labels.instance }}/incomplete-transactions names the rows and the repair."
-          runbook_url: docs/how-to/monitor.md#transactionsincomplete
+          runbook_url: examples/beneficiary/docs/alerts.md#transactionsincomplete
 
       - alert: BosRefusesChanges
         expr: write_back_refused > 0 or (switch_writes_refused > 0 unless on () write_back_refused)
@@ -212,7 +212,7 @@ groups:
         annotations:
           summary: "BOS refuses changes of {{ $value }} beneficiaries that were made in Daybook"
           do: "Resolve each at /write-back on the admin address of the writer. The page of the switch names that address."
-          runbook_url: docs/how-to/monitor.md#bosrefuseschanges
+          runbook_url: examples/beneficiary/docs/alerts.md#bosrefuseschanges
 
       - alert: ChangesWaitForBos
         expr: write_back_oldest_seconds > 300
@@ -220,7 +220,7 @@ groups:
         annotations:
           summary: "A change that was made in Daybook has been waiting for BOS for {{ $value | humanizeDuration }}"
           do: "See the pending changes at http://{{ $labels.instance }}/write-back. If BOS responds, look for lost deletions with daybook prune-missing."
-          runbook_url: docs/how-to/monitor.md#changeswaitforbos
+          runbook_url: examples/beneficiary/docs/alerts.md#changeswaitforbos
 
       - alert: CommandServiceAway
         expr: command_service_away == 1
@@ -229,7 +229,7 @@ groups:
         annotations:
           summary: "The query service {{ $labels.instance }} cannot reach the command service, and refuses writes"
           do: "Check that the command service runs, and that both have the same --writes_address and matching certificates."
-          runbook_url: docs/how-to/monitor.md#commandserviceaway
+          runbook_url: examples/beneficiary/docs/alerts.md#commandserviceaway
 
       - alert: JournalAtRisk
         expr: cluster_journal_at_risk == 1
@@ -238,7 +238,7 @@ groups:
         annotations:
           summary: "The journal of {{ $labels.job }} has too few replicas or unsafe settings"
           do: "Open http://{{ $labels.instance }}/cluster, which names them, and correct the topic. Commands are still accepted."
-          runbook_url: docs/how-to/monitor.md#journalatrisk
+          runbook_url: examples/beneficiary/docs/alerts.md#journalatrisk
 
       - alert: EventsParked
         expr: projection_parked_events > 0
@@ -247,7 +247,7 @@ groups:
         annotations:
           summary: "The read model {{ $labels.projection }} could not apply {{ $value }} events"
           do: "Look at http://{{ $labels.instance }}/models/{{ $labels.projection }}/parked, and repair the read model."
-          runbook_url: docs/how-to/monitor.md#eventsparked
+          runbook_url: examples/beneficiary/docs/alerts.md#eventsparked
 
       - alert: ConnectorSettings
         expr: gateway_setting_problems > 0
@@ -256,4 +256,4 @@ groups:
         annotations:
           summary: "{{ $value }} settings of the connector of {{ $labels.bos }} are not as the gateway needs them"
           do: "The gateway's log names each setting and its value, or the version of Debezium to upgrade to."
-          runbook_url: docs/how-to/monitor.md#connectorsettings
+          runbook_url: examples/beneficiary/docs/alerts.md#connectorsettings

@@ -3,8 +3,8 @@
 
 namespace beneficiary {
 
-// The topics of the service if its sides are processes of their own. docs/reference/topics.md explains them to other
-// teams. Readers set aside what they do not understand on "<topic>.dlq".
+// The topics of the service if its sides are processes of their own. examples/beneficiary/docs/topics.md explains them
+// to other teams. Readers set aside what they do not understand on "<topic>.dlq".
 
 // From the gateway to the command service.
 inline constexpr char kBeneficiaryCommands[] = "beneficiary.beneficiary.commands.v1";

@@ -9,7 +9,7 @@
 
 namespace beneficiary {
 
-// From a beneficiary's state to the bytes that the endpoints serve; docs/reference/formats/read-models.md has the
+// From a beneficiary's state to the bytes that the endpoints serve; docs/internals/formats/read-models.md has the
 // rules.
 //
 //   std::string json;

@@ -23,7 +23,7 @@ struct HttpProviderOptions {
   std::string token_file = {};  // read before each question, to replace `authorization` with its bearer token
 };
 
-// Asks over HTTP. docs/how-to/screen-beneficiaries.md has the request and the answers.
+// Asks over HTTP. examples/beneficiary/docs/screening.md has the request and the answers.
 class HttpProvider final : public Provider {
  public:
   // kInvalidArgument: the URL.

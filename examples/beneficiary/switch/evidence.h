@@ -111,7 +111,7 @@ class Evidence {
 
   Totals totals() const;
   Recent recent() const;
-  // The document of GET /api/evidence: docs/reference/switch.md describes it.
+  // The document of GET /api/evidence: examples/beneficiary/docs/migrate.md describes it.
   std::string ToJson(Resolution resolution) const;
 
  private:

@@ -28,7 +28,7 @@ struct Summary {
 // `recent` covers the last 5 minutes; `mode` is the one for all clients.
 Summary Summarise(const Recent& recent, const Following& following, const WriteHealth& writes, Mode mode);
 
-// The document of GET /status; docs/reference/switch.md describes it.
+// The document of GET /status; examples/beneficiary/docs/migrate.md describes it.
 std::string ToJson(const Summary& summary, const Recent& recent, const Following& following, const WriteHealth& writes);
 
 }  // namespace beneficiary::switching

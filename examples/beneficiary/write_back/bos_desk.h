@@ -17,7 +17,7 @@
 
 namespace beneficiary::write_back {
 
-// Takes the changes of beneficiaries to BOS, as they are at that moment. docs/how-to/write-back-to-bos.md has the
+// Takes the changes of beneficiaries to BOS, as they are at that moment. examples/beneficiary/docs/migrate.md has the
 // request and the answers.
 //
 // Thread safety: Start from one thread. All arguments of the constructor outlive the engine's processes.

@@ -89,7 +89,7 @@ class RunningApp {
 //
 // The service listens for REST and gRPC, and describes its routes at /openapi.json. Its admin address serves /livez,
 // /readyz, /status, /metrics, /version and /log_level. Writes accept Idempotency-Key, If-Match, If-None-Match and
-// Prefer; reads accept Consistency-Token. docs/reference/app.md has the rules.
+// Prefer; reads accept Consistency-Token. docs/guides/http-and-grpc.md has the rules.
 //
 // In a path, {id} is the aggregate's key, and other variables are fields of the command. A POST without {id} creates an
 // aggregate with a new id. An `rpc` method in the messages' .proto file is served over gRPC if a route has its types.

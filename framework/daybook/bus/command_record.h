@@ -34,7 +34,7 @@ struct BusCommand {
   friend bool operator==(const BusCommand&, const BusCommand&) = default;
 };
 
-// A command as a record and back: CloudEvents in binary mode (docs/reference/formats/cloudevents.md). The key is the
+// A command as a record and back: CloudEvents in binary mode (docs/internals/formats/cloudevents.md). The key is the
 // aggregate's, so that commands of one aggregate keep their order; the value is the message alone; ce_id is the command
 // id, ce_type the message's name, ce_subject the stream, ce_time the commit time at the source.
 //

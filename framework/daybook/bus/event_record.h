@@ -21,7 +21,7 @@ namespace daybook::bus {
 //   std::string envelope;
 //   projection.Apply(ViewOf(event, envelope));                                  // what the log itself would have given
 //
-// How the events of one log lie on topics (event_publisher.h keeps to it; docs/adr has the reasons):
+// How the events of one log lie on topics (event_publisher.h keeps to it; docs/internals/design/topics.md says why):
 //   1. Every event of the log is on exactly one topic, chosen by its stream's category, in the topic's partition of the
 //      same number as the log's. Key = the aggregate's key; value = the message; the rest is CloudEvents headers.
 //   2. Within a topic's partition positions (ce_sequence) rise. They have gaps, for the other events went to the log's
@@ -48,7 +48,7 @@ struct EventRecord {
 };
 
 // The header in which an event lists the timelines that its log had started before it. Events of the original timeline
-// do not have it. docs/reference/formats/cloudevents.md describes the value.
+// do not have it. docs/internals/formats/cloudevents.md describes the value.
 inline constexpr std::string_view kTimelinesHeader = "daybook.timelines";
 
 // What is known of an event for writing it.

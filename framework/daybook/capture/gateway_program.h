@@ -7,7 +7,7 @@
 namespace daybook::capture {
 
 // Runs a gateway as a separate program, which turns the live topics of captured tables into command topics. Of the
-// gateways in one group, one is active and the others are standbys. docs/how-to/run-the-gateway.md explains it.
+// gateways in one group, one is active and the others are standbys. examples/beneficiary/docs/operate.md explains it.
 //
 //   int main(int argc, char** argv) {
 //     return daybook::capture::RunGateway(argc, argv, {.program = "shop-gateway", .env_prefix = "GATEWAY"}, Shop());

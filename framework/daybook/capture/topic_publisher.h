@@ -28,8 +28,8 @@ struct TopicPublisherOptions {
 
 // Publishes what gateways hand over: commands to their topics, dead letters to theirs. Whoever initialises it last is
 // the only one that can write. What is in the topics is published, whatever becomes of its transaction: transactions
-// are the fence (ADR 26), so read these topics with kReadUncommitted. After an error, and at every start, they are read
-// back to their ends before anything is published again (CommandSink::Recall::kReadBack).
+// are the fence (docs/internals/design/capture.md), so read these topics with kReadUncommitted. After an error, and at
+// every start, they are read back to their ends before anything is published again (CommandSink::Recall::kReadBack).
 //
 //   publisher->SinkFor("uk").set_writer(gateway->writer());
 //   DAYBOOK_RETURN_IF_ERROR(publisher->Init(absl::Seconds(10)));   // from now on it publishes; fences the one before

@@ -12,7 +12,7 @@
 
 namespace daybook::cdc {
 
-// A setting of Debezium's PostgreSQL connector that a gateway relies on. docs/reference/connector-settings.md lists the
+// A setting of Debezium's PostgreSQL connector that a gateway relies on. docs/guides/change-data-capture.md lists the
 // same ones.
 struct ConnectorSetting {
   std::string_view name;

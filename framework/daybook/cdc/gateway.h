@@ -174,7 +174,7 @@ struct Published {
 };
 
 // Turns change records of captured tables into one command per changed aggregate (rules R1 to R15 of
-// docs/reference/formats/gateway.md): an anti-corruption layer between a relational source and event-sourced
+// docs/internals/formats/gateway.md): an anti-corruption layer between a relational source and event-sourced
 // aggregates.
 //
 //   auto gateway = *Gateway::Open(std::move(options), kv, sink);

@@ -20,7 +20,7 @@ namespace daybook::cloudevents {
 inline constexpr std::string_view kProtobufContentType = "application/protobuf";
 
 // The context of one event, command or state on a topic: everything but the data, which is the record's value.
-// docs/reference/formats/cloudevents.md shows every header.
+// docs/internals/formats/cloudevents.md shows every header.
 struct Context {
   std::string type;          // of the occurrence: for an event the full name of its message
   std::string source;        // SourceOf(category, partition), or whatever URI reference names the writer

@@ -19,7 +19,7 @@ namespace daybook::cluster {
 //
 // `first_position` is the log's next one, even for a batch without events. `revisions` has the revision of each
 // append's stream before that append. The epoch is left out: it is in the batch's records.
-// `snapshots` are added to those of the batch. docs/reference/formats/journal.md describes the bytes.
+// `snapshots` are added to those of the batch. docs/internals/formats/journal.md describes the bytes.
 //
 // Thread safety: free functions.
 std::string EncodeBatch(const store::Batch& batch, Position first_position, std::span<const Revision> revisions,

@@ -42,7 +42,7 @@ using JournalRecord = std::variant<OpenRecord, BatchRecord>;
 // More than a BatchRecord needs besides its bytes.
 inline constexpr std::size_t kBatchRecordOverhead = 64;
 
-// The value of a record on the journal topic. docs/reference/formats/journal.md describes the bytes.
+// The value of a record on the journal topic. docs/internals/formats/journal.md describes the bytes.
 //
 //   const std::string value = EncodeRecord(OpenRecord{.epoch = WriterEpoch(7), .writer = ids.New(now)});
 //   DAYBOOK_ASSIGN_OR_RETURN(const JournalRecord record, DecodeRecord(value));

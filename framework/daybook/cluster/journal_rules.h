@@ -55,7 +55,7 @@ struct Judgement {
 //   const Judgement judged = rules.Judge(record);
 //   if (judged.kind == Judgement::Kind::kBatch) Apply(judged.batch);
 //
-// docs/reference/formats/journal.md has the rules.
+// docs/internals/formats/journal.md has the rules.
 //
 // Thread safety: one thread at a time.
 class JournalRules {

@@ -12,5 +12,5 @@ if(DAYBOOK_BUILD_TESTS)
             tests/schema_compatibility_test.cc tests/upcasters_test.cc
     DEPS daybook::codec daybook_proto daybook_test_proto)
   target_compile_definitions(codec_test PRIVATE DAYBOOK_GOLDEN_DIR="${CMAKE_CURRENT_SOURCE_DIR}/tests/golden"
-    DAYBOOK_ENVELOPE_DOC="${PROJECT_SOURCE_DIR}/docs/reference/formats/envelope.md")
+    DAYBOOK_ENVELOPE_DOC="${PROJECT_SOURCE_DIR}/docs/internals/formats/envelope.md")
 endif()

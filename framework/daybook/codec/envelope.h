@@ -38,7 +38,7 @@ struct EnvelopeFields {
 //   EncodeEnvelope(fields, envelope);
 //   absl::StatusOr<EventMetadata> metadata = DecodeEnvelope(view.envelope);
 //
-// Thread safety: free functions. docs/reference/formats/envelope.md describes the bytes.
+// Thread safety: free functions. docs/internals/formats/envelope.md describes the bytes.
 
 // Appends the bytes to `out`. The strings are UTF-8 (CheckEnvelope); the same fields give the same bytes.
 void EncodeEnvelope(const EnvelopeFields& fields, std::string& out);
@@ -64,7 +64,7 @@ struct CloudEventAttribute {
   std::string_view meaning;
 };
 
-// All attributes of a Daybook event, in the order of docs/reference/formats/envelope.md. One to one: no field and no
+// All attributes of a Daybook event, in the order of docs/internals/formats/envelope.md. One to one: no field and no
 // attribute occurs twice.
 inline constexpr std::array<CloudEventAttribute, 18> kCloudEventAttributes = {{
     {"", "specversion", "always 1.0"},

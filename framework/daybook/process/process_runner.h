@@ -59,7 +59,7 @@ struct ProcessRunnerOptions {
 //   processes.Start();
 //
 // If several service instances share the log, each runs the process instances of the partitions that it leads, and
-// resumes the previous leader's work after a failover (docs/adr/0040-processes-run-with-their-partition.md).
+// resumes the previous leader's work after a failover (docs/internals/design/processes.md).
 //
 // Thread safety: call Add and then Start from one thread, and everything else from any thread. The partition, router
 // and projections must outlive it.

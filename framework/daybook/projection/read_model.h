@@ -43,7 +43,7 @@ class ReadModel {
   absl::StatusOr<bool> AppendTo(std::string_view key, std::string& out) const;
 
   // The entries in [begin, end) forwards; an empty `end` = to the table's end. Keys that start with a zero byte are the
-  // framework's own (docs/reference/formats/read-models.md).
+  // framework's own (docs/internals/formats/read-models.md).
   std::unique_ptr<store::KeyValueCursor> Scan(std::string_view begin, std::string_view end) const;
   // The entries whose keys start with `prefix`.
   std::unique_ptr<store::KeyValueCursor> ScanPrefix(std::string_view prefix) const;

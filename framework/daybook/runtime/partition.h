@@ -73,7 +73,7 @@ struct PartitionStats {
 //   payees.Execute("42", pb::Suspend(), {}, [](absl::StatusOr<CommandOutcome> outcome) { … });
 //
 // Thread safety: every method from any thread.
-// Invariants (docs/architecture.md names the test of each):
+// Invariants (docs/concepts.md names the test of each):
 //   1. Positions are dense from 1, in the order in which the commands were decided.
 //   2. A command's events and its outcome are stored together or not at all.
 //   3. A queued command is answered only once its outcome and everything decided before it are durable. This holds for

@@ -34,7 +34,8 @@ constexpr absl::Duration kTopicsTimeout = absl::Seconds(5);
 constexpr absl::Duration kTopicsRetry = absl::Milliseconds(500);
 constexpr absl::Duration kTopicsRetryIfRefused = absl::Seconds(2);  // the brokers log each refusal
 constexpr absl::Duration kTopicsWatchInterval = absl::Seconds(1);
-constexpr bus::Isolation kCommandIsolation = bus::Isolation::kReadUncommitted;  // the gateway's (ADR 26)
+constexpr bus::Isolation kCommandIsolation =
+    bus::Isolation::kReadUncommitted;  // the gateway's (docs/internals/design/capture.md)
 
 absl::StatusOr<std::unique_ptr<store::EventStore>> OpenStore(const CommandSideOptions& options) {
   if (options.data_dir.empty()) return store::NewMemoryEventStore();

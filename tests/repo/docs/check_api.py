@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/reference/api.md lists every operation of the Beneficiary API: those of openapi.json, and the gRPC methods.
+"""The example's api.md lists every operation of the Beneficiary API: those of openapi.json, and the gRPC methods.
 
 usage: check_api.py      also as ./dev docs
 """
@@ -29,9 +29,9 @@ def offered(root: pathlib.Path) -> set[str]:
 
 
 def main(root: pathlib.Path = ROOT) -> int:
-    page, api = listed((root / "docs/reference/api.md").read_text("utf-8")), offered(root)
-    problems = [f"docs/reference/api.md does not list {name}" for name in sorted(api - page)]
-    problems += [f"docs/reference/api.md lists {name}, which the API does not have" for name in sorted(page - api)]
+    page, api = listed((root / "examples/beneficiary/docs/api.md").read_text("utf-8")), offered(root)
+    problems = [f"api.md does not list {name}" for name in sorted(api - page)]
+    problems += [f"api.md lists {name}, which the API does not have" for name in sorted(page - api)]
     print("\n".join([*problems, f"api: {len(api)} operations, {len(problems)} problems"]))
     return 1 if problems or not api else 0
 

@@ -116,44 +116,20 @@ def check(file, root, update):
     return [*problems, *broken_links(file, renewed), *missing_tests(renewed, root)]
 
 
-def decisions_problems(root, update):
-    """docs/adr: one number a decision, its title begins with it, and the index lists all."""
-    folder = root / "docs/adr"
-    rows, seen = [], {}
-    for file in sorted(folder.glob("[0-9]*.md")):
-        number = int(file.name.split("-")[0])
-        title = file.read_text("utf-8").split("\n", 1)[0]
-        if number in seen:
-            yield f"{file.name} and {seen[number]} have one number: take the next free one"
-        seen[number] = file.name
-        if not title.startswith(f"# {number}. "):
-            yield f"{file.name} begins with '# {number}. ' and its title"
-        rows.append(f"| {number} | [{title.removeprefix(f'# {number}. ')}]({file.name}) |\n")
-    index = folder / "README.md"
-    if not rows or not index.exists():
-        return
-    text = index.read_text("utf-8")
-    renewed = re.sub(r"(\|---\|---\|\n).*", lambda m: m.group(1) + "".join(rows), text, flags=re.DOTALL)
-    if renewed != text and update:
-        index.write_text(renewed, "utf-8")
-    elif renewed != text:
-        yield "docs/adr/README.md does not list the decisions as they are: ./dev docs --update"
-
-
 def missing_in_index(root):
-    """docs/README.md names every how-to guide and every page of the reference; folders are named as a whole."""
+    """docs/README.md names every guide and every page of the reference; folders are named as a whole."""
     index = root / "docs/README.md"
     if not index.exists():
         return
     linked = {m.group(1) for m in LINK.finditer(index.read_text("utf-8"))}
-    for folder in ("how-to", "reference"):
+    for folder in ("guides", "operate", "reference"):
         for file in sorted((root / "docs" / folder).glob("*.md")):
             if f"{folder}/{file.name}" not in linked:
                 yield f"docs/README.md does not list {folder}/{file.name}"
 
 
 def documents(root):
-    patterns = ("README.md", "CHANGELOG.md", "framework/README.md", "docs/**/*.md", "examples/*/docs/*.md")
+    patterns = ("*.md", "framework/README.md", "docs/**/*.md", "examples/*/README.md", "examples/*/docs/*.md")
     return [file for pattern in patterns for file in sorted(root.glob(pattern))]
 
 
@@ -165,7 +141,7 @@ def main(arguments, root=ROOT):
         for problem in check(file, root, update):
             bad += 1
             print(f"{file.relative_to(root)}: {problem}")
-    for problem in [*decisions_problems(root, update), *missing_in_index(root)]:
+    for problem in missing_in_index(root):
         bad += 1
         print(problem)
     print(f"docs: {len(files)} documents, {bad} problems")

@@ -65,31 +65,14 @@ class SnippetsTest(unittest.TestCase):
             for bad in ["`LogTest.ATorn`", "`LogTest.ALost*`", "`OrderTest.*`"]:
                 self.assertEqual(len(list(check_snippets.missing_tests(bad, root))), 1, bad)
 
-    def test_decisions_have_a_number_each_and_are_listed(self):
-        with tempfile.TemporaryDirectory() as folder:
-            adr = pathlib.Path(folder) / "docs/adr"
-            adr.mkdir(parents=True)
-            (adr / "README.md").write_text("# D\n\n| # | D |\n|---|---|\n")
-            (adr / "0001-a.md").write_text("# 1. A\n")
-
-            def problems(update=False):
-                return list(check_snippets.decisions_problems(pathlib.Path(folder), update))
-
-            self.assertEqual(len(problems()), 1)
-            problems(update=True)
-            self.assertEqual(problems(), [])
-            self.assertIn("| 1 | [A](0001-a.md) |", (adr / "README.md").read_text())
-            (adr / "0001-b.md").write_text("# 1. B\n")
-            self.assertEqual(len(problems()), 2)
-
     def test_every_page_is_in_the_index(self):
         with tempfile.TemporaryDirectory() as folder:
             docs = pathlib.Path(folder) / "docs"
-            (docs / "how-to").mkdir(parents=True)
-            (docs / "how-to/a.md").write_text("# A\n")
+            (docs / "guides").mkdir(parents=True)
+            (docs / "guides/a.md").write_text("# A\n")
             (docs / "README.md").write_text("# D\n")
             self.assertEqual(len(list(check_snippets.missing_in_index(pathlib.Path(folder)))), 1)
-            (docs / "README.md").write_text("# D\n\n[A](how-to/a.md)\n")
+            (docs / "README.md").write_text("# D\n\n[A](guides/a.md)\n")
             self.assertEqual(list(check_snippets.missing_in_index(pathlib.Path(folder))), [])
 
 

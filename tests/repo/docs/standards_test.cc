@@ -1,4 +1,4 @@
-// docs/reference/topics.md and errors.md against what the code makes, writes and answers.
+// examples/beneficiary/docs/topics.md and errors.md against what the code makes, writes and answers.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -42,7 +42,7 @@ using daybook::topics::CommandSide;
 constexpr absl::Duration kLimit = absl::Seconds(60);
 
 std::string Page(const std::string& name) {
-  std::ifstream file(absl::StrCat(DAYBOOK_SOURCE_DIR, "/docs/reference/", name));
+  std::ifstream file(absl::StrCat(DAYBOOK_SOURCE_DIR, "/", name));
   return std::string((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
 }
 
@@ -76,7 +76,7 @@ std::vector<std::string> Quoted(const std::string& cell) {
 
 TEST(StandardsTest, TopicsAreMadeAsThePageSays) {
   std::map<std::string, std::string> said;
-  for (const auto& row : TableOf(Page("topics.md"), "Topic")) {
+  for (const auto& row : TableOf(Page("examples/beneficiary/docs/topics.md"), "Topic")) {
     ASSERT_EQ(row.size(), 5U);
     said[Quoted(row[0]).at(0)] = absl::StrCat(row[3], " ", row[4]);
   }
@@ -105,7 +105,7 @@ TEST(StandardsTest, TheGatewayMakesCommandTopicsAsTheCommandServiceDemandsThem) 
 }
 
 TEST(StandardsTest, KeysAreMadeAsThePageSays) {
-  const std::string page = Page("topics.md");
+  const std::string page = Page("examples/beneficiary/docs/topics.md");
   const auto shows = [&](const std::string& text) { return absl::StrContains(page, absl::StrCat("`", text, "`")); };
   EXPECT_TRUE(shows(BosBeneficiaryName("<instance>", "<primary key>")));
   EXPECT_TRUE(shows(BosClientName("<instance>", "<primary key>")));
@@ -244,7 +244,7 @@ void CheckCell(const std::string& header, const std::string& cell, const std::ve
 TEST_F(EnvelopesTest, RecordsBearTheHeadersOfThePageAndNoOthers) {
   const std::vector<std::string> columns = {"Command", "Event", "State"};
   std::vector<std::string> listed;
-  for (const auto& row : TableOf(Page("topics.md"), "Header")) {
+  for (const auto& row : TableOf(Page("examples/beneficiary/docs/topics.md"), "Header")) {
     ASSERT_EQ(row.size(), 4U);
     for (const std::string& header : Quoted(row[0])) {
       listed.push_back(header);
@@ -264,7 +264,7 @@ TEST_F(EnvelopesTest, RecordsBearTheHeadersOfThePageAndNoOthers) {
 }
 
 TEST_F(EnvelopesTest, WhatAStateSaysOfItsChangeIsOnThePage) {
-  const std::string page = Page("topics.md");
+  const std::string page = Page("examples/beneficiary/docs/topics.md");
   EXPECT_EQ(seen_["State"].at(0)["ce_type"], "beneficiary.created");
   EXPECT_TRUE(absl::StrContains(page, "`beneficiary.created`"));
   EXPECT_EQ(seen_["State"].at(1)["ce_type"], "beneficiary.imported");  // what the source said
@@ -279,7 +279,7 @@ TEST(ErrorsPageTest, CodesMeanOverHttpAndGrpcWhatThePageSays) {
     }
     codes[name] = absl::StatusCode(code);
   }
-  const auto rows = TableOf(Page("errors.md"), "Code");
+  const auto rows = TableOf(Page("docs/reference/errors.md"), "Code");
   ASSERT_GT(rows.size(), 10U);
   for (const auto& row : rows) {
     const std::string name = Quoted(row[0]).at(0);

@@ -26,7 +26,7 @@ def main(build: str = ".") -> int:
     if found:
         print(*found, sep="\n")
         print("Give each of them LABELS unit, system, browser, node, rebuild or stack: "
-              "see docs/how-to/work-on-daybook.md.")
+              "see CONTRIBUTING.md.")
     return 1 if found else 0
 
 

@@ -1,4 +1,4 @@
-"""Every seeded bug in the framework is switched on by a test. docs/how-to/work-on-daybook.md explains seeded bugs."""
+"""Every seeded bug in the framework is switched on by a test. CONTRIBUTING.md explains seeded bugs."""
 
 import pathlib
 import re

@@ -1,4 +1,4 @@
-"""Who may include what. docs/reference/layers.md shows the same table to people; lint_test.py compares the two."""
+"""Who may include what. CONTRIBUTING.md shows the same table to people; lint_test.py compares the two."""
 
 import re
 

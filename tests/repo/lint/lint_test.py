@@ -124,7 +124,7 @@ class LayersTest(unittest.TestCase):
                 self.assertEqual(layers.LAYERS[name], modules - {name}, name)
 
     def test_the_reference_page_shows_the_same_table(self):
-        page = (lint.ROOT / "docs/reference/layers.md").read_text("utf-8")
+        page = (lint.ROOT / "CONTRIBUTING.md").read_text("utf-8")
         page = page.partition("## The Beneficiary service")[0]
         shown = dict(re.findall(r"^\| `(\w+)/` \| ([^|]*) \|", page, flags=re.MULTILINE))
         names = list(layers.LAYERS)

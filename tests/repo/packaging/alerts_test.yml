@@ -23,7 +23,7 @@ tests:
             exp_annotations:
               summary: "No gateway is active: changes in BOS do not reach Daybook"
               do: "Start a gateway. If one runs, its /readyz says what keeps it from publishing."
-              runbook_url: docs/how-to/monitor.md#nobodypublishes
+              runbook_url: examples/beneficiary/docs/alerts.md#nobodypublishes
       - eval_time: 5m
         alertname: ProcessDown
         exp_alerts:
@@ -31,7 +31,7 @@ tests:
             exp_annotations:
               summary: "beneficiary-gateway at a:1 does not respond"
               do: "Start it if it does not run, and restart it if it hangs. Its log says why it exited."
-              runbook_url: docs/how-to/monitor.md#processdown
+              runbook_url: examples/beneficiary/docs/alerts.md#processdown
 
   - name: the whole service in one process, which is gone
     interval: 15s

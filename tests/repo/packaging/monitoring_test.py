@@ -12,8 +12,8 @@ sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents
 from tests import ROOT
 
 FOLDER = ROOT / "packaging" / "monitoring"
-PAGE = ROOT / "docs" / "how-to" / "monitor.md"
-TROUBLESHOOT = ROOT / "docs" / "how-to" / "troubleshoot.md"
+PAGE = ROOT / "examples" / "beneficiary" / "docs" / "alerts.md"
+TROUBLESHOOT = ROOT / "docs" / "operate" / "troubleshoot.md"
 REMEDIES = ROOT / "examples" / "beneficiary" / "switch" / "diagnosis.cc"
 METRIC = re.compile(r"\b[a-z]+(?:_[a-z0-9]+)+\b")
 # Words of PromQL, labels, and what Prometheus adds.

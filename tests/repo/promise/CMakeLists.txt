@@ -1,4 +1,4 @@
-# What a release offers stays: docs/reference/promise.md. recorded/ and kept/ have what it was.
+# What a release offers stays: docs/reference/compatibility.md. recorded/ and kept/ have what it was.
 function(promise_test label name)
   add_test(NAME promise.${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${ARGN})
   set_tests_properties(promise.${name} PROPERTIES TIMEOUT 300 LABELS ${label})

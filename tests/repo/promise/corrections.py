@@ -2,7 +2,7 @@
 
     HEADERS daybook::store::Batch::epoch: the reason
 
-Only what gave a wrong result may change; docs/reference/promise.md says what that means.
+Only what gave a wrong result may change; docs/reference/compatibility.md says what that means.
 """
 
 from __future__ import annotations

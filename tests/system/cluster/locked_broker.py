@@ -67,7 +67,7 @@ class Right(NamedTuple):
 
 def rights_in_manual(meanings: Mapping[str, Sequence[str]]) -> set[Right]:
     """The table of rights. `meanings` has the values of each placeholder in its names."""
-    manual = (ROOT / "docs" / "how-to" / "deploy.md").read_text("utf-8")
+    manual = (ROOT / "docs" / "operate" / "deploy.md").read_text("utf-8")
     rows = manual.split("| Process | Resource | Names | Operations |\n")[1].split("\n\n")[0].splitlines()[1:]
     rights, user = set(), ""
     for row in rows:

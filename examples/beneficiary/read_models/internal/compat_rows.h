@@ -9,7 +9,7 @@
 #include "beneficiary/read_models/internal/row_counts.h"
 #include "daybook/core/strong.h"
 
-// The rows of compat.v2 and compat.v1, described in docs/reference/formats/read-models.md.
+// The rows of compat.v2 and compat.v1, described in docs/internals/formats/read-models.md.
 namespace beneficiary::internal {
 
 // What is known of one client of one instance; of what was created here, instance is "".

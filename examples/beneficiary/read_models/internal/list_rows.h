@@ -6,7 +6,7 @@
 
 #include "beneficiary/read_models/list.h"
 
-// The keys of list.v2, described in docs/reference/formats/read-models.md.
+// The keys of list.v2, described in docs/internals/formats/read-models.md.
 namespace beneficiary::internal {
 
 // Each status has rows of its own, so that a list of one status reads no others.

@@ -254,7 +254,7 @@ TEST_F(ModeTableTest, WritesHaveModesOfTheirOwnBesideThoseOfReads) {
             std::vector<std::string>(ModeTable::kAcceptedKept, "/a/name"));
 }
 
-// docs/reference/switch.md shows this file.
+// examples/beneficiary/docs/migrate.md shows this file.
 TEST_F(ModeTableTest, TheFileIsAsDocumented) {
   Open();
   ASSERT_TRUE(Set("EBPCLI000042", Mode::kShadow).ok());

@@ -40,7 +40,7 @@ struct LaneMark {
 };
 
 // What is kept beside a read model: a mark per topic of which something was taken, sorted by topic.
-// docs/reference/formats/read-models.md has the bytes.
+// docs/internals/formats/read-models.md has the bytes.
 std::string EncodeMarks(const std::vector<LaneMark>& marks);
 // kDataLoss.
 absl::StatusOr<std::vector<LaneMark>> DecodeMarks(std::string_view cursor, PartitionId partition);

@@ -49,7 +49,8 @@ constexpr std::string_view kAdviceForChanges =
     "--forget_positions=TOPIC. It reads the topic from its first record. Rows that have not changed cause no command";
 constexpr std::string_view kAdviceForOutput =
     ". The gateways read back their own commands from it. Once the topic exists, start every gateway once with "
-    "--forget_positions=TOPIC. If commands were deleted before they were executed, see docs/how-to/recreate-a-topic.md";
+    "--forget_positions=TOPIC. If commands were deleted before they were executed, see "
+    "docs/operate/kafka.md";
 
 // What an operator can do about an error of the consumer. Its message begins with the topic's name.
 absl::Status WithAdvice(const Database& database, const absl::Status& status) {
@@ -71,7 +72,8 @@ absl::StatusOr<std::unique_ptr<LiveInputs>> LiveInputs::Open(bus::Bus& bus, cons
   std::unique_ptr<LiveInputs> inputs(new LiveInputs(options));
   for (const Source& source : options.sources) DAYBOOK_RETURN_IF_ERROR(inputs->OpenLane(source, publisher));
   inputs->AddRoutes(publisher);
-  // Its output counts as soon as it is there (ADR 26); a connector's changes are facts of the source either way.
+  // Its output counts as soon as it is there (docs/internals/design/capture.md); a connector's changes are facts of the
+  // source either way.
   DAYBOOK_ASSIGN_OR_RETURN(inputs->changes_, bus.NewConsumer({.name = "gateway",
                                                               .isolation = bus::Isolation::kReadUncommitted,
                                                               .on_refusal = bus::OnRefusal::kRetry}));

@@ -18,7 +18,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-// As docs/reference/formats/gateway.md describes them.
+// As docs/internals/formats/gateway.md describes them.
 constexpr char kChange[] =
     R"({"topic":"bos-uk.public.core_bank","partition":1,"offset":7,"timestamp":5,"key":"k","value_base64":"/w==",)"
     R"("headers":[["tenant","uk"]],"error":{"code":"INVALID_ARGUMENT","message":"no JSON","time":"2026-03-01T12:00:0)";

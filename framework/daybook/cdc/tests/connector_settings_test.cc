@@ -47,7 +47,7 @@ class ConnectorSettingsTest : public test::GatewayFixture {
 
 // The page is what people set their connector up by.
 TEST_F(ConnectorSettingsTest, TheDocumentListsTheSettingsThatAreChecked) {
-  std::ifstream in(DAYBOOK_DOCS "/reference/connector-settings.md");
+  std::ifstream in(DAYBOOK_DOCS "/guides/change-data-capture.md");
   ASSERT_TRUE(in.is_open());
   std::map<std::string, std::string> documented;
   for (std::string line; std::getline(in, line);) {

@@ -22,7 +22,7 @@ std::string Sealed(std::string bytes) {
   return bytes;
 }
 
-// docs/reference/formats/journal.md shows these bytes.
+// docs/internals/formats/journal.md shows these bytes.
 TEST(JournalRecordTest, TheBytesAreThoseOfTheFormatsPage) {
   const std::string open = EncodeRecord(OpenRecord{WriterEpoch(300), kWriter, bus::Generation(4), "b1:7000"});
   EXPECT_EQ(ToHex(open),

@@ -16,7 +16,7 @@
 #include "daybook/core/timestamp.h"
 #include "daybook/v1/process.pb.h"
 
-// The rows of a to-do list (docs/reference/formats/read-models.md has them):
+// The rows of a to-do list (docs/internals/formats/read-models.md has them):
 //   e POSITION                -> TodoInput: an event to take
 //   c POSITION INDEX          -> TodoCommand: a command to send
 //   q TO 0 POSITION INDEX     -> TodoCall: a call to the outside, by the name of who is called

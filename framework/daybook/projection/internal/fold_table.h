@@ -18,7 +18,7 @@
 
 namespace daybook::projection::internal {
 
-// The folded states of a folding projection: rows of its own table (docs/reference/formats/read-models.md), and the
+// The folded states of a folding projection: rows of its own table (docs/internals/formats/read-models.md), and the
 // most recently used of them parsed in memory. A state is parsed when its stream comes up again after it was dropped,
 // and serialised once per batch, however many events it had.
 //

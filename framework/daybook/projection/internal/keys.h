@@ -10,7 +10,7 @@
 #include "daybook/core/strong.h"
 
 // The framework's own rows in a projection's table: their keys start with a zero byte, which a projection's keys may
-// not. docs/reference/formats/read-models.md describes them.
+// not. docs/internals/formats/read-models.md describes them.
 namespace daybook::projection::internal {
 
 inline constexpr std::string_view kCheckpointKey{"\0c", 2};  // of the first log; + number (4) of another one

@@ -33,7 +33,7 @@ struct ParkedEvent {
   store::EventView event;
 };
 
-// The parked events of one projection: rows of its table (docs/reference/formats/read-models.md), and in memory what is
+// The parked events of one projection: rows of its table (docs/internals/formats/read-models.md), and in memory what is
 // asked for often. Changes are staged with the projection's rows, and count once Commit says that these are stored.
 //
 // Positions are packed (packed_position.h), for the logs of several partitions.

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/store/key_value.h"
 
-// Large values are stored in pieces, so that a small change writes little: docs/reference/formats/read-models.md.
+// Large values are stored in pieces, so that a small change writes little: docs/internals/formats/read-models.md.
 // The content says where a piece ends, so the pieces before and after a change stay what they were, even if the value
 // gets longer or shorter. Thread safety: functions of their arguments.
 namespace daybook::projection::internal {

@@ -18,7 +18,7 @@
 namespace daybook::projection::internal {
 
 // Read models that answer the same questions: one is served, the others are built beside it or kept to go back to.
-// Which one is served is stored in the table kVersionsTable (docs/reference/formats/read-models.md).
+// Which one is served is stored in the table kVersionsTable (docs/internals/formats/read-models.md).
 //
 // Thread safety: Declare and Load before everything else; then every method from any thread.
 class Versions {

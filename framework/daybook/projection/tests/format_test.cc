@@ -1,4 +1,4 @@
-// The bytes that reach the disk, as docs/reference/formats/read-models.md has them.
+// The bytes that reach the disk, as docs/internals/formats/read-models.md has them.
 #include <gtest/gtest.h>
 
 #include "daybook/base/hash.h"

@@ -28,7 +28,7 @@ struct LoadedState {
 absl::StatusOr<LoadedState> LoadState(store::EventStore& store, const AggregateOps& ops, const StreamId& stream);
 
 // A snapshot row of `state`, whose last event is `revision` at `position`. The row's bytes end with a checksum over the
-// whole row (docs/reference/formats/envelope.md).
+// whole row (docs/internals/formats/envelope.md).
 store::SnapshotRow MakeSnapshot(const AggregateOps& ops, const StreamId& stream, Revision revision, Position position,
                                 const StateBox& state);
 

@@ -21,7 +21,7 @@
 //   2. A reference that a caller holds (an ETag, a consistency token) is too short for a mark. It names a timeline.
 //      A log starts a new timeline whenever it may have lost acknowledged events. A token also identifies the log.
 //
-// docs/reference/formats/history.md describes the stored forms. Thread safety: value types and free functions.
+// docs/internals/formats/history.md describes the stored forms. Thread safety: value types and free functions.
 namespace daybook::store::internal {
 
 // A hash of an event's stream, revision, position and envelope, which holds its unique id and its time.

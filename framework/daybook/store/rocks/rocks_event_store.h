@@ -38,7 +38,7 @@ struct RocksEventStoreOptions {
 //                        for another partition. The message says what to do.
 //   kDataLoss            damaged beyond the torn tail of an unacknowledged write; names the file
 //   kUnavailable         the path cannot be created, read or written
-// docs/reference/formats/event-store.md describes every key and value.
+// docs/internals/formats/event-store.md describes every key and value.
 absl::StatusOr<std::unique_ptr<EventStore>> OpenRocksEventStore(const RocksEventStoreOptions& options);
 
 // Changes the closed store in `options.path` back to format 1, for a release that knows no other. Nothing is lost. If

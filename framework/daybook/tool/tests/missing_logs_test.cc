@@ -41,7 +41,7 @@ class MissingLogsTest : public ::testing::Test {
     ASSERT_TRUE(log.ok()) << log.status();
     for (const store::Batch& batch : batches) ASSERT_TRUE((*log)->Append(batch).ok());
   }
-  // With a checkpoint as in docs/reference/formats/read-models.md. Only a model that reads topics has a cursor.
+  // With a checkpoint as in docs/internals/formats/read-models.md. Only a model that reads topics has a cursor.
   void AddModel(std::uint64_t position, std::string_view cursor) {
     std::string checkpoint(1, cursor.empty() ? '\1' : '\2');
     AppendBigEndian64(checkpoint, position);

@@ -63,7 +63,7 @@ struct StoredService {
     ASSERT_EQ(log.store->Append(batch).status(), absl::OkStatus());
   }
 
-  // Stores a checkpoint as in docs/reference/formats/read-models.md. Only a model that reads topics has a cursor.
+  // Stores a checkpoint as in docs/internals/formats/read-models.md. Only a model that reads topics has a cursor.
   void SetModel(const std::string& name, std::uint32_t partition, const store::internal::LogMark& mark,
                 std::string_view cursor = "") const {
     std::string checkpoint(1, cursor.empty() ? '\1' : '\2');

@@ -9,7 +9,7 @@
 // Thread safety: free functions.
 namespace daybook::store::internal {
 
-// The file that lists the files of a backup. docs/reference/formats/backup.md describes it.
+// The file that lists the files of a backup. docs/internals/formats/backup.md describes it.
 inline constexpr char kBackupList[] = "backup.json";
 
 // Whether `path` is a backup or inside one. It need not exist. Earlier releases could start on a plain copy of a

@@ -25,7 +25,7 @@ inline constexpr std::size_t kFamilyCountOfFormat1 = 6;
 inline constexpr std::array<const char*, kFamilyCount> kFamilyNames = {
     "default", "events", "index", "outcomes", "snapshots", "deadlines", "recent", "processes", "tags"};
 
-// What both stores on disk ask of RocksDB; docs/adr/0011-event-store-layout.md and 0012-write-ahead-log.md say why.
+// What both stores on disk ask of RocksDB; docs/internals/design/store.md says why.
 rocksdb::DBOptions CommonOptions();
 
 // What every read of both stores begins with. RocksDB 7.8 drops an error at the boundary of two files, and with it the

@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/store/event_store.h"
 
-// The bytes of the event store on disk, as docs/reference/formats/event-store.md describes them.
+// The bytes of the event store on disk, as docs/internals/formats/event-store.md describes them.
 namespace daybook::store::internal {
 
 // Format 2 writes index and outcomes in bulk, after the log.

@@ -6,7 +6,7 @@
 #include "daybook/store/rocks/internal/head_cache.h"
 #include "daybook/store/rocks/internal/log_tail.h"
 
-// What is on disk stays as it is: these bytes are those of docs/reference/formats/event-store.md.
+// What is on disk stays as it is: these bytes are those of docs/internals/formats/event-store.md.
 namespace daybook::store::internal {
 namespace {
 

@@ -15,8 +15,7 @@ from stack.kafka import SASL_PASSWORD, SASL_USER, Broker, Options
 from tests import ROOT
 
 # The user of each program. That of the instance is the broker's SCRAM user.
-USERS = {"beneficiary --cluster": SASL_USER, "beneficiary-command": "command", "beneficiary-query": "query",
-         "beneficiary-gateway": "gateway"}
+USERS = {"cluster instance": SASL_USER, "command service": "command", "query service": "query", "gateway": "gateway"}
 PROPERTIES = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:ANONYMOUS",  # the administrator, on the listener without a password
@@ -67,12 +66,12 @@ class Right(NamedTuple):
 
 def rights_in_manual(meanings: Mapping[str, Sequence[str]]) -> set[Right]:
     """The table of rights. `meanings` has the values of each placeholder in its names."""
-    manual = (ROOT / "docs" / "operate" / "deploy.md").read_text("utf-8")
-    rows = manual.split("| Process | Resource | Names | Operations |\n")[1].split("\n\n")[0].splitlines()[1:]
+    manual = (ROOT / "docs" / "operate" / "kafka.md").read_text("utf-8")
+    rows = manual.split("| Program | Resource | Names | Operations |\n")[1].split("\n\n")[0].splitlines()[1:]
     rights, user = set(), ""
     for row in rows:
-        process, resource, names, operations = (cell.strip() for cell in row.split("|")[1:-1])
-        user = USERS[process.split("`")[1]] if process else user
+        program, resource, names, operations = (cell.strip() for cell in row.split("|")[1:-1])
+        user = USERS[program.split(",")[0]] if program else user
         for name, operation in itertools.product(re.findall("`(.+?)`", names), operations.split(", ")):
             placeholder = re.findall("[A-Z]+", name)[0]
             code = operation.replace("Configs", "_Configs").upper()

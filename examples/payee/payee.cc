@@ -22,6 +22,7 @@ Payee::Decision Payee::Decide(const State& state, const v1::Register& command, c
   return Emit(registered);
 }
 
+// [decide-suspend]
 Payee::Decision Payee::Decide(const State& state, const v1::Suspend& command, const Context& context) {
   if (state.status() == State::STATUS_UNSPECIFIED) return Reject{Code::kNotFound, "NOT_REGISTERED", "", {}};
   if (state.status() == State::STATUS_SUSPENDED) return Unchanged{};
@@ -30,6 +31,7 @@ Payee::Decision Payee::Decide(const State& state, const v1::Suspend& command, co
   suspended.set_suspended_at_us(context.now.micros());
   return Emit(suspended);
 }
+// [decide-suspend]
 // [decide]
 
 // [evolve]

@@ -12,7 +12,7 @@ REPORT_SECONDS = 10
 STEP_SECONDS = 0.2
 SHOWN = 120  # bytes of two answers that differ
 NEXT_STEP = ("The list of processes above says which one is not ready. If all are, find the one that is stuck: "
-             "docs/operate/troubleshoot.md, \"Daybook shows old data\".")
+             "examples/beneficiary/docs/alerts.md, \"Daybook shows stale data\".")
 
 Difference = tuple[str, web.Answer, web.Answer]  # the client, BOS's answer, Daybook's answer
 

@@ -56,5 +56,5 @@ def _when_shown(page: str, text: str) -> float:
     """The time of the first answer that has the text, in milliseconds."""
     if not wait_until(lambda: text.encode() in web.ask(page).body, SHOWN_SECONDS, 0.002):
         raise Problem(f"the query API has not shown a change in BOS after {SHOWN_SECONDS} s",
-                      "examples/beneficiary/docs/migrate.md, \"Where is it stuck\", tells how to find the reason.")
+                      "examples/beneficiary/docs/alerts.md, \"Daybook shows stale data\", helps to find the cause.")
     return time.time() * 1000

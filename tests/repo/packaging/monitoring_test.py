@@ -13,7 +13,6 @@ from tests import ROOT
 
 FOLDER = ROOT / "packaging" / "monitoring"
 PAGE = ROOT / "examples" / "beneficiary" / "docs" / "alerts.md"
-TROUBLESHOOT = ROOT / "docs" / "operate" / "troubleshoot.md"
 REMEDIES = ROOT / "examples" / "beneficiary" / "switch" / "diagnosis.cc"
 METRIC = re.compile(r"\b[a-z]+(?:_[a-z0-9]+)+\b")
 # Words of PromQL, labels, and what Prometheus adds.
@@ -59,7 +58,7 @@ class MonitoringTest(unittest.TestCase):
             self.assertIn(f"runbook_url: {PAGE.relative_to(ROOT)}#{name.lower()}\n", rule + "\n")
 
     def test_the_page_of_the_switch_and_the_manual_name_the_same_step(self) -> None:
-        manual = re.sub(r"\]\([^)]*\)|[\[`]", "", TROUBLESHOOT.read_text("utf-8")).lower().splitlines()
+        manual = re.sub(r"\]\([^)]*\)|[\[`]", "", PAGE.read_text("utf-8")).lower().splitlines()
         remedies = re.findall(r'\{"([A-Z_]+)",((?:\s*"[^"]*")+)\}', REMEDIES.read_text("utf-8"))
         self.assertTrue(remedies)
         for reason, text in remedies:

@@ -23,5 +23,13 @@ if(TARGET beneficiary::commands)
     DEPS beneficiary::capture beneficiary::commands daybook::bus daybook::http)
   target_compile_definitions(docs_standards_test PRIVATE DAYBOOK_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 endif()
+if(TARGET payee_service)
+  daybook_add_protos(docs_guides_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto
+    PROTOS shop/v1/customer.proto shop/v1/events.proto)
+  daybook_test(docs_guides_test SOURCES guides_test.cc
+    DEPS docs_guides_proto daybook::app daybook::http_testing daybook::testing)
+  target_compile_definitions(docs_guides_test PRIVATE
+    RECORDED_SCHEMAS="${CMAKE_CURRENT_SOURCE_DIR}/proto/recorded.textproto")
+endif()
 set_tests_properties(docs.snippets_and_links docs.modules docs.api docs.checks_go_red docs.reasons docs.generators
                      PROPERTIES TIMEOUT 120 LABELS unit)

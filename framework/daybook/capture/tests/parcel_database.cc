@@ -14,6 +14,7 @@ namespace {
 using cdc::ColumnType;
 using cdc::Placement;
 
+// [mapping]
 class ParcelMapping final : public cdc::AggregateMapping {
  public:
   explicit ParcelMapping(std::string instance) : instance_(std::move(instance)) {}
@@ -37,8 +38,10 @@ class ParcelMapping final : public cdc::AggregateMapping {
  private:
   const std::string instance_;
 };
+// [mapping]
 
 cdc::Catalog Tables() {
+  // [tables]
   auto made = cdc::Catalog::Make(
       {{"public.client", {{"id", ColumnType::kInt64}, {"code"}}, {"id"}},
        {"public.address", {{"id", ColumnType::kInt64}, {"city"}}, {"id"}},
@@ -51,6 +54,7 @@ cdc::Catalog Tables() {
         {Placement::Reference("client", "public.client", "client_id"),
          Placement::Reference("address", "public.address", "address_id"),
          Placement::Child("labels", "public.label", "parcel_id")}}});
+  // [tables]
   DAYBOOK_CHECK(made.ok(), made.status().ToString());
   return *std::move(made);
 }

@@ -15,7 +15,7 @@
 namespace beneficiary::switching {
 namespace {
 
-// The step for a reason code or phrase of /readyz. docs/operate/troubleshoot.md names the same steps.
+// The step for a reason code or phrase of /readyz. The example's docs/alerts.md names the same steps.
 struct Remedy {
   std::string_view reason;
   std::string_view step;  // $READYZ stands for the URL

@@ -17,7 +17,7 @@ namespace beneficiary::switching {
 //   daybook::ParseConfigOrExit(argc, argv, {.program = "beneficiary-switch", .env_prefix = "SWITCH"});
 //   DAYBOOK_ASSIGN_OR_RETURN(Settings settings, ReadSettings());
 //
-// Thread safety: a value type. examples/beneficiary/docs/migrate.md lists them.
+// Thread safety: a value type. examples/beneficiary/docs/settings.md lists them.
 struct Settings {
   std::string data_dir;
   bool wait_for_data = false;  // if another process has it

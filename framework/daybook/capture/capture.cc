@@ -117,9 +117,9 @@ absl::Status CaptureInApp::Start(app::Engine& engine, app::Host& host) {
   const bool captures = !instance_.empty() || !live_.sources.empty();
   if (engine.is_shared()) {
     if (!captures) return absl::OkStatus();
-    return absl::InvalidArgumentError(
-        absl::StrCat("every instance of a cluster would read the database's changes: leave out ", Setting("sources"),
-                     " and ", Setting("instance"), ", and let a gateway send them as commands"));
+    return absl::InvalidArgumentError(absl::StrCat("a cluster cannot capture a database: leave out ",
+                                                   Setting("sources"), " and ", Setting("instance"),
+                                                   ", or run a single instance without --cluster"));
   }
   if (!captures && !kafka_.brokers.empty()) return NeedsBoth();
   // The engine refuses every command and is not ready. The changes stay in their topics or file until that is resolved.

@@ -37,8 +37,7 @@ std::pair<std::uint64_t, std::uint64_t> ReadOf(const LiveGatewayStatus& status);
 absl::Status CheckTopics(const LiveGatewayStatus& status);
 
 // {"phase","error","bus","delivery","caught_up","takeovers","transactions","instances":[…],"partitions":[…]}: what an
-// operator asks for first; with "data_dir" if the directory has a path. examples/beneficiary/docs/operate.md explains
-// it.
+// operator asks for first; with "data_dir" if the directory has a path.
 std::string StatusJson(const LiveGatewayStatus& status, const app::DataDirectory& directory = {});
 
 }  // namespace daybook::capture

@@ -17,7 +17,7 @@ struct QueryService {
 
 // Runs a query service: a program that builds the app's read models from its event topics, and serves the routes of the
 // app's extensions. It does not serve the routes that App declares. Any number of query services can run side by side,
-// each with its own data_dir. examples/beneficiary/docs/operate.md lists their settings.
+// each with its own data_dir. docs/reference/settings.md lists their settings.
 //
 // With --writes_address, extensions get an ApiContext::engine that forwards commands to the command service, and reads
 // single streams and outcomes from it. That engine has no read models: use ApiContext::models.

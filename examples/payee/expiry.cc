@@ -22,7 +22,7 @@ void Expiry::React(State&, const daybook::DeadlineReached&, Reaction& out) {
   out.Send(daybook::StreamId("payee", out.process_key()), suspend);
 }
 
-void Expiry::React(State&, const Recorded<v1::Suspended>&, Reaction&) {}                  // Stop says it all
+void Expiry::React(State&, const Recorded<v1::Suspended>&, Reaction&) {}                  // Stop ends the instance
 void Expiry::React(State&, const daybook::CommandRefused&, Reaction& out) { out.End(); }  // there is no such payee
 // [react]
 

@@ -12,13 +12,13 @@
 namespace payee {
 
 // [process]
-// A registration lasts a year. Then the payee is suspended, unless somebody has suspended it before.
+// A registration lasts a year. Then the payee is suspended, unless it is already suspended.
 struct Expiry {
   static constexpr std::string_view kCategory = "expiry";     // the prefix of its streams; cannot change
-  using State = google::protobuf::Empty;                      // it has nothing to remember
+  using State = google::protobuf::Empty;                      // it needs no state
   using Input = std::variant<v1::Registered, v1::Suspended>;  // the events that it listens to
 
-  // Which process an event concerns. There is one for each payee.
+  // Routes an event to a process instance. Each payee has one.
   static daybook::Route RouteOf(const daybook::Recorded<v1::Registered>& recorded);
   static daybook::Route RouteOf(const daybook::Recorded<v1::Suspended>& recorded);
 

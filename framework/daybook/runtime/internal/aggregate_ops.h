@@ -121,7 +121,7 @@ class AggregateOps {
   virtual absl::Status ParseState(std::string_view bytes, StateBox& state) const = 0;
   // Decodes one event and folds it in. kNotFound: unknown type; kDataLoss: damaged; kInternal: Evolve threw.
   virtual absl::Status Fold(std::string_view type, std::string_view data, StateBox& state) const = 0;
-  // The type that events stored as `type` are read as.
+  // The type that events stored as `type` are read as; empty if they cannot be read.
   virtual std::string_view CurrentType(std::string_view type) const = 0;
 
   const OpsRegistry* registry = nullptr;  // that owns it
@@ -218,7 +218,9 @@ class TypedOps final : public AggregateOps {
     if (absl::Status decoded = codec_.DecodeInto(type, data, event); !decoded.ok()) return decoded;
     return GuardUserCode("Evolve", [&] { Apply(event, Of(state)); });
   }
-  std::string_view CurrentType(std::string_view type) const override { return codec_.CurrentType(type); }
+  std::string_view CurrentType(std::string_view type) const override {
+    return codec_.Knows(type) ? codec_.CurrentType(type) : std::string_view();
+  }
 
   static void Apply(const Event& event, State& state) {
     std::visit([&](const auto& message) { A::Evolve(state, message); }, event);

@@ -50,8 +50,15 @@ absl::StatusOr<std::optional<TaggedEvent>> StagedTags::FindStored(std::string_vi
   const std::optional<StreamId> stream = StreamId::Parse(events.front().stream);
   if (!stream) return absl::DataLossError(absl::StrCat("position ", position.value(), " does not have a valid stream"));
   const AggregateOps* const ops = aggregates_->Find(stream->category());
-  const std::string_view type = events.front().type;
-  return TaggedEvent{*stream, std::string(ops == nullptr ? type : ops->CurrentType(type)), position};
+  const std::string_view stored = events.front().type;
+  const std::string_view type = ops == nullptr ? stored : ops->CurrentType(stored);
+  if (type.empty()) {
+    // After a rollback, a rule that compares types would take a later release's claim for a released value.
+    return FoldError(absl::NotFoundError(absl::StrCat("unknown event type ", ToAbsl(stored),
+                                                      "; run the release that wrote it, or add an upcaster")),
+                     ToStd(absl::StrCat("the tagged event at position ", position.value())));
+  }
+  return TaggedEvent{*stream, std::string(type), position};
 }
 
 }  // namespace daybook::runtime::internal

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/reason.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/runtime/command_batch.h"
 #include "daybook/runtime/stored_tags.h"
@@ -78,6 +79,13 @@ TEST_F(UpcastTagsTest, AStoredEventIsFoundWithItsCurrentType) {
   const daybook_test::v1::Withdraw ask;
   EXPECT_EQ(own.ExecuteAndWait("2", ask, {})->rejection.value_or(Reject()).message, "daybook_test.v1.Deposited");
   EXPECT_EQ(other.ExecuteAndWait("2", ask, {})->rejection.value_or(Reject()).message, "daybook_test.v1.Deposited");
+}
+
+TEST_F(UpcastTagsTest, AStoredEventOfAnUnknownTypeFailsTheDecision) {
+  ASSERT_TRUE(Executor<BeforeUpcast>(*partition_).ExecuteAndWait("1", runtime::Open("ada"), {}).ok());
+  Reopen();
+  const auto outcome = Executor<Upcast>(*partition_).ExecuteAndWait("2", daybook_test::v1::Withdraw(), {});
+  EXPECT_EQ(ReasonOf(outcome.status()), "UNKNOWN_EVENT_TYPE") << outcome.status();
 }
 
 // The memory of stored events is reused for later ones.

@@ -259,7 +259,8 @@ absl::StatusOr<Operation> Service::FindOperation(const app::Caller& caller, Part
 
 absl::StatusOr<Operation> Service::FindAnyOperation(PartitionId partition, CommandId id) {
   const absl::Status unknown = WithReason(
-      absl::NotFoundError("There is no such operation. It was never accepted here, or its outcome has expired."),
+      absl::NotFoundError("There is no such operation. It was never accepted, or its outcome has expired. In a "
+                          "cluster, send the write's Consistency-Token, because this replica may be behind."),
       "OPERATION_NOT_FOUND");
   absl::StatusOr<runtime::CommandOutcome> outcome = engine_->FindOutcome(partition, id);
   if (!outcome.ok()) return outcome.status().code() == absl::StatusCode::kNotFound ? unknown : outcome.status();

@@ -113,6 +113,17 @@ class Beneficiaries:
             threading.Event().wait(0.02)
 
 
+def check_operations(instances: Instances) -> None:
+    """With the write's token, no replica denies an acknowledged operation."""
+    body = json.dumps({"name": "Acme", "type": "business"})
+    for count in range(60):
+        headers = {"Idempotency-Key": f"operation-{count}", "Content-Type": "application/json"}
+        _, answered, _ = instances.any().request("POST", TARGET, headers, body, timeout=90)
+        token = {"Consistency-Token": answered["Consistency-Token"]}
+        status, _, text = instances.any().request("GET", answered["Operation-Location"], token)
+        assert status in (200, 503), data_fault(f"an acknowledged operation gives {status} {text!r}")
+
+
 def kill_who_screens(instances: Instances, beneficiaries: Beneficiaries, provider: Provider, after: int) -> int:
     """Kills the instance that has asked the provider last, once there are so many more questions."""
     with provider.lock:
@@ -157,6 +168,7 @@ def run(binary: str, kills: int, seed: int) -> None:
             keys = [question[0] for question in provider.about(beneficiary)]
             assert len(keys) >= QUESTIONS[name] and len(set(keys)) == 1, data_fault(f"{beneficiary}: keys {keys}")
         print(f"{kills} kills: {len(disturbed)} beneficiaries screened, {len(provider.questions)} questions")
+        check_operations(instances)
 
 
 def main() -> None:

@@ -220,6 +220,21 @@ Answer GetOperation(Service& service, const app::Caller& caller, const http::Req
   return response;
 }
 
+// Operations come from the log. A replica can lack the outcome, and has it once a read model has reached the token.
+void ReadOperation(const SharedContext& context, const app::Caller& caller, http::Request request,
+                   http::Responder responder) {
+  const auto read = [context](const app::Caller& of, const http::Request& r) {
+    return GetOperation(context->service, of, r);
+  };
+  const absl::Status understood = TokenOf(*context, request).status();
+  Answer answer = understood.ok() ? read(caller, request) : ProblemOfStatus(understood);
+  const app::Engine* const engine = context->service.engine();
+  if (std::holds_alternative<http::Response>(answer) || engine == nullptr || !engine->is_shared()) {
+    return SendAnswer(responder, request.path(), std::move(answer));
+  }
+  ReadWhenFresh(context, DetailProjection::kName, caller, std::move(request), std::move(responder), read);
+}
+
 Answer GetRequirements(const http::Request& request) {
   const absl::StatusOr<http::Query> query = ReadQuery(request, {"bank_country", "currency", "type"});
   if (!query.ok()) return ProblemOfStatus(query.status());
@@ -257,13 +272,9 @@ void AddReads(const SharedContext& context, std::vector<Route>& out) {
                  [context](const app::Caller& caller, const http::Request& request, http::Responder responder) {
                    GetRefusal(*context, caller, request, std::move(responder));
                  }});
-  // Operations come from the log itself, where a token can only name what is there.
   out.push_back({http::Method::kGet, "/v1/operations/{operation_id}",
-                 [context](const app::Caller& caller, const http::Request& request, http::Responder responder) {
-                   const absl::StatusOr<daybook::LogPlaces> token = TokenOf(*context, request);
-                   SendAnswer(
-                       responder, request.path(),
-                       token.ok() ? GetOperation(context->service, caller, request) : ProblemOfStatus(token.status()));
+                 [context](const app::Caller& caller, http::Request request, http::Responder responder) {
+                   ReadOperation(context, caller, std::move(request), std::move(responder));
                  }});
   // No client's: for every caller.
   out.push_back({http::Method::kGet, "/v1/beneficiary-requirements",

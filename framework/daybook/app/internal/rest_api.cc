@@ -226,7 +226,8 @@ void HandleRead(const SharedApi& api, const ViewRoute& route, const Caller& call
 
 Answer AnswerWithOperation(const Api& api, const Caller& caller, const http::Request& request) {
   const absl::Status unknown = WithReason(
-      absl::NotFoundError("There is no such operation. It was never accepted here, or its outcome has expired."),
+      absl::NotFoundError("There is no such operation. It was never accepted, or its outcome has expired. In a "
+                          "cluster, send the write's Consistency-Token, because this replica may be behind."),
       "OPERATION_NOT_FOUND");
   const std::optional<OperationId> id = OperationId::Parse(request.PathParam("operation_id"));
   if (!id) return ProblemOfStatus(unknown);
@@ -248,6 +249,22 @@ Answer AnswerWithOperation(const Api& api, const Caller& caller, const http::Req
   http::Response response(http::StatusCode::kOk, http::kJson, RenderOperation(operation, links));
   response.AddHeader("Consistency-Token", links.token);
   return response;
+}
+
+// A replica can lack the outcome. It has it once any read model has reached the write's token.
+void HandleOperation(const SharedApi& api, const Caller& caller, http::Request request, http::Responder responder) {
+  Answer answer = AnswerWithOperation(*api, caller, request);
+  const std::vector<std::string> models = NamesForCallers(api->engine.models());
+  if (std::holds_alternative<http::Response>(answer) || !api->engine.is_shared() || models.empty()) {
+    return SendAnswer(responder, request.path(), std::move(answer));
+  }
+  const std::vector<std::string_view> tokens = request.HeaderAll("Consistency-Token");
+  WhenFresh(
+      api->engine, api->service, models.front(), tokens,
+      [api, caller, request = std::move(request), responder = std::move(responder)](const absl::Status& fresh) mutable {
+        SendAnswer(responder, request.path(),
+                   fresh.ok() ? AnswerWithOperation(*api, caller, request) : ProblemOfStatus(fresh));
+      });
 }
 
 }  // namespace
@@ -272,8 +289,8 @@ http::Router MakeRouter(const SharedApi& api, std::string document) {
   if (!api->commands.empty())
     add(http::Method::kPost, kBatchPath, BatchHandler(api->engine.partition(), api->admission));
   add(http::Method::kGet, "/operations/{operation_id}",
-      [api](const Caller& caller, const http::Request& request, http::Responder responder) {
-        SendAnswer(responder, request.path(), AnswerWithOperation(*api, caller, request));
+      [api](const Caller& caller, http::Request request, http::Responder responder) {
+        HandleOperation(api, caller, std::move(request), std::move(responder));
       });
   add(http::Method::kGet, "/openapi.json",
       [document = std::make_shared<const std::string>(std::move(document))](const Caller&, const http::Request&,

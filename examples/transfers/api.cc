@@ -34,6 +34,7 @@ struct Pending {
   Callbacks& callbacks;
   http::Responder responder;
   StatusCode accepted;
+  app::ClientSet participants;  // for whom the caller may act
   Participant sender = {};
   std::string id = {};
 };
@@ -41,6 +42,10 @@ struct Pending {
 // Responds to a request that is not valid, and returns false.
 bool Admit(const RequestReader& reader, Pending& pending) {
   std::optional<http::Response> refusal = reader.Refusal();
+  if (!refusal && !pending.participants.Contains(reader.sender().name)) {
+    refusal.emplace(StatusCode::kForbidden, http::kJson,
+                    ErrorBody(Error::NOT_VALID, "The caller may not act for the participant in FSPIOP-Source."));
+  }
   if (refusal) pending.responder.Send(*std::move(refusal));
   pending.sender = reader.sender();
   pending.id = reader.id();
@@ -164,9 +169,11 @@ absl::Status FspiopApi::Serve(const app::ApiContext& context, http::Router& rout
     const StatusCode accepted = method == http::Method::kPut ? StatusCode::kOk : StatusCode::kAccepted;
     router.Add(method, path,
                app::Admitting(context.admission, "transfers",
-                              [engine = context.engine, callbacks = callbacks_, serve, accepted](
-                                  const app::Caller&, http::Request request, http::Responder responder) {
-                                serve(request, Pending{*engine, *callbacks, std::move(responder), accepted});
+                              [engine = context.engine, callbacks = callbacks_, serve, accepted, method](
+                                  const app::Caller& caller, http::Request request, http::Responder responder) {
+                                serve(request,
+                                      Pending{*engine, *callbacks, std::move(responder), accepted,
+                                              method == http::Method::kGet ? caller.readable : caller.writable});
                               }));
   };
   route(http::Method::kPost, "/transfers", TakeRequest);

@@ -91,9 +91,11 @@ class TransfersTest : public testing::Test {
     Open("beta.USD", beta_);
   }
 
-  void Start() {
+  void Start(const daybook::app::AdmissionOptions& admission = {}) {
     running_.reset();
-    auto started = MakeService().Start(daybook::app::Settings::ForTests(directory_.path()));
+    daybook::app::Settings settings = daybook::app::Settings::ForTests(directory_.path());
+    settings.edges.admission = admission;
+    auto started = MakeService().Start(settings);
     ASSERT_TRUE(started.ok()) << started.status();
     running_ = *std::move(started);
     client_ = std::make_unique<Client>(running_->http_port());
@@ -173,6 +175,16 @@ TEST_F(TransfersTest, MoneyMovesAndBothAreCalled) {
   EXPECT_THAT(client_->Get("/accounts/alpha.USD")->body, HasSubstr(R"("id":"alpha.USD","version":2)"));
   EXPECT_TRUE(Shows("/ledger/t1", R"("COMMITTED")"));
   EXPECT_EQ(Fulfil("t1"), 200) << "a repeated answer changes nothing";
+}
+
+TEST_F(TransfersTest, ARestrictedCallerActsOnlyForItsParticipants) {
+  daybook::app::AdmissionOptions admission;
+  admission.read_clients_header = "X-Read";
+  admission.write_clients_header = "X-Write";
+  ASSERT_NO_FATAL_FAILURE(Start(admission));
+  EXPECT_EQ(Post(RequestOf("t1"), {{"X-Caller-Identity", "nobody"}}), 403) << last_;
+  EXPECT_EQ(Post(RequestOf("t1"), {{"X-Caller-Identity", "beta"}, {"X-Write", "beta"}}), 403) << last_;
+  EXPECT_EQ(Post(RequestOf("t1"), {{"X-Caller-Identity", "alpha"}, {"X-Write", "alpha"}}), 202) << last_;
 }
 
 TEST_F(TransfersTest, ThePayersLimitHolds) {

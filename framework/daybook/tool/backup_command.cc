@@ -132,7 +132,9 @@ absl::Status RunRestore(const std::vector<std::string>& arguments, std::ostream&
     return absl::OkStatus();
   }
   out << backup.path.string() << " is restored: " << backup.list.Describe() << ", everything acknowledged before "
-      << backup.list.taken_at << "\nStart the service with --data_dir=" << directory << "\n";
+      << backup.list.taken_at << "\nStart the service with --data_dir=" << directory;
+  if (backup.list.logs.size() > 1) out << " --partitions=" << backup.list.logs.size();
+  out << "\n";
   return absl::OkStatus();
 }
 

@@ -60,6 +60,7 @@ void AddRows(const store::StoredRows& rows, json::object& shown) {
   shown["aggregates"] = std::move(aggregates);
   json::array inputs;
   for (const store::InputPosition& input : rows.inputs) {
+    if (input.source == "daybook.cursor_secret") continue;  // a key, and this output is often shared
     inputs.push_back({{"source", absl::CHexEscape(input.source)}, {"position", absl::CHexEscape(input.value)}});
   }
   shown["inputs"] = std::move(inputs);

@@ -123,6 +123,7 @@ struct ActiveByClient {
   static void On(const daybook::projection::Folded<v1::CustomerState>& customer, daybook::ViewWriter& out) {
     v1::CustomerState row = customer.state;
     row.set_id(std::string(customer.stream.key()));
+    row.set_version(customer.revision.value());
     const std::string key = row.client_id() + "/" + row.id();
     if (!row.active()) return out.Delete(key);
     out.Put(key, row.SerializeAsString());

@@ -114,7 +114,9 @@ class BackupTest(case.ParcelsCase):
         self.assertEqual(len(ends), PARTITIONS)
 
         self.data_dir = os.path.join(self.folder, "restored")
-        self.assertIn("Start the service with", self.daybook("restore", backups, self.data_dir))
+        self.assertIn(f"Start the service with --data_dir={self.data_dir} --partitions={PARTITIONS}\n",
+                      self.daybook("restore", backups, self.data_dir))
+        self.assertNotIn("secret", self.daybook("inspect", self.data_dir))
         self.start(1, f"--partitions={PARTITIONS}", "--must_exist")
         while self.send("GET", "/clients/C0/parcels")[0] == 503:  # the read models are a little behind the logs
             time.sleep(0.01)

@@ -57,6 +57,9 @@ absl::StatusOr<std::string_view> ParseValue(std::string_view name, std::string_v
     }
     return text;
   }
+  if (!quoted && name.ends_with("_dir") && value.empty() && !text.empty() && !PathExists(text)) {
+    return absl::InvalidArgumentError(absl::StrCat(place, ": ", ToAbsl(name), ": expected a path before the comment"));
+  }
   if (!quoted && StartsWithQuote(text) && !PathExists(text)) {
     return absl::InvalidArgumentError(
         absl::StrCat(place, ": ", ToAbsl(name), ": expected a closing quote at the end of the value"));
@@ -67,6 +70,9 @@ absl::StatusOr<std::string_view> ParseValue(std::string_view name, std::string_v
 // What in `path` looks like syntax that nothing has parsed; empty if nothing does.
 std::string_view UnparsedSyntax(std::string_view path, std::string_view place) {
   if (StartsWithQuote(path)) return "starts with a quote";
+  for (const std::string_view mark : {"`", "\u201E", "\u00AB", "\u00BB", "=", "<"}) {
+    if (path.starts_with(mark)) return "starts with punctuation";
+  }
   if (path != StripBlanks(path)) return "starts or ends with whitespace";
   if (path == "~" || path.starts_with("~/")) return "starts with ~, which is not expanded";
   if (place == "command line") return "";  // The shell has parsed the rest.
@@ -76,6 +82,10 @@ std::string_view UnparsedSyntax(std::string_view path, std::string_view place) {
     if (path.find(comment) != std::string_view::npos) return "seems to end with a comment";
   }
   if (place.starts_with("environment") && WithoutComment(path) != path) return "seems to end with a comment";
+  if (const std::string_view before = path.substr(0, path.find('#')); !before.ends_with('/') && PathExists(before)) {
+    return "seems to end with a comment";
+  }
+  if (path.find("\\ ") != std::string_view::npos) return "has a backslash, which is not an escape";
   return path.ends_with(';') || path.ends_with(',') ? "ends with a separator" : "";
 }
 
@@ -116,8 +126,8 @@ std::string ConfigLine(std::string_view name, std::string_view value) {
 
 absl::Status CheckDirectoryName(const GivenSetting& given) {
   if (!given.name.ends_with("_dir")) return absl::OkStatus();
-  const std::string_view syntax = UnparsedSyntax(given.value, given.place);
-  if (syntax.empty() || PathExists(given.value)) return absl::OkStatus();
+  const std::string_view syntax = PathExists(given.value) ? "" : UnparsedSyntax(given.value, given.place);
+  if (syntax.empty()) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(given.place, ": ", given.name, ": the directory [",
                                                  absl::Utf8SafeCEscape(given.value), "] does not exist, and its name ",
                                                  ToAbsl(syntax),

@@ -105,6 +105,10 @@ TEST_F(TextFilesTest, AMissingDirectoryWhoseNameLooksLikeSyntaxIsRefused) {
   for (const char* value : {"/srv/a ; fast", "/srv/a // fast", "/srv/a;", "~/data", "${STATE}/data", "$HOME/data"}) {
     EXPECT_THAT(ParseFile(std::string("text_dir = ") + value), HasSubstr(path_ + ":1: text_dir: the directory"));
   }
+  for (const std::string& value :
+       std::vector<std::string>{"# later", "= /srv/a", "`/srv/a`", "/srv/a\\ b", directory_.path() + "#fast"}) {
+    EXPECT_THAT(ParseFile("text_dir = " + value), HasSubstr(path_ + ":1: text_dir: ")) << value;
+  }
   for (const char* value : {"\"/srv/a\"", "/srv/a\r", "/srv/a # fast"}) {  // Docker's --env-file keeps these.
     setenv("TEXTTEST_TEXT_DIR", value, 1);
     EXPECT_THAT(Parse("--text_count=1"), HasSubstr("TEXTTEST_TEXT_DIR: text_dir: the directory"));

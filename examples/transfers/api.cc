@@ -46,10 +46,11 @@ bool Admit(const RequestReader& reader, Pending& pending) {
     refusal.emplace(StatusCode::kForbidden, http::kJson,
                     ErrorBody(Error::NOT_VALID, "The caller may not act for the participant in FSPIOP-Source."));
   }
+  const bool is_admitted = !refusal;
   if (refusal) pending.responder.Send(*std::move(refusal));
   pending.sender = reader.sender();
   pending.id = reader.id();
-  return !refusal;
+  return is_admitted;
 }
 
 // An error that depends on the state of a transfer goes to the sender as a callback. The response has all other errors,

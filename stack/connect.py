@@ -17,10 +17,8 @@ MAIN = "org.apache.kafka.connect.cli.ConnectDistributed"
 SHIPPED = ROOT / "packaging" / "connector"
 CAPTURE_SQL = ROOT / "stack" / "config" / "capture.sql"
 
-# [tables]
 TABLES = ("clients_client", "core_address", "core_bank", "core_bankaccount", "beneficiaries_beneficiary",
           "beneficiaries_alias", "beneficiaries_email", "beneficiaries_regulatory")
-# [tables]
 
 STORAGE = {"config.storage.topic": "connect-configs", "offset.storage.topic": "connect-offsets",
            "status.storage.topic": "connect-status"}

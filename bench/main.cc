@@ -14,7 +14,7 @@
 ABSL_FLAG(std::string, filter, "", "run only the scenarios whose name matches this regular expression");
 ABSL_FLAG(std::string, json, "", "also write the rows as JSON to this file");
 ABSL_FLAG(std::string, directory, "build/bench-data", "scratch directory on the disk to measure; removed at the end");
-ABSL_FLAG(absl::Duration, duration, absl::Seconds(2), "length of one measurement");
+ABSL_FLAG(absl::Duration, duration, absl::Seconds(2), "duration of each measurement");
 ABSL_FLAG(int, rounds, 3, "pairs of measurements per row");
 
 namespace daybook::bench {
@@ -35,13 +35,13 @@ struct Scenario {
 };
 
 constexpr Scenario kScenarios[] = {
-    {"append", "one synced append beside write and fdatasync", BenchAppend},
-    {"commands", "commands/s beside a bare writer and a raw log", BenchCommands},
-    {"batches", "commands/s in batches over HTTP beside one command a request", BenchBatches},
-    {"formats", "commands/s on format 2 of the event store beside format 1", BenchFormats},
-    {"replay", "events/s of a fold of the whole log beside a raw scan", BenchReplay},
-    {"page", "client/beneficiaries of 50 over HTTP beside bare Beast", BenchPage},
-    {"gateway", "records/s through the gateway beside parsing them", BenchGateway},
+    {"append", "one synced append versus write and fdatasync", BenchAppend},
+    {"commands", "commands/s versus a bare writer and a raw log", BenchCommands},
+    {"batches", "commands/s in batches over HTTP versus one command per request", BenchBatches},
+    {"formats", "commands/s on format 2 of the event store versus format 1", BenchFormats},
+    {"replay", "events/s replaying the whole log versus a raw scan", BenchReplay},
+    {"page", "client/beneficiaries of 50 over HTTP versus bare Beast", BenchPage},
+    {"gateway", "records/s through the gateway versus parsing only", BenchGateway},
 };
 
 int Run() {
@@ -76,7 +76,7 @@ int Run() {
 }  // namespace daybook::bench
 
 int main(int argc, char** argv) {
-  absl::SetProgramUsageMessage("Measures Daybook beside its floors, in pairs, and prints the ratios.");
+  absl::SetProgramUsageMessage("Measures Daybook against its baselines in paired runs and prints the ratios.");
   absl::ParseCommandLine(argc, argv);
   return daybook::bench::Run();
 }

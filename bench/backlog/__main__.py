@@ -1,10 +1,10 @@
-"""Catching up with a backlog of a million recorded changes, beside the cost of parsing them alone.
+"""Measures catch-up on a backlog of a million recorded changes, against the cost of only parsing them.
 
-The records are copies of the recording in tests/fixtures/bos-a, each with keys, clients, transactions and offsets of
-its own. They are parsed, taken in from memory, and then put on the topics of a broker that is started for it, from
-which the real processes catch up: first beneficiary-gateway on an empty directory, until every record is applied and
-every command is out, then beneficiary-command and beneficiary-query together, until every read model shows the last
-event. Everything that was started is ended, and everything that was stored is removed.
+The records are copies of the recording in tests/fixtures/bos-a, each with its own keys, clients, transactions and
+offsets. They are parsed, ingested from memory, and then produced to a temporary broker, from which the real services
+catch up. First, beneficiary-gateway runs on an empty directory until every record is applied and every command is
+published. Then beneficiary-command and beneficiary-query run together until every read model shows the last event.
+The benchmark stops its processes and removes its data when it ends.
 """
 
 import argparse
@@ -43,7 +43,7 @@ def tool(arguments, action, *more):
     argv = [TOOL, f"--action={action}", f"--copies={arguments.copies}", f"--directory={arguments.dir}", *more]
     done = subprocess.run([str(a) for a in argv], stdout=subprocess.PIPE, text=True, check=False, cwd=ROOT)
     if done.returncode != 0:
-        raise Problem(f"daybook_backlog --action={action} ended with code {done.returncode}")
+        raise Problem(f"daybook_backlog --action={action} exited with code {done.returncode}")
     return json.loads(done.stdout)
 
 
@@ -76,9 +76,9 @@ class Watch:
                 print(f"    {now - self.began:.0f} s: {describe()}", file=sys.stderr, flush=True)
             for component in self.components:
                 if not component.is_running():
-                    raise Problem(f"{component.name} ended:\n{component.last_words()}")
+                    raise Problem(f"{component.name} exited:\n{component.last_words()}")
             if now > self.give_up:
-                raise Problem(f"not done after {now - self.began:.0f} s: {describe()}")
+                raise Problem(f"timed out after {now - self.began:.0f} s: {describe()}")
             time.sleep(STEP_SECONDS)
 
     def cpu_used(self):
@@ -143,7 +143,7 @@ def catch_up_gateway(processes, records, seconds):
     status, took = watch.until(is_done, describe)
     count = status["instances"][0]["counters"]
     if count["dead_letters"]:
-        raise Lost(f"the gateway set {count['dead_letters']} records aside")
+        raise Lost(f"the gateway dead-lettered {count['dead_letters']} records")
     figures = {"seconds": took, "records": records, "commands": count["commands"],
                "suppressed": count["suppressed"], "kafka_transactions": status["transactions"],
                "transactions_timed_out": count["transactions_timed_out"],
@@ -177,8 +177,8 @@ def catch_up_queries(processes, commands, seconds):
             return "starting"
         shown = min((model["position"] for model in models["models"]), default=0)
         events = told["stages"]["events"]
-        return (f"{metric(command, 'command_topic_answered'):.0f} of {commands} commands carried out, "
-                f"{events['published_position']} of {events['durable_position']} events published, {shown} shown")
+        return (f"{metric(command, 'command_topic_answered'):.0f} of {commands} commands executed, "
+                f"{events['published_position']} of {events['durable_position']} events published, {shown} visible")
 
     found, took = watch.until(is_done, describe)
     return {"seconds": took, "commands": commands, **found, "cpu_seconds": watch.cpu_used()}
@@ -219,11 +219,11 @@ def live_path(arguments, described):
         broker.start()
         processes = Processes(directory, described, broker)
         stack.callback(processes.stop)
-        say(f"putting {described['records']} records on its topics")
+        say(f"producing {described['records']} records to its topics")
         produced = tool(arguments, "produce", f"--kafka_brokers={broker.bootstrap}")
-        say("beneficiary-gateway catches up")
+        say("beneficiary-gateway is catching up")
         gateway = catch_up_gateway(processes, described["records"], arguments.limit)
-        say("beneficiary-command and beneficiary-query catch up")
+        say("beneficiary-command and beneficiary-query are catching up")
         queries = catch_up_queries(processes, gateway["commands"], arguments.limit)
         shown = check_copies(processes, described)
         return {"produced": produced, "gateway": gateway, "queries": queries, "beneficiaries": shown}
@@ -239,7 +239,7 @@ def rows(result):
     def per_record(what, seconds, cpu=None):
         return what, seconds, records / seconds, "records/s", parse / seconds, cpu
 
-    yield per_record("parsing alone", parse)
+    yield per_record("parsing only", parse)
     if "commands" in result:
         yield per_record("from memory to commands", result["commands"]["seconds"])
         yield per_record("from memory to every read model", result["models"]["seconds"])
@@ -255,7 +255,7 @@ def rows(result):
 
 
 def table(result):
-    lines = [f"{'':<36} {'seconds':>9} {'a second':>10} {'':<10} {'of parsing':>10} {'cpu s':>7}"]
+    lines = [f"{'':<36} {'seconds':>9} {'per second':>10} {'':<10} {'vs parsing':>10} {'CPU s':>7}"]
     for what, seconds, rate, unit, ratio, cpu in rows(result):
         lines.append(f"{what:<36} {seconds:>9.2f} {rate / 1000:>8.1f} k {unit:<10} "
                      f"{'' if ratio is None else f'{ratio:.3f}':>10} {'' if cpu is None else f'{cpu:.1f}':>7}")
@@ -266,12 +266,12 @@ def measure(arguments):
     described = tool(arguments, "describe")
     say(f"{described['copies']} copies of the recording, {described['records']} records")
     result = {"described": described}
-    say("parsing them alone")
+    say("measuring parsing only")
     result["parse"] = tool(arguments, "parse")
     if not arguments.live_only:
-        say("from memory into a gateway on disk")
+        say("ingesting from memory into a gateway on disk")
         result["commands"] = tool(arguments, "commands")
-        say("from memory to every read model")
+        say("ingesting from memory into every read model")
         result["models"] = tool(arguments, "models")
     if not arguments.memory_only:
         result["live"] = live_path(arguments, described)
@@ -281,14 +281,14 @@ def measure(arguments):
 def parser():
     made = argparse.ArgumentParser(prog="./dev bench backlog", description=__doc__,
                                    formatter_class=argparse.RawDescriptionHelpFormatter)
-    made.add_argument("--copies", type=int, default=152, help="of the recording's 6,585 records (default: 152)")
+    made.add_argument("--copies", type=int, default=152, help="copies of the 6,585-record recording (default: 152)")
     only = made.add_mutually_exclusive_group()
-    only.add_argument("--live-only", action="store_true", help="only parsing alone and the live path")
-    only.add_argument("--memory-only", action="store_true", help="without the live path: no broker is started")
+    only.add_argument("--live-only", action="store_true", help="measure only parsing and the live path")
+    only.add_argument("--memory-only", action="store_true", help="skip the live path and start no broker")
     made.add_argument("--dir", default=str(ROOT / "build" / "bench-backlog"),
                       help="a directory for temporary data; removed at the end")
-    made.add_argument("--json", default=str(BUILD / "bench-backlog.json"), help="write the figures to this file, too")
-    made.add_argument("--limit", type=float, default=240, help="how many seconds catching up may take")
+    made.add_argument("--json", default=str(BUILD / "bench-backlog.json"), help="also write the results to this file")
+    made.add_argument("--limit", type=float, default=240, help="catch-up timeout in seconds")
     return made
 
 
@@ -301,8 +301,8 @@ def main(argv=None):
         if "live" in result:
             live = result["live"]
             print(f"{live['gateway']['commands']} commands, {live['queries']['events']} events, "
-                  f"{live['beneficiaries']} beneficiaries shown; {live['gateway']['transactions_timed_out']} source "
-                  f"transactions were taken as complete after their time-out")
+                  f"{live['beneficiaries']} beneficiaries visible; {live['gateway']['transactions_timed_out']} source "
+                  f"transactions timed out and were treated as complete")
         return 0
     except Problem as problem:
         print(f"\n{problem}", file=sys.stderr)

@@ -13,12 +13,12 @@
 #include "daybook/base/status.h"
 
 ABSL_FLAG(std::string, action, "parse",
-          "parse: the change parser alone; commands: through a gateway; models: to every read model; "
-          "produce: to topics; describe: what the backlog is");
-ABSL_FLAG(std::string, records, "tests/fixtures/bos-a/records.ndjson.gz", "the recording that is copied");
-ABSL_FLAG(int, copies, 152, "how many copies; 152 of bos-a are a million records");
+          "parse: run only the change parser; commands: ingest through a gateway; "
+          "models: ingest into every read model; produce: write to topics; describe: summarize the backlog");
+ABSL_FLAG(std::string, records, "tests/fixtures/bos-a/records.ndjson.gz", "the recording to copy");
+ABSL_FLAG(int, copies, 152, "number of copies; 152 copies of bos-a make a million records");
 ABSL_FLAG(std::string, directory, "build/bench-backlog", "scratch directory on the disk to measure");
-ABSL_FLAG(std::string, kafka_brokers, "", "produce: where to");
+ABSL_FLAG(std::string, kafka_brokers, "", "Kafka brokers for --action=produce");
 
 namespace daybook::bench {
 namespace {
@@ -29,7 +29,7 @@ absl::StatusOr<double> Measure(const RecordedBacklog& backlog, const std::string
   if (action == "describe") return 0.0;
   if (action == "parse") return ParseAlone(backlog, copies);
   if (action == "produce") return Produce(backlog, copies, absl::GetFlag(FLAGS_kafka_brokers));
-  if (action != "commands" && action != "models") return absl::InvalidArgumentError("no such action: " + action);
+  if (action != "commands" && action != "models") return absl::InvalidArgumentError("unknown action: " + action);
   std::filesystem::remove_all(directory);
   std::filesystem::create_directories(directory);
   const absl::StatusOr<double> seconds =
@@ -66,7 +66,7 @@ absl::Status Run() {
 }  // namespace daybook::bench
 
 int main(int argc, char** argv) {
-  absl::SetProgramUsageMessage("Measures how a backlog of recorded changes is taken in; prints one line of JSON.");
+  absl::SetProgramUsageMessage("Measures ingestion of a backlog of recorded changes and prints one line of JSON.");
   absl::ParseCommandLine(argc, argv);
   if (const absl::Status done = daybook::bench::Run(); !done.ok()) {
     std::fprintf(stderr, "daybook_backlog: %s\n", done.ToString().c_str());

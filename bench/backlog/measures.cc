@@ -110,8 +110,8 @@ absl::Status CheckCounters(const cdc::GatewayCounters& counters) {
   if (counters.dead_letters == 0 && counters.open_transactions == 0 && counters.transactions_timed_out == 0) {
     return absl::OkStatus();
   }
-  return absl::InternalError(absl::StrCat("the copies do not hold together: ", counters.dead_letters, " dead letters, ",
-                                          counters.open_transactions, " transactions without an end, ",
+  return absl::InternalError(absl::StrCat("the copies are inconsistent: ", counters.dead_letters, " dead letters, ",
+                                          counters.open_transactions, " open transactions, ",
                                           counters.transactions_timed_out, " timed out"));
 }
 
@@ -121,7 +121,7 @@ absl::StatusOr<double> ParseAlone(const RecordedBacklog& backlog, std::uint64_t 
   cdc::ChangeParser parser(&beneficiary::Bos().catalog);
   cdc::Change change;
   DAYBOOK_ASSIGN_OR_RETURN(const absl::Duration took,
-                           ForEachBatch(backlog, copies, "parsing alone", [&](std::span<const cdc::Record> records) {
+                           ForEachBatch(backlog, copies, "parsing only", [&](std::span<const cdc::Record> records) {
                              for (const cdc::Record& record : records) {
                                DAYBOOK_RETURN_IF_ERROR(parser.Parse(record, change));
                              }

@@ -161,7 +161,7 @@ absl::Status RecordedBacklog::Add(const cdc::Record& record) {
   if (record.topic.starts_with(kHeartbeats)) return absl::OkStatus();
   std::int64_t& next = strides_->offsets[{std::string(record.topic), record.partition}];
   if (record.offset != next) {
-    return absl::InvalidArgumentError(absl::StrCat(ToAbsl(record.topic), "/", record.partition, " goes on at offset ",
+    return absl::InvalidArgumentError(absl::StrCat(ToAbsl(record.topic), "/", record.partition, " continues at offset ",
                                                    record.offset, " instead of ", next));
   }
   ++next;

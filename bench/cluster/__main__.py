@@ -15,10 +15,10 @@ from bench.harness.idle import await_idle
 from stack.base import ROOT, say
 from stack.kafka_cluster import Cluster
 
-DESCRIPTION = """Two instances of a service that share one log, beside two instances of Kafka Streams with exactly-once,
-on the same brokers: how long a command takes, commands a second at full load, how long callers wait when an instance is
-killed, and how soon one with many keys answers after a restart. It takes about ten minutes, most of them to store five
-million keys on each side, and 20 GB of disk. Leave the machine alone meanwhile."""
+DESCRIPTION = """Compares two instances of a service that share one log with two exactly-once Kafka Streams instances on
+the same brokers. Measures command latency, throughput at full load, failover time when an instance is killed, and the
+time to the first response after a restart with many keys. A run needs 20 GB of disk and about ten minutes, mostly to
+store five million keys on each side. Keep the machine otherwise idle."""
 
 WARM_UP_SECONDS = 10
 SIDES: dict[str, type[Side]] = {side.name: side for side in (Daybook, Streams)}
@@ -26,15 +26,15 @@ SIDES: dict[str, type[Side]] = {side.name: side for side in (Daybook, Streams)}
 
 def parser() -> argparse.ArgumentParser:
     made = argparse.ArgumentParser(prog="./dev bench cluster", description=DESCRIPTION)
-    made.add_argument("--brokers", type=int, default=1, help="that replicate to each other (default: 1)")
-    made.add_argument("--rounds", type=int, default=3, help="how often latency and full load are measured (default: 3)")
-    made.add_argument("--seconds", type=float, default=3, help="of one measurement (default: 3)")
-    made.add_argument("--rate", type=int, default=1000, help="commands a second for the latency (default: 1000)")
-    made.add_argument("--in-flight", type=int, default=16384, help="commands under way at full load (default: 16384)")
-    made.add_argument("--keys", type=int, default=5_000_000, help="before the restart (default: 5 million)")
+    made.add_argument("--brokers", type=int, default=1, help="number of replicating brokers (default: 1)")
+    made.add_argument("--rounds", type=int, default=3, help="latency and throughput rounds (default: 3)")
+    made.add_argument("--seconds", type=float, default=3, help="seconds per measurement (default: 3)")
+    made.add_argument("--rate", type=int, default=1000, help="commands per second for latency (default: 1000)")
+    made.add_argument("--in-flight", type=int, default=16384, help="commands in flight at full load (default: 16384)")
+    made.add_argument("--keys", type=int, default=5_000_000, help="keys stored before restart (default: 5 million)")
     made.add_argument("--session-ms", type=int, default=500,
-                      help="how long an instance may be silent, on both sides (default: 500)")
-    made.add_argument("--only", choices=SIDES, help="one side alone")
+                      help="session timeout in milliseconds, for both sides (default: 500)")
+    made.add_argument("--only", choices=SIDES, help="measure only this side")
     made.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release", help=argparse.SUPPRESS)
     return made
 

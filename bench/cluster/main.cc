@@ -60,7 +60,7 @@ class Callers {
       std::string work;
       std::uint64_t number = 0;
       double seconds = 0;
-      DAYBOOK_CHECK(static_cast<bool>(words >> work >> number >> seconds), "a line is: WORK NUMBER SECONDS");
+      DAYBOOK_CHECK(static_cast<bool>(words >> work >> number >> seconds), "expected WORK NUMBER SECONDS");
       Carry(work, number, absl::Seconds(seconds));
     }
     if (!stop.stop_requested()) std::raise(SIGTERM);
@@ -76,7 +76,7 @@ class Callers {
     } else if (work == "load") {
       static_cast<LoopResult&>(result) = RunClosedLoop(first, static_cast<int>(number), duration, to_any);
     } else {
-      DAYBOOK_CHECK(work == "send", "no such work: " + work);
+      DAYBOOK_CHECK(work == "send", "unknown workload: " + work);
       const auto to_each = [&](std::uint64_t i, auto done) { Execute(i, i - first, std::move(done)); };
       static_cast<LoopResult&>(result) = RunClosedLoop(first, kSentTogether, absl::Hours(1), to_each, number);
     }
@@ -113,7 +113,7 @@ class CallersExtension final : public app::Extension {
 };
 
 int Main(int argc, char** argv) {
-  App app({.name = "notes", .about = "An instance of a cluster that is measured.", .version = "1"});
+  App app({.name = "notes", .about = "One instance of the cluster benchmark.", .version = "1"});
   app.Add<Notes>();
   app.With(topics::Cluster());
   app.With(std::make_unique<CallersExtension>());

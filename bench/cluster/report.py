@@ -12,11 +12,11 @@ Rounds = Mapping[str, Mapping[str, Sequence[float]]]  # {side: {measure: what ea
 
 # Measure: its title, how a figure is shown, and Daybook's target. Times are in microseconds.
 MEASURES: dict[str, tuple[str, Any, float | None]] = {
-    "p50_us": ("p50 at {rate:,} commands a second", as_time, 3_000),
-    "p99_us": ("p99 at {rate:,} commands a second", as_time, 25_000),
-    "per_second": ("commands a second at full load", number, None),
-    "failover_us": ("the longest wait after kill -9 of an owner", as_time, 1_000_000),
-    "restart_us": ("first answers after kill -9, with {keys:,} keys", as_time, 2_000_000),
+    "p50_us": ("p50 at {rate:,} commands per second", as_time, 3_000),
+    "p99_us": ("p99 at {rate:,} commands per second", as_time, 25_000),
+    "per_second": ("commands per second at full load", number, None),
+    "failover_us": ("failover: longest wait after kill -9 of a leader", as_time, 1_000_000),
+    "restart_us": ("first responses after kill -9, with {keys:,} keys", as_time, 2_000_000),
 }
 
 
@@ -43,7 +43,7 @@ def cells_of(measure: Mapping[str, Any]) -> list[str]:
 
 
 def head_of(result: Mapping[str, Any]) -> list[str]:
-    return ["", *(row["label"] for row in result["measures"][0]["rows"]), "Daybook's target"]
+    return ["", *(row["label"] for row in result["measures"][0]["rows"]), "Daybook's threshold"]
 
 
 def text_of(result: Mapping[str, Any]) -> str:
@@ -55,14 +55,15 @@ def text_of(result: Mapping[str, Any]) -> str:
 
 
 def page_of(result: Mapping[str, Any]) -> str:
-    about = (f"Brokers: {result['brokers']}. Two instances of each side, one side after the other. Sessions of "
-             f"{result['session_ms']} ms. Bars are logarithmic: the median, and a thin line from the lowest to the "
-             "highest.")
+    about = (f"Brokers: {result['brokers']}. Each side runs two instances, and the sides run one after the other. The "
+             f"session timeout is {result['session_ms']} ms. Bars show the median on a logarithmic scale; thin lines "
+             "show the range.")
     parts = [table(head_of(result), [cells_of(measure) for measure in result["measures"]])]
     for measure in result["measures"]:
         show = MEASURES[measure["name"]][1]
         parts.append(figure(measure["title"], bars(measure["rows"], "value", "low", "high", show)))
     parts += ["<h2>Kafka Streams</h2>", items([
-        "exactly_once_v2, with a standby, and otherwise its own defaults: it commits ten times a second.",
-        "Commands and answers go through topics, since it has no other way in."])]
-    return document("A cluster of Daybook beside Kafka Streams", result["machine"], about, parts)
+        "It runs with exactly_once_v2 and one standby replica. Other settings are defaults, so it commits every "
+        "100 ms.",
+        "Commands and responses go through topics, because it has no other interface."])]
+    return document("Daybook cluster compared with Kafka Streams", result["machine"], about, parts)

@@ -86,7 +86,7 @@ class Side:
 
 def checked(told: dict[str, float]) -> dict[str, float]:
     if told["errors"]:
-        raise Problem(f"{told['errors']:.0f} of {told['count']:.0f} commands failed", "The instances' logs say why.")
+        raise Problem(f"{told['errors']:.0f} of {told['count']:.0f} commands failed", "See the instances' logs.")
     return told
 
 
@@ -151,5 +151,5 @@ def compiled(scratch: pathlib.Path) -> pathlib.Path:
     done = subprocess.run([str(part) for part in argv], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           check=False)
     if done.returncode != 0:
-        raise Problem(f"the program for Kafka Streams does not compile:\n{done.stdout}", f"It is in {SOURCES}.")
+        raise Problem(f"the Kafka Streams program does not compile:\n{done.stdout}", f"See {SOURCES}.")
     return folder

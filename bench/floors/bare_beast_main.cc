@@ -37,7 +37,7 @@ int Run(int count, char** files) {
 
 int main(int argc, char** argv) {
   if (argc < 2) {
-    std::fprintf(stderr, "usage: bare_beast FILE…    answers every request with the next FILE; prints its port\n");
+    std::fprintf(stderr, "usage: bare_beast FILE…    responds to each request with the next FILE; prints its port\n");
     return 2;
   }
   return daybook::bench::Run(argc - 1, argv + 1);

@@ -11,18 +11,18 @@ from bench.growth import cases, report
 from bench.harness import command_line, page
 from stack.base import ROOT
 
-DESCRIPTION = """Stores up to 10 million events, up to a million aggregates, and events of 64 bytes to 64 KiB. For each:
-commands a second, the time to open the store and to answer a command after kill -9, memory, and bytes on disk. It takes
-ten minutes or more, and up to 10 GB of disk. Do not use the machine for anything else meanwhile."""
+DESCRIPTION = """Stores up to 10 million events, up to a million aggregates, and events of 64 bytes to 64 KiB. For each
+store, measures throughput, memory, disk usage, and the time to open it and respond to a command after kill -9. A run
+takes at least ten minutes and up to 10 GB of disk. Keep the machine otherwise idle."""
 
 
 def parser() -> argparse.ArgumentParser:
     made = argparse.ArgumentParser(prog="./dev bench growth", description=DESCRIPTION)
-    made.add_argument("--quick", action="store_true", help="no more than a million events: about three minutes")
-    made.add_argument("--rounds", type=int, default=3, help="in which every store is measured in turn (default: 3)")
-    made.add_argument("--seconds", type=float, default=2, help="of one measurement (default: 2)")
+    made.add_argument("--quick", action="store_true", help="store at most a million events (about three minutes)")
+    made.add_argument("--rounds", type=int, default=3, help="measurements per store, interleaved (default: 3)")
+    made.add_argument("--seconds", type=float, default=2, help="seconds per measurement (default: 2)")
     made.add_argument("--only", action="append", choices=[axis.name for axis in cases.axes(quick=True)],
-                      help="only the stores that differ in this, and in events")
+                      help="vary only this dimension and the number of events")
     made.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release", help=argparse.SUPPRESS)
     return made
 

@@ -45,7 +45,7 @@ def axes(quick: bool) -> list[Axis]:
         Axis("events", "Events stored", [Case(count) for count in stored]),
         Axis("aggregates", "Aggregates", [Case(many, count) for count in (10_000, 100_000, many)]),
         # Fewer of the large ones, so that the states of all aggregates fit into the cache.
-        Axis("event_bytes", "Bytes in an event",
+        Axis("event_bytes", "Bytes per event",
              [Case(many, 1_000, 64), Case(many // 4, 1_000, 1024), Case(many // 20, 1_000, 8192),
               Case(many // 100, 1_000, 65536)]),
     ]

@@ -41,16 +41,16 @@ def make(axes: Sequence[Axis], stores: Mapping[Case, Store]) -> dict[str, Any]:
     return {
         "axes": [{"name": axis.name, "title": axis.title, "rows": [row_of(stores[case]) for case in axis.cases]}
                  for axis in axes],
-        "targets": [target(f"commands a second with {count}, beside {fewest.case.events:,}",
+        "targets": [target(f"times the throughput with {count} as with {fewest.case.events:,}",
                            statistics.median(ratios), RATE_LEAST, at_least=True),
-                    target(f"ms to the first answer after a kill, with {count}", row["answer_ms"], ANSWER_MS_MOST,
-                           at_least=False),
-                    target(f"bytes on disk for a byte of events, with {count}", row["disk_ratio"], DISK_MOST,
+                    target(f"ms to the first response after a kill, with {count}", row["answer_ms"],
+                           ANSWER_MS_MOST, at_least=False),
+                    target(f"bytes on disk per event byte, with {count}", row["disk_ratio"], DISK_MOST,
                            at_least=False)]}
 
 
-HEAD = ("events", "aggregates", "bytes in an event", "commands a second", "open after a kill", "first answer", "memory",
-        "disk")
+HEAD = ("events", "aggregates", "bytes per event", "commands per second", "open after a kill", "first response",
+        "memory", "disk")
 
 
 def cells_of(row: Mapping[str, Any]) -> list[str]:
@@ -82,17 +82,17 @@ def text_of(result: Mapping[str, Any]) -> str:
     return "\n".join([*lines, "", *(target_of(one) for one in result["targets"])])
 
 
-WIDTHS = (12, 12, 19, 28, 19, 14, 12, 7)
-PLOTS = (("per_second", "Commands a second", number), ("answer_ms", "From the start of a process after a kill to its "
-                                                       "first answer", milliseconds),
+WIDTHS = (12, 12, 19, 28, 19, 16, 12, 7)
+PLOTS = (("per_second", "Commands per second", number),
+         ("answer_ms", "Time from restart to the first response, after a kill", milliseconds),
          ("memory_bytes", "Memory after the commands", megabytes),
-         ("disk_ratio", "Bytes on disk for a byte of events", lambda value: f"{value:.2f}"))
+         ("disk_ratio", "Bytes on disk per event byte", lambda value: f"{value:.2f}"))
 
 
 def page_of(result: Mapping[str, Any]) -> str:
-    about = (f"{IN_FLIGHT} commands in flight. Measured {result['rounds']} times for {result['seconds']:g} s, all "
-             "stores in turn: the median, and a thin line from the lowest to the highest. Scales to the "
-             "right are logarithmic.")
+    about = (f"{IN_FLIGHT} commands are in flight. Each store is measured {result['rounds']} times for "
+             f"{result['seconds']:g} s, interleaved with the others. Points show the median; thin lines show the "
+             "range. Horizontal axes are logarithmic.")
     parts = []
     for axis in result["axes"]:
         parts += [f"<h2>{axis['title']}</h2>", table(HEAD, [cells_of(row) for row in axis["rows"]])]
@@ -100,5 +100,5 @@ def page_of(result: Mapping[str, Any]) -> str:
             rows = [{f"{name}_min": row[name], f"{name}_max": row[name], **row} for row in axis["rows"]]
             parts.append(figure(caption, plot(rows, axis["name"], name, f"{name}_min", f"{name}_max",
                                               lambda count: f"{count:,}", show)))
-    parts += ["<h2>Targets</h2>", items([target_of(one) for one in result["targets"]])]
-    return document("Daybook as it grows", result["machine"], about, parts)
+    parts += ["<h2>Checks</h2>", items([target_of(one) for one in result["targets"]])]
+    return document("Daybook performance by store size", result["machine"], about, parts)

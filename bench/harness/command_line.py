@@ -18,7 +18,7 @@ def write(build: pathlib.Path, name: str, result: dict[str, Any], text: str, pag
     json_file, html_file = build / f"{name}.json", build / f"{name}.html"
     json_file.write_text(json.dumps(result, indent=1) + "\n", "utf-8")
     html_file.write_text(page, "utf-8")
-    say(f"also in {json_file} and, with pictures, in {html_file}")
+    say(f"wrote the results to {json_file} and the charts to {html_file}")
 
 
 def call(run: Callable[[], None]) -> int:
@@ -30,6 +30,6 @@ def call(run: Callable[[], None]) -> int:
         print(f"\n{problem}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:
-        print("\nInterrupted. Everything that was started has stopped.", file=sys.stderr)
+        print("\nInterrupted. All benchmark processes have stopped.", file=sys.stderr)
         return 130
     return 0

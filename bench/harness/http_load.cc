@@ -183,7 +183,7 @@ void Load::Run() {
     if (!paced() && open == 0) break;
     const int wait_ms = WaitMs();
     const int n = epoll_wait(poll, events.data(), static_cast<int>(events.size()), wait_ms);
-    DAYBOOK_CHECK(n > 0 || wait_ms < kSilenceMsMax, "no answer within a minute");
+    DAYBOOK_CHECK(n > 0 || wait_ms < kSilenceMsMax, "no response within a minute");
     for (int i = 0; i < n; ++i) OnReadable(*static_cast<Connection*>(events[i].data.ptr));
   }
   for (const Connection& connection : all) close(connection.fd);
@@ -193,7 +193,7 @@ void Load::Run() {
 }  // namespace
 
 HttpLoadResult RunHttpLoad(const HttpLoadOptions& options, const RequestBytes& request) {
-  DAYBOOK_CHECK(options.connections > 0, "no connection: nothing can be asked");
+  DAYBOOK_CHECK(options.connections > 0, "the number of connections must be positive");
   const double cpu_before = CpuSeconds();
   Load load{options, request};
   load.all.resize(options.connections);

@@ -10,12 +10,12 @@
 #include "absl/strings/str_format.h"
 #include "harness/http_load.h"
 
-ABSL_FLAG(int, port, 0, "of the server on 127.0.0.1");
-ABSL_FLAG(std::string, requests, "", "a file of \"METHOD TARGET\" lines, asked over and over in its order");
-ABSL_FLAG(int, connections, 1, "kept open, one request at a time on each");
-ABSL_FLAG(absl::Duration, duration, absl::Seconds(1), "how long to ask");
-ABSL_FLAG(double, rate, 0, "requests a second; 0 = each answer starts the next one");
-ABSL_FLAG(std::uint64_t, first, 0, "go on with this number of request, where an earlier run ended");
+ABSL_FLAG(int, port, 0, "port of the server on 127.0.0.1");
+ABSL_FLAG(std::string, requests, "", "a file of \"METHOD TARGET\" lines, sent repeatedly in order");
+ABSL_FLAG(int, connections, 1, "number of keep-alive connections, each with one request in flight");
+ABSL_FLAG(absl::Duration, duration, absl::Seconds(1), "how long to send requests");
+ABSL_FLAG(double, rate, 0, "requests per second; 0 = closed loop (each response triggers the next request)");
+ABSL_FLAG(std::uint64_t, first, 0, "index of the first request, to resume an earlier run");
 
 namespace daybook::bench {
 namespace {
@@ -36,7 +36,7 @@ std::vector<std::string> ReadRequests(const std::string& path) {
 int Run() {
   const std::vector<std::string> requests = ReadRequests(absl::GetFlag(FLAGS_requests));
   if (requests.empty() || absl::GetFlag(FLAGS_port) == 0) {
-    std::fprintf(stderr, "--port and --requests, a file with at least one line, are needed; see --help\n");
+    std::fprintf(stderr, "--port and --requests (a file with at least one line) are required; see --help\n");
     return 2;
   }
   const HttpLoadResult result =
@@ -58,7 +58,8 @@ int Run() {
 }  // namespace daybook::bench
 
 int main(int argc, char** argv) {
-  absl::SetProgramUsageMessage("Asks a server over kept connections and prints what came as a line of JSON.");
+  absl::SetProgramUsageMessage(
+      "Sends requests over keep-alive connections and prints the results as one line of JSON.");
   absl::ParseCommandLine(argc, argv);
   return daybook::bench::Run();
 }

@@ -52,7 +52,7 @@ void Report::Add(Row row) { rows_.push_back(std::move(row)); }
 
 std::string Report::ToTable() const {
   std::string out =
-      absl::StrFormat("%-44s %12s  %-34s %12s  %-20s %s\n", "", "Daybook", "beside", "", "ratio", "p50 / p99");
+      absl::StrFormat("%-44s %12s  %-34s %12s  %-20s %s\n", "", "Daybook", "baseline", "", "ratio", "p50 / p99");
   for (const Row& row : rows_) {
     std::string ratio;
     if (!row.floor.empty()) {

@@ -66,7 +66,7 @@ class PeersTest(unittest.TestCase):
 
     def test_a_skipped_peer_and_each_promise_are_shown(self):
         for text in peers.text_of(self.result), Page(peers.page_of(self.result)).seen:
-            for part in ("it does not build: <why>", "1.0 syncs", "without strace", "tephra: append only"):
+            for part in ("it does not build: <why>", "1.0 fsyncs", "without strace", "tephra: append only"):
                 self.assertIn(part, text)
         json.dumps(self.result)
 
@@ -98,7 +98,7 @@ class ClusterTest(unittest.TestCase):
                   **cluster.make({"daybook": "Daybook", "streams": "<Streams>"}, rounds, 1000, 5_000_000)}
         self.assertEqual([one["met"] for one in result["measures"]], [True, False, True, True, False])
         text = cluster.text_of(result)
-        self.assertRegex(text, r"p50 at 1,000 commands a second +2 ms \(1 ms - 9 ms\) +140 ms +3 ms\n")
+        self.assertRegex(text, r"p50 at 1,000 commands per second +2 ms \(1 ms - 9 ms\) +140 ms +3 ms\n")
         self.assertRegex(text, r"with 5,000,000 keys +52,000 ms +52,000 ms +2,000 ms, MISSED")
         self.assertIn("<Streams>", Page(cluster.page_of(result)).seen)
         json.dumps(result)
@@ -120,8 +120,8 @@ class TransfersTest(unittest.TestCase):
         result = {"machine": MACHINE, "seconds": 2, **transfers.make(rows)}
         self.assertEqual((result["highest"]["A"], result["met"]), (2_700, True))
         text = transfers.text_of(result)
-        self.assertIn("The highest rate that it kept up with: 2,700 a second.", text)
-        self.assertIn("Other programs used the processors meanwhile", text)
+        self.assertIn("The highest sustained rate was 2,700 per second.", text)
+        self.assertIn("Other programs used the CPU during the run", text)
         self.assertNotIn("Other programs", transfers.text_of({**result, "rows": result["rows"][:4]}))
         self.assertRegex(text, r"A +5,000 +3,000 +4 ms +9 ms +4,000 ms +60.0 %")
         self.assertIn("Profile A", Page(transfers.page_of(result)).seen)

@@ -74,4 +74,4 @@ class Worker:
         finally:
             timer.cancel()
         words = self.log.read_text("utf-8", "replace")[-2000:].strip()
-        raise Problem(f"{' '.join(self.argv)} ended, or did not answer within {seconds:g} s. Its last words:\n{words}")
+        raise Problem(f"{' '.join(self.argv)} exited or did not respond within {seconds:g} s. Last output:\n{words}")

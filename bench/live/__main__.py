@@ -22,15 +22,15 @@ from stack.connect import TABLES
 from stack.postgres import USER
 from stack.stack import Stack
 
-DESCRIPTION = """Starts the stack (PostgreSQL, Kafka, Debezium, BOS, Daybook's processes) in a directory of its own,
-changes BOS's tables by plain SQL at 10 and at 200 transactions a second, and measures from outside when each commit
-is visible in the query API, with the share of each stage. Ends everything, and leaves a table, a JSON file and a
-page."""
+DESCRIPTION = """Starts the stack (PostgreSQL, Kafka, Debezium, BOS and Daybook's services) in its own directory and
+changes BOS's tables with plain SQL at 10 and at 200 transactions per second. Measures externally how long each commit
+takes to become visible in the query API, by stage. Then stops the stack, prints a table, and writes a JSON file and an
+HTML page."""
 
-EPILOG = """The load is one transaction in each interval, at a random moment of it: of ten five change one row, four
-change a beneficiary, its address and its accounts, one creates a beneficiary with all that (five rows). Up to 25 a
-second are followed, by a client of their own; the rest is load. The rounds of the rates alternate. Leave the machine
-alone."""
+EPILOG = """The load runs one transaction at a random time in each interval. Of every ten transactions, five update one
+row, four update a beneficiary with its address and accounts, and one creates a beneficiary (five rows). A separate
+client tracks up to 25 transactions per second; the rest are background load. Rounds alternate between the rates. Keep
+the machine otherwise idle."""
 
 FOLLOWED_MAX = 25  # transactions a second
 WARM_UP = (200, 45)  # transactions a second, seconds
@@ -129,7 +129,7 @@ def finish(child, seconds, json_too=True):
     try:
         said = child.communicate(timeout=seconds)[1]
     except subprocess.TimeoutExpired:
-        raise Problem(f"{child.args[0]} does not end", "Look at the machine's load, and run this again.") from None
+        raise Problem(f"{child.args[0]} did not exit", "Check the machine's load and retry.") from None
     if child.returncode != 0:
         raise Problem(f"{child.args[0]} failed:\n{said[-2000:]}", "See the logs of the stack's processes.")
     return json.loads(said.splitlines()[-1]) if json_too else None
@@ -137,7 +137,7 @@ def finish(child, seconds, json_too=True):
 
 def measure(bench, rates, rounds):
     """{rate: [round]}."""
-    say(f"warming up: {WARM_UP[0]} transactions a second for {WARM_UP[1]} s")
+    say(f"warming up: {WARM_UP[0]} transactions per second for {WARM_UP[1]} s")
     bench.warm_up(*WARM_UP)
     made = {rate: [] for rate in rates}
     for number in range(rounds):
@@ -145,14 +145,14 @@ def measure(bench, rates, rounds):
             done = bench.round(rate, seconds)
             made[rate].append(done)
             whole = [sample.ms(figures.WHOLE) for sample in done["samples"]]
-            say(f"round {number + 1} of {rounds}, {rate:g} a second for {seconds:g} s: {len(whole)} followed, end to "
+            say(f"round {number + 1} of {rounds}, {rate:g} per second for {seconds:g} s: {len(whole)} tracked, end to "
                 f"end p50 {figures.quantile(whole, 0.5):.1f} ms, p99 {figures.quantile(whole, 0.99):.1f} ms")
     return made
 
 
 def too_long(*_):
-    raise Problem(f"it took longer than {LIMIT_SECONDS} s",
-                  "Look at what else the machine does; --rounds=1 or --seconds make it shorter.")
+    raise Problem(f"the benchmark timed out after {LIMIT_SECONDS} s",
+                  "Check the machine's load, or shorten the run with --rounds=1 or --seconds.")
 
 
 def run(arguments):
@@ -173,7 +173,7 @@ def run(arguments):
             bench = Bench(stack, binaries / "bench" / "live_probe", pathlib.Path(scratch), arguments.step_us)
             made = measure(bench, rates, arguments.rounds)
             if arguments.keep:
-                say(f"the stack stays until Enter: python3 -m stack --dir {scratch}/stack status")
+                say(f"the stack runs until you press Enter: python3 -m stack --dir {scratch}/stack status")
                 signal.alarm(0)
                 sys.stdin.readline()
         signal.alarm(0)
@@ -181,20 +181,21 @@ def run(arguments):
     pathlib.Path(arguments.json).write_text(json.dumps(found, indent=1) + "\n", "utf-8")
     pathlib.Path(arguments.html).write_text(page.make(found), "utf-8")
     print(report.table(found))
-    say(f"written: {arguments.json}, {arguments.html}")
+    say(f"wrote {arguments.json} and {arguments.html}")
     return 0
 
 
 def main(argv=None):
     release = ROOT / "build" / "release"
     parser = argparse.ArgumentParser(prog="./dev bench live", description=DESCRIPTION, epilog=EPILOG)
-    parser.add_argument("--rounds", type=int, default=3, help="of each rate")
-    parser.add_argument("--seconds", type=float, help="of a round at 10 a second (default: 20); 0.6 of it at 200")
-    parser.add_argument("--rate", type=int, action="append", choices=(10, 200), help="this rate only")
-    parser.add_argument("--step-us", type=int, default=500, help="microseconds between two questions to the API")
-    parser.add_argument("--binaries", default=release, help="where the build is (default: build/release)")
-    parser.add_argument("--json", default=release / "bench-live.json", help="where the figures go")
-    parser.add_argument("--html", default=release / "bench-live.html", help="where the page goes")
+    parser.add_argument("--rounds", type=int, default=3, help="rounds per rate")
+    parser.add_argument("--seconds", type=float,
+                        help="seconds per round at 10 per second (default: 20); rounds at 200 take 0.6 times as long")
+    parser.add_argument("--rate", type=int, action="append", choices=(10, 200), help="measure only this rate")
+    parser.add_argument("--step-us", type=int, default=500, help="microseconds between requests to the API")
+    parser.add_argument("--binaries", default=release, help="build directory (default: build/release)")
+    parser.add_argument("--json", default=release / "bench-live.json", help="output file for the results")
+    parser.add_argument("--html", default=release / "bench-live.html", help="output file for the HTML page")
     parser.add_argument("--keep", action="store_true", help="leave the stack running at the end, until you press Enter")
     arguments = parser.parse_args(argv)
     begin = time.monotonic()
@@ -204,10 +205,10 @@ def main(argv=None):
         print(f"\n{problem}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:
-        print("\nInterrupted. Everything that was started has stopped.", file=sys.stderr)
+        print("\nInterrupted. All benchmark processes have stopped.", file=sys.stderr)
         return 130
     finally:
-        say(f"it took {time.monotonic() - begin:.0f} s")
+        say(f"the run took {time.monotonic() - begin:.0f} s")
 
 
 if __name__ == "__main__":

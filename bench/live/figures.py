@@ -16,11 +16,11 @@ DAYBOOK = ("captured", "visible")
 WHOLE = ("committed", "visible")
 
 ABOUT = {
-    "connector": "COMMIT returned to the client → all records of the transaction at a consumer of their topics",
-    "gateway": "→ the command at a consumer of its topic",
-    "command": "→ decided (the service's own time-stamp)",
-    "publish": "→ the events at a consumer of their topic: disk sync, log, producer, broker",
-    "query": "→ in an answer of the API",
+    "connector": "COMMIT returns to the caller → a consumer receives all records of the transaction",
+    "gateway": "→ a consumer receives the command",
+    "command": "→ the command is decided (by the service's timestamp)",
+    "publish": "→ a consumer receives the events (fsync, log, producer, broker)",
+    "query": "→ the change appears in an API response",
 }
 
 # A histogram of a service, the part of the way that it counts, and how that is measured from outside.
@@ -90,7 +90,7 @@ def samples(committed, probe_lines):
             ("its rows' records", len(changes) >= told["rows"]), ("its END", end), ("its command", commands),
             ("its events", events), ("its text in the API", visible.get(token))) if not found]
         if missing:
-            raise Unseen(f"of transaction {told['transaction']} ({told['kind']}, {token}) was not seen: "
+            raise Unseen(f"transaction {told['transaction']} ({told['kind']}, {token}) is missing: "
                          f"{', '.join(missing)}")
         made.append(Sample(
             told["kind"], told["rows"], source=changes[0]["source"], committed=told["committed_us"],

@@ -70,7 +70,7 @@ def shares(rate):
         x += width
     mean = rate["stages"]["whole"]["mean_ms"]
     each = ", ".join(f"{NAMES[name]} {rate['stages'][name]['mean_ms']:.1f} ms" for name, _, _ in figures.STAGES)
-    return figure(36, parts, "share of each stage", f"Where the time goes, of {mean:.1f} ms on average: {each}")
+    return figure(36, parts, "share of each stage", f"Mean latency is {mean:.1f} ms. By stage: {each}")
 
 
 def values_of(rate, name):
@@ -96,7 +96,7 @@ def distributions(rate):
         parts.append(text(LEFT - 8, middle + 4, label, "end"))
         y += 34
     return figure(y + 40, parts, "distribution of each stage",
-                  "Each transaction is a faint mark; the box holds the middle half; the strong lines are p50 and p99.")
+                  "Each faint mark is a transaction. The box spans p25 to p75; the bold lines are p50 and p99.")
 
 
 def rising(rate):
@@ -114,8 +114,8 @@ def rising(rate):
                         for place, value in enumerate(values))
         parts.append(f'<path d="M{scale(values[0]):.1f} {height}{steps}" fill="none" stroke="{COLOURS[name]}" '
                      f'stroke-width="2"><title>{NAMES[name]}</title></path>')
-    return figure(height + 40, parts, "cumulative distribution", "How many transactions were done by when: grey to a "
-                  "consumer of Debezium's topics, blue Daybook's stages, the text's colour end to end.")
+    return figure(height + 40, parts, "cumulative distribution", "Cumulative latency distribution. Grey is Debezium "
+                  "and Kafka, blue is Daybook's stages, and the text colour is end to end.")
 
 
 def over_time(rate):
@@ -133,7 +133,7 @@ def over_time(rate):
             y = height * (1 - (math.log10(value) - scale.low) / (scale.high - scale.low))
             parts.append(f'<circle cx="{x:.1f}" cy="{y:.1f}" r="1.6" fill="{colour}" fill-opacity=".55"/>')
     return figure(height + 6, parts, "latency over time",
-                  "In the order of their commits: blue Daybook's stages, the text's colour end to end.")
+                  "Latency in commit order. Blue is Daybook's stages, and the text colour is end to end.")
 
 
 def stage_table(rate):
@@ -154,7 +154,7 @@ def stage_table(rate):
         rows.append(f'<tr{kind}><td>{key}{label}</td>{cell("p50_ms")}<td>{row["p90_ms"]:.2f}</td>{cell("p99_ms")}'
                     f'<td>{row["p99_low_ms"]:.1f}–{row["p99_high_ms"]:.1f}</td><td>{row["max_ms"]:.1f}</td>'
                     f'<td>{100 * row["share"]:.0f} %</td></tr>')
-    return ('<div class="wide"><table><tr><th>ms</th><th>p50</th><th>p90</th><th>p99</th><th>95 % of p99</th>'
+    return ('<div class="wide"><table><tr><th>ms</th><th>p50</th><th>p90</th><th>p99</th><th>p99 95 % CI</th>'
             f'<th>max</th><th>share</th></tr>{"".join(rows)}</table></div>')
 
 
@@ -169,8 +169,8 @@ def own_table(rate):
         f'<td>{row["outside_p50_ms"]:.2f}</td><td>{number(row, "own_p99_ms")}</td>'
         f'<td>{row["outside_p99_ms"]:.2f}</td><td class="{"met" if row["agrees"] else "missed"}">'
         f'{"agrees" if row["agrees"] else "differs"}</td></tr>' for row in rate["own"])
-    return ("<h3>The services' own histograms beside it</h3><div class='wide'><table><tr><th>histogram</th>"
-            "<th>part</th><th>own p50</th><th>outside</th><th>own p99</th><th>outside</th><th></th></tr>"
+    return ("<h3>Service histograms and external timings</h3><div class='wide'><table><tr><th>histogram</th>"
+            "<th>span</th><th>service p50</th><th>external</th><th>service p99</th><th>external</th><th></th></tr>"
             f"{rows}</table></div>")
 
 
@@ -178,15 +178,16 @@ def kinds_table(rate):
     rows = "".join(f'<tr><td>{kind}</td><td>{of["whole"]["samples"]}</td><td>{of["daybook"]["p50_ms"]:.2f}</td>'
                    f'<td>{of["daybook"]["p99_ms"]:.2f}</td><td>{of["whole"]["p50_ms"]:.2f}</td>'
                    f'<td>{of["whole"]["p99_ms"]:.2f}</td></tr>' for kind, of in rate["kinds"].items())
-    return ("<h3>By kind of transaction</h3><div class='wide'><table><tr><th>kind</th><th>followed</th>"
+    return ("<h3>By kind of transaction</h3><div class='wide'><table><tr><th>kind</th><th>tracked</th>"
             f"<th>Daybook p50</th><th>p99</th><th>end to end p50</th><th>p99</th></tr>{rows}</table></div>")
 
 
 def section(rate):
     use = sorted(rate["processors"].items(), key=lambda item: -item[1])
     used = ", ".join(f"{name} {share:.0f} %" for name, share in use if share >= 0.5)
-    return (f'<h2>{rate["rate"]:g} transactions a second</h2><p>{rate["achieved"]:.1f} a second were made, '
-            f'{rate["stages"]["whole"]["samples"]} followed. Of one processor used: {used}.</p>{stage_table(rate)}'
+    return (f'<h2>{rate["rate"]:g} transactions per second</h2><p>The load reached {rate["achieved"]:.1f} per second, '
+            f'and {rate["stages"]["whole"]["samples"]} transactions were tracked. '
+            f'CPU usage (100 % is one core): {used}.</p>{stage_table(rate)}'
             f'{shares(rate)}{distributions(rate)}{rising(rate)}{over_time(rate)}{kinds_table(rate)}{own_table(rate)}')
 
 
@@ -197,9 +198,9 @@ def make(found):
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <title>Daybook live: from COMMIT to the query API</title><style>{STYLE}</style></head><body>
 <h1>From COMMIT in BOS to the query API</h1>
-<p>{html.escape(machine["cpu"])}, {machine["cores"]} processors, {machine["memory_bytes"] / 2**30:.0f} GiB, Linux
-{html.escape(machine["kernel"])}, {html.escape(machine["time"])}. Everything on this one machine: PostgreSQL, Kafka,
-Debezium, Daybook, the load and what measures it. Measured from outside; a text counts as visible when an answer that
-holds it is at a client that asks every {found["step_us"] / 1000:g} ms.</p>
+<p>{html.escape(machine["cpu"])}, {machine["cores"]} cores, {machine["memory_bytes"] / 2**30:.0f} GiB, Linux
+{html.escape(machine["kernel"])}, {html.escape(machine["time"])}. PostgreSQL, Kafka, Debezium, Daybook, the load
+generator and the probe all run on this machine. Latency is measured externally. A change is visible once it appears
+in a response to the probe, which polls every {found["step_us"] / 1000:g} ms.</p>
 <ul>{about}</ul>{"".join(section(rate) for rate in found["rates"])}</body></html>
 """

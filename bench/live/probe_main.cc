@@ -26,12 +26,12 @@
 
 ABSL_FLAG(std::string, brokers, "", "host:port of Kafka");
 ABSL_FLAG(std::string, api, "", "host:port of the query API");
-ABSL_FLAG(std::vector<std::string>, topics, {}, "topics whose records are noted");
-ABSL_FLAG(std::string, token_prefix, "live-", "what the texts to look for begin with; 12 characters follow");
-ABSL_FLAG(std::string, row_prefix, "with-", "what they begin with in rows beside the beneficiary's own");
-ABSL_FLAG(absl::Duration, step, absl::Microseconds(500), "between two questions to the API for the same text");
-ABSL_FLAG(absl::Duration, give_up, absl::Seconds(20), "after which a text counts as never seen");
-ABSL_FLAG(std::string, out, "", "the file that gets everything, at the end: lines of fields between tabs");
+ABSL_FLAG(std::vector<std::string>, topics, {}, "topics to watch");
+ABSL_FLAG(std::string, token_prefix, "live-", "prefix of the tokens to look for; 12 characters follow");
+ABSL_FLAG(std::string, row_prefix, "with-", "prefix of the tokens in a beneficiary's related rows");
+ABSL_FLAG(absl::Duration, step, absl::Microseconds(500), "interval between API requests for the same token");
+ABSL_FLAG(absl::Duration, give_up, absl::Seconds(20), "timeout after which a token counts as never seen");
+ABSL_FLAG(std::string, out, "", "tab-separated output file, written at exit");
 
 namespace daybook::bench {
 namespace {
@@ -95,8 +95,8 @@ absl::Status Run() {
 
 int main(int argc, char** argv) {
   absl::SetProgramUsageMessage(
-      "Prints \"ready\", reads lines \"TOKEN PATH\", asks the API for PATH until TOKEN is in an answer, and notes when "
-      "records with tokens arrive. Part of ./dev bench live.");
+      "Prints \"ready\", reads lines \"TOKEN PATH\", polls the API at PATH until a response contains TOKEN, and logs "
+      "when records with tokens arrive. Part of ./dev bench live.");
   absl::ParseCommandLine(argc, argv);
   const absl::Status ran = daybook::bench::Run();
   if (ran.ok()) return 0;

@@ -127,7 +127,7 @@ absl::StatusOr<std::unique_ptr<RecordWatch>> RecordWatch::Start(bus::Bus& bus, R
   DAYBOOK_RETURN_IF_ERROR(consumer->Assign(starts, kTimeout));
   const absl::Duration deadline = MonotonicNow() + kTimeout;
   while (!consumer->CaughtUp()) {
-    if (MonotonicNow() > deadline) return absl::UnavailableError("the ends of the topics are not reached");
+    if (MonotonicNow() > deadline) return absl::UnavailableError("timed out before reaching the end of the topics");
     DAYBOOK_RETURN_IF_ERROR(consumer->Poll({.timeout = kPoll}).status());
   }
   return std::make_unique<Watch>(std::move(consumer), std::move(options));

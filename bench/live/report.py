@@ -8,7 +8,7 @@ TARGETS = {(10, "daybook", "p50_ms"): 5, (10, "daybook", "p99_ms"): 25,
            (200, "whole", "p50_ms"): 15, (200, "whole", "p99_ms"): 60}
 
 NAMES = {"connector": "Debezium and Kafka", "gateway": "gateway", "command": "command", "publish": "publish",
-         "query": "query", "daybook": "Daybook's stages together", "whole": "end to end"}
+         "query": "query", "daybook": "Daybook's stages, total", "whole": "end to end"}
 
 
 def make(rounds, machine, step_us):
@@ -59,11 +59,11 @@ def processors(rounds):
 
 
 def table(found):
-    lines = [f"{'':28} {'p50 ms':>8} {'p99 ms':>8}  {'95 % of p99':15} {'max':>8} {'share':>6}"]
+    lines = [f"{'':28} {'p50 ms':>8} {'p99 ms':>8}  {'p99 95 % CI':15} {'max':>8} {'share':>6}"]
     for rate in found["rates"]:
         stages = rate["stages"]
-        lines += ["", f"{rate['rate']:g} transactions a second ({rate['achieved']:.1f} made), "
-                      f"{stages['whole']['samples']} followed"]
+        lines += ["", f"{rate['rate']:g} transactions per second ({rate['achieved']:.1f} achieved), "
+                      f"{stages['whole']['samples']} tracked"]
         for name, label in NAMES.items():
             row = stages[name]
             between = f"{row['p99_low_ms']:.1f}-{row['p99_high_ms']:.1f}"
@@ -73,13 +73,14 @@ def table(found):
                          f"{100 * row['share']:4.0f} %  {', '.join(verdicts)}".rstrip())
         lines += own_lines(rate)
         use = sorted(rate["processors"].items(), key=lambda item: -item[1])
-        lines.append("  of one processor: " + ", ".join(f"{name} {share:.0f} %" for name, share in use if share >= 0.5))
+        lines.append("  CPU usage (100 % is one core): " +
+                     ", ".join(f"{name} {share:.0f} %" for name, share in use if share >= 0.5))
     return "\n".join(lines)
 
 
 def own_lines(rate):
     for row in rate["own"]:
-        own = (f"own p50 {row['own_p50_ms']:.2f}, p99 {row['own_p99_ms']:.2f}" if row["own_samples"]
-               else "it has counted nothing")
-        yield (f"  {row['histogram']} ({row['from']} to {row['to']}): {own}; outside p50 {row['outside_p50_ms']:.2f}, "
+        own = (f"service p50 {row['own_p50_ms']:.2f}, p99 {row['own_p99_ms']:.2f}" if row["own_samples"]
+               else "no samples")
+        yield (f"  {row['histogram']} ({row['from']} to {row['to']}): {own}; external p50 {row['outside_p50_ms']:.2f}, "
                f"p99 {row['outside_p99_ms']:.2f}: {'agrees' if row['agrees'] else 'DIFFERS'}")

@@ -91,7 +91,7 @@ class Watcher {
     input_.append(bytes.data(), static_cast<std::size_t>(count));
     for (std::size_t end = input_.find('\n'); end != std::string::npos; end = input_.find('\n')) {
       const std::size_t blank = input_.find(' ');
-      if (blank > end) return absl::InvalidArgumentError("a line is not TOKEN PATH: " + input_.substr(0, end));
+      if (blank > end) return absl::InvalidArgumentError("expected TOKEN PATH, got: " + input_.substr(0, end));
       open_.push_back({input_.substr(0, blank), input_.substr(blank + 1, end - blank - 1), MonotonicNow()});
       input_.erase(0, end + 1);
     }

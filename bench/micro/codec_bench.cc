@@ -27,7 +27,7 @@ void DecodeEventIntoReusedMemory(benchmark::State& state) {
   const std::string bytes = codec.Encode(event);
   const std::string type = codec.TypeOf(event);
   for (auto _ : state) {
-    if (!codec.DecodeInto(type, bytes, event).ok()) state.SkipWithError("does not decode");
+    if (!codec.DecodeInto(type, bytes, event).ok()) state.SkipWithError("decoding failed");
   }
   state.SetBytesProcessed(static_cast<std::int64_t>(state.iterations() * bytes.size()));
 }
@@ -58,7 +58,7 @@ void DecodeEnvelopeIntoReusedMemory(benchmark::State& state) {
   codec::EncodeEnvelope(SampleEnvelope(), bytes);
   EventMetadata metadata;
   for (auto _ : state) {
-    if (!codec::DecodeEnvelopeInto(bytes, metadata).ok()) state.SkipWithError("does not decode");
+    if (!codec::DecodeEnvelopeInto(bytes, metadata).ok()) state.SkipWithError("decoding failed");
   }
 }
 BENCHMARK(DecodeEnvelopeIntoReusedMemory);

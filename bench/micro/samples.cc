@@ -65,7 +65,7 @@ beneficiary::events::v1::BeneficiaryRegistered SampleRegistered() {
   sync.set_legacy_id("1234");
   *sync.mutable_image() = SampleImage();
   auto decision = beneficiary::Beneficiary::Decide({}, sync, SampleContext());
-  DAYBOOK_CHECK(decision.emits(), "a first image registers");
+  DAYBOOK_CHECK(decision.emits(), "the first image did not register the beneficiary");
   return std::get<beneficiary::events::v1::BeneficiaryRegistered>(decision.events()[0]);
 }
 

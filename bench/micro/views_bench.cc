@@ -93,7 +93,7 @@ void Append(daybook::store::EventStore& store, daybook::store::Batch& batch, std
   }
   batch.appends.push_back(std::move(append));
   if (!last) return;
-  DAYBOOK_CHECK(store.Append(batch).ok(), "the log takes the events");
+  DAYBOOK_CHECK(store.Append(batch).ok(), "cannot append the events");
   batch.appends.clear();
 }
 
@@ -126,7 +126,7 @@ std::unique_ptr<daybook::store::EventStore> MakeLog() {
       const Beneficiary::Event first = round == 0 ? Beneficiary::Event(e) : Beneficiary::Event(amended);
       Append<Beneficiary>(*store, batch, e.id(), {first, synced}, n % 64 >= 62);
     }
-    if (!batch.appends.empty()) DAYBOOK_CHECK(store->Append(batch).ok(), "the log takes the events");
+    if (!batch.appends.empty()) DAYBOOK_CHECK(store->Append(batch).ok(), "cannot append the events");
     batch.appends.clear();
   }
   return store;
@@ -165,7 +165,7 @@ class Models {
   std::unique_ptr<daybook::store::KeyValue> OpenEmpty(const std::string& name) {
     std::filesystem::remove_all(path_ / name);
     auto models = daybook::store::OpenRocksKeyValue({.path = (path_ / name).string()});
-    DAYBOOK_CHECK(models.ok(), "the key-value store opens");
+    DAYBOOK_CHECK(models.ok(), "cannot open the key-value store");
     return *std::move(models);
   }
 
@@ -218,7 +218,7 @@ std::string PageBody(const CompatQuery& query, int client, std::uint64_t page = 
   const std::string client_id = "EBPCLI" + std::to_string(100'000 + client);
   std::string body;
   const auto total = query.AppendTo({.instance = "uk", .client_id = client_id, .page = page}, body);
-  DAYBOOK_CHECK(total.ok(), "the client is known");
+  DAYBOOK_CHECK(total.ok(), "the client lookup failed");
   return body;
 }
 
@@ -263,7 +263,7 @@ void ListPageOf50(benchmark::State& bench) {
     request.filter.client_id = "EBPCLI" + std::to_string(100'000 + client++ % kClients);
     if (bench.range(0) == 1) request.filter.q = "acme";
     std::string out;
-    DAYBOOK_CHECK(query.AppendTo(request, out).ok(), "a page");
+    DAYBOOK_CHECK(query.AppendTo(request, out).ok(), "the page query failed");
     benchmark::DoNotOptimize(out.data());
   }
 }
@@ -354,7 +354,7 @@ void SearchWithoutHit(benchmark::State& bench, const ListFilter& filter) {
   request.filter.client_id = "EBPCLI100000";
   for (auto _ : bench) {
     std::string out;
-    DAYBOOK_CHECK(query.AppendTo(request, out)->items == 0, "nothing is found");
+    DAYBOOK_CHECK(query.AppendTo(request, out)->items == 0, "expected no results");
     benchmark::DoNotOptimize(out.data());
   }
 }

@@ -13,19 +13,19 @@ from bench.peers import report
 from bench.peers.sides import DAYBOOK, PEERS, WORKS, Running, Side, build
 from stack.base import ROOT, Problem, say
 
-DESCRIPTION = """Daybook, tephra, UmaDB, VarveDB and a table in PostgreSQL append one event after the other to one of
-10,000 streams, in turn. Daybook runs whole commands. The peers have no such thing: they are measured once with a client
-that knows the version, and once with one that reads the stream before. What cannot be built or started is skipped.
-Do not use the machine for anything else meanwhile; the first call compiles the peers."""
+DESCRIPTION = """Compares Daybook, tephra, UmaDB, VarveDB and a PostgreSQL table. Each appends single events to 10,000
+streams. Daybook executes whole commands. The peers have no commands, so each is measured twice: with a caller that
+knows the stream version, and with one that reads the stream first. A peer that fails to build or start is skipped.
+The first run compiles the peers. Keep the machine otherwise idle."""
 
 IN_FLIGHT = (1, 64, 256, 1024)
 
 
 def parser() -> argparse.ArgumentParser:
     made = argparse.ArgumentParser(prog="./dev bench peers", description=DESCRIPTION)
-    made.add_argument("--rounds", type=int, default=3, help="in which every side is measured in turn (default: 3)")
-    made.add_argument("--seconds", type=float, default=1, help="of one measurement (default: 1)")
-    made.add_argument("--only", action="append", choices=[side.name for side in PEERS], help="this peer only")
+    made.add_argument("--rounds", type=int, default=3, help="measurements per side, interleaved (default: 3)")
+    made.add_argument("--seconds", type=float, default=1, help="seconds per measurement (default: 1)")
+    made.add_argument("--only", action="append", choices=[side.name for side in PEERS], help="run only this peer")
     made.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release", help=argparse.SUPPRESS)
     return made
 
@@ -36,7 +36,7 @@ def start(given: argparse.Namespace, scratch: pathlib.Path, stack: contextlib.Ex
     for side in PEERS:
         if given.only and side.name not in given.only:
             continue
-        say(f"{side.label}: building and filling it")
+        say(f"{side.label}: building and preloading")
         try:
             running.append(Running(side, build(side, ROOT / "build" / "peers"), scratch, stack))
         except Problem as problem:
@@ -55,7 +55,7 @@ def measure(running: list[Running], rounds: int, seconds: float) -> report.Round
                     told = one.worker.ask(work, in_flight, seconds)
                     found.setdefault((one.side.name, work, in_flight), []).append(told)
                     say(f"round {number + 1} of {rounds}, {in_flight} in flight, {one.side.label}, {WORKS[work]}: "
-                        f"{told['per_second']:,.0f} a second")
+                        f"{told['per_second']:,.0f} per second")
     return found
 
 

@@ -48,12 +48,12 @@ def cells_of(row: Mapping[str, Any]) -> list[str]:
     return [row["label"], spread, times_of(row), as_time(row["p50_us"]), as_time(row["p99_us"])]
 
 
-HEAD = ("", "events a second", "Daybook: times as fast", "p50", "p99")
+HEAD = ("", "events per second", "Daybook's speedup", "p50", "p99")
 
 
 def durable_of(side: Mapping[str, Any]) -> str:
     syncs = side["syncs"]
-    seen = "not checked without strace" if syncs is None else f"{syncs:.1f} syncs for an event, one at a time"
+    seen = "not checked without strace" if syncs is None else f"{syncs:.1f} fsyncs per event, with one in flight"
     return f"{side['durable']} ({seen})"
 
 
@@ -68,27 +68,27 @@ def text_of(result: Mapping[str, Any]) -> str:
         lines += ["", f"{many:,} in flight"]
         for cells in (HEAD, *(cells_of(row) for row in result["rows"] if row["in_flight"] == many)):
             lines.append(f"  {cells[0]:40}{cells[1]:>28}{cells[2]:>26}{cells[3]:>10}{cells[4]:>10}")
-    lines += ["", "Durable when it answers"]
+    lines += ["", "Durable before the response"]
     lines += [f"  {side['label']}: {durable_of(side)}" for side in result["sides"]]
     lines += [f"  {name} was skipped: {why}" for name, why in result["skipped"].items()]
     return "\n".join([*lines, "", *(target_of(target) for target in result["targets"])])
 
 
 def page_of(result: Mapping[str, Any]) -> str:
-    about = ("Each adds events of 230 bytes to 10,000 streams, and expects a version. Measured "
-             f"{result['rounds']} times for {result['seconds']:g} s, all in turn: the median, and a thin line from the "
-             "lowest to the highest. Clients and stores share the cores. Bars are logarithmic.")
+    about = ("Each store appends 230-byte events to 10,000 streams with an expected version. Each is measured "
+             f"{result['rounds']} times for {result['seconds']:g} s, interleaved with the others. Callers and stores "
+             "share the cores. Bars show the median on a logarithmic scale; thin lines show the range.")
     parts = []
     for many in result["in_flight"]:
         rows = [row for row in result["rows"] if row["in_flight"] == many]
         parts += [f"<h2>{many:,} in flight</h2>",
-                  figure("Events a second: longer is better",
+                  figure("Events per second (higher is better)",
                          bars(rows, "per_second", "per_second_min", "per_second_max", number)),
                   table(HEAD, [cells_of(row) for row in rows])]
-    parts += ["<h2>Durable when it answers</h2>",
+    parts += ["<h2>Durable before the response</h2>",
               items([f"{side['label']}: {durable_of(side)}" for side in result["sides"]])]
     if result["skipped"]:
         parts += ["<h2>Skipped</h2>", items([f"{name}: {why}" for name, why in result["skipped"].items()])]
     if result["targets"]:
-        parts += ["<h2>Targets</h2>", items([target_of(target) for target in result["targets"]])]
+        parts += ["<h2>Checks</h2>", items([target_of(target) for target in result["targets"]])]
     return document("Daybook and its peers", result["machine"], about, parts)

@@ -29,11 +29,11 @@ class Side:
     works: tuple[str, ...] = ("command", "append")
 
 
-DAYBOOK = Side("daybook", "Daybook", "the event and the outcome of the command: one synced batch", ("command",))
+DAYBOOK = Side("daybook", "Daybook", "the event and the command's outcome, in one synced batch", ("command",))
 PEERS = (
-    Side("tephra", "tephra", "the event; the index is not synced, and rebuilt after a crash"),
-    Side("umadb", "UmaDB's core", "the event and its index entries, then the page that names them: two syncs"),
-    Side("varvedb", "VarveDB", "the event and its index entries: a transaction of LMDB for each event"),
+    Side("tephra", "tephra", "the event; the index is not synced and is rebuilt after a crash"),
+    Side("umadb", "UmaDB's core", "the event and its index entries, then the page that references them: two fsyncs"),
+    Side("varvedb", "VarveDB", "the event and its index entries: one LMDB transaction per event"),
     Side("postgres", "PostgreSQL table", "the row and its index entries, in the write-ahead log"),
 )
 WORKS = {"command": "load, decide, append", "append": "append only"}
@@ -47,13 +47,13 @@ def build(side: Side, target: pathlib.Path) -> pathlib.Path:
     done = subprocess.run(argv, cwd=PACKAGE, env={**os.environ, "CARGO_TARGET_DIR": str(target)}, text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
     if done.returncode != 0:
-        raise Problem(f"it does not build: {first_error(done.stdout)}", f"Run this in {PACKAGE}: {' '.join(argv)}")
+        raise Problem(f"the build failed: {first_error(done.stdout)}", f"Run this in {PACKAGE}: {' '.join(argv)}")
     return target / "release" / side.name
 
 
 def first_error(said: str) -> str:
     lines = [line for line in said.splitlines() if line.strip()]
-    return next((line for line in lines if line.startswith("error")), lines[-1] if lines else "it says nothing")
+    return next((line for line in lines if line.startswith("error")), lines[-1] if lines else "no output")
 
 
 class Running:

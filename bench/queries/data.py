@@ -55,7 +55,8 @@ class Mix:
         counts = enumerate(zip(self.counts(), itertools.cycle(self.cycle)), 1)
         found = [f"EBPCLI{n:06}" for n, (count, wanted) in counts if wanted == size == count][: self.asked]
         if not found:
-            raise Problem(f"of {self.beneficiaries} beneficiaries no client has {size}", "Give more of them.")
+            raise Problem(f"no client has {size} of the {self.beneficiaries} beneficiaries",
+                          "Increase --beneficiaries.")
         step = next(prime for prime in (79, 83, 89) if len(found) % prime)
         return [found[i * step % len(found)] for i in range(len(found))]
 
@@ -113,7 +114,7 @@ def start_and_tell(service):
     while service.is_running() and not wait_until(service.is_ready, 10, 0.2):
         told = re.findall(r'"percent":\s*(\d+)', service.said())
         if told:
-            say(f"{told[-1]} % of the records are in")
+            say(f"{told[-1]} % of the records are loaded")
     service.wait()
 
 
@@ -159,7 +160,7 @@ class Data:
         """The directory is emptied when what it keeps is of no use any more, so it must be ours."""
         mark = self.directory / "bench-queries"
         if self.directory.exists() and any(self.directory.iterdir()) and not mark.exists():
-            raise Problem(f"{self.directory} holds something else", "Give --directory an empty or a new one.")
+            raise Problem(f"{self.directory} contains other files", "Set --directory to an empty or new directory.")
         self.directory.mkdir(parents=True, exist_ok=True)
         self.directory.chmod(0o711)  # PostgreSQL may run as another user
         mark.touch()
@@ -204,7 +205,7 @@ class Data:
         return file.read_text("ascii") if file.exists() else None
 
     def _seed(self):
-        say(f"seeding BOS with {self.mix.beneficiaries:,} beneficiaries: one to two minutes, once")
+        say(f"seeding BOS with {self.mix.beneficiaries:,} beneficiaries (one to two minutes, first run only)")
         self.bos.seed(sum(1 for _ in self.mix.counts()), self.mix.beneficiaries, self.mix.seed, deleted=0,
                       per_client=",".join(map(str, self.mix.cycle)))
         self.postgres.sql("VACUUM ANALYZE", self.bos.database)
@@ -216,7 +217,7 @@ class Data:
                                  self.bos.database)
         counts = dict(line.split("|") for line in told.splitlines())
         if sum(map(int, counts.values())) != self.mix.beneficiaries:
-            raise Problem("BOS does not hold what it was seeded with", f"Remove {self.directory} and run this again.")
+            raise Problem("BOS does not contain the seeded data", f"Remove {self.directory} and run this again.")
         for size in self.mix.cycle:
             for ref in self.mix.refs(size):
                 if int(counts[ref]) != size:
@@ -226,7 +227,7 @@ class Data:
     def _load(self):
         records = self.directory / "records.ndjson"
         self._timed("snapshot", lambda: self._write_records(records))
-        say(f"Daybook takes in {self.records:,} records by --bos_records, the way a recorded backlog comes in")
+        say(f"Daybook is ingesting {self.records:,} records through --bos_records, like a recorded backlog")
         shutil.rmtree(self.loaded, ignore_errors=True)
         loading = self._service(self.loaded, {"bos_records": records})
         try:
@@ -237,13 +238,13 @@ class Data:
         self._stamp("loaded", self._loaded_as)
 
     def _write_records(self, file):
-        say("writing BOS's rows as the records of a snapshot")
+        say("writing BOS's rows as snapshot records")
         done = subprocess.run(
             [self.bos.binaries() / "python", ROOT / "bench/queries/snapshot.py", "--port", str(self.postgres.port),
              "--database", self.bos.database, file],
             stdout=subprocess.PIPE, stdin=subprocess.DEVNULL, encoding="ascii", check=False)
         if done.returncode != 0:
-            raise Problem("BOS's rows could not be read; the reason is above")
+            raise Problem("BOS's rows could not be read; see the error above")
         self.records = int(done.stdout)
 
     def _read_reference(self):
@@ -253,14 +254,14 @@ class Data:
             self.reference = json.loads(kept.read_text("ascii"))
             return
         refs = [ref for size in self.mix.cycle for ref in self.mix.refs(size)]
-        say(f"asking BOS for the {len(refs)} pages that everything else is compared with")
+        say(f"fetching {len(refs)} reference pages from BOS")
         begin = time.monotonic()
         answers = ask_all(self.bos.port, map(path_of, refs))
         self.seconds["reference"] = round(time.monotonic() - begin, 1)
         self.reference = {ref: digest_of(answer) for ref, answer in zip(refs, answers)}
         for ref, answer in zip(refs, answers):
             if answer[0] != 200:
-                raise Problem(f"BOS answered {answer[0]} for {ref}: {answer[2][:200]}", f"See {self.bos.log}.")
+                raise Problem(f"BOS returned {answer[0]} for {ref}: {answer[2][:200]}", f"See {self.bos.log}.")
             (self.directory / "pages").mkdir(exist_ok=True)
             (self.directory / "pages" / ref).write_bytes(answer[2])
         kept.write_text(json.dumps(self.reference), "ascii")

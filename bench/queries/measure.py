@@ -53,7 +53,7 @@ class Bench:
             for size in self.mix.sizes:
                 side.prepare(size)
                 compare(side, size, self.data.reference)
-        say(f"all {len(chosen)} sides answer the same bytes as BOS, for clients of "
+        say(f"all {len(chosen)} sides return the same bytes as BOS, for clients of "
             f"{', '.join(map(str, self.mix.sizes))} beneficiaries")
 
     def count_queries(self, chosen):
@@ -98,7 +98,7 @@ class Bench:
                     finish(subprocess.Popen(side.writes(size, (left - 0.5) / 1000, rate=1000), stdout=subprocess.PIPE))
                 if not wait_until(lambda: differing(side, size, self.data.reference) is None, 20, 0.2):
                     compare(side, size, self.data.reference)
-        say("after the writes have been undone, Daybook's pages are the same bytes again")
+        say("the writes are reverted, and Daybook's pages match BOS's again")
 
 
 def differing(side, size, reference):
@@ -113,14 +113,15 @@ def compare(side, size, reference):
     found = differing(side, size, reference)
     if found:
         ref, wanted, got = found
-        raise Problem(f"{side.label} answers other bytes than BOS for {ref} ({size} beneficiaries):\n"
-                      f"  BOS  {wanted}\n  here {got}", "Nothing was timed. See status, headers, SHA-256 of the body.")
+        raise Problem(f"{side.label} returned a different response from BOS's for {ref} ({size} beneficiaries):\n"
+                      f"  BOS  {wanted}\n  here {got}",
+                      "Nothing was timed. Compare the status, headers and body SHA-256.")
 
 
 def finish(child):
     told = json.loads(child.communicate(timeout=300)[0] or "{}")
     if child.returncode != 0:
-        raise Problem(f"{' '.join(map(str, child.args))} ended with code {child.returncode}: {told}")
+        raise Problem(f"{' '.join(map(str, child.args))} exited with code {child.returncode}: {told}")
     return told
 
 

@@ -8,12 +8,12 @@ from bench.harness.page import STYLE, as_time, bars, number
 
 TARGETS = (
     # what, side, beside, connections, figure, at least (ratio) or at most (microseconds)
-    ("requests a second, beside bare Beast", "daybook", "bare", 64, "per_second", 0.7),
-    ("requests a second, beside Django as written", "daybook", "django", 64, "per_second", 2500),
-    ("requests a second, beside Django with prefetching", "daybook", "prefetched", 64, "per_second", 280),
-    ("requests a second, beside the statement", "daybook", "statement", 64, "per_second", 23),
+    ("requests per second, relative to bare Beast", "daybook", "bare", 64, "per_second", 0.7),
+    ("requests per second, relative to Django as written", "daybook", "django", 64, "per_second", 2500),
+    ("requests per second, relative to Django with prefetching", "daybook", "prefetched", 64, "per_second", 280),
+    ("requests per second, relative to the SQL statement", "daybook", "statement", 64, "per_second", 23),
     ("p50 at one connection, us", "daybook", None, 1, "p50_us", 100),
-    ("p99 at one connection beside the writes, us", "daybook-written", None, 1, "p99_us", 1000),
+    ("p99 at one connection with concurrent writes, us", "daybook-written", None, 1, "p99_us", 1000),
 )
 TARGET_SIZE = 50
 
@@ -73,10 +73,10 @@ def text_of(result):
     for size in result["mix"]["sizes"]:
         found = [row for row in result["rows"] if row["size"] == size]
         slowest = found[0]["per_second"]
-        lines.append(f"\nclient/beneficiaries of clients of {size}: a page of {min(size, 50)}, "
+        lines.append(f"\nclient/beneficiaries for clients with {size} beneficiaries: a page of {min(size, 50)}, "
                      f"{found[0]['bytes'] / 1000:.1f} kB")
-        lines.append(f"{'':46}{'requests/s at 64 (spread)':>30}{'x Django':>10}{'p50 at 1':>12}{'p99 at 1':>12}"
-                     f"{'CPU of server, client':>26}")
+        lines.append(f"{'':46}{'requests/s at 64 (range)':>30}{'x Django':>10}{'p50 at 1':>12}{'p99 at 1':>12}"
+                     f"{'CPU time: server, caller':>26}")
         for row in found:
             spread = f"{number(row['per_second'])} ({number(row['per_second_min'])}-{number(row['per_second_max'])})"
             cpu = f"{number(row['server_cpu_us'])}, {number(row['client_cpu_us'])} us"
@@ -84,14 +84,14 @@ def text_of(result):
                          f"{as_time(row['p50_us']):>12}{as_time(row['p99_us']):>12}{cpu:>26}")
     lines.append("")
     for row in result["writes"]:
-        lines.append(f"Writes beside the reads, {row['size']} beneficiaries, {row['connections']} connections: "
+        lines.append(f"Concurrent writes, {row['size']} beneficiaries, {row['connections']} connections: "
                      f"{row['per_second']:.0f}/s, p50 {as_time(row['p50_us'])}, p99 {as_time(row['p99_us'])}")
-    lines.append(f"\nTargets, for clients of {TARGET_SIZE}:")
+    lines.append(f"\nChecks for clients with {TARGET_SIZE} beneficiaries:")
     for target in result["targets"]:
         sign = ">=" if target["at_least"] else "<="
         lines.append(f"{'  ' if target['met'] else '! '}{target['what']}: {number(target['median'])} "
                      f"({number(target['min'])}-{number(target['max'])}) {sign} {number(target['limit'])}")
-    lines.append("\nThe client's share of all CPU at 64 connections: " +
+    lines.append("\nThe load generator's share of total CPU time at 64 connections: " +
                  ", ".join(f"{row['label']} {100 * row['client_cpu_share']:.0f} %" for row in result["rows"]
                            if row["size"] == result["mix"]["sizes"][-1]) + ".")
     return "\n".join(lines)
@@ -103,28 +103,29 @@ def page_of(result):
            f"content='width=device-width'><title>client/beneficiaries side by side</title><style>{STYLE}</style>",
            "<h1>client/beneficiaries, side by side</h1>",
            f"<p>{html.escape(at['cpu'])}, {at['cores']} cores, Linux {html.escape(at['kernel'])}, {at['time']}. "
-           f"{mix['beneficiaries']:,} beneficiaries; of each size {mix['asked']} clients asked in turn for a page of "
-           f"50, {result['rounds']} rounds of {result['seconds']:g} s, all sides in turn, the median and the spread. "
-           "Client and servers share the cores. Every side's answers had the same SHA-256 as BOS's own. Bars are "
-           "logarithmic: each line is ten times the one before.</p>"]
+           f"BOS holds {mix['beneficiaries']:,} beneficiaries. Requests for a page of 50 cycle through "
+           f"{mix['asked']} clients of each size. Each side is measured {result['rounds']} times for "
+           f"{result['seconds']:g} s, interleaved with the others; the results are the median and the range. "
+           "The load generator and the servers share the cores. Every side's responses had the same SHA-256 as BOS's. "
+           "Bars are logarithmic: each gridline is ten times the previous one.</p>"]
     for size in mix["sizes"]:
         found = [row for row in result["rows"] if row["size"] == size]
-        out.append(f"<h2>Clients of {size} beneficiaries, {found[0]['bytes'] / 1000:.1f} kB</h2>")
+        out.append(f"<h2>Clients with {size} beneficiaries, {found[0]['bytes'] / 1000:.1f} kB</h2>")
         speeds = bars(found, "per_second", "per_second_min", "per_second_max", number)
         waits = bars(found, "p99_us", "p50_us", "p99_us", as_time)
-        out.append(f"<figure><figcaption>Requests a second at 64 connections: longer is better</figcaption>{speeds}"
-                   "</figure><figure><figcaption>Latency at one connection, from p50 (where the thin line begins) to "
-                   f"p99: shorter is better</figcaption>{waits}</figure>")
+        out.append("<figure><figcaption>Requests per second at 64 connections (higher is better)</figcaption>"
+                   f"{speeds}</figure><figure><figcaption>Latency at one connection, from p50 (where the thin line "
+                   f"begins) to p99 (lower is better)</figcaption>{waits}</figure>")
         out.append("<div class='scroll'><table><tr><th></th><th>requests/s</th><th>times Django</th><th>p50</th>"
-                   "<th>p99</th><th>CPU of server</th><th>of client</th></tr>")
+                   "<th>p99</th><th>server CPU time</th><th>caller CPU time</th></tr>")
         for row in found:
             cells = (number(row["per_second"]), number(row["per_second"] / found[0]["per_second"]),
                      as_time(row["p50_us"]), as_time(row["p99_us"]), as_time(row["server_cpu_us"]),
                      as_time(row["client_cpu_us"]))
             out.append(f"<tr><td>{html.escape(row['label'])}</td>{''.join(f'<td>{cell}</td>' for cell in cells)}</tr>")
         out.append("</table></div>")
-    out.append(f"<h2>Targets, for clients of {TARGET_SIZE}</h2><div class='scroll'><table>"
-               "<tr><th></th><th>median</th><th>spread</th><th>target</th></tr>")
+    out.append(f"<h2>Checks for clients with {TARGET_SIZE} beneficiaries</h2><div class='scroll'><table>"
+               "<tr><th></th><th>median</th><th>range</th><th>threshold</th></tr>")
     for target in result["targets"]:
         sign = "at least" if target["at_least"] else "at most"
         out.append(f"<tr{'' if target['met'] else ' class=missed'}><td>{html.escape(target['what'])}</td>"

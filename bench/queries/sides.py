@@ -84,7 +84,7 @@ class StatementSide(Side):
     def digests(self, size):
         done = subprocess.run(self._argv(size, "--digests"), stdout=subprocess.PIPE, check=False)
         if done.returncode != 0:
-            raise Problem("the statement failed; the reason is above")
+            raise Problem("the statement failed; see the error above")
         told = json.loads(done.stdout)
         wanted = self.bench.data.reference  # what only HTTP has is taken from there
         return {ref: [200, wanted[ref][1], str(total), *wanted[ref][3:5], digest]
@@ -182,10 +182,10 @@ def all_sides(bench):
         HttpSide(bench, "prefetched", "Django with prefetching", bos, bos_pids, "-prefetched"),
         HttpSide(bench, "sql", "one SQL statement in Django", bos, bos_pids, "-sql"),
         StatementSide(bench),
-        BareSide(bench, "bare", "bare Beast, the same page from one place", lambda pages: pages[:1]),
-        BareSide(bench, "bare-turn", "bare Beast, the same pages in turn", lambda pages: pages),
+        BareSide(bench, "bare", "bare Beast, one page repeatedly", lambda pages: pages[:1]),
+        BareSide(bench, "bare-turn", "bare Beast, all pages in rotation", lambda pages: pages),
         HttpSide(bench, "daybook", "Daybook", daybook, daybook_pids),
-        WrittenTo(bench, "daybook-written", "Daybook beside 200 writes a second", daybook, daybook_pids),
+        WrittenTo(bench, "daybook-written", "Daybook with 200 writes per second", daybook, daybook_pids),
     ]
     for side in made[:3]:
         side.is_bos = True

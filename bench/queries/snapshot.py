@@ -1,9 +1,9 @@
-"""Writes the rows of a BOS database as the records that Debezium's snapshot of it would bring, one a line, in the form
-of docs/internals/formats/gateway.md: what `beneficiary --bos_records` reads.
+"""Writes the rows of a BOS database as Debezium snapshot records, one per line, in the format that
+`beneficiary --bos_records` reads (see docs/internals/formats/gateway.md).
 
-Runs in BOS's environment (psycopg): python snapshot.py --port 5432 --database bos_uk FILE. Nobody may write meanwhile.
-Each beneficiary's rows stand together, itself last, so that one command comes of them; a connector would write table
-by table. Only the order within one topic means anything.
+Run it in BOS's environment (psycopg): python snapshot.py --port 5432 --database bos_uk FILE. The database must receive
+no writes during the run. Each beneficiary's rows are grouped, with its own row last, so that they produce one command;
+a connector would write table by table. Only the order within a topic matters.
 """
 
 import argparse
@@ -93,7 +93,7 @@ def main(argv):
     parser.add_argument("--port", type=int, required=True)
     parser.add_argument("--user", default="bos")
     parser.add_argument("--database", default="bos_uk")
-    parser.add_argument("file", help="to write")
+    parser.add_argument("file", help="output file")
     given = parser.parse_args(argv)
 
     def connect():

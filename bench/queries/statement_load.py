@@ -1,7 +1,7 @@
-"""BOS's page as one statement, sent by psycopg without Django and without HTTP.
+"""Fetches BOS's page with one SQL statement through psycopg, without Django or HTTP.
 
-Runs in BOS's environment: python statement_load.py --port 5432 --clients FILE --seconds 2 --connections 64
-It prints a line of JSON: the figures of http_load, or, with --digests, the SHA-256 of each client's page.
+Run it in BOS's environment: python statement_load.py --port 5432 --clients FILE --seconds 2 --connections 64
+It prints one line of JSON: the same results as http_load or, with --digests, the SHA-256 of each client's page.
 """
 
 import argparse
@@ -88,7 +88,7 @@ def main(argv):
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--port", type=int, required=True)
     parser.add_argument("--database", default="bos_uk")
-    parser.add_argument("--clients", type=pathlib.Path, required=True, help="a file of client_refs, one a line")
+    parser.add_argument("--clients", type=pathlib.Path, required=True, help="a file of client_refs, one per line")
     parser.add_argument("--connections", type=int, default=1)
     parser.add_argument("--seconds", type=float, default=1)
     parser.add_argument("--digests", action="store_true")

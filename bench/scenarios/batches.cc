@@ -74,9 +74,9 @@ void BenchBatches(const Settings& settings, Report& report) {
   for (const int connections : {1, 16}) {
     for (const int size : {10, 100, 1000}) {
       Row row;
-      row.scenario = absl::StrCat("batches of ", size, ", ", connections, connections == 1 ? " client" : " clients");
+      row.scenario = absl::StrCat("batches of ", size, ", ", connections, connections == 1 ? " caller" : " callers");
       row.unit = "commands/s";
-      row.floor = "one command a request";
+      row.floor = "one command per request";
       report.Add(MeasurePairs(
           std::move(row), settings.rounds, [&] { return measure(size, connections); },
           [&] { return measure(1, connections); }));
@@ -85,7 +85,7 @@ void BenchBatches(const Settings& settings, Report& report) {
   running->reset();
   const auto engine = app.Open({.data_dir = directory});
   DAYBOOK_CHECK(engine.ok(), engine.status().ToString());
-  DAYBOOK_CHECK((*engine)->store().DurableWatermark() == Position(command), "every command has added its event");
+  DAYBOOK_CHECK((*engine)->store().DurableWatermark() == Position(command), "a command did not append its event");
 }
 
 }  // namespace daybook::bench

@@ -14,10 +14,10 @@
 #include "daybook/base/check.h"
 #include "scenarios/command_side.h"
 
-ABSL_FLAG(std::string, directory, "", "where the event store is, or will be created");
-ABSL_FLAG(std::uint64_t, aggregates, 10'000, "that commands are sent to");
-ABSL_FLAG(std::uint64_t, event_bytes, 230, "the text of one event");
-ABSL_FLAG(std::uint64_t, events, 100'000, "that are stored before anything is measured");
+ABSL_FLAG(std::string, directory, "", "event store directory; created if missing");
+ABSL_FLAG(std::uint64_t, aggregates, 10'000, "number of aggregates that receive commands");
+ABSL_FLAG(std::uint64_t, event_bytes, 230, "bytes of text per event");
+ABSL_FLAG(std::uint64_t, events, 100'000, "number of events to store before measuring");
 
 namespace daybook::bench {
 namespace {
@@ -48,7 +48,7 @@ void Main() {
   int in_flight = 0;
   double seconds = 0;
   while (std::cin >> work >> in_flight >> seconds) {
-    DAYBOOK_CHECK(work == "command" && in_flight > 0, "a line is: command IN_FLIGHT SECONDS");
+    DAYBOOK_CHECK(work == "command" && in_flight > 0, "expected: command IN_FLIGHT SECONDS");
     const LoopResult result = side.Run(in_flight, absl::Seconds(seconds));
     const char* const told =
         "{\"per_second\":%.1f,\"p50_us\":%.1f,\"p99_us\":%.1f,\"count\":%llu,\"events\":%llu,\"event_bytes\":%zu}\n";
@@ -62,7 +62,7 @@ void Main() {
 }  // namespace daybook::bench
 
 int main(int argc, char** argv) {
-  absl::SetProgramUsageMessage("Runs commands when a line on standard input asks for it.");
+  absl::SetProgramUsageMessage("Executes commands as requested by each line on standard input.");
   absl::ParseCommandLine(argc, argv);
   daybook::bench::Main();
 }

@@ -116,7 +116,7 @@ void BenchFormats(const Settings& settings, Report& report) {
     latencies.Put(row);
     report.Add(row);
 
-    row.scenario += ", by processor time";
+    row.scenario += ", by CPU time";
     std::size_t next[2] = {0, 0};
     row = MeasurePairs(
         std::move(row), settings.rounds, [&] { return processor_time[0][next[0]++]; },

@@ -45,7 +45,7 @@ double ParseAlone() {
     cdc::Change change;
     while (*(*file)->Read(1000, batch)) {
       for (const cdc::Record& record : batch.records()) {
-        DAYBOOK_CHECK(parser.Parse(record, change).ok(), "a record does not parse");
+        DAYBOOK_CHECK(parser.Parse(record, change).ok(), "cannot parse a record");
         ++records;
       }
     }
@@ -103,7 +103,7 @@ void BenchGateway(const Settings& settings, Report& report) {
   Row row;
   row.scenario = "recorded changes to commands";
   row.unit = "records/s";
-  row.floor = "parsing them alone";
+  row.floor = "parsing only";
   report.Add(MeasurePairs(
       row, settings.rounds, [&] { return ThroughGateway(settings); }, ParseAlone));
   row.scenario = "recorded changes to read models";

@@ -85,7 +85,7 @@ void BenchPage(const Settings& settings, Report& report) {
   std::string body;
   const auto total =
       beneficiary::Queries(engine->models()).compat().AppendTo({.instance = "uk", .client_id = ClientRef(1)}, body);
-  DAYBOOK_CHECK(total.ok() && *total == kPerClient, "the page holds all of the client");
+  DAYBOOK_CHECK(total.ok() && *total == kPerClient, "the page does not contain all of the client's beneficiaries");
   const BareBeast bare({body});
   std::vector<std::string> requests;
   for (int client = 0; client < kClients; ++client) requests.push_back(Get(client * 7919 % kClients));

@@ -70,7 +70,7 @@ double ReplayAll(store::EventStore& store) {
   DAYBOOK_CHECK(notes.ok(), notes.status().ToString());
   std::uint64_t events = 0;
   for (const auto& [key, note] : *notes) events += note.revision.value();
-  DAYBOOK_CHECK(events == kEvents && notes->size() == kAggregates, "not every event was there");
+  DAYBOOK_CHECK(events == kEvents && notes->size() == kAggregates, "some events are missing");
   return EventsPerSecondSince(began);
 }
 
@@ -87,13 +87,13 @@ double ReplayOneByOne(store::EventStore& store) {
     DAYBOOK_CHECK(more.ok(), more.status().ToString());
     if (!*more) break;
     const store::EventView& view = cursor->event();
-    DAYBOOK_CHECK(codec.DecodeInto(view.type, view.data, event).ok(), "does not decode");
+    DAYBOOK_CHECK(codec.DecodeInto(view.type, view.data, event).ok(), "decoding failed");
     auto note = notes.find(view.stream);
     if (note == notes.end()) note = notes.insert(std::make_unique<Note>(Note{std::string(view.stream), {}})).first;
     std::visit([&](const auto& e) { Notes::Evolve((*note)->state, e); }, event);
     ++events;
   }
-  DAYBOOK_CHECK(events == kEvents && notes.size() == kAggregates, "not every event was there");
+  DAYBOOK_CHECK(events == kEvents && notes.size() == kAggregates, "some events are missing");
   return EventsPerSecondSince(began);
 }
 

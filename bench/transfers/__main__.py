@@ -14,9 +14,9 @@ from bench.transfers import report, steps
 from stack.base import ROOT, say
 from stack.kafka_cluster import Cluster
 
-DESCRIPTION = """Sends transfers over HTTP to the example `transfers`, whose participants answer at once: 1,000 and
-5,000 a second, and the highest rate that it keeps up with. Says how long they take until they are committed, and how
-much processor time the service needs for them. Leave the machine alone meanwhile."""
+DESCRIPTION = """Sends transfers over HTTP to the `transfers` example, whose participants respond immediately.
+Runs at 1,000 and 5,000 per second, and searches for the highest sustained rate. Reports commit
+latency and the service's CPU time. Keep the machine otherwise idle."""
 
 OVERHEAD_SECONDS = 3.5  # of a measurement: to start the service, and to wait for the last transfers
 SHORTEST_SECONDS = 2.0
@@ -28,10 +28,10 @@ def parser() -> argparse.ArgumentParser:
     made = argparse.ArgumentParser(prog="./dev bench transfers", description=DESCRIPTION,
                                    formatter_class=argparse.RawDescriptionHelpFormatter,
                                    epilog="\n".join(f"profile {one.name}: {one.about}" for one in steps.PROFILES))
-    made.add_argument("--minutes", type=float, default=1, help="how long all of it takes, roughly (default: 1)")
-    made.add_argument("--only", choices=[profile.name for profile in steps.PROFILES], help="one profile alone")
+    made.add_argument("--minutes", type=float, default=1, help="approximate total duration (default: 1)")
+    made.add_argument("--only", choices=[profile.name for profile in steps.PROFILES], help="run only this profile")
     made.add_argument("--instances", type=int, default=1,
-                      help=f"also measure profile A on so many instances with a Kafka broker, {SEVERAL_RATE} a second")
+                      help=f"also measure profile A on this many instances with Kafka, at {SEVERAL_RATE} per second")
     made.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release", help=argparse.SUPPRESS)
     return made
 

@@ -19,11 +19,11 @@
 #include "transfers/tests/banks.h"
 
 ABSL_FLAG(std::vector<std::string>, services, {}, "host:port of each instance of the service");
-ABSL_FLAG(double, rate, 1000, "transfers a second");
+ABSL_FLAG(double, rate, 1000, "transfers per second");
 ABSL_FLAG(double, seconds, 10, "how long to send");
-ABSL_FLAG(bool, bursts, false, "those of each second at once, instead of at even times");
-ABSL_FLAG(double, from_first, 0, "the share that one bank pays, such as 0.7");
-ABSL_FLAG(double, unhappy, 0, "the share that is refused, rejected or not answered, such as 0.1");
+ABSL_FLAG(bool, bursts, false, "send each second's transfers in one burst instead of evenly spaced");
+ABSL_FLAG(double, from_first, 0, "fraction of transfers that one bank pays, such as 0.7");
+ABSL_FLAG(double, unhappy, 0, "fraction of transfers that are refused, rejected or get no response, such as 0.1");
 
 namespace daybook::bench {
 namespace {
@@ -97,7 +97,7 @@ void Main() {
                .mix = {.from_first = absl::GetFlag(FLAGS_from_first), .unhappy = absl::GetFlag(FLAGS_unhappy)},
                .transfers = kWarmUp + count});
   Send(banks, 0, kWarmUp, kWarmUpRate, false);
-  DAYBOOK_CHECK(banks.AwaitOpen(0, absl::Minutes(1)), "the first transfers do not end");
+  DAYBOOK_CHECK(banks.AwaitOpen(0, absl::Minutes(1)), "the first transfers did not finish");
   std::cout << R"({"reached":"ready"})" << std::endl;
   std::string line;
   if (!std::getline(std::cin, line)) return;
@@ -112,7 +112,7 @@ void Main() {
 }  // namespace daybook::bench
 
 int main(int argc, char** argv) {
-  absl::SetProgramUsageMessage("Sends transfers to the example `transfers`, and says how long they take.");
+  absl::SetProgramUsageMessage("Sends transfers to the `transfers` example and reports their latency.");
   absl::ParseCommandLine(argc, argv);
   daybook::bench::Main();
 }

@@ -10,9 +10,9 @@ from bench.transfers.steps import PROFILES, SLOW_MOST, passes
 
 GATE_RATE = 1_000
 
-HEAD = ("", "sent a second", "committed a second", "p50", "p95", "p99", "over 1 s", "payer told, p99",
-        "cores per 1,000/s", "load's cores", "others' cores")
-WIDTHS = (14, 15, 20, 11, 11, 11, 10, 17, 19, 14, 15)
+HEAD = ("", "sent/s", "committed/s", "p50", "p95", "p99", "over 1 s", "payer notice p99",
+        "cores per 1,000/s", "load cores", "other cores")
+WIDTHS = (14, 15, 20, 11, 11, 11, 10, 18, 19, 14, 15)
 OTHERS_MOST = 0.2  # cores that other programs may use meanwhile
 
 
@@ -38,13 +38,13 @@ def cells_of(row: Mapping[str, Any]) -> list[str]:
 
 def notes_of(result: Mapping[str, Any]) -> list[str]:
     notes = [f"{profile.name}: {profile.about}. " + (
-        f"The highest rate that it kept up with: {highest:,} a second." if (highest := result["highest"][profile.name])
-        else "It kept up with none of the rates.") for profile in PROFILES if profile.name in used(result)]
+        f"The highest sustained rate was {highest:,} per second." if (highest := result["highest"][profile.name])
+        else "No rate was sustained.") for profile in PROFILES if profile.name in used(result)]
     others = (row["others"] for row in result["rows"] if row["instances"] == 1)  # beside several, there is a broker
     if max(others, default=0) > OTHERS_MOST:
-        notes.append("Other programs used the processors meanwhile: only the cores per 1,000/s can be compared.")
-    return [*notes, f"{'met' if result['met'] else 'MISSED'}: at {GATE_RATE:,} a second, at most "
-                    f"{100 * SLOW_MOST:g} % of the transfers take over a second"]
+        notes.append("Other programs used the CPU during the run, so only cores per 1,000/s is comparable.")
+    return [*notes, f"{'met' if result['met'] else 'MISSED'}: at {GATE_RATE:,} per second, at most "
+                    f"{100 * SLOW_MOST:g} % of the transfers take over 1 s"]
 
 
 def used(result: Mapping[str, Any]) -> set[str]:
@@ -58,17 +58,17 @@ def text_of(result: Mapping[str, Any]) -> str:
 
 
 def page_of(result: Mapping[str, Any]) -> str:
-    about = (f"Each measurement lasts {result['seconds']:.0f} s, and has a new service. Latency counts from when a "
-             "transfer was due until the service had stored it as committed. The payee answers at once.")
+    about = (f"Each measurement lasts {result['seconds']:.0f} s and starts a new service. Latency runs from a "
+             "transfer's scheduled send time until it is stored as committed. The payee responds immediately.")
     parts = [table(HEAD, [cells_of(row) for row in result["rows"]]), items(notes_of(result))]
     for profile in PROFILES:
         rows = [row for row in result["rows"] if row["profile"] == profile.name and row["instances"] == 1]
         if not rows:
             continue
         parts += [f"<h2>Profile {profile.name}</h2>",
-                  figure("Latency, p95, with a thin line from p50 to p99, by transfers sent a second",
+                  figure("p95 latency by transfers sent per second; thin lines span p50 to p99",
                          plot(rows, "rate", "p95_us", "p50_us", "p99_us", lambda rate: f"{rate:,}", as_time)),
-                  figure("Committed a second, by transfers sent a second",
+                  figure("Commits per second by transfers sent per second",
                          plot(rows, "rate", "per_second", "per_second", "per_second", lambda rate: f"{rate:,}",
                               number))]
-    return document("Transfers of money", result["machine"], about, parts)
+    return document("Money transfers", result["machine"], about, parts)

@@ -37,7 +37,7 @@ class Services:
             self.running.append(self.stack.enter_context(Worker(argv, self.scratch / f"service-{number}.log")))
         if not wait_until(lambda: all(map(self.is_ready, self.admin)), START_SECONDS):
             self.stack.close()
-            raise Problem("the service does not become ready", f"Its log is in {self.scratch}.")
+            raise Problem("the service did not become ready", f"Its log is in {self.scratch}.")
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -31,9 +31,9 @@ class Profile:
 
 
 PROFILES = (
-    Profile("A", "8 banks in random pairs, the transfers of each second at once", ("--bursts",)),
-    Profile("B", "one bank pays 70% of the transfers, which come at even times", ("--from_first=0.7",)),
-    Profile("C", "as A, but 10% are refused, rejected or not answered", ("--bursts", "--unhappy=0.1")),
+    Profile("A", "8 banks in random pairs, with each second's transfers sent in one burst", ("--bursts",)),
+    Profile("B", "one bank pays 70% of the transfers, which are evenly spaced", ("--from_first=0.7",)),
+    Profile("C", "like A, but 10% are refused, rejected or get no response", ("--bursts", "--unhappy=0.1")),
 )
 MEASUREMENTS = len(STEPS) + TRIALS  # of one profile
 
@@ -55,7 +55,7 @@ class Bench:
             service = self.build / "examples" / "transfers" / "transfers"
             with Services(service, scratch, self.brokers, self.instances) as services:
                 told = self.load(profile, rate, services, scratch)
-        say(f"{profile.name}: {told['per_second']:,.0f} of {rate:,} a second, p99 {told['p99_us'] / 1000:,.0f} ms")
+        say(f"{profile.name}: {told['per_second']:,.0f} of {rate:,} per second, p99 {told['p99_us'] / 1000:,.0f} ms")
         return told
 
     def load(self, profile: Profile, rate: int, services: Services, scratch: pathlib.Path) -> Told:

@@ -131,8 +131,8 @@ class QueriesTest(unittest.TestCase):
                   "targets": report.targets(bench, chosen)}
         text = report.text_of(result)
         self.assertRegex(text, r"<daybook> +15,000 \(15,000-15,000\) +1,875 ")
-        self.assertRegex(text, r"(?m)^! requests a second, beside bare Beast: 0\.54 .*>= 0\.70$")
-        self.assertRegex(text, r"(?m)^! requests a second, beside Django as written: 1,875 .*>= 2,500$")
+        self.assertRegex(text, r"(?m)^! requests per second, relative to bare Beast: 0\.54 .*>= 0\.70$")
+        self.assertRegex(text, r"(?m)^! requests per second, relative to Django as written: 1,875 .*>= 2,500$")
         self.assertRegex(text, r"(?m)^  p50 at one connection, us: 66\.7 .*<= 100$")
         shown = report.page_of(result)
         for svg in shown.split("<svg")[1:]:

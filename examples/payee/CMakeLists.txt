@@ -1,21 +1,15 @@
-# The tutorial's example: docs/tutorial shows its regions.
-# [cmake-proto]
+# The service that docs/tutorial.md builds.
 daybook_add_protos(payee_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto PROTOS payee/v1/payee.proto)
-# [cmake-proto]
 
-# [cmake-domain]
 add_library(payee_domain STATIC directory.cc expiry.cc payee.cc)
 target_include_directories(payee_domain PUBLIC ${PROJECT_SOURCE_DIR}/examples)
 target_link_libraries(payee_domain PUBLIC payee_proto daybook::core)
-# [cmake-domain]
 
-# [cmake-service]
 add_library(payee_service STATIC service.cc)
 target_link_libraries(payee_service PUBLIC payee_domain daybook::app)
 
 add_executable(payee main.cc)
 target_link_libraries(payee PRIVATE payee_service)
-# [cmake-service]
 
 foreach(target payee_domain payee_service payee)
   target_link_libraries(${target} PRIVATE daybook_warnings)

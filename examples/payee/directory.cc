@@ -5,7 +5,6 @@
 
 namespace payee {
 
-// [on]
 void Directory::On(const daybook::Recorded<v1::Registered>& recorded, daybook::ViewWriter& out) {
   v1::Entry entry;
   entry.set_id(std::string(recorded.stream.key()));
@@ -22,6 +21,5 @@ void Directory::On(const daybook::Recorded<v1::Suspended>& recorded, daybook::Vi
   entry.set_version(recorded.revision.value());
   out.Put(recorded.stream.key(), entry.SerializeAsString());
 }
-// [on]
 
 }  // namespace payee

@@ -8,7 +8,6 @@
 
 namespace payee {
 
-// [projection]
 // Every payee by id, as the API shows it.
 struct Directory {
   static constexpr std::string_view kName = "directory.v1";  // a new name is a new read model, built from position 1
@@ -16,7 +15,6 @@ struct Directory {
   static void On(const daybook::Recorded<v1::Suspended>& recorded, daybook::ViewWriter& out);
 };
 static_assert(daybook::ProjectionOf<Directory, Payee>);
-// [projection]
 
 }  // namespace payee
 

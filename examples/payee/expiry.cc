@@ -8,7 +8,6 @@ using daybook::Reaction;
 using daybook::Recorded;
 using daybook::Route;
 
-// [react]
 Route Expiry::RouteOf(const Recorded<v1::Registered>& recorded) { return Route::Start(recorded.stream.key()); }
 Route Expiry::RouteOf(const Recorded<v1::Suspended>& recorded) { return Route::Stop(recorded.stream.key()); }
 
@@ -24,6 +23,5 @@ void Expiry::React(State&, const daybook::DeadlineReached&, Reaction& out) {
 
 void Expiry::React(State&, const Recorded<v1::Suspended>&, Reaction&) {}                  // Stop ends the instance
 void Expiry::React(State&, const daybook::CommandRefused&, Reaction& out) { out.End(); }  // there is no such payee
-// [react]
 
 }  // namespace payee

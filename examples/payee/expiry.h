@@ -11,7 +11,6 @@
 
 namespace payee {
 
-// [process]
 // A registration lasts a year. Then the payee is suspended, unless it is already suspended.
 struct Expiry {
   static constexpr std::string_view kCategory = "expiry";     // the prefix of its streams; cannot change
@@ -29,7 +28,6 @@ struct Expiry {
   static void React(State& state, const daybook::CommandRefused& refused, daybook::Reaction& out);
 };
 static_assert(daybook::RunnableProcess<Expiry>);
-// [process]
 
 }  // namespace payee
 

@@ -1,5 +1,3 @@
-// [main]
 #include "payee/service.h"
 
 int main(int argc, char** argv) { return payee::MakeService().Main(argc, argv); }
-// [main]

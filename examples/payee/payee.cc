@@ -8,7 +8,6 @@ using daybook::Emit;
 using daybook::Reject;
 using daybook::Unchanged;
 
-// [decide]
 Payee::Decision Payee::Decide(const State& state, const v1::Register& command, const Context&) {
   if (command.name().empty()) {
     return Reject{Code::kInvalidArgument, "NAME_MISSING", "A payee needs a name.", {{"/name", "REQUIRED", "is empty"}}};
@@ -32,15 +31,12 @@ Payee::Decision Payee::Decide(const State& state, const v1::Suspend& command, co
   return Emit(suspended);
 }
 // [decide-suspend]
-// [decide]
 
-// [evolve]
 void Payee::Evolve(State& state, const v1::Registered& event) {
   state.set_status(State::STATUS_ACTIVE);
   state.set_name(event.name());
 }
 
 void Payee::Evolve(State& state, const v1::Suspended&) { state.set_status(State::STATUS_SUSPENDED); }
-// [evolve]
 
 }  // namespace payee

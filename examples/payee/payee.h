@@ -9,7 +9,6 @@
 
 namespace payee {
 
-// [aggregate]
 // Somebody who may be paid: registered once, active until suspended.
 struct Payee {
   static constexpr std::string_view kCategory = "payee";      // the prefix of its streams; cannot change
@@ -26,7 +25,6 @@ struct Payee {
   static void Evolve(State& state, const v1::Suspended& event);
 };
 static_assert(daybook::Aggregate<Payee>);  // a missing overload is a compile error that names it
-// [aggregate]
 
 }  // namespace payee
 

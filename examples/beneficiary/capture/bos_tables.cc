@@ -88,9 +88,7 @@ std::vector<Table> Tables() {
         Nullable(Money("daily_limit", 4)), Flag("is_default"), Flag("is_active"), Unused(Time("modified")),
         Added(Text("daybook_id", 0))},
        {"id"}},
-      // [child-table]
       {kAliases, {Id("id"), Id("beneficiary_id"), Text("alias", 70), Added(Text("daybook_id", 0))}, {"id"}},
-      // [child-table]
       {kEmails, {Id("id"), Id("beneficiary_id"), Text("email", 254), Added(Text("daybook_id", 0))}, {"id"}},
       {kRegulatory,
        {Id("beneficiary_id"), Text("inn", 12), Text("kpp", 9), Text("kio", 5), Text("kbk", 20), Text("vo", 8),
@@ -110,10 +108,7 @@ std::vector<AggregateShape> Shapes() {
                          {Placement::Reference("bank", kBanks, "bank_id",
                                                {Placement::Reference("address", kAddresses, "address_id")})},
                          ours),
-        // [child-placement]
-        Placement::Child("aliases", kAliases, "beneficiary_id"),
-        // [child-placement]
-        Placement::Child("emails", kEmails, "beneficiary_id"),
+        Placement::Child("aliases", kAliases, "beneficiary_id"), Placement::Child("emails", kEmails, "beneficiary_id"),
         Placement::Child("regulatory", kRegulatory, "beneficiary_id")}},
       {"client", kClients, {}},
   };

@@ -24,11 +24,9 @@ ProviderDesk::ProviderDesk(Provider& provider, v1::Patience patience, daybook::a
     : provider_(provider), patience_(std::move(patience)), engine_(engine), metrics_(metrics) {}
 
 void ProviderDesk::Start(daybook::process::CallOptions limits) {
-  // [answer-calls]
   engine_.processes().AnswerCalls<v1::Question, Answer>(
       Screening::kProvider, limits,
       [this](const OutsideCall& call, const v1::Question&, AnswerOf<Answer> done) { Ask(call, std::move(done)); });
-  // [answer-calls]
 }
 
 void ProviderDesk::Ask(const OutsideCall& call, AnswerOf<Answer> done) {

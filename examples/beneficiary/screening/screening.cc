@@ -157,7 +157,6 @@ void Screening::React(State& state, const Recorded<events::v1::BeneficiaryPurged
   StopAsking(state, out);
 }
 
-// [call]
 void Screening::React(State& state, const DeadlineReached&, Reaction& out) {
   // Every try of one screening has the same key.
   out.Call(kProvider, screening::v1::Question(), "round " + std::to_string(state.round()));
@@ -179,7 +178,6 @@ void Screening::React(State& state, const CallAnswered& answered, Reaction& out)
       return TryAgain(*answer, state, out);
   }
 }
-// [call]
 
 // Any other refusal means that the beneficiary was removed meanwhile. If it is restored, it is screened.
 void Screening::React(State& state, const CommandRefused& refused, Reaction& out) {

@@ -19,7 +19,6 @@ v1::Suspend SuspendAs(const char* reason) {
   return command;
 }
 
-// [process-spec]
 using ExpirySpec = daybook::testing::ProcessSpec<Expiry>;
 
 TEST(ExpirySpec, ARegistrationLastsAYear) {
@@ -28,14 +27,12 @@ TEST(ExpirySpec, ARegistrationLastsAYear) {
   ExpirySpec().Given("payee/7", registered).WhenDeadline("expired").ThenSends("payee/7", SuspendAs("expired"));
   ExpirySpec().Given("payee/7", registered).When("payee/7", v1::Suspended()).ThenEnds();
 }
-// [process-spec]
 
 TEST(ExpirySpec, ThePayeeThatIsNotThereEndsIt) {
   const daybook::Reject refusal{daybook::Code::kNotFound, "NOT_REGISTERED", "", {}};
   ExpirySpec().Given("payee/7", v1::Registered()).WhenRefused("payee/7", SuspendAs("expired"), refusal).ThenEnds();
 }
 
-// [process-service]
 TEST(ExpiryTest, TheServiceSuspendsAfterAYear) {
   daybook::testing::FakeClock clock(daybook::Timestamp::FromMillis(1'700'000'000'000));
   daybook::app::EngineOptions options;  // in memory
@@ -52,7 +49,6 @@ TEST(ExpiryTest, TheServiceSuspendsAfterAYear) {
   EXPECT_TRUE(daybook::testing::Eventually([&] { return status() == v1::State::STATUS_SUSPENDED; }));
   EXPECT_TRUE(daybook::testing::Eventually([&] { return engine->processes().Status()[0].deadlines == 0; }));
 }
-// [process-service]
 
 }  // namespace
 }  // namespace payee

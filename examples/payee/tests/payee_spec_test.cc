@@ -8,7 +8,6 @@ namespace {
 
 using daybook::Code;
 
-// [spec]
 using PayeeSpec = daybook::testing::Spec<Payee>;
 
 v1::Register Register(const char* name) {
@@ -38,7 +37,6 @@ TEST(PayeeSpec, IsSuspendedOnce) {
   PayeeSpec().Given(Registered("Alice"), Suspended("fraud", 1)).When(Suspend("fraud")).ThenNothing();
   PayeeSpec().When(Suspend("fraud")).ThenRejected(Code::kNotFound, "NOT_REGISTERED");
 }
-// [spec]
 
 TEST(PayeeSpec, IsRegisteredUnderOneName) {
   PayeeSpec().When(Register("Alice")).Then(Registered("Alice")).ThenRetryIsUnchanged();

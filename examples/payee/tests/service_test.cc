@@ -17,7 +17,6 @@ namespace {
 using daybook::http::testing::Client;
 using ::testing::HasSubstr;
 
-// [service-test]
 class PayeeServiceTest : public ::testing::Test {
  protected:
   void SetUp() override { Start(); }
@@ -51,7 +50,6 @@ TEST_F(PayeeServiceTest, WhatIsWrittenIsShownAndSurvivesARestart) {
           ->body,
       suspended);
 }
-// [service-test]
 
 TEST_F(PayeeServiceTest, WhatIsWrongIsAProblemThatSaysSo) {
   Client client(running_->http_port());

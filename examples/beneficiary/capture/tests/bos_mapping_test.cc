@@ -166,7 +166,6 @@ TEST(BosMappingTest, WhatIsNotThereStaysAbsentAndBlanksAloneStay) {
   EXPECT_FALSE(command.image().has_regulatory());
 }
 
-// [rows-then-command]
 TEST(BosMappingTest, AliasesComeInTheOrderOfTheirKeys) {
   Rows rows;
   RowTree tree = rows.Beneficiary({});
@@ -180,7 +179,6 @@ TEST(BosMappingTest, AliasesComeInTheOrderOfTheirKeys) {
   EXPECT_EQ(image.aliases(0).legacy_id(), "9");
   EXPECT_EQ(image.aliases(1).legacy_id(), "10");
 }
-// [rows-then-command]
 
 TEST(BosMappingTest, AnEmptyRegulatoryRowIsARow) {
   Rows rows;

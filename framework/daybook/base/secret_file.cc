@@ -14,12 +14,15 @@ namespace daybook {
 
 absl::StatusOr<std::string> ReadSecretFile(const std::string& path) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::string text, internal::ReadTextFile(path));
+  // A secret may start with '#' if the file holds nothing else.
+  const std::string_view all = internal::StripBlanks(text);
+  const bool is_one_word = all.starts_with('#') && all.find_first_of(" \t\n") == std::string_view::npos;
   int number = 0;
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
     ++number;
     std::string_view secret = internal::StripBlanks(ToStd(line));
-    secret = internal::Unquote(secret).value_or(secret);
-    if (secret.empty() || secret.starts_with("# ")) continue;
+    if (!is_one_word) secret = internal::Unquote(secret).value_or(internal::WithoutComment(secret));
+    if (secret.empty()) continue;
     if (std::any_of(secret.begin(), secret.end(), [](unsigned char c) { return absl::ascii_iscntrl(c); })) {
       return absl::InvalidArgumentError(
           absl::StrCat(path, ":", number, ": contains a control character; put only the secret on this line"));

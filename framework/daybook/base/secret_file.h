@@ -8,7 +8,8 @@
 namespace daybook {
 
 // Reads a token or password from a file. It returns the first line that is neither blank nor a "# comment", without
-// surrounding whitespace or quotes. The file may be UTF-8 or UTF-16, with a byte order mark and any line endings.
+// surrounding whitespace, quotes or a trailing comment. Quote a secret that contains " #". The file may be UTF-8 or
+// UTF-16, with a byte order mark and any line endings.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(const std::string token, ReadSecretFile("/run/secrets/provider"));
 //

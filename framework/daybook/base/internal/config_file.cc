@@ -1,10 +1,12 @@
 #include "daybook/base/internal/config_file.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <map>
 #include <optional>
 #include <system_error>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -20,15 +22,6 @@ namespace {
 bool PathExists(std::string_view path) {
   std::error_code ignored;
   return std::filesystem::exists(path, ignored);
-}
-
-// A comment starts with a '#' at the start of `text` or after a blank.
-std::string_view WithoutComment(std::string_view text) {
-  for (auto at = text.find('#'); at != std::string_view::npos; at = text.find('#', at + 1)) {
-    const std::string_view before = StripTrailingBlanks(text.substr(0, at));
-    if (at == 0 || before.size() < at) return before;
-  }
-  return text;
 }
 
 // Releases up to 0.2.0 had neither quotes nor trailing comments, so a service may keep its data under the literal name.
@@ -67,6 +60,20 @@ absl::StatusOr<std::string_view> ParseValue(std::string_view name, std::string_v
   return name.ends_with("_dir") || name.ends_with("_file") ? ChoosePath(text, value, place) : value;
 }
 
+// Whether `path` is an existing path followed by stray text, such as `/srv/a;old`, `/srv/a/# fast` or a thin space.
+bool ExtendsExistingPath(std::string_view path) {
+  constexpr std::size_t kPathBytesMax = 4096;
+  constexpr std::string_view kPunctuationOfNames = "/._-+@:";
+  for (std::size_t at = 1; at < std::min(path.size(), kPathBytesMax); ++at) {
+    const char c = path[at];
+    if (absl::ascii_isalnum(static_cast<unsigned char>(c)) || kPunctuationOfNames.find(c) != std::string_view::npos)
+      continue;
+    if (path[at - 1] == '/' && c != '#') continue;
+    if (PathExists(path.substr(0, at)) && !PathExists(path.substr(0, path.find('/', at)))) return true;
+  }
+  return false;
+}
+
 // What in `path` looks like syntax that nothing has parsed; empty if nothing does.
 std::string_view UnparsedSyntax(std::string_view path, std::string_view place) {
   if (StartsWithQuote(path)) return "starts with a quote";
@@ -82,9 +89,7 @@ std::string_view UnparsedSyntax(std::string_view path, std::string_view place) {
     if (path.find(comment) != std::string_view::npos) return "seems to end with a comment";
   }
   if (place.starts_with("environment") && WithoutComment(path) != path) return "seems to end with a comment";
-  if (const std::string_view before = path.substr(0, path.find('#')); !before.ends_with('/') && PathExists(before)) {
-    return "seems to end with a comment";
-  }
+  if (ExtendsExistingPath(path)) return "is an existing path followed by other text";
   if (path.find("\\ ") != std::string_view::npos) return "has a backslash, which is not an escape";
   return path.ends_with(';') || path.ends_with(',') ? "ends with a separator" : "";
 }

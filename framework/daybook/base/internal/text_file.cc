@@ -105,4 +105,12 @@ std::optional<std::string_view> Unquote(std::string_view text) {
   return std::nullopt;
 }
 
+std::string_view WithoutComment(std::string_view text) {
+  for (auto at = text.find('#'); at != std::string_view::npos; at = text.find('#', at + 1)) {
+    const std::string_view before = StripTrailingBlanks(text.substr(0, at));
+    if (at == 0 || before.size() < at) return before;
+  }
+  return text;
+}
+
 }  // namespace daybook::internal

@@ -32,6 +32,9 @@ bool StartsWithQuote(std::string_view text);
 // escape sequences: the value ends at the first closing quote that only a comment follows.
 std::optional<std::string_view> Unquote(std::string_view text);
 
+// Removes a comment, which starts with a '#' at the start of `text` or after a blank.
+std::string_view WithoutComment(std::string_view text);
+
 }  // namespace daybook::internal
 
 #endif  // DAYBOOK_BASE_INTERNAL_TEXT_FILE_H_

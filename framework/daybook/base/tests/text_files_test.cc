@@ -121,6 +121,16 @@ TEST_F(TextFilesTest, AMissingDirectoryWhoseNameLooksLikeSyntaxIsRefused) {
   EXPECT_EQ(Directory(existing), existing);
 }
 
+TEST_F(TextFilesTest, AnExistingDirectoryFollowedByStrayTextIsRefused) {
+  const std::string data = directory_.path() + "/data";
+  std::filesystem::create_directory(data);
+  for (const char* stray : {"/# production", "\"", ";old", " -- old", "\u2009", "\u200E"}) {
+    EXPECT_THAT(ParseFile("text_dir = " + data + stray), HasSubstr("an existing path followed by other text")) << stray;
+  }
+  std::filesystem::create_directory(data + " b");
+  for (const char* name : {"-2", "2", "/\u00E9t\u00E9", " b/new"}) EXPECT_EQ(Directory(data + name), data + name);
+}
+
 TEST_F(TextFilesTest, AnUnquotedPasswordIsTakenLiterally) {
   for (const std::string password : {"a #b", "#ab", "\"ab"}) {
     EXPECT_EQ(ParseFile("text_password = " + password), "");
@@ -140,7 +150,9 @@ TEST_F(TextFilesTest, TheSettingsInForceReadBackUnchanged) {
 
 TEST_F(TextFilesTest, ASecretIsReadInEveryEncodingAndWithEveryLineEnd) {
   std::vector<std::string> forms = SavedForms("s3cr#t\nan older one\n");
-  forms.insert(forms.end(), {"\u00A0s3cr#t\u200B", "\n# Provider\n\"s3cr#t\" \r\n"});
+  forms.insert(forms.end(),
+               {"\u00A0s3cr#t\u200B", "\n# Provider\n\"s3cr#t\" \r\n", "#rotated\ns3cr#t", "s3cr#t\t# prod"});
+  EXPECT_EQ(ReadSecretFile(File("#s3\n")).value_or(""), "#s3");
   for (const std::string& bytes : forms) EXPECT_EQ(ReadSecretFile(File(bytes)).value_or(""), "s3cr#t");
   EXPECT_THAT(ReadSecretFile(File("\uFEFF\r\n")).status().ToString(), HasSubstr(path_ + ": is empty"));
   EXPECT_THAT(ReadSecretFile(File("s3\x1b"

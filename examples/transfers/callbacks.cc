@@ -67,7 +67,7 @@ void Callbacks::SendState(const Participant& to, const std::string& id, const Tr
 }
 
 void Callbacks::RepeatResult(const Participant& to, const std::string& id) {
-  const auto transfer = Find<Transfers, Transfer>(engine_, id, AnyRow);
+  const auto transfer = Find<Transfers, Transfer>(engine_, id, HasEnded);
   if (!transfer.ok() || !HasEnded(*transfer)) return;
   if (to.name == transfer->terms().payer()) return SendState(to, id, *transfer);
   Send(EndpointOf(AccountOf(to.name, *transfer)), NotificationMessage(id, *transfer), IgnoreResult);

@@ -47,6 +47,21 @@ bool HasOnly(std::string_view text, std::string_view punctuation) {
 // Ids become part of the path when participants are called.
 bool IsId(std::string_view text) { return HasOnly(text, "-"); }
 
+// ReadJson also accepts protobuf's names, such as transfer_state. The body is forwarded as it is, and FSPIOP has none.
+bool ReadBody(std::string_view json, google::protobuf::Message& body, std::vector<Violation>& violations) {
+  if (!ReadJson(json, body, violations)) return false;
+  for (std::size_t colon = json.find(':'); colon != std::string_view::npos; colon = json.find(':', colon + 1)) {
+    const std::size_t end = json.find_last_not_of(" \t\r\n", colon - 1);
+    if (json[end] != '"' || json[end - 1] == '\\') continue;  // inside a string
+    const std::size_t start = json.rfind('"', end - 1) + 1;
+    const std::string_view name = json.substr(start, end - start);
+    if (name.find_first_of("_\\") == std::string_view::npos) continue;
+    violations.push_back({"/" + std::string(name), "MALFORMED", "is not an element of FSPIOP"});
+    return false;
+  }
+  return true;
+}
+
 // The supported version that a list of media ranges prefers; "" if it accepts none.
 std::string NegotiateVersion(const std::string& accept) {
   if (accept.empty()) return kLatestVersion;
@@ -90,7 +105,7 @@ RequestReader::RequestReader(const http::Request& request) : request_(request) {
 v1::Prepare RequestReader::ReadPrepare() {
   v1::Prepare command;
   v1::TransferRequest body;
-  if (!ReadJson(request_.body(), body, violations_)) return command;
+  if (!ReadBody(request_.body(), body, violations_)) return command;
   id_ = body.transfer_id();
   const std::int64_t amount = ParseAmount(body.amount().amount()).value_or(0);
   const absl::StatusOr<daybook::Timestamp> expiration = daybook::ParseTimestamp(body.expiration());
@@ -123,7 +138,7 @@ v1::Prepare RequestReader::ReadPrepare() {
 v1::Fulfil RequestReader::ReadFulfil() {
   v1::Fulfil command;
   v1::TransferAnswer body;
-  if (!ReadJson(request_.body(), body, violations_)) return command;
+  if (!ReadBody(request_.body(), body, violations_)) return command;
   v1::TransferState::Phase reported = v1::TransferState::UNKNOWN;
   v1::TransferState::Phase_Parse(body.transfer_state(), &reported);
   Require(body.transfer_state(), "/transferState", reported != v1::TransferState::UNKNOWN,
@@ -144,7 +159,7 @@ v1::Fulfil RequestReader::ReadFulfil() {
 v1::Abort RequestReader::ReadAbort() {
   v1::Abort command;
   v1::ErrorAnswer body;
-  if (!ReadJson(request_.body(), body, violations_)) return command;
+  if (!ReadBody(request_.body(), body, violations_)) return command;
   const v1::ErrorAnswer::Information& error = body.error_information();
   const std::string& code = error.error_code();
   Require(code, "/errorInformation/errorCode",

@@ -338,6 +338,16 @@ TEST_F(TransfersTest, TheSendersHeadersAreForwardedButNotItsCredentials) {
   EXPECT_THAT(misrouted->body, HasSubstr("FSPIOP-Destination is not the payer"));
 }
 
+TEST_F(TransfersTest, ProtobufsSpellingOfAnElementIsRefused) {
+  for (const char* name : {"transfer_state", R"(transfer\u005fstate)"}) {
+    EXPECT_EQ(Answer("/transfers/t1", absl::StrCat(R"({")", name, R"(" : "RECEIVED"})")), 400);
+    EXPECT_THAT(last_, HasSubstr("is not an element of FSPIOP"));
+  }
+  const char* const text = R"({"errorInformation":{"errorCode":"5104","errorDescription":":a_b\":"}})";
+  Answer("/transfers/t1/error", text);
+  EXPECT_THAT(last_, ::testing::Not(HasSubstr("is not an element")));
+}
+
 TEST_F(TransfersTest, MissingElementsAreNamed) {
   EXPECT_EQ(Post(absl::StrReplaceAll(RequestOf("t1"), {{R"("ilpPacket":"AYI",)", ""}})), 400);
   EXPECT_THAT(last_, AllOf(HasSubstr("3102"), HasSubstr("/ilpPacket is missing")));

@@ -23,7 +23,9 @@ foreach(program IN LISTS daybook_services)
   install(FILES ${packaging}/etc/${program}.conf DESTINATION /etc/beneficiary COMPONENT units EXCLUDE_FROM_ALL)
   string(APPEND conffiles "/etc/beneficiary/${program}.conf\n")
 endforeach()
-install(DIRECTORY ${packaging}/monitoring DESTINATION share/beneficiary COMPONENT units EXCLUDE_FROM_ALL)
+install(DIRECTORY ${packaging}/connector ${packaging}/monitoring DESTINATION share/beneficiary
+        COMPONENT units EXCLUDE_FROM_ALL
+        PATTERN *.sh PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 install(FILES ${PROJECT_SOURCE_DIR}/examples/beneficiary/docs/alerts.md DESTINATION share/doc/beneficiary
         COMPONENT units EXCLUDE_FROM_ALL)
 file(CONFIGURE OUTPUT ${generated}/conffiles CONTENT "${conffiles}")

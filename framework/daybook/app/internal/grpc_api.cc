@@ -71,12 +71,17 @@ void RespondTo(const Api& api, const CommandRoute& route, const Caller& caller, 
   const auto value = [&](std::string_view variable) {
     return variable == "id" ? std::string(outcome.stream.key()) : TextOf(command, variable);
   };
-  absl::StatusOr<ShownRow> row =
-      reply->shown ? ReadRow(api.engine, *route.shows->part, caller, route.shows->KeyOf(value))
-                   : WithReason(absl::UnavailableError("The command was executed, but the read model does not show it "
-                                                       "yet. Read it later, or send the same idempotency-key again."),
-                                "NOT_YET_SHOWN");
-  if (!row.ok()) return call.Refuse(row.status(), api.service);
+  if (!reply->shown) {
+    return call.Refuse(
+        WithReason(absl::UnavailableError("The command was executed, but the read model does not show it "
+                                          "yet. Read it later, or send the same idempotency-key again."),
+                   "NOT_YET_SHOWN"),
+        api.service);
+  }
+  const absl::StatusOr<ShownRow> row = ReadRow(api.engine, *route.shows->part, caller, route.shows->KeyOf(value));
+  if (!row.ok()) {
+    return call.Refuse(Annotate(row.status(), "The command was executed, but its row cannot be returned"), api.service);
+  }
   if (!row->tag.empty()) call.call().AddTrailing("etag", row->tag);
   call.Respond(row->message->SerializeAsString());
 }

@@ -22,8 +22,11 @@ using Metadata = std::vector<std::pair<std::string, std::string>>;
 
 class AppGrpcTest : public ::testing::Test {
  protected:
-  void SetUp() override {
-    auto started = MakeParcelApp().Start(Settings::ForTests(directory_.path()));
+  void SetUp() override { Start(Settings::ForTests(directory_.path())); }
+
+  void Start(const Settings& settings) {
+    running_.reset();
+    auto started = MakeParcelApp().Start(settings);
     ASSERT_TRUE(started.ok()) << started.status();
     running_ = *std::move(started);
     channel_ = ::grpc::CreateChannel("127.0.0.1:" + std::to_string(running_->grpc_port()),
@@ -85,6 +88,25 @@ TEST_F(AppGrpcTest, TheServiceOfTheProtoFileIsServed) {
   list.set_size(pb::SIZE_LARGE);
   ASSERT_TRUE(Call("ListParcels", list, page).ok());
   EXPECT_EQ(page.items_size(), 0);
+}
+
+TEST_F(AppGrpcTest, AWriteWhoseRowCannotBeReturnedSaysThatItWasExecuted) {
+  Settings settings = Settings::ForTests(directory_.path());
+  settings.edges.admission.read_clients_header = "x-read";
+  settings.edges.admission.write_clients_header = "x-write";
+  Start(settings);
+  pb::Send send;
+  send.set_client_id("ACME");
+  send.set_to("Riga");
+  pb::Parcel sent;
+  const ::grpc::Status status = Call("SendParcel", send, sent,
+                                     {{"idempotency-key", "k"},
+                                      {"prefer", "wait=20"},
+                                      {"x-caller-identity", "c"},
+                                      {"x-write", "ACME"},
+                                      {"x-read", "OTHER"}});
+  EXPECT_EQ(status.error_code(), ::grpc::StatusCode::PERMISSION_DENIED);
+  EXPECT_TRUE(status.error_message().starts_with("The command was executed")) << status.error_message();
 }
 
 class WithoutItsSource final : public Extension {

@@ -79,11 +79,20 @@ class Collector {
     return way;
   }
 
+  std::string StateOf(const std::string& name) const {
+    absl::MutexLock lock(&mu_);
+    for (const auto& [id, step] : steps_) {
+      if (step.name == name) return step.state;
+    }
+    return "";
+  }
+
  private:
   struct Step {
     std::string trace;
     std::string parent;
     std::string name;
+    std::string state;
   };
 
   void Take(const boost::json::value& message) {
@@ -93,7 +102,7 @@ class Collector {
         const boost::json::value* const found = span.as_object().if_contains(member);
         return found == nullptr ? std::string() : std::string(found->as_string());
       };
-      steps_[text("spanId")] = {text("traceId"), text("parentSpanId"), text("name")};
+      steps_[text("spanId")] = {text("traceId"), text("parentSpanId"), text("name"), text("traceState")};
     }
   }
 
@@ -139,6 +148,7 @@ TEST_F(TracingTest, ACallOfGrpcIsAStepToo) {
       ::grpc::CreateChannel(absl::StrCat("127.0.0.1:", running_->grpc_port()), ::grpc::InsecureChannelCredentials());
   ::grpc::ClientContext context;
   context.AddMetadata("traceparent", kCaller);
+  context.AddMetadata("tracestate", "vendor=1");
   context.AddMetadata("idempotency-key", "k");
   pb::Send send;
   send.set_client_id("ACME");
@@ -151,6 +161,7 @@ TEST_F(TracingTest, ACallOfGrpcIsAStepToo) {
   ASSERT_TRUE(status.ok()) << status.error_message();
   EXPECT_TRUE(Eventually([&] { return collector_.WayTo("command Send").size() == 2; }));
   EXPECT_THAT(collector_.WayTo("command Send"), ElementsAre("daybook_test.v1.Parcels/SendParcel", "command Send"));
+  EXPECT_EQ(collector_.StateOf("command Send"), "vendor=1");
 }
 
 }  // namespace

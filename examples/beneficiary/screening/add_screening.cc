@@ -13,7 +13,6 @@
 #include "beneficiary/screening/screening.h"
 #include "daybook/app/extension.h"
 #include "daybook/base/config.h"
-#include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
 
 DAYBOOK_FLAG(std::string, screening_url, "Screening", "",
@@ -51,12 +50,11 @@ std::optional<process::From> WhereToBegin() {
   return FlagValue(FLAGS_screening_from) == "beginning" ? process::From::kBeginning : process::From::kNow;
 }
 
-absl::StatusOr<std::string> ReadAuthorization(const std::string& path) {
+absl::StatusOr<std::string> FirstAuthorization(const std::string& path) {
   if (path.empty()) return std::string();
-  const absl::StatusOr<std::string> token = daybook::ReadSecretFile(path);
-  if (!token.ok())
-    return absl::InvalidArgumentError(absl::StrCat("--screening_token_file: ", token.status().message()));
-  return "Bearer " + *token;
+  absl::StatusOr<std::string> header = screening::ReadAuthorization(path);
+  if (header.ok()) return header;
+  return absl::InvalidArgumentError(absl::StrCat("--screening_token_file: ", header.status().message()));
 }
 
 absl::StatusOr<int> Count(int value, std::string_view name, int max) {
@@ -77,7 +75,7 @@ absl::StatusOr<Options> ReadOptions() {
   Options options;
   options.provider.url = FlagValue(FLAGS_screening_url);
   options.provider.token_file = FlagValue(FLAGS_screening_token_file);
-  DAYBOOK_ASSIGN_OR_RETURN(options.provider.authorization, ReadAuthorization(FlagValue(FLAGS_screening_token_file)));
+  DAYBOOK_ASSIGN_OR_RETURN(options.provider.authorization, FirstAuthorization(options.provider.token_file));
   DAYBOOK_ASSIGN_OR_RETURN(options.provider.timeout, Time(FlagValue(FLAGS_screening_timeout), "screening_timeout"));
   DAYBOOK_ASSIGN_OR_RETURN(const int in_flight,
                            Count(FlagValue(FLAGS_screening_in_flight_max), "screening_in_flight_max", 1'000));

@@ -6,6 +6,7 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/log.h"
@@ -85,11 +86,18 @@ absl::StatusOr<std::unique_ptr<HttpProvider>> HttpProvider::Start(const HttpProv
   return std::unique_ptr<HttpProvider>(new HttpProvider(std::move(client), url->target(), options));
 }
 
+absl::StatusOr<std::string> ReadAuthorization(const std::string& token_file) {
+  const std::string scheme = "Bearer ";
+  DAYBOOK_ASSIGN_OR_RETURN(std::string token, daybook::ReadSecretFile(token_file));
+  if (absl::StartsWithIgnoreCase(token, scheme)) token.erase(0, token.find_first_not_of(' ', scheme.size()));
+  return scheme + token;
+}
+
 std::string HttpProvider::Authorization() {
   absl::MutexLock lock(&mu_);
   if (token_file_.empty()) return authorization_;
-  const absl::StatusOr<std::string> token = daybook::ReadSecretFile(token_file_);
-  if (token.ok()) authorization_ = "Bearer " + *token;
+  const absl::StatusOr<std::string> token = ReadAuthorization(token_file_);
+  if (token.ok()) authorization_ = *token;
   if (!token.ok() && !is_token_stale_) {
     daybook::Log(daybook::LogLevel::kWarning, "cannot read --screening_token_file again, so the last token is sent",
                  {{"error", std::string(token.status().message())}});

@@ -23,6 +23,9 @@ struct HttpProviderOptions {
   std::string token_file = {};  // read before each question, to replace `authorization` with its bearer token
 };
 
+// Returns the Authorization header for the bearer token in a file, which may start with the scheme.
+absl::StatusOr<std::string> ReadAuthorization(const std::string& token_file);
+
 // Asks over HTTP. examples/beneficiary/docs/screening.md has the request and the answers.
 class HttpProvider final : public Provider {
  public:

@@ -131,6 +131,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
   DAYBOOK_RETURN_IF_ERROR(engine->OpenStores(options));
   internal::RecordObsoleteModels(parts, *engine->read_models_, engine->directory_.path);
   DAYBOOK_RETURN_IF_ERROR(engine->StartPartitions(parts, options));
+  internal::WarnOfDisabledProcesses(parts, *engine->read_models_, engine->events_);
   for (const AggregatePart& aggregate : parts.aggregates) {
     engine->commanders_.push_back({aggregate.category, aggregate.open(*engine->partition_)});
     engine->commanders_.back().commander->AddTo(engine->router_);

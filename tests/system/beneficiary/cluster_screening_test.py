@@ -26,6 +26,7 @@ from typing import Any
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault
+from tests.system.beneficiary.grpc_calls import field, grpc_status
 from tests.system.beneficiary.screening_provider import Provider
 from tests.system.service import Service
 
@@ -122,6 +123,17 @@ def check_operations(instances: Instances) -> None:
         token = {"Consistency-Token": answered["Consistency-Token"]}
         status, _, text = instances.any().request("GET", answered["Operation-Location"], token)
         assert status in (200, 503), data_fault(f"an acknowledged operation gives {status} {text!r}")
+        _, answered, text = instances.any().request("POST", TARGET, {"Idempotency-Key": f"rpc-{count}"}, body)
+        request = field(1, json.loads(text)["id"]) + field(2, answered["Consistency-Token"])
+        status = grpc_status(instances.any(), "BeneficiaryQueries/GetOperation", request)
+        assert status in (0, 14), data_fault(f"an acknowledged operation gives the gRPC status {status}")
+
+
+def check_instance_without_provider(instances: Instances) -> None:
+    """It would leave changed names unscreened in the partitions that it leads, so it warns."""
+    flags = [flag for flag in instances.flags if not flag.startswith("--screening_url")]
+    with Service(instances.binary, f"{instances.directory}/without-provider", *flags) as service:
+        service.wait_line("a process manager that has run on this log is disabled")
 
 
 def kill_who_screens(instances: Instances, beneficiaries: Beneficiaries, provider: Provider, after: int) -> int:
@@ -169,6 +181,7 @@ def run(binary: str, kills: int, seed: int) -> None:
             assert len(keys) >= QUESTIONS[name] and len(set(keys)) == 1, data_fault(f"{beneficiary}: keys {keys}")
         print(f"{kills} kills: {len(disturbed)} beneficiaries screened, {len(provider.questions)} questions")
         check_operations(instances)
+        check_instance_without_provider(instances)
 
 
 def main() -> None:

@@ -22,6 +22,7 @@ from tests.system.service import Service, verify
 
 BINARY = ""
 CLIENT = "EBPCLI000042"
+DISABLED = "a process manager that has run on this log is disabled"
 
 
 class ScreeningTest(unittest.TestCase):
@@ -80,7 +81,7 @@ class ScreeningTest(unittest.TestCase):
     def test_each_ends_screened_or_with_people(self):
         token = os.path.join(self.directory.name, "token")
         with open(token, "w") as file:
-            file.write("secret\n")
+            file.write("bearer  secret\n")
         with Provider() as provider, self.start(provider.url, f"--screening_token_file={token}",
                                                 "--screening_timeout=2s") as service:
             screened = {"Acme": "clear", "Blocked": "blocked", "Later": "clear", "Twice": "clear"}
@@ -120,6 +121,7 @@ class ScreeningTest(unittest.TestCase):
             service.stop()
         with self.start(None) as service:
             self.assertEqual(self.rename(service, ids[0], "Blocked"), "clear")
+            service.wait_line(DISABLED)
             service.stop()
         with Provider() as provider, self.start(provider.url) as service:
             self.until_status(service, ids[0], "blocked")

@@ -179,14 +179,20 @@ class Queries : public v1::BeneficiaryQueries::CallbackService {
 
   ServerUnaryReactor* GetOperation(CallbackServerContext* context, const v1::GetOperationRequest* request,
                                    v1::Operation* response) override {
-    return Admitted(options_, context, [&](rpc::UnaryCall call, const app::Caller& caller) {
+    const auto read = [=, this](const app::Caller& caller) -> absl::Status {
       const std::optional<app::OperationId> id = app::OperationId::Parse(request->id());
-      absl::StatusOr<Operation> operation =
-          id ? service_.FindOperation(caller, id->partition, id->command_id)
-             : daybook::WithReason(absl::NotFoundError("There is no such operation."), "OPERATION_NOT_FOUND");
-      if (operation.ok()) FillOperation(*operation, *response);
-      call.Finish(operation.status(), kErrorDomain);
-    });
+      if (!id) return daybook::WithReason(absl::NotFoundError("There is no such operation."), "OPERATION_NOT_FOUND");
+      DAYBOOK_ASSIGN_OR_RETURN(const Operation operation,
+                               service_.FindOperation(caller, id->partition, id->command_id));
+      FillOperation(operation, *response);
+      return absl::OkStatus();
+    };
+    // A replica can lack the outcome, and has it once a read model has reached the token.
+    if (!request->consistency_token().empty() && service_.engine() != nullptr && service_.engine()->is_shared()) {
+      return ReadWhenFresh(context, DetailProjection::kName, request->consistency_token(), read);
+    }
+    return Admitted(options_, context,
+                    [&](rpc::UnaryCall call, const app::Caller& caller) { call.Finish(read(caller), kErrorDomain); });
   }
 
  private:

@@ -66,4 +66,32 @@ void RecordObsoleteModels(const ServiceParts& parts, store::KeyValue& read_model
   if (!written.ok()) Log(LogLevel::kWarning, "obsolete read models were not recorded", {{"error", written.ToString()}});
 }
 
+void WarnOfDisabledProcesses(const ServiceParts& parts, store::KeyValue& read_models,
+                             const std::vector<std::unique_ptr<store::EventStore>>& logs) {
+  const auto marks = projection::internal::ReadModelMarks(read_models);
+  if (!marks.ok()) return;
+  std::set<std::string> disabled;
+  for (const ModelPart& part : parts.models) {
+    if (part.process.empty()) continue;
+    const auto is_its_list = [&](const auto& mark) { return mark.model == part.name; };
+    const auto has_its_start = [&](const auto& log) {  // a new cluster instance has no to-do list
+      const absl::StatusOr<store::StreamHead> head = log->Head(StreamId(part.process, "~from"));
+      return head.ok() && head->revision != Revision();
+    };
+    if (std::any_of(marks->begin(), marks->end(), is_its_list) ||
+        std::any_of(logs.begin(), logs.end(), has_its_start)) {
+      disabled.insert(part.process);
+    }
+  }
+  for (const ModelPart& part : parts.models) {
+    if (!part.is_wanted || part.is_wanted()) disabled.erase(part.process);
+  }
+  for (const std::string& process : disabled) {
+    Log(LogLevel::kWarning,
+        "a process manager that has run on this log is disabled, so its work waits until it is enabled again. In a "
+        "cluster, give all instances the same settings",
+        {{"process", process}});
+  }
+}
+
 }  // namespace daybook::app::internal

@@ -146,9 +146,16 @@ class ForwardingPartition::Returns final : public internal::Returns {
 };
 
 ForwardingPartition::ForwardingPartition(Partition& here, SharedPartition& shared, CommandCarrier& carrier)
-    : here_(here), shared_(shared), carrier_(carrier), returns_(std::make_unique<Returns>(*this)), thread_([this] {
-        Run();
-      }) {}
+    : ForwardingPartition(here, shared, carrier, absl::OkStatus) {}
+
+ForwardingPartition::ForwardingPartition(Partition& here, SharedPartition& shared, CommandCarrier& carrier,
+                                         std::function<absl::Status()> may_retry)
+    : here_(here),
+      shared_(shared),
+      carrier_(carrier),
+      may_retry_(std::move(may_retry)),
+      returns_(std::make_unique<Returns>(*this)),
+      thread_([this] { Run(); }) {}
 
 ForwardingPartition::~ForwardingPartition() {
   Stop(absl::ZeroDuration());
@@ -424,6 +431,12 @@ void ForwardingPartition::TakeDue(const Owner& owner, Requests& again, Requests&
   }
 }
 
+void ForwardingPartition::Retry(std::unique_ptr<internal::Request> request) {
+  const absl::Status allowed = request->may_be_done ? absl::OkStatus() : may_retry_();
+  if (!allowed.ok()) return Finish(std::move(request), allowed);
+  Route(std::move(request));
+}
+
 bool ForwardingPartition::HasDue() const {
   return has_strays_ || !waiting_.empty() || next_deadline_ <= ToAbslTime(options().clock->Now());
 }
@@ -447,7 +460,7 @@ void ForwardingPartition::Run() {
       }
     }
     for (std::unique_ptr<internal::Request>& request : late) FinishTooLate(std::move(request));
-    for (std::unique_ptr<internal::Request>& request : again) Route(std::move(request));
+    for (std::unique_ptr<internal::Request>& request : again) Retry(std::move(request));
     for (const std::string& stream : released) SendLine(stream);
     // A condition that the lock knows would be asked by everybody who lets go of it.
     absl::MutexLock lock(&mu_);

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -62,6 +63,9 @@ class ForwardingPartition final : public Partition {
  public:
   // `here` takes commands while this instance is the owner. All of them outlive this object.
   ForwardingPartition(Partition& here, SharedPartition& shared, CommandCarrier& carrier);
+  // `may_retry` is called before each retry of a command that no attempt can have executed. Its error fails the command.
+  ForwardingPartition(Partition& here, SharedPartition& shared, CommandCarrier& carrier,
+                      std::function<absl::Status()> may_retry);
   ~ForwardingPartition() override;
 
   // Answers what waits, and does not stop `here`. The carrier is not called after that.
@@ -118,6 +122,7 @@ class ForwardingPartition final : public Partition {
   void Run();
   // Whether some of them are due.
   bool HasDue() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Retry(std::unique_ptr<internal::Request> request);
   // What has to be sent again now, and what is too late.
   void TakeDue(const Owner& owner, std::vector<std::unique_ptr<internal::Request>>& again,
                std::vector<std::unique_ptr<internal::Request>>& late) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -125,6 +130,7 @@ class ForwardingPartition final : public Partition {
   Partition& here_;
   SharedPartition& shared_;
   CommandCarrier& carrier_;
+  const std::function<absl::Status()> may_retry_;
   const std::unique_ptr<Returns> returns_;
 
   mutable absl::Mutex mu_;

@@ -39,7 +39,7 @@ class RemotePartition final : public Partition {
       : owner_(std::move(owner)),
         fixed_(owner_.address),
         here_(options, store),
-        forwarding_(here_, fixed_, carrier),
+        forwarding_(here_, fixed_, carrier, owner_.health),
         thread_([this] { Run(); }) {}
   ~RemotePartition() override { Stop(absl::InfiniteDuration()); }
 

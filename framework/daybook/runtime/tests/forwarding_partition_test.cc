@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -12,6 +13,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/reason.h"
 #include "daybook/core/uuid.h"
+#include "daybook/runtime/remote_partition.h"
 #include "daybook/runtime/standing_partition.h"
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/store/memory/memory_event_store.h"
@@ -148,6 +150,45 @@ TEST_F(ForwardingPartitionTest, ACommandThatWaitsItsTurnIsAnsweredAtItsDeadlineO
   EXPECT_TRUE(absl::IsDeadlineExceeded(answers_.Wait(1).front().second.status()));
   partition_.Stop(absl::ZeroDuration());
   EXPECT_EQ(ReasonOf(answers_.Wait(3).back().second.status()), "STOPPING");
+}
+
+// The health check lags behind the owner, so a command can still be sent to one that accepts none.
+class RemotePartitionTest : public ForwardingPartitionTest {
+ protected:
+  void TearDown() override {
+    remote_->Stop(absl::ZeroDuration());
+    ForwardingPartitionTest::TearDown();
+  }
+  void SendAndFail(const char* reason) {
+    remote_accounts_.Execute("1", Open(), {}, answers_.Named("open"));
+    ASSERT_TRUE(testing::Eventually([&] { return others_.sent() == "b1 "; }));
+    is_away_ = true;
+    others_.AnswerAll(WithReason(absl::UnavailableError("the attempt failed"), reason));
+  }
+  // Lets the deadline pass once the command has been refused or retried.
+  absl::Status Response() {
+    EXPECT_TRUE(testing::Eventually([&] { return remote_->stats().queue_commands == 0 || others_.sent() != "b1 "; }));
+    clock_.Advance(absl::Minutes(1));
+    return answers_.Wait(1).front().second.status();
+  }
+
+  std::atomic<bool> is_away_ = false;
+  const std::unique_ptr<Partition> remote_ = NewRemotePartition(
+      {.clock = &clock_},
+      {"b1", [this] { return is_away_ ? WithReason(absl::UnavailableError("away"), "AWAY") : absl::OkStatus(); }},
+      *store_, others_);
+  Executor<Account> remote_accounts_{*remote_};
+};
+
+TEST_F(RemotePartitionTest, ARefusedCommandIsNotRetriedOnceTheOwnerIsKnownToBeAway) {
+  SendAndFail("COMMAND_SERVICE_AWAY");
+  EXPECT_EQ(ReasonOf(Response()), "AWAY");
+  EXPECT_EQ(others_.sent(), "b1 ");
+}
+
+TEST_F(RemotePartitionTest, ACommandThatMayHaveBeenExecutedIsRetriedUntilItsDeadline) {
+  SendAndFail("LINK_BROKEN");
+  EXPECT_EQ(ReasonOf(Response()), "OUTCOME_UNKNOWN");
 }
 
 // The owner decides on the store that is also this instance's copy. The command is a deposit with a fixed id.

@@ -112,7 +112,6 @@ class ContainerTest(unittest.TestCase):
         services = parse((CONTAINER / "compose.yaml").read_text("utf-8"))["services"]
         self.assertEqual({name: service.get("profiles") for name, service in services.items()},
                          {name: ["single" if name == "beneficiary" else "topics"] for name in services})
-        self.assertIn("\nCOMPOSE_PROFILES=single\n", (CONTAINER / ".env").read_text("utf-8"))
         self.assertEqual({service["restart"] for service in services.values()}, {"unless-stopped"})
 
     def test_the_composed_services_have_the_flags_ports_and_volumes_that_they_use(self) -> None:

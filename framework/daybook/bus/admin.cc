@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/topic_setup.h"
 #include "daybook/bus/new_topic.h"
@@ -10,6 +11,7 @@ namespace daybook::bus {
 
 absl::Status EnsureTopics(Admin& admin, std::span<const TopicSpec> specs, absl::Duration timeout) {
   std::vector<std::string> problems;
+  std::vector<std::string> under_replicated;
   absl::StatusCode code = absl::StatusCode::kFailedPrecondition;
   for (const TopicSpec& spec : specs) {
     absl::StatusOr<TopicSpec> present = admin.DescribeTopic(spec.topic, timeout);
@@ -29,8 +31,18 @@ absl::Status EnsureTopics(Admin& admin, std::span<const TopicSpec> specs, absl::
       problems.push_back(absl::StrCat(spec.topic, " has ", present->partitions, " partitions, not ", spec.partitions));
     }
     internal::AppendDifferences(spec.config, *present, problems);
+    if (const int wanted = spec.replication == 0 ? 3 : spec.replication; present->replication < wanted) {
+      under_replicated.push_back(absl::StrCat(spec.topic, " has ", present->replication, " of ", wanted));
+    }
   }
-  return problems.empty() ? absl::OkStatus() : absl::Status(code, absl::StrJoin(problems, "; "));
+  if (!problems.empty()) return absl::Status(code, absl::StrJoin(problems, "; "));
+  if (!under_replicated.empty()) {  // only on success, so that a caller that retries warns once
+    Log(LogLevel::kWarning,
+        "topics have too few replicas, so the failure of a broker can lose records. Add replicas with "
+        "kafka-reassign-partitions.sh. If there are not enough brokers, configure a lower replication factor",
+        {{"replicas", absl::StrJoin(under_replicated, "; ")}});
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace daybook::bus

@@ -9,7 +9,8 @@
 
 namespace daybook::bus {
 
-// Creates a topic of one partition that keeps its records for ever, unless there is a topic of this name.
+// Creates a topic of one partition that keeps its records for ever, unless there is a topic of this name. Logs a
+// warning, once per process, if the retention of that topic is limited or may not be read.
 //
 //   DAYBOOK_RETURN_IF_ERROR(EnsureKeptTopic(bus.admin(), "orders.dlq", absl::Seconds(30)));
 //

@@ -20,6 +20,6 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(capture_test
     SOURCES tests/capture_test.cc tests/connector_watch_test.cc tests/database_test.cc tests/dead_letter_files_test.cc
             tests/first_snapshot_test.cc tests/missing_rows_test.cc tests/parcel_database.cc tests/source_watch_test.cc
-            tests/transaction_traces_test.cc
+            tests/topic_publisher_test.cc tests/transaction_traces_test.cc
     DEPS daybook::capture daybook::http_testing daybook::testing daybook_app_test_proto)
 endif()

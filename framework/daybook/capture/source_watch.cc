@@ -47,6 +47,13 @@ bool HasRead(const LiveGatewayStatus& status, const Source& source) {
   });
 }
 
+// A consumer forgets a refusal when it is assigned again, so the previous one holds until it has caught up.
+absl::Status ReadRefusal(const bus::Consumer& consumer, const absl::Status& previous) {
+  absl::Status health = consumer.health();
+  if (absl::IsPermissionDenied(health)) return health;
+  return consumer.CaughtUp() || consumer.Progress().empty() ? absl::OkStatus() : previous;
+}
+
 }  // namespace
 
 std::string HeartbeatTopic(const Source& source) { return absl::StrCat("__debezium-heartbeat.", source.prefix); }
@@ -55,8 +62,10 @@ struct SourceWatch::Impl {
   Impl(bus::Bus& b, SourceWatchOptions o) : topics(b), options(std::move(o)), pulses(options.sources.size()) {}
 
   void Run(const std::stop_token& stop);
-  // Reads on from the last heartbeat of each source. Whether every topic is there.
+  // Reads on from the last heartbeat of each source. Whether every topic is there. kPermissionDenied: one is refused,
+  // and the others are read.
   absl::StatusOr<bool> Listen(bus::Consumer& consumer);
+  absl::Status AddStarts(bus::Consumer& consumer, std::size_t source, std::vector<bus::Start>& starts);
   void Note(const bus::Record& record, bool is_new);
   absl::Status CheckOne(const LiveGatewayStatus& status, const LiveGatewayStatus::Instance& one, Pulse& pulse)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu);
@@ -66,33 +75,43 @@ struct SourceWatch::Impl {
   mutable absl::Mutex mu;
   bool stopping ABSL_GUARDED_BY(mu) = false;
   std::vector<Pulse> pulses ABSL_GUARDED_BY(mu);  // by source
+  absl::Status refusal ABSL_GUARDED_BY(mu);       // of a heartbeat topic by the brokers
   std::jthread thread;                            // last: it uses all of the above
 };
+
+absl::Status SourceWatch::Impl::AddStarts(bus::Consumer& consumer, std::size_t source,
+                                          std::vector<bus::Start>& starts) {
+  const std::string topic = HeartbeatTopic(options.sources[source]);
+  DAYBOOK_ASSIGN_OR_RETURN(const std::int32_t count, consumer.PartitionCount(topic, kAskTopics));
+  bool has_beaten = false;
+  for (std::int32_t number = 0; number < count; ++number) {
+    const bus::TopicPartition partition{topic, bus::BusPartition(number)};
+    DAYBOOK_ASSIGN_OR_RETURN(const bus::OffsetRange range, consumer.Offsets(partition, kAskTopics));
+    has_beaten = has_beaten || range.end > bus::Offset();
+    const bus::Offset last(std::max<std::int64_t>(range.end.value() - 1, range.begin.value()));
+    starts.push_back({.partition = partition, .next = last, .last = std::nullopt});
+  }
+  absl::MutexLock lock(&mu);
+  pulses[source].has_topic = true;
+  pulses[source].has_beaten = pulses[source].has_beaten || has_beaten;
+  return absl::OkStatus();
+}
 
 absl::StatusOr<bool> SourceWatch::Impl::Listen(bus::Consumer& consumer) {
   std::vector<bus::Start> starts;
   bool has_all = true;
+  absl::Status refused;
   for (std::size_t i = 0; i < options.sources.size(); ++i) {
-    const std::string topic = HeartbeatTopic(options.sources[i]);
-    const absl::StatusOr<std::int32_t> count = consumer.PartitionCount(topic, kAskTopics);
-    if (absl::IsNotFound(count.status())) {
-      has_all = false;
-      continue;
+    const absl::Status added = AddStarts(consumer, i, starts);
+    has_all = has_all && added.ok();
+    if (absl::IsPermissionDenied(added)) {
+      refused.Update(added);
+    } else if (!added.ok() && !absl::IsNotFound(added)) {
+      return added;
     }
-    DAYBOOK_RETURN_IF_ERROR(count.status());
-    bool has_beaten = false;
-    for (std::int32_t number = 0; number < *count; ++number) {
-      const bus::TopicPartition partition{topic, bus::BusPartition(number)};
-      DAYBOOK_ASSIGN_OR_RETURN(const bus::OffsetRange range, consumer.Offsets(partition, kAskTopics));
-      has_beaten = has_beaten || range.end > bus::Offset();
-      const bus::Offset last(std::max<std::int64_t>(range.end.value() - 1, range.begin.value()));
-      starts.push_back({.partition = partition, .next = last, .last = std::nullopt});
-    }
-    absl::MutexLock lock(&mu);
-    pulses[i].has_topic = true;
-    pulses[i].has_beaten = pulses[i].has_beaten || has_beaten;
   }
   if (!starts.empty()) DAYBOOK_RETURN_IF_ERROR(consumer.Assign(starts, kAskTopics));
+  DAYBOOK_RETURN_IF_ERROR(refused);
   return has_all;
 }
 
@@ -114,16 +133,18 @@ void SourceWatch::Impl::Run(const std::stop_token& stop) {
   std::unique_ptr<bus::Consumer> consumer;
   absl::Duration look_again;  // when; only while topics are missing
   bool has_all = false;
-  bool was_refused = false;
+  absl::Status listen_refusal;
+  absl::Status read_refusal;
   while (!stop.stop_requested()) {
     if (consumer == nullptr || (!has_all && options.clock->Monotonic() >= look_again)) {
       if (consumer == nullptr)
         consumer = topics.NewConsumer({.name = "heartbeats", .on_refusal = bus::OnRefusal::kRetry}).value_or(nullptr);
       const absl::StatusOr<bool> listens = consumer == nullptr ? false : Listen(*consumer);
       const bool is_refused = absl::IsPermissionDenied(listens.status());
-      if (!std::exchange(was_refused, is_refused) && is_refused) {
+      if (is_refused && listen_refusal.ok()) {
         Log(LogLevel::kWarning, "heartbeats cannot be read", {{"error", listens.status().ToString()}});
       }
+      listen_refusal = is_refused ? listens.status() : absl::OkStatus();
       if (!listens.ok() && !is_refused) consumer = nullptr;
       has_all = listens.value_or(false);
       look_again = options.clock->Monotonic() + kLookAgain;
@@ -131,6 +152,11 @@ void SourceWatch::Impl::Run(const std::stop_token& stop) {
     const bool is_new = consumer != nullptr && consumer->CaughtUp();
     const absl::StatusOr<bus::RecordBatch> batch =
         consumer == nullptr ? bus::RecordBatch() : consumer->Poll({.timeout = kListen});
+    read_refusal = consumer == nullptr ? absl::OkStatus() : ReadRefusal(*consumer, read_refusal);
+    {
+      absl::MutexLock lock(&mu);
+      refusal = Annotate(listen_refusal.ok() ? read_refusal : listen_refusal, "heartbeats cannot be read");
+    }
     if (!batch.ok()) {
       consumer = nullptr;  // its topic was deleted, say: it looks anew
     } else {
@@ -151,6 +177,7 @@ absl::Status SourceWatch::Impl::CheckOne(const LiveGatewayStatus& status, const 
   // Without a name it is Connect itself that does not answer: that alone does not stop the changes.
   if (has_failed && !one.connector->name.empty()) return one.connector->running;
   if (options.patience == absl::ZeroDuration()) return absl::OkStatus();
+  if (!refusal.ok()) return refusal;  // silence proves nothing then
   if (!pulse.has_beaten) {
     if (!pulse.has_topic || HasRead(status, one.source)) return absl::OkStatus();
     return Silent(absl::StrCat("the connector of ", called, " has sent nothing yet. Check that it runs"));
@@ -204,6 +231,7 @@ absl::Status SourceWatch::Check(const LiveGatewayStatus& status) {
 std::string SourceWatch::Note(const Database& database) const {
   std::vector<std::string> silent;
   absl::MutexLock lock(&impl_->mu);
+  if (!impl_->refusal.ok()) return std::string(impl_->refusal.message());
   for (std::size_t i = 0; i < impl_->pulses.size(); ++i) {
     if (!impl_->pulses[i].has_beaten) silent.push_back(database.Called(impl_->options.sources[i].instance));
   }

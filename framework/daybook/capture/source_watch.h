@@ -34,7 +34,8 @@ class SourceWatch {
   ~SourceWatch();
 
   // OK as long as every connector gives signs of life: heartbeats or changes. kUnavailable: one does not, or has
-  // failed. One that has never sent a heartbeat is not judged. To be called again and again.
+  // failed. One that has never sent a heartbeat is not judged. kPermissionDenied: the brokers refuse a heartbeat
+  // topic. To be called again and again.
   absl::Status Check(const LiveGatewayStatus& status);
 
   // Which connectors send no heartbeats, and what to do; "" if all do.

@@ -24,6 +24,7 @@ namespace {
 
 constexpr absl::Duration kEndTimeout = absl::Seconds(10);  // of a flush or a commit, with what it takes to try again
 constexpr absl::Duration kAdminTimeout = absl::Seconds(5);
+constexpr absl::Duration kRememberRefusal = absl::Seconds(30);  // of the creation of a dead-letter topic
 
 // Calls again as long as the answer says so.
 template <class Call>
@@ -71,10 +72,6 @@ struct TopicPublisher::Impl {
       const absl::Status there = impl_->EnsureDeadLetterTopic(topic);
       if (absl::IsUnavailable(there)) return there;
       if (!there.ok()) {
-        if (impl_->missing_topics.insert(topic).second) {
-          Log(LogLevel::kWarning, "dead letters go to the data directory, because their topic cannot be created",
-              {{"error", there.ToString()}});
-        }
         done(there);
         return absl::OkStatus();
       }
@@ -107,6 +104,11 @@ struct TopicPublisher::Impl {
     Timestamp source_time;
   };
 
+  struct Refusal {
+    absl::Status why;
+    absl::Duration retry_at;
+  };
+
   Impl(bus::Bus& b, TopicPublisherOptions o) : topics(b), options(std::move(o)) {}
 
   absl::Status EnsureDeadLetterTopic(const std::string& topic);
@@ -121,7 +123,7 @@ struct TopicPublisher::Impl {
   std::unique_ptr<bus::TransactionalProducer> producer;
   std::map<std::string, std::unique_ptr<InstanceSink>> sinks;
   std::set<std::string> dead_letter_topics;  // known to be there
-  std::set<std::string> missing_topics;      // of dead letters, that the log has named
+  std::map<std::string, Refusal> refusals;   // by dead-letter topic
   bool ready = false;                        // initialised and not fenced since
   bool open = false;                         // a transaction
   absl::Duration opened_at;
@@ -132,9 +134,17 @@ struct TopicPublisher::Impl {
 
 absl::Status TopicPublisher::Impl::EnsureDeadLetterTopic(const std::string& topic) {
   if (dead_letter_topics.contains(topic)) return absl::OkStatus();
-  DAYBOOK_RETURN_IF_ERROR(bus::EnsureKeptTopic(topics.admin(), topic, kAdminTimeout));
-  dead_letter_topics.insert(topic);
-  return absl::OkStatus();
+  const auto refusal = refusals.find(topic);
+  if (refusal != refusals.end() && options.clock->Monotonic() < refusal->second.retry_at) return refusal->second.why;
+  absl::Status ensured = bus::EnsureKeptTopic(topics.admin(), topic, kAdminTimeout);
+  if (ensured.ok()) dead_letter_topics.insert(topic);
+  if (ensured.ok() || absl::IsUnavailable(ensured)) return ensured;
+  if (refusal == refusals.end()) {
+    Log(LogLevel::kWarning, "dead letters go to the data directory, because their topic cannot be created",
+        {{"error", ensured.ToString()}});
+  }
+  refusals[topic] = {ensured, options.clock->Monotonic() + kRememberRefusal};
+  return ensured;
 }
 
 absl::Status TopicPublisher::Impl::Send(const bus::OutgoingRecord& record, cdc::CommandSink::Done done,

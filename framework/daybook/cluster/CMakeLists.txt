@@ -23,8 +23,9 @@ if(DAYBOOK_BUILD_TESTS)
     SOURCES tests/copy_range_test.cc tests/follower_test.cc tests/instance_copy_test.cc tests/instance_test.cc
             tests/joint_consumer_test.cc tests/journal_batch_test.cc tests/journal_commit_point_test.cc
             tests/journal_import_test.cc tests/journal_owner_test.cc tests/journal_record_test.cc
-            tests/journal_rules_test.cc tests/member_test.cc tests/moving_copy_test.cc tests/process_simulation_test.cc
-            tests/replica_tags_test.cc tests/simulated_journal.cc tests/simulation_test.cc
+            tests/journal_rules_test.cc tests/journal_watch_test.cc tests/member_test.cc tests/moving_copy_test.cc
+            tests/process_simulation_test.cc tests/replica_tags_test.cc tests/simulated_journal.cc
+            tests/simulation_test.cc
     DEPS daybook::cluster_data daybook::process daybook::testing daybook::testing_bus daybook_test_proto
     SLOW SimulationTest.Nothing*:*LeftOutRuleTest.*:ProcessSimulationTest.*)
 

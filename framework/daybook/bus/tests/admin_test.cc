@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "daybook/bus/kept_topic.h"
+#include "daybook/bus/memory/memory_bus.h"
 
 namespace daybook::bus {
 namespace {
@@ -116,6 +117,57 @@ TEST(EnsureTopicsTest, ComparesTheValuesInEffectAndAcceptsSaferOnes) {
   EXPECT_EQ(compare("retention.ms", "-1", "604800000").message(), "events has retention.ms=604800000, not -1");
   EXPECT_FALSE(compare("cleanup.policy", "compact", "compact,delete").ok());
   EXPECT_FALSE(compare("max.message.bytes", "1000", "999").ok());
+}
+
+std::string LogOfKeeping(Admin& admin, std::string_view topic) {
+  ::testing::internal::CaptureStderr();
+  EXPECT_EQ(EnsureKeptTopic(admin, topic, absl::Minutes(1)), absl::OkStatus());
+  return ::testing::internal::GetCapturedStderr();
+}
+
+TEST(EnsureKeptTopicTest, WarnsOnceOfATopicWhoseRecordsExpire) {
+  const auto bus = NewMemoryBus();
+  for (const std::string setting : {"retention.ms", "retention.bytes"}) {
+    TopicSpec topic = {.topic = "limited." + setting, .config = {{"retention.ms", "-1"}}};
+    topic.config[setting] = "1000";
+    ASSERT_EQ(bus->admin().CreateTopic(topic, absl::Minutes(1)), absl::OkStatus());
+    EXPECT_THAT(LogOfKeeping(bus->admin(), topic.topic),
+                ::testing::AllOf(::testing::HasSubstr(topic.topic + " has " + setting + "=1000"),
+                                 ::testing::HasSubstr("kafka-configs.sh")));
+    EXPECT_EQ(LogOfKeeping(bus->admin(), topic.topic), "");
+  }
+  EXPECT_EQ(LogOfKeeping(bus->admin(), "unlimited"), "");
+}
+
+TEST(EnsureKeptTopicTest, AcceptsATopicThatItMayNotDescribe) {
+  class SecretiveBroker final : public LateBroker {
+   public:
+    SecretiveBroker() : LateBroker({}, 0) {}
+    absl::StatusOr<TopicSpec> DescribeTopic(std::string_view /*topic*/, absl::Duration /*timeout*/) override {
+      return absl::PermissionDeniedError("no right DescribeConfigs");
+    }
+    absl::StatusOr<std::vector<std::string>> ListTopics(absl::Duration /*timeout*/) override {
+      return std::vector<std::string>{"secret"};
+    }
+  } admin;
+  EXPECT_THAT(LogOfKeeping(admin, "secret"), ::testing::HasSubstr("no right DescribeConfigs"));
+  EXPECT_EQ(LogOfKeeping(admin, "secret"), "");
+}
+
+TEST(EnsureTopicsTest, WarnsOfTooFewReplicas) {
+  const auto log_of = [](std::int16_t present, std::int16_t wanted) {
+    const auto bus = NewMemoryBus();
+    TopicSpec topic = {.topic = "events", .replication = present};
+    EXPECT_EQ(bus->admin().CreateTopic(topic, absl::Minutes(1)), absl::OkStatus());
+    topic.replication = wanted;
+    ::testing::internal::CaptureStderr();
+    EXPECT_EQ(EnsureTopics(bus->admin(), {&topic, 1}, absl::Minutes(1)), absl::OkStatus());
+    return ::testing::internal::GetCapturedStderr();
+  };
+  EXPECT_THAT(log_of(1, 0), ::testing::HasSubstr("events has 1 of 3"));
+  EXPECT_THAT(log_of(2, 4), ::testing::HasSubstr("kafka-reassign-partitions.sh"));
+  EXPECT_EQ(log_of(1, 1), "");
+  EXPECT_EQ(log_of(3, 0), "");
 }
 
 }  // namespace

@@ -3,6 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
+#include <cmath>
+
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
@@ -10,6 +13,8 @@
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/capture/tests/parcel_database.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/fake_clock.h"
+#include "daybook/testing/forwarding_bus.h"
 
 namespace daybook::capture {
 namespace {
@@ -100,6 +105,62 @@ TEST_F(SourceWatchTest, AFailedTaskIsToldAtOnce) {
   status.instances.front().connector =
       ConnectorReport{.name = "uk", .running = absl::UnavailableError("task 0 FAILED")};
   EXPECT_EQ(watch->Check(status).message(), "task 0 FAILED");
+}
+
+// Refuses to describe the heartbeat topic of "depot-us", or to fetch, as Kafka does with OnRefusal::kRetry.
+class HeartbeatRefusingBus final : public testing::ForwardingBus {
+ public:
+  using ForwardingBus::ForwardingBus;
+  absl::StatusOr<std::unique_ptr<bus::Consumer>> NewConsumer(const bus::ConsumerOptions& options) override {
+    return std::make_unique<Consumer>(*ForwardingBus::NewConsumer(options), *this);
+  }
+
+  std::atomic<bool> refuses_describe = false;
+  std::atomic<bool> refuses_read = false;
+
+ private:
+  class Consumer final : public testing::ForwardingConsumer {
+   public:
+    Consumer(std::unique_ptr<bus::Consumer> inner, const HeartbeatRefusingBus& bus)
+        : ForwardingConsumer(std::move(inner)), bus_(bus) {}
+    absl::StatusOr<std::int32_t> PartitionCount(std::string_view topic, absl::Duration timeout) override {
+      if (bus_.refuses_describe && topic.ends_with("depot-us")) return absl::PermissionDeniedError("right Describe");
+      return ForwardingConsumer::PartitionCount(topic, timeout);
+    }
+    absl::Status health() const override {
+      return bus_.refuses_read ? absl::PermissionDeniedError("right Read") : absl::OkStatus();
+    }
+
+   private:
+    const HeartbeatRefusingBus& bus_;
+  };
+};
+
+TEST_F(SourceWatchTest, ARefusedTopicIsReportedAndTheOthersAreRead) {
+  MakeTopic();
+  Beat();
+  HeartbeatRefusingBus refusing(*bus_);
+  refusing.refuses_describe = true;
+  testing::FakeClock clock;
+  const auto watch = SourceWatch::Start(refusing, {.sources = {{"us", "depot-us"}, kUk}, .clock = &clock});
+  ASSERT_TRUE(Eventually([&] { return !std::isnan(watch->SilentSeconds(1)); }));
+  EXPECT_TRUE(Eventually([&] { return absl::IsPermissionDenied(watch->Check(Status(5))); }));
+  EXPECT_THAT(watch->Note(Depot()), HasSubstr("right Describe"));
+  refusing.refuses_describe = false;
+  clock.Advance(absl::Seconds(10));
+  EXPECT_TRUE(Eventually([&] { return watch->Check(Status(5)).ok(); }));
+}
+
+TEST_F(SourceWatchTest, ARefusedReadIsNotBlamedOnTheConnector) {
+  MakeTopic();
+  Beat();
+  HeartbeatRefusingBus refusing(*bus_);
+  refusing.refuses_read = true;
+  const auto watch = SourceWatch::Start(refusing, {.sources = {kUk}, .patience = absl::Milliseconds(1)});
+  ASSERT_TRUE(Eventually([&] { return absl::IsPermissionDenied(watch->Check(Status(5))); }));
+  EXPECT_THAT(watch->Check(Status(5)).ToString(), HasSubstr("right Read"));
+  refusing.refuses_read = false;
+  EXPECT_TRUE(Eventually([&] { return ReasonOf(watch->Check(Status(5))) == "CONNECTOR_SILENT"; }));
 }
 
 }  // namespace

@@ -122,6 +122,7 @@ void JournalWatch::Publish(Findings found) {
   suspicions_ = found.loss.empty() ? 0 : suspicions_ + 1;
   if (suspicions_ == 1) marker_at_ = MonotonicNow();  // it may have been deleted with the journal
   if (suspicions_ > 0 && suspicions_ < kChecksToConfirmLoss && !has_expired_) return;
+  found.topic.Update(marker_refusal_);
   const Findings before = findings();
   if (!found.topic.ok() && found.topic != before.topic) {
     Log(LogLevel::kWarning, "the journal is at risk", {{"journal", options_.topic}, {"error", found.topic.ToString()}});
@@ -154,7 +155,10 @@ void JournalWatch::TendMarker() {
   const absl::Status written = WriteMarker();
   const bool is_refused = absl::IsPermissionDenied(written) || absl::IsInvalidArgument(written);
   marker_at_ = written.ok() ? absl::InfiniteDuration() : MonotonicNow() + options_.interval * (is_refused ? 5 : 0);
-  if (!is_refused || std::exchange(has_warned_of_marker_, true)) return;
+  if (written.ok()) marker_refusal_ = absl::OkStatus();
+  if (!is_refused) return;
+  const absl::Status refusal = Annotate(written, MarkerTopicOf(options_.topic) + " cannot be written");
+  if (!std::exchange(marker_refusal_, refusal).ok()) return;
   Log(LogLevel::kWarning,
       "the marker topic cannot be written; retrying. Without it, a new instance takes a deleted journal for a new one",
       {{"topic", MarkerTopicOf(options_.topic)}, {"error", written.ToString()}});

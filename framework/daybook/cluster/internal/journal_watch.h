@@ -66,7 +66,7 @@ class JournalWatch {
   int suspicions_ = 0;             // consecutive checks that found a loss
   bool has_expired_ = false;       // no lagging broker reports that, so it needs no confirmation
   absl::Duration marker_at_;       // when to write it next; infinite once it is written
-  bool has_warned_of_marker_ = false;
+  absl::Status marker_refusal_;    // OK again once the marker is written
 
   mutable absl::Mutex mu_;
   Findings findings_ ABSL_GUARDED_BY(mu_);

@@ -63,7 +63,7 @@ class ForwardingPartition final : public Partition {
  public:
   // `here` takes commands while this instance is the owner. All of them outlive this object.
   ForwardingPartition(Partition& here, SharedPartition& shared, CommandCarrier& carrier);
-  // `may_retry` is called before each retry of a command that no attempt can have executed. Its error fails the command.
+  // `may_retry` is called before each retry of a command that was certainly not executed. Its error fails the command.
   ForwardingPartition(Partition& here, SharedPartition& shared, CommandCarrier& carrier,
                       std::function<absl::Status()> may_retry);
   ~ForwardingPartition() override;

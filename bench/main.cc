@@ -42,6 +42,7 @@ constexpr Scenario kScenarios[] = {
     {"replay", "events/s replaying the whole log versus a raw scan", BenchReplay},
     {"page", "client/beneficiaries of 50 over HTTP versus bare Beast", BenchPage},
     {"gateway", "records/s through the gateway versus parsing only", BenchGateway},
+    {"subscriptions", "catch-up versus Replay, delivery latency, and the cost of idle subscribers", BenchSubscriptions},
 };
 
 int Run() {

@@ -22,6 +22,8 @@ void BenchFormats(const Settings& settings, Report& report);   // commands/s of 
 void BenchReplay(const Settings& settings, Report& report);    // events/s beside a scan of the same log
 void BenchPage(const Settings& settings, Report& report);      // client/beneficiaries beside bare Beast
 void BenchGateway(const Settings& settings, Report& report);   // records/s beside parsing them
+// Catch-up beside Replay, delivery latency, and commands/s with idle subscribers.
+void BenchSubscriptions(const Settings& settings, Report& report);
 
 // A new directory below settings.directory.
 std::string NewDirectory(const Settings& settings);

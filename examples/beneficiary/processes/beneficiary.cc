@@ -7,8 +7,13 @@
 #include "beneficiary/screening/add_screening.h"
 #include "beneficiary/write_back/add_write_back.h"
 #include "beneficiary/write_back/refusal_reader.h"
+#include "daybook/base/config.h"
 #include "daybook/capture/capture.h"
+#include "daybook/subscriptions/serve.h"
 #include "daybook/topics/cluster.h"
+
+DAYBOOK_FLAG(bool, subscriptions, "Edges", false,
+             "serve subscriptions to all events, with their personal data, to callers who may read all clients");
 
 namespace {
 
@@ -24,6 +29,7 @@ int main(int argc, char** argv) {
   daybook::App app = beneficiary::BeneficiaryApp(StartRefusalReader);
   app.With(daybook::topics::Cluster());
   app.With(daybook::capture::Capture(beneficiary::Bos()));
+  app.With(daybook::subscriptions::ServeIf([] { return daybook::FlagValue(FLAGS_subscriptions); }));
   beneficiary::AddScreening(app);
   beneficiary::AddWriteBack(app);
   return app.Main(argc, argv);

@@ -3,7 +3,7 @@ daybook_module(app
   HEADERS admin_server.h admission.h answer_metrics.h answers.h app.h batch.h build_id.h caller.h canonical_json.h
           checkpoints.h conditions.h data_directory.h data_wait.h dead_letter_pages.h edge_settings.h edges.h engine.h
           event_page.h extension.h first_load.h health_watch.h history.h host.h html_text.h identifiers.h
-          internal/service_parts.h key_reuse.h
+          internal/event_parts.h internal/service_parts.h key_reuse.h
           json_fields.h json_text.h lag_board.h local_only.h long_reads.h masked_json.h message_json.h model_pages.h
           operation.h parked_letters.h partition_metrics.h process_metrics.h process_watch.h read_model_status.h
           schemas.h settings.h shared_log.h state_page.h status_json.h tracing.h verify.h write_head.h

@@ -204,6 +204,8 @@ App& App::Add(AggregateOptions options) {
   part.category = A::kCategory;
   part.fold = app::internal::StateFoldOf<A>(options.upcasters);
   part.schemas = app::internal::SchemasOf(static_cast<const typename A::Event*>(nullptr));
+  part.events = app::internal::EventPartsOf<A>(static_cast<const typename A::Event*>(nullptr));
+  part.public_types = app::internal::PublicTypesOf<A>();
   if constexpr (kHasTags<A>) part.tags = runtime::TaggedCategoryOf<A>(options.upcasters);
   part.placement = runtime::PlacementOf<A>();
   part.upcasters = options.upcasters;

@@ -123,6 +123,7 @@ std::unique_ptr<runtime::Partition> PartitionInConflict(const runtime::Partition
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, EngineOptions options) {
   DAYBOOK_RETURN_IF_ERROR(CheckAggregates(parts.aggregates));
   std::unique_ptr<Engine> engine(new Engine());
+  engine->aggregates_ = parts.aggregates;
   if (options.shared_log != nullptr) {
     options.partitions = options.shared_log->partitions();
     DAYBOOK_RETURN_IF_ERROR(CheckNeeds(parts, *options.shared_log));

@@ -70,6 +70,8 @@ class Engine {
   const DataDirectory& directory() const { return directory_; }
   // Returns whether other instances also write to the log. Each of them then runs the same code as this one.
   bool is_shared() const { return shared_log_ != nullptr; }
+  // Returns whether this process stores the events of all partitions. An instance with --copies does not.
+  bool has_whole_log() const { return !is_shared() || shared_log_->has_all_partitions(); }
   // Returns the log. With several partitions, this is a read-only view of all streams.
   store::EventStore& store() { return partition_->store(); }
   store::KeyValue& read_models() { return *read_models_; }
@@ -111,6 +113,8 @@ class Engine {
   internal::Commander& commander(std::string_view category);
   // Internal to this module: returns the categories of all aggregates.
   std::vector<std::string> categories() const;
+  // Internal to the framework: returns the aggregates that were added.
+  const std::vector<internal::AggregatePart>& aggregates() const { return aggregates_; }
 
  private:
   struct Named {
@@ -131,6 +135,7 @@ class Engine {
   absl::Status FollowTimelines();
 
   // Each member depends on the members above it.
+  std::vector<internal::AggregatePart> aggregates_;
   DataDirectory directory_;
   std::vector<std::string> folders_;                        // of the logs, by partition; none in memory
   std::vector<std::unique_ptr<store::EventStore>> events_;  // by partition

@@ -70,6 +70,7 @@ void Host::NoteStarted() {
 void Host::Stop() {
   watch_.reset();  // what the checks refer to ends now
   health_.Set("stopping", absl::UnavailableError("the process is stopping"));
+  for (; !first_ends_.empty(); first_ends_.pop_back()) first_ends_.back()();
   for (; !ends_.empty(); ends_.pop_back()) ends_.back()();
   admin_.reset();  // its pages refer to the parts
   checkpoints_.reset();

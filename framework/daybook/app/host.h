@@ -62,6 +62,10 @@ class Host {
   // Registers `end` to be called at shutdown. The callbacks run in reverse order, before any part is destroyed.
   void AtStop(std::function<void()> end) { ends_.push_back(std::move(end)); }
 
+  // Like AtStop, but `end` runs before all AtStop callbacks. Use it to end requests that would stay open for ever,
+  // because the listeners wait for requests in flight.
+  void BeforeStop(std::function<void()> end) { first_ends_.push_back(std::move(end)); }
+
   // Registers a store in the program's data directory. Online backups include the stores that were added before
   // ServeAdmin (checkpoints.h). The store must be one of the parts, or belong to one.
   void AddStore(const std::string& data_dir, store::OpenStore store);
@@ -93,6 +97,7 @@ class Host {
   observe::Health health_;
   http::Router pages_;
   std::vector<std::shared_ptr<void>> parts_;
+  std::vector<std::function<void()>> first_ends_;
   std::vector<std::function<void()>> ends_;
   std::string data_dir_;
   std::vector<store::OpenStore> stores_;

@@ -81,7 +81,7 @@ inline constexpr std::array<CloudEventAttribute, 18> kCloudEventAttributes = {{
     {"traceparent", "traceparent", "W3C trace context; absent if empty"},
     {"recorded_at_us", "recordedtime", "RFC 3339 UTC with six digits"},
     {"source_time_us", "time", "RFC 3339 UTC with six digits; recordedtime if the field is absent"},
-    {"schema", "dataschema", "<type>#<schema version>"},
+    {"schema", "dataschema", "urn:daybook:schema:<type>:<schema version>"},
     {"event_index", "eventindex", "decimal, from 0"},
     {"event_count", "eventcount", "decimal"},
     {"source_change", "sourcechange", "absent if empty"},

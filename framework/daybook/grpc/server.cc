@@ -7,6 +7,7 @@
 #include <grpcpp/health_check_service_interface.h>
 #include <grpcpp/support/server_interceptor.h>
 
+#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <limits>
@@ -229,6 +230,9 @@ void Server::Impl::WatchHealth(bool reported, const std::stop_token& stop) {
 Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(ServerOptions options, std::vector<ServiceEntry> services) {
+  for (const ServiceEntry& entry : services) {
+    options.response_bytes_max = std::max(options.response_bytes_max, entry.response_bytes_max);
+  }
   DAYBOOK_RETURN_IF_ERROR(CheckOptions(options));
   PrepareLibrary();
   auto impl = std::make_unique<Impl>();

@@ -30,8 +30,9 @@ struct Answered {
 
 // One service to serve.
 struct ServiceEntry {
-  std::string name;          // generated: BeneficiaryQueries::service_full_name()
-  ::grpc::Service* service;  // not owned; must outlive the Server
+  std::string name;                    // generated: BeneficiaryQueries::service_full_name()
+  ::grpc::Service* service;            // not owned; must outlive the Server
+  std::size_t response_bytes_max = 0;  // raises ServerOptions::response_bytes_max, for all services of the server
 };
 
 enum class Reflection { kOff, kOn };

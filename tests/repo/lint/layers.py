@@ -21,6 +21,7 @@ LAYERS = {
     "observe": {"base"},
     # Joins what the edges may not join themselves into a whole service.
     "app": {"core", "base", "codec", "store", "runtime", "projection", "bus", "process", "grpc", "http", "observe"},
+    "subscriptions": {"core", "base", "codec", "store", "cloudevents", "runtime", "grpc", "http", "observe", "app"},
     "topics": {"core", "base", "store", "runtime", "bus", "forwarding", "cluster", "http", "observe", "app"},
     "capture": {"base", "store", "bus", "cdc", "http", "observe", "app", "topics"},
     "testing": {"core", "base", "store", "bus"},
@@ -38,7 +39,7 @@ SHARED_INTERNAL = {
     "daybook/cluster/internal/journal_survey.h", "daybook/bus/internal/topic_setup.h",
     "daybook/bus/internal/log_recovery.h", "daybook/runtime/internal/trial_partition.h",
     "daybook/store/internal/model_mark.h", "daybook/store/rocks/internal/backup_guard.h",
-    "daybook/store/rocks/internal/directory_check.h",
+    "daybook/store/rocks/internal/directory_check.h", "daybook/app/internal/service_parts.h",
 }
 
 # A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.
@@ -56,7 +57,7 @@ EXAMPLE_LAYERS = {
     },
     "processes": {
         "domain", "read_models", "api", "capture", "screening", "write_back",
-        *(f"daybook:{m}" for m in ("app", "topics", "capture")),
+        *(f"daybook:{m}" for m in ("base", "app", "subscriptions", "topics", "capture")),
     },
     # Stands in front of two services and knows the inside of neither.
     "switch": {f"daybook:{m}" for m in ("core", "base", "http", "observe", "app")},
@@ -89,7 +90,8 @@ THIRD_PARTY = [
      ["framework/daybook/store/rocks/", "framework/daybook/testing/fault_file_system.cc",
       "framework/daybook/testing/internal/fault_disk.h", "bench/"]),
     (r"^(?:grpcpp|grpc)/|\.grpc\.pb\.h$|^google/rpc/", "gRPC",
-     ["framework/daybook/grpc/", "framework/daybook/forwarding/", EXAMPLE + "api/", "bench/", TESTS]),
+     ["framework/daybook/grpc/", "framework/daybook/forwarding/", "framework/daybook/subscriptions/", EXAMPLE + "api/",
+      "bench/", TESTS]),
     (r"^boost/(?:beast|asio)(?:/|\.hpp)", "Boost.Beast and Asio", ["framework/daybook/http/", "bench/"]),
     (r"^boost/uuid/", "Boost.UUID", ["framework/daybook/base/"]),
     (r"^boost/locale/encoding_utf\.hpp", "Boost.Locale's header-only UTF conversion", ["framework/daybook/base/"]),

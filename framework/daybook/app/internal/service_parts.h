@@ -16,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "daybook/app/internal/event_parts.h"
 #include "daybook/bus/command_router.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/codec/upcasters.h"
@@ -109,6 +110,8 @@ struct AggregatePart {
   std::string category;
   StateFold fold;
   std::vector<const google::protobuf::FileDescriptor*> schemas;  // of its events
+  std::vector<EventPart> events;
+  std::vector<const Message*> public_types;  // empty if its stored events are public
   codec::Upcasters upcasters;
   absl::Status mistake;                         // in the upcasters
   std::optional<runtime::TaggedCategory> tags;  // of its events, if they have some

@@ -1,5 +1,6 @@
 #include "service.h"
 
+#include "daybook/subscriptions/serve.h"
 #include "item.h"
 #include "items.h"
 
@@ -14,6 +15,7 @@ daybook::App MakeService() {
   app.Command<Item, v1::CloseItem>(Method::kPost, "/items/{id}:close");
   app.View<Items, v1::ItemView>("/items/{id}");
   app.List<Items, v1::ItemView>("/items");
+  app.With(daybook::subscriptions::Serve());  // other programs can follow the events
   return app;
 }
 

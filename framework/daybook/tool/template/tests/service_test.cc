@@ -54,5 +54,13 @@ TEST_F(ServiceTest, AnItemSurvivesARestart) {
   })) << shown;
 }
 
+TEST_F(ServiceTest, ASubscriberGetsTheEvents) {
+  Client client(running_->http_port());
+  ASSERT_TRUE(client.Send("PUT", "/items/desk", {}, R"({"name":"Desk"})").ok());
+  const auto page = client.Get("/events?subject=item/desk");
+  ASSERT_TRUE(page.ok()) << page.status();
+  EXPECT_NE(page->body.find(R"("data":{"name":"Desk")"), std::string::npos) << page->body;
+}
+
 }  // namespace
 }  // namespace my_service

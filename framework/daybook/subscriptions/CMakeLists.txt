@@ -1,0 +1,33 @@
+if(NOT TARGET protobuf::protoc OR NOT TARGET gRPC::grpc++)
+  daybook_missing_module(subscriptions protobuf::protoc gRPC::grpc++)
+  return()
+endif()
+
+daybook_add_protos(daybook_subscriptions_proto GRPC ROOT ${PROJECT_SOURCE_DIR}/proto
+  PROTOS daybook/v1/subscriptions.proto)
+
+# Catch-up subscriptions to a service's events, over gRPC and HTTP.
+daybook_module(subscriptions
+  HEADERS serve.h
+  SOURCES serve.cc internal/catalog.cc internal/cursor.cc internal/filter.cc internal/grpc_events.cc
+          internal/http_events.cc internal/hub.cc internal/page_reader.cc internal/scheduler.cc internal/state_cache.cc
+          $<TARGET_OBJECTS:daybook_subscriptions_proto>
+  PUBLIC daybook::app
+  PRIVATE daybook::cloudevents daybook::proto gRPC::grpc++ protobuf::libprotobuf absl::flat_hash_set
+          absl::synchronization)
+get_target_property(missing daybook_subscriptions DAYBOOK_MISSING)
+if(missing)
+  return()
+endif()
+target_include_directories(daybook_subscriptions SYSTEM PRIVATE
+  $<BUILD_INTERFACE:$<TARGET_PROPERTY:daybook_subscriptions_proto,INTERFACE_INCLUDE_DIRECTORIES>>)
+add_dependencies(daybook_subscriptions daybook_subscriptions_proto)
+
+if(DAYBOOK_BUILD_TESTS)
+  daybook_add_protos(daybook_subscriptions_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
+    PROTOS daybook_test/v1/tab.proto daybook_test/v1/tab_public.proto)
+  daybook_test(subscriptions_test
+    SOURCES tests/cursor_test.cc tests/follow_test.cc tests/poll_test.cc tests/public_events_test.cc
+    DEPS daybook::subscriptions daybook::http_testing daybook::testing daybook_subscriptions_proto
+         daybook_subscriptions_test_proto Boost::json)
+endif()

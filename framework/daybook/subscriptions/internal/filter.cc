@@ -1,0 +1,116 @@
+#include "daybook/subscriptions/internal/filter.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "daybook/base/hash.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/shape.h"
+#include "daybook/base/status.h"
+#include "daybook/v1/subscriptions.pb.h"
+
+namespace daybook::subscriptions::internal {
+namespace {
+
+constexpr int kPatternsMax = 100;
+constexpr std::size_t kPatternBytesMax = 512;
+constexpr std::uint32_t kSlicesMax = 1024;
+
+bool MatchesPattern(std::string_view pattern, std::string_view text) {
+  return pattern.ends_with('*') ? text.starts_with(pattern.substr(0, pattern.size() - 1)) : text == pattern;
+}
+
+bool MatchesAny(const std::vector<std::string>& patterns, std::string_view text) {
+  const auto matches = [text](const std::string& pattern) { return MatchesPattern(pattern, text); };
+  return patterns.empty() || std::any_of(patterns.begin(), patterns.end(), matches);
+}
+
+absl::StatusOr<std::vector<std::string>> ParsePatterns(std::string_view parameter,
+                                                       const google::protobuf::RepeatedPtrField<std::string>& given) {
+  if (given.size() > kPatternsMax) {
+    return BadParameter(parameter, absl::StrCat("at most ", kPatternsMax, " are allowed. Use a trailing *."));
+  }
+  for (const std::string& pattern : given) {
+    if (pattern.empty() || pattern.size() > kPatternBytesMax) {
+      return BadParameter(parameter, absl::StrCat("it must have 1 to ", kPatternBytesMax, " bytes."));
+    }
+    if (pattern.find('*') < pattern.size() - 1) return BadParameter(parameter, "* is allowed only at the end.");
+  }
+  return std::vector<std::string>(given.begin(), given.end());
+}
+
+absl::Status CheckTypePattern(const std::string& pattern, const std::vector<std::string>& known) {
+  if (std::any_of(known.begin(), known.end(), [&](const auto& type) { return MatchesPattern(pattern, type); })) {
+    return absl::OkStatus();
+  }
+  const bool is_prefix = pattern.ends_with('*');
+  const std::string shown = TypeNameOrShape(std::string_view(pattern).substr(0, pattern.size() - (is_prefix ? 1 : 0)));
+  return BadParameter("type", absl::StrCat(shown, is_prefix ? "*" : "", " matches no event type. The service has: ",
+                                           absl::StrJoin(known, ", "), "."));
+}
+
+absl::Status CheckSubjectPattern(const std::string& pattern, const Catalog& catalog) {
+  std::vector<std::string> valid;
+  for (const Catalog::Aggregate& aggregate : catalog.aggregates()) {
+    const std::string prefix = aggregate.part.category + "/";
+    if (pattern.size() > prefix.size() && pattern.starts_with(prefix)) return absl::OkStatus();
+    if (pattern.ends_with('*') && MatchesPattern(pattern, prefix)) return absl::OkStatus();
+    valid.push_back(prefix + "*");
+  }
+  return BadParameter(
+      "subject",
+      absl::StrCat("expected CATEGORY/KEY or a prefix with a trailing *, within: ", absl::StrJoin(valid, ", "), "."));
+}
+
+}  // namespace
+
+absl::Status BadParameter(std::string_view name, const std::string& problem) {
+  return WithReason(absl::InvalidArgumentError(absl::StrCat("Parameter ", ToAbsl(name), ": ", problem)),
+                    "BAD_PARAMETER");
+}
+
+absl::StatusOr<Filter> Filter::Parse(const v1::FollowRequest& request, const Catalog& catalog) {
+  Filter filter;
+  DAYBOOK_ASSIGN_OR_RETURN(filter.types_, ParsePatterns("type", request.types()));
+  DAYBOOK_ASSIGN_OR_RETURN(filter.subjects_, ParsePatterns("subject", request.subjects()));
+  for (std::string& pattern : filter.types_) {
+    absl::StripAsciiWhitespace(&pattern);
+    DAYBOOK_RETURN_IF_ERROR(CheckTypePattern(pattern, catalog.types()));
+  }
+  for (const std::string& pattern : filter.subjects_) DAYBOOK_RETURN_IF_ERROR(CheckSubjectPattern(pattern, catalog));
+  if (!request.slice().empty()) DAYBOOK_RETURN_IF_ERROR(filter.ParseSlice(request.slice()));
+  const auto matches = [&filter](const std::string& type) { return filter.MatchesType(type); };
+  for (const Catalog::StoredType& stored : catalog.stored_types()) {
+    filter.wanted_.push_back(std::any_of(stored.published.begin(), stored.published.end(), matches) ? 1 : 0);
+  }
+  return filter;
+}
+
+absl::Status Filter::ParseSlice(const std::string& text) {
+  const std::pair<absl::string_view, absl::string_view> parts = absl::StrSplit(text, absl::MaxSplits('/', 1));
+  std::uint32_t number = 0;
+  if (!absl::SimpleAtoi(parts.first, &number) || !absl::SimpleAtoi(parts.second, &slices_) || number < 1 ||
+      number > slices_ || slices_ > kSlicesMax) {
+    return BadParameter("slice",
+                        absl::StrCat("expected K/N, such as 2/8, with K from 1 to N and N at most ", kSlicesMax, "."));
+  }
+  slice_ = number - 1;
+  return absl::OkStatus();
+}
+
+bool Filter::MatchesType(std::string_view type) const { return MatchesAny(types_, type); }
+
+std::string Filter::SliceText() const { return absl::StrCat(slice_ + 1, "/", slices_); }
+
+// Subscribers' cursors depend on this assignment of subjects to slices, so it can never change.
+bool Filter::MatchesSubject(std::string_view stream) const {
+  return MatchesAny(subjects_, stream) && (slices_ == 1 || Hash64(stream) % slices_ == slice_);
+}
+
+}  // namespace daybook::subscriptions::internal

@@ -1,0 +1,203 @@
+#include "daybook/subscriptions/internal/grpc_events.h"
+
+#include <grpcpp/grpcpp.h>
+
+#include <atomic>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+#include "daybook/cloudevents/binary_mode.h"
+#include "daybook/grpc/status.h"
+#include "daybook/v1/subscriptions.grpc.pb.h"
+
+namespace daybook::subscriptions::internal {
+namespace {
+
+using Reactor = ::grpc::ServerWriteReactor<::grpc::ByteBuffer>;
+
+constexpr std::string_view kErrorDomain = "daybook";
+constexpr absl::Duration kHeartbeat = absl::Seconds(5);
+constexpr absl::Duration kLastWriteTimeout = absl::Milliseconds(500);  // at shutdown
+constexpr std::size_t kResponseBytesMax = 64 << 20;                    // an upcaster may enlarge an event of 16 MiB
+constexpr std::size_t kReusedPageBytesMax = 1 << 20;
+
+void SetTime(Timestamp time, google::protobuf::Timestamp& out) {
+  const std::int64_t micros = (time.micros() % 1'000'000 + 1'000'000) % 1'000'000;
+  out.set_seconds((time.micros() - micros) / 1'000'000);
+  out.set_nanos(static_cast<std::int32_t>(micros * 1000));
+}
+
+void SetEvent(const PublishedEvent& event, v1::Event& out) {
+  const EventMetadata& metadata = event.metadata;
+  const std::string_view stream = event.stored.stream;
+  out.set_id(metadata.event_id.ToString());
+  out.set_source(cloudevents::SourceOf(stream.substr(0, stream.find('/')), event.partition));
+  out.mutable_type()->assign(event.type);
+  out.mutable_subject()->assign(stream);
+  SetTime(metadata.source_time.value_or(metadata.recorded_at), *out.mutable_time());
+  out.mutable_data()->assign(event.data);
+  out.set_partition(event.partition.value());
+  out.set_sequence(event.stored.position.value());
+  out.set_revision(event.stored.revision.value());
+  SetTime(metadata.recorded_at, *out.mutable_recorded_time());
+  out.set_command_id(metadata.command_id.ToString());
+  out.set_correlation_id(metadata.correlation_id);
+  out.set_causation_id(metadata.causation_id);
+  out.set_actor(metadata.actor);
+  out.set_traceparent(metadata.traceparent);
+  out.set_source_change(metadata.source_change);
+  out.set_event_index(metadata.event_index);
+  out.set_event_count(metadata.event_count);
+}
+
+// A call that fails before it has a subscriber.
+class RefusedCall final : public Reactor {
+ public:
+  explicit RefusedCall(const absl::Status& why) { Finish(rpc::ToGrpc(why, kErrorDomain)); }
+  void OnDone() override { delete this; }
+};
+
+// One call of Follow. It reads a page only after the previous one was written, which is the flow control.
+class FollowCall final : public Subscriber, public Reactor {
+ public:
+  static Reactor* Start(PageReader reader, Scheduler& scheduler, ::grpc::CallbackServerContext& context) {
+    const auto call = std::make_shared<FollowCall>(std::move(reader), scheduler, context);
+    call->self_ = call;
+    const absl::Status added = scheduler.Add(call);
+    if (!added.ok()) call->End(added);
+    return call.get();
+  }
+
+  FollowCall(PageReader reader, Scheduler& scheduler, ::grpc::CallbackServerContext& context)
+      : Subscriber(std::move(reader)), scheduler_(scheduler), context_(context) {}
+
+  std::optional<Wait> Run(const absl::Status& stopping) override {
+    if (is_writing_) return stopping.ok() ? Wait() : AwaitLastWrite();
+    if (is_cancelled_) return End(absl::CancelledError("The subscription was cancelled."));
+    if (!stopping.ok()) return End(stopping);
+    const absl::StatusOr<Wait> wait = SendPage();
+    if (!wait.ok()) return End(wait.status());
+    return *wait;
+  }
+
+ private:
+  absl::StatusOr<Wait> SendPage() {
+    thread_local v1::Page page;  // keeps its memory between pages, and costs idle subscribers nothing
+    page.Clear();
+    const auto add = [](const PublishedEvent& event) {
+      SetEvent(event, *page.add_events());
+      return absl::OkStatus();
+    };
+    DAYBOOK_ASSIGN_OR_RETURN(const PageReader::End end, reader().Read(PageReader::Commands::kMaySplit, add));
+    const bool is_caught_up = end == PageReader::End::kCaughtUp;
+    const bool has_news =
+        page.events_size() > 0 || (is_caught_up && !was_caught_up_) || (is_first_ && reader().cursor().is_known());
+    if (!has_news && MonotonicNow() < heartbeat_at_) return WaitAfter(end, heartbeat_at_);
+    DAYBOOK_ASSIGN_OR_RETURN(*page.mutable_cursor(), reader().FormatCursor());
+    page.set_caught_up(is_caught_up);
+    if (std::exchange(is_first_, false)) {
+      page.set_schemas(reader().catalog().schemas());
+      for (const std::string& type : reader().catalog().types()) page.add_types(type);
+    }
+    ::grpc::Slice bytes(page.ByteSizeLong());
+    page.SerializeWithCachedSizesToArray(const_cast<std::uint8_t*>(bytes.begin()));
+    if (bytes.size() > kReusedPageBytesMax) v1::Page().Swap(&page);
+    written_ = ::grpc::ByteBuffer(&bytes, 1);
+    was_caught_up_ = is_caught_up;
+    heartbeat_at_ = MonotonicNow() + kHeartbeat;
+    is_writing_ = true;
+    StartWrite(&written_);
+    return Wait();
+  }
+
+  // A client that does not read would delay the shutdown.
+  Wait AwaitLastWrite() {
+    const absl::Duration now = MonotonicNow();
+    if (!cancel_at_) cancel_at_ = now + kLastWriteTimeout;
+    if (now < *cancel_at_) return {.until = *cancel_at_};
+    context_.TryCancel();
+    return {};
+  }
+
+  std::nullopt_t End(const absl::Status& why) {
+    Finish(rpc::ToGrpc(why, kErrorDomain));
+    return std::nullopt;
+  }
+
+  void OnWriteDone(bool ok) override {
+    written_.Clear();
+    if (!ok) is_cancelled_ = true;
+    is_writing_ = false;
+    scheduler_.Wake(*this);
+  }
+  void OnCancel() override {
+    is_cancelled_ = true;
+    scheduler_.Wake(*this);
+  }
+  void OnDone() override { const std::shared_ptr<FollowCall> last = std::move(self_); }
+
+  Scheduler& scheduler_;
+  ::grpc::CallbackServerContext& context_;  // valid until Finish
+  std::shared_ptr<FollowCall> self_;        // until gRPC is done with the call
+  std::atomic<bool> is_writing_ = false;
+  std::atomic<bool> is_cancelled_ = false;
+  ::grpc::ByteBuffer written_;  // belongs to gRPC while is_writing_
+
+  // Used only by Run.
+  bool is_first_ = true;
+  bool was_caught_up_ = false;
+  absl::Duration heartbeat_at_ = MonotonicNow() + kHeartbeat;
+  std::optional<absl::Duration> cancel_at_;
+};
+
+std::vector<std::string_view> MetadataValues(const ::grpc::CallbackServerContext& context, std::string_view key) {
+  const std::string lower = absl::AsciiStrToLower(ToAbsl(key));
+  std::vector<std::string_view> values;
+  for (auto [at, end] = context.client_metadata().equal_range(lower); at != end; ++at) {
+    values.emplace_back(at->second.data(), at->second.size());
+  }
+  return values;
+}
+
+}  // namespace
+
+class GrpcEvents::Service final : public v1::Events::WithRawCallbackMethod_Follow<v1::Events::Service> {
+ public:
+  explicit Service(Entrance entrance) : entrance_(std::move(entrance)) {}
+
+  Reactor* Follow(::grpc::CallbackServerContext* context, const ::grpc::ByteBuffer* request) override {
+    absl::StatusOr<PageReader> reader = Admit(*context, *request);
+    if (!reader.ok()) return new RefusedCall(reader.status());
+    return FollowCall::Start(*std::move(reader), (*entrance_.hub)->scheduler(), *context);
+  }
+
+ private:
+  absl::StatusOr<PageReader> Admit(const ::grpc::CallbackServerContext& context, ::grpc::ByteBuffer bytes) const {
+    const auto values = [&](std::string_view header) { return MetadataValues(context, header); };
+    DAYBOOK_ASSIGN_OR_RETURN(const app::Caller caller, entrance_.admission->Admit("grpc", values, context.peer()));
+    v1::FollowRequest request;
+    if (!::grpc::SerializationTraits<v1::FollowRequest>::Deserialize(&bytes, &request).ok()) {
+      return WithReason(absl::InvalidArgumentError("The request is not a daybook.v1.FollowRequest."), "MALFORMED_BODY");
+    }
+    return entrance_.NewReader(caller, request);
+  }
+
+  const Entrance entrance_;
+};
+
+GrpcEvents::GrpcEvents(Entrance entrance) : service_(std::make_unique<Service>(std::move(entrance))) {}
+GrpcEvents::~GrpcEvents() = default;
+
+rpc::ServiceEntry GrpcEvents::entry() const {
+  return {v1::Events::service_full_name(), service_.get(), kResponseBytesMax};
+}
+
+}  // namespace daybook::subscriptions::internal

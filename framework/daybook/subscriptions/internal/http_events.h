@@ -1,0 +1,14 @@
+#ifndef DAYBOOK_SUBSCRIPTIONS_INTERNAL_HTTP_EVENTS_H_
+#define DAYBOOK_SUBSCRIPTIONS_INTERNAL_HTTP_EVENTS_H_
+
+#include "daybook/http/router.h"
+#include "daybook/subscriptions/internal/hub.h"
+
+namespace daybook::subscriptions::internal {
+
+// Adds GET /events, which responds with one page, as JSON or as server-sent events.
+void AddEventsRoute(const Entrance& entrance, http::Router& router);
+
+}  // namespace daybook::subscriptions::internal
+
+#endif  // DAYBOOK_SUBSCRIPTIONS_INTERNAL_HTTP_EVENTS_H_

@@ -1,0 +1,85 @@
+#include "daybook/subscriptions/internal/hub.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "daybook/app/engine.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+#include "daybook/v1/subscriptions.pb.h"
+
+namespace daybook::subscriptions::internal {
+namespace {
+
+constexpr std::size_t kNameBytesMax = 64;
+constexpr std::size_t kNamesMax = 1024;
+
+absl::Status CheckSubscriberName(const std::string& name) {
+  const auto is_allowed = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.'; };
+  if (name.size() <= kNameBytesMax && std::all_of(name.begin(), name.end(), is_allowed)) return absl::OkStatus();
+  return BadParameter("name", absl::StrCat("expected at most ", kNameBytesMax, " letters, digits, -, _ or dots."));
+}
+
+double LagOf(const Progress& progress, const std::vector<runtime::Partition*>& partitions) {
+  const std::uint64_t read = progress.load(std::memory_order_relaxed);
+  std::uint64_t end = 0;
+  for (runtime::Partition* const partition : partitions) end += partition->store().DurableWatermark().value();
+  return end > read ? static_cast<double>(end - read) : 0.0;
+}
+
+}  // namespace
+
+Hub::Hub(app::Engine& engine, observe::Metrics& metrics)
+    : partitions_(engine.partitions()),
+      metrics_(metrics),
+      catalog_(engine.aggregates()),
+      scheduler_(catalog_, partitions_) {
+  metrics.AddCallback("subscribers", "Open subscriptions: gRPC streams and waiting HTTP requests", {},
+                      [this] { return static_cast<double>(scheduler_.size()); });
+}
+
+absl::StatusOr<PageReader> Hub::NewReader(const v1::FollowRequest& request) {
+  DAYBOOK_RETURN_IF_ERROR(CheckSubscriberName(request.name()));
+  DAYBOOK_ASSIGN_OR_RETURN(Filter filter, Filter::Parse(request, catalog_));
+  DAYBOOK_ASSIGN_OR_RETURN(Cursor cursor, Cursor::Parse(request.after(), partitions_));
+  std::shared_ptr<Progress> progress;
+  if (!request.name().empty()) progress = Track({request.name(), filter.SliceText()});
+  return PageReader(catalog_, states_, std::move(filter), std::move(cursor), std::move(progress));
+}
+
+std::shared_ptr<Progress> Hub::Track(const Name& name) {
+  const absl::MutexLock lock(&mu_);
+  if (!lags_.contains(name) && lags_.size() == kNamesMax) {
+    const auto age = [](const auto& entry) {  // connected subscribers are evicted last
+      return std::pair(entry.second.progress.use_count() > 2, entry.second.last_used);
+    };
+    const auto oldest =
+        std::min_element(lags_.begin(), lags_.end(), [&](const auto& a, const auto& b) { return age(a) < age(b); });
+    metrics_.Remove(oldest->second.metric);
+    lags_.erase(oldest);
+  }
+  Lag& lag = lags_[name];
+  lag.last_used = ++uses_;
+  if (lag.progress == nullptr) {
+    lag.progress = std::make_shared<Progress>(0);
+    lag.metric = metrics_.AddCallback("subscriber_lag_events",
+                                      "Events between the log's end and the last page read for a named subscriber",
+                                      {{"name", name.first}, {"slice", name.second}},
+                                      [this, progress = lag.progress] { return LagOf(*progress, partitions_); });
+  }
+  return lag.progress;
+}
+
+absl::StatusOr<PageReader> Entrance::NewReader(const app::Caller& caller, const v1::FollowRequest& request) const {
+  if (!caller.readable.IsAll()) {
+    return WithReason(absl::PermissionDeniedError("The log holds the data of all clients, so a subscriber needs the "
+                                                  "right to read all of them."),
+                      "CLIENT_NOT_ALLOWED");
+  }
+  DAYBOOK_RETURN_IF_ERROR(hub.status());
+  return (*hub)->NewReader(request);
+}
+
+}  // namespace daybook::subscriptions::internal

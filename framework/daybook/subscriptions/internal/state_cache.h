@@ -1,0 +1,58 @@
+#ifndef DAYBOOK_SUBSCRIPTIONS_INTERNAL_STATE_CACHE_H_
+#define DAYBOOK_SUBSCRIPTIONS_INTERNAL_STATE_CACHE_H_
+
+#include <cstddef>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "daybook/app/internal/service_parts.h"
+#include "daybook/store/event_store.h"
+
+namespace daybook::subscriptions::internal {
+
+// The states of aggregates at past revisions, for public events that need them. All subscribers share it.
+//
+// A subscriber reads each stream in order, so the state before an event is usually cached, and only that event is
+// applied. Otherwise the stream is replayed. A superseded state stays for a while, for subscribers just behind.
+// Thread safety: every method from any thread.
+class StateCache {
+ public:
+  using State = std::shared_ptr<const google::protobuf::Message>;
+
+  // Returns the state after `event`, which is in `log`. The aggregate's Evolve and upcasters may throw.
+  absl::StatusOr<State> After(const store::EventView& event, const app::internal::StateFold& fold,
+                              store::EventStore& log) ABSL_LOCKS_EXCLUDED(mu_);
+
+ private:
+  using Key = std::pair<std::string, Revision>;
+  struct Queue {
+    std::size_t bytes_max = 0;
+    std::size_t bytes = 0;
+    std::list<Key> keys;  // the oldest first
+  };
+  struct Entry {
+    State state;
+    std::size_t bytes = 0;
+    Queue* queue = nullptr;
+    std::list<Key>::iterator place;
+  };
+
+  // Returns the latest cached state of the stream up to the key's revision; {0, null} if there is none.
+  std::pair<Revision, State> Nearest(const Key& key) ABSL_LOCKS_EXCLUDED(mu_);
+  void Insert(const Key& key, State state, Revision supersedes) ABSL_LOCKS_EXCLUDED(mu_);
+
+  absl::Mutex mu_;
+  std::map<Key, Entry> entries_ ABSL_GUARDED_BY(mu_);
+  Queue latest_ ABSL_GUARDED_BY(mu_) = {.bytes_max = 64 << 20};
+  Queue superseded_ ABSL_GUARDED_BY(mu_) = {.bytes_max = 16 << 20};
+};
+
+}  // namespace daybook::subscriptions::internal
+
+#endif  // DAYBOOK_SUBSCRIPTIONS_INTERNAL_STATE_CACHE_H_

@@ -11,7 +11,6 @@
 #include "absl/strings/str_split.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/reason.h"
-#include "daybook/base/shape.h"
 #include "daybook/base/status.h"
 #include "daybook/v1/subscriptions.pb.h"
 
@@ -49,10 +48,8 @@ absl::Status CheckTypePattern(const std::string& pattern, const std::vector<std:
   if (std::any_of(known.begin(), known.end(), [&](const auto& type) { return MatchesPattern(pattern, type); })) {
     return absl::OkStatus();
   }
-  const bool is_prefix = pattern.ends_with('*');
-  const std::string shown = TypeNameOrShape(std::string_view(pattern).substr(0, pattern.size() - (is_prefix ? 1 : 0)));
-  return BadParameter("type", absl::StrCat(shown, is_prefix ? "*" : "", " matches no event type. The service has: ",
-                                           absl::StrJoin(known, ", "), "."));
+  return BadParameter(
+      "type", absl::StrCat(pattern, " matches no event type. The service has: ", absl::StrJoin(known, ", "), "."));
 }
 
 absl::Status CheckSubjectPattern(const std::string& pattern, const Catalog& catalog) {

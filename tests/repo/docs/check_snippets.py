@@ -129,7 +129,8 @@ def missing_in_index(root):
 
 
 def documents(root):
-    patterns = ("*.md", "framework/README.md", "docs/**/*.md", "examples/*/README.md", "examples/*/docs/*.md")
+    patterns = ("*.md", "framework/README.md", "framework/python/README.md", "docs/**/*.md", "examples/*/README.md",
+                "examples/*/docs/*.md")
     return [file for pattern in patterns for file in sorted(root.glob(pattern))]
 
 

@@ -1,0 +1,61 @@
+"""Events and pages as programs see them."""
+
+import dataclasses
+from datetime import datetime
+from typing import Any
+
+from ._json import message_to_dict
+
+
+@dataclasses.dataclass(slots=True, kw_only=True)
+class Event:
+    """An event with its CloudEvents attributes.
+
+    Resuming at `cursor` never skips an event. The service issues one cursor for each page, so only a page's last event
+    has a new one, and resuming at another event's cursor repeats its page. `Subscription.pages` avoids that.
+    """
+
+    id: str  # a UUID, which is the same in every delivery
+    source: str  # "/daybook/CATEGORY/PARTITION"
+    type: str  # the full name of the message in `data`
+    subject: str  # the stream: "CATEGORY/KEY"
+    time: datetime  # the commit time in a captured database, or else recorded_time
+    data: Any  # a protobuf message, whose class is built from the served schemas
+    partition: int
+    sequence: int  # the position in the partition's log
+    revision: int  # the position in the stream, from 1
+    recorded_time: datetime
+    command_id: str
+    correlation_id: str
+    causation_id: str
+    actor: str
+    traceparent: str
+    source_change: str
+    event_index: int  # within its command, from 0
+    event_count: int  # of its command, including events that are filtered out or not public
+    cursor: str
+
+    def data_dict(self) -> dict[str, Any]:
+        """Returns `data` as the HTTP API shows it: every field under its .proto name, and None for an absent one."""
+        return message_to_dict(self.data)
+
+    def to_dict(self) -> dict[str, Any]:
+        """Returns all attributes in a form that `json.dumps` accepts."""
+        return {field.name: getattr(self, field.name) for field in dataclasses.fields(self)} | {
+            "time": _format_time(self.time),
+            "recorded_time": _format_time(self.recorded_time),
+            "data": self.data_dict(),
+        }
+
+
+@dataclasses.dataclass(frozen=True, slots=True)
+class Page:
+    """The events of whole commands. A page without events reports progress past filtered events, or a heartbeat."""
+
+    events: tuple[Event, ...]
+    cursor: str  # resumes after this page
+    caught_up: bool  # the instance had no later events when it read the page
+
+
+def _format_time(time: datetime) -> str:
+    return time.isoformat(timespec="microseconds").replace("+00:00", "Z")

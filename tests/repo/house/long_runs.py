@@ -22,6 +22,8 @@ QUERY = BINARIES / "beneficiary-query"
 CLUSTER = ROOT / "build" / "release" / "tests" / "system" / "cluster"
 TRANSFERS = ROOT / "build" / "release" / "examples" / "transfers" / "transfers"
 WITNESS = ROOT / "build" / "release" / "tests" / "system" / "transfers" / "transfers_witness"
+TOOL = ROOT / "build" / "release" / "framework" / "daybook" / "tool" / "daybook"
+SUBSCRIBED_PARCELS = ROOT / "build" / "release" / "tests" / "system" / "subscriptions" / "subscribed_parcels"
 DUMP_TABLES = ROOT / "build" / "release" / "tests" / "system" / "beneficiary-query" / "dump_tables"
 
 # name: (what it does, script, arguments). Each script takes --seed; CI runs most of them with fewer kills.
@@ -39,7 +41,7 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
     "mistakes": (
         "200 seeds of operators' mistakes with directories, backups, flags and topics: 30 minutes",
         "tests/system/mistakes/mistakes_test.py",
-        [BENEFICIARY, ROOT / "build" / "release" / "framework" / "daybook" / "tool" / "daybook"],
+        [BENEFICIARY, TOOL],
     ),
     "api": (
         "generated requests against the OpenAPI document: 2 minutes",
@@ -75,6 +77,12 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "40 kills of beneficiary-query while changes come: 2 minutes",
         "tests/system/beneficiary-query/kill_test.py",
         [BENEFICIARY, COMMAND, QUERY, DUMP_TABLES, "--kills", 40, "--commands", 10000],
+    ),
+    "subscriptions": (
+        "20 kills of subscribers and of their service or cluster, and a million unread events: 3 minutes",
+        "tests/system/subscriptions/run.py",
+        ["kill_test", "cluster_test", "resources_test", "--service", SUBSCRIBED_PARCELS, "--tool", TOOL,
+         "--kills", 20, "--events", 1_000_000],
     ),
     "transfers": (
         "100 kills of the example transfers while a million transfers move money: up to two hours",
@@ -128,7 +136,7 @@ def run(name: str, seed: int, options: dict[str, object]) -> bool:
 
 
 def main(given: Sequence[str]) -> int:
-    described = "\n".join(f"  {name:11} {about}" for name, (about, _, _) in RUNS.items())
+    described = "\n".join(f"  {name:13} {about}" for name, (about, _, _) in RUNS.items())
     parser = argparse.ArgumentParser(
         prog="./dev test --long",
         description=f"Runs the long tests, one after the other:\n\n{described}",

@@ -1,0 +1,1 @@
+"""Subscriptions as other programs use them. run.py runs these tests."""

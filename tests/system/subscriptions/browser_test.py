@@ -1,0 +1,40 @@
+"""Chromium's EventSource receives each event once, across restarts of the service."""
+
+import importlib
+
+from tests.data_fault import data_fault
+from tests.system.subscriptions import case
+
+chromium = importlib.import_module("tests.system.beneficiary-switch.browser")
+
+SUBSCRIBE = """
+    window.ids = [];
+    window.cursor = "";
+    window.source = new EventSource("/events");
+    source.onmessage = message => ids.push(JSON.parse(message.data).id);
+    source.addEventListener("cursor", message => cursor = message.lastEventId);
+    true
+"""
+
+
+class BrowserTest(case.ServiceCase):
+    def test_event_source_continues_after_a_shutdown_and_a_kill(self):
+        instance = self.start()
+        instance.write(case.bulk("history", 1500), case.parcel())
+        browser = chromium.Browser()
+        self.addCleanup(browser.close)
+        browser.new_page()
+        browser.open(f"http://{instance.http}/openapi.json")  # any page of the same origin
+        browser.evaluate(SUBSCRIBE)
+        self.check_received(browser, instance)
+        for stop in (lambda: self.assertEqual(instance.service.stop(), 0), instance.kill):
+            case.wait_until(lambda: instance.metric("subscribers") == 1, "the browser waits for events")
+            stop()
+            instance.start()
+            instance.write(case.parcel(), case.bulk("new", 3))
+            self.check_received(browser, instance)
+
+    def check_received(self, browser, instance):
+        browser.wait_for(f"cursor === {instance.poll('after=end')['cursor']!r}", seconds=60)
+        expected = [event["event_id"] for event in instance.stored_events()]
+        self.assertEqual(browser.evaluate("ids"), expected, data_fault("the browser's events differ from the log"))

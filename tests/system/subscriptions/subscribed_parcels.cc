@@ -1,0 +1,47 @@
+// The parcel service with subscriptions and clustering. With --copies, it has no read models.
+#include <algorithm>
+#include <cstddef>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "daybook/app/tests/parcel.h"
+#include "daybook/subscriptions/serve.h"
+#include "daybook/topics/cluster.h"
+
+namespace {
+
+namespace pb = daybook_test::v1;
+
+// Commands with many or large events. Each stores itself `i32` times, with `u32` more bytes in `some_text`.
+struct Bulk {
+  static constexpr std::string_view kCategory = "bulk";
+  using State = pb::ParcelState;
+  using Command = std::variant<pb::Kinds>;
+  using Event = std::variant<pb::Kinds>;
+
+  static daybook::Decision<Event> Decide(const State&, const pb::Kinds& command, const daybook::Context&) {
+    pb::Kinds event = command;
+    event.mutable_some_text()->append(command.u32(), 'x');
+    return daybook::Decision<Event>(std::vector<Event>(static_cast<std::size_t>(std::max(command.i32(), 1)), event));
+  }
+  static void Evolve(State&, const pb::Kinds&) {}
+};
+
+daybook::App MakeAppWithoutReadModels() {
+  daybook::App app({.name = "parcels", .about = "Parcels.", .version = "0.1.0"});
+  app.Add<daybook::app::ParcelAggregate>();
+  return app;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  const bool has_copies = std::any_of(argv, argv + argc, [](std::string_view a) { return a.starts_with("--copies="); });
+  daybook::App app = has_copies ? MakeAppWithoutReadModels() : daybook::app::MakeParcelApp();
+  app.Add<Bulk>();
+  app.Command<Bulk, pb::Kinds>(daybook::http::Method::kPut, "/bulk/{id}");
+  app.With(daybook::subscriptions::Serve());
+  app.With(daybook::topics::Cluster());
+  return app.Main(argc, argv);
+}

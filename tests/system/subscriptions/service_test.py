@@ -73,6 +73,13 @@ class ServiceTest(case.ServiceCase):
         self.assertEqual([[len(event.data.some_text) >> 20 for event in page.events] for page in pages if page.events],
                          [[1] * 7, [5]])
 
+    def test_consecutive_large_commands_are_not_joined_without_limit(self):
+        instance = self.start()
+        # Seven of these events fill a gRPC page, so each page could end just before the last event of a command.
+        instance.write(*(case.bulk("a", events, padding=400_000) for events in (8, 7, 7)))
+        pages = daybook.follow(instance.grpc, until_caught_up=True).pages()
+        self.assertEqual([len(page.events) for page in pages if page.events], [8, 7, 7])
+
     def test_the_end_stays_fixed_across_a_restart(self):
         instance = self.start()
         instance.write(case.parcel("before"))

@@ -33,8 +33,8 @@ absl::Status UnknownEventType(const store::EventView& event) {
 // The page that is being read.
 struct PageReader::Page {
   bool IsFull() const {
-    return is_split || events >= kPageEventsMax || bytes >= kPageBytesMax || scanned_events >= kScannedEventsMax ||
-           scanned_bytes >= kScannedBytesMax;
+    return is_split || continues_command || events >= kPageEventsMax || bytes >= kPageBytesMax ||
+           scanned_events >= kScannedEventsMax || scanned_bytes >= kScannedBytesMax;
   }
 
   Commands commands;
@@ -44,6 +44,8 @@ struct PageReader::Page {
   std::size_t scanned_events = 0;
   std::size_t scanned_bytes = 0;
   bool is_split = false;  // the current event did not fit, and begins the next page
+  // The page ends with the command that an earlier page began. Otherwise every page could end without a cursor.
+  bool continues_command = false;
   // The current event. `type` and `data` are set only if it was converted; an empty type means that it is not public.
   EventMetadata metadata = {};
   std::string type = {};
@@ -66,6 +68,7 @@ absl::Status PageReader::ReadPartition(Page& page) {
   store::EventStore& log = cursor_.log(partition_);
   if (cursor_.position(partition_) >= log.DurableWatermark()) return absl::OkStatus();
   const std::unique_ptr<store::EventCursor> events = log.ReadAll(cursor_.position(partition_).Next());
+  page.continues_command = is_inside_command_;
   while (is_inside_command_ || !page.IsFull()) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool found, events->Next());
     if (!found) break;

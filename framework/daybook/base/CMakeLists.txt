@@ -25,7 +25,7 @@ target_compile_definitions(daybook_base PRIVATE $<$<CONFIG:Debug>:DAYBOOK_DEBUG_
 if(DAYBOOK_BUILD_TESTS)
   target_compile_definitions(daybook_base PUBLIC $<BUILD_INTERFACE:DAYBOOK_SEEDED_BUGS>)
   daybook_test(base_test
-    SOURCES tests/clock_test.cc tests/config_test.cc tests/hash_test.cc tests/log_test.cc
+    SOURCES tests/backoff_test.cc tests/clock_test.cc tests/config_test.cc tests/hash_test.cc tests/log_test.cc
             tests/quick_mutexes_test.cc tests/rate_limiter_test.cc tests/reason_test.cc tests/shape_test.cc
             tests/strings_test.cc tests/text_files_test.cc tests/tls_test.cc tests/trace_test.cc
             tests/tsan_signals_test.cc tests/url_test.cc tests/uuid_source_test.cc

@@ -10,6 +10,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/backoff.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
@@ -177,7 +178,7 @@ struct CommandConsumer::Impl {
 // ---- The reader's thread ----
 
 void CommandConsumer::Impl::Read() {
-  absl::Duration delay = options.retry_delay_min;
+  daybook::internal::Backoff backoff(options.retry_delay_min, options.retry_delay_max);
   while (true) {
     const absl::Status allowed = MayRead();
     if (absl::IsFailedPrecondition(allowed)) break;
@@ -187,14 +188,14 @@ void CommandConsumer::Impl::Read() {
       absl::MutexLock lock(&mu);
       if (MustEnd()) break;
       if (!allowed.ok() || failed.ok()) continue;
-      if (assignment.ok()) delay = options.retry_delay_min;
+      if (assignment.ok()) backoff.Reset();
       assignment = failed;
       ++figures.retries;
     }
+    const absl::Duration delay = backoff.Next();
     Log(absl::IsUnavailable(failed) ? LogLevel::kWarning : LogLevel::kError, "commands cannot be read",
         {{"consumer", options.name}, {"error", failed.ToString()}, {"retry_in_ms", absl::ToInt64Milliseconds(delay)}});
     Wait(delay);
-    delay = std::min(delay * 2, options.retry_delay_max);
   }
   WatchLag();
 }
@@ -487,7 +488,7 @@ void CommandConsumer::Impl::SetAside(Place place, std::string_view stage, const 
 
 void CommandConsumer::Impl::SendLetters() {
   std::unique_ptr<Producer> producer;
-  absl::Duration delay = options.retry_delay_min;
+  daybook::internal::Backoff backoff(options.retry_delay_min, options.retry_delay_max);
   while (true) {
     std::vector<Letter> round;
     {
@@ -521,12 +522,11 @@ void CommandConsumer::Impl::SendLetters() {
     for (auto left = round.rbegin(); left != round.rend(); ++left) letters.push_front(std::move(*left));
     if (round.empty()) {
       lettering = absl::OkStatus();
-      delay = options.retry_delay_min;
+      backoff.Reset();
       continue;
     }
     ++figures.retries;
-    mu.AwaitWithTimeout(absl::Condition(&letters_end), delay);
-    delay = std::min(delay * 2, options.retry_delay_max);
+    mu.AwaitWithTimeout(absl::Condition(&letters_end), backoff.Next());
   }
 }
 

@@ -10,6 +10,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/backoff.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -246,17 +247,17 @@ void EventPublisher::Impl::Wait(absl::Duration delay_now) {
 }
 
 void EventPublisher::Impl::Run() {
-  delay = options.retry_delay_min;
+  daybook::internal::Backoff backoff(options.retry_delay_min, options.retry_delay_max);
   while (true) {
     const std::uint64_t before = Done(TopicKind::kEvents);
     const absl::Status failed = Attempt();
     if (failed.ok() || MustEnd()) return;
     SetReadiness(failed);
     if (absl::IsPermissionDenied(failed)) refused_up_to = store.DurableWatermark();
-    if (Done(TopicKind::kEvents) > before) delay = options.retry_delay_min;
+    if (Done(TopicKind::kEvents) > before) backoff.Reset();
+    delay = backoff.Next();
     LogFailure(failed);
     Wait(delay);
-    delay = std::min(delay * 2, options.retry_delay_max);
     if (MustEnd()) return;
     absl::MutexLock lock(&mu);
     ++restarts;

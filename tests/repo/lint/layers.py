@@ -32,6 +32,7 @@ LAYERS = {
 SHARED_INTERNAL = {
     "daybook/base/internal/hex.h", "daybook/base/internal/prefetch.h", "daybook/base/internal/seeded_bugs.h",
     "daybook/base/internal/environment.h", "daybook/base/internal/seal.h", "daybook/base/internal/trace_context.h",
+    "daybook/base/internal/backoff.h",
     "daybook/store/internal/batch_checks.h", "daybook/store/internal/history.h",
     "daybook/store/internal/history_file.h", "daybook/projection/internal/model_marks.h",
     "daybook/store/internal/journal_input.h", "daybook/runtime/internal/aggregate_ops.h",

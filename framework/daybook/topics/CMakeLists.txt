@@ -1,19 +1,19 @@
 # The sides of a service as processes of their own: commands from topics, events to topics, read models from topics.
 daybook_module(topics
   HEADERS bus_figures.h cluster.h cluster_import.h cluster_page.h cluster_report.h cluster_watch.h command_metrics.h
-          command_program.h command_side.h copy_folders.h kafka_settings.h query_program.h store_folders.h
+          command_program.h command_side.h copy_folders.h kafka_settings.h listen.h query_program.h store_folders.h
   SOURCES bus_figures.cc cluster.cc cluster_import.cc cluster_page.cc cluster_report.cc cluster_watch.cc
           command_metrics.cc command_program.cc command_side.cc copy_folders.cc kafka_settings.cc query_program.cc
           store_folders.cc internal/command_service_watch.cc internal/remote_writes.cc internal/writes_settings.cc
           internal/journal_start.cc internal/leave_cluster.cc
-          internal/command_gate.cc internal/followed_history.cc
-  PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store
+          internal/command_gate.cc internal/followed_history.cc listen.cc
+  PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store daybook::subscriptions
   PRIVATE daybook::cluster daybook::cluster_data daybook::forwarding daybook::rocks daybook::topic_source
           absl::synchronization)
 # A program has the settings of the objects that it links. Each of these is an object of its own, so that a program can
 # have other settings under the same names.
 set_source_files_properties(cluster.cc command_program.cc internal/writes_settings.cc kafka_settings.cc query_program.cc
-                            PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+                            listen.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(topics_test SOURCES tests/cluster_page_test.cc tests/cluster_recovery_test.cc tests/command_side_test.cc
@@ -21,4 +21,7 @@ if(DAYBOOK_BUILD_TESTS)
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook::testing_bus
          daybook::topic_source daybook_test_proto
     SLOW ClusterRecoveryTest.*)
+  daybook_test(topics_listen_test SOURCES tests/listen_test.cc
+    DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook_subscriptions_test_proto
+         daybook_test_proto)
 endif()

@@ -21,8 +21,12 @@ LAYERS = {
     "observe": {"base"},
     # Joins what the edges may not join themselves into a whole service.
     "app": {"core", "base", "codec", "store", "runtime", "projection", "bus", "process", "grpc", "http", "observe"},
-    "subscriptions": {"core", "base", "codec", "store", "cloudevents", "runtime", "grpc", "http", "observe", "app"},
-    "topics": {"core", "base", "store", "runtime", "bus", "forwarding", "cluster", "http", "observe", "app"},
+    "subscriptions": {
+        "core", "base", "codec", "store", "cloudevents", "runtime", "bus", "grpc", "http", "observe", "app",
+    },
+    "topics": {
+        "core", "base", "store", "runtime", "bus", "forwarding", "cluster", "http", "observe", "app", "subscriptions",
+    },
     "capture": {"base", "store", "bus", "cdc", "http", "observe", "app", "topics"},
     "testing": {"core", "base", "store", "bus"},
     "tool": {"core", "base", "codec", "store", "projection", "http"},
@@ -32,7 +36,8 @@ LAYERS = {
 SHARED_INTERNAL = {
     "daybook/base/internal/hex.h", "daybook/base/internal/prefetch.h", "daybook/base/internal/seeded_bugs.h",
     "daybook/base/internal/environment.h", "daybook/base/internal/seal.h", "daybook/base/internal/trace_context.h",
-    "daybook/base/internal/backoff.h",
+    "daybook/base/internal/backoff.h", "daybook/base/internal/text_file.h",
+    "daybook/subscriptions/internal/listener_source.h",
     "daybook/store/internal/batch_checks.h", "daybook/store/internal/history.h",
     "daybook/store/internal/history_file.h", "daybook/projection/internal/model_marks.h",
     "daybook/store/internal/journal_input.h", "daybook/runtime/internal/aggregate_ops.h",

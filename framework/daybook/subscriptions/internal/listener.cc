@@ -1,0 +1,261 @@
+#include "daybook/subscriptions/internal/listener.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/log.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/strings.h"
+
+namespace daybook::subscriptions::internal {
+namespace {
+
+using Checkpoint = v1::ListenerCheckpoint;
+
+constexpr absl::Duration kListenerStopGrace = absl::Seconds(2);
+constexpr absl::Duration kIdleWriteInterval = absl::Seconds(5);  // of a cursor that has passed only skipped events
+constexpr double kTrustedShareOfRetention = 0.9;                 // leaves time for the batch, and for clock skew
+
+observe::Counter EventCounter(observe::Metrics& metrics, const std::string& listener, const std::string& result) {
+  return metrics.GetCounter("listener_events_total", "Events that a listener has handled, skipped or dead_lettered",
+                            {{"listener", listener}, {"result", result}});
+}
+
+std::string MarkKey(const ReceivedEvent& event) {
+  return absl::StrCat(ToAbsl(event.stream.category()), "/", event.partition.value());
+}
+
+bool IsAfterMark(const ReceivedEvent& event, const Checkpoint::Mark& mark) {
+  return std::pair(event.metadata.recorded_at.micros(), event.position.value()) >
+         std::pair(mark.recorded_us(), mark.position());
+}
+
+// Returns whether the event was seen before an operator resumed the listener on a replaced log.
+bool PrecedesResume(const ReceivedEvent& event, const Checkpoint& checkpoint) {
+  if (checkpoint.skip_until_us() != 0 && event.metadata.recorded_at.micros() <= checkpoint.skip_until_us()) return true;
+  const auto mark = checkpoint.skip().find(MarkKey(event));
+  return mark != checkpoint.skip().end() && !IsAfterMark(event, mark->second);
+}
+
+void NoteLatest(const ReceivedEvent& event, Checkpoint& checkpoint) {
+  Checkpoint::Mark& mark = (*checkpoint.mutable_latest())[MarkKey(event)];
+  if (!IsAfterMark(event, mark)) return;
+  mark.set_recorded_us(event.metadata.recorded_at.micros());
+  mark.set_position(event.position.value());
+}
+
+absl::Status NotePartitions(std::uint32_t partitions, Checkpoint& checkpoint) {
+  if (partitions == 0) return absl::OkStatus();
+  if (checkpoint.source_partitions() != 0 && checkpoint.source_partitions() != partitions) {
+    return WithReason(absl::FailedPreconditionError(absl::StrCat(
+                          "the source had ", checkpoint.source_partitions(), " partitions and now has ", partitions,
+                          ", so the listener cannot recognize the events that it has seen, and needs ?after=TIME")),
+                      "LOG_REPLACED");
+  }
+  checkpoint.set_source_partitions(partitions);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+Listener::Listener(const ListenerPart& part, Connector connector, app::Engine& engine, observe::Metrics& metrics)
+    : name_(part.name),
+      store_(name_, *engine.partitions().front()),
+      dispatcher_(part, engine.router(), store_, metrics),
+      letters_(name_, store_, dispatcher_),
+      handled_(EventCounter(metrics, name_, "handled")),
+      skipped_(EventCounter(metrics, name_, "skipped")),
+      dead_lettered_(EventCounter(metrics, name_, "dead_lettered")),
+      has_problem_(metrics.GetGauge("listener_problem", "1 if /readyz?verbose reports a problem of the listener",
+                                    {{"listener", name_}})),
+      lag_(metrics.GetGauge("listener_lag_seconds", "Age of a listener's latest event; 0 once it has caught up",
+                            {{"listener", name_}})),
+      connector_(std::move(connector)) {}
+
+void Listener::Start() {
+  thread_ = std::jthread([this] { Run(); });
+}
+
+void Listener::Stop() {
+  store_.Close(kListenerStopGrace);
+  {
+    absl::MutexLock lock(&mu_);
+    is_stopping_ = true;
+  }
+  thread_.join();
+  store_.Close(absl::ZeroDuration());
+}
+
+bool Listener::IsStopping() const {
+  absl::MutexLock lock(&mu_);
+  return is_stopping_;
+}
+
+void Listener::Run() {
+  while (true) {
+    Session session;
+    session.term = store_.term();
+    const absl::Status ended = session.term == 0 ? absl::OkStatus() : Follow(session);
+    if (IsStopping()) return;
+    const bool has_failed = !ended.ok() && store_.CheckTerm(session.term).ok();
+    if (has_failed) {
+      ReportFailure(ended, session);
+    } else {
+      SetProblem("");
+      lag_.Set(0);
+    }
+    absl::MutexLock lock(&mu_);
+    if (mu_.AwaitWithTimeout(absl::Condition(&is_stopping_), has_failed ? backoff_.Next() : kListenerPoll)) return;
+  }
+}
+
+absl::Status Listener::Follow(Session& session) {
+  {
+    absl::MutexLock lock(&store_.mutex());
+    session.resumes = resumes_;
+    DAYBOOK_ASSIGN_OR_RETURN(session.checkpoint, store_.Read<Checkpoint>(""));
+  }
+  session.stored_cursor = session.checkpoint.cursor();
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<SourceReader> reader, connector_(session.stored_cursor));
+  while (!IsStopping()) {
+    DAYBOOK_RETURN_IF_ERROR(store_.CheckTerm(session.term));
+    DAYBOOK_ASSIGN_OR_RETURN(std::optional<ReceivedBatch> batch, reader->Read());
+    if (!batch) continue;
+    absl::MutexLock lock(&store_.mutex());
+    if (session.resumes != resumes_) break;
+    DAYBOOK_RETURN_IF_ERROR(Handle(*std::move(batch), session));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Listener::Handle(ReceivedBatch batch, Session& session) {
+  Checkpoint& checkpoint = session.checkpoint;
+  DAYBOOK_RETURN_IF_ERROR(NotePartitions(batch.partitions, checkpoint));
+  std::vector<EventJob> jobs;
+  for (const ReceivedEvent& event : batch.events) {
+    if (event.malformed.ok() && (!dispatcher_.Handles(event) || PrecedesResume(event, checkpoint))) continue;
+    jobs.push_back(dispatcher_.Prepare(event));
+  }
+  const bool has_jobs = !jobs.empty();
+  if (has_jobs) DAYBOOK_RETURN_IF_ERROR(Process(jobs, session));
+  for (const ReceivedEvent& event : batch.events) {
+    if (event.malformed.ok()) NoteLatest(event, checkpoint);
+  }
+  checkpoint.set_cursor(batch.cursor);
+  if (has_jobs || (batch.cursor != session.stored_cursor && MonotonicNow() >= session.next_idle_write)) {
+    DAYBOOK_RETURN_IF_ERROR(StoreCheckpoint(session));
+  }
+  for (const EventJob& job : jobs) (job.failure.ok() ? handled_ : dead_lettered_).Increment();
+  skipped_.Increment(static_cast<double>(batch.events.size() - jobs.size()));
+  if (batch.is_caught_up) {
+    lag_.Set(0);
+  } else if (!batch.events.empty() && batch.events.back().malformed.ok()) {
+    const absl::Time recorded = ToAbslTime(batch.events.back().metadata.recorded_at);
+    lag_.Set(std::max(0.0, absl::ToDoubleSeconds(ToAbslTime(store_.options().clock->Now()) - recorded)));
+  }
+  backoff_.Reset();
+  SetProblem(batch.warning);
+  return absl::OkStatus();
+}
+
+// Removes the jobs that are dead letters already, and those that repeat another job of the batch.
+absl::Status Listener::Process(std::vector<EventJob>& jobs, Session& session) {
+  DAYBOOK_ASSIGN_OR_RETURN(v1::ListenerLetters letters, letters_.Load());
+  DAYBOOK_RETURN_IF_ERROR(ListenerLetterBox::CheckRoom(letters));
+  std::vector<std::uint64_t> hashes;
+  for (const EventJob& job : jobs) hashes.push_back(job.hash);
+  std::set<std::uint64_t> known;
+  for (const auto& entry : letters.entries()) known.insert(entry.event_hash());
+  std::erase_if(jobs, [&known](const EventJob& job) { return !known.insert(job.hash).second; });
+  if (NoteStarted(jobs, session.checkpoint)) DAYBOOK_RETURN_IF_ERROR(StoreCheckpoint(session));
+  DAYBOOK_RETURN_IF_ERROR(dispatcher_.Execute(jobs, session.term));
+  DAYBOOK_RETURN_IF_ERROR(letters_.Add(jobs, std::move(letters), session.term));
+  for (const std::uint64_t hash : hashes) session.checkpoint.mutable_started_us()->erase(hash);
+  return absl::OkStatus();
+}
+
+// Lists the jobs in the checkpoint, and fails those that were listed too long ago. Returns whether it has changed.
+bool Listener::NoteStarted(std::vector<EventJob>& jobs, Checkpoint& checkpoint) const {
+  const Timestamp now = store_.options().clock->Now();
+  const absl::Duration trusted = store_.options().outcome_retention * kTrustedShareOfRetention;
+  bool has_changed = false;
+  for (EventJob& job : jobs) {
+    if (job.commands.empty()) continue;
+    const auto [entry, is_new] = checkpoint.mutable_started_us()->insert({job.hash, now.micros()});
+    has_changed = has_changed || is_new;
+    const Timestamp started = Timestamp::FromMicros(entry->second);
+    if (ToAbslTime(now) - ToAbslTime(started) <= trusted) continue;
+    job.failure = WithReason(
+        absl::FailedPreconditionError(absl::StrCat(
+            "the listener was interrupted at ", FormatTimestamp(started),
+            " while it executed this event's commands, and their outcomes may have expired (--outcome_retention). "
+            "Check the aggregates: discard the letter if the commands took effect, and resend it otherwise")),
+        "COMMAND_ID_EXPIRED");
+  }
+  return has_changed;
+}
+
+absl::Status Listener::StoreCheckpoint(Session& session) {
+  DAYBOOK_RETURN_IF_ERROR(store_.Write({{"", session.checkpoint.SerializeAsString()}}, session.term));
+  session.stored_cursor = session.checkpoint.cursor();
+  session.next_idle_write = MonotonicNow() + kIdleWriteInterval;
+  return absl::OkStatus();
+}
+
+absl::Status Listener::Resume(std::optional<Timestamp> after) {
+  const std::uint64_t term = store_.term();
+  DAYBOOK_RETURN_IF_ERROR(store_.CheckTerm(term));
+  if (absl::MutexLock lock(&mu_); !is_cursor_refused_) {
+    return absl::FailedPreconditionError("The source has not refused this listener's cursor. Nothing was changed.");
+  }
+  if (after && *after > store_.options().clock->Now()) {
+    return absl::InvalidArgumentError("The time is in the future, so new events would be skipped.");
+  }
+  absl::MutexLock lock(&store_.mutex());
+  DAYBOOK_ASSIGN_OR_RETURN(Checkpoint checkpoint, store_.Read<Checkpoint>(""));
+  checkpoint.clear_cursor();
+  if (after) {
+    checkpoint.clear_latest();
+    checkpoint.clear_source_partitions();
+    checkpoint.set_skip_until_us(after->micros());
+  }
+  *checkpoint.mutable_skip() = checkpoint.latest();
+  ++resumes_;
+  Log(LogLevel::kWarning, "an operator resumes a listener on a replaced log", {{"listener", name_}});
+  return store_.Write({{"", checkpoint.SerializeAsString()}}, term);
+}
+
+void Listener::ReportFailure(const absl::Status& error, const Session& session) {
+  const std::string reason = ReasonOf(error);
+  if (reason != "LOG_REPLACED") return SetProblem(absl::StrCat(reason, reason.empty() ? "" : ": ", error.message()));
+  std::int64_t latest_us = session.checkpoint.skip_until_us();
+  for (const auto& entry : session.checkpoint.latest()) latest_us = std::max(latest_us, entry.second.recorded_us());
+  SetProblem(absl::StrCat(
+      "LOG_REPLACED: stopped, because the source cannot continue from the cursor (", error.message(),
+      "). If it is the right source, POST /listeners/", name_,
+      ":resume on the admin address skips the events that were seen, and handles the rest. The latest event that was "
+      "seen is from ",
+      FormatTimestamp(Timestamp::FromMicros(latest_us)), ". The commands of lost events are not undone"));
+}
+
+void Listener::SetProblem(const std::string& problem) {
+  absl::MutexLock lock(&mu_);
+  if (problem == problem_) return;
+  problem_ = problem;
+  is_cursor_refused_ = problem.starts_with("LOG_REPLACED");
+  has_problem_.Set(problem.empty() ? 0 : 1);
+  if (problem.empty()) return Log(LogLevel::kInfo, "a listener's problem has ended", {{"listener", name_}});
+  Log(is_cursor_refused_ ? LogLevel::kError : LogLevel::kWarning, "a listener has a problem",
+      {{"listener", name_}, {"problem", problem}});
+}
+
+std::string Listener::problem() const {
+  absl::MutexLock lock(&mu_);
+  return problem_;
+}
+
+}  // namespace daybook::subscriptions::internal

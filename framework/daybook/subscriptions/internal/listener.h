@@ -1,0 +1,97 @@
+#ifndef DAYBOOK_SUBSCRIPTIONS_INTERNAL_LISTENER_H_
+#define DAYBOOK_SUBSCRIPTIONS_INTERNAL_LISTENER_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "absl/synchronization/mutex.h"
+#include "daybook/app/engine.h"
+#include "daybook/base/internal/backoff.h"
+#include "daybook/observe/metrics.h"
+#include "daybook/subscriptions/internal/dispatcher.h"
+#include "daybook/subscriptions/internal/listener_letters.h"
+#include "daybook/subscriptions/internal/listener_source.h"
+#include "daybook/subscriptions/internal/listener_store.h"
+#include "daybook/v1/listener.pb.h"
+
+namespace daybook::subscriptions::internal {
+
+// The loop of one listener. It runs while this instance leads partition 0, and handles one batch of events at a time.
+//
+// Thread safety: call Start and Stop from one thread, and everything else from any thread.
+// Invariants:
+//   1. The stored cursor passes an event only after its commands have outcomes, or it is a durable dead letter.
+//   2. After any error or failover, the loop starts again from the stored cursor. Command ids suppress the repeats.
+//   3. The checkpoint lists an event before its commands are executed. If their outcomes may have expired when the
+//      event is repeated, it becomes a dead letter instead.
+//   4. Only a cursor that has moved is written. That adds no event, so two services cannot keep each other busy.
+class Listener {
+ public:
+  // The engine and the metrics outlive it.
+  Listener(const ListenerPart& part, Connector connector, app::Engine& engine, observe::Metrics& metrics);
+
+  void Start();
+  // Gives the current batch a moment to finish, and joins the thread. Required after Start.
+  void Stop();
+
+  bus::DeadLetterBox& letters() { return letters_; }
+  // Returns what operators should know; "" if all is well.
+  std::string problem() const;
+
+  // After LOG_REPLACED, reads the source from its beginning. It skips the events that were recorded up to `after`, or
+  // by default, up to the latest ones that it has seen. kFailedPrecondition: the source has not refused the cursor.
+  absl::Status Resume(std::optional<Timestamp> after);
+
+ private:
+  // One connection to the source.
+  struct Session {
+    std::uint64_t term = 0;
+    std::uint64_t resumes = 0;
+    v1::ListenerCheckpoint checkpoint;
+    std::string stored_cursor;
+    absl::Duration next_idle_write;
+  };
+
+  void Run();
+  absl::Status Follow(Session& session);
+  absl::Status Handle(ReceivedBatch batch, Session& session);
+  absl::Status Process(std::vector<EventJob>& jobs, Session& session);
+  bool NoteStarted(std::vector<EventJob>& jobs, v1::ListenerCheckpoint& checkpoint) const;
+  absl::Status StoreCheckpoint(Session& session);
+  void ReportFailure(const absl::Status& error, const Session& session);
+  void SetProblem(const std::string& problem);
+  bool IsStopping() const;
+
+  // Constant, or with their own synchronization.
+  const std::string name_;
+  ListenerStore store_;
+  const Dispatcher dispatcher_;
+  ListenerLetterBox letters_;
+  observe::Counter handled_;
+  observe::Counter skipped_;
+  observe::Counter dead_lettered_;
+  observe::Gauge has_problem_;
+  observe::Gauge lag_;
+
+  std::uint64_t resumes_ = 0;  // guarded by the store's mutex
+
+  // Used only by the thread.
+  Connector connector_;
+  daybook::internal::Backoff backoff_{absl::Milliseconds(50), absl::Seconds(3)};
+
+  mutable absl::Mutex mu_;
+  bool is_stopping_ ABSL_GUARDED_BY(mu_) = false;
+  bool is_cursor_refused_ ABSL_GUARDED_BY(mu_) = false;
+  std::string problem_ ABSL_GUARDED_BY(mu_);
+
+  std::jthread thread_;
+};
+
+}  // namespace daybook::subscriptions::internal
+
+#endif  // DAYBOOK_SUBSCRIPTIONS_INTERNAL_LISTENER_H_

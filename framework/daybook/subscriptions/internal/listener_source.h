@@ -1,0 +1,72 @@
+#ifndef DAYBOOK_SUBSCRIPTIONS_INTERNAL_LISTENER_SOURCE_H_
+#define DAYBOOK_SUBSCRIPTIONS_INTERNAL_LISTENER_SOURCE_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "daybook/subscriptions/listen.h"
+
+// The interface between a listener and its source, which is a subscription or a set of topics.
+namespace daybook::subscriptions::internal {
+
+// How soon a listener notices that it must stop.
+inline constexpr absl::Duration kListenerPoll = absl::Milliseconds(100);
+
+struct ReceivedEvent {
+  std::string origin;  // where it was read, for operators; unique within the source
+  std::string type;
+  StreamId stream;
+  Revision revision;
+  Position position;
+  PartitionId partition;
+  EventMetadata metadata;
+  std::string data;
+  absl::Status malformed;  // why it is not an event; only `origin`, `data` and a unique event id are then set
+};
+
+struct ReceivedBatch {
+  std::vector<ReceivedEvent> events;
+  std::string cursor;  // resumes after these events
+  bool is_caught_up = false;
+  std::uint32_t partitions = 0;  // of the source's log; 0 = unknown
+  std::string warning;           // for operators; "" = none
+};
+
+// One connection to a source. Thread safety: one thread at a time.
+class SourceReader {
+ public:
+  virtual ~SourceReader() = default;
+
+  // Returns the next batch, which may be empty, or nullopt if none arrives within kListenerPoll. An error ends the
+  // connection. Its reason is LOG_REPLACED if the source cannot continue from the cursor.
+  virtual absl::StatusOr<std::optional<ReceivedBatch>> Read() = 0;
+};
+
+// Opens a connection after a cursor; "" is the beginning. Errors as SourceReader::Read.
+using Connector = std::function<absl::StatusOr<std::unique_ptr<SourceReader>>(const std::string& cursor)>;
+
+// Called when the service starts. Returns an empty connector if the listener is turned off.
+using ConnectorFactory = std::function<absl::StatusOr<Connector>(const ListenerPart& listener, app::Host& host)>;
+
+std::unique_ptr<app::Extension> MakeListenerExtension(ListenerPart listener, ConnectorFactory factory);
+
+// kInvalidArgument: an address, a file or the metadata is invalid.
+absl::StatusOr<Connector> SubscriptionConnector(const ListenerPart& listener, Source source);
+
+// Returns the connector that the setting `listen` describes. kInvalidArgument: it names no source for the listener.
+absl::StatusOr<Connector> ConnectorBySettings(const ListenerPart& listener);
+
+// Returns a listener's values in a setting of the form LISTENER=VALUE,LISTENER=VALUE.
+absl::StatusOr<std::vector<std::string>> ValuesForListener(std::string_view setting, const std::string& listener);
+
+}  // namespace daybook::subscriptions::internal
+
+#endif  // DAYBOOK_SUBSCRIPTIONS_INTERNAL_LISTENER_SOURCE_H_

@@ -1,0 +1,226 @@
+// A listener's source over daybook.v1.Events/Follow.
+#include <grpcpp/grpcpp.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/internal/text_file.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+#include "daybook/base/tls.h"
+#include "daybook/base/uuid_source.h"
+#include "daybook/grpc/status.h"
+#include "daybook/subscriptions/internal/listener_source.h"
+#include "daybook/v1/subscriptions.grpc.pb.h"
+
+namespace daybook::subscriptions::internal {
+namespace {
+
+constexpr absl::Duration kSourceSilenceMax = absl::Seconds(20);  // four heartbeats
+constexpr int kReceivedPageBytesMax = 64 << 20;
+constexpr char kTlsScheme[] = "tls://";
+
+Timestamp TimestampOf(const google::protobuf::Timestamp& time) {
+  return FromAbslTime(absl::FromUnixSeconds(time.seconds()) + absl::Nanoseconds(time.nanos()));
+}
+
+ReceivedEvent ReceivedEventOf(v1::Event& from) {
+  ReceivedEvent event;
+  event.origin = absl::StrCat(from.partition(), "@", from.sequence());
+  event.data = std::move(*from.mutable_data());
+  const std::optional<Uuid> id = Uuid::Parse(from.id());
+  std::optional<StreamId> stream = StreamId::Parse(from.subject());
+  if (!id || !stream) {
+    event.malformed = WithReason(absl::InvalidArgumentError("its id or its subject is malformed"), "NOT_AN_EVENT");
+    event.metadata.event_id = NameBasedUuid(Uuid(), event.origin + from.id());
+    return event;
+  }
+  event.type = from.type();
+  event.stream = *std::move(stream);
+  event.revision = Revision(from.revision());
+  event.position = Position(from.sequence());
+  event.partition = PartitionId(from.partition());
+  EventMetadata& metadata = event.metadata;
+  metadata.event_id = *id;
+  metadata.command_id = CommandId(Uuid::Parse(from.command_id()).value_or(Uuid()));
+  metadata.correlation_id = from.correlation_id();
+  metadata.causation_id = from.causation_id();
+  metadata.actor = from.actor();
+  metadata.traceparent = from.traceparent();
+  metadata.recorded_at = TimestampOf(from.recorded_time());
+  if (TimestampOf(from.time()) != metadata.recorded_at) metadata.source_time = TimestampOf(from.time());
+  metadata.event_index = from.event_index();
+  metadata.event_count = from.event_count();
+  metadata.source_change = from.source_change();
+  return event;
+}
+
+// Reads the files for every connection, so renewed certificates need no restart.
+absl::StatusOr<std::shared_ptr<::grpc::ChannelCredentials>> SourceCredentials(const Source& source,
+                                                                              const std::string& address) {
+  if (!address.starts_with(kTlsScheme)) return ::grpc::InsecureChannelCredentials();
+  ::grpc::SslCredentialsOptions options;
+  if (!source.ca_file.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(options.pem_root_certs, daybook::internal::ReadTextFile(source.ca_file));
+  }
+  if (source.certificate_file.empty() != source.key_file.empty()) {
+    return absl::InvalidArgumentError("a client certificate needs both a certificate file and a key file");
+  }
+  if (!source.certificate_file.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(const TlsIdentity identity, ReadTls({source.certificate_file, source.key_file, ""}));
+    options.pem_cert_chain = identity.certificate_chain;
+    options.pem_private_key = identity.private_key;
+  }
+  return ::grpc::SslCredentials(options);
+}
+
+std::string HostAndPort(const std::string& address) { return std::string(absl::StripPrefix(address, kTlsScheme)); }
+
+absl::Status CheckSource(const Source& source) {
+  if (source.addresses.empty()) return absl::InvalidArgumentError("its source has no address");
+  for (const std::string& address : source.addresses) {
+    const std::string target = HostAndPort(address);
+    const std::size_t colon = target.rfind(':');
+    int port = 0;
+    if (colon == std::string::npos || colon == 0 || target.find('/') != std::string::npos ||
+        !absl::SimpleAtoi(target.substr(colon + 1), &port) || port < 1 || port > 65535) {
+      return absl::InvalidArgumentError(absl::StrCat("the address ", address, " must be HOST:PORT or tls://HOST:PORT"));
+    }
+    DAYBOOK_RETURN_IF_ERROR(SourceCredentials(source, address).status());
+  }
+  const auto is_in_key = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.'; };
+  for (const auto& [key, value] : source.metadata) {  // gRPC aborts the process on invalid metadata
+    if (key.empty() || value.empty() || !std::all_of(key.begin(), key.end(), is_in_key) ||
+        !std::all_of(value.begin(), value.end(), absl::ascii_isprint)) {
+      return absl::InvalidArgumentError(
+          "metadata must be KEY:VALUE, with a key of letters, digits, -, _ or dots, and a value of printable ASCII");
+    }
+  }
+  return absl::OkStatus();
+}
+
+// One call of Follow. It uses a completion queue, because a blocking read cannot time out.
+class SubscriptionReader final : public SourceReader {
+ public:
+  SubscriptionReader(const ListenerPart& listener, const Source& source, std::string address,
+                     const std::shared_ptr<::grpc::ChannelCredentials>& credentials, const std::string& cursor)
+      : address_(std::move(address)) {
+    for (const ListenerPart::Handler& handler : listener.handlers) types_.push_back(handler.type->GetTypeName());
+    for (const auto& [key, value] : source.metadata) context_.AddMetadata(absl::AsciiStrToLower(key), value);
+    ::grpc::ChannelArguments arguments;
+    arguments.SetMaxReceiveMessageSize(kReceivedPageBytesMax);
+    arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+    arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // the listener does the backing off
+    v1::FollowRequest request;
+    request.set_after(cursor);
+    request.set_name(listener.name);
+    stub_ = v1::Events::NewStub(::grpc::CreateCustomChannel(HostAndPort(address_), credentials, arguments));
+    call_ = stub_->AsyncFollow(&context_, request, &queue_, this);
+  }
+
+  ~SubscriptionReader() override {
+    context_.TryCancel();
+    queue_.Shutdown();
+    void* tag = nullptr;
+    for (bool ok = false; queue_.Next(&tag, &ok);) {
+    }
+  }
+
+  absl::StatusOr<std::optional<ReceivedBatch>> Read() override {
+    absl::StatusOr<std::optional<ReceivedBatch>> batch = Advance();
+    if (batch.ok()) return batch;
+    const absl::Status error = Annotate(batch.status(), address_);
+    // The only parameter that the source can refuse is a cursor from a topic.
+    if (ReasonOf(error) != "LOG_REPLACED" && ReasonOf(error) != "BAD_PARAMETER") return error;
+    const absl::string_view cause = error.message().substr(0, error.message().find(". "));  // without its advice
+    return WithReason(absl::FailedPreconditionError(cause), "LOG_REPLACED");
+  }
+
+ private:
+  enum class Operation { kNone, kStart, kRead, kFinish };
+
+  absl::StatusOr<std::optional<ReceivedBatch>> Advance() {
+    if (pending_ == Operation::kNone) {
+      pending_ = Operation::kRead;
+      deadline_ = MonotonicNow() + kSourceSilenceMax;
+      call_->Read(&page_, this);
+    }
+    void* tag = nullptr;
+    bool ok = false;
+    const gpr_timespec timeout = gpr_time_from_millis(absl::ToInt64Milliseconds(kListenerPoll), GPR_TIMESPAN);
+    if (queue_.AsyncNext(&tag, &ok, timeout) != ::grpc::CompletionQueue::GOT_EVENT) {
+      if (MonotonicNow() < deadline_) return std::nullopt;
+      return absl::UnavailableError(absl::StrCat("no response for ", absl::FormatDuration(kSourceSilenceMax)));
+    }
+    const Operation completed = std::exchange(pending_, Operation::kNone);
+    if (completed == Operation::kFinish) return FinalError();
+    if (ok && completed == Operation::kRead) return TakePage();
+    if (!ok) {
+      pending_ = Operation::kFinish;
+      call_->Finish(&status_, this);
+    }
+    return std::nullopt;
+  }
+
+  absl::Status FinalError() const {
+    if (status_.ok()) return absl::UnavailableError("the source ended the subscription");
+    const absl::Status error = rpc::FromGrpc(status_);
+    return absl::IsUnimplemented(error) ? absl::UnimplementedError("the service does not serve subscriptions") : error;
+  }
+
+  absl::StatusOr<std::optional<ReceivedBatch>> TakePage() {
+    if (std::exchange(is_first_page_, false)) DAYBOOK_RETURN_IF_ERROR(CheckTypes());
+    for (v1::Event& event : *page_.mutable_events()) batch_.events.push_back(ReceivedEventOf(event));
+    if (page_.cursor().empty()) return std::nullopt;  // the rest of the command follows
+    batch_.cursor = page_.cursor();
+    batch_.is_caught_up = page_.caught_up();
+    batch_.partitions = static_cast<std::uint32_t>(std::count(batch_.cursor.begin(), batch_.cursor.end(), ',') + 1);
+    batch_.warning = warning_;
+    return std::exchange(batch_, {});
+  }
+
+  absl::Status CheckTypes() {
+    std::vector<std::string> missing;
+    for (const std::string& type : types_) {
+      if (std::find(page_.types().begin(), page_.types().end(), type) == page_.types().end()) missing.push_back(type);
+    }
+    if (missing.empty()) return absl::OkStatus();
+    warning_ = absl::StrCat("the source does not publish ", absl::StrJoin(missing, ", "));
+    if (missing.size() < types_.size()) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat(warning_, ". Check the address and the listener's Input"));
+  }
+
+  const std::string address_;
+  std::vector<std::string> types_;
+  ::grpc::CompletionQueue queue_;
+  std::unique_ptr<v1::Events::Stub> stub_;
+  ::grpc::ClientContext context_;
+  std::unique_ptr<::grpc::ClientAsyncReader<v1::Page>> call_;
+  Operation pending_ = Operation::kStart;
+  absl::Duration deadline_ = MonotonicNow() + kSourceSilenceMax;
+  v1::Page page_;
+  ::grpc::Status status_;
+  bool is_first_page_ = true;
+  std::string warning_;
+  ReceivedBatch batch_;
+};
+
+}  // namespace
+
+absl::StatusOr<Connector> SubscriptionConnector(const ListenerPart& listener, Source source) {
+  DAYBOOK_RETURN_IF_ERROR(CheckSource(source));
+  return Connector([listener, source = std::move(source), attempts = std::size_t{0}](
+                       const std::string& cursor) mutable -> absl::StatusOr<std::unique_ptr<SourceReader>> {
+    const std::string& address = source.addresses[attempts++ % source.addresses.size()];
+    DAYBOOK_ASSIGN_OR_RETURN(const auto credentials, SourceCredentials(source, address));
+    return std::make_unique<SubscriptionReader>(listener, source, address, credentials, cursor);
+  });
+}
+
+}  // namespace daybook::subscriptions::internal

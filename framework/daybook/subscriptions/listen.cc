@@ -1,0 +1,84 @@
+#include "daybook/subscriptions/listen.h"
+
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "daybook/app/engine.h"
+#include "daybook/app/status_json.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/status.h"
+#include "daybook/http/query.h"
+#include "daybook/subscriptions/internal/listener.h"
+
+namespace daybook::subscriptions::internal {
+namespace {
+
+absl::Status CheckListenerName(const std::string& name) {
+  const auto is_allowed = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.'; };
+  if (!name.empty() && name.size() <= 64 && std::all_of(name.begin(), name.end(), is_allowed)) return absl::OkStatus();
+  return absl::InvalidArgumentError("kName must have 1 to 64 letters, digits, -, _ or dots");
+}
+
+absl::StatusOr<http::Response> ResumeListener(Listener& listener, const http::Request& request) {
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
+                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  std::optional<Timestamp> after;
+  if (const std::optional<std::string_view> text = query.Last("after")) {
+    DAYBOOK_ASSIGN_OR_RETURN(after, ParseTimestamp(*text));
+  } else if (!request.raw_query().empty()) {
+    return absl::InvalidArgumentError("The only parameter is after=TIME.");
+  }
+  if (const absl::Status resumed = listener.Resume(after); !resumed.ok()) return app::ForOperators(resumed);
+  return http::Response(http::StatusCode::kOk, http::kJson, "{\"done\":true}\n");
+}
+
+class ListenerExtension final : public app::Extension {
+ public:
+  ListenerExtension(ListenerPart part, ConnectorFactory factory)
+      : part_(std::move(part)), factory_(std::move(factory)) {}
+
+  absl::Status Start(app::Engine& engine, app::Host& host) override {
+    return Annotate(StartListener(engine, host), absl::StrCat("listener ", part_.name));
+  }
+
+ private:
+  absl::Status StartListener(app::Engine& engine, app::Host& host) const {
+    DAYBOOK_RETURN_IF_ERROR(CheckListenerName(part_.name));
+    DAYBOOK_ASSIGN_OR_RETURN(Connector connector, factory_(part_, host));
+    const std::string note = absl::StrCat("listener_", part_.name);
+    if (!connector) {
+      host.health().AddNote(note, [] { return "turned off by --listen"; });
+      return absl::OkStatus();
+    }
+    if (!engine.has_whole_log()) {
+      return absl::FailedPreconditionError("it needs a replica of partition 0. Start the service without --copies");
+    }
+    Listener& listener = host.Keep(std::make_unique<Listener>(part_, std::move(connector), engine, host.metrics()));
+    host.pages().Add(http::Method::kPost, absl::StrCat("/listeners/", part_.name, ":resume"),
+                     http::Answering([&listener](const http::Request& r) { return ResumeListener(listener, r); }));
+    DAYBOOK_RETURN_IF_ERROR(Annotate(host.pages().status(), "each listener needs its own kName"));
+    host.AddDeadLetters(listener.letters());
+    host.health().AddNote(note, [&listener] { return listener.problem(); });
+    host.AtStop([&listener] { listener.Stop(); });
+    listener.Start();
+    return absl::OkStatus();
+  }
+
+  const ListenerPart part_;
+  const ConnectorFactory factory_;
+};
+
+}  // namespace
+
+std::unique_ptr<app::Extension> MakeListenerExtension(ListenerPart listener, ConnectorFactory factory) {
+  return std::make_unique<ListenerExtension>(std::move(listener), std::move(factory));
+}
+
+std::unique_ptr<app::Extension> ListenTo(ListenerPart listener, Source source) {
+  return MakeListenerExtension(std::move(listener), [source = std::move(source)](const ListenerPart& part, app::Host&) {
+    return SubscriptionConnector(part, source);
+  });
+}
+
+}  // namespace daybook::subscriptions::internal

@@ -1,0 +1,65 @@
+// A separate object, so that only programs with a listener have these settings.
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "daybook/base/config.h"
+#include "daybook/base/status.h"
+#include "daybook/subscriptions/internal/listener_source.h"
+
+DAYBOOK_FLAG(std::vector<std::string>, listen, "Listeners", {},
+             "the gRPC addresses of each listener's source: NAME=HOST:PORT, NAME=tls://HOST:PORT or NAME=off, "
+             "separated by commas; repeat a name for each instance of a cluster");
+DAYBOOK_FLAG(std::vector<std::string>, listen_metadata, "Listeners", {},
+             "metadata for a source that restricts its callers: NAME=KEY:VALUE, separated by commas");
+DAYBOOK_FLAG(std::string, listen_ca_file, "Listeners", "",
+             "TLS: CA certificates for verifying the sources (PEM); empty = the system's");
+DAYBOOK_FLAG(std::string, listen_certificate_file, "Listeners", "", "TLS: this process's client certificate (PEM)");
+DAYBOOK_FLAG(std::string, listen_key_file, "Listeners", "", "TLS: the certificate's private key (PEM)");
+
+namespace daybook::subscriptions::internal {
+
+absl::StatusOr<std::vector<std::string>> ValuesForListener(std::string_view setting, const std::string& listener) {
+  const std::string name = SettingName(setting);
+  const std::vector<std::string> entries = absl::StrSplit(SettingText(name).value_or(""), ',', absl::SkipWhitespace());
+  std::vector<std::string> values;
+  for (const std::string& entry : entries) {
+    const std::pair<std::string, std::string> parts =
+        absl::StrSplit(absl::StripAsciiWhitespace(entry), absl::MaxSplits('=', 1));
+    if (parts.first.empty() || parts.second.empty()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("each entry of --", name, " must be NAME=VALUE, where NAME is a listener such as ", listener));
+    }
+    if (parts.first == listener) values.push_back(parts.second);
+  }
+  return values;
+}
+
+absl::StatusOr<Connector> ConnectorBySettings(const ListenerPart& listener) {
+  Source source = {.addresses = {},
+                   .ca_file = FlagValue(FLAGS_listen_ca_file),
+                   .certificate_file = FlagValue(FLAGS_listen_certificate_file),
+                   .key_file = FlagValue(FLAGS_listen_key_file)};
+  DAYBOOK_ASSIGN_OR_RETURN(source.addresses, ValuesForListener("listen", listener.name));
+  if (source.addresses.empty()) {
+    return absl::InvalidArgumentError(absl::StrCat("it has no source. Set --listen=", listener.name,
+                                                   "=HOST:PORT, or --listen=", listener.name, "=off"));
+  }
+  if (source.addresses == std::vector<std::string>{"off"}) return Connector();
+  DAYBOOK_ASSIGN_OR_RETURN(const auto metadata, ValuesForListener("listen_metadata", listener.name));
+  for (const std::string& entry : metadata) {
+    const std::pair<std::string, std::string> parts = absl::StrSplit(entry, absl::MaxSplits(':', 1));
+    source.metadata.emplace_back(parts.first, absl::StripAsciiWhitespace(parts.second));
+  }
+  return SubscriptionConnector(listener, std::move(source));
+}
+
+std::unique_ptr<app::Extension> ListenBySettings(ListenerPart listener) {
+  return MakeListenerExtension(std::move(listener),
+                               [](const ListenerPart& part, app::Host&) { return ConnectorBySettings(part); });
+}
+
+}  // namespace daybook::subscriptions::internal

@@ -1,0 +1,186 @@
+#include "daybook/topics/listen.h"
+
+#include <array>
+
+#include "absl/flags/reflection.h"
+#include "daybook/base/config.h"
+#include "daybook/bus/event_publisher.h"
+#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/send_and_wait.h"
+#include "daybook/subscriptions/tests/listening.h"
+#include "daybook/topics/internal/cluster_log.h"
+#include "daybook/topics/internal/journal_start.h"
+
+DAYBOOK_DECLARE_FLAG(std::vector<std::string>, listen);
+DAYBOOK_DECLARE_FLAG(std::vector<std::string>, listen_topics);
+
+namespace daybook::listening {
+namespace {
+
+constexpr char kTabsTopic[] = "tabs.events.v1";
+constexpr absl::Duration kBusTimeout = absl::Minutes(1);
+
+class TopicListenTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    has_bugs = true;
+    tabs_.Start();
+  }
+  void Publish() {
+    ASSERT_EQ(bus_->admin().CreateTopic({.topic = kTabsTopic}, kBusTimeout), absl::OkStatus());
+    bus::EventPublisherOptions options;
+    options.routes.push_back({.category = "tab", .events_topic = kTabsTopic});
+    auto started = bus::EventPublisher::Start(options, *bus_, tabs_.engine->store());
+    ASSERT_EQ(started.status(), absl::OkStatus());
+    publisher_ = *std::move(started);
+  }
+  std::unique_ptr<app::Extension> FromTopic() { return topics::Listen<OnTabs>(*bus_, {kTabsTopic}); }
+  std::unique_ptr<app::Extension> FromSubscription() { return subscriptions::Listen<OnTabs>({{tabs_.address()}}); }
+  void Send(const bus::OutgoingRecord& record) {
+    ASSERT_EQ(bus::SendAndWait(*bus_, "test", {&record, 1}, kBusTimeout), absl::OkStatus());
+  }
+  void MakeInstance(Service& service) {
+    service.configure = [this](app::EngineOptions& engine) {
+      const topics::internal::JournalRequest request = {"journal", engine.data_dir, 2, 1};
+      const absl::StatusOr<topics::internal::JournalPlan> plan = topics::internal::PlanJournal(request, *bus_);
+      ASSERT_EQ(plan.status(), absl::OkStatus());
+      ASSERT_EQ(topics::internal::CreateJournal(request, *plan, *bus_), absl::OkStatus());
+      cluster::InstanceOptions options;
+      options.journal = request.topic;
+      options.replication = 1;
+      options.drain_timeout = absl::ZeroDuration();
+      engine.shared_log = std::make_shared<topics::internal::ClusterLog>(*bus_, options, plan->partitions);
+    };
+  }
+
+  absl::FlagSaver flags_;
+  const std::unique_ptr<bus::Bus> bus_ = bus::NewMemoryBus();
+  Service tabs_;
+  Service accounts_{2};
+  std::unique_ptr<bus::EventPublisher> publisher_;
+};
+
+TEST_F(TopicListenTest, HandlesPublishedEventsOnceAcrossRestartsAndRepeatedRecords) {
+  accounts_.Start(FromTopic());
+  accounts_.Await("/readyz?verbose", "the topic tabs.events.v1 does not exist");
+  Publish();
+  accounts_.Start(FromTopic());
+  ASSERT_TRUE(tabs_.engine->executor<Tab>().ExecuteAndWait("a", pb::Settle(), {}).ok());
+  tabs_.Order("a", 1);
+  accounts_.AwaitCount("events", "handled", 1);
+  accounts_.AwaitCount("events", "skipped", 1);
+  accounts_.Stop();
+  const auto tail = bus::ReadTail(*bus_, {kTabsTopic, bus::BusPartition(0)}, 1, kBusTimeout);
+  ASSERT_EQ(tail.status(), absl::OkStatus());
+  const bus::Record& last = tail->records().back();
+  Send({.topic = kTabsTopic, .key = last.key, .value = last.value, .headers = last.headers});
+  tabs_.Order("a", 2);
+  accounts_.Start(FromTopic());
+  accounts_.AwaitDeposits("a", "1 2");
+  accounts_.AwaitCount("commands", "duplicate", 2);
+  accounts_.AwaitCount("events", "skipped", 0);
+  const std::uint64_t writes = accounts_.engine->partition().stats().batches + 1;  // with the last checkpoint
+  EXPECT_FALSE(Eventually([&] { return accounts_.engine->partition().stats().batches > writes; },
+                          absl::Milliseconds(400)));  // several empty polls
+}
+
+TEST_F(TopicListenTest, UndecodableRecordsBecomeDeadLetters) {
+  Publish();
+  tabs_.Order("a", 1);
+  accounts_.Start(FromTopic());
+  accounts_.AwaitDeposits("a", "1");
+  const auto tail = bus::ReadTail(*bus_, {kTabsTopic, bus::BusPartition(0)}, 1, kBusTimeout);
+  ASSERT_EQ(tail.status(), absl::OkStatus());
+  Send({.topic = kTabsTopic, .key = "a", .value = "no event"});
+  Send({.topic = kTabsTopic, .key = "a", .value = "\xff\xff", .headers = tail->records().back().headers});
+  tabs_.Order("b", 2);
+  accounts_.AwaitDeposits("b", "2");
+  accounts_.Await("/dead-letters", "NOT_AN_EVENT");
+  accounts_.Await("/dead-letters", "UNREADABLE_EVENT");
+  for (const std::string& id : accounts_.Letters()) {
+    EXPECT_THAT(accounts_.Send("POST", "/dead-letters/" + id + ":resend?overtaken").body, HasSubstr("failed again"));
+    EXPECT_EQ(accounts_.Send("POST", "/dead-letters/" + id + ":discard").status, 200);
+  }
+}
+
+TEST_F(TopicListenTest, StopsWhenRetentionHasRemovedUnreadRecords) {
+  Publish();
+  tabs_.Order("a", 1);
+  accounts_.Start(FromTopic());
+  accounts_.AwaitCount("events", "handled", 1);
+  accounts_.Stop();
+  for (const int cents : {2, 3}) tabs_.Order("a", cents);
+  publisher_->Stop(kBusTimeout);
+  ASSERT_EQ(bus_->admin().DeleteRecords({kTabsTopic, bus::BusPartition(0)}, bus::Offset(2), kBusTimeout),
+            absl::OkStatus());
+  accounts_.Start(FromTopic());
+  accounts_.Await("/readyz?verbose", "LOG_REPLACED");
+  EXPECT_EQ(accounts_.Send("POST", "/listeners/tabs:resume").status, 200);
+  accounts_.AwaitDeposits("a", "1 3");
+}
+
+TEST_F(TopicListenTest, MovesBetweenASubscriptionAndATopicWithoutRepeats) {
+  Publish();
+  for (int cents = 1; cents <= 3; ++cents) {
+    accounts_.Stop();
+    tabs_.Order("a", cents);
+    accounts_.Start(cents == 2 ? FromTopic() : FromSubscription());
+    if (cents > 1) {
+      accounts_.Await("/readyz?verbose", "LOG_REPLACED");
+      EXPECT_EQ(accounts_.Send("POST", "/listeners/tabs:resume").status, 200);
+    }
+    accounts_.AwaitCount("events", "handled", 1);
+    accounts_.AwaitCount("events", "skipped", cents - 1);
+  }
+  EXPECT_EQ(accounts_.Deposits("a"), "1 2 3");
+}
+
+TEST_F(TopicListenTest, SettingsChooseOneSource) {
+  const auto refusal = [this] { return accounts_.TryStart(topics::Listen<OnTabs>()).ToString(); };
+  accounts_.settings.data_dir = "";
+  EXPECT_THAT(refusal(), HasSubstr("it has no source. Set --listen_topics=tabs=TOPIC"));
+  absl::SetFlag(&FLAGS_listen_topics, {"tabs=tabs.events.v1"});
+  EXPECT_THAT(refusal(), HasSubstr("needs --kafka_brokers"));
+  absl::SetFlag(&FLAGS_listen, {"tabs=" + tabs_.address()});
+  EXPECT_THAT(refusal(), HasSubstr("Choose one"));
+  absl::SetFlag(&FLAGS_listen_topics, {});
+  accounts_.Start(topics::Listen<OnTabs>());
+  tabs_.Order("a", 1);
+  accounts_.AwaitDeposits("a", "1");
+}
+
+TEST_F(TopicListenTest, TheNextLeaderOfAClusterContinuesWithTheCursorAndTheDeadLetters) {
+  std::array<Service, 2> instances;
+  for (Service& instance : instances) {
+    MakeInstance(instance);
+    instance.Start(FromSubscription());
+  }
+  const auto leads = [&](std::size_t i, std::size_t number) {
+    return instances.at(i).engine->partitions()[number]->term() != 0;
+  };
+  const auto leads_only = [&](std::size_t i, std::size_t number) { return leads(i, number) && !leads(i, 1 - number); };
+  ASSERT_TRUE(
+      Eventually([&] { return (leads_only(0, 0) && leads_only(1, 1)) || (leads_only(1, 0) && leads_only(0, 1)); }));
+  Service& leader = instances.at(leads(0, 0) ? 0 : 1);
+  const Service& follower = instances.at(leads(0, 0) ? 1 : 0);
+  tabs_.Order("x", 7, "bug in On");
+  follower.Await("/dead-letters", "On has a bug");
+  const std::string resend = "/dead-letters/" + follower.Letters().at(0) + ":resend";
+  EXPECT_THAT(follower.Send("POST", resend).body, HasSubstr("leads partition 0"));
+  std::vector<int> expected;
+  for (int cents = 1; cents <= 20; ++cents) {
+    expected.push_back(cents);
+    for (int key = 0; key < 6; ++key) tabs_.Order(absl::StrCat(key), cents);
+    if (cents == 5) {
+      for (int key = 0; key < 6; ++key) follower.AwaitDeposits(absl::StrCat(key), "1 2 3 4 5");  // some are forwarded
+    }
+    if (cents == 10) leader.Stop();
+  }
+  for (int key = 0; key < 6; ++key) follower.AwaitDeposits(absl::StrCat(key), absl::StrJoin(expected, " "));
+  has_bugs = false;
+  EXPECT_EQ(follower.Send("POST", resend).status, 200);
+  follower.AwaitDeposits("x", "7");
+}
+
+}  // namespace
+}  // namespace daybook::listening

@@ -79,7 +79,7 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         [BENEFICIARY, COMMAND, QUERY, DUMP_TABLES, "--kills", 40, "--commands", 10000],
     ),
     "subscriptions": (
-        "20 kills of subscribers and of their service or cluster, and a million unread events: 3 minutes",
+        "20 kills of subscribers and of their service or cluster, and a million unread events: 4 minutes",
         "tests/system/subscriptions/run.py",
         ["kill_test", "cluster_test", "resources_test", "--service", SUBSCRIBED_PARCELS, "--tool", TOOL,
          "--kills", 20, "--events", 1_000_000],

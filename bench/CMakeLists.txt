@@ -42,7 +42,8 @@ if(DAYBOOK_BUILD_EXAMPLES)
     scenarios/page.cc scenarios/replay.cc scenarios/subscriptions.cc)
   target_link_libraries(daybook_bench PRIVATE daybook_warnings bench_commands bench_samples
     beneficiary::capture beneficiary::service daybook::app daybook::http daybook::runtime daybook::rocks
-    daybook::subscriptions daybook_subscriptions_proto RocksDB::rocksdb-shared absl::flags absl::flags_parse absl::flags_usage jemalloc)
+    daybook::subscriptions daybook_subscriptions_proto RocksDB::rocksdb-shared
+    absl::flags absl::flags_parse absl::flags_usage jemalloc)
 
   # A million recorded changes to catch up with; python3 -m bench.backlog runs it beside the real processes.
   add_library(bench_backlog STATIC backlog/recorded_backlog.cc)

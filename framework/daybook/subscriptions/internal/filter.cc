@@ -101,6 +101,22 @@ absl::Status Filter::ParseSlice(const std::string& text) {
   return absl::OkStatus();
 }
 
+bool Filter::MayMatchAny(const std::vector<Candidate>& events, Position after) const {
+  const auto may_match = [&](const Candidate& event) {
+    return event.position > after && MayMatch(event.type, event.stream);
+  };
+  if (subjects_.empty()) return std::any_of(events.begin(), events.end(), may_match);
+  const auto precedes = [](const Candidate& event, std::string_view text) { return event.stream < text; };
+  for (const std::string_view pattern : subjects_) {
+    const std::string_view lowest = pattern.substr(0, pattern.find('*'));
+    for (auto at = std::lower_bound(events.begin(), events.end(), lowest, precedes);
+         at != events.end() && MatchesPattern(pattern, at->stream); ++at) {
+      if (may_match(*at)) return true;
+    }
+  }
+  return false;
+}
+
 bool Filter::MatchesType(std::string_view type) const { return MatchesAny(types_, type); }
 
 std::string Filter::SliceText() const { return absl::StrCat(slice_ + 1, "/", slices_); }

@@ -18,6 +18,13 @@ namespace daybook::subscriptions::internal {
 // Returns kInvalidArgument with the reason BAD_PARAMETER.
 absl::Status BadParameter(std::string_view name, const std::string& problem);
 
+// A new event that is not a process manager's.
+struct Candidate {
+  Position position;
+  const Catalog::StoredType* type = nullptr;  // null if it is unknown
+  std::string_view stream;
+};
+
 // Selects a subscriber's events by type, subject and slice.
 //
 // Thread safety: a value type.
@@ -31,6 +38,8 @@ class Filter {
   bool MayMatch(const Catalog::StoredType* type, std::string_view stream) const {
     return (type == nullptr || wanted_[type->index] != 0) && MatchesSubject(stream);
   }
+  // Returns whether an event after `after` may match. The events are sorted by stream, so a subject costs one search.
+  bool MayMatchAny(const std::vector<Candidate>& events, Position after) const;
   bool MatchesType(std::string_view type) const;
   // Returns "2/8", or "1/1" if there is no slice.
   std::string SliceText() const;

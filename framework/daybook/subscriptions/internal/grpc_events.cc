@@ -35,10 +35,22 @@ void SetTime(Timestamp time, google::protobuf::Timestamp& out) {
   out.set_nanos(static_cast<std::int32_t>(micros * 1000));
 }
 
+// As Uuid::ToString, but it reuses the string's memory.
+void SetUuid(const Uuid& id, std::string& out) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  out.assign(36, '-');
+  char* at = out.data();
+  for (std::size_t i = 0; i < Uuid::kSize; ++i) {
+    if (i == 4 || i == 6 || i == 8 || i == 10) ++at;
+    *at++ = kDigits[id.bytes()[i] >> 4U];
+    *at++ = kDigits[id.bytes()[i] & 15U];
+  }
+}
+
 void SetEvent(const PublishedEvent& event, v1::Event& out) {
   const EventMetadata& metadata = event.metadata;
   const std::string_view stream = event.stored.stream;
-  out.set_id(metadata.event_id.ToString());
+  SetUuid(metadata.event_id, *out.mutable_id());
   out.set_source(cloudevents::SourceOf(stream.substr(0, stream.find('/')), event.partition));
   out.mutable_type()->assign(event.type);
   out.mutable_subject()->assign(stream);
@@ -48,12 +60,12 @@ void SetEvent(const PublishedEvent& event, v1::Event& out) {
   out.set_sequence(event.stored.position.value());
   out.set_revision(event.stored.revision.value());
   SetTime(metadata.recorded_at, *out.mutable_recorded_time());
-  out.set_command_id(metadata.command_id.ToString());
-  out.set_correlation_id(metadata.correlation_id);
-  out.set_causation_id(metadata.causation_id);
-  out.set_actor(metadata.actor);
-  out.set_traceparent(metadata.traceparent);
-  out.set_source_change(metadata.source_change);
+  SetUuid(metadata.command_id.uuid(), *out.mutable_command_id());
+  if (!metadata.correlation_id.empty()) out.set_correlation_id(metadata.correlation_id);
+  if (!metadata.causation_id.empty()) out.set_causation_id(metadata.causation_id);
+  if (!metadata.actor.empty()) out.set_actor(metadata.actor);
+  if (!metadata.traceparent.empty()) out.set_traceparent(metadata.traceparent);
+  if (!metadata.source_change.empty()) out.set_source_change(metadata.source_change);
   out.set_event_index(metadata.event_index);
   out.set_event_count(metadata.event_count);
 }

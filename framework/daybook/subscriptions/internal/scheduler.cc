@@ -150,6 +150,7 @@ void Scheduler::Watch(std::size_t partition, store::EventStore& log) {
       if (!Catalog::IsProcessEvent(event.type))
         candidates.push_back({event.position, catalog_.Find(event), event.stream});
     }
+    std::sort(candidates.begin(), candidates.end(), [](const auto& a, const auto& b) { return a.stream < b.stream; });
     read = batch->back().position;
     Offer(partition, candidates, read);
   }
@@ -174,10 +175,7 @@ void Scheduler::Offer(std::size_t partition, const std::vector<Candidate>& event
     PageReader& reader = task.subscriber->reader();
     const Position position = reader.cursor().position(partition);
     if (position >= last) continue;
-    const auto may_match = [&filter = reader.filter(), position](const Candidate& event) {
-      return event.position > position && filter.MayMatch(event.type, event.stream);
-    };
-    if (std::any_of(events.begin(), events.end(), may_match)) {
+    if (reader.filter().MayMatchAny(events, position)) {
       WakeTask(task);
     } else {
       reader.Skip(partition, last);

@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 #include <set>
-#include <string_view>
 #include <thread>
 #include <unordered_map>
 #include <utility>
@@ -81,12 +80,6 @@ class Scheduler {
     State state = State::kQueued;
     absl::Duration until = {};  // while it waits
   };
-  // A new event that is not a process manager's.
-  struct Candidate {
-    Position position;
-    const Catalog::StoredType* type;
-    std::string_view stream;
-  };
 
   void Work() ABSL_LOCKS_EXCLUDED(mu_);
   // Blocks until a task is runnable. Returns null when the scheduler has stopped.
@@ -97,7 +90,7 @@ class Scheduler {
   void Watch(std::size_t partition, store::EventStore& log) ABSL_LOCKS_EXCLUDED(mu_);
   // Blocks until somebody waits for events, and returns the lowest position of those; nullopt when stopping.
   std::optional<Position> AwaitWatchers(std::size_t partition) ABSL_LOCKS_EXCLUDED(mu_);
-  // Offers the events up to `last` to those who wait for events.
+  // Offers the events up to `last`, sorted by stream, to the subscribers that wait for events.
   void Offer(std::size_t partition, const std::vector<Candidate>& events, Position last) ABSL_LOCKS_EXCLUDED(mu_);
 
   const Catalog& catalog_;

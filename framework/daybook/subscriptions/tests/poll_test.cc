@@ -39,6 +39,9 @@ TEST_F(PollTest, APageHasCloudEventsWithJsonData) {
   EXPECT_EQ(event.at("specversion"), "1.0");
   EXPECT_EQ(event.at("type"), "daybook_test.v1.Ordered");
   EXPECT_EQ(event.at("subject"), "tab/a");
+  const v1::Event over_grpc = Follower(channel_, After("")).CatchUp().events(0);
+  EXPECT_EQ(event.at("id").as_string(), over_grpc.id());
+  EXPECT_EQ(event.at("commandid").as_string(), over_grpc.command_id());
   EXPECT_EQ(event.at("datacontenttype"), "application/json");
   EXPECT_EQ(boost::json::serialize(event.at("data")), R"({"item":"t\"ea\n","cents":250})");
   const boost::json::object next = Poll("wait=0&after=" + CursorOf(page));

@@ -1,7 +1,10 @@
 #include "daybook/app/health_watch.h"
 
+#include <string>
+
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "daybook/base/internal/periodic_task.h"
 #include "daybook/base/log.h"
 
 namespace daybook::app {
@@ -13,28 +16,24 @@ constexpr char kNotYetAsked[] = "?";
 
 }  // namespace
 
-HealthWatch::HealthWatch(const observe::Health& health) : health_(health), failing_(kNotYetAsked) {
-  thread_ = std::jthread([this](const std::stop_token& stop) { Run(stop); });
-}
+class HealthWatch::Impl {
+ public:
+  explicit Impl(const observe::Health& health) : health_(health) {}
 
-HealthWatch::~HealthWatch() {
-  thread_.request_stop();
-  thread_.join();
-}
+ private:
+  void Look();
 
-void HealthWatch::Run(const std::stop_token& stop) {
-  const auto is_stopped = [&stop] { return stop.stop_requested(); };
-  const std::stop_callback wake(stop, [this] { absl::MutexLock lock(&mu_); });  // re-evaluates the condition
-  while (true) {
-    {
-      absl::MutexLock lock(&mu_);
-      if (mu_.AwaitWithTimeout(absl::Condition(&is_stopped), kInterval)) return;
-    }
-    Look();
-  }
-}
+  const observe::Health& health_;
+  std::string failing_ = kNotYetAsked;  // the names of the checks, as last logged
+  bool was_ready_ = false;
+  daybook::internal::PeriodicTask task_{kInterval, [this] { Look(); }};
+};
 
-void HealthWatch::Look() {
+HealthWatch::HealthWatch(const observe::Health& health) : impl_(std::make_unique<Impl>(health)) {}
+
+HealthWatch::~HealthWatch() = default;
+
+void HealthWatch::Impl::Look() {
   std::string failing;
   std::string why;
   for (const auto& [name, status] : health_.Report()) {

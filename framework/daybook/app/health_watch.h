@@ -1,11 +1,9 @@
 #ifndef DAYBOOK_APP_HEALTH_WATCH_H_
 #define DAYBOOK_APP_HEALTH_WATCH_H_
 
-#include <stop_token>
-#include <string>
-#include <thread>
+#include <memory>
+#include <thread>  // programs of earlier releases may rely on it
 
-#include "absl/synchronization/mutex.h"
 #include "daybook/observe/health.h"
 
 namespace daybook::app {
@@ -24,14 +22,8 @@ class HealthWatch {
   HealthWatch& operator=(const HealthWatch&) = delete;
 
  private:
-  void Run(const std::stop_token& stop);
-  void Look();
-
-  const observe::Health& health_;
-  std::string failing_;     // names of checks, as last logged; of the thread
-  bool was_ready_ = false;  // likewise
-  absl::Mutex mu_;
-  std::jthread thread_;  // last: it uses all of the above
+  class Impl;
+  std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace daybook::app

@@ -3,7 +3,7 @@ daybook_module(base
           rising_clock.h secret_file.h shape.h status.h strings.h tls.h trace.h url.h uuid_source.h
   SOURCES check.cc clock.cc config.cc hash.cc internal/config_file.cc internal/text_file.cc log.cc quick_mutexes.cc
           rate_limiter.cc reason.cc secret_file.cc seeded_bugs.cc shape.cc status.cc strings.cc tls.cc trace.cc
-          url.cc uuid_source.cc internal/seal.cc internal/trace_context.cc
+          url.cc uuid_source.cc internal/periodic_task.cc internal/seal.cc internal/trace_context.cc
   HOT hash.cc
   PUBLIC daybook::core absl::status absl::statusor absl::strings absl::time absl::synchronization
          absl::flat_hash_map absl::flat_hash_set absl::hash absl::flags
@@ -28,7 +28,7 @@ if(DAYBOOK_BUILD_TESTS)
     SOURCES tests/backoff_test.cc tests/clock_test.cc tests/config_test.cc tests/hash_test.cc tests/log_test.cc
             tests/quick_mutexes_test.cc tests/rate_limiter_test.cc tests/reason_test.cc tests/shape_test.cc
             tests/strings_test.cc tests/text_files_test.cc tests/tls_test.cc tests/trace_test.cc
-            tests/tsan_signals_test.cc tests/url_test.cc tests/uuid_source_test.cc
+            tests/tsan_signals_test.cc tests/url_test.cc tests/uuid_source_test.cc tests/periodic_task_test.cc
     DEPS daybook::base daybook::testing absl::flags_reflection Boost::json)
   target_compile_definitions(base_test PRIVATE $<$<CONFIG:Debug>:DAYBOOK_DEBUG_BUILD>)
 endif()

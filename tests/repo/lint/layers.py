@@ -38,6 +38,7 @@ SHARED_INTERNAL = {
     "daybook/base/internal/environment.h", "daybook/base/internal/seal.h", "daybook/base/internal/trace_context.h",
     "daybook/base/internal/backoff.h", "daybook/base/internal/text_file.h",
     "daybook/subscriptions/internal/listener_source.h",
+    "daybook/base/internal/periodic_task.h",
     "daybook/store/internal/batch_checks.h", "daybook/store/internal/history.h",
     "daybook/store/internal/history_file.h", "daybook/projection/internal/model_marks.h",
     "daybook/store/internal/journal_input.h", "daybook/runtime/internal/aggregate_ops.h",

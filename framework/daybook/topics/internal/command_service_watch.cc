@@ -16,9 +16,7 @@ constexpr absl::Duration kSilenceMax = absl::Seconds(2);
 CommandServiceWatch::CommandServiceWatch(forwarding::CommandLinks& links, std::string address)
     : links_(links), address_(std::move(address)) {
   Update();
-  thread_ = std::jthread([this] {
-    while (!ends_.WaitForNotificationWithTimeout(kAskEvery)) Update();
-  });
+  task_.emplace(kAskEvery, [this] { Update(); });
 }
 
 absl::Status CommandServiceWatch::health() const {

@@ -1,13 +1,13 @@
 #ifndef DAYBOOK_TOPICS_INTERNAL_COMMAND_SERVICE_WATCH_H_
 #define DAYBOOK_TOPICS_INTERNAL_COMMAND_SERVICE_WATCH_H_
 
+#include <optional>
 #include <string>
-#include <thread>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
-#include "absl/synchronization/notification.h"
+#include "daybook/base/internal/periodic_task.h"
 #include "daybook/forwarding/command_links.h"
 
 namespace daybook::topics::internal {
@@ -19,7 +19,6 @@ class CommandServiceWatch {
  public:
   // Has asked once when it returns.
   CommandServiceWatch(forwarding::CommandLinks& links, std::string address);
-  ~CommandServiceWatch() { ends_.Notify(); }
 
   // OK, or the cause, for operators.
   absl::Status health() const ABSL_LOCKS_EXCLUDED(mu_);
@@ -32,8 +31,7 @@ class CommandServiceWatch {
   const std::string address_;
   mutable absl::Mutex mu_;
   absl::Status health_ ABSL_GUARDED_BY(mu_);
-  absl::Notification ends_;
-  std::jthread thread_;
+  std::optional<daybook::internal::PeriodicTask> task_;  // starts after the first Update
 };
 
 }  // namespace daybook::topics::internal

@@ -3,13 +3,8 @@
 #include <algorithm>
 
 #include "daybook/app/edges.h"
-#include "daybook/app/internal/api.h"
-#include "daybook/app/internal/grpc_api.h"
-#include "daybook/app/internal/openapi.h"
-#include "daybook/app/internal/rest_api.h"
+#include "daybook/app/internal/assembly.h"
 #include "daybook/app/lag_board.h"
-#include "daybook/app/model_pages.h"
-#include "daybook/app/parked_letters.h"
 #include "daybook/app/partition_metrics.h"
 #include "daybook/app/process_metrics.h"
 #include "daybook/app/read_model_status.h"
@@ -50,13 +45,11 @@ struct RunningApp::Impl {
   absl::Status StartEngine();
   void KeepSchemas() const;
   absl::Status StartEdges();
-  bool DeclaresRoutes() const { return !parts.commands.empty() || !parts.views.empty(); }
 
   const AppInfo info;
   const app::Settings settings;
   const app::internal::ServiceParts parts;
   const Extensions extensions;
-  std::vector<std::unique_ptr<rpc::NamedMethods>> services;
   app::Host host{{info.name, info.version, ""}};
   app::Engine* engine = nullptr;
   const app::Edges* edges = nullptr;
@@ -80,43 +73,29 @@ absl::Status RunningApp::Impl::StartEngine() {
   engine = &host.Keep(std::move(opened));
   KeepSchemas();
   host.AtStop([this] { engine->Stop(settings.edges.drain_timeout); });
-  app::ExposeDataDirectory(engine->directory(), host.metrics());
-  for (store::OpenStore& store : engine->stores()) host.AddStore(engine->directory().path, std::move(store));
+  app::internal::ExposeEngine(*engine, lags, host);
   for (std::size_t i = 0; i < engine->partitions().size(); ++i) {
     observe::Labels labels;
     if (engine->partitions().size() > 1) labels.emplace_back("partition", std::to_string(i));
     app::ExposePartition(*engine->partitions()[i], host.metrics(), labels);
   }
-  app::ExposeReadModels(engine->models(), host.metrics());
   app::ExposeProcesses(engine->processes(), host.metrics());
   host.health().AddCheck(
       "partition", [this] { return engine->conflict().ok() ? engine->partition().health() : engine->conflict(); });
-  host.health().AddCheck("read_models", [this] { return app::ReadinessForCallers(engine->models()); });
-  host.health().AddNote("read_models", [this] { return app::DescribeParked(engine->models()); });
-  app::AddModelPages(engine->models(), host.pages());
-  host.AddDeadLetters(host.Keep(std::make_unique<app::ParkedLetters>(engine->models())));
   app::AddStatePage(parts.aggregates, engine->store(), host.pages());
-  http::AddPages(std::vector{app::StatusPage(engine->models(), lags, Clock::System(), ToJson(engine->directory()))},
-                 host.pages());
   return absl::OkStatus();
 }
 
 absl::Status RunningApp::Impl::StartEdges() {
   // A declared route waits for its own read model only.
   std::function<absl::Status()> opens_when;
-  if (!DeclaresRoutes()) opens_when = [this] { return app::ReadinessForCallers(engine->models()); };
-  const std::shared_ptr<app::Admission> admission = app::MakeAdmission(settings.edges, std::move(opens_when), host);
-  http::Router router;
-  std::vector<rpc::ServiceEntry> entries;
-  if (DeclaresRoutes()) {
-    DAYBOOK_ASSIGN_OR_RETURN(const auto api, app::internal::Api::Make(info.name, parts, *engine, admission));
-    router = app::internal::MakeRouter(api, app::internal::DescribeApi(*api, info.about, info.version));
-    services = app::internal::MakeServices(api);
-    for (const auto& service : services) entries.push_back(service->entry());
-  }
-  const app::ApiContext context = {engine->models(), engine, admission, &engine->history()};
-  DAYBOOK_RETURN_IF_ERROR(ServeAll(extensions, context, router, entries));
-  DAYBOOK_ASSIGN_OR_RETURN(edges, app::Edges::Serve(settings.edges, std::move(router), std::move(entries), host));
+  if (!parts.DeclaresRoutes()) opens_when = [this] { return app::ReadinessForCallers(engine->models()); };
+  app::internal::Routes routes = {app::MakeAdmission(settings.edges, std::move(opens_when), host)};
+  DAYBOOK_RETURN_IF_ERROR(app::internal::AddDeclaredRoutes(info, parts, *engine, absl::OkStatus(), routes, host));
+  const app::ApiContext context = {engine->models(), engine, routes.admission, &engine->history()};
+  DAYBOOK_RETURN_IF_ERROR(ServeAll(extensions, context, routes.rest, routes.grpc));
+  DAYBOOK_ASSIGN_OR_RETURN(edges,
+                           app::Edges::Serve(settings.edges, std::move(routes.rest), std::move(routes.grpc), host));
   return absl::OkStatus();
 }
 

@@ -188,6 +188,9 @@ class App {
                                std::vector<rpc::ServiceEntry>& services) const;
   // Internal to the framework: returns the aggregates that were added.
   const std::vector<app::internal::AggregatePart>& aggregates() const { return parts_.aggregates; }
+  // Internal to the framework: return everything that was declared.
+  const AppInfo& info() const { return info_; }
+  const app::internal::ServiceParts& parts() const { return parts_; }
 
  private:
   absl::Status Run(const app::Settings& settings) const;

@@ -11,6 +11,7 @@
 #include "daybook/app/internal/model_lineage.h"
 #include "daybook/app/internal/sealed_cursor.h"
 #include "daybook/base/check.h"
+#include "daybook/base/internal/seal.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/rising_clock.h"
@@ -82,6 +83,29 @@ absl::Status CheckNeeds(const ServiceParts& parts, const SharedLog& log) {
       "command-only instances, without read models, in the same cluster"));
 }
 
+absl::Status CheckExternalEvents(const ServiceParts& parts, const EngineOptions& options) {
+  if (options.shared_log == nullptr || options.external_events.sources.size() != options.partitions) {
+    return absl::InvalidArgumentError("external_events needs a shared_log, and one source for each of its partitions");
+  }
+  if (parts.processes.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "process managers run only in the program that holds the log: start the service with App::Main, or leave them "
+      "out of this program's App");
+}
+
+NewDirectory IfNew(const EngineOptions& options) {
+  return options.must_exist ? NewDirectory::kRefuse : NewDirectory::kCreate;
+}
+
+runtime::PartitionOptions PartitionOptionsOf(const EngineOptions& options) {
+  runtime::PartitionOptions each = options.partition;
+  each.outcome_retention = options.outcome_retention;
+  each.clock = options.clock;
+  each.ids = options.ids;
+  each.state_cache_bytes_max /= options.partitions;
+  return each;
+}
+
 // Opens logs into the places of their partitions. After a crash, each reads the end of its log again, so they do it at
 // the same time.
 absl::Status OpenTogether(const std::vector<store::RocksEventStoreOptions>& logs,
@@ -124,15 +148,9 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
   DAYBOOK_RETURN_IF_ERROR(CheckAggregates(parts.aggregates));
   std::unique_ptr<Engine> engine(new Engine());
   engine->aggregates_ = parts.aggregates;
-  if (options.shared_log != nullptr) {
-    options.partitions = options.shared_log->partitions();
-    DAYBOOK_RETURN_IF_ERROR(CheckNeeds(parts, *options.shared_log));
-  }
-  engine->shared_log_ = std::move(options.shared_log);
-  DAYBOOK_RETURN_IF_ERROR(engine->OpenStores(options));
-  internal::RecordObsoleteModels(parts, *engine->read_models_, engine->directory_.path);
-  DAYBOOK_RETURN_IF_ERROR(engine->StartPartitions(parts, options));
-  internal::WarnOfDisabledProcesses(parts, *engine->read_models_, engine->events_);
+  if (options.shared_log != nullptr) options.partitions = options.shared_log->partitions();
+  const bool has_log = options.external_events.sources.empty();
+  DAYBOOK_RETURN_IF_ERROR(has_log ? engine->OpenWithLog(parts, options) : engine->OpenWithoutLog(parts, options));
   for (const AggregatePart& aggregate : parts.aggregates) {
     engine->commanders_.push_back({aggregate.category, aggregate.open(*engine->partition_)});
     engine->commanders_.back().commander->AddTo(engine->router_);
@@ -142,7 +160,9 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
   projector.on_shown = std::move(options.on_shown);
   std::vector<store::EventStore*> logs;
   for (const auto& log : engine->events_) logs.push_back(log.get());
-  engine->models_ = std::make_unique<projection::ProjectionRunner>(logs, *engine->read_models_, std::move(projector));
+  using Runner = projection::ProjectionRunner;
+  engine->models_ = has_log ? std::make_unique<Runner>(logs, *engine->read_models_, std::move(projector))
+                            : std::make_unique<Runner>(engine->sources_, *engine->read_models_, std::move(projector));
   DAYBOOK_RETURN_IF_ERROR(internal::AddModels(parts, *engine->read_models_, *engine->models_));
   for (const std::string& name : engine->models_->Names()) {
     engine->gates_.push_back(std::make_unique<Gate>());
@@ -153,14 +173,39 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
   engine->processes_ =
       std::make_unique<process::ProcessRunner>(*engine->partition_, engine->router_, *engine->models_, processes);
   for (const auto& add : parts.processes) DAYBOOK_RETURN_IF_ERROR(add(*engine->processes_));
-  const auto is_list = [](const internal::ViewPart& view) { return view.kind == internal::ViewPart::Kind::kList; };
-  if (std::any_of(parts.views.begin(), parts.views.end(), is_list)) {
+  if (has_log && parts.DeclaresLists()) {
     DAYBOOK_RETURN_IF_ERROR(engine->partitions_.front()->AtEachTerm(internal::EnsureCursorSecret));
   }
   engine->models_->Start();
   engine->processes_->Start();
   if (engine->is_shared()) DAYBOOK_RETURN_IF_ERROR(engine->shared_log_->Start(engine->router_));
   return engine;
+}
+
+absl::Status Engine::OpenWithLog(const ServiceParts& parts, EngineOptions& options) {
+  if (options.shared_log != nullptr) DAYBOOK_RETURN_IF_ERROR(CheckNeeds(parts, *options.shared_log));
+  shared_log_ = std::move(options.shared_log);
+  DAYBOOK_RETURN_IF_ERROR(OpenStores(options));
+  internal::RecordObsoleteModels(parts, *read_models_, directory_.path);
+  DAYBOOK_RETURN_IF_ERROR(StartPartitions(parts, options));
+  internal::WarnOfDisabledProcesses(parts, *read_models_, events_);
+  return absl::OkStatus();
+}
+
+absl::Status Engine::OpenWithoutLog(const ServiceParts& parts, EngineOptions& options) {
+  DAYBOOK_RETURN_IF_ERROR(CheckExternalEvents(parts, options));
+  const ExternalEvents& external = options.external_events;
+  sources_ = external.sources;
+  cursor_secret_ = external.cursor_secret.empty() ? daybook::internal::RandomBytes(32) : external.cursor_secret;
+  shared_log_ = std::move(options.shared_log);
+  if (!options.data_dir.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(directory_, OpenDataDirectory(options.data_dir, {"read-models"}, IfNew(options)));
+    if (external.prepare_directory) DAYBOOK_RETURN_IF_ERROR(external.prepare_directory(directory_));
+  }
+  DAYBOOK_RETURN_IF_ERROR(OpenReadModels());
+  DAYBOOK_ASSIGN_OR_RETURN(partition_, shared_log_->Open(PartitionOptionsOf(options), {}));
+  partitions_ = partition_->parts();
+  return absl::OkStatus();
 }
 
 absl::Status Engine::OpenStores(const EngineOptions& options) {
@@ -175,18 +220,25 @@ absl::Status Engine::OpenStores(const EngineOptions& options) {
     for (auto& log : events_) {
       if (!are_made) log = store::NewMemoryEventStore();
     }
-    read_models_ = store::NewMemoryKeyValue();
-    return absl::OkStatus();
+    return OpenReadModels();
   }
   DAYBOOK_ASSIGN_OR_RETURN(folders_, is_shared() ? EventLogsIn(options.data_dir, options.partitions)
                                                  : internal::StandaloneLogsIn(options.data_dir, options.partitions));
-  const NewDirectory if_new = options.must_exist ? NewDirectory::kRefuse : NewDirectory::kCreate;
+  const NewDirectory if_new = IfNew(options);
   DAYBOOK_ASSIGN_OR_RETURN(directory_, OpenDataDirectory(options.data_dir, folders_, if_new));
   if (!are_made) {
     DAYBOOK_RETURN_IF_ERROR(OpenLogs(options, folders_));
     Position events;
     for (const auto& log : events_) events = std::max(events, log->DurableWatermark());
     DAYBOOK_RETURN_IF_ERROR(CheckLog(events, if_new, directory_));
+  }
+  return OpenReadModels();
+}
+
+absl::Status Engine::OpenReadModels() {
+  if (directory_.path.empty()) {
+    read_models_ = store::NewMemoryKeyValue();
+    return absl::OkStatus();
   }
   store::RocksKeyValueOptions models;
   models.path = absl::StrCat(directory_.path, "/read-models");
@@ -223,11 +275,7 @@ absl::Status Engine::OpenLogs(const EngineOptions& options, const std::vector<st
 }
 
 absl::Status Engine::StartPartitions(const ServiceParts& parts, const EngineOptions& options) {
-  runtime::PartitionOptions each = options.partition;
-  each.outcome_retention = options.outcome_retention;
-  each.clock = options.clock;
-  each.ids = options.ids;
-  each.state_cache_bytes_max /= events_.size();
+  runtime::PartitionOptions each = PartitionOptionsOf(options);
   for (const internal::ModelPart& model : parts.models) {
     if (!model.process.empty() && (!model.is_wanted || model.is_wanted())) each.processes.push_back(model.process);
   }
@@ -307,7 +355,7 @@ absl::Status Engine::JoinPartitions(const ServiceParts& parts, runtime::Partitio
 }
 
 std::vector<store::OpenStore> Engine::stores() const {
-  if (folders_.empty()) return {};
+  if (directory_.path.empty()) return {};
   std::vector<store::OpenStore> all = {{.folder = "read-models", .rows = read_models_.get()}};
   for (std::size_t i = 0; i < folders_.size(); ++i) all.push_back({.folder = folders_[i], .events = events_[i].get()});
   return all;
@@ -316,6 +364,7 @@ std::vector<store::OpenStore> Engine::stores() const {
 LogPlaces Engine::LogEnds() const {
   LogPlaces ends;
   for (std::uint32_t i = 0; i < events_.size(); ++i) ends.push_back({PartitionId(i), events_[i]->DurableWatermark()});
+  for (std::uint32_t i = 0; i < sources_.size(); ++i) ends.push_back({PartitionId(i), sources_[i]->end()});
   return ends;
 }
 

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -31,6 +32,22 @@
 
 namespace daybook::app {
 
+// The events of a log that another process holds, as in a query service.
+//
+// An engine with such sources stores only read models, and runs no process managers. EngineOptions::shared_log must be
+// set: it is opened without stores, and forwards or refuses the commands. Whoever supplies the sources also passes the
+// log's timelines to History::Follow.
+struct ExternalEvents {
+  // One for each partition of the shared log; empty = the engine holds the log. They must outlive the engine.
+  std::vector<projection::EventSource*> sources = {};
+  // Encrypts list cursors, instead of the secret in the log. Processes with the same secret accept each other's
+  // cursors. "" = a random secret.
+  std::string cursor_secret = {};
+  // Called when the data directory exists, before the read models are opened. An error prevents the start. May be
+  // empty.
+  std::function<absl::Status(const DataDirectory&)> prepare_directory = {};
+};
+
 struct EngineOptions {
   std::string data_dir;     // holds events/0 and read-models; "" = in memory, for tests
   bool must_exist = false;  // refuse to start without data
@@ -45,6 +62,7 @@ struct EngineOptions {
   // Limits for the queue, batches and cache. The fields above override its retention, clock and ids. Several partitions
   // divide the cache size among them.
   runtime::PartitionOptions partition;
+  ExternalEvents external_events = {};
 };
 
 // A service's log, aggregates, read models and process managers, without any listener. App::Open creates it.
@@ -70,8 +88,9 @@ class Engine {
   const DataDirectory& directory() const { return directory_; }
   // Returns whether other instances also write to the log. Each of them then runs the same code as this one.
   bool is_shared() const { return shared_log_ != nullptr; }
-  // Returns whether this process stores the events of all partitions. An instance with --copies does not.
-  bool has_whole_log() const { return !is_shared() || shared_log_->has_all_partitions(); }
+  // Returns whether this process stores the events of all partitions. A query service does not, and neither does an
+  // instance with --copies.
+  bool has_whole_log() const { return sources_.empty() && (!is_shared() || shared_log_->has_all_partitions()); }
   // Returns the log. With several partitions, this is a read-only view of all streams.
   store::EventStore& store() { return partition_->store(); }
   store::KeyValue& read_models() { return *read_models_; }
@@ -86,7 +105,7 @@ class Engine {
   // Returns OK, or kFailedPrecondition (reason HISTORY_CONFLICT) if the read models have changes that the log lacks.
   // All commands are then refused, and the message tells the operator what to do.
   const absl::Status& conflict() const { return conflict_; }
-  // Returns the current end of each log.
+  // Returns the current end of each log. With external events, it is the last position that is known here.
   LogPlaces LogEnds() const;
   // Looks up a command's stored outcome. kNotFound: the partition does not exist, or has no outcome for this id.
   absl::StatusOr<runtime::CommandOutcome> FindOutcome(PartitionId partition, CommandId id);
@@ -113,6 +132,8 @@ class Engine {
   internal::Commander& commander(std::string_view category);
   // Internal to this module: returns the categories of all aggregates.
   std::vector<std::string> categories() const;
+  // Internal to this module: returns the secret of list cursors, or "" if the log has it.
+  const std::string& cursor_secret() const { return cursor_secret_; }
   // Internal to the framework: returns the aggregates that were added.
   const std::vector<internal::AggregatePart>& aggregates() const { return aggregates_; }
 
@@ -127,7 +148,10 @@ class Engine {
   };
 
   Engine() = default;
+  absl::Status OpenWithLog(const internal::ServiceParts& parts, EngineOptions& options);
+  absl::Status OpenWithoutLog(const internal::ServiceParts& parts, EngineOptions& options);
   absl::Status OpenStores(const EngineOptions& options);
+  absl::Status OpenReadModels();
   absl::Status OpenLogs(const EngineOptions& options, const std::vector<std::string>& logs);
   absl::Status StartPartitions(const internal::ServiceParts& parts, const EngineOptions& options);
   absl::Status JoinPartitions(const internal::ServiceParts& parts, runtime::PartitionOptions each);
@@ -140,6 +164,8 @@ class Engine {
   std::vector<std::string> folders_;                        // of the logs, by partition; none in memory
   std::vector<std::unique_ptr<store::EventStore>> events_;  // by partition
   std::vector<WriterEpoch> epochs_;                         // by partition, while this process is the only writer
+  std::vector<projection::EventSource*> sources_;           // by partition, instead of events_
+  std::string cursor_secret_;                               // set together with sources_
   std::unique_ptr<store::KeyValue> read_models_;
   absl::Status conflict_;
   History history_;

@@ -78,6 +78,12 @@ ProjectionRunner::ProjectionRunner(EventSource& source, store::KeyValue& read_mo
     : impl_(std::make_unique<Impl>(std::vector<std::unique_ptr<EventSource>>(), std::vector<EventSource*>{&source},
                                    read_models, std::move(options))) {}
 
+ProjectionRunner::ProjectionRunner(std::span<EventSource* const> sources, store::KeyValue& read_models,
+                                   ProjectorOptions options)
+    : impl_(std::make_unique<Impl>(std::vector<std::unique_ptr<EventSource>>(),
+                                   std::vector<EventSource*>(sources.begin(), sources.end()), read_models,
+                                   std::move(options))) {}
+
 std::unique_ptr<ProjectionRunner::Impl> ProjectionRunner::MakeImpl(const std::vector<store::EventStore*>& logs,
                                                                    store::KeyValue& read_models,
                                                                    ProjectorOptions options) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -117,6 +118,8 @@ class ProjectionRunner {
   ProjectionRunner(EventSource& source, store::KeyValue& read_models, ProjectorOptions options);
   // The logs of several partitions, which outlive it: first that of options.partition, then those that follow it.
   ProjectionRunner(const std::vector<store::EventStore*>& logs, store::KeyValue& read_models, ProjectorOptions options);
+  // The same with one source for each partition.
+  ProjectionRunner(std::span<EventSource* const> sources, store::KeyValue& read_models, ProjectorOptions options);
   // As Stop().
   ~ProjectionRunner();
   ProjectionRunner(const ProjectionRunner&) = delete;

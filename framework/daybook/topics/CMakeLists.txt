@@ -6,7 +6,7 @@ daybook_module(topics
           command_metrics.cc command_program.cc command_side.cc copy_folders.cc kafka_settings.cc query_program.cc
           store_folders.cc internal/command_service_watch.cc internal/remote_writes.cc internal/writes_settings.cc
           internal/journal_start.cc internal/leave_cluster.cc
-          internal/command_gate.cc internal/followed_history.cc listen.cc
+          internal/command_gate.cc internal/followed_history.cc internal/query_service.cc listen.cc
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store daybook::subscriptions
   PRIVATE daybook::cluster daybook::cluster_data daybook::forwarding daybook::rocks daybook::topic_source
           absl::synchronization)
@@ -24,4 +24,11 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(topics_listen_test SOURCES tests/listen_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook_subscriptions_test_proto
          daybook_test_proto)
+  daybook_test(query_service_test SOURCES tests/query_service_test.cc
+    DEPS daybook::topics daybook::forwarding daybook::http_testing daybook::subscriptions daybook::testing
+         daybook::testing_bus daybook_app_test_proto Boost::json gRPC::grpc++
+    SLOW QueryServiceTest.AnEncryptedCursor*)
+  target_include_directories(query_service_test SYSTEM PRIVATE
+    $<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>)
+  add_dependencies(query_service_test daybook_rpc_proto)
 endif()

@@ -16,11 +16,13 @@ struct QueryService {
 };
 
 // Runs a query service: a program that builds the app's read models from its event topics, and serves the routes of the
-// app's extensions. It does not serve the routes that App declares. Any number of query services can run side by side,
-// each with its own data_dir. docs/reference/settings.md lists their settings.
+// app and its extensions. If an extension serves a route or gRPC service that the app also declares, the extension's is
+// used. Any number of query services can run side by side, each with its own data_dir. docs/reference/settings.md lists
+// their settings.
 //
-// With --writes_address, extensions get an ApiContext::engine that forwards commands to the command service, and reads
-// single streams and outcomes from it. That engine has no read models: use ApiContext::models.
+// With --writes_address, writes are forwarded to the command service, and extensions get an ApiContext::engine that
+// reads single streams and outcomes from it. Without it, the declared writes fail with NOT_SERVED_HERE, and
+// ApiContext::engine is null. Extension::Configure and Extension::Start are not called.
 //
 //   int main(int argc, char** argv) {
 //     const daybook::App app = PayeeApp();

@@ -27,7 +27,7 @@ SECTIONS = {
     FRAMEWORK: {"app/answer": "HTTP and gRPC", "app/partition": "Commands", "app/(read_model|lag)": "Read models",
                 "app/process_metrics": "Process managers", "app/|observe/": "General",
                 "topics/cluster|cluster/": "Cluster", "topics/command": "Command service",
-                "topics/(query|internal/remote)": "Query service", "capture/": "Change data capture",
+                "topics/internal/(query|remote)": "Query service", "capture/": "Change data capture",
                 "bus/|topics/": "Kafka clients", "subscriptions/": "Subscriptions"},
     EXAMPLE: {"api/": "API", "screening/": "Screening", "write_back/": "Write-back", "switch/": "Switch"},
 }

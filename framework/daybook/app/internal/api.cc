@@ -99,9 +99,10 @@ RowKey ViewRoute::KeyOf(const VariableValue& value) const {
 }
 
 absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const ServiceParts& parts, Engine& engine,
-                                                     std::shared_ptr<Admission> admission) {
+                                                     std::shared_ptr<Admission> admission, absl::Status write_refusal) {
   const Uuid name_space = NamespaceOf(service);
-  auto api = std::make_shared<Api>(Api{std::move(service), name_space, engine, std::move(admission), {}, {}});
+  auto api = std::make_shared<Api>(
+      Api{std::move(service), name_space, engine, std::move(admission), std::move(write_refusal), {}, {}});
   for (const ViewPart& view : parts.views) {
     DAYBOOK_RETURN_IF_ERROR(CheckView(parts, view));
     api->views.push_back(std::make_unique<ViewRoute>(ViewRoute{&view, PathTemplate(view.path)}));

@@ -44,7 +44,8 @@ struct ViewRoute {
 struct Api {
   // kInvalidArgument: a route that cannot work, with what to change.
   static absl::StatusOr<std::shared_ptr<const Api>> Make(std::string service, const ServiceParts& parts, Engine& engine,
-                                                         std::shared_ptr<Admission> admission);
+                                                         std::shared_ptr<Admission> admission,
+                                                         absl::Status write_refusal);
 
   // Links of what `outcome` changed.
   OperationLinks LinksOf(const runtime::CommandOutcome& outcome) const;
@@ -53,6 +54,7 @@ struct Api {
   Uuid name_space;  // NamespaceOf(service)
   Engine& engine;
   std::shared_ptr<Admission> admission;
+  absl::Status write_refusal;  // OK, or the response to every write and operation lookup
   std::vector<std::unique_ptr<ViewRoute>> views;
   std::vector<CommandRoute> commands;
 };

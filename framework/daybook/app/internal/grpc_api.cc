@@ -89,6 +89,7 @@ void RespondTo(const Api& api, const CommandRoute& route, const Caller& caller, 
 Handle HandlerOf(const SharedApi& api, const CommandRoute& route, bool empty) {
   return [api, &route, empty](const std::string& request, rpc::BytesCall call) {
     Admitted(*api, call, [&](const Caller& caller) {
+      if (!api->write_refusal.ok()) return call.Refuse(api->write_refusal, api->service);
       absl::StatusOr<WriteRequest> write = ReadWrite(route, caller, request, call.call());
       if (!write.ok()) return call.Refuse(write.status(), api->service);
       std::shared_ptr<Message> command(write->command->New());

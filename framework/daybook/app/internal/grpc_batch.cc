@@ -134,6 +134,7 @@ std::unique_ptr<rpc::NamedMethods> MakeBatchService(const SharedApi& api) {
     const absl::StatusOr<Caller> caller = api->admission->Admit(
         "grpc", [&](std::string_view header) { return call.call().MetadataAll(header); }, call.call().peer());
     if (!caller.ok()) return call.Refuse(caller.status(), api->service);
+    if (!api->write_refusal.ok()) return call.Refuse(api->write_refusal, api->service);
     v1::BatchRequest batch;
     absl::Status checked =
         batch.ParseFromString(bytes)

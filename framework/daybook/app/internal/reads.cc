@@ -116,7 +116,12 @@ absl::StatusOr<std::string> KeyAfter(Engine& engine, const ViewPart& view, const
   if (request.cursor.empty()) return request.prefix.text;
   std::optional<std::string> key;
   if (request.cursor.starts_with(kSealedCursorPrefix)) {
-    DAYBOOK_ASSIGN_OR_RETURN(key, UnsealCursor(*engine.partitions().front(), ListOf(view, request), request.cursor));
+    DAYBOOK_ASSIGN_OR_RETURN(key, UnsealCursor(engine, ListOf(view, request), request.cursor));
+    if (!key && !engine.cursor_secret().empty()) {
+      return BadParameter("cursor",
+                          "it is not a next_cursor of this list, or it was issued by a query service with another "
+                          "cursor secret. Start without a cursor.");
+    }
   } else if (!absl::WebSafeBase64Unescape(request.cursor, &key.emplace())) {
     key.reset();
   }
@@ -211,8 +216,7 @@ absl::StatusOr<Page> ReadPage(Engine& engine, const ViewPart& view, const Caller
     if (!IsAllowed(caller.readable, *row)) {
       skipped += 1 + rows->value().size() / 1024;
       if (skipped < skipped_max) continue;
-      DAYBOOK_ASSIGN_OR_RETURN(page.next_cursor,
-                               SealCursor(*engine.partitions().front(), ListOf(view, request), rows->key()));
+      DAYBOOK_ASSIGN_OR_RETURN(page.next_cursor, SealCursor(engine, ListOf(view, request), rows->key()));
       return page;
     }
     if (page.items.size() == request.limit || read == kRowsReadMax || bytes > kPageBytesMax) break;

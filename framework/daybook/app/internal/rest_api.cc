@@ -2,6 +2,7 @@
 
 #include <google/protobuf/descriptor.h>
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <optional>
@@ -236,6 +237,11 @@ Answer AnswerWithOperation(const Api& api, const Caller& caller, const http::Req
   if (absl::IsNotFound(outcome.status())) return ProblemOfStatus(is_restricted ? Denied() : unknown);
   if (!outcome.ok()) return ProblemOfStatus(outcome.status());
   if (is_restricted) {
+    // The process that stored the outcome may have aggregates that this one lacks.
+    const std::vector<std::string> known = api.engine.categories();
+    if (std::find(known.begin(), known.end(), outcome->stream.category()) == known.end()) {
+      return ProblemOfStatus(Denied());
+    }
     const auto state = api.engine.commander(outcome->stream.category()).Load(outcome->stream.key());
     if (!state.ok()) return ProblemOfStatus(state.status());
     if (!IsAllowed(caller.readable, **state) && !IsAllowed(caller.writable, **state)) return ProblemOfStatus(Denied());
@@ -255,7 +261,8 @@ Answer AnswerWithOperation(const Api& api, const Caller& caller, const http::Req
 void HandleOperation(const SharedApi& api, const Caller& caller, http::Request request, http::Responder responder) {
   Answer answer = AnswerWithOperation(*api, caller, request);
   const std::vector<std::string> models = NamesForCallers(api->engine.models());
-  if (std::holds_alternative<http::Response>(answer) || !api->engine.is_shared() || models.empty()) {
+  const bool is_replica = api->engine.is_shared() && api->engine.has_whole_log();
+  if (std::holds_alternative<http::Response>(answer) || !is_replica || models.empty()) {
     return SendAnswer(responder, request.path(), std::move(answer));
   }
   const std::vector<std::string_view> tokens = request.HeaderAll("Consistency-Token");
@@ -269,16 +276,22 @@ void HandleOperation(const SharedApi& api, const Caller& caller, http::Request r
 
 }  // namespace
 
-http::Router MakeRouter(const SharedApi& api, std::string document) {
-  http::Router router;
+std::vector<http::Router::Route> MakeRoutes(const SharedApi& api, std::string document) {
+  std::vector<http::Router::Route> routes;
   const auto add = [&](http::Method method, const std::string& path, CallerHandler handler) {
-    router.Add(method, path, Admitting(api->admission, api->service, std::move(handler)));
+    routes.push_back({method, path, Admitting(api->admission, api->service, std::move(handler)), {}});
+  };
+  const auto add_of_command_side = [&](http::Method method, const std::string& path, CallerHandler handler) {
+    if (api->write_refusal.ok()) return add(method, path, std::move(handler));
+    add(method, path, [api](const Caller&, const http::Request& request, http::Responder responder) {
+      SendAnswer(responder, request.path(), ProblemOfStatus(api->write_refusal));
+    });
   };
   for (const CommandRoute& route : api->commands) {
-    add(route.part->method, route.part->path,
-        [api, &route](const Caller& caller, http::Request request, http::Responder responder) {
-          HandleWrite(api, route, caller, std::move(request), std::move(responder));
-        });
+    add_of_command_side(route.part->method, route.part->path,
+                        [api, &route](const Caller& caller, http::Request request, http::Responder responder) {
+                          HandleWrite(api, route, caller, std::move(request), std::move(responder));
+                        });
   }
   for (const std::unique_ptr<ViewRoute>& route : api->views) {
     add(http::Method::kGet, route->part->path,
@@ -286,18 +299,19 @@ http::Router MakeRouter(const SharedApi& api, std::string document) {
           HandleRead(api, route, caller, std::move(request), std::move(responder));
         });
   }
-  if (!api->commands.empty())
-    add(http::Method::kPost, kBatchPath, BatchHandler(api->engine.partition(), api->admission));
-  add(http::Method::kGet, "/operations/{operation_id}",
-      [api](const Caller& caller, http::Request request, http::Responder responder) {
-        HandleOperation(api, caller, std::move(request), std::move(responder));
-      });
+  if (!api->commands.empty()) {
+    add_of_command_side(http::Method::kPost, kBatchPath, BatchHandler(api->engine.partition(), api->admission));
+  }
+  add_of_command_side(http::Method::kGet, "/operations/{operation_id}",
+                      [api](const Caller& caller, http::Request request, http::Responder responder) {
+                        HandleOperation(api, caller, std::move(request), std::move(responder));
+                      });
   add(http::Method::kGet, "/openapi.json",
       [document = std::make_shared<const std::string>(std::move(document))](const Caller&, const http::Request&,
                                                                             http::Responder responder) {
         responder.Send(http::Response(http::StatusCode::kOk, http::kJson, document));
       });
-  return router;
+  return routes;
 }
 
 }  // namespace daybook::app::internal

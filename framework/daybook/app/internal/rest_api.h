@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "daybook/app/internal/api.h"
 #include "daybook/http/router.h"
@@ -10,7 +11,7 @@
 namespace daybook::app::internal {
 
 // The REST routes of a service: its own, /operations/{operation_id} and /openapi.json, which answers with `document`.
-http::Router MakeRouter(const std::shared_ptr<const Api>& api, std::string document);
+std::vector<http::Router::Route> MakeRoutes(const std::shared_ptr<const Api>& api, std::string document);
 
 }  // namespace daybook::app::internal
 

@@ -27,8 +27,10 @@ class NewCursorSecret final : public runtime::InputProgress {
   const std::string secret_ = ToHex(daybook::internal::RandomBytes(32));
 };
 
-absl::StatusOr<std::string> CursorSecretOf(runtime::Partition& first) {
-  DAYBOOK_ASSIGN_OR_RETURN(std::optional<std::string> secret, first.store().FindInputPosition(kCursorSecretSource));
+absl::StatusOr<std::string> CursorSecretOf(Engine& engine) {
+  if (!engine.cursor_secret().empty()) return engine.cursor_secret();
+  store::EventStore& log = engine.partitions().front()->store();
+  DAYBOOK_ASSIGN_OR_RETURN(std::optional<std::string> secret, log.FindInputPosition(kCursorSecretSource));
   if (!secret) return absl::UnavailableError("This list cannot be paged until the service accepts writes. Try again.");
   return *std::move(secret);
 }
@@ -48,19 +50,19 @@ absl::Status EnsureCursorSecret(runtime::Partition& deciding) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::string> SealCursor(runtime::Partition& first, std::string_view list, std::string_view key) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::string secret, CursorSecretOf(first));
+absl::StatusOr<std::string> SealCursor(Engine& engine, std::string_view list, std::string_view key) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string secret, CursorSecretOf(engine));
   std::string padded;
   AppendLengthPrefixed(padded, key);
   padded.resize((padded.size() / kCursorPaddingBytes + 1) * kCursorPaddingBytes);
   return std::string(kSealedCursorPrefix) + absl::WebSafeBase64Escape(daybook::internal::Seal(secret, list, padded));
 }
 
-absl::StatusOr<std::optional<std::string>> UnsealCursor(runtime::Partition& first, std::string_view list,
+absl::StatusOr<std::optional<std::string>> UnsealCursor(Engine& engine, std::string_view list,
                                                         std::string_view cursor) {
   std::string sealed;
   if (!absl::WebSafeBase64Unescape(ToAbsl(cursor.substr(kSealedCursorPrefix.size())), &sealed)) return std::nullopt;
-  DAYBOOK_ASSIGN_OR_RETURN(const std::string secret, CursorSecretOf(first));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string secret, CursorSecretOf(engine));
   const std::string padded = daybook::internal::Unseal(secret, list, sealed).value_or("");
   std::string_view rest = padded;
   std::string_view key;

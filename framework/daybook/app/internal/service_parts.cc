@@ -8,6 +8,11 @@
 
 namespace daybook::app::internal {
 
+bool ServiceParts::DeclaresLists() const {
+  return std::any_of(views.begin(), views.end(),
+                     [](const ViewPart& view) { return view.kind == ViewPart::Kind::kList; });
+}
+
 absl::Status AddModels(const ServiceParts& parts, store::KeyValue& read_models, projection::ProjectionRunner& runner) {
   const std::vector<std::string> tables = read_models.TableNames();
   for (const std::string& replaced : parts.replaced_models) {

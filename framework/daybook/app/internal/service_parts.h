@@ -159,6 +159,9 @@ struct ServiceParts {
   std::vector<ViewPart> views;
   std::vector<std::function<absl::Status(process::ProcessRunner&)>> processes;
   std::vector<std::string> replaced_models;  // of earlier releases: their tables are removed
+
+  bool DeclaresRoutes() const { return !commands.empty() || !views.empty(); }
+  bool DeclaresLists() const;
 };
 
 // Adds the service's read models to a runner, and makes the events of its other aggregates known.

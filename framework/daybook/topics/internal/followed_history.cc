@@ -34,9 +34,7 @@ void FollowedHistory::Update() {
   const auto& shown = of_topics_.starts();
   const auto& told = of_service_.starts();
   const bool continues = std::mismatch(shown.begin(), shown.end(), told.begin(), told.end()).first == shown.end();
-  for (app::History* const history : {&history_, mirror_}) {
-    if (history != nullptr) history->Follow(PartitionId(0), continues ? of_service_ : of_topics_, nullptr);
-  }
+  if (mirror_ != nullptr) mirror_->Follow(PartitionId(0), continues ? of_service_ : of_topics_, nullptr);
 }
 
 }  // namespace daybook::topics::internal

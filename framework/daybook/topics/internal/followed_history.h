@@ -18,19 +18,16 @@ namespace daybook::topics::internal {
 // Thread safety: every method from any thread.
 class FollowedHistory {
  public:
-  const app::History& history() const { return history_; }
-
   // Each takes the timelines as text. kDataLoss: it is damaged.
   absl::Status FromTopics(std::string_view text) ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status FromCommandService(std::string_view text) ABSL_LOCKS_EXCLUDED(mu_);
 
-  // Keeps `other` equal to history(), until it is called with null.
+  // Keeps `other` up to date, until it is called with null.
   void Mirror(app::History* other) ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
   void Update() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
-  app::History history_;
   absl::Mutex mu_;
   store::internal::Timelines of_topics_ ABSL_GUARDED_BY(mu_);
   store::internal::Timelines of_service_ ABSL_GUARDED_BY(mu_);

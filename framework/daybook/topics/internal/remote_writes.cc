@@ -1,6 +1,7 @@
 #include "daybook/topics/internal/remote_writes.h"
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "daybook/forwarding/command_links.h"
 #include "daybook/forwarding/remote_copy.h"
 #include "daybook/runtime/remote_partition.h"
+#include "daybook/runtime/standing_partition.h"
 #include "daybook/topics/internal/command_service_watch.h"
 
 namespace daybook::topics::internal {
@@ -56,6 +58,7 @@ class CommandServiceLog final : public app::SharedLog {
   }
 
   absl::Status health() const { return watch_.health(); }
+  std::uint64_t waiting_commands() const { return partition_ == nullptr ? 0 : partition_->stats().queue_commands; }
 
  private:
   const std::string address_;
@@ -67,8 +70,28 @@ class CommandServiceLog final : public app::SharedLog {
   forwarding::RemoteCopy copy_;
 };
 
+// Replaces CommandServiceLog if there is no address. An empty store would make every aggregate look new.
+class UnreachableLog final : public app::SharedLog {
+ public:
+  std::size_t partitions() const override { return 1; }
+  absl::StatusOr<runtime::Partition*> Open(const runtime::PartitionOptions& each,
+                                           const std::vector<store::EventStore*>& /*stores*/) override {
+    partition_ = std::make_unique<runtime::StandingPartition>(each, copy_);
+    partition_->Refuse(NotServedHere());
+    return partition_.get();
+  }
+  absl::Status Start(const bus::CommandRouter& /*router*/) override { return absl::OkStatus(); }
+  void Leave() override {}
+  void Stop(absl::Duration /*grace*/) override {}
+
+ private:
+  forwarding::RemoteCopy copy_{
+      nullptr, PartitionId(0), {.address = [] { return std::string(); }, .if_silent = NotServedHere()}};
+  std::unique_ptr<runtime::StandingPartition> partition_;
+};
+
 // Not a check of readiness: reads do not need the command service.
-void ExposeCommandService(const CommandServiceLog& log, const runtime::Partition& partition, app::Host& host) {
+void ExposeCommandService(const CommandServiceLog& log, app::Host& host) {
   host.health().AddNote("writes", [&log] {
     const absl::Status health = log.health();
     return health.ok() ? "" : absl::StrCat("refused, because ", health.message());
@@ -77,13 +100,24 @@ void ExposeCommandService(const CommandServiceLog& log, const runtime::Partition
                              "1 while writes are refused because the command service is not available", {},
                              [&log] { return log.health().ok() ? 0.0 : 1.0; });
   host.metrics().AddCallback("command_service_waiting", "Writes waiting for a response from the command service", {},
-                             [&partition] { return static_cast<double>(partition.stats().queue_commands); });
+                             [&log] { return static_cast<double>(log.waiting_commands()); });
 }
 
 }  // namespace
 
-absl::StatusOr<app::Engine*> StartRemoteWrites(const WritesSettings& settings, absl::Duration timeout, const App& app,
-                                               FollowedHistory& history, app::Host& host) {
+absl::Status NotServedHere() {
+  return WithReason(
+      absl::UnimplementedError("This process only serves queries. Send writes and operation lookups to a query service "
+                               "with --writes_address, or start this one and the command service with that setting."),
+      "NOT_SERVED_HERE");
+}
+
+absl::Status ConfigureRemoteWrites(const WritesSettings& settings, absl::Duration timeout, FollowedHistory& history,
+                                   app::EngineOptions& options, app::Host& host) {
+  if (settings.address.empty()) {
+    options.shared_log = std::make_shared<UnreachableLog>();
+    return absl::OkStatus();
+  }
   forwarding::CommandLinksOptions linking;
   linking.tls = settings.tls;
   linking.on_timelines = [&history](const std::string& timelines) {
@@ -93,16 +127,10 @@ absl::StatusOr<app::Engine*> StartRemoteWrites(const WritesSettings& settings, a
   };
   DAYBOOK_ASSIGN_OR_RETURN(auto links, forwarding::CommandLinks::Open(linking));
   const auto log = std::make_shared<CommandServiceLog>(std::move(links), settings.address, timeout);
-  app::EngineOptions options;
   options.shared_log = log;
   options.outcome_retention = kAnyRetention;
-  DAYBOOK_ASSIGN_OR_RETURN(auto opened, app.OpenAggregates(std::move(options)));
-  app::Engine& engine = host.Keep(std::move(opened));
-  history.Mirror(&engine.history());
-  host.AtStop([&history] { history.Mirror(nullptr); });
-  host.AtStop([&engine] { engine.Stop(absl::ZeroDuration()); });  // the edges have drained by then
-  ExposeCommandService(*log, engine.partition(), host);
-  return &engine;
+  ExposeCommandService(*log, host);
+  return absl::OkStatus();
 }
 
 }  // namespace daybook::topics::internal

@@ -1,9 +1,8 @@
 #ifndef DAYBOOK_TOPICS_INTERNAL_REMOTE_WRITES_H_
 #define DAYBOOK_TOPICS_INTERNAL_REMOTE_WRITES_H_
 
-#include "absl/status/statusor.h"
+#include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "daybook/app/app.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
 #include "daybook/topics/internal/followed_history.h"
@@ -11,11 +10,16 @@
 
 namespace daybook::topics::internal {
 
-// Opens the app's aggregates on the log of the command service, which need not run yet. A command waits `timeout` for
-// it. The host keeps the engine, and stops it. `history` outlives the engine. It gets the command service's timelines
-// before each response is used. kInvalidArgument: a TLS file cannot be used.
-absl::StatusOr<app::Engine*> StartRemoteWrites(const WritesSettings& settings, absl::Duration timeout, const App& app,
-                                               FollowedHistory& history, app::Host& host);
+// Makes the engine that `options` will open forward its commands to the command service, which need not be running. A
+// command waits `timeout` for it. Without an address, commands and reads of the log fail with NotServedHere().
+//
+// The host must keep the engine. `history` must outlive it, and gets the command service's timelines before each
+// response is used. kInvalidArgument: a TLS file cannot be used.
+absl::Status ConfigureRemoteWrites(const WritesSettings& settings, absl::Duration timeout, FollowedHistory& history,
+                                   app::EngineOptions& options, app::Host& host);
+
+// kUnimplemented, reason NOT_SERVED_HERE.
+absl::Status NotServedHere();
 
 }  // namespace daybook::topics::internal
 

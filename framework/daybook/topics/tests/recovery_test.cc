@@ -475,36 +475,37 @@ TEST_F(RecoveryTest, TimelinesReachQueryServicesAndSurviveTheNextRecovery) {
   EXPECT_EQ(cloudevents::FindHeader(records.records()[0].headers, bus::kTimelinesHeader), std::nullopt);
   EXPECT_EQ(cloudevents::FindHeader(records.records()[1].headers, bus::kTimelinesHeader), timelines);
 
+  app::History of_engine;
   internal::FollowedHistory followed;
+  followed.Mirror(&of_engine);
   bus::TopicEventSourceOptions reading;
   reading.topics = {"level.events", "named.events"};
   reading.on_timelines = [&](std::string_view text) { return followed.FromTopics(text); };
   bus::TopicEventSource source(*bus_, reading);
   const auto feed = source.Open({});
   ASSERT_TRUE(feed.ok()) << feed.status();
-  const std::uint64_t first_fork = followed.history().timeline();
+  const std::uint64_t first_fork = of_engine.timeline();
   EXPECT_NE(first_fork, 0U) << "it is known before any event is read";
 
   LoseDirectory();
   RecoverAndStart();
   EXPECT_THAT(side_->timelines().value_or(""), ::testing::StartsWith(timelines + " "));
   WriteAndSettle(SetLevel("a", 5));
-  EXPECT_TRUE(Eventually([&] {
-    return (*feed)->NextBatch({}, absl::Milliseconds(1)).ok() && followed.history().timeline() > first_fork;
-  }));
+  EXPECT_TRUE(Eventually(
+      [&] { return (*feed)->NextBatch({}, absl::Milliseconds(1)).ok() && of_engine.timeline() > first_fork; }));
 }
 
 TEST(FollowedHistoryTest, TheCommandServiceIsBelievedUnlessTheTopicsContradictIt) {
   internal::FollowedHistory followed;
   app::History of_engine;
   followed.Mirror(&of_engine);
-  const std::string lost = followed.history().TokenOf("level", {PartitionId(0), Position(6)}).Encode();
+  const std::string lost = of_engine.TokenOf("level", {PartitionId(0), Position(6)}).Encode();
   ASSERT_TRUE(followed.FromCommandService("100000001@5").ok());
   EXPECT_EQ(ReasonOf(of_engine.PlacesOf("level", 1, {lost}).status()), "CONSISTENCY_TOKEN_LOST");
   ASSERT_TRUE(followed.FromTopics("100000002@5").ok());
   EXPECT_EQ(of_engine.timeline(), 0x100000002U);
   ASSERT_TRUE(followed.FromCommandService("100000002@5 200000001@9").ok());
-  EXPECT_EQ(followed.history().timeline(), 0x200000001U);
+  EXPECT_EQ(of_engine.timeline(), 0x200000001U);
   EXPECT_TRUE(absl::IsDataLoss(followed.FromTopics("nonsense")));
 }
 

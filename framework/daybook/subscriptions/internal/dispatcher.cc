@@ -103,8 +103,11 @@ absl::Status Dispatcher::Execute(std::span<EventJob> jobs, std::uint64_t term) c
     }
     for (const auto& [lane, outcome] : inbox->Take()) {
       --in_flight;
+      const EventJob* const job = lanes[lane].front().job;
       error.Update(Complete(lanes[lane].front(), outcome));
       lanes[lane].pop_front();
+      // The event's later commands for this aggregate wait in its dead letter, so that a resend keeps their order.
+      while (!outcome.ok() && !lanes[lane].empty() && lanes[lane].front().job == job) lanes[lane].pop_front();
       if (!lanes[lane].empty()) ready.push_back(lane);
     }
   }

@@ -239,7 +239,8 @@ void Listener::ReportFailure(const absl::Status& error, const Session& session) 
       "). If it is the right source, POST /listeners/", name_,
       ":resume on the admin address skips the events that were seen, and handles the rest. The latest event that was "
       "seen is from ",
-      FormatTimestamp(Timestamp::FromMicros(latest_us)), ". The commands of lost events are not undone"));
+      FormatTimestamp(Timestamp::FromMicros(latest_us)),
+      ", but other partitions may have been read less far. The commands of lost events are not undone"));
 }
 
 void Listener::SetProblem(const std::string& problem) {

@@ -199,7 +199,7 @@ TEST_F(ListenTest, DeadLettersSurviveRestartsAndCanBeResentOrDiscarded) {
   EXPECT_THAT(post(1, ":resend"), HasSubstr(R"("done":true)"));
   EXPECT_THAT(post(2, ":discard"), HasSubstr(R"("done":true)"));
   EXPECT_EQ(accounts_.Deposits("a"), "4 1");
-  EXPECT_EQ(accounts_.Deposits("b"), "1000 2");
+  EXPECT_EQ(accounts_.Deposits("b"), "1000 2 2000");
   EXPECT_EQ(accounts_.Deposits("c"), "");
   StartListener();
   EXPECT_THAT(accounts_.Letters(), ::testing::IsEmpty());

@@ -74,6 +74,7 @@ struct OnTabs {
     out.Send<Account>(r.stream.key(), runtime::Open());
     if (r.event.item() == "bug in Decide") out.Send<Account>(r.stream.key(), runtime::Deposit(1000));
     out.Send<Account>(r.stream.key(), runtime::Deposit(r.event.cents(), r.event.item().substr(0, 20)));
+    if (r.event.item() == "bug in Decide") out.Send<Account>(r.stream.key(), runtime::Deposit(2000));
   }
 };
 

@@ -196,11 +196,13 @@ class SimulatedTopic {
       for (const auto& one : partitions) each_.push_back(one->NewBus(who));
     }
     absl::StatusOr<std::unique_ptr<bus::Consumer>> NewConsumer(const bus::ConsumerOptions& options) override {
+      if (options.name == kMarkerClient) return groups_.NewConsumer(options);
       std::vector<std::unique_ptr<bus::Consumer>> consumers;
       for (const auto& one : each_) consumers.push_back(*one->NewConsumer(options));
       return std::make_unique<Consumer>(std::move(consumers));
     }
     absl::StatusOr<std::unique_ptr<bus::Producer>> NewProducer(const bus::ProducerOptions& options) override {
+      if (options.name == kMarkerClient) return groups_.NewProducer(options);
       std::vector<std::unique_ptr<bus::Producer>> producers;
       for (const auto& one : each_) producers.push_back(*one->NewProducer(options));
       return std::make_unique<Producer>(std::move(producers));
@@ -211,6 +213,9 @@ class SimulatedTopic {
     }
 
    private:
+    // The simulated clients ignore topic names, so they would write the marker into the journal.
+    static constexpr std::string_view kMarkerClient = "marker";
+
     bus::Bus& groups_;
     const std::atomic<bool>& hangs_;
     std::vector<std::unique_ptr<bus::Bus>> each_;

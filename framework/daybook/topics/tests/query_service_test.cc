@@ -468,7 +468,8 @@ struct CopiedParcels {
     pb::Parcel row;
     row.set_client_id(recorded.event.parcel().client_id());
     const std::string bytes = row.SerializeAsString();
-    const int copies = row.client_id() == "BIG" ? kCopies : 1;
+    int copies = 1;
+    if (row.client_id() == "BIG") copies = kCopies;
     for (int i = 0; i < copies; ++i) out.Put(absl::StrCat(row.client_id(), i), bytes);
   }
   static void On(const Recorded<pb::Weighed>& /*recorded*/, ViewWriter& /*out*/) {}

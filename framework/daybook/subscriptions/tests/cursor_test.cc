@@ -16,13 +16,17 @@ namespace daybook::subscriptions::internal {
 namespace {
 
 // A replica that learns the end of the cluster's log only when the test says so.
-class ReplicaCursorTest : public ::testing::Test, public runtime::SharedPartition, public runtime::CommandCarrier {
- protected:
+struct LaggingReplica final : runtime::SharedPartition, runtime::CommandCarrier {
   runtime::Owner owner() const override { return {}; }
   std::uint64_t AskForAll() override { return 1; }
-  bool HasArrived(std::uint64_t /*asked*/) const override { return is_current_; }
+  bool HasArrived(std::uint64_t /*asked*/) const override { return is_current; }
   void Execute(const std::string&, runtime::CommandMessage, runtime::OutcomeHandler) override {}
 
+  std::atomic<bool> is_current = false;
+};
+
+class ReplicaCursorTest : public ::testing::Test {
+ protected:
   static void AppendTo(store::EventStore& log) {
     store::Batch batch;
     batch.appends.push_back({StreamId("tab", "a"), store::ExpectedRevision::Any(), {{"a.Type", "", ""}}});
@@ -36,10 +40,10 @@ class ReplicaCursorTest : public ::testing::Test, public runtime::SharedPartitio
   }
   Cursor Parse(const std::string& text) { return Cursor::Parse(text, {&partition_}).value(); }
 
-  std::atomic<bool> is_current_ = false;
+  LaggingReplica replica_;
   const std::unique_ptr<store::EventStore> log_ = store::NewMemoryEventStore();
   runtime::StandingPartition here_{{}, *log_};
-  runtime::ForwardingPartition partition_{here_, *this, *this};
+  runtime::ForwardingPartition partition_{here_, replica_, replica_};
 };
 
 TEST_F(ReplicaCursorTest, AReplicaThatIsBehindTheCursorWaits) {
@@ -53,7 +57,7 @@ TEST_F(ReplicaCursorTest, AReplicaThatIsBehindTheCursorWaits) {
 TEST_F(ReplicaCursorTest, ACursorBeyondTheEndOfTheClusterIsRefused) {
   Cursor cursor = Parse(CursorOfLeader());
   EXPECT_FALSE(cursor.Verify().value());
-  is_current_ = true;
+  replica_.is_current = true;
   EXPECT_EQ(ReasonOf(cursor.Verify().status()), "LOG_REPLACED");
 }
 
@@ -62,7 +66,7 @@ TEST_F(ReplicaCursorTest, EndIsTheEndOfTheCluster) {
   EXPECT_FALSE(cursor.Verify().value());
   EXPECT_FALSE(cursor.is_known());
   AppendTo(*log_);
-  is_current_ = true;
+  replica_.is_current = true;
   EXPECT_TRUE(cursor.Verify().value());
   EXPECT_EQ(cursor.Format().value(), CursorOfLeader());
 }

@@ -21,6 +21,10 @@
 
 namespace daybook::bus {
 
+namespace internal {
+struct PublisherRole;
+}  // namespace internal
+
 // Where the events of one category go.
 struct EventRoute {
   std::string category;
@@ -28,6 +32,8 @@ struct EventRoute {
   std::string state_topic;                      // compacted, "<domain>.<aggregate>.state.v1"; "" = none
   std::shared_ptr<const StateFoldMaker> state;  // set iff state_topic is
   codec::Upcasters upcasters = {};              // for `state`; topics::CommandSide sets those of its aggregates
+  // Allows a state topic for an aggregate with public events. The topic then reveals the whole state.
+  bool state_is_public = false;
 };
 
 // A record that is on its topic now; for metrics.
@@ -92,6 +98,10 @@ class EventPublisher {
   // Starts its thread, which waits for the broker. kInvalidArgument: routes that contradict each other.
   static absl::StatusOr<std::unique_ptr<EventPublisher>> Start(EventPublisherOptions options, Bus& bus,
                                                                store::EventStore& store);
+  // Internal to the framework: starts it for one partition of a service.
+  static absl::StatusOr<std::unique_ptr<EventPublisher>> StartAs(internal::PublisherRole role,
+                                                                 EventPublisherOptions options, Bus& bus,
+                                                                 store::EventStore& store);
   // As Stop(zero).
   ~EventPublisher();
 

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_BUS_EVENT_RECORD_H_
 #define DAYBOOK_BUS_EVENT_RECORD_H_
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -35,6 +36,7 @@ namespace daybook::bus {
 //      and says so.
 //   5. event_index and event_count are of the command, all of whose events have one stream and so lie on one topic,
 //      side by side. A reader never ends its batch, or its token, between them.
+//   6. An event that is not published leaves a placeholder of the type kOmittedType at its position.
 // Consistency tokens name positions of the log, so they mean the same to a reader of the topics as to one of the store.
 struct EventRecord {
   StreamId stream;
@@ -44,8 +46,13 @@ struct EventRecord {
   Position position;
   Position previous;
   EventMetadata metadata;
-  std::string_view data;  // the message, serialised
+  std::string_view data;         // the message, serialised
+  std::uint32_t partitions = 1;  // the number of partitions of the log
+  bool is_public = false;        // its aggregate has public events, so this is not the stored event
 };
+
+// The type of a placeholder for a private event, or for an event of a process manager. It has no data.
+inline constexpr std::string_view kOmittedType = "daybook.v1.Omitted";
 
 // The header in which an event lists the timelines that its log had started before it. Events of the original timeline
 // do not have it. docs/internals/formats/cloudevents.md describes the value.
@@ -56,6 +63,8 @@ struct EventToSend {
   const store::EventView* event = nullptr;
   PartitionId partition;
   Position previous;
+  std::uint32_t partitions = 1;
+  bool is_public = false;
 };
 
 // The record refers to `topic`, `*to_send.event` and `headers`, whose content is replaced. kDataLoss: the stored

@@ -49,7 +49,13 @@ struct TopicEventSourceOptions {
   // Called with the log's timelines (kTimelinesHeader) whenever the topics show a new one, before any event of that
   // timeline is given to a feed. One call at a time. An error stops the feed. May be empty.
   std::function<absl::Status(std::string_view timelines)> on_timelines = nullptr;
+  std::uint32_t partitions = 1;  // the number of partitions of the log; each needs its own source
 };
+
+// Returns the number of partitions of the log that is published to `topics`. kUnavailable: a topic does not exist yet,
+// or the brokers do not respond.
+absl::StatusOr<std::uint32_t> PartitionsOnTopics(Bus& bus, const std::vector<std::string>& topics,
+                                                 absl::Duration timeout);
 
 // The log of one partition as its topics hold it, for projections (event_record.h says how it lies there). Every feed
 // reads from where its read model stands, with a consumer of its own until it is at the end, where all of them share
@@ -61,12 +67,15 @@ struct TopicEventSourceOptions {
 // Thread safety: as EventSource. The bus outlives it.
 // Invariants:
 //   1. A feed gives every event of the log once and in order. Records that repeat one are dropped and counted.
+//      The events of process managers are placeholders (kOmittedType), which projections skip.
 //   2. It waits for the topics and for nothing else: an event is given as soon as it and all before it are read. No
 //      feed waits for another; who falls behind what they share reads alone again.
 //   3. What cannot be the log is an error at Open or NextBatch, never skipped:
 //        kDataLoss           EVENTS_MISSING: there is a gap; EVENT_REPLACED: another event at a position read before
 //        kInvalidArgument    NOT_AN_EVENT: another log's event, or one that contradicts itself
-//        kFailedPrecondition TOPIC_RECREATED, OFFSET_OUT_OF_RANGE, PARTITION_GONE, as bus/consumer.h
+//        kFailedPrecondition TOPIC_RECREATED, OFFSET_OUT_OF_RANGE, PARTITION_GONE, as bus/consumer.h;
+//                            PUBLIC_EVENTS_ONLY: the topics lack the stored events;
+//                            PARTITION_COUNT_MISMATCH: the log has another number of partitions
 //      A topic that does not exist yet is kUnavailable.
 //   4. A record that is no CloudEvent with a sequence is told to on_foreign and passed over. Nothing is missed by that:
 //      an event says which one comes before it on its topic, so if the record should have been one, the next event is

@@ -24,6 +24,8 @@ daybook_module(bus_runtime
   SOURCES command_consumer.cc command_router.cc event_publisher.cc internal/answered_offsets.cc
           internal/decided_commands.cc internal/log_recovery.cc internal/partition_reader.cc internal/state_record.cc
           internal/topic_tail.cc internal/topic_watch.cc source_owner.cc
+          internal/event_substitute.cc internal/fenced_writer.cc internal/offset_reader.cc
+          internal/publisher_checkpoint.cc
   PUBLIC daybook::bus daybook::codec daybook::runtime absl::flat_hash_map
   PRIVATE daybook::proto absl::flat_hash_set absl::synchronization)
 

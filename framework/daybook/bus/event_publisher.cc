@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/internal/backoff.h"
@@ -18,6 +19,10 @@
 #include "daybook/base/trace.h"
 #include "daybook/bus/event_record.h"
 #include "daybook/bus/internal/deliveries.h"
+#include "daybook/bus/internal/event_substitute.h"
+#include "daybook/bus/internal/fenced_writer.h"
+#include "daybook/bus/internal/publisher_checkpoint.h"
+#include "daybook/bus/internal/publisher_role.h"
 #include "daybook/bus/internal/state_record.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/bus/internal/topic_watch.h"
@@ -29,12 +34,14 @@ namespace {
 
 using internal::TopicKind;
 
-constexpr absl::Duration kNoticeWithin = absl::Milliseconds(20);  // how soon a failure or the end is noticed
-constexpr std::size_t kHeadersMax = 1024;                         // of a record, about
+constexpr absl::Duration kNoticeWithin = absl::Milliseconds(20);     // how soon a failure or the end is noticed
+constexpr absl::Duration kNoticeWhenIdle = absl::Milliseconds(200);  // the same with several idle partitions
+constexpr std::size_t kHeadersMax = 1024;                            // of a record, about
 
 // A topic's partition that is fed from the log.
 struct Output {
   std::string topic;
+  std::string checkpoint_key;
   TopicKind kind = TopicKind::kEvents;
   Position last;  // of the last record sent, or found there
   Offset end;     // behind the last record delivered, or found there; of the producer's thread once there is one
@@ -45,6 +52,7 @@ struct Ready {
   std::size_t output = 0;
   HeaderList headers;
   StateValue value;
+  internal::EventSubstitute substitute;
   OutgoingRecord record;
   internal::Deliveries::Sent sent;
 };
@@ -52,6 +60,7 @@ struct Ready {
 // A category's outputs.
 struct Lane {
   const EventRoute* route = nullptr;
+  bool is_public = false;
   std::size_t events = 0;             // index into the outputs
   std::optional<std::size_t> states;  // likewise
   std::unique_ptr<StateFold> fold;    // set iff states is
@@ -102,42 +111,60 @@ absl::Status CheckRoutes(const std::vector<EventRoute>& routes) {
 }  // namespace
 
 struct EventPublisher::Impl {
-  Impl(EventPublisherOptions given, Bus& bus, store::EventStore& store)
-      : options(std::move(given)), bus(bus), store(store) {
+  Impl(internal::PublisherRole given_role, EventPublisherOptions given, Bus& bus, store::EventStore& store)
+      : role(std::move(given_role)),
+        options(std::move(given)),
+        bus(bus),
+        store(store),
+        checkpoint_source(absl::StrCat("daybook.publisher.", options.partition.value(), "-of-", role.partitions)) {
     for (const EventRoute& route : options.routes) {
       Lane& lane = lanes.emplace_back();
       lane.route = &route;
+      lane.is_public = std::count(role.public_categories.begin(), role.public_categories.end(), route.category) > 0;
       lane.events = outputs.size();
-      outputs.push_back({.topic = route.events_topic, .kind = TopicKind::kEvents});
+      outputs.push_back({.topic = route.events_topic,
+                         .checkpoint_key = route.category + "/" + route.events_topic,
+                         .kind = TopicKind::kEvents});
       if (route.state_topic.empty()) continue;
       lane.states = outputs.size();
-      outputs.push_back({.topic = route.state_topic, .kind = TopicKind::kStates});
+      outputs.push_back({.topic = route.state_topic,
+                         .checkpoint_key = route.category + "/" + route.state_topic,
+                         .kind = TopicKind::kStates});
     }
     const BusPartition partition(static_cast<std::int32_t>(options.partition.value()));
     for (std::size_t i = 0; i < outputs.size(); ++i) {
-      topics.push_back({{outputs[i].topic, partition}, outputs[i].kind});
+      topics.push_back({{outputs[i].topic, partition}, outputs[i].kind, role.partitions, role.is_recoverable});
       all_outputs.push_back(i);
       if (outputs[i].kind == TopicKind::kEvents) events_outputs.push_back(i);
     }
     deliveries.emplace(outputs.size());
-    watch.emplace(bus, topics, store);
+    watch.emplace(bus, *role.offsets, topics, store);
   }
+
+  bool is_fenced() const { return !role.transactional_id.empty(); }
 
   // The watch's thread.
   void Watch();
 
   // The publisher's thread.
   void Run();
+  bool AwaitTerm();
+  absl::Status CheckTerm() const;
+  absl::Status Pause();
+  absl::Status CatchUp();
   void LogFailure(const absl::Status& failed);
   absl::Status Attempt();
   absl::StatusOr<Position> FindWhereToGoOn();
   absl::StatusOr<std::unique_ptr<Producer>> MakeProducer();
-  absl::Status Follow(Producer& producer, store::Subscription& log);
-  absl::Status Publish(Producer& producer, std::span<const store::EventView> events);
+  absl::Status Follow(store::Subscription& log);
+  absl::Status CheckFencedTopics();
+  void StoreCheckpointIfDue(const store::EventView& last);
+  absl::Status Publish(std::span<const store::EventView> events);
   absl::Status PrepareEvent(const store::EventView& event);
   absl::Status PrepareState(const store::EventView& event);
   Ready& NextReady();
-  absl::Status SendReady(Producer& producer, TopicKind kind);
+  absl::Status SendReady(TopicKind kind);
+  absl::Status CommitReady();
   absl::Status WaitUntilAnswered(std::span<const std::size_t> of);
   bool MustEnd() const;
   void Wait(absl::Duration delay);
@@ -151,9 +178,11 @@ struct EventPublisher::Impl {
   std::uint64_t Done(TopicKind kind) const;
 
   // Constant after construction.
+  const internal::PublisherRole role;
   const EventPublisherOptions options;
   Bus& bus;
   store::EventStore& store;
+  const std::string checkpoint_source;
   std::vector<internal::LogTopic> topics;  // of the outputs
   std::vector<std::size_t> all_outputs;
   std::vector<std::size_t> events_outputs;
@@ -164,6 +193,11 @@ struct EventPublisher::Impl {
   std::atomic<bool> is_interrupted = false;  // by the watch
 
   // The publisher's thread only; an output's topic and kind are constant.
+  std::unique_ptr<Producer> producer;            // during an attempt, unless it is fenced
+  std::optional<internal::FencedWriter> fenced;  // during an attempt, if it is
+  std::uint64_t term = 0;                        // in which the attempt began
+  absl::Duration watch_at;
+  Position checkpointed;
   std::vector<Output> outputs;
   std::vector<Lane> lanes;
   std::vector<std::unique_ptr<Ready>> ready;  // the first ready_count; the others are kept for their memory
@@ -248,12 +282,13 @@ void EventPublisher::Impl::Wait(absl::Duration delay_now) {
 
 void EventPublisher::Impl::Run() {
   daybook::internal::Backoff backoff(options.retry_delay_min, options.retry_delay_max);
-  while (true) {
+  while (AwaitTerm()) {
     const std::uint64_t before = Done(TopicKind::kEvents);
     const absl::Status failed = Attempt();
     if (failed.ok() || MustEnd()) return;
+    if (!CheckTerm().ok()) continue;  // a former leader expects to be fenced
     SetReadiness(failed);
-    if (absl::IsPermissionDenied(failed)) refused_up_to = store.DurableWatermark();
+    if (absl::IsPermissionDenied(failed) || is_fenced()) refused_up_to = store.DurableWatermark();
     if (Done(TopicKind::kEvents) > before) backoff.Reset();
     delay = backoff.Next();
     LogFailure(failed);
@@ -262,6 +297,35 @@ void EventPublisher::Impl::Run() {
     absl::MutexLock lock(&mu);
     ++restarts;
   }
+}
+
+// Waits until this instance leads the partition. Returns false if it is stopped first.
+bool EventPublisher::Impl::AwaitTerm() {
+  while ((term = role.term()) == 0) {
+    SetReadiness(absl::OkStatus());
+    absl::MutexLock lock(&mu);
+    if (mu.AwaitWithTimeout(absl::Condition(&stopping), kNoticeWhenIdle)) return false;
+  }
+  return true;
+}
+
+absl::Status EventPublisher::Impl::CheckTerm() const {
+  return role.term() == term ? absl::OkStatus() : absl::AbortedError("this instance no longer leads the partition");
+}
+
+absl::Status EventPublisher::Impl::Pause() {
+  Wait(kNoticeWithin);
+  return MustEnd() ? absl::CancelledError("the shutdown timeout expired") : CheckTerm();
+}
+
+// Waits until the replica has everything that any leader has committed so far.
+absl::Status EventPublisher::Impl::CatchUp() {
+  const absl::Duration deadline = options.clock->Monotonic() + options.tail_timeout;
+  for (const std::uint64_t asked = role.ask_for_all(); !role.has_arrived(asked);) {
+    DAYBOOK_RETURN_IF_ERROR(Pause());
+    if (options.clock->Monotonic() > deadline) return absl::UnavailableError("the replica is behind the journal");
+  }
+  return CheckTerm();
 }
 
 // At a first start somebody is just making the topics: that is no error, and is said once.
@@ -281,6 +345,16 @@ absl::Status EventPublisher::Impl::Attempt() {
     DAYBOOK_RETURN_IF_ERROR(fatal);
     is_interrupted = false;
   }
+  const absl::Cleanup disconnect = [this] {
+    producer.reset();
+    fenced.reset();
+  };
+  if (is_fenced()) {
+    DAYBOOK_RETURN_IF_ERROR(CatchUp());  // so that a stale leader rarely fences its successor
+    fenced.emplace(bus, *role.offsets, [this] { return Pause(); });
+    DAYBOOK_RETURN_IF_ERROR(fenced->Open(role.transactional_id, topics, options.tail_timeout));
+    watch_at = options.clock->Monotonic() + options.watch_interval;
+  }
   DAYBOOK_ASSIGN_OR_RETURN(const Position from, FindWhereToGoOn());
   for (Lane& lane : lanes) {
     lane.types.clear();
@@ -288,39 +362,50 @@ absl::Status EventPublisher::Impl::Attempt() {
   }
   deliveries->Restart(from);
   ready_count = 0;
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Producer> producer, MakeProducer());
+  if (!fenced) {
+    DAYBOOK_ASSIGN_OR_RETURN(producer, MakeProducer());
+  }
   const std::unique_ptr<store::Subscription> log = store.Subscribe(from.Next());
   if (!refused_up_to) SetReadiness(absl::OkStatus());
-  return Follow(*producer, *log);
+  return Follow(*log);
 }
 
 // The position up to which every topic has everything.
 absl::StatusOr<Position> EventPublisher::Impl::FindWhereToGoOn() {
   Position from(std::numeric_limits<std::uint64_t>::max());
-  const auto tails = internal::CompareTopics(bus, topics, store, options.tail_timeout);
+  const auto tails = internal::CompareTopics(bus, topics, store, options.tail_timeout, [this] { return CatchUp(); });
+  DAYBOOK_RETURN_IF_ERROR(CheckTerm());  // a former leader may have lost its replica meanwhile
   NoteComparison(tails.status());
   DAYBOOK_RETURN_IF_ERROR(tails.status());
+  DAYBOOK_ASSIGN_OR_RETURN(const auto checkpoint, internal::PublisherCheckpoint::Read(store, checkpoint_source));
   for (std::size_t i = 0; i < outputs.size(); ++i) {
     const internal::TopicTail& tail = (*tails)[i];
     outputs[i].last = tail.position;
     outputs[i].end = tail.end;
     watch->Resumed(i, tail.end);
-    from = std::min(from, tail.position);
+    from = std::min(from, checkpoint.CompleteUpTo(outputs[i].checkpoint_key, tail.position));
   }
+  checkpointed = std::min(from, checkpoint.mark.position);
   return from;
 }
 
 absl::StatusOr<std::unique_ptr<Producer>> EventPublisher::Impl::MakeProducer() {
-  ProducerOptions producer;
-  producer.name = options.name;
-  for (const Output& output : outputs) producer.topics.push_back(output.topic);
-  producer.in_flight_max = options.in_flight_max;
-  return bus.NewProducer(producer);
+  ProducerOptions sending;
+  sending.name = options.name;
+  for (const Output& output : outputs) sending.topics.push_back(output.topic);
+  sending.in_flight_max = options.in_flight_max;
+  return bus.NewProducer(sending);
 }
 
-absl::Status EventPublisher::Impl::Follow(Producer& producer, store::Subscription& log) {
+absl::Status EventPublisher::Impl::Follow(store::Subscription& log) {
+  // Transactions start small, so that a record that the brokers refuse does not abort its predecessors for ever.
+  store::BatchLimits limits;
+  if (fenced) limits.events_max = 1;
+  const std::uint64_t done_before = Done(TopicKind::kEvents) + Done(TopicKind::kStates);
   while (!MustEnd()) {
-    absl::StatusOr<std::vector<store::EventView>> events = log.NextBatch({}, kNoticeWithin);
+    const bool is_idle = role.partitions > 1 && deliveries->under_way() == 0;
+    absl::StatusOr<std::vector<store::EventView>> events =
+        log.NextBatch(limits, is_idle ? kNoticeWhenIdle : kNoticeWithin);
     if (absl::IsCancelled(events.status())) return absl::UnavailableError("the event store was closed");
     DAYBOOK_RETURN_IF_ERROR(events.status());
     if (is_interrupted) {
@@ -328,11 +413,18 @@ absl::Status EventPublisher::Impl::Follow(Producer& producer, store::Subscriptio
       return interruption;
     }
     read_at = options.clock->Monotonic();
-    if (!events->empty()) {
+    if (fenced) DAYBOOK_RETURN_IF_ERROR(CheckFencedTopics());
+    if (events->empty()) {
+      DAYBOOK_RETURN_IF_ERROR(CheckTerm());  // only now, because the last instance to stop has no successor
+    } else {
       DAYBOOK_ASSIGN_OR_RETURN(timelines, store::internal::ReadTimelines(store));
+      DAYBOOK_RETURN_IF_ERROR(Publish(*events));
+      deliveries->Processed(events->back().position);
+      StoreCheckpointIfDue(events->back());
     }
-    DAYBOOK_RETURN_IF_ERROR(Publish(producer, *events));
-    if (!events->empty()) deliveries->Processed(events->back().position);
+    if (Done(TopicKind::kEvents) + Done(TopicKind::kStates) > done_before) {
+      limits.events_max = std::min(limits.events_max * 4, store::BatchLimits().events_max);
+    }
     DAYBOOK_RETURN_IF_ERROR(deliveries->failure());
     if (refused_up_to && deliveries->published() >= *refused_up_to) {
       refused_up_to.reset();
@@ -342,21 +434,39 @@ absl::Status EventPublisher::Impl::Follow(Producer& producer, store::Subscriptio
   return absl::OkStatus();
 }
 
+absl::Status EventPublisher::Impl::CheckFencedTopics() {
+  if (read_at < watch_at) return absl::OkStatus();
+  const absl::Status found = fenced->CheckOffsets();
+  watch_at = options.clock->Monotonic() + options.watch_interval;
+  if (!absl::IsFailedPrecondition(found)) return found;
+  DAYBOOK_RETURN_IF_ERROR(CatchUp());  // a successor may have refilled the topic
+  absl::MutexLock lock(&mu);
+  return fatal = found;
+}
+
+void EventPublisher::Impl::StoreCheckpointIfDue(const store::EventView& last) {
+  if (!role.store_checkpoint || last.position < checkpointed.Plus(role.checkpoint_events)) return;
+  internal::PublisherCheckpoint checkpoint{{last.position, store::internal::TipOf(last)}};
+  for (const Output& output : outputs) checkpoint.last[output.checkpoint_key] = output.last;
+  role.store_checkpoint({checkpoint_source, checkpoint.ToString()});
+  checkpointed = last.position;
+}
+
 // Events first, before states are even made: they are waited for. If one cannot be published, all before it is.
-absl::Status EventPublisher::Impl::Publish(Producer& producer, std::span<const store::EventView> events) {
+absl::Status EventPublisher::Impl::Publish(std::span<const store::EventView> events) {
   absl::Status cannot;
   for (std::size_t i = 0; i < events.size() && cannot.ok(); ++i) {
     cannot = PrepareEvent(events[i]);
     if (!cannot.ok()) events = events.first(i);
   }
-  DAYBOOK_RETURN_IF_ERROR(SendReady(producer, TopicKind::kEvents));
+  if (!fenced) DAYBOOK_RETURN_IF_ERROR(SendReady(TopicKind::kEvents));
   for (std::size_t i = 0; i < events.size(); ++i) {
     const absl::Status prepared = PrepareState(events[i]);
     if (prepared.ok()) continue;
     cannot = prepared;
     break;
   }
-  DAYBOOK_RETURN_IF_ERROR(SendReady(producer, TopicKind::kStates));
+  DAYBOOK_RETURN_IF_ERROR(fenced ? CommitReady() : SendReady(TopicKind::kStates));
   if (!cannot.ok()) DAYBOOK_RETURN_IF_ERROR(WaitUntilAnswered(all_outputs));
   return cannot;
 }
@@ -377,7 +487,7 @@ absl::Status EventPublisher::Impl::WaitUntilAnswered(std::span<const std::size_t
 // Nothing before all before it of its topic is answered: librdkafka 2.0.2 lets five records of a partition be on their
 // way, and polls without pause while more wait; and few large requests are less work for all. States also come after
 // the events that they are of.
-absl::Status EventPublisher::Impl::SendReady(Producer& producer, TopicKind kind) {
+absl::Status EventPublisher::Impl::SendReady(TopicKind kind) {
   if (ready_count == 0) return absl::OkStatus();
   to_send.clear();
   for (std::size_t i = 0; i < ready_count; ++i) {
@@ -390,38 +500,61 @@ absl::Status EventPublisher::Impl::SendReady(Producer& producer, TopicKind kind)
   ready_count = 0;
   for (std::size_t sent = 0; sent < to_send.size();) {
     absl::Status error;
-    sent += producer.SendTogether(std::span(to_send).subspan(sent), error);
+    sent += producer->SendTogether(std::span(to_send).subspan(sent), error);
     if (error.ok()) continue;
     if (!absl::IsResourceExhausted(error)) return error;
     DAYBOOK_RETURN_IF_ERROR(deliveries->failure());
     const OutgoingRecord& next = to_send[sent].record;
     const absl::Status room =
-        producer.WaitForRoom(next.key->size() + next.value.value_or("").size() + kHeadersMax, kNoticeWithin);
+        producer->WaitForRoom(next.key->size() + next.value.value_or("").size() + kHeadersMax, kNoticeWithin);
     if (!room.ok() && !absl::IsDeadlineExceeded(room)) return room;
     if (MustEnd()) return absl::CancelledError("the shutdown timeout expired");
   }
   return absl::OkStatus();
 }
 
+absl::Status EventPublisher::Impl::CommitReady() {
+  const auto records = std::span(ready).first(std::exchange(ready_count, 0));
+  if (records.empty()) return absl::OkStatus();
+  for (const auto& one : records) DAYBOOK_RETURN_IF_ERROR(fenced->Send(one->output, one->record));
+  DAYBOOK_RETURN_IF_ERROR(fenced->Commit());
+  Delivery committed;
+  committed.offset = Offset(-1);
+  for (const auto& one : records) {
+    deliveries->Began(one->output, one->sent);
+    OnDelivered(one->output, committed);
+  }
+  return absl::OkStatus();
+}
+
 absl::Status EventPublisher::Impl::PrepareEvent(const store::EventView& event) {
   Lane* const lane = LaneOf(event.stream);
-  if (lane == nullptr) {
+  if (lane == nullptr && !role.is_internal(event.type)) {
     return WithReason(
         absl::FailedPreconditionError(absl::StrCat("the event at position ", event.position.value(), " of ",
                                                    ToAbsl(event.stream), " has no topic to go to")),
         "NO_ROUTE");
   }
-  Output& events = outputs[lane->events];
+  const std::size_t output = lane != nullptr ? lane->events : lanes.front().events;
+  Output& events = outputs[output];
   if (event.position <= events.last) return absl::OkStatus();
   Ready& next = NextReady();
-  DAYBOOK_ASSIGN_OR_RETURN(next.record,
-                           EncodeEvent(events.topic, {&event, options.partition, events.last}, next.headers));
+  next.output = output;
+  const absl::StatusOr<EventMetadata> decoded = codec::DecodeEnvelope(event.envelope);
+  if (!decoded.ok()) return Annotate(decoded.status(), absl::StrCat("the event at position ", event.position.value()));
+  const EventMetadata& metadata = *decoded;
+  const bool is_public = lane != nullptr && lane->is_public;
+  store::EventView shown = event;
+  if (is_public) {
+    DAYBOOK_ASSIGN_OR_RETURN(shown, next.substitute.PublicEvent(event, metadata, role));
+  }
+  if (lane == nullptr) shown = next.substitute.Placeholder(event, metadata);
+  const EventToSend outgoing = {&shown, options.partition, events.last, role.partitions, is_public};
+  DAYBOOK_ASSIGN_OR_RETURN(next.record, EncodeEvent(events.topic, outgoing, next.headers));
   if (timelines.At(event.position) != 0) {
     next.headers.Add(kTimelinesHeader, TimelinesBefore(timelines, event.position));
     next.record.headers = next.headers.view();
   }
-  DAYBOOK_ASSIGN_OR_RETURN(const EventMetadata metadata, codec::DecodeEnvelope(event.envelope));
-  next.output = lane->events;
   next.sent = {event.position, read_at, metadata.recorded_at};
   if (IsTracing() && event.index + 1 == event.count) next.sent.traceparent = metadata.traceparent;
   ++ready_count;
@@ -430,8 +563,9 @@ absl::Status EventPublisher::Impl::PrepareEvent(const store::EventView& event) {
 }
 
 absl::Status EventPublisher::Impl::PrepareState(const store::EventView& event) {
-  Lane& lane = *LaneOf(event.stream);
-  if (!lane.states.has_value()) return absl::OkStatus();
+  Lane* const found = LaneOf(event.stream);
+  if (found == nullptr || !found->states.has_value()) return absl::OkStatus();
+  Lane& lane = *found;
   Output& states = outputs[*lane.states];
   if (event.position <= states.last) return absl::OkStatus();  // no state ends inside a command, so neither does `last`
   lane.types.emplace_back(lane.route->upcasters.CurrentType(event.type));
@@ -493,12 +627,19 @@ EventPublisher::~EventPublisher() { Stop(absl::ZeroDuration()); }
 
 absl::StatusOr<std::unique_ptr<EventPublisher>> EventPublisher::Start(EventPublisherOptions options, Bus& bus,
                                                                       store::EventStore& store) {
+  return StartAs({}, std::move(options), bus, store);
+}
+
+absl::StatusOr<std::unique_ptr<EventPublisher>> EventPublisher::StartAs(internal::PublisherRole role,
+                                                                        EventPublisherOptions options, Bus& bus,
+                                                                        store::EventStore& store) {
   DAYBOOK_RETURN_IF_ERROR(CheckRoutes(options.routes));
-  auto impl = std::make_unique<Impl>(std::move(options), bus, store);
+  if (role.offsets == nullptr) role.offsets = std::make_shared<internal::OffsetReader>(bus);
+  auto impl = std::make_unique<Impl>(std::move(role), std::move(options), bus, store);
   {
     absl::MutexLock lock(&impl->join_mu);
     impl->thread = std::jthread([raw = impl.get()] { raw->Run(); });
-    if (impl->options.watch_interval != absl::InfiniteDuration()) {
+    if (impl->options.watch_interval != absl::InfiniteDuration() && !impl->is_fenced()) {
       impl->watch_thread = std::jthread([raw = impl.get()] { raw->Watch(); });
     }
   }

@@ -1,5 +1,6 @@
 #include "daybook/bus/event_record.h"
 
+#include <charconv>
 #include <optional>
 #include <utility>
 
@@ -31,11 +32,27 @@ absl::StatusOr<Position> PreviousOf(const cloudevents::Context& context) {
   return Position();
 }
 
+// Earlier releases refuse both suffixes, so they mistake neither one partition for the whole log, nor a public event
+// for a stored one.
+std::string SourceSuffix(std::uint32_t partitions, bool is_public) {
+  return absl::StrCat(partitions > 1 ? absl::StrCat("-of-", partitions) : "", is_public ? "/public" : "");
+}
+
+// Returns false if the source does not match the event's stream and partition.
+bool ReadSource(std::string_view source, EventRecord& event) {
+  const std::string prefix = cloudevents::SourceOf(event.stream.category(), event.partition);
+  if (!source.starts_with(prefix)) return false;
+  source.remove_prefix(prefix.size());
+  if (source.starts_with("-of-")) std::from_chars(source.data() + 4, source.data() + source.size(), event.partitions);
+  event.is_public = source.ends_with("/public");
+  return source == SourceSuffix(event.partitions, event.is_public);
+}
+
 absl::StatusOr<EventRecord> EventOf(cloudevents::Context context, const Record& record) {
   EventRecord event;
   DAYBOOK_ASSIGN_OR_RETURN(event.stream, internal::StreamOf(context, record));
   event.partition = PartitionId(static_cast<std::uint32_t>(record.partition.value()));
-  if (context.source != cloudevents::SourceOf(event.stream.category(), event.partition)) {
+  if (!ReadSource(context.source, event)) {
     return Wrong(absl::StrCat("its source ", ShapeOf(context.source), " is not this partition of ",
                               ToAbsl(event.stream.category())));
   }
@@ -67,6 +84,7 @@ absl::StatusOr<OutgoingRecord> EncodeEvent(std::string_view topic, const EventTo
   context.metadata.event_count = event.count;
   context.type = std::string(event.type);
   context.source = cloudevents::SourceOf(event.stream.substr(0, slash), to_send.partition);
+  context.source += SourceSuffix(to_send.partitions, to_send.is_public);
   context.subject = std::string(event.stream);
   context.sequence = event.position;
   context.revision = event.revision;

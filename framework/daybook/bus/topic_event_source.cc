@@ -72,13 +72,13 @@ absl::Status CheckNotExpired(Bus& bus, const TopicPartition& partition, absl::Du
 
 // The position of the last event, whose record it gives to `use`; 0 = there is no event. Other records are skipped.
 absl::StatusOr<Position> LastPosition(Bus& bus, const TopicPartition& partition, absl::Duration timeout,
-                                      absl::FunctionRef<absl::Status(const Record&)> use) {
+                                      absl::FunctionRef<absl::Status(const Record&, const EventRecord&)> use) {
   for (std::size_t count = 1;; count *= kTailRecords) {
     DAYBOOK_ASSIGN_OR_RETURN(const RecordBatch tail, ReadTail(bus, partition, count, timeout));
     for (std::size_t i = tail.size(); i > 0; --i) {
       const absl::StatusOr<EventRecord> event = DecodeEvent(tail.records()[i - 1]);
       if (!event.ok()) continue;
-      DAYBOOK_RETURN_IF_ERROR(use(tail.records()[i - 1]));
+      DAYBOOK_RETURN_IF_ERROR(use(tail.records()[i - 1], *event));
       return event->position;
     }
     if (count > kTailRecordsMax) return Position();
@@ -89,6 +89,25 @@ absl::StatusOr<Position> LastPosition(Bus& bus, const TopicPartition& partition,
 }
 
 }  // namespace
+
+absl::StatusOr<std::uint32_t> PartitionsOnTopics(Bus& bus, const std::vector<std::string>& topics,
+                                                 absl::Duration timeout) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Consumer> consumer, bus.NewConsumer({.name = "tail"}));
+  std::optional<std::int32_t> fewest;
+  for (const std::string& topic : topics) {
+    DAYBOOK_RETURN_IF_ERROR(CheckExists(*consumer, {topic, BusPartition(0)}, timeout));
+    DAYBOOK_ASSIGN_OR_RETURN(const std::int32_t count, consumer->PartitionCount(topic, timeout));
+    if (count == 1) return 1;
+    fewest = std::min(count, fewest.value_or(count));
+    // A topic can have more partitions than its log, so a record takes precedence.
+    const absl::StatusOr<RecordBatch> tail = ReadTail(bus, {topic, BusPartition(0)}, kTailRecords, timeout);
+    if (!tail.ok()) return absl::UnavailableError(tail.status().message());
+    for (const Record& record : tail->records()) {
+      if (const absl::StatusOr<EventRecord> event = DecodeEvent(record); event.ok()) return event->partitions;
+    }
+  }
+  return static_cast<std::uint32_t>(fewest.value_or(1));
+}
 
 class TopicEventSource::Feed final : public projection::EventFeed {
  public:
@@ -306,8 +325,11 @@ absl::StatusOr<Position> TopicEventSource::ReadEnd() {
   Position end;
   for (const std::string& topic : options_.topics) {
     const TopicPartition partition{topic, BusPartition(static_cast<std::int32_t>(options_.partition.value()))};
-    const absl::StatusOr<Position> last = LastPosition(bus_, partition, options_.answer_timeout,
-                                                       [this](const Record& event) { return NoteTimelines(event); });
+    const auto check = [this](const Record& record, const EventRecord& event) {
+      DAYBOOK_RETURN_IF_ERROR(internal::CheckReadable(event, record.topic, options_.partitions));
+      return NoteTimelines(record);
+    };
+    const absl::StatusOr<Position> last = LastPosition(bus_, partition, options_.answer_timeout, check);
     if (absl::IsNotFound(last.status()) || absl::IsDeadlineExceeded(last.status())) {
       return absl::UnavailableError(
           absl::StrCat("the end of ", partition.ToString(), " cannot be read: ", last.status().message()));
@@ -341,7 +363,7 @@ absl::StatusOr<std::unique_ptr<projection::EventFeed>> TopicEventSource::Open(co
     if (mark.position != Position()) continue;  // of those Assign says what is wrong
     DAYBOOK_RETURN_IF_ERROR(CheckExists(*consumer, mark.partition, options_.answer_timeout));
   }
-  MergedLog log(std::move(marks), start.after, start.tip);
+  MergedLog log(std::move(marks), start.after, start.tip, options_.partitions);
   DAYBOOK_RETURN_IF_ERROR(Explain(consumer->Assign(log.Starts(MergedLog::Which::kAll), options_.answer_timeout)));
   DAYBOOK_ASSIGN_OR_RETURN(const Position end, ReadEnd());
   if (end < start.after) {

@@ -5,7 +5,7 @@ daybook_module(topics
   SOURCES bus_figures.cc cluster.cc cluster_import.cc cluster_page.cc cluster_report.cc cluster_watch.cc
           command_metrics.cc command_program.cc command_side.cc copy_folders.cc kafka_settings.cc query_program.cc
           store_folders.cc internal/command_service_watch.cc internal/remote_writes.cc internal/writes_settings.cc
-          internal/journal_start.cc internal/leave_cluster.cc
+          internal/journal_start.cc internal/leave_cluster.cc internal/publishing.cc
           internal/command_gate.cc internal/followed_history.cc internal/query_service.cc listen.cc
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store daybook::subscriptions
   PRIVATE daybook::cluster daybook::cluster_data daybook::forwarding daybook::rocks daybook::topic_source

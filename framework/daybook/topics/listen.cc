@@ -59,11 +59,11 @@ absl::StatusOr<ReadMarks> ParseCursor(const std::string& cursor, const std::vect
   return marks;
 }
 
-ReceivedEvent ReceivedEventOf(const bus::Record& record, const bus::TopicPartition& partition) {
+ReceivedEvent ReceivedEventOf(const bus::Record& record, const bus::TopicPartition& partition,
+                              absl::StatusOr<bus::EventRecord> decoded) {
   ReceivedEvent event;
   event.origin = bus::RecordPlace{partition, record.offset}.ToString();
   event.data = record.value.value_or("");
-  absl::StatusOr<bus::EventRecord> decoded = bus::DecodeEvent(record);
   if (!decoded.ok()) {
     event.malformed = decoded.status();
     event.metadata.event_id = NameBasedUuid(Uuid(), absl::StrCat(event.origin, " ", record.timestamp.micros()));
@@ -90,8 +90,11 @@ class TopicReader final : public SourceReader {
     ReceivedBatch batch;
     for (const bus::Record& record : polled->records()) {
       const bus::TopicPartition partition = {std::string(record.topic), record.partition};
-      batch.events.push_back(ReceivedEventOf(record, partition));
       marks_[partition] = {record.offset, record.timestamp};
+      absl::StatusOr<bus::EventRecord> decoded = bus::DecodeEvent(record);
+      if (decoded.ok()) batch.partitions = decoded->partitions;
+      if (decoded.ok() && decoded->type == bus::kOmittedType) continue;
+      batch.events.push_back(ReceivedEventOf(record, partition, std::move(decoded)));
     }
     for (const auto& [partition, mark] : marks_) {
       absl::StrAppend(&batch.cursor, partition.topic, " ", partition.partition.value(), " ", mark.offset.value(), " ",

@@ -17,6 +17,7 @@
 #include "daybook/bus/internal/decided_commands.h"
 #include "daybook/bus/internal/partition_reader.h"
 #include "daybook/bus/internal/recovery_writer.h"
+#include "daybook/bus/internal/stored_events.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/store/internal/history.h"
 
@@ -100,6 +101,39 @@ absl::Status GapOnTopics(const RecoveryPlan& plan) {
       "EVENTS_MISSING");
 }
 
+absl::Status SeveralPartitions(const std::string& topic) {
+  return WithReason(
+      absl::FailedPreconditionError(topic + " holds a log with several partitions, which cannot be "
+                                            "recovered from topics. Nothing was recovered. Restore a backup instead"),
+      "PARTITION_COUNT_MISMATCH");
+}
+
+// Partition 0 of a log with several partitions may still be empty.
+absl::Status CheckOtherPartitions(Bus& bus, const std::string& topic) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Consumer> consumer, bus.NewConsumer({.name = "recovery"}));
+  const absl::StatusOr<std::int32_t> count = consumer->PartitionCount(topic, kReaderTimeout);
+  if (!absl::IsNotFound(count.status())) DAYBOOK_RETURN_IF_ERROR(count.status());
+  for (std::int32_t number = 1; number < count.value_or(0); ++number) {
+    DAYBOOK_ASSIGN_OR_RETURN(const RecordBatch tail, ReadTail(bus, {topic, BusPartition(number)}, 1, kReaderTimeout));
+    if (!tail.empty() && DecodeEvent(tail.records().front()).ok()) return SeveralPartitions(topic);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckRestorable(const EventLane& lane, Position log_end) {
+  const std::string& topic = lane.topic.partition.topic;
+  if (lane.event.partitions > 1) return SeveralPartitions(topic);
+  if (lane.event.position <= log_end) return absl::OkStatus();
+  if (lane.event.is_public) return PublicEventsOnly(topic);
+  if (lane.event.type != kOmittedType) return absl::OkStatus();
+  return WithReason(absl::FailedPreconditionError(
+                        absl::StrCat("the event at position ", lane.event.position.value(),
+                                     " belongs to a process manager, and was never published. Nothing was recovered. "
+                                     "Restore a newer backup, or keep ",
+                                     "a copy of the topics, which hold the later changes, and then recreate them")),
+                    "TOPICS_INCOMPLETE");
+}
+
 // Compares every event with the log, and writes nothing.
 absl::StatusOr<RecoveryPlan> PlanRecovery(Bus& bus, const std::vector<LogTopic>& topics, store::EventStore& log) {
   const Position log_end = log.DurableWatermark();
@@ -111,6 +145,7 @@ absl::StatusOr<RecoveryPlan> PlanRecovery(Bus& bus, const std::vector<LogTopic>&
   DAYBOOK_RETURN_IF_ERROR(ForEachEvent(bus, topics, "comparing the topics with the log", [&](const EventLane& lane) {
     const EventRecord& event = lane.event;
     const EventMetadata& metadata = event.metadata;
+    DAYBOOK_RETURN_IF_ERROR(CheckRestorable(lane, log_end));
     plan.highest = std::max(plan.highest, event.position);
     if (event.position <= log_end) return comparer.Check({event.position, metadata.event_id}, lane.topic);
     if (event.position < plan.missing) {
@@ -221,6 +256,7 @@ class EventAppender {
 absl::Status RecoverLog(const LogRecoveryOptions& options, Bus& bus, store::EventStore& log) {
   std::vector<LogTopic> topics;
   for (const EventRoute& route : options.routes) {
+    DAYBOOK_RETURN_IF_ERROR(CheckOtherPartitions(bus, route.events_topic));
     topics.push_back({{route.events_topic, BusPartition(0)}, TopicKind::kEvents});
     if (!route.state_topic.empty()) topics.push_back({{route.state_topic, BusPartition(0)}, TopicKind::kStates});
   }

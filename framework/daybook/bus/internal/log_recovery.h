@@ -35,6 +35,8 @@ struct LogRecoveryOptions {
 //   TOPIC_OF_ANOTHER_LOG  the topics do not continue the log, or hold events of two logs. Nothing was appended
 //   EVENTS_MISSING        the topics have a gap. All commands before it were appended
 //   TOPIC_AHEAD_OF_LOG    a state topic is ahead of the event topics
+//   PARTITION_COUNT_MISMATCH, PUBLIC_EVENTS_ONLY, TOPICS_INCOMPLETE
+//                         the topics hold several partitions, or not the stored events. Nothing was appended
 absl::Status RecoverLog(const LogRecoveryOptions& options, Bus& bus, store::EventStore& log);
 
 }  // namespace daybook::bus::internal

@@ -6,6 +6,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/bus/internal/stored_events.h"
 
 namespace daybook::bus::internal {
 namespace {
@@ -34,6 +35,15 @@ absl::Status EventsMissing(const std::string& what) {
                         ": events are missing from the topics. A read model cannot be built without them. See "
                         "/readyz?verbose of the command service, which checks whether its log can fill them again")),
                     "EVENTS_MISSING");
+}
+
+absl::Status CheckReadable(const EventRecord& event, std::string_view topic, std::uint32_t partitions) {
+  if (event.is_public) return PublicEventsOnly(std::string(topic));
+  if (event.partitions == partitions) return absl::OkStatus();
+  return WithReason(absl::FailedPreconditionError(absl::StrCat(ToAbsl(topic), " holds a log whose partition count is ",
+                                                               event.partitions, ", but this reader expects ",
+                                                               partitions, " (", kRebuildAdvice, ")")),
+                    "PARTITION_COUNT_MISMATCH");
 }
 
 std::string EncodeMarks(const std::vector<LaneMark>& marks) {
@@ -76,8 +86,14 @@ absl::StatusOr<std::vector<LaneMark>> DecodeMarks(std::string_view cursor, Parti
   return out;
 }
 
-MergedLog::MergedLog(std::vector<LaneMark> marks, Position after, projection::LogTip tip)
-    : start_tip_(tip), start_(after), next_(after.Next()), base_(std::move(marks)), seen_(kSeenMax), highest_(after) {
+MergedLog::MergedLog(std::vector<LaneMark> marks, Position after, projection::LogTip tip, std::uint32_t partitions)
+    : partitions_(partitions),
+      start_tip_(tip),
+      start_(after),
+      next_(after.Next()),
+      base_(std::move(marks)),
+      seen_(kSeenMax),
+      highest_(after) {
   for (const LaneMark& mark : base_) lanes_.push_back({mark, mark, {}});
 }
 
@@ -110,6 +126,7 @@ absl::Status MergedLog::Add(const Record& record, Timestamp received, std::share
   if (lane == lanes_.end()) return absl::InternalError("a record from an unexpected topic");
   absl::StatusOr<EventRecord> event = DecodeEvent(record);
   if (!event.ok()) return event.status();
+  DAYBOOK_RETURN_IF_ERROR(CheckReadable(*event, record.topic, partitions_));
   if (event->position <= lane->added.position) {
     ++repeats_;
     return CheckRepeat(*event, *lane, record.offset);
@@ -161,6 +178,17 @@ absl::StatusOr<bool> MergedLog::TakeCommand() {
   return false;
 }
 
+// When another route becomes the first one, its topic can get placeholders that the former one already has.
+void MergedLog::DropRepeatedPlaceholders() {
+  for (Lane& lane : lanes_) {
+    for (; !lane.held.empty(); lane.held.pop_front()) {
+      const Held& first = lane.held.front();
+      if (first.event.position >= next_ || first.event.type != kOmittedType) break;
+      held_bytes_ -= first.bytes;
+    }
+  }
+}
+
 absl::Status MergedLog::CheckNotMissing() const {
   Position first;
   for (const Lane& lane : lanes_) {
@@ -187,10 +215,12 @@ absl::StatusOr<std::vector<store::EventView>> MergedLog::Take(const store::Batch
     base_[held.lane].position = held.event.position;
   }
   given_.clear();
+  DropRepeatedPlaceholders();
   std::size_t bytes = 0;
   while (given_.size() < limits.events_max && bytes < limits.bytes_max) {
     const std::size_t before = given_.size();
     DAYBOOK_ASSIGN_OR_RETURN(const bool taken, TakeCommand());
+    DropRepeatedPlaceholders();
     DAYBOOK_RETURN_IF_ERROR(CheckNotTaken());
     if (!taken) break;
     for (std::size_t i = before; i < given_.size(); ++i) bytes += given_[i].bytes;

@@ -32,6 +32,9 @@ inline constexpr char kRebuildAdvice[] =
 // kDataLoss with reason EVENTS_MISSING, and advice.
 absl::Status EventsMissing(const std::string& what);
 
+// Checks that a read model over so many partitions can use the event: PUBLIC_EVENTS_ONLY, PARTITION_COUNT_MISMATCH.
+absl::Status CheckReadable(const EventRecord& event, std::string_view topic, std::uint32_t partitions);
+
 // The last event that was taken from one topic.
 struct LaneMark {
   TopicPartition partition;
@@ -53,10 +56,10 @@ absl::StatusOr<std::vector<LaneMark>> DecodeMarks(std::string_view cursor, Parti
 class MergedLog {
  public:
   // `marks` has one entry for every topic.
-  MergedLog(std::vector<LaneMark> marks, Position after, projection::LogTip tip);
+  MergedLog(std::vector<LaneMark> marks, Position after, projection::LogTip tip, std::uint32_t partitions = 1);
 
   // Keeps the record, and drops a repeat. `memory` holds what the record refers to. kDataLoss, naming the place: with
-  // reason EVENTS_MISSING or EVENT_REPLACED; kInvalidArgument with reason NOT_AN_EVENT.
+  // reason EVENTS_MISSING or EVENT_REPLACED; kInvalidArgument with reason NOT_AN_EVENT; errors of CheckReadable.
   absl::Status Add(const Record& record, Timestamp received, std::shared_ptr<const void> memory);
 
   // As many events as follow on what was taken, within `limits`, whole commands only. The views live until the next
@@ -102,9 +105,11 @@ class MergedLog {
   absl::Status CheckFollows(const EventRecord& event, const Lane& lane, Offset offset) const;
   // Moves the command that begins at next_ to given_. False: it is not all there.
   absl::StatusOr<bool> TakeCommand();
+  void DropRepeatedPlaceholders();
   absl::Status CheckNotMissing() const;
   absl::Status CheckNotTaken() const;
 
+  const std::uint32_t partitions_;
   const projection::LogTip start_tip_;
   const Position start_;
   Position next_;

@@ -21,6 +21,10 @@ namespace {
 // More than one, for what a dead connection had under way may have come in behind what was written after it.
 constexpr std::size_t kTailRecords = 64;
 
+constexpr char kReplaceTopicsAdvice[] =
+    "restore a newer backup, because this log cannot be recovered from topics. Without one, or after a change of the "
+    "partition count, keep a copy of the topics, stop all instances, and recreate the topics";
+
 // What the first and last records of a topic say.
 struct TopicEnds {
   TopicTail tail;
@@ -30,7 +34,8 @@ struct TopicEnds {
 
 absl::Status TopicAhead(const LogTopic& topic, Position position, Position log_end) {
   const char* const advice =
-      topic.kind == TopicKind::kEvents
+      !topic.is_recoverable ? kReplaceTopicsAdvice
+      : topic.kind == TopicKind::kEvents
           ? "stop this process and run it once with --recover_from_topics, which appends the missing events to the log"
           : "restore a newer backup: the event topics lack these events too, and states cannot be turned into events. "
             "Without such a backup, keep a copy of this topic before you replace it";
@@ -46,20 +51,32 @@ absl::Status TopicOfAnotherLog(const LogTopic& topic, const PublishedEvent& even
   const std::string in_log = own.event_id == event.id
                                  ? absl::StrCat("one with the same id, recorded at ", FormatTimestamp(own.recorded_at))
                                  : own.event_id.ToString();
+  const std::string advice =
+      topic.is_recoverable
+          ? "To keep both histories, stop this process, move its data directory aside and keep it, and run it once "
+            "with "
+            "--recover_from_topics. The new directory then has the topics' events, and the service can start on it"
+          : absl::StrCat("Then ", kReplaceTopicsAdvice);
   return WithReason(
       absl::FailedPreconditionError(absl::StrCat(
           topic.partition.ToString(), " holds event ", event.id.ToString(), " at position ", event.position.value(),
           ", where the log has ", in_log, ": each has events that the other lacks. Check --data_dir and ",
-          "--kafka_brokers, and that no other service publishes to this topic. To keep both histories, stop this ",
-          "process, move its data directory aside and keep it, and run it once with --recover_from_topics. The new ",
-          "directory then has the topics' events, and the service can start on it")),
+          "--kafka_brokers, and that no other service publishes to this topic. ", advice)),
+      "TOPIC_OF_ANOTHER_LOG");
+}
+
+absl::Status OtherPartitionCount(const LogTopic& topic, std::uint32_t partitions) {
+  return WithReason(
+      absl::FailedPreconditionError(absl::StrCat(
+          topic.partition.ToString(), " holds a log whose partition count is ", partitions, ", but this log has ",
+          topic.partitions, ". Publish to new topics, or keep a copy of these, stop all instances, and recreate them")),
       "TOPIC_OF_ANOTHER_LOG");
 }
 
 absl::Status CheckNeverWritten(Bus& bus, const TopicPartition& partition, absl::Duration timeout, TopicEnds& ends) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Consumer> consumer, bus.NewConsumer({.name = "tail"}));
   DAYBOOK_ASSIGN_OR_RETURN(const OffsetRange range, consumer->Offsets(partition, timeout));
-  if (range.end == Offset(0)) return absl::OkStatus();
+  if (range.begin == Offset(0)) return absl::OkStatus();  // it may hold aborted transactions
   ends.gap = WithReason(
       absl::FailedPreconditionError(absl::StrCat(
           partition.ToString(), " had ", range.end.value(), " records and has lost all of them, so it is unknown what ",
@@ -69,7 +86,8 @@ absl::Status CheckNeverWritten(Bus& bus, const TopicPartition& partition, absl::
 }
 
 // The first event says which one the log has before it in this topic: none, or everything before it is lost.
-absl::Status ReadBeginning(Bus& bus, const TopicPartition& partition, absl::Duration timeout, TopicEnds& ends) {
+absl::Status ReadBeginning(Bus& bus, const LogTopic& topic, absl::Duration timeout, TopicEnds& ends) {
+  const TopicPartition& partition = topic.partition;
   const absl::Duration deadline = MonotonicNow() + timeout;
   const auto left = [deadline] { return deadline - MonotonicNow(); };
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Consumer> consumer, bus.NewConsumer({.name = "tail"}));
@@ -81,6 +99,7 @@ absl::Status ReadBeginning(Bus& bus, const TopicPartition& partition, absl::Dura
     for (const Record& record : batch.records()) {
       const absl::StatusOr<EventRecord> event = DecodeEvent(record);
       if (!event.ok()) continue;
+      if (event->partitions != topic.partitions) return OtherPartitionCount(topic, event->partitions);
       ends.events.insert(ends.events.begin(), {event->position, event->metadata.event_id});
       if (event->previous == Position()) return absl::OkStatus();
       ends.gap = WithReason(
@@ -113,7 +132,7 @@ absl::StatusOr<TopicEnds> ReadEnds(Bus& bus, const LogTopic& topic, absl::Durati
     if (ends.events.empty() && batch.size() == count) continue;  // none of all these is ours
     if (topic.kind == TopicKind::kEvents) {
       DAYBOOK_RETURN_IF_ERROR(batch.empty() ? CheckNeverWritten(bus, topic.partition, timeout, ends)
-                                            : ReadBeginning(bus, topic.partition, timeout, ends));
+                                            : ReadBeginning(bus, topic, timeout, ends));
     }
     return ends;
   }
@@ -145,7 +164,8 @@ bool IsTopicConflict(const absl::Status& status) {
 }
 
 absl::StatusOr<std::vector<TopicTail>> CompareTopics(Bus& bus, const std::vector<LogTopic>& topics,
-                                                     store::EventStore& log, absl::Duration timeout) {
+                                                     store::EventStore& log, absl::Duration timeout,
+                                                     const std::function<absl::Status()>& catch_up) {
   LogComparer comparer(log);
   std::vector<TopicTail> tails;
   absl::Status events_ahead;
@@ -155,9 +175,11 @@ absl::StatusOr<std::vector<TopicTail>> CompareTopics(Bus& bus, const std::vector
   Position highest;
   for (const LogTopic& topic : topics) {
     const absl::StatusOr<TopicEnds> ends = ReadEnds(bus, topic, timeout);
+    if (IsTopicConflict(ends.status())) return ends.status();
     unknown.Update(Annotate(ends.status(), absl::StrCat("the end of ", topic.partition.ToString())));
     if (absl::IsNotFound(ends.status())) continue;
     if (!ends.ok()) break;
+    if (catch_up && ends->tail.position > log.DurableWatermark()) DAYBOOK_RETURN_IF_ERROR(catch_up());
     const Position log_end = log.DurableWatermark();
     for (const PublishedEvent& event : ends->events) {
       if (event.position <= log_end) DAYBOOK_RETURN_IF_ERROR(comparer.Check(event, topic));

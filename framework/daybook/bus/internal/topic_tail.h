@@ -1,6 +1,8 @@
 #ifndef DAYBOOK_BUS_INTERNAL_TOPIC_TAIL_H_
 #define DAYBOOK_BUS_INTERNAL_TOPIC_TAIL_H_
 
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -25,6 +27,8 @@ enum class TopicKind {
 struct LogTopic {
   TopicPartition partition;
   TopicKind kind = TopicKind::kEvents;
+  std::uint32_t partitions = 1;  // of the log
+  bool is_recoverable = true;    // whether errors may advise --recover_from_topics
 };
 
 // The event that a record holds. For a state, it is the last event in that state.
@@ -65,8 +69,10 @@ struct TopicTail {
 //   1. TOPIC_OF_ANOTHER_LOG, TOPIC_AHEAD_OF_LOG
 //   2. kNotFound: a topic does not exist; kUnavailable, kDeadlineExceeded: the broker; the store's errors
 //   3. TOPIC_EXPIRED, EVENTS_MISSING: an event topic has lost records. The log has all that is left on the topics.
+// If the log is a replica, `catch_up` brings it up to date before a topic counts as ahead of it.
 absl::StatusOr<std::vector<TopicTail>> CompareTopics(Bus& bus, const std::vector<LogTopic>& topics,
-                                                     store::EventStore& log, absl::Duration timeout);
+                                                     store::EventStore& log, absl::Duration timeout,
+                                                     const std::function<absl::Status()>& catch_up = {});
 
 }  // namespace daybook::bus::internal
 

@@ -1,6 +1,7 @@
 #include "daybook/bus/internal/topic_watch.h"
 
 #include <algorithm>
+#include <memory>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
@@ -15,8 +16,8 @@ constexpr absl::Duration kWatchScanTimeout = absl::Seconds(10);
 
 }  // namespace
 
-TopicWatch::TopicWatch(Bus& bus, const std::vector<LogTopic>& topics, store::EventStore& log)
-    : bus_(bus), log_(log), count_(topics.size()) {
+TopicWatch::TopicWatch(Bus& bus, OffsetReader& offsets, const std::vector<LogTopic>& topics, store::EventStore& log)
+    : bus_(bus), offsets_(offsets), log_(log), count_(topics.size()) {
   for (const LogTopic& topic : topics) watched_.emplace_back().topic = topic;
 }
 
@@ -37,11 +38,8 @@ void TopicWatch::Delivered(std::size_t topic, Offset offset) {
 }
 
 absl::Status TopicWatch::Check() {
-  if (consumer_ == nullptr) {
-    consumer_ = bus_.NewConsumer({.name = "watch", .isolation = Isolation::kReadUncommitted}).value_or(nullptr);
-  }
   absl::Status found;
-  for (std::size_t i = 0; i < count_ && consumer_ != nullptr && found.ok(); ++i) found = CheckTopic(i);
+  for (std::size_t i = 0; i < count_ && found.ok(); ++i) found = CheckTopic(i);
   return absl::IsAborted(found) || IsTopicConflict(found) ? found : absl::OkStatus();
 }
 
@@ -52,7 +50,7 @@ absl::Status TopicWatch::CheckTopic(std::size_t topic) {
     seen = watched_[topic];
   }
   if (seen.topic.kind != TopicKind::kEvents) return absl::OkStatus();
-  const absl::StatusOr<OffsetRange> range = consumer_->Offsets(seen.topic.partition, kWatchOffsetsTimeout);
+  const absl::StatusOr<OffsetRange> range = offsets_.Read(seen.topic.partition, kWatchOffsetsTimeout);
   if (!range.ok() && !absl::IsNotFound(range.status())) return range.status();
   if (!range.ok() || range->end < seen.end || range->begin != seen.begin_at_check) {
     const absl::MutexLock lock(&mu_);

@@ -2,7 +2,6 @@
 #define DAYBOOK_BUS_INTERNAL_TOPIC_WATCH_H_
 
 #include <cstddef>
-#include <memory>
 #include <optional>
 #include <vector>
 
@@ -10,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/bus/bus.h"
+#include "daybook/bus/internal/offset_reader.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/store/event_store.h"
 
@@ -18,10 +18,10 @@ namespace daybook::bus::internal {
 // Detects changes to a running publisher's event topics: records of another publisher, expiry and deletion. It asks for
 // offsets, and reads only those records that the publisher's acknowledgements do not account for.
 //
-// Thread safety: Check from one thread at a time, the others from any. Bus and log outlive it.
+// Thread safety: Check from one thread at a time, the others from any. The bus, reader and log outlive it.
 class TopicWatch {
  public:
-  TopicWatch(Bus& bus, const std::vector<LogTopic>& topics, store::EventStore& log);
+  TopicWatch(Bus& bus, OffsetReader& offsets, const std::vector<LogTopic>& topics, store::EventStore& log);
 
   // The publisher has compared topic number `topic` with the log, and continues at `end`.
   void Resumed(std::size_t topic, Offset end);
@@ -46,9 +46,9 @@ class TopicWatch {
   absl::Status CompareRecords(const LogTopic& topic, Offset from);
 
   Bus& bus_;
+  OffsetReader& offsets_;
   store::EventStore& log_;
   const std::size_t count_;
-  std::unique_ptr<Consumer> consumer_;  // of Check
   absl::Mutex mu_;
   std::vector<Watched> watched_ ABSL_GUARDED_BY(mu_);
 };

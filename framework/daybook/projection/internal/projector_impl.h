@@ -51,6 +51,7 @@ struct ProjectionRunner::Impl {
         board(*this->options.clock, this->options.partition, sources.size()) {}
 
   bool KnownElsewhere(std::string_view type) const {
+    if (type == "daybook.v1.Omitted") return true;  // bus::kOmittedType
     for (const auto& worker : workers) {
       if (worker->body().Knows(type)) return true;
     }

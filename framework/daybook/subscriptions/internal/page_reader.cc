@@ -1,12 +1,10 @@
 #include "daybook/subscriptions/internal/page_reader.h"
 
-#include <exception>
-
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
-#include "daybook/codec/message_codec.h"
+#include "daybook/subscriptions/internal/conversion.h"
 
 namespace daybook::subscriptions::internal {
 namespace {
@@ -91,7 +89,9 @@ absl::Status PageReader::Deliver(const store::EventView& event, Page& page) {
   PublishedEvent published{event, PartitionId(static_cast<std::uint32_t>(partition_)), page.metadata, event.type,
                            event.data};
   if (!stored->is_verbatim) {
-    if (const absl::Status converted = Convert(event, *stored, page); !converted.ok()) {
+    const absl::Status converted =
+        ConvertEvent(event, *stored->aggregate, states_, cursor_.log(partition_), page.type, page.data);
+    if (!converted.ok()) {
       if (absl::IsNotFound(converted)) return UnknownEventType(event);  // an earlier event of its stream
       return Annotate(converted, absl::StrCat("partition ", partition_, ", position ", event.position.value()));
     }
@@ -110,36 +110,6 @@ absl::Status PageReader::Deliver(const store::EventView& event, Page& page) {
   ++page.events;
   page.bytes += bytes;
   return page.sink(published);
-}
-
-absl::Status PageReader::Convert(const store::EventView& event, const Catalog::StoredType& type, Page& page) try {
-  const Catalog::Aggregate& aggregate = *type.aggregate;
-  std::string_view data = event.data;
-  std::string upcast;
-  std::size_t index = aggregate.table.Find(event.type);
-  if (index == codec::internal::TypeTable::kUnknown) {
-    DAYBOOK_ASSIGN_OR_RETURN(index, aggregate.table.Upcast(event.type, data, upcast));
-  }
-  const app::internal::EventPart& current = aggregate.part.events[index];
-  std::unique_ptr<google::protobuf::Message> message(current.type->New());
-  DAYBOOK_RETURN_IF_ERROR(aggregate.table.Parse(index, data, *message));
-  StateCache::State state;
-  if (current.needs_state) {
-    DAYBOOK_ASSIGN_OR_RETURN(state, states_.After(event, aggregate.part.fold, cursor_.log(partition_)));
-  }
-  if (current.to_public != nullptr) message = current.to_public(state.get(), *message);
-  page.type.clear();
-  if (message == nullptr) return absl::OkStatus();
-  if (const absl::Status valid = codec::CheckStrings(*message); !valid.ok())
-    return absl::InternalError(valid.message());
-  page.type = message->GetDescriptor()->full_name();
-  page.data.clear();
-  codec::AppendDeterministically(*message, page.data);
-  return absl::OkStatus();
-} catch (const std::exception& thrown) {
-  return absl::InternalError(absl::StrCat("PublicEventOf, Evolve or an upcaster threw: ", thrown.what()));
-} catch (...) {
-  return absl::InternalError("PublicEventOf, Evolve or an upcaster threw");
 }
 
 absl::StatusOr<std::string> PageReader::FormatCursor() {

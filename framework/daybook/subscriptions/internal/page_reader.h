@@ -74,7 +74,6 @@ class PageReader {
 
   absl::Status ReadPartition(Page& page);
   absl::Status Deliver(const store::EventView& event, Page& page);
-  absl::Status Convert(const store::EventView& event, const Catalog::StoredType& type, Page& page);
 
   const Catalog& catalog_;
   StateCache& states_;

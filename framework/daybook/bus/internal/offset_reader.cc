@@ -1,0 +1,26 @@
+#include "daybook/bus/internal/offset_reader.h"
+
+#include "absl/cleanup/cleanup.h"
+#include "daybook/base/status.h"
+
+namespace daybook::bus::internal {
+
+absl::StatusOr<OffsetRange> OffsetReader::Read(const TopicPartition& partition, absl::Duration timeout) {
+  {
+    const absl::MutexLock lock(&mu_);
+    if (!mu_.AwaitWithTimeout(absl::Condition(&is_free_), timeout)) {
+      return absl::UnavailableError("the brokers did not report the offsets of " + partition.ToString() + " in time");
+    }
+    is_free_ = false;
+  }
+  const absl::Cleanup release = [this] {
+    const absl::MutexLock lock(&mu_);
+    is_free_ = true;
+  };
+  if (consumer_ == nullptr) {
+    DAYBOOK_ASSIGN_OR_RETURN(consumer_, bus_.NewConsumer({.name = "watch", .isolation = Isolation::kReadUncommitted}));
+  }
+  return consumer_->Offsets(partition, timeout);
+}
+
+}  // namespace daybook::bus::internal

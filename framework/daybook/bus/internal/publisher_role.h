@@ -1,0 +1,44 @@
+#ifndef DAYBOOK_BUS_INTERNAL_PUBLISHER_ROLE_H_
+#define DAYBOOK_BUS_INTERNAL_PUBLISHER_ROLE_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "daybook/bus/internal/offset_reader.h"
+#include "daybook/store/event_store.h"
+
+namespace daybook::bus::internal {
+
+// Adapts an EventPublisher to one partition of a service. The defaults publish a single log as it is stored.
+//
+// Thread safety: the functions are called on the publisher's thread.
+struct PublisherRole {
+  std::uint32_t partitions = 1;
+  bool is_recoverable = true;                       // whether errors may advise --recover_from_topics
+  std::shared_ptr<OffsetReader> offsets = nullptr;  // shared by all partitions; null = the publisher has its own
+
+  // Returns whether an event without a route gets a placeholder on the first route's topic, instead of NO_ROUTE.
+  std::function<bool(std::string_view type)> is_internal = [](std::string_view) { return false; };
+  // The events of these categories pass through `to_public`, which leaves `type` empty for a private event.
+  std::vector<std::string> public_categories = {};
+  std::function<absl::Status(const store::EventView& event, std::string& type, std::string& data)> to_public = {};
+
+  // Stores a checkpoint (publisher_checkpoint.h) in the log, without waiting. May be empty.
+  std::function<void(store::InputPosition)> store_checkpoint = {};
+  std::uint64_t checkpoint_events = 0;
+
+  // Set in a cluster. The functions are those of runtime::Partition.
+  std::string transactional_id = {};
+  std::function<std::uint64_t()> term = [] { return 1; };
+  std::function<std::uint64_t()> ask_for_all = [] { return 0; };
+  std::function<bool(std::uint64_t asked)> has_arrived = [](std::uint64_t) { return true; };
+};
+
+}  // namespace daybook::bus::internal
+
+#endif  // DAYBOOK_BUS_INTERNAL_PUBLISHER_ROLE_H_

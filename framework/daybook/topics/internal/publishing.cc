@@ -1,0 +1,314 @@
+#include "daybook/topics/internal/publishing.h"
+
+#include <algorithm>
+#include <atomic>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/periodic_task.h"
+#include "daybook/base/log.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+#include "daybook/base/strings.h"
+#include "daybook/bus/dead_letter.h"
+#include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/publisher_role.h"
+#include "daybook/bus/internal/stored_events.h"
+#include "daybook/bus/internal/topic_tail.h"
+#include "daybook/runtime/input_progress.h"
+#include "daybook/subscriptions/internal/conversion.h"
+
+namespace daybook::topics::internal {
+namespace {
+
+using EventCatalog = subscriptions::internal::Catalog;
+
+constexpr std::size_t kWatchSlowdownMax = 5;
+constexpr std::size_t kStallTailRecords = 16;
+constexpr absl::Duration kStallReadTimeout = absl::Seconds(2);  // short, because a shutdown waits for it
+
+class PublisherCheckpointInput final : public runtime::InputProgress {
+ public:
+  explicit PublisherCheckpointInput(store::InputPosition input) : input_(std::move(input)) {}
+  void Decided(std::uint64_t /*ticket*/) override {}
+  store::InputPosition position() override { return input_; }
+
+ private:
+  const store::InputPosition input_;
+};
+
+bool IsProcessAggregate(const app::internal::AggregatePart& part) {
+  return !part.events.empty() && EventCatalog::IsProcessEvent(part.events.front().type->GetTypeName());
+}
+
+// An expired topic ranks below one that could not be compared, because only the latter may be ahead of the log.
+int ComparisonRank(const absl::Status& result) {
+  if (result.ok()) return 0;
+  if (ReasonOf(result) == "TOPIC_EXPIRED" || ReasonOf(result) == "EVENTS_MISSING") return 1;
+  if (absl::IsNotFound(result)) return 2;
+  return bus::internal::IsTopicConflict(result) ? 4 : 3;
+}
+
+absl::Status CompleteRoutes(PublishingOptions& options) {
+  for (bus::EventRoute& route : options.routes) {
+    for (const app::internal::AggregatePart& part : options.aggregates) {
+      if (part.category != route.category) continue;
+      if (route.upcasters.empty()) route.upcasters = part.upcasters;
+      if (part.public_types.empty() || route.state_topic.empty() || route.state_is_public) continue;
+      return absl::InvalidArgumentError(
+          absl::StrCat(route.category, " has public events, but ", route.state_topic, " would reveal its whole state. ",
+                       "Remove the state topic from the route, or set EventRoute::state_is_public"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::vector<bus::TopicSpec> PublishedTopics(const std::vector<bus::EventRoute>& routes, std::size_t partitions,
+                                            int replication) {
+  const auto count = static_cast<std::int32_t>(partitions);
+  const auto replicas = static_cast<std::int16_t>(replication);
+  std::vector<bus::TopicSpec> topics;
+  for (const bus::EventRoute& route : routes) {
+    topics.push_back({route.events_topic, count, replicas, {{"retention.ms", "-1"}}});
+    topics.push_back({bus::DeadLetterTopic(route.events_topic), 1, replicas, {{"retention.ms", "-1"}}});
+  }
+  for (const bus::EventRoute& route : routes) {
+    if (route.state_topic.empty()) continue;
+    topics.push_back({route.state_topic, count, replicas, {{"cleanup.policy", "compact"}}});
+  }
+  return topics;
+}
+
+absl::Status CheckEveryAggregateHasRoute(const std::vector<bus::EventRoute>& routes,
+                                         const std::vector<app::internal::AggregatePart>& aggregates) {
+  for (const app::internal::AggregatePart& part : aggregates) {
+    const bool has_route =
+        std::any_of(routes.begin(), routes.end(), [&](const auto& route) { return route.category == part.category; });
+    if (has_route != IsProcessAggregate(part)) continue;
+    return absl::InvalidArgumentError(
+        has_route ? part.category + " is a process manager, whose events are never published. Remove its route"
+                  : "the aggregate " + part.category + " has no event topic. Add a route for it");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckTopicsHaveStoredEvents(const std::vector<app::internal::AggregatePart>& aggregates) {
+  for (const app::internal::AggregatePart& part : aggregates) {
+    if (!part.public_types.empty()) return bus::internal::PublicEventsOnly("the aggregate " + part.category);
+  }
+  return absl::OkStatus();
+}
+
+struct Publishing::Impl {
+  // The state of a partition that another instance leads, as of the last check.
+  struct Followed {
+    Position durable;
+    Position published;
+    bool has_stalled = false;
+  };
+
+  Impl(PublishingOptions given, bus::Bus& bus, std::vector<runtime::Partition*> all)
+      : options(std::move(given)),
+        bus(bus),
+        partitions(std::move(all)),
+        catalog(options.aggregates),
+        offsets(std::make_shared<bus::internal::OffsetReader>(bus)),
+        comparisons(partitions.size()),
+        followed(partitions.size()) {}
+
+  bool IsFollower(std::size_t number) const { return !options.journal.empty() && partitions[number]->term() == 0; }
+  bus::internal::PublisherRole RoleOf(std::size_t number);
+  absl::Status StartPublisher(std::size_t number);
+  void OnCompared(std::size_t number, const absl::Status& result);
+  absl::StatusOr<Position> ReadPublished(std::size_t number) const;
+  void CheckOtherLeaders();
+
+  const PublishingOptions options;
+  bus::Bus& bus;
+  const std::vector<runtime::Partition*> partitions;
+  const EventCatalog catalog;
+  const std::shared_ptr<bus::internal::OffsetReader> offsets;
+  subscriptions::internal::StateCache states;
+  std::atomic<bool> is_stopping = false;
+
+  absl::Mutex comparisons_mu;
+  std::vector<std::optional<absl::Status>> comparisons ABSL_GUARDED_BY(comparisons_mu);
+  mutable absl::Mutex mu;
+  std::vector<Followed> followed ABSL_GUARDED_BY(mu);
+
+  std::vector<std::unique_ptr<bus::EventPublisher>> publishers;  // constant after Start
+  absl::Mutex stop_mu;
+  std::optional<daybook::internal::PeriodicTask> stall_check ABSL_GUARDED_BY(stop_mu);
+};
+
+bus::internal::PublisherRole Publishing::Impl::RoleOf(std::size_t number) {
+  runtime::Partition* const partition = partitions[number];
+  bus::internal::PublisherRole role;
+  role.partitions = static_cast<std::uint32_t>(partitions.size());
+  role.offsets = offsets;
+  role.is_internal = EventCatalog::IsProcessEvent;
+  for (const app::internal::AggregatePart& part : options.aggregates) {
+    if (!part.public_types.empty()) role.public_categories.push_back(part.category);
+  }
+  role.is_recoverable = partitions.size() == 1 && options.journal.empty() && role.public_categories.empty() &&
+                        std::none_of(options.aggregates.begin(), options.aggregates.end(), IsProcessAggregate);
+  role.to_public = [this, partition](const store::EventView& event, std::string& type, std::string& data) {
+    const EventCatalog::StoredType* const stored = catalog.Find(event);
+    if (stored == nullptr) {
+      return WithReason(absl::UnavailableError(absl::StrCat("this release does not know the event type ",
+                                                            ToAbsl(event.type), ". Upgrade this instance")),
+                        "UNKNOWN_EVENT_TYPE");
+    }
+    return subscriptions::internal::ConvertEvent(event, *stored->aggregate, states, partition->store(), type, data);
+  };
+  role.checkpoint_events = options.checkpoint_events;
+  role.store_checkpoint = [partition](store::InputPosition input) {
+    // If this write fails, the next start only rereads more of the log.
+    partition->StoreInput(std::make_shared<PublisherCheckpointInput>(std::move(input)),
+                          [](const absl::StatusOr<runtime::CommandOutcome>&) {});
+  };
+  if (options.journal.empty()) return role;
+  role.transactional_id = absl::StrCat(options.journal, ".publisher.", number);
+  role.term = [partition] { return partition->term(); };
+  role.ask_for_all = [partition] { return partition->AskForAll(); };
+  role.has_arrived = [partition](std::uint64_t asked) { return partition->HasArrived(asked); };
+  return role;
+}
+
+absl::Status Publishing::Impl::StartPublisher(std::size_t number) {
+  bus::EventPublisherOptions one;
+  one.name = partitions.size() == 1 ? options.name : absl::StrCat(options.name, "-", number);
+  one.partition = PartitionId(static_cast<std::uint32_t>(number));
+  one.routes = options.routes;
+  one.on_published = options.on_published;
+  one.watch_interval = options.watch_interval * static_cast<int>(std::min(partitions.size(), kWatchSlowdownMax));
+  if (options.on_compared) one.on_compared = [this, number](const absl::Status& result) { OnCompared(number, result); };
+  DAYBOOK_ASSIGN_OR_RETURN(
+      auto started, bus::EventPublisher::StartAs(RoleOf(number), std::move(one), bus, partitions[number]->store()));
+  publishers.push_back(std::move(started));
+  return absl::OkStatus();
+}
+
+void Publishing::Impl::OnCompared(std::size_t number, const absl::Status& result) {
+  const absl::MutexLock lock(&comparisons_mu);
+  comparisons[number] = result;
+  if (bus::internal::IsTopicConflict(result)) return options.on_compared(result);
+  if (!options.journal.empty()) return;
+  absl::Status worst;
+  for (const std::optional<absl::Status>& one : comparisons) {
+    if (!one) return;
+    if (ComparisonRank(*one) > ComparisonRank(worst)) worst = *one;
+  }
+  options.on_compared(worst);
+}
+
+absl::StatusOr<Position> Publishing::Impl::ReadPublished(std::size_t number) const {
+  Position published;
+  for (const bus::EventRoute& route : options.routes) {
+    const bus::TopicPartition partition = {route.events_topic, bus::BusPartition(static_cast<std::int32_t>(number))};
+    DAYBOOK_ASSIGN_OR_RETURN(const auto tail, bus::ReadTail(bus, partition, kStallTailRecords, kStallReadTimeout));
+    for (const bus::Record& record : tail.records()) {
+      if (const auto event = bus::DecodeEvent(record); event.ok()) published = std::max(published, event->position);
+    }
+  }
+  return published;
+}
+
+void Publishing::Impl::CheckOtherLeaders() {
+  for (std::size_t number = 0; number < partitions.size() && !is_stopping; ++number) {
+    Followed before;
+    {
+      const absl::MutexLock lock(&mu);
+      before = followed[number];
+    }
+    Followed now = {partitions[number]->store().DurableWatermark(), before.published};
+    if (IsFollower(number) && now.durable > now.published) {
+      const absl::StatusOr<Position> published = ReadPublished(number);
+      if (!published.ok()) return;  // the cluster reports unreachable brokers, and the host missing topics
+      now.published = *published;
+      now.has_stalled = now.published < before.durable && now.published <= before.published;
+    }
+    if (now.has_stalled && !before.has_stalled) {
+      Log(LogLevel::kWarning, "the leader of a partition does not publish it. Check that it has --publish_events",
+          {{"partition", static_cast<std::int64_t>(number)}});
+    }
+    const absl::MutexLock lock(&mu);
+    followed[number] = now;
+  }
+}
+
+Publishing::Publishing(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+
+Publishing::~Publishing() { Stop(absl::ZeroDuration()); }
+
+absl::StatusOr<std::unique_ptr<Publishing>> Publishing::Start(PublishingOptions options, bus::Bus& bus,
+                                                              std::vector<runtime::Partition*> partitions) {
+  DAYBOOK_RETURN_IF_ERROR(CompleteRoutes(options));
+  auto impl = std::make_unique<Impl>(std::move(options), bus, std::move(partitions));
+  for (std::size_t i = 0; i < impl->partitions.size(); ++i) DAYBOOK_RETURN_IF_ERROR(impl->StartPublisher(i));
+  if (!impl->options.journal.empty()) {
+    const absl::MutexLock lock(&impl->stop_mu);
+    impl->stall_check.emplace(impl->options.stall_timeout, [raw = impl.get()] { raw->CheckOtherLeaders(); });
+  }
+  return std::unique_ptr<Publishing>(new Publishing(std::move(impl)));
+}
+
+void Publishing::Stop(absl::Duration grace) {
+  const absl::MutexLock lock(&impl_->stop_mu);
+  if (impl_->is_stopping.exchange(true)) return;
+  std::vector<std::jthread> stops;  // in parallel, so that all partitions share one grace period
+  for (const auto& one : impl_->publishers) stops.emplace_back([raw = one.get(), grace] { raw->Stop(grace); });
+  impl_->stall_check.reset();
+}
+
+absl::Status Publishing::Readiness() const {
+  absl::Status worst;
+  for (const auto& one : impl_->publishers) {
+    absl::Status status = one->Readiness();
+    if (bus::internal::IsTopicConflict(status)) return status;
+    if (!status.ok() && (worst.ok() || absl::IsUnavailable(worst))) worst = std::move(status);
+  }
+  return worst;
+}
+
+absl::Status Publishing::OtherLeaders() const {
+  std::vector<std::size_t> stalled;
+  const absl::MutexLock lock(&impl_->mu);
+  for (std::size_t i = 0; i < impl_->followed.size(); ++i) {
+    if (impl_->followed[i].has_stalled && impl_->IsFollower(i)) stalled.push_back(i);
+  }
+  if (stalled.empty()) return absl::OkStatus();
+  return WithReason(absl::UnavailableError(absl::StrCat(
+                        "the leaders of these partitions do not publish them: ", absl::StrJoin(stalled, ", "),
+                        ". Start every instance with --publish_events, and check its /readyz?verbose")),
+                    "PARTITION_NOT_PUBLISHED");
+}
+
+bus::EventPublisherStats Publishing::stats() const {
+  bus::EventPublisherStats sum;
+  for (std::size_t i = 0; i < impl_->publishers.size(); ++i) {
+    bus::EventPublisherStats one = impl_->publishers[i]->stats();
+    if (impl_->IsFollower(i)) {
+      const absl::MutexLock lock(&impl_->mu);
+      one.published = impl_->followed[i].has_stalled ? impl_->followed[i].published : one.durable;
+    }
+    sum.events += one.events;
+    sum.states += one.states;
+    sum.restarts += one.restarts;
+    sum.in_flight += one.in_flight;
+    sum.published = sum.published.Plus(one.published.value());
+    sum.durable = sum.durable.Plus(one.durable.value());
+  }
+  return sum;
+}
+
+const bus::EventPublisher& Publishing::publisher(std::size_t partition) const { return *impl_->publishers[partition]; }
+
+}  // namespace daybook::topics::internal

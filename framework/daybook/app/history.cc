@@ -87,6 +87,15 @@ struct History::Impl {
     return absl::OkStatus();
   }
 
+  void Set(PartitionId partition, Log log) {
+    const absl::MutexLock lock(&mu);
+    if (logs.size() <= partition.value()) logs.resize(std::size_t{partition.value()} + 1);
+    logs[partition.value()] = std::move(log);
+    TimelineId latest = 0;
+    for (const Log& one : logs) latest = std::max(latest, one.timelines.current());
+    current = latest;
+  }
+
   std::atomic<TimelineId> current = 0;
   mutable absl::Mutex mu;
   std::vector<Log> logs ABSL_GUARDED_BY(mu);  // by partition
@@ -101,12 +110,12 @@ void History::Follow(PartitionId partition, const store::internal::Timelines& ti
   // Without an identity, tokens are checked by their timeline alone.
   store::internal::LogIdentity identity;
   if (log != nullptr) identity = store::internal::ReadIdentity(*log).value_or(identity);
-  const absl::MutexLock lock(&impl_->mu);
-  if (impl_->logs.size() <= partition.value()) impl_->logs.resize(std::size_t{partition.value()} + 1);
-  impl_->logs[partition.value()] = {timelines, log, identity};
-  TimelineId current = 0;
-  for (const Impl::Log& one : impl_->logs) current = std::max(current, one.timelines.current());
-  impl_->current = current;
+  impl_->Set(partition, {timelines, log, identity});
+}
+
+void History::FollowRemote(PartitionId partition, const store::internal::Timelines& timelines,
+                           const store::internal::LogIdentity& identity) {
+  impl_->Set(partition, {timelines, nullptr, identity});
 }
 
 ConsistencyToken History::TokenOf(std::string_view category, const LogPlace& place) const {

@@ -18,6 +18,7 @@
 namespace daybook::store {
 class EventStore;
 namespace internal {
+struct LogIdentity;
 class Timelines;
 }  // namespace internal
 }  // namespace daybook::store
@@ -72,6 +73,9 @@ class History {
 
   // For the framework. Sets the timelines of a partition. `log` outlives this object; null if it is not local.
   void Follow(PartitionId partition, const store::internal::Timelines& timelines, store::EventStore* log);
+  // The same for a remote log whose identity is known.
+  void FollowRemote(PartitionId partition, const store::internal::Timelines& timelines,
+                    const store::internal::LogIdentity& identity);
 
  private:
   struct Impl;

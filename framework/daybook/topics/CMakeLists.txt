@@ -21,9 +21,10 @@ if(DAYBOOK_BUILD_TESTS)
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook::testing_bus
          daybook::topic_source daybook_test_proto
     SLOW ClusterRecoveryTest.*)
-  daybook_test(topics_listen_test SOURCES tests/listen_test.cc
+  daybook_test(topics_listen_test SOURCES tests/listen_test.cc tests/publishing_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook_subscriptions_test_proto
-         daybook_test_proto)
+         daybook::topic_source daybook_test_proto
+    SLOW PublishingTest.ACluster*)
   daybook_test(query_service_test SOURCES tests/query_service_test.cc
     DEPS daybook::topics daybook::forwarding daybook::http_testing daybook::subscriptions daybook::testing
          daybook::testing_bus daybook_app_test_proto Boost::json gRPC::grpc++

@@ -18,6 +18,7 @@ daybook_module(app
           internal/rest_api.cc internal/service_parts.cc internal/writes.cc html_text.cc history.cc
           internal/cluster_directory.cc internal/model_lineage.cc internal/scratch_copy.cc internal/sealed_cursor.cc
           key_reuse.cc internal/assembly.cc
+          internal/command_gate.cc internal/status_registry.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe
          daybook::process daybook::projection daybook::rocks daybook::runtime protobuf::libprotobuf
   PRIVATE daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json)

@@ -29,6 +29,11 @@ app::EngineOptions EngineOptionsOf(const app::Settings& settings) {
   return options;
 }
 
+app::Settings AdjustedSettings(const App& app, const Extensions& extensions, app::Settings settings) {
+  for (const auto& extension : extensions) extension->AdjustSettings(app, settings);
+  return settings;
+}
+
 absl::Status ServeAll(const Extensions& extensions, const app::ApiContext& context, http::Router& router,
                       std::vector<rpc::ServiceEntry>& services) {
   for (const auto& extension : extensions) DAYBOOK_RETURN_IF_ERROR(extension->Serve(context, router, services));
@@ -68,6 +73,7 @@ absl::Status RunningApp::Impl::StartEngine() {
   app::LagBoard& lags = host.Keep(std::make_unique<app::LagBoard>(host.metrics(), info.captures));
   app::EngineOptions options = EngineOptionsOf(settings);
   options.on_shown = lags.handler();
+  options.parts = &parts;
   for (const auto& extension : extensions) DAYBOOK_RETURN_IF_ERROR(extension->Configure(options, host));
   DAYBOOK_ASSIGN_OR_RETURN(auto opened, app::Engine::Open(parts, std::move(options)));
   engine = &host.Keep(std::move(opened));
@@ -80,8 +86,7 @@ absl::Status RunningApp::Impl::StartEngine() {
     app::ExposePartition(*engine->partitions()[i], host.metrics(), labels);
   }
   app::ExposeProcesses(engine->processes(), host.metrics());
-  host.health().AddCheck(
-      "partition", [this] { return engine->conflict().ok() ? engine->partition().health() : engine->conflict(); });
+  host.health().AddCheck("partition", [this] { return engine->CommandsReadiness(); });
   app::AddStatePage(parts.aggregates, engine->store(), host.pages());
   return absl::OkStatus();
 }
@@ -139,14 +144,21 @@ App& App::With(std::unique_ptr<app::Extension> extension) {
   return *this;
 }
 
+App App::CopyAs(AppInfo info) const {
+  App copy(std::move(info));
+  copy.parts_ = parts_;
+  copy.extensions_ = extensions_;
+  return copy;
+}
+
 App& App::Replaced(std::string_view model) {
   parts_.replaced_models.emplace_back(model);
   return *this;
 }
 
 absl::StatusOr<std::unique_ptr<RunningApp>> App::Start(const app::Settings& settings) const {
-  std::unique_ptr<RunningApp> running(
-      new RunningApp(std::make_unique<RunningApp::Impl>(info_, settings, parts_, extensions_)));
+  std::unique_ptr<RunningApp> running(new RunningApp(
+      std::make_unique<RunningApp::Impl>(info_, AdjustedSettings(*this, extensions_, settings), parts_, extensions_)));
   DAYBOOK_RETURN_IF_ERROR(running->impl_->Start());
   return running;
 }
@@ -196,7 +208,8 @@ absl::Status App::ServeExtensions(const app::ApiContext& context, http::Router& 
 }
 
 absl::Status App::ReadExtensionSettings(const app::Settings& settings) const {
-  for (const auto& extension : extensions_) DAYBOOK_RETURN_IF_ERROR(extension->ReadSettings(settings));
+  const app::Settings adjusted = AdjustedSettings(*this, extensions_, settings);
+  for (const auto& extension : extensions_) DAYBOOK_RETURN_IF_ERROR(extension->ReadSettings(adjusted));
   return absl::OkStatus();
 }
 

@@ -191,6 +191,8 @@ class App {
   // Internal to the framework: return everything that was declared.
   const AppInfo& info() const { return info_; }
   const app::internal::ServiceParts& parts() const { return parts_; }
+  // Internal to the framework: returns a copy with another identity. Both share the extensions added so far.
+  App CopyAs(AppInfo info) const;
 
  private:
   absl::Status Run(const app::Settings& settings) const;

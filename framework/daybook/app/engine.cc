@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/app/internal/cluster_directory.h"
+#include "daybook/app/internal/command_gate.h"
 #include "daybook/app/internal/model_lineage.h"
 #include "daybook/app/internal/sealed_cursor.h"
 #include "daybook/base/check.h"
@@ -144,6 +145,8 @@ std::unique_ptr<runtime::Partition> PartitionInConflict(const runtime::Partition
 
 }  // namespace
 
+Engine::Engine() = default;
+
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, EngineOptions options) {
   DAYBOOK_RETURN_IF_ERROR(CheckAggregates(parts.aggregates));
   std::unique_ptr<Engine> engine(new Engine());
@@ -185,8 +188,11 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
 absl::Status Engine::OpenWithLog(const ServiceParts& parts, EngineOptions& options) {
   if (options.shared_log != nullptr) DAYBOOK_RETURN_IF_ERROR(CheckNeeds(parts, *options.shared_log));
   shared_log_ = std::move(options.shared_log);
+  is_gated_ = options.is_gated;
+  log_only_ = options.log_only;
   DAYBOOK_RETURN_IF_ERROR(OpenStores(options));
-  internal::RecordObsoleteModels(parts, *read_models_, directory_.path);
+  if (options.check_log) DAYBOOK_RETURN_IF_ERROR(options.check_log(directory_, *events_.front()));
+  if (!log_only_) internal::RecordObsoleteModels(parts, *read_models_, directory_.path);
   DAYBOOK_RETURN_IF_ERROR(StartPartitions(parts, options));
   internal::WarnOfDisabledProcesses(parts, *read_models_, events_);
   return absl::OkStatus();
@@ -236,7 +242,7 @@ absl::Status Engine::OpenStores(const EngineOptions& options) {
 }
 
 absl::Status Engine::OpenReadModels() {
-  if (directory_.path.empty()) {
+  if (directory_.path.empty() || log_only_) {
     read_models_ = store::NewMemoryKeyValue();
     return absl::OkStatus();
   }
@@ -316,6 +322,11 @@ absl::Status Engine::ClaimLogs(const ServiceParts& parts) {
   for (const auto& log : events_) {
     DAYBOOK_ASSIGN_OR_RETURN(epochs.emplace_back(), runtime::TagStoredEvents(*log, tagged));
   }
+  if (is_gated_) {
+    DAYBOOK_ASSIGN_OR_RETURN(command_gate_,
+                             internal::CommandGate::Create(directory_.path, WithEpochs(events_, epochs), history_));
+    return absl::OkStatus();  // the gate resumes the history, and records the ends of the logs
+  }
   if (!folders_.empty()) {
     DAYBOOK_RETURN_IF_ERROR(store::internal::ResumeHistory(directory_.path, WithEpochs(events_, epochs)));
   }
@@ -341,6 +352,10 @@ absl::Status Engine::JoinPartitions(const ServiceParts& parts, runtime::Partitio
       started.push_back(PartitionInConflict(each, *log));
       continue;
     }
+    if (command_gate_ != nullptr) {
+      started.push_back(command_gate_->NewPartition(each));
+      continue;
+    }
     each.epoch = epochs_[started.size()];
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<runtime::Partition> partition, runtime::Partition::Start(each, *log));
     started.push_back(std::move(partition));
@@ -356,10 +371,19 @@ absl::Status Engine::JoinPartitions(const ServiceParts& parts, runtime::Partitio
 
 std::vector<store::OpenStore> Engine::stores() const {
   if (directory_.path.empty()) return {};
-  std::vector<store::OpenStore> all = {{.folder = "read-models", .rows = read_models_.get()}};
+  std::vector<store::OpenStore> all;
+  if (!log_only_) all.push_back({.folder = "read-models", .rows = read_models_.get()});
   for (std::size_t i = 0; i < folders_.size(); ++i) all.push_back({.folder = folders_[i], .events = events_[i].get()});
   return all;
 }
+
+absl::Status Engine::CommandsReadiness() const {
+  DAYBOOK_RETURN_IF_ERROR(conflict_);
+  if (command_gate_ != nullptr) DAYBOOK_RETURN_IF_ERROR(command_gate_->Readiness());
+  return partition_->health();
+}
+
+bool Engine::may_fork() const { return command_gate_ != nullptr && command_gate_->may_fork(); }
 
 LogPlaces Engine::LogEnds() const {
   LogPlaces ends;
@@ -383,6 +407,7 @@ void Engine::Stop(absl::Duration grace) {
   if (processes_ != nullptr) processes_->BeginStop();
   if (is_shared()) shared_log_->Stop(grace);  // and with it the commands that wait for other instances
   if (processes_ != nullptr) processes_->Stop();
+  if (command_gate_ != nullptr && partition_ != nullptr) command_gate_->Stop(*partition_, grace);
   if (!is_shared() && partition_ != nullptr) partition_->Stop(grace);
   if (models_ != nullptr) models_->Stop();
   if (epochs_.empty() || folders_.empty()) return;

@@ -32,6 +32,10 @@
 
 namespace daybook::app {
 
+namespace internal {
+class CommandGate;
+}  // namespace internal
+
 // The events of a log that another process holds, as in a query service.
 //
 // An engine with such sources stores only read models, and runs no process managers. EngineOptions::shared_log must be
@@ -46,6 +50,10 @@ struct ExternalEvents {
   // Called when the data directory exists, before the read models are opened. An error prevents the start. May be
   // empty.
   std::function<absl::Status(const DataDirectory&)> prepare_directory = {};
+  // Returns OK once the API may serve requests. May be empty.
+  std::function<absl::Status()> opens_when = {};
+  // Unless it is OK, this is the response to every write.
+  absl::Status write_refusal = {};
 };
 
 struct EngineOptions {
@@ -63,6 +71,13 @@ struct EngineOptions {
   // divide the cache size among them.
   runtime::PartitionOptions partition;
   ExternalEvents external_events = {};
+
+  // The remaining fields are internal to the framework.
+  const internal::ServiceParts* parts = nullptr;  // set by App::Start, for the extensions
+  bool is_gated = false;  // execute no commands until Engine::gate() opens; ignored if the log is shared
+  bool log_only = false;  // neither create nor open the read models in data_dir
+  // Called with the first log before anything is written. An error prevents the start. May be empty.
+  std::function<absl::Status(const DataDirectory&, store::EventStore&)> check_log = {};
 };
 
 // A service's log, aggregates, read models and process managers, without any listener. App::Open creates it.
@@ -105,6 +120,10 @@ class Engine {
   // Returns OK, or kFailedPrecondition (reason HISTORY_CONFLICT) if the read models have changes that the log lacks.
   // All commands are then refused, and the message tells the operator what to do.
   const absl::Status& conflict() const { return conflict_; }
+  // Returns OK while commands are executed, and otherwise the cause, for operators.
+  absl::Status CommandsReadiness() const;
+  // Returns whether history() may still start a new timeline, because the log is not known to continue the last run.
+  bool may_fork() const;
   // Returns the current end of each log. With external events, it is the last position that is known here.
   LogPlaces LogEnds() const;
   // Looks up a command's stored outcome. kNotFound: the partition does not exist, or has no outcome for this id.
@@ -136,6 +155,8 @@ class Engine {
   const std::string& cursor_secret() const { return cursor_secret_; }
   // Internal to the framework: returns the aggregates that were added.
   const std::vector<internal::AggregatePart>& aggregates() const { return aggregates_; }
+  // Internal to the framework: null without EngineOptions::is_gated, if the log is shared, and after a conflict().
+  internal::CommandGate* gate() const { return command_gate_.get(); }
 
  private:
   struct Named {
@@ -147,7 +168,7 @@ class Engine {
     std::atomic<bool> open = false;  // has caught up since the start
   };
 
-  Engine() = default;
+  Engine();
   absl::Status OpenWithLog(const internal::ServiceParts& parts, EngineOptions& options);
   absl::Status OpenWithoutLog(const internal::ServiceParts& parts, EngineOptions& options);
   absl::Status OpenStores(const EngineOptions& options);
@@ -160,6 +181,8 @@ class Engine {
 
   // Each member depends on the members above it.
   std::vector<internal::AggregatePart> aggregates_;
+  bool is_gated_ = false;
+  bool log_only_ = false;
   DataDirectory directory_;
   std::vector<std::string> folders_;                        // of the logs, by partition; none in memory
   std::vector<std::unique_ptr<store::EventStore>> events_;  // by partition
@@ -174,6 +197,7 @@ class Engine {
   std::unique_ptr<runtime::Partition> own_partition_;  // a PartitionSet if there are several; null if the log is shared
   runtime::Partition* partition_ = nullptr;
   std::vector<runtime::Partition*> partitions_;
+  std::unique_ptr<internal::CommandGate> command_gate_;
   std::vector<Named> commanders_;
   bus::CommandRouter router_;
   std::unique_ptr<projection::ProjectionRunner> models_;

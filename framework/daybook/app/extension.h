@@ -47,12 +47,19 @@ class Extension {
  public:
   virtual ~Extension() = default;
 
+  // Shows the extension the complete app, and lets it adjust the settings that all extensions then get. It may be
+  // called more than once.
+  virtual void AdjustSettings(const App& /*app*/, Settings& /*settings*/) {}
+
   // Reads the extension's own settings. kInvalidArgument: a setting is invalid; the message names it.
   virtual absl::Status ReadSettings(const Settings& settings);
 
   // Runs a one-off task instead of serving, if the settings request one, and returns its result. Otherwise returns
   // nullopt.
   virtual std::optional<absl::Status> RunInstead(const App& app, const Settings& settings);
+
+  // If an extension returns true, the service is a query service, and only such extensions get Configure and Start.
+  virtual bool RunsInQueryService() const { return false; }
 
   // Adjusts the options with which the engine is opened.
   virtual absl::Status Configure(EngineOptions& options, Host& host);

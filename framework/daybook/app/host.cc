@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/dead_letter_pages.h"
 #include "daybook/app/event_page.h"
+#include "daybook/app/internal/status_registry.h"
 #include "daybook/app/tracing.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -35,7 +36,7 @@ void AddLogLevel(http::Router& router) {
 
 }  // namespace
 
-Host::Host(observe::BuildInfo build) : build_(std::move(build)) {
+Host::Host(observe::BuildInfo build) : build_(std::move(build)), status_(std::make_unique<internal::StatusRegistry>()) {
   health_.Set("starting", absl::UnavailableError("the process is starting"));
 }
 
@@ -44,6 +45,19 @@ Host::~Host() { Stop(); }
 void Host::AddStore(const std::string& data_dir, store::OpenStore store) {
   data_dir_ = data_dir;
   stores_.push_back(std::move(store));
+}
+
+void Host::AddSharedCheck(const std::string& name, std::function<absl::Status()> check) {
+  shared_checks_[name].push_back(std::move(check));
+  health_.AddCheck(name, [all = shared_checks_[name]] {
+    absl::Status first;
+    for (const auto& one : all) first.Update(one());  // all of them run, because some track progress between calls
+    return first;
+  });
+}
+
+void Host::AddStatus(std::string_view path, std::function<std::string()> json) {
+  status_->AddSerialized(path, std::move(json));
 }
 
 absl::Status Host::ServeAdmin(const std::string& address) {
@@ -55,6 +69,7 @@ absl::Status Host::ServeAdmin(const std::string& address) {
   }
   AddDeadLetterPages(dead_letters_, *this);
   AddLogLevel(pages_);
+  if (!status_->empty()) http::AddPages(std::vector{status_->Page()}, pages_);
   DAYBOOK_ASSIGN_OR_RETURN(admin_, AdminServer::Start(address, build_, health_, metrics_, std::move(pages_)));
   return absl::OkStatus();
 }

@@ -2,8 +2,10 @@
 #define DAYBOOK_APP_HOST_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -25,6 +27,10 @@ class DeadLetterBox;
 }  // namespace daybook::bus
 
 namespace daybook::app {
+
+namespace internal {
+class StatusRegistry;
+}  // namespace internal
 
 // Owns the parts of a running program, and serves its admin address. The parts stop in reverse order of their start.
 //
@@ -74,6 +80,16 @@ class Host {
   // must be one of the parts. Call it before ServeAdmin.
   void AddDeadLetters(bus::DeadLetterBox& box) { dead_letters_.push_back(&box); }
 
+  // Adds a readiness check. Unlike health().AddCheck, it keeps the checks that other parts have added here under the
+  // same name: the first error is reported.
+  void AddSharedCheck(const std::string& name, std::function<absl::Status()> check);
+
+  // Adds a section to /status at a path such as "stages.reminders". `json` returns its current value, and is called
+  // from any thread. Objects at the same path are merged. Call it before ServeAdmin.
+  void AddStatus(std::string_view path, std::function<std::string()> json);
+  // Internal to the framework: returns the sections of /status.
+  internal::StatusRegistry& status() { return *status_; }
+
   // Returns the router for additional admin endpoints. Add them before ServeAdmin.
   http::Router& pages() { return pages_; }
 
@@ -96,6 +112,8 @@ class Host {
   observe::Metrics metrics_;
   observe::Health health_;
   http::Router pages_;
+  std::unique_ptr<internal::StatusRegistry> status_;
+  std::map<std::string, std::vector<std::function<absl::Status()>>> shared_checks_;
   std::vector<std::shared_ptr<void>> parts_;
   std::vector<std::function<void()>> first_ends_;
   std::vector<std::function<void()>> ends_;

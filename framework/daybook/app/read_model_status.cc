@@ -1,15 +1,18 @@
 #include "daybook/app/read_model_status.h"
 
 #include <algorithm>
+#include <boost/json/value.hpp>
+#include <cmath>
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "daybook/app/json_text.h"
+#include "daybook/app/internal/status_registry.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -19,83 +22,66 @@ namespace daybook::app {
 
 namespace {
 
-void AppendText(std::string_view text, std::string& out) { AppendJsonString(ReplaceInvalidUtf8(text), out); }
-
 // First the reason, by which documents name what is wrong.
 std::string Told(const absl::Status& status) {
   const std::string reason = ReasonOf(status);
   return absl::StrCat(reason, reason.empty() ? "" : ": ", status.message());
 }
 
-void AppendError(std::string_view name, const absl::Status& status, std::string& out) {
-  absl::StrAppend(&out, ",\"", ToAbsl(name), "\":");
-  if (status.ok()) {
-    out += "null";
-  } else {
-    AppendText(Told(status), out);
-  }
+boost::json::value ErrorOrNull(const absl::Status& status) {
+  return status.ok() ? boost::json::value() : boost::json::value(Told(status));
+}
+
+boost::json::value TimeOrNull(const std::optional<Timestamp>& time) {
+  return time ? boost::json::value(FormatTimestamp(*time)) : boost::json::value();
 }
 
 std::string Millis(absl::Duration lag) { return absl::StrFormat("%.3f", absl::ToDoubleMilliseconds(lag)); }
 
-void AppendStages(const LagBoard& board, const LagBoard::Model& lags, std::string& out) {
-  out += ",\"stages\":[";
-  bool first = true;
+boost::json::array StagesJson(const LagBoard& board, const LagBoard::Model& lags) {
+  const auto ms = [](absl::Duration lag) { return std::round(absl::ToDoubleMicroseconds(lag)) / 1000; };
+  boost::json::array stages;
   for (std::size_t i = 0; i < kStages; ++i) {
     const LagBoard::Lag& lag = lags.stages[i];
     if (lag.samples == 0) continue;
-    absl::StrAppend(&out, first ? "" : ",", "{\"stage\":\"", board.NameOf(static_cast<Stage>(i)),
-                    "\",\"samples\":", lag.samples, ",\"last_ms\":", Millis(lag.last), ",\"p50_ms\":", Millis(lag.p50),
-                    ",\"p99_ms\":", Millis(lag.p99), ",\"max_ms\":", Millis(lag.max),
-                    ",\"recent_max_ms\":", Millis(lag.recent_max), "}");
-    first = false;
+    stages.push_back(boost::json::object{{"stage", board.NameOf(static_cast<Stage>(i))},
+                                         {"samples", lag.samples},
+                                         {"last_ms", ms(lag.last)},
+                                         {"p50_ms", ms(lag.p50)},
+                                         {"p99_ms", ms(lag.p99)},
+                                         {"max_ms", ms(lag.max)},
+                                         {"recent_max_ms", ms(lag.recent_max)}});
   }
-  out.push_back(']');
+  return stages;
 }
 
-// Where the read model is in each log, if there are several.
-void AppendPartitions(const projection::ProjectionStatus& status, std::string& out) {
-  if (status.partitions.size() == 1) return;
-  out += ",\"partitions\":[";
-  for (const projection::PartitionProgress& one : status.partitions) {
-    absl::StrAppend(&out, out.back() == '[' ? "" : ",", "{\"partition\":", one.partition.value(),
-                    ",\"position\":", one.position.value(), ",\"log_end\":", one.log_end.value(), "}");
+boost::json::object ModelStatusJson(const projection::ProjectionStatus& status, const LagBoard& board) {
+  const LagBoard::Model lags = board.Of(status.name);
+  boost::json::object model = {{"name", status.name},
+                               {"position", status.position.value()},
+                               {"log_end", status.log_end.value()},
+                               {"lag_events", status.lag_events},
+                               {"events", status.events},
+                               {"caught_up", status.caught_up}};
+  if (status.partitions.size() != 1) {
+    boost::json::array& partitions = model["partitions"].emplace_array();
+    for (const projection::PartitionProgress& one : status.partitions) {
+      partitions.push_back(boost::json::object{
+          {"partition", one.partition.value()}, {"position", one.position.value()}, {"log_end", one.log_end.value()}});
+    }
   }
-  out.push_back(']');
-}
-
-std::string AsJson(const projection::ProjectionRunner& runner, const LagBoard& board, const Clock& clock,
-                   const std::string& data_dir) {
-  std::string out = absl::StrCat("{\"at\":\"", FormatTimestamp(clock.Now()),
-                                 "\",\"ready\":", runner.Readiness().ok() ? "true" : "false");
-  if (!data_dir.empty()) absl::StrAppend(&out, ",\"data_dir\":", data_dir);
-  out += ",\"models\":[";
-  bool first = true;
-  for (const projection::ProjectionStatus& status : runner.Status()) {
-    const LagBoard::Model lags = board.Of(status.name);
-    out += first ? "{\"name\":" : ",{\"name\":";
-    first = false;
-    AppendText(status.name, out);
-    absl::StrAppend(&out, ",\"position\":", status.position.value(), ",\"log_end\":", status.log_end.value(),
-                    ",\"lag_events\":", status.lag_events, ",\"events\":", status.events,
-                    ",\"caught_up\":", status.caught_up ? "true" : "false");
-    AppendPartitions(status, out);
-    absl::StrAppend(&out, ",\"served\":", status.served ? "true" : "false", ",\"seconds_left\":",
-                    status.time_left ? absl::StrFormat("%.0f", absl::ToDoubleSeconds(*status.time_left)) : "null");
-    AppendError("error", status.error, out);
-    AppendError("waiting", status.waiting, out);
-    absl::StrAppend(
-        &out, ",\"parked_events\":", status.parked.events, ",\"parked_keys\":", status.parked.keys,
-        ",\"oldest_parked_at\":",
-        status.parked.oldest ? absl::StrCat("\"", FormatTimestamp(*status.parked.oldest), "\"") : std::string("null"));
-    absl::StrAppend(&out, ",\"commands_shown\":", lags.commands, ",\"last_shown_at\":");
-    absl::StrAppend(&out, lags.last_shown_at ? absl::StrCat("\"", FormatTimestamp(*lags.last_shown_at), "\"")
-                                             : std::string("null"));
-    AppendStages(board, lags, out);
-    out.push_back('}');
-  }
-  out += "]}\n";
-  return out;
+  model["served"] = status.served;
+  model["seconds_left"] = nullptr;
+  if (status.time_left) model["seconds_left"] = std::llround(absl::ToDoubleSeconds(*status.time_left));
+  model["error"] = ErrorOrNull(status.error);
+  model["waiting"] = ErrorOrNull(status.waiting);
+  model["parked_events"] = status.parked.events;
+  model["parked_keys"] = status.parked.keys;
+  model["oldest_parked_at"] = TimeOrNull(status.parked.oldest);
+  model["commands_shown"] = lags.commands;
+  model["last_shown_at"] = TimeOrNull(lags.last_shown_at);
+  model["stages"] = StagesJson(board, lags);
+  return model;
 }
 
 std::string AsText(const projection::ProjectionRunner& runner, const LagBoard& board, const Clock& clock) {
@@ -158,14 +144,23 @@ bool IsTodoList(const std::string& name) { return name.starts_with(process::kTod
 
 }  // namespace
 
+void internal::AddModelStatus(const projection::ProjectionRunner& runner, const LagBoard& lags, const Clock& clock,
+                              StatusRegistry& status) {
+  status.Add("", [&runner, &lags, &clock] {
+    boost::json::object page = {{"at", FormatTimestamp(clock.Now())}, {"ready", runner.Readiness().ok()}};
+    boost::json::array& models = page["models"].emplace_array();
+    for (const projection::ProjectionStatus& model : runner.Status()) models.push_back(ModelStatusJson(model, lags));
+    return page;
+  });
+  status.AddText([&runner, &lags, &clock] { return AsText(runner, lags, clock); });
+}
+
 observe::AdminEndpoints::Endpoint StatusPage(const projection::ProjectionRunner& runner, const LagBoard& lags,
                                              const Clock& clock, std::string data_dir) {
-  return {"/status", [&runner, &lags, &clock, data_dir = std::move(data_dir)](std::string_view raw_query) {
-            if (raw_query == "text") {
-              return observe::AdminAnswer{200, "text/plain; charset=utf-8", AsText(runner, lags, clock)};
-            }
-            return observe::AdminAnswer{200, "application/json", AsJson(runner, lags, clock, data_dir)};
-          }};
+  internal::StatusRegistry status;
+  internal::AddModelStatus(runner, lags, clock, status);
+  if (!data_dir.empty()) status.AddSerialized("data_dir", [json = std::move(data_dir)] { return json; });
+  return status.Page();
 }
 
 std::vector<std::string> NamesForCallers(const projection::ProjectionRunner& runner) {

@@ -14,6 +14,13 @@
 
 namespace daybook::app {
 
+namespace internal {
+class StatusRegistry;
+// Adds what StatusPage shows. The other arguments outlive the registry's page.
+void AddModelStatus(const projection::ProjectionRunner& runner, const LagBoard& lags, const Clock& clock,
+                    StatusRegistry& status);
+}  // namespace internal
+
 // The page /status of the admin address: where each read model stands, and how long changes take through the stages up
 // to it now. JSON; with ?text a table for people. `data_dir`: the JSON of the member with that name, if there is one.
 //

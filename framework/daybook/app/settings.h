@@ -24,6 +24,7 @@ struct Settings {
   // Prints this stream's state instead of serving. show_state_at is a revision or a time; "" = the current state.
   std::string show_state;
   std::string show_state_at;
+  bool queries_only = false;  // run as a query service; set by the extension that supplies the events
 
   // Returns settings for tests, with the given directory and free local ports.
   static Settings ForTests(std::string data_dir);

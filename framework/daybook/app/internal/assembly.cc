@@ -63,16 +63,21 @@ void AddGrpcServices(std::vector<std::unique_ptr<rpc::NamedMethods>> declared, s
 
 }  // namespace
 
-void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host) {
+void ExposeStorage(Engine& engine, Host& host) {
   ExposeDataDirectory(engine.directory(), host.metrics());
   for (store::OpenStore& store : engine.stores()) host.AddStore(engine.directory().path, std::move(store));
+  host.AddStatus("data_dir", [&engine] { return ToJson(engine.directory()); });
+}
+
+void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host) {
   projection::ProjectionRunner& models = engine.models();
   ExposeReadModels(models, host.metrics());
   host.health().AddCheck("read_models", [&models] { return ReadinessForCallers(models); });
   host.health().AddNote("read_models", [&models] { return DescribeParked(models); });
   AddModelPages(models, host.pages());
   host.AddDeadLetters(host.Keep(std::make_unique<ParkedLetters>(models)));
-  http::AddPages(std::vector{StatusPage(models, lags, Clock::System(), ToJson(engine.directory()))}, host.pages());
+  AddModelStatus(models, lags, Clock::System(), host.status());
+  ExposeStorage(engine, host);
 }
 
 absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, Engine& engine,

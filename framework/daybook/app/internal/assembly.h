@@ -17,6 +17,9 @@
 // Thread safety: call them from the thread that starts the host.
 namespace daybook::app::internal {
 
+// Adds the metrics, backups and status of the engine's data directory.
+void ExposeStorage(Engine& engine, Host& host);
+
 // Adds the metrics, backups, readiness check and admin pages of the engine's data directory and read models. The host
 // must keep `engine` and `lags`.
 void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host);

@@ -126,7 +126,7 @@ TEST(QueryStatusTest, ThePageShowsEveryReadModelAndItsStages) {
     EXPECT_EQ(model.at("lag_events").as_int64(), 0);
     EXPECT_EQ(model.at("stages").as_array().size(), model.at("name") == "parcels.v1" ? 6u : 0u);
   }
-  EXPECT_THAT(json.body, HasSubstr(R"({"stage":"bos_to_model","samples":1,"last_ms":10.000,"p50_ms":10.000,)"));
+  EXPECT_THAT(json.body, HasSubstr(R"({"stage":"bos_to_model","samples":1,"last_ms":10.0,"p50_ms":10.0,)"));
   const auto text = page.answer("text");
   EXPECT_THAT(text.body, AllOf(HasSubstr("parcels.v1  at position 0 of 0 (0 behind)"), HasSubstr("topic_to_query"),
                                HasSubstr("no changes since the start")));

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <deque>
-#include <functional>
-#include <map>
 #include <thread>
 #include <utility>
 
@@ -19,6 +17,7 @@
 #include "daybook/bus/command_record.h"
 #include "daybook/bus/dead_letter.h"
 #include "daybook/bus/internal/answered_offsets.h"
+#include "daybook/bus/internal/command_positions.h"
 
 namespace daybook::bus {
 namespace {
@@ -27,7 +26,7 @@ using internal::AnsweredOffsets;
 
 constexpr absl::Duration kPatience = absl::Milliseconds(100);      // how soon the end is noticed
 constexpr absl::Duration kQueueFullDelay = absl::Milliseconds(5);  // it is the only one that waits, and in order
-constexpr absl::Duration kLagInterval = absl::Seconds(1);          // of looking at the topics when nothing is read
+constexpr absl::Duration kStoreInterval = absl::Seconds(1);        // for positions that moved without a command
 constexpr absl::Duration kLetterTimeout = absl::Seconds(5);
 constexpr std::size_t kLettersAtOnce = 256;
 // A topic that is not there does not say how many partitions it had.
@@ -57,6 +56,12 @@ struct Letter {
   std::string message;
 };
 
+// Why a partition executes no more commands in a term.
+struct TermFailure {
+  std::uint64_t term = 0;
+  absl::Status status;
+};
+
 runtime::CommandOptions OptionsOf(const BusCommand& command, const Place& place) {
   runtime::CommandOptions options;
   options.id = command.id;
@@ -67,6 +72,7 @@ runtime::CommandOptions OptionsOf(const BusCommand& command, const Place& place)
   options.source_time = command.source_time;
   options.source_change = command.source_change;
   options.input = runtime::CommandInput{place.offsets, static_cast<std::uint64_t>(place.record().offset.value())};
+  options.passed_on = runtime::PassedOn::kToDecide;  // forwarding or retrying it could reorder commands
   return options;
 }
 
@@ -109,13 +115,19 @@ struct Round {
 
 struct CommandConsumer::Impl {
   Impl(CommandConsumerOptions given, Bus& bus, runtime::Partition& partition, const CommandRouter& router)
-      : options(std::move(given)), bus(bus), partition(partition), router(router) {}
+      : options(std::move(given)),
+        bus(bus),
+        partition(partition),
+        router(router),
+        logs(partition.parts()),
+        failures(logs.size()) {}
 
   // The reader's thread.
   void Read();
   absl::Status ReadFromStoredPositions();
-  absl::StatusOr<std::vector<bus::Start>> StoredStarts(Consumer& consumer, absl::Duration timeout);
-  absl::Status ForgetPositions(std::vector<bus::Start>& starts);
+  std::vector<std::uint64_t> LedTerms();
+  absl::Status LoadPositions(Consumer& consumer);
+  absl::Status ForgetPositions(Consumer& consumer);
   absl::Status Take(Consumer& consumer);
   void Execute(Place place);
   // Hands the command over; a full queue is for the caller to wait for.
@@ -124,12 +136,11 @@ struct CommandConsumer::Impl {
   void WaitUntilAnswered();
   void StoreMovedPositions();
   void NoteLag(const Consumer& consumer);
-  void WatchLag();
-  absl::StatusOr<std::uint64_t> FindLag(Consumer& consumer);
   void Wait(absl::Duration delay);
 
   // The partition's threads, or the reader's.
   void OnOutcome(const Place& place, absl::StatusOr<runtime::CommandOutcome> outcome);
+  void OnError(const Place& place, const absl::Status& error);
   void SetAside(Place place, std::string_view stage, const absl::Status& why);
 
   // The thread of dead letters.
@@ -138,21 +149,19 @@ struct CommandConsumer::Impl {
   void SendOne(Producer& producer, const Letter& letter, const std::shared_ptr<Round>& round, std::size_t index);
 
   absl::Status MayRead() const { return options.may_read ? options.may_read() : absl::OkStatus(); }
-  bool Stopping() const {
-    absl::MutexLock lock(&mu);
-    return stopping;
-  }
-  bool MustEnd() const ABSL_SHARED_LOCKS_REQUIRED(mu) { return stopping || !fatal.ok(); }
 
   // Constant after construction.
   const CommandConsumerOptions options;
   Bus& bus;
   runtime::Partition& partition;
   const CommandRouter& router;
+  const std::vector<runtime::Partition*> logs;
 
   // The reader's thread only.
-  std::map<TopicPartition, std::shared_ptr<AnsweredOffsets>> offsets;
-  std::map<TopicPartition, ReadMark> stored;
+  std::optional<internal::CommandPositions> positions;
+  absl::Duration stored_at;                   // monotonic
+  std::optional<std::uint64_t> catch_up_end;  // the ends of the topics when they were first reached
+  bool only_watches = false;                  // may_read has refused for good
   bool has_forgotten = false;
   HeaderList letter_headers;  // the thread of dead letters only
 
@@ -164,10 +173,11 @@ struct CommandConsumer::Impl {
   std::deque<Letter> letters ABSL_GUARDED_BY(mu);
   std::optional<absl::Duration> queue_full ABSL_GUARDED_BY(mu);  // said by the answer to the command being handed over
   absl::Status assignment ABSL_GUARDED_BY(mu) = absl::UnavailableError("the command consumer is starting");
-  absl::Status fatal ABSL_GUARDED_BY(mu);      // of the partition
-  absl::Status lettering ABSL_GUARDED_BY(mu);  // why dead letters wait
+  std::thread::id reader_id ABSL_GUARDED_BY(mu);
+  std::vector<TermFailure> failures ABSL_GUARDED_BY(mu);  // by log
+  bool must_reload ABSL_GUARDED_BY(mu) = false;           // a term has failed since the positions were loaded
+  absl::Status lettering ABSL_GUARDED_BY(mu);             // why dead letters wait
   absl::Status connection ABSL_GUARDED_BY(mu);
-  bool has_caught_up ABSL_GUARDED_BY(mu) = false;  // has once read the topics to their ends
   CommandConsumerStats figures ABSL_GUARDED_BY(mu);
 
   absl::Mutex join_mu;
@@ -180,13 +190,14 @@ struct CommandConsumer::Impl {
 void CommandConsumer::Impl::Read() {
   daybook::internal::Backoff backoff(options.retry_delay_min, options.retry_delay_max);
   while (true) {
-    const absl::Status allowed = MayRead();
-    if (absl::IsFailedPrecondition(allowed)) break;
+    absl::Status allowed = MayRead();
+    only_watches = only_watches || absl::IsFailedPrecondition(allowed);
+    if (only_watches) allowed = absl::OkStatus();
     if (!allowed.ok()) Wait(options.retry_delay_min);
     const absl::Status failed = allowed.ok() ? ReadFromStoredPositions() : allowed;
     {
       absl::MutexLock lock(&mu);
-      if (MustEnd()) break;
+      if (stopping) break;
       if (!allowed.ok() || failed.ok()) continue;
       if (assignment.ok()) backoff.Reset();
       assignment = failed;
@@ -197,113 +208,93 @@ void CommandConsumer::Impl::Read() {
         {{"consumer", options.name}, {"error", failed.ToString()}, {"retry_in_ms", absl::ToInt64Milliseconds(delay)}});
     Wait(delay);
   }
-  WatchLag();
 }
 
-// The partition carries out nothing more: all that is left is to say how much waits. Until the end.
-void CommandConsumer::Impl::WatchLag() {
-  std::unique_ptr<Consumer> consumer;
-  while (!Stopping()) {
-    if (consumer == nullptr) consumer = bus.NewConsumer({.name = options.name}).value_or(nullptr);
-    const absl::StatusOr<std::uint64_t> lag =
-        consumer == nullptr ? absl::UnavailableError("no consumer") : FindLag(*consumer);
-    absl::MutexLock lock(&mu);
-    if (lag.ok()) figures.lag_records = *lag;
-    mu.AwaitWithTimeout(absl::Condition(&stopping), kLagInterval);
+// Returns the term in which this instance executes the commands of each log, or 0 if it only measures the lag.
+std::vector<std::uint64_t> CommandConsumer::Impl::LedTerms() {
+  std::vector<std::uint64_t> terms;
+  for (const runtime::Partition* const log : logs) terms.push_back(only_watches ? 0 : log->term());
+  absl::MutexLock lock(&mu);
+  for (std::size_t i = 0; i < terms.size(); ++i) {
+    if (failures[i].term == terms[i]) terms[i] = 0;
   }
+  return terms;
 }
 
-// Records behind those whose answers are stored.
-absl::StatusOr<std::uint64_t> CommandConsumer::Impl::FindLag(Consumer& consumer) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<bus::Start> starts, StoredStarts(consumer, kLagInterval));
-  std::int64_t lag = 0;
-  for (const std::string& topic : options.topics) {
-    const absl::StatusOr<std::int32_t> count = consumer.PartitionCount(topic, kLagInterval);
-    if (absl::IsNotFound(count.status())) continue;
-    DAYBOOK_RETURN_IF_ERROR(count.status());
-    for (std::int32_t number = 0; number < *count; ++number) {
-      const TopicPartition place{topic, BusPartition(number)};
-      DAYBOOK_ASSIGN_OR_RETURN(const OffsetRange range, consumer.Offsets(place, kLagInterval));
-      const auto start =
-          std::find_if(starts.begin(), starts.end(), [&](const auto& s) { return s.partition == place; });
-      const Offset next = start == starts.end() ? range.begin : std::max(range.begin, start->next);
-      lag += std::max<std::int64_t>(0, range.end.value() - next.value());
-    }
-  }
-  return static_cast<std::uint64_t>(lag);
-}
-
-// Reads until an error occurs. Returns OK if it is stopped, or if reading is suspended.
+// Reads until an error occurs. Returns OK if it is stopped, if reading is suspended, or if a term begins or ends.
 absl::Status CommandConsumer::Impl::ReadFromStoredPositions() {
-  // An answer that is still out would store a position of the assignment before.
   WaitUntilAnswered();
-  offsets.clear();
-  stored.clear();
+  StoreMovedPositions();  // otherwise the latest dead letters would be sent again
+  WaitUntilAnswered();
+  {
+    absl::MutexLock lock(&mu);
+    if (stopping) return absl::OkStatus();
+    reader_id = std::this_thread::get_id();
+    must_reload = false;
+  }
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Consumer> consumer,
                            bus.NewConsumer({.name = options.name,
                                             .isolation = options.isolation,
                                             .fetch_wait_max = absl::Milliseconds(20),
                                             .on_refusal = OnRefusal::kRetry}));
-  DAYBOOK_ASSIGN_OR_RETURN(std::vector<bus::Start> starts, StoredStarts(*consumer, options.assign_timeout));
-  if (!has_forgotten) DAYBOOK_RETURN_IF_ERROR(ForgetPositions(starts));
-  DAYBOOK_RETURN_IF_ERROR(consumer->AssignTopics(options.topics, starts, options.assign_timeout));
-  for (const bus::Start& start : starts) {
-    if (start.last.has_value()) stored.emplace(start.partition, *start.last);
-  }
+  const std::vector<std::uint64_t> terms = LedTerms();  // first, so that the positions are not older than the terms
+  positions.emplace(logs, terms);
+  catch_up_end.reset();
+  DAYBOOK_RETURN_IF_ERROR(LoadPositions(*consumer));
+  if (!has_forgotten) DAYBOOK_RETURN_IF_ERROR(ForgetPositions(*consumer));
+  has_forgotten = has_forgotten || (!options.log_is_shared && std::count(terms.begin(), terms.end(), 0U) == 0);
+  DAYBOOK_RETURN_IF_ERROR(consumer->AssignTopics(options.topics, positions->Begin(), options.assign_timeout));
   {
     absl::MutexLock lock(&mu);
     assignment = absl::OkStatus();
   }
-  while (MayRead().ok()) {
+  while ((only_watches || MayRead().ok()) && LedTerms() == terms) {
     DAYBOOK_RETURN_IF_ERROR(Take(*consumer));
     absl::MutexLock lock(&mu);
     connection = consumer->health();
-    if (MustEnd()) break;
+    if (stopping || must_reload) break;
   }
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<bus::Start>> CommandConsumer::Impl::StoredStarts(Consumer& consumer,
-                                                                            absl::Duration timeout) {
-  std::vector<bus::Start> starts;
+absl::Status CommandConsumer::Impl::LoadPositions(Consumer& consumer) {
   for (const std::string& topic : options.topics) {
-    const absl::StatusOr<std::int32_t> count = consumer.PartitionCount(topic, timeout);
+    const absl::StatusOr<std::int32_t> count = consumer.PartitionCount(topic, options.assign_timeout);
     if (!count.ok() && !absl::IsNotFound(count.status())) return count.status();
     const std::int32_t looked_for = std::max(count.value_or(0), kPartitionsLookedFor);
     for (std::int32_t number = 0; number < looked_for; ++number) {
-      const TopicPartition place{topic, BusPartition(number)};
-      DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> text,
-                               partition.store().FindInputPosition(internal::InputSourceOf(place)));
-      if (!text.has_value()) continue;
-      DAYBOOK_ASSIGN_OR_RETURN(const ReadMark mark, internal::DecodeMark(*text));
-      if (mark.offset < Offset(0)) continue;
-      starts.push_back({.partition = place, .next = mark.offset.Next(), .last = mark});
+      DAYBOOK_RETURN_IF_ERROR(positions->Load({topic, BusPartition(number)}));
     }
   }
-  return starts;
+  return absl::OkStatus();
 }
 
-// Writes down, and waits until it is durable, that nothing of these topics was answered.
-absl::Status CommandConsumer::Impl::ForgetPositions(std::vector<bus::Start>& starts) {
-  const auto is_forgotten = [this](const bus::Start& start) {
-    return std::find(options.forget_positions.begin(), options.forget_positions.end(), start.partition.topic) !=
-           options.forget_positions.end();
+// Resets the positions in the topics of `forget_positions`, and waits until that is durable.
+absl::Status CommandConsumer::Impl::ForgetPositions(Consumer& consumer) {
+  const auto is_forgotten = [&](const bus::Start& start) -> absl::StatusOr<bool> {
+    const std::string& topic = start.partition.topic;
+    if (std::count(options.forget_positions.begin(), options.forget_positions.end(), topic) == 0) return false;
+    if (options.log_is_shared) {
+      const absl::Status matches = consumer.AssignTopics({topic}, {&start, 1}, options.assign_timeout);
+      if (matches.ok()) return false;
+      if (!absl::IsFailedPrecondition(matches)) return matches;
+    }
+    Log(LogLevel::kWarning, "resetting a stored position because of --forget_positions",
+        {{"partition", start.partition.ToString()}, {"was", start.next.value()}});
+    return true;
   };
-  const auto forgotten = std::stable_partition(starts.begin(), starts.end(), std::not_fn(is_forgotten));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto forgotten, positions->Reset(is_forgotten));
   struct Answers {
     absl::Mutex mu;
     absl::Status failed ABSL_GUARDED_BY(mu);
   };
   const auto answers = std::make_shared<Answers>();  // they come later than this returns, if it must end
-  for (auto start = forgotten; start != starts.end(); ++start) {
+  for (const std::shared_ptr<AnsweredOffsets>& input : forgotten) {
     {
       absl::MutexLock lock(&mu);
       ++awaiting;
     }
-    Log(LogLevel::kWarning, "resetting a stored position because of --forget_positions",
-        {{"partition", start->partition.ToString()}, {"was", start->next.value()}});
-    const auto nothing = std::make_shared<AnsweredOffsets>(start->partition, std::nullopt);
-    partition.StoreInput(nothing, [this, answers](const absl::StatusOr<runtime::CommandOutcome>& stored_now) {
+    logs[input->partition().value()]->StoreInput(input, [this, answers](const auto& stored_now) {
       {
         absl::MutexLock lock(&answers->mu);
         answers->failed.Update(stored_now.status());
@@ -315,13 +306,10 @@ absl::Status CommandConsumer::Impl::ForgetPositions(std::vector<bus::Start>& sta
   WaitUntilAnswered();
   {
     absl::MutexLock lock(&mu);
-    if (MustEnd()) return absl::CancelledError("the command consumer is stopping");
+    if (stopping) return absl::CancelledError("the command consumer is stopping");
   }
   absl::MutexLock lock(&answers->mu);
-  DAYBOOK_RETURN_IF_ERROR(answers->failed);
-  starts.erase(forgotten, starts.end());
-  has_forgotten = true;
-  return absl::OkStatus();
+  return answers->failed;
 }
 
 absl::Status CommandConsumer::Impl::Take(Consumer& consumer) {
@@ -332,37 +320,37 @@ absl::Status CommandConsumer::Impl::Take(Consumer& consumer) {
   poll.timeout = kPatience;
   DAYBOOK_ASSIGN_OR_RETURN(RecordBatch polled, consumer.Poll(poll));
   const auto batch = std::make_shared<const RecordBatch>(std::move(polled));
+  DAYBOOK_RETURN_IF_ERROR(positions->Verify(*batch, consumer.Progress()));
   for (std::size_t i = 0; i < batch->size(); ++i) {
-    const Record& record = batch->records()[i];
-    const TopicPartition place{std::string(record.topic), record.partition};
-    std::shared_ptr<AnsweredOffsets>& answers = offsets[place];
-    if (answers == nullptr) {
-      const auto mark = stored.find(place);
-      answers = std::make_shared<AnsweredOffsets>(
-          place, mark == stored.end() ? std::nullopt : std::optional<ReadMark>(mark->second));
-    }
-    {
-      absl::MutexLock lock(&mu);
-      if (MustEnd()) return absl::OkStatus();  // read again by the next one
-      ++figures.commands;
-    }
-    answers->Took(record.offset, record.timestamp);
-    Execute({.batch = batch, .index = i, .offsets = answers, .source_time = std::nullopt});
+    Execute({.batch = batch, .index = i, .offsets = nullptr, .source_time = std::nullopt});
+    absl::MutexLock lock(&mu);
+    if (stopping || must_reload) return absl::OkStatus();  // the rest is read again
   }
-  if (batch->empty()) StoreMovedPositions();
+  positions->Pass(*batch);
+  // With several logs, every record moves every position, and storing each at once would multiply the commits.
+  if (logs.size() == 1 ? batch->empty() : MonotonicNow() - stored_at >= kStoreInterval) StoreMovedPositions();
   NoteLag(consumer);
   return absl::OkStatus();
 }
 
 void CommandConsumer::Impl::Execute(Place place) {
   absl::StatusOr<BusCommand> command = DecodeCommand(place.record());
+  absl::StatusOr<PartitionId> log = PartitionId(0);
+  if (logs.size() > 1 && command.ok() && command->stream.IsValid()) log = partition.PartitionOf(command->stream);
+  place.offsets = positions->Take(place.record(), log.value_or(PartitionId(0)));
+  if (place.offsets == nullptr) return;
+  {
+    absl::MutexLock lock(&mu);
+    ++figures.commands;
+  }
   if (!command.ok()) return SetAside(std::move(place), kUndecodable, command.status());
+  if (!log.ok()) return SetAside(std::move(place), kNotCarriedOut, log.status());
   if (IsTracing()) command->traceparent = TraceArrival(command->traceparent, place.record());
   place.source_time = command->source_time;
   while (const std::optional<absl::Duration> delay = TryExecute(*command, place)) {
     Wait(*delay);
     absl::MutexLock lock(&mu);
-    if (MustEnd()) return;  // not answered, so read again by the next one
+    if (stopping || must_reload) return;  // not answered, so read again by the next one
     ++figures.retries;
   }
 }
@@ -391,31 +379,32 @@ std::size_t CommandConsumer::Impl::WaitForRoom() {
   absl::MutexLock lock(&mu);
   const auto has_room = [this] {
     mu.AssertReaderHeld();
-    return MustEnd() || awaiting + setting_aside < options.in_flight_max;
+    return stopping || awaiting + setting_aside < options.in_flight_max;
   };
   mu.AwaitWithTimeout(absl::Condition(&has_room), kPatience);
   const std::size_t in_flight = awaiting + setting_aside;
-  return MustEnd() || in_flight >= options.in_flight_max ? 0 : options.in_flight_max - in_flight;
+  return stopping || must_reload || in_flight >= options.in_flight_max ? 0 : options.in_flight_max - in_flight;
 }
 
 void CommandConsumer::Impl::WaitUntilAnswered() {
   absl::MutexLock lock(&mu);
   const auto answered = [this] {
     mu.AssertReaderHeld();
-    return MustEnd() || awaiting + setting_aside == 0;
+    return stopping || awaiting + setting_aside == 0;
   };
   mu.Await(absl::Condition(&answered));
 }
 
 void CommandConsumer::Impl::StoreMovedPositions() {
-  for (const auto& [place, answers] : offsets) {
-    if (!answers->NeedsStoring()) continue;
+  if (!positions) return;
+  stored_at = MonotonicNow();
+  for (const std::shared_ptr<AnsweredOffsets>& input : positions->Moved()) {
     {
       absl::MutexLock lock(&mu);
       ++awaiting;
     }
     // An error is the partition's, which the next command meets too; a full queue, the next time's.
-    partition.StoreInput(answers, [this](const absl::StatusOr<runtime::CommandOutcome>&) {
+    logs[input->partition().value()]->StoreInput(input, [this](const absl::StatusOr<runtime::CommandOutcome>&) {
       absl::MutexLock lock(&mu);
       --awaiting;
     });
@@ -423,30 +412,26 @@ void CommandConsumer::Impl::StoreMovedPositions() {
 }
 
 void CommandConsumer::Impl::NoteLag(const Consumer& consumer) {
-  std::int64_t lag = 0;
-  for (const PartitionProgress& progress : consumer.Progress()) {
-    if (progress.end.has_value()) lag += std::max<std::int64_t>(0, progress.end->value() - progress.next.value());
-  }
+  const bool is_read = consumer.CaughtUp();
+  const internal::CommandPositions::Backlog backlog = positions->Measure(consumer.Progress());
+  if (is_read && !catch_up_end) catch_up_end = backlog.end - backlog.unread;
   absl::MutexLock lock(&mu);
-  figures.lag_records = static_cast<std::uint64_t>(lag);
-  has_caught_up = has_caught_up || consumer.CaughtUp();
+  figures.lag_records = backlog.unread + backlog.watched;
+  figures.offsets_reached = backlog.reached;
+  figures.offsets_end = backlog.end;
+  if (options.log_is_shared) figures.awaited = backlog.awaited;
+  figures.has_caught_up = figures.has_caught_up || (catch_up_end && backlog.reached >= *catch_up_end);
 }
 
 void CommandConsumer::Impl::Wait(absl::Duration delay) {
   absl::MutexLock lock(&mu);
-  const auto must_end = [this] {
-    mu.AssertReaderHeld();
-    return MustEnd();
-  };
-  mu.AwaitWithTimeout(absl::Condition(&must_end), delay);
+  mu.AwaitWithTimeout(absl::Condition(&stopping), delay);
 }
 
 // ---- The partition's threads ----
 
 void CommandConsumer::Impl::OnOutcome(const Place& place, absl::StatusOr<runtime::CommandOutcome> outcome) {
-  if (!outcome.ok() && !absl::IsResourceExhausted(outcome.status()) && !absl::IsUnavailable(outcome.status())) {
-    SetAside(place, kNotCarriedOut, outcome.status());
-  }
+  if (!outcome.ok()) OnError(place, outcome.status());
   if (outcome.ok() && options.on_answered) {
     AnsweredCommand answered;
     answered.topic = place.record().topic;
@@ -462,11 +447,27 @@ void CommandConsumer::Impl::OnOutcome(const Place& place, absl::StatusOr<runtime
   if (outcome.ok()) {
     ++figures.answered;
     if (outcome->duplicate) ++figures.duplicates;
-  } else if (absl::IsResourceExhausted(outcome.status())) {
-    queue_full = kQueueFullDelay;  // said at once, on the reader's thread
-  } else if (absl::IsUnavailable(outcome.status()) && fatal.ok()) {
-    fatal = outcome.status();
   }
+}
+
+// Only an error of the command itself makes it a dead letter. A partition that refuses commands does so at once, on the
+// reader's thread, and with any code.
+void CommandConsumer::Impl::OnError(const Place& place, const absl::Status& error) {
+  {
+    absl::MutexLock lock(&mu);
+    const bool is_refused = std::this_thread::get_id() == reader_id && !absl::IsInvalidArgument(error);
+    if (is_refused && absl::IsResourceExhausted(error)) {
+      queue_full = kQueueFullDelay;
+      return;
+    }
+    if (is_refused || absl::IsUnavailable(error) || absl::IsResourceExhausted(error)) {
+      TermFailure& failure = failures[place.offsets->partition().value()];
+      if (failure.term != place.offsets->term()) failure = {place.offsets->term(), error};
+      must_reload = true;
+      return;
+    }
+  }
+  SetAside(place, kNotCarriedOut, error);
 }
 
 void CommandConsumer::Impl::SetAside(Place place, std::string_view stage, const absl::Status& why) {
@@ -569,6 +570,11 @@ void CommandConsumer::Impl::SendOne(Producer& producer, const Letter& letter, co
 
 // ---- Callers' threads ----
 
+std::string AwaitedPartition::Explain() const {
+  return absl::StrCat(", the oldest for the leader of partition ", partition.value(),
+                      ", which must run with --consume_commands");
+}
+
 CommandConsumer::CommandConsumer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 CommandConsumer::~CommandConsumer() { Stop(absl::ZeroDuration()); }
@@ -626,15 +632,21 @@ void CommandConsumer::Stop(absl::Duration grace) {
 
 absl::Status CommandConsumer::Readiness() const {
   const absl::Status allowed = impl_->MayRead();
+  std::vector<std::uint64_t> terms;
+  for (const runtime::Partition* const log : impl_->logs) terms.push_back(log->term());
   absl::MutexLock lock(&impl_->mu);
   if (impl_->stopping) return absl::UnavailableError("the command consumer is stopping");
   DAYBOOK_RETURN_IF_ERROR(allowed);
-  for (const absl::Status* status : {&impl_->fatal, &impl_->assignment, &impl_->lettering, &impl_->connection}) {
+  for (std::size_t i = 0; i < terms.size(); ++i) {
+    if (impl_->failures[i].term == terms[i]) DAYBOOK_RETURN_IF_ERROR(impl_->failures[i].status);
+  }
+  for (const absl::Status* status : {&impl_->assignment, &impl_->lettering, &impl_->connection}) {
     if (!status->ok()) return *status;
   }
-  if (impl_->has_caught_up) return absl::OkStatus();
-  return absl::UnavailableError(
-      absl::StrCat("has not read the commands to their end yet: ", impl_->figures.lag_records, " are left"));
+  const CommandConsumerStats& figures = impl_->figures;
+  if (figures.has_caught_up) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat("has not read the commands to their end yet: ", figures.lag_records,
+                                             " are left", figures.awaited ? figures.awaited->Explain() : ""));
 }
 
 CommandConsumerStats CommandConsumer::stats() const {
@@ -642,6 +654,7 @@ CommandConsumerStats CommandConsumer::stats() const {
   CommandConsumerStats stats = impl_->figures;
   stats.in_flight = impl_->awaiting + impl_->setting_aside;
   stats.dead_letters_waiting = impl_->setting_aside;
+  stats.offsets_reached -= std::min(stats.offsets_reached, stats.in_flight);
   return stats;
 }
 

@@ -49,6 +49,18 @@ struct CommandConsumerOptions {
   // OK, or why no commands may be read now: Readiness then returns that status. After kFailedPrecondition the consumer
   // never reads again; after another error it waits. Called from any thread. Empty = they always may.
   std::function<absl::Status()> may_read = nullptr;
+  // Whether other instances share the log. `forget_positions` then applies after every failover, and therefore resets
+  // only the positions that no longer match their topic.
+  bool log_is_shared = false;
+};
+
+// The partition with the oldest command that another instance has yet to execute.
+struct AwaitedPartition {
+  PartitionId partition;
+  absl::Duration since;  // when this instance read the command, in monotonic time
+
+  // Returns a clause for operators that continues a message about waiting commands.
+  std::string Explain() const;
 };
 
 struct CommandConsumerStats {
@@ -59,7 +71,13 @@ struct CommandConsumerStats {
   std::uint64_t retries = 0;       // waits for a full queue, and dead letters sent again
   std::uint64_t in_flight = 0;
   std::uint64_t dead_letters_waiting = 0;
-  std::uint64_t lag_records = 0;  // behind the topics' ends, as far as is known
+  std::uint64_t lag_records = 0;  // unread, or not yet executed by another instance
+  // Sums of offsets over all topic partitions, which stay comparable across failovers: the oldest commands without an
+  // outcome, and the ends.
+  std::uint64_t offsets_reached = 0;
+  std::uint64_t offsets_end = 0;
+  std::optional<AwaitedPartition> awaited = std::nullopt;
+  bool has_caught_up = false;  // it has reached the ends of the topics at least once
 };
 
 // Executes the commands that come on topics, each once over any crash: how far it got is stored in the batch that holds
@@ -84,6 +102,8 @@ struct CommandConsumerStats {
 //   4. At most in_flight_max commands are read ahead of their answers.
 //   5. A topic that was made anew, or whose retention overtook the stored position, stops it with the error of
 //      bus/consumer.h; so does a poisoned partition. Readiness says so, and nothing is skipped.
+//   6. If the log has several partitions, invariants 1 and 2 hold for each. Only its leader executes its commands, so
+//      every instance of a cluster needs a consumer. The first partition dead-letters the records without a stream.
 class CommandConsumer {
  public:
   // Starts its threads, which wait for the broker. kInvalidArgument: no topics, one twice, or one to forget that is

@@ -38,6 +38,12 @@ constexpr char kGatewayPage[] = "/gateway";
 
 std::string Setting(std::string_view name) { return "--" + SettingName(name); }
 
+// For the settings of other extensions, which a program may lack.
+bool IsSwitchedOn(std::string_view name) {
+  const std::string value = SettingText(SettingName(name)).value_or("");
+  return !value.empty() && value != "false";
+}
+
 class CaptureInApp final : public app::Extension {
  public:
   explicit CaptureInApp(const Database& database) : database_(database) {}
@@ -49,6 +55,8 @@ class CaptureInApp final : public app::Extension {
  private:
   absl::Status Check(const app::Settings& settings) const;
   absl::Status NeedsBoth() const;
+  absl::Status NeedsGateway(const std::string& who) const;
+  bool captures() const { return !instance_.empty() || !live_.sources.empty(); }
   absl::Status StartFile(app::Engine& engine, app::Host& host) const;
   absl::Status StartLive(app::Engine& engine, app::Host& host) const;
 
@@ -90,6 +98,12 @@ absl::Status CaptureInApp::Check(const app::Settings& settings) const {
     return absl::InvalidArgumentError(absl::StrCat("--missing_rows needs ", Setting("instance"), " or ",
                                                    Setting("sources"), ", with the same value as the service"));
   }
+  if (captures() && !dry_run_) {
+    // An import only copies the log, so it may run with the settings of the old service.
+    if (IsSwitchedOn("cluster") && !IsSwitchedOn("cluster_import")) return NeedsGateway("a cluster");
+    if (IsSwitchedOn("consume_commands")) return NeedsGateway("a service with --consume_commands");
+    if (IsSwitchedOn("queries_only")) return NeedsGateway("a query service");
+  }
   if (live && kafka_.brokers.empty()) return NeedsBoth();
   if (live && !instance_.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(Setting("sources"), " (live topics) and ", Setting("instance"),
@@ -113,15 +127,16 @@ absl::Status CaptureInApp::NeedsBoth() const {
   return absl::InvalidArgumentError(absl::StrCat("live topics need both --kafka_brokers and ", Setting("sources")));
 }
 
+absl::Status CaptureInApp::NeedsGateway(const std::string& who) const {
+  return absl::InvalidArgumentError(absl::StrCat(
+      who, " cannot capture a database: leave out ", Setting("sources"), " and ", Setting("instance"), ". Run ",
+      database_.service, "-gateway with ", Setting("sources"), ", and the command side with --consume_commands"));
+}
+
 absl::Status CaptureInApp::Start(app::Engine& engine, app::Host& host) {
-  const bool captures = !instance_.empty() || !live_.sources.empty();
-  if (engine.is_shared()) {
-    if (!captures) return absl::OkStatus();
-    return absl::InvalidArgumentError(absl::StrCat("a cluster cannot capture a database: leave out ",
-                                                   Setting("sources"), " and ", Setting("instance"),
-                                                   ", or run a single instance without --cluster"));
-  }
-  if (!captures && !kafka_.brokers.empty()) return NeedsBoth();
+  if (engine.is_shared()) return captures() ? NeedsGateway("a cluster") : absl::OkStatus();
+  const bool uses_brokers = captures() || IsSwitchedOn("consume_commands") || IsSwitchedOn("publish_events");
+  if (!uses_brokers && !kafka_.brokers.empty()) return NeedsBoth();
   // The engine refuses every command and is not ready. The changes stay in their topics or file until that is resolved.
   if (!engine.conflict().ok()) return absl::OkStatus();
   if (!instance_.empty()) return StartFile(engine, host);

@@ -16,7 +16,7 @@ daybook_module(cluster_data
   HEADERS journal_import.h
   SOURCES internal/import_history.cc internal/import_target.cc internal/merged_logs.cc journal_import.cc
   PUBLIC daybook::cluster daybook::rocks
-  PRIVATE daybook::codec daybook::proto protobuf::libprotobuf)
+  PRIVATE daybook::bus_runtime daybook::codec daybook::proto protobuf::libprotobuf)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(cluster_test

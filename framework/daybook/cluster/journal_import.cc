@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -13,6 +15,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/bus/internal/answered_offsets.h"
 #include "daybook/cluster/internal/import_history.h"
 #include "daybook/cluster/internal/import_target.h"
 #include "daybook/cluster/internal/merged_logs.h"
@@ -31,6 +34,15 @@ using Pass = ImportTarget::Pass;
 
 constexpr absl::Duration kTellEvery = absl::Seconds(5);
 constexpr std::string_view kTagNotes = "daybook.tags/";  // runtime/stored_tags.h: about positions of the old log
+
+// Returns the position in a command topic, or nullopt if the input is of another kind.
+std::optional<bus::Offset> CommandOffsetOf(const store::InputPosition& input) {
+  const std::vector<std::string> name = absl::StrSplit(input.source, '/');
+  std::uint32_t number = 0;
+  if (name.size() != 2 || !absl::SimpleAtoi(name[1], &number)) return std::nullopt;
+  const absl::StatusOr<bus::ReadMark> mark = bus::internal::DecodeMark(input.value);
+  return mark.ok() ? std::optional(mark->offset) : std::nullopt;
+}
 
 class Import {
  public:
@@ -52,6 +64,7 @@ class Import {
   absl::Status Run(Pass pass);
   absl::Status AddEvents(std::string_view what);
   absl::Status AddRows(std::size_t log);
+  absl::Status AddCommandPositions();
   absl::StatusOr<std::size_t> PartitionOf(const store::EventView& event, std::size_t log) const;
   absl::StatusOr<std::size_t> PartitionOf(std::string_view stream) const;
   ImportTarget& TargetOf(std::size_t log) const { return *targets_[log % partitions_]; }
@@ -68,6 +81,7 @@ class Import {
   std::string process_;                                 // a process manager that has events; "" = none has
   ImportReport report_;                                 // of the present pass
   absl::Duration told_at_;
+  std::map<std::string, std::vector<store::InputPosition>> command_positions_;  // of all logs, by source
 };
 
 absl::Status Import::Open(bus::Bus& bus, const std::vector<store::EventStore*>& copies) {
@@ -99,6 +113,9 @@ absl::Status Import::CheckLog(std::size_t number) {
   DAYBOOK_ASSIGN_OR_RETURN(const store::StoredRows rows, log.CountRows());
   DAYBOOK_RETURN_IF_ERROR(CheckTags(log, rows.inputs));
   DAYBOOK_RETURN_IF_ERROR(history_.AddLog(rows.inputs));
+  for (const store::InputPosition& input : rows.inputs) {
+    if (CommandOffsetOf(input)) command_positions_[input.source].push_back(input);
+  }
   const std::unique_ptr<store::EventCursor> cursor = log.ReadAll(Position(1));
   while (true) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, cursor->Next());
@@ -123,14 +140,14 @@ absl::Status Import::CheckPlacement() const {
   return WithReason(absl::FailedPreconditionError(absl::StrCat(
                         "decisions find events of ", options_.spread.front(),
                         " by their tags, and the journal has several partitions. Give the aggregate a PlacementOf "
-                        "(daybook/core/aggregate.h) and begin again, or keep the service as a single instance")),
+                        "(daybook/core/aggregate.h) and begin again, or use --cluster_partitions=1")),
                     "TAGS_IN_SEVERAL_PARTITIONS");
 }
 
 // They remember positions.
 absl::Status Import::CheckProcesses() const {
   if (process_.empty() || keeps_positions_) return absl::OkStatus();
-  std::string what_to_do = "keep the service as a single instance";
+  std::string what_to_do = "begin again with a new topic and --cluster_partitions=1";
   if (logs_.size() > 1) what_to_do = absl::StrCat("begin again with a new topic and --partitions=", logs_.size());
   return absl::FailedPreconditionError(absl::StrCat("the log has events of the process manager ", process_,
                                                     ", which remembers their positions: ", what_to_do));
@@ -201,6 +218,7 @@ absl::Status Import::Run(Pass pass) {
   DAYBOOK_RETURN_IF_ERROR(AddEvents(pass == Pass::kWrite ? "events copied" : "events compared"));
   for (const auto& target : targets_) DAYBOOK_RETURN_IF_ERROR(target->EndEvents());
   for (std::size_t i = 0; i < logs_.size(); ++i) DAYBOOK_RETURN_IF_ERROR(AddRows(i));
+  if (!keeps_positions_) DAYBOOK_RETURN_IF_ERROR(AddCommandPositions());
   for (const auto& target : targets_) DAYBOOK_RETURN_IF_ERROR(target->End());
   return absl::OkStatus();
 }
@@ -228,6 +246,17 @@ void Import::Tell(std::string_view what) {
       {{"events", static_cast<std::int64_t>(report_.events)}, {"of", static_cast<std::int64_t>(events_)}});
 }
 
+// A partition may have streams of any log, so it resumes at the earliest position. Outcomes deduplicate the overlap.
+absl::Status Import::AddCommandPositions() {
+  const auto is_earlier = [](const auto& a, const auto& b) { return CommandOffsetOf(a) < CommandOffsetOf(b); };
+  for (const auto& [source, inputs] : command_positions_) {
+    if (inputs.size() < logs_.size()) continue;  // one log is still at the first record
+    const store::InputPosition& earliest = *std::min_element(inputs.begin(), inputs.end(), is_earlier);
+    for (const auto& target : targets_) DAYBOOK_RETURN_IF_ERROR(target->Add(earliest));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Import::AddRows(std::size_t log) {
   DAYBOOK_RETURN_IF_ERROR(logs_[log]->ForEachOutcome([&](const store::OutcomeRow& row) -> absl::Status {
     v1::Outcome outcome;
@@ -245,6 +274,7 @@ absl::Status Import::AddRows(std::size_t log) {
   for (const store::InputPosition& input : rows.inputs) {
     if (input.source == kJournalInput || input.source.starts_with(kTagNotes)) continue;
     if (internal::ImportHistory::Translates(input.source)) continue;
+    if (!keeps_positions_ && CommandOffsetOf(input)) continue;
     DAYBOOK_RETURN_IF_ERROR(TargetOf(log).Add(input));
   }
   return absl::OkStatus();

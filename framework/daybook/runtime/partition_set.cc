@@ -10,6 +10,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/runtime/internal/answer.h"
+#include "daybook/runtime/internal/leader_input.h"
 #include "daybook/runtime/internal/stream_reader.h"
 
 namespace daybook::runtime {
@@ -134,7 +135,10 @@ std::string PartitionSet::LacksPlacement(std::string_view category) const {
 std::optional<std::size_t> PartitionSet::Direct(std::unique_ptr<internal::Request>& request) const {
   if (!request->stream.IsValid()) return 0;  // where it is refused, as by every partition
   absl::StatusOr<PartitionId> to = PartitionOf(request->stream);
-  if (to.ok() && request->options.input.has_value()) to = InputOfSeveral();
+  if (to.ok() && request->options.input.has_value()) {
+    const internal::LeaderInput* const input = internal::LeaderInput::Of(request->options);
+    if (input == nullptr || input->partition() != *to) to = InputOfSeveral();
+  }
   if (!to.ok()) {
     internal::Answer(std::move(request), to.status());
     return std::nullopt;

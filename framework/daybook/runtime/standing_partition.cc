@@ -1,14 +1,17 @@
 #include "daybook/runtime/standing_partition.h"
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/runtime/internal/answer.h"
+#include "daybook/runtime/internal/leader_input.h"
 
 namespace daybook::runtime {
 namespace {
@@ -25,6 +28,18 @@ std::size_t BytesOf(const Requests& requests) {
   std::size_t bytes = 0;
   for (const std::unique_ptr<internal::Request>& request : requests) bytes += request->bytes;
   return bytes;
+}
+
+// Unique in the process, because a replica that moves away and back gets a new StandingPartition.
+std::uint64_t NextTermNumber() {
+  static std::atomic<std::uint64_t> last = 0;
+  return ++last;
+}
+
+absl::Status CheckInputTerm(const internal::LeaderInput* input, std::uint64_t term) {
+  if (input == nullptr || input->term() == term) return absl::OkStatus();
+  if (daybook::internal::SeededBug("input_outlives_term")) return absl::OkStatus();
+  return WithReason(absl::UnavailableError("the partition has failed over since the command was read"), "NOT_OWNER");
 }
 
 }  // namespace
@@ -51,7 +66,7 @@ absl::Status StandingPartition::Begin(std::unique_ptr<Partition> term) {
       refusal_ = absl::OkStatus();
       if (waiting_.empty()) {
         term_ = std::move(term);
-        ++terms_;
+        terms_ = NextTermNumber();
         return absl::OkStatus();
       }
       waiting.swap(waiting_);
@@ -180,24 +195,31 @@ void StandingPartition::Submit(std::unique_ptr<internal::Request> request) {
 }
 
 void StandingPartition::SubmitTogether(Requests requests) {
+  const auto* const input = requests.empty() ? nullptr : internal::LeaderInput::Of(requests.front()->options);
   Partition* term = nullptr;
   absl::Status kept;
   {
     absl::MutexLock lock(&mu_);
     term = UseLocked();
-    if (term == nullptr) kept = Keep(requests);
+    kept = CheckInputTerm(input, term == nullptr ? 0 : terms_);
+    if (term == nullptr && kept.ok()) kept = Keep(requests);
   }
-  if (term != nullptr) {
-    term->SubmitTogether(std::move(requests));
-    Release();
-  } else if (!kept.ok()) {
+  if (!kept.ok()) {
     RefuseAll(requests, kept);
+  } else if (term != nullptr) {
+    term->SubmitTogether(std::move(requests));
   }
+  if (term != nullptr) Release();
 }
 
 void StandingPartition::StoreInput(std::shared_ptr<InputProgress> progress, OutcomeHandler done) {
   if (Partition* const term = Use()) {
-    term->StoreInput(std::move(progress), std::move(done));
+    const absl::Status is_current = CheckInputTerm(internal::LeaderInput::Of(progress.get()), this->term());
+    if (is_current.ok()) {
+      term->StoreInput(std::move(progress), std::move(done));
+    } else {
+      done(is_current);
+    }
     return Release();
   }
   done(WhyNoTerm());

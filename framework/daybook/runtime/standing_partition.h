@@ -90,7 +90,7 @@ class StandingPartition final : public Partition {
   mutable absl::Mutex mu_;
   std::vector<Prepare> prepare_ ABSL_GUARDED_BY(mu_);
   std::unique_ptr<Partition> term_ ABSL_GUARDED_BY(mu_);
-  std::uint64_t terms_ ABSL_GUARDED_BY(mu_) = 0;  // terms that have begun
+  std::uint64_t terms_ ABSL_GUARDED_BY(mu_) = 0;  // the number of the latest term
   bool is_ending_ ABSL_GUARDED_BY(mu_) = false;
   bool is_stopped_ ABSL_GUARDED_BY(mu_) = false;
   mutable int users_ ABSL_GUARDED_BY(mu_) = 0;  // calls that are inside the term

@@ -7,6 +7,7 @@ daybook_module(topics
           store_folders.cc internal/command_service_watch.cc internal/remote_writes.cc internal/writes_settings.cc
           internal/journal_start.cc internal/leave_cluster.cc internal/publishing.cc
           internal/command_gate.cc internal/followed_history.cc internal/query_service.cc listen.cc
+          internal/consuming.cc
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store daybook::subscriptions
   PRIVATE daybook::cluster daybook::cluster_data daybook::forwarding daybook::rocks daybook::topic_source
           absl::synchronization)
@@ -21,10 +22,10 @@ if(DAYBOOK_BUILD_TESTS)
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook::testing_bus
          daybook::topic_source daybook_test_proto
     SLOW ClusterRecoveryTest.*)
-  daybook_test(topics_listen_test SOURCES tests/listen_test.cc tests/publishing_test.cc
+  daybook_test(topics_listen_test SOURCES tests/listen_test.cc tests/publishing_test.cc tests/consuming_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook_subscriptions_test_proto
          daybook::topic_source daybook_test_proto
-    SLOW PublishingTest.ACluster*)
+    SLOW PublishingTest.ACluster*:ConsumingTest.ACluster*)
   daybook_test(query_service_test SOURCES tests/query_service_test.cc
     DEPS daybook::topics daybook::forwarding daybook::http_testing daybook::subscriptions daybook::testing
          daybook::testing_bus daybook_app_test_proto Boost::json gRPC::grpc++

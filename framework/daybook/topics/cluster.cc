@@ -19,6 +19,7 @@
 #include "daybook/cluster/instance_copy.h"
 #include "daybook/forwarding/command_links.h"
 #include "daybook/observe/lag_watch.h"
+#include "daybook/runtime/partition_set.h"
 #include "daybook/topics/bus_figures.h"
 #include "daybook/topics/cluster_import.h"
 #include "daybook/topics/cluster_page.h"
@@ -35,6 +36,9 @@ DAYBOOK_FLAG(
     "the journal topic that holds the log of all instances, such as payee.journal; empty = this is the only instance");
 DAYBOOK_FLAG(std::string, cluster_address, "Cluster", "127.0.0.1:0",
              "host:port where the other instances reach this one; port 0 = any free port");
+DAYBOOK_FLAG(int, cluster_partitions, "Cluster", 0,
+             "number of partitions of the journal, which may be 1; 0 = that of the existing journal, or else "
+             "--partitions if it is above 1, or else 16");
 DAYBOOK_FLAG(int, cluster_replication, "Cluster", 3,
              "required replication factor of the journal topic; with 1, losing a broker can lose commands, and with 2, "
              "commands wait while a broker is down");
@@ -74,6 +78,17 @@ absl::Status CheckFollowsJournal(const cluster::Instance& instance, std::deque<o
   return follows;
 }
 
+// Returns 0 if the settings leave the number open. --partitions=1 does, because it is the default.
+absl::StatusOr<std::size_t> ReadJournalPartitions(const app::Settings& settings) {
+  const auto wanted = static_cast<std::size_t>(FlagValue(FLAGS_cluster_partitions));
+  if (wanted > runtime::kPartitionsMax) {
+    return absl::InvalidArgumentError(absl::StrCat("--cluster_partitions must be 0 to ", runtime::kPartitionsMax));
+  }
+  if (settings.partitions == 1) return wanted;
+  if (wanted == 0 || wanted == settings.partitions) return settings.partitions;
+  return absl::InvalidArgumentError("--cluster_partitions and --partitions differ: set only one of them");
+}
+
 class ClusterExtension final : public app::Extension {
  public:
   absl::Status ReadSettings(const app::Settings& settings) override {
@@ -85,10 +100,13 @@ class ClusterExtension final : public app::Extension {
     }
     if (options_.journal.empty()) {
       if (FlagValue(FLAGS_copies) != 0) return absl::InvalidArgumentError("--copies needs --cluster");
+      if (FlagValue(FLAGS_cluster_partitions) != 0) {
+        return absl::InvalidArgumentError("--cluster_partitions needs --cluster");
+      }
       if (import_from_.empty()) return absl::OkStatus();
       return absl::InvalidArgumentError("--cluster_import needs --cluster, the topic to copy to");
     }
-    partitions_ = settings.partitions;
+    DAYBOOK_ASSIGN_OR_RETURN(partitions_, ReadJournalPartitions(settings));
     options_.address = FlagValue(FLAGS_cluster_address);
     options_.session_timeout = FlagValue(FLAGS_cluster_session_timeout);
     options_.drain_timeout = settings.edges.drain_timeout;
@@ -130,7 +148,9 @@ class ClusterExtension final : public app::Extension {
     kafka_.figures = BusFigures(host.metrics());
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<bus::Bus> opened, bus::OpenKafkaBus(kafka_));
     bus::Bus& bus = host.Keep(std::move(opened));
-    const internal::JournalRequest request = {options_.journal, options.data_dir, partitions_, replication_};
+    internal::JournalRequest request = {
+        .topic = options_.journal, .data_dir = options.data_dir, .replication = replication_};
+    request.Require(partitions_);
     DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, bus));
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, bus));
     const std::size_t partitions = plan.partitions;
@@ -171,8 +191,7 @@ class ClusterExtension final : public app::Extension {
  private:
   absl::Status Import(const App& app, const app::Settings& settings) const {
     DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<bus::Bus> bus, bus::OpenKafkaBus(kafka_));
-    return ImportIntoCluster({import_from_, options_.journal, partitions_ > 1 ? partitions_ : 0, replication_}, app,
-                             settings, *bus);
+    return ImportIntoCluster({import_from_, options_.journal, partitions_, replication_}, app, settings, *bus);
   }
 
   // The journal has everything, too: without a copy, the start only takes longer.
@@ -187,7 +206,7 @@ class ClusterExtension final : public app::Extension {
   std::string import_from_;
   bool leaves_cluster_ = false;
   cluster::InstanceOptions options_;  // without a journal: this is the only instance
-  std::size_t partitions_ = 1;
+  std::size_t partitions_ = 0;        // 0 = not given
   int replication_ = 3;
   bus::KafkaOptions kafka_;
   const std::shared_ptr<StoreFolders> folders_ = std::make_shared<StoreFolders>();

@@ -1,6 +1,5 @@
 #include "daybook/topics/cluster_import.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <filesystem>
 #include <memory>
@@ -103,10 +102,10 @@ absl::Status ImportIntoCluster(const ClusterImport& import, const App& app, cons
   for (const auto& reader : logs.readers) from.push_back(reader.get());
   internal::JournalRequest request = {.topic = import.journal,
                                       .data_dir = settings.data_dir,
-                                      .partitions = std::max<std::size_t>(import.partitions, 1),
                                       .replication = import.replication,
                                       .purpose = internal::JournalRequest::For::kImport};
   if (from.size() > 1 || logs.is_replica) request.default_partitions = from.size();
+  request.Require(import.partitions);
   DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, bus));
 
   cluster::ImportOptions options;

@@ -41,6 +41,7 @@ SHARED_INTERNAL = {
     "daybook/bus/internal/publisher_role.h", "daybook/bus/internal/stored_events.h",
     "daybook/bus/internal/topic_tail.h",
     "daybook/base/internal/periodic_task.h",
+    "daybook/runtime/internal/leader_input.h", "daybook/bus/internal/answered_offsets.h",
     "daybook/store/internal/batch_checks.h", "daybook/store/internal/history.h",
     "daybook/store/internal/history_file.h", "daybook/projection/internal/model_marks.h",
     "daybook/store/internal/journal_input.h", "daybook/runtime/internal/aggregate_ops.h",

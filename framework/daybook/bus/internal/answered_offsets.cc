@@ -25,8 +25,9 @@ absl::StatusOr<ReadMark> DecodeMark(std::string_view text) {
   return ReadMark{Offset(offset), Timestamp::FromMillis(millis)};
 }
 
-AnsweredOffsets::AnsweredOffsets(TopicPartition partition, std::optional<ReadMark> stored)
-    : source_(InputSourceOf(partition)), mark_(stored) {}
+AnsweredOffsets::AnsweredOffsets(TopicPartition partition, std::optional<ReadMark> stored, PartitionId log,
+                                 std::uint64_t term)
+    : LeaderInput(log, term), source_(InputSourceOf(partition)), mark_(stored) {}
 
 void AnsweredOffsets::Took(Offset offset, Timestamp timestamp) {
   absl::MutexLock lock(&mu_);
@@ -43,6 +44,18 @@ void AnsweredOffsets::Answered(Offset offset) {
     mark_ = taken_.front().mark;
     taken_.pop_front();
     moved_ = true;
+  }
+}
+
+void AnsweredOffsets::SkipTo(const ReadMark& mark) {
+  absl::MutexLock lock(&mu_);
+  if (taken_.empty()) {
+    if (mark_ && mark.offset <= mark_->offset) return;
+    mark_ = mark;
+    moved_ = true;
+  } else if (mark.offset > taken_.back().mark.offset) {
+    if (taken_.back().answered) taken_.pop_back();
+    taken_.push_back({mark, true});
   }
 }
 

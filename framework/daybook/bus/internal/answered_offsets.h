@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/bus/consumer.h"
-#include "daybook/runtime/input_progress.h"
+#include "daybook/runtime/internal/leader_input.h"
 
 namespace daybook::bus::internal {
 
@@ -24,15 +24,17 @@ absl::StatusOr<ReadMark> DecodeMark(std::string_view text);  // kDataLoss
 // Which records of one partition are answered: the low watermark of those that were read.
 //
 // Thread safety: every method from any thread.
-class AnsweredOffsets final : public runtime::InputProgress {
+class AnsweredOffsets final : public runtime::internal::LeaderInput {
  public:
   // `stored`: the mark that the store has.
-  AnsweredOffsets(TopicPartition partition, std::optional<ReadMark> stored);
+  AnsweredOffsets(TopicPartition partition, std::optional<ReadMark> stored, PartitionId log, std::uint64_t term);
 
   // Read, in rising order.
   void Took(Offset offset, Timestamp timestamp);
   // Answered: an outcome that is stored, or a durable dead letter.
   void Answered(Offset offset);
+  // Declares that the records up to `mark` that were not taken belong to other logs.
+  void SkipTo(const ReadMark& mark);
   // True if the mark has moved since it was last written down.
   bool NeedsStoring() const;
 

@@ -100,10 +100,12 @@ absl::Status CheckIsNew(const JournalRequest& request, Marker marker, const std:
 }
 
 absl::Status CheckPartitionsFlag(const JournalRequest& request, std::size_t partitions) {
-  if (request.partitions == 1 || request.partitions == partitions) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat("the journal ", request.topic, " has ", partitions,
-                                                    " partitions, and --partitions says ", request.partitions,
-                                                    ": their number cannot be changed"));
+  if ((request.partitions == 1 && !request.needs_one_partition) || request.partitions == partitions)
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("the journal ", request.topic, " has ", partitions, " partitions, and ",
+                   request.needs_one_partition ? "--cluster_partitions" : "--partitions", " says ", request.partitions,
+                   ": their number cannot be changed"));
 }
 
 // The topic's number counts only while the journal is empty: an administrator can raise it at any time.
@@ -146,7 +148,9 @@ absl::StatusOr<JournalPlan> PlanJournal(const JournalRequest& request, bus::Bus&
   if (absl::IsNotFound(topic.status())) {
     DAYBOOK_RETURN_IF_ERROR(CheckIsNew(request, marker, "does not exist"));
     if (in_directory == 0 || in_directory == wanted) return JournalPlan{wanted, true};
-    if (in_directory > 1 && request.partitions == 1) return JournalPlan{in_directory, true};
+    if (in_directory > 1 && request.partitions == 1 && !request.needs_one_partition) {
+      return JournalPlan{in_directory, true};
+    }
     return NotItsReplica(request, absl::StrCat("was created with ", in_directory, " partitions, not ", wanted,
                                                ". Name a new --data_dir"));
   }

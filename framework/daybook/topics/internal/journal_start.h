@@ -26,6 +26,14 @@ struct JournalRequest {
   int replication = 3;                  // the least of a new journal
   std::size_t default_partitions = 16;  // of a new topic
   For purpose = For::kInstance;         // only an import may replace a journal that was deleted
+  bool needs_one_partition = false;
+
+  // Demands exactly so many partitions, unless `count` is 0.
+  void Require(std::size_t count) {
+    if (count == 0) return;
+    partitions = default_partitions = count;
+    needs_one_partition = count == 1;
+  }
 };
 
 struct JournalPlan {

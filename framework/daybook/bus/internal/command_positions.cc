@@ -1,0 +1,200 @@
+#include "daybook/bus/internal/command_positions.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+
+namespace daybook::bus::internal {
+namespace {
+
+constexpr std::size_t kPendingRangesMax = 1024;  // per track; later commands extend the last range
+
+Offset OffsetAfter(const std::optional<ReadMark>& mark) { return mark ? mark->offset.Next() : Offset(0); }
+
+TopicPartition SourceOfRecord(const Record& record) { return {std::string(record.topic), record.partition}; }
+
+absl::Status PositionNotOnTopic(const Start& start) {
+  return WithReason(
+      absl::FailedPreconditionError(absl::StrCat(
+          start.partition.ToString(), " no longer has the record at offset ", start.last->offset.value(),
+          " that a partition of the log has executed. If the topic was recreated, restart every instance with "
+          "--forget_positions=",
+          start.partition.topic)),
+      "TOPIC_RECREATED");
+}
+
+}  // namespace
+
+CommandPositions::CommandPositions(std::vector<runtime::Partition*> logs, std::vector<std::uint64_t> terms)
+    : logs_(std::move(logs)), terms_(std::move(terms)) {}
+
+CommandPositions::Track CommandPositions::NewTrack(const TopicPartition& source, std::size_t log,
+                                                   std::optional<ReadMark> stored) const {
+  if (terms_[log] == 0) return {stored, nullptr, {}};
+  const PartitionId id(static_cast<std::uint32_t>(log));
+  return {stored, std::make_shared<AnsweredOffsets>(source, stored, id, terms_[log]), {}};
+}
+
+std::vector<CommandPositions::Track>& CommandPositions::TracksOf(const TopicPartition& source) {
+  std::vector<Track>& tracks = tracks_[source];
+  while (tracks.size() < logs_.size()) tracks.push_back(NewTrack(source, tracks.size(), std::nullopt));
+  return tracks;
+}
+
+absl::StatusOr<std::optional<ReadMark>> CommandPositions::ReadStored(const TopicPartition& source,
+                                                                     std::size_t log) const {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto text, logs_[log]->store().FindInputPosition(InputSourceOf(source)));
+  if (!text) return std::nullopt;
+  DAYBOOK_ASSIGN_OR_RETURN(const ReadMark mark, DecodeMark(*text));
+  return mark.offset < Offset(0) ? std::nullopt : std::optional(mark);
+}
+
+absl::Status CommandPositions::Load(const TopicPartition& source) {
+  for (std::size_t log = 0; log < logs_.size(); ++log) {
+    const absl::StatusOr<std::optional<ReadMark>> stored = ReadStored(source, log);
+    if (!stored.ok() && terms_[log] != 0) return stored.status();
+    if (stored.ok() && stored->has_value()) TracksOf(source)[log] = NewTrack(source, log, *stored);
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<CommandPositions::Inputs> CommandPositions::Reset(
+    absl::FunctionRef<absl::StatusOr<bool>(const Start&)> select) {
+  Inputs reset;
+  for (auto& [source, tracks] : tracks_) {
+    for (std::size_t log = 0; log < tracks.size(); ++log) {
+      Track& track = tracks[log];
+      if (track.input == nullptr || !track.stored) continue;
+      DAYBOOK_ASSIGN_OR_RETURN(const bool selected, select(Start{source, OffsetAfter(track.stored), track.stored}));
+      if (!selected) continue;
+      track = NewTrack(source, log, std::nullopt);
+      reset.push_back(track.input);
+    }
+  }
+  return reset;
+}
+
+std::vector<Start> CommandPositions::Begin() {
+  // The earliest led position, or else the latest watched one: a lagging replica's records may have expired.
+  const auto rank = [](const Track& track) {
+    const std::int64_t next = OffsetAfter(track.stored).value();
+    return track.input != nullptr ? std::pair(0, next) : std::pair(1, -next);
+  };
+  const auto precedes = [&](const Track& a, const Track& b) { return rank(a) < rank(b); };
+  std::vector<Start> starts;
+  for (auto& [source, tracks] : tracks_) {
+    const std::optional<ReadMark> last = std::min_element(tracks.begin(), tracks.end(), precedes)->stored;
+    const Offset start = OffsetAfter(last);
+    if (last) starts.push_back({source, start, last});
+    for (Track& track : tracks) {
+      const Offset next = OffsetAfter(track.stored);
+      if (next < start) track.pending.push_back({next, last->offset, start.value() - next.value(), MonotonicNow()});
+      if (next > start && track.input != nullptr) unverified_.push_back({source, next, track.stored});
+    }
+  }
+  return starts;
+}
+
+absl::Status CommandPositions::Verify(const RecordBatch& batch, const std::vector<PartitionProgress>& progress) {
+  for (auto start = unverified_.begin(); start != unverified_.end();) {
+    const auto records = batch.records();
+    const auto found = std::find_if(records.begin(), records.end(), [&](const Record& record) {
+      return record.offset >= start->last->offset && SourceOfRecord(record) == start->partition;
+    });
+    if (found != records.end()) {
+      if (found->offset == start->last->offset && found->timestamp.millis() != start->last->timestamp.millis()) {
+        return PositionNotOnTopic(*start);
+      }
+      start = unverified_.erase(start);
+      continue;
+    }
+    const bool ends_earlier = std::any_of(progress.begin(), progress.end(), [&](const PartitionProgress& read) {
+      return read.partition == start->partition && read.was_at_end && read.end && *read.end < start->next;
+    });
+    if (ends_earlier) return PositionNotOnTopic(*start);
+    ++start;
+  }
+  return absl::OkStatus();
+}
+
+std::shared_ptr<AnsweredOffsets> CommandPositions::Take(const Record& record, PartitionId log) {
+  Track& track = TracksOf(SourceOfRecord(record))[log.value()];
+  if (track.input != nullptr) {
+    if (record.offset < OffsetAfter(track.stored)) return nullptr;
+    track.input->Took(record.offset, record.timestamp);
+    return track.input;
+  }
+  if (track.pending.size() < kPendingRangesMax) {
+    track.pending.push_back({record.offset, record.offset, 0, MonotonicNow()});
+  }
+  track.pending.back().last = record.offset;
+  ++track.pending.back().count;
+  return nullptr;
+}
+
+void CommandPositions::Pass(const RecordBatch& batch) {
+  const auto records = batch.records();
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    const Record& record = records[i];
+    const bool run_continues =
+        i + 1 < records.size() && records[i + 1].partition == record.partition && records[i + 1].topic == record.topic;
+    if (run_continues) continue;
+    for (const Track& track : TracksOf(SourceOfRecord(record))) {
+      if (track.input != nullptr) track.input->SkipTo({record.offset, record.timestamp});
+    }
+  }
+}
+
+CommandPositions::Inputs CommandPositions::Moved() const {
+  Inputs moved;
+  for (const auto& [source, tracks] : tracks_) {
+    for (const Track& track : tracks) {
+      if (track.input != nullptr && track.input->NeedsStoring()) moved.push_back(track.input);
+    }
+  }
+  return moved;
+}
+
+void CommandPositions::DropExecuted(const TopicPartition& source, std::size_t log, std::deque<Pending>& pending) const {
+  const absl::StatusOr<std::optional<ReadMark>> stored = ReadStored(source, log);
+  if (absl::IsFailedPrecondition(stored.status())) pending.clear();  // there is no replica here
+  if (!stored.ok()) return;
+  const Offset next = OffsetAfter(*stored);
+  while (!pending.empty() && pending.front().last < next) pending.pop_front();
+  if (pending.empty()) return;
+  Pending& oldest = pending.front();
+  oldest.first = std::max(oldest.first, next);
+  oldest.count = std::min(oldest.count, oldest.last.value() - oldest.first.value() + 1);
+}
+
+CommandPositions::Backlog CommandPositions::Measure(const std::vector<PartitionProgress>& progress) {
+  Backlog backlog;
+  for (const PartitionProgress& read : progress) {
+    std::vector<Track>& tracks = TracksOf(read.partition);
+    const std::int64_t next = std::max<std::int64_t>(read.next.value(), 0);
+    const std::int64_t end = std::max(next, read.end.value_or(read.next).value());
+    std::int64_t reached = next;
+    std::int64_t watched = 0;
+    for (std::uint32_t log = 0; log < tracks.size(); ++log) {
+      std::deque<Pending>& pending = tracks[log].pending;
+      if (!pending.empty()) DropExecuted(read.partition, log, pending);
+      if (pending.empty()) continue;
+      for (const Pending& range : pending) watched += range.count;
+      reached = std::min(reached, pending.front().first.value());
+      if (backlog.awaited && backlog.awaited->since <= pending.front().since) continue;
+      backlog.awaited = AwaitedPartition{PartitionId(log), pending.front().since};
+    }
+    backlog.unread += static_cast<std::uint64_t>(end - next);
+    backlog.watched += static_cast<std::uint64_t>(std::min(watched, next - reached));  // the ranges of Begin overlap
+    backlog.reached += static_cast<std::uint64_t>(reached);
+    backlog.end += static_cast<std::uint64_t>(end);
+  }
+  return backlog;
+}
+
+}  // namespace daybook::bus::internal

@@ -286,7 +286,9 @@ void EventPublisher::Impl::Run() {
     const std::uint64_t before = Done(TopicKind::kEvents);
     const absl::Status failed = Attempt();
     if (failed.ok() || MustEnd()) return;
-    if (!CheckTerm().ok()) continue;  // a former leader expects to be fenced
+    // A former leader expects to be fenced, and may learn of its successor only now.
+    const bool may_be_replaced = absl::IsAborted(failed) || FailureOf(failed) == TransactionFailure::kFenced;
+    if (absl::IsAborted(may_be_replaced ? CatchUp() : CheckTerm())) continue;
     SetReadiness(failed);
     if (absl::IsPermissionDenied(failed) || is_fenced()) refused_up_to = store.DurableWatermark();
     if (Done(TopicKind::kEvents) > before) backoff.Reset();

@@ -13,6 +13,7 @@
 #include "daybook/app/tracing.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/observe/lag_watch.h"
 
 namespace daybook {
 
@@ -40,27 +41,26 @@ absl::Status ServeAll(const Extensions& extensions, const app::ApiContext& conte
   return absl::OkStatus();
 }
 
-}  // namespace
-
-struct RunningApp::Impl {
-  Impl(AppInfo who, app::Settings with, app::internal::ServiceParts of, Extensions more)
-      : info(std::move(who)), settings(std::move(with)), parts(std::move(of)), extensions(std::move(more)) {}
-
+// Starts a service as parts of a host. It must outlive them.
+struct Assembly {
   absl::Status Start();
-  absl::Status StartEngine();
+  absl::Status StartEngine(const Extensions& active);
+  void ExposeLog() const;
   void KeepSchemas() const;
   absl::Status StartEdges();
+  bool is_query_service() const { return !external.sources.empty(); }
 
   const AppInfo info;
   const app::Settings settings;
   const app::internal::ServiceParts parts;
   const Extensions extensions;
-  app::Host host{{info.name, info.version, ""}};
+  app::Host& host;
+  app::ExternalEvents external = {};
   app::Engine* engine = nullptr;
   const app::Edges* edges = nullptr;
 };
 
-void RunningApp::Impl::KeepSchemas() const {
+void Assembly::KeepSchemas() const {
   if (settings.data_dir.empty()) return;
   std::vector<const google::protobuf::FileDescriptor*> files;
   for (const app::internal::AggregatePart& one : parts.aggregates) {
@@ -69,17 +69,29 @@ void RunningApp::Impl::KeepSchemas() const {
   app::KeepSchemas(engine->directory().path, files);
 }
 
-absl::Status RunningApp::Impl::StartEngine() {
+absl::Status Assembly::StartEngine(const Extensions& active) {
   app::LagBoard& lags = host.Keep(std::make_unique<app::LagBoard>(host.metrics(), info.captures));
   app::EngineOptions options = EngineOptionsOf(settings);
   options.on_shown = lags.handler();
   options.parts = &parts;
-  for (const auto& extension : extensions) DAYBOOK_RETURN_IF_ERROR(extension->Configure(options, host));
+  for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Configure(options, host));
+  external = options.external_events;
   DAYBOOK_ASSIGN_OR_RETURN(auto opened, app::Engine::Open(parts, std::move(options)));
   engine = &host.Keep(std::move(opened));
-  KeepSchemas();
   host.AtStop([this] { engine->Stop(settings.edges.drain_timeout); });
   app::internal::ExposeEngine(*engine, lags, host);
+  if (is_query_service()) {
+    host.health().AddCheck("follows", [this, &lags, lag = std::make_shared<observe::LagWatch>("events")] {
+      return app::CheckFollowing(engine->models(), lags, *lag);
+    });
+  } else {
+    KeepSchemas();
+    ExposeLog();
+  }
+  return absl::OkStatus();
+}
+
+void Assembly::ExposeLog() const {
   for (std::size_t i = 0; i < engine->partitions().size(); ++i) {
     observe::Labels labels;
     if (engine->partitions().size() > 1) labels.emplace_back("partition", std::to_string(i));
@@ -88,26 +100,31 @@ absl::Status RunningApp::Impl::StartEngine() {
   app::ExposeProcesses(engine->processes(), host.metrics());
   host.health().AddCheck("partition", [this] { return engine->CommandsReadiness(); });
   app::AddStatePage(parts.aggregates, engine->store(), host.pages());
-  return absl::OkStatus();
 }
 
-absl::Status RunningApp::Impl::StartEdges() {
-  // A declared route waits for its own read model only.
-  std::function<absl::Status()> opens_when;
-  if (!parts.DeclaresRoutes()) opens_when = [this] { return app::ReadinessForCallers(engine->models()); };
+absl::Status Assembly::StartEdges() {
+  // Unless this is a query service, a declared route waits for its own read model only.
+  std::function<absl::Status()> opens_when = external.opens_when;
+  if (!opens_when && !parts.DeclaresRoutes())
+    opens_when = [this] { return app::ReadinessForCallers(engine->models()); };
   app::internal::Routes routes = {app::MakeAdmission(settings.edges, std::move(opens_when), host)};
-  DAYBOOK_RETURN_IF_ERROR(app::internal::AddDeclaredRoutes(info, parts, *engine, absl::OkStatus(), routes, host));
-  const app::ApiContext context = {engine->models(), engine, routes.admission, &engine->history()};
-  DAYBOOK_RETURN_IF_ERROR(ServeAll(extensions, context, routes.rest, routes.grpc));
+  const app::ApiContext context = {engine->models(), external.write_refusal.ok() ? engine : nullptr, routes.admission,
+                                   &engine->history()};
+  // In a query service, the extensions come first: they had to serve the declared paths themselves in earlier releases.
+  if (is_query_service()) DAYBOOK_RETURN_IF_ERROR(ServeAll(extensions, context, routes.rest, routes.grpc));
+  DAYBOOK_RETURN_IF_ERROR(app::internal::AddDeclaredRoutes(info, parts, *engine, external.write_refusal, routes, host));
+  if (!is_query_service()) DAYBOOK_RETURN_IF_ERROR(ServeAll(extensions, context, routes.rest, routes.grpc));
   DAYBOOK_ASSIGN_OR_RETURN(edges,
                            app::Edges::Serve(settings.edges, std::move(routes.rest), std::move(routes.grpc), host));
   return absl::OkStatus();
 }
 
-absl::Status RunningApp::Impl::Start() {
-  DAYBOOK_RETURN_IF_ERROR(app::ExportTraces({info.name, info.version, ""}, host));
-  DAYBOOK_RETURN_IF_ERROR(StartEngine());
-  for (const auto& extension : extensions) DAYBOOK_RETURN_IF_ERROR(extension->Start(*engine, host));
+absl::Status Assembly::Start() {
+  Extensions active = extensions;
+  std::erase_if(active, [](const auto& extension) { return !extension->RunsInQueryService(); });
+  if (active.empty()) active = extensions;
+  DAYBOOK_RETURN_IF_ERROR(StartEngine(active));
+  for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Start(*engine, host));
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.edges.admin_address));
   DAYBOOK_RETURN_IF_ERROR(StartEdges());
   // Called first, while the edges still take requests, so that none is refused.
@@ -120,6 +137,23 @@ absl::Status RunningApp::Impl::Start() {
        {"data_dir", engine->directory().path}});
   return absl::OkStatus();
 }
+
+}  // namespace
+
+absl::StatusOr<const app::Edges*> app::internal::StartService(const App& app, const Settings& settings,
+                                                              Extensions extensions, Host& host) {
+  Assembly& assembly =
+      host.Keep(std::make_unique<Assembly>(Assembly{app.info(), settings, app.parts(), std::move(extensions), host}));
+  DAYBOOK_RETURN_IF_ERROR(assembly.Start());
+  return assembly.edges;
+}
+
+struct RunningApp::Impl {
+  explicit Impl(const observe::BuildInfo& build) : host(build) {}
+
+  app::Host host;
+  const app::Edges* edges = nullptr;
+};
 
 RunningApp::RunningApp(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
@@ -157,9 +191,13 @@ App& App::Replaced(std::string_view model) {
 }
 
 absl::StatusOr<std::unique_ptr<RunningApp>> App::Start(const app::Settings& settings) const {
-  std::unique_ptr<RunningApp> running(new RunningApp(
-      std::make_unique<RunningApp::Impl>(info_, AdjustedSettings(*this, extensions_, settings), parts_, extensions_)));
-  DAYBOOK_RETURN_IF_ERROR(running->impl_->Start());
+  const observe::BuildInfo build = {info_.name, info_.version, ""};
+  std::unique_ptr<RunningApp> running(new RunningApp(std::make_unique<RunningApp::Impl>(build)));
+  app::Host& host = running->impl_->host;
+  DAYBOOK_RETURN_IF_ERROR(app::ExportTraces(build, host));
+  DAYBOOK_ASSIGN_OR_RETURN(
+      running->impl_->edges,
+      app::internal::StartService(*this, AdjustedSettings(*this, extensions_, settings), extensions_, host));
   return running;
 }
 

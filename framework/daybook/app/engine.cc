@@ -84,14 +84,18 @@ absl::Status CheckNeeds(const ServiceParts& parts, const SharedLog& log) {
       "command-only instances, without read models, in the same cluster"));
 }
 
-absl::Status CheckExternalEvents(const ServiceParts& parts, const EngineOptions& options) {
+absl::Status CheckExternalEvents(const EngineOptions& options) {
   if (options.shared_log == nullptr || options.external_events.sources.size() != options.partitions) {
     return absl::InvalidArgumentError("external_events needs a shared_log, and one source for each of its partitions");
   }
-  if (parts.processes.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "process managers run only in the program that holds the log: start the service with App::Main, or leave them "
-      "out of this program's App");
+  return absl::OkStatus();
+}
+
+// Their aggregates stay, so that read models recognise their events.
+ServiceParts WithoutProcessManagers(ServiceParts parts) {
+  parts.processes.clear();
+  std::erase_if(parts.models, [](const internal::ModelPart& model) { return !model.process.empty(); });
+  return parts;
 }
 
 NewDirectory IfNew(const EngineOptions& options) {
@@ -148,11 +152,12 @@ std::unique_ptr<runtime::Partition> PartitionInConflict(const runtime::Partition
 Engine::Engine() = default;
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, EngineOptions options) {
+  const bool has_log = options.external_events.sources.empty();
+  if (!has_log && !parts.processes.empty()) return Open(WithoutProcessManagers(parts), std::move(options));
   DAYBOOK_RETURN_IF_ERROR(CheckAggregates(parts.aggregates));
   std::unique_ptr<Engine> engine(new Engine());
   engine->aggregates_ = parts.aggregates;
   if (options.shared_log != nullptr) options.partitions = options.shared_log->partitions();
-  const bool has_log = options.external_events.sources.empty();
   DAYBOOK_RETURN_IF_ERROR(has_log ? engine->OpenWithLog(parts, options) : engine->OpenWithoutLog(parts, options));
   for (const AggregatePart& aggregate : parts.aggregates) {
     engine->commanders_.push_back({aggregate.category, aggregate.open(*engine->partition_)});
@@ -198,8 +203,8 @@ absl::Status Engine::OpenWithLog(const ServiceParts& parts, EngineOptions& optio
   return absl::OkStatus();
 }
 
-absl::Status Engine::OpenWithoutLog(const ServiceParts& parts, EngineOptions& options) {
-  DAYBOOK_RETURN_IF_ERROR(CheckExternalEvents(parts, options));
+absl::Status Engine::OpenWithoutLog(const ServiceParts& /*parts*/, EngineOptions& options) {
+  DAYBOOK_RETURN_IF_ERROR(CheckExternalEvents(options));
   const ExternalEvents& external = options.external_events;
   sources_ = external.sources;
   cursor_secret_ = external.cursor_secret.empty() ? daybook::internal::RandomBytes(32) : external.cursor_secret;

@@ -85,6 +85,7 @@ class Stream final : public ::grpc::ClientBidiReactor<v1::ForwardedCommands, v1:
     written_.Swap(&next_.front());
     next_.pop_front();
     if (options_.clock != nullptr) written_.set_now_us(options_.clock->Now().micros());
+    if (options_.session_of) written_.set_session(options_.session_of(address_));
     StartWrite(&written_);
   }
 
@@ -146,6 +147,37 @@ class Stream final : public ::grpc::ClientBidiReactor<v1::ForwardedCommands, v1:
   std::map<std::uint64_t, Open> open_ ABSL_GUARDED_BY(mu_);
 };
 
+class FetchCall final : public PendingFetch, private ::grpc::ClientUnaryReactor {
+ public:
+  FetchCall(Stub& stub, v1::FetchRequest request, absl::Duration timeout) : request_(std::move(request)) {
+    SetTimeout(timeout, context_);
+    stub.async()->Fetch(&context_, &request_, &response_, static_cast<::grpc::ClientUnaryReactor*>(this));
+    StartCall();
+  }
+  ~FetchCall() override {
+    if (!has_ended_.HasBeenNotified()) context_.TryCancel();
+    has_ended_.WaitForNotification();
+  }
+
+  std::optional<absl::Status> Wait(absl::Duration timeout) const override {
+    if (!has_ended_.WaitForNotificationWithTimeout(timeout)) return std::nullopt;
+    return status_;
+  }
+  const v1::FetchResponse& response() const override { return response_; }
+
+ private:
+  void OnDone(const ::grpc::Status& status) override {
+    status_ = rpc::FromGrpc(status);
+    has_ended_.Notify();
+  }
+
+  const v1::FetchRequest request_;
+  ::grpc::ClientContext context_;
+  v1::FetchResponse response_;
+  absl::Status status_;
+  absl::Notification has_ended_;
+};
+
 }  // namespace
 
 struct CommandLinks::Credentials {
@@ -176,12 +208,17 @@ class CommandLinks::Link {
     done(Broken(address_, "it closed immediately"));
   }
 
-  absl::StatusOr<std::vector<CopyState>> DescribeCopies(absl::Duration timeout) {
+  Stub& stub() { return *stub_; }
+
+  absl::Status Describe(absl::Duration timeout, v1::Copies& response) {
     ::grpc::ClientContext context;
     SetTimeout(timeout, context);
+    return rpc::FromGrpc(stub_->DescribeCopies(&context, v1::DescribeCopiesRequest(), &response));
+  }
+
+  absl::StatusOr<std::vector<CopyState>> DescribeCopies(absl::Duration timeout) {
     v1::Copies answer;
-    const ::grpc::Status status = stub_->DescribeCopies(&context, v1::DescribeCopiesRequest(), &answer);
-    if (!status.ok()) return absl::Status(static_cast<absl::StatusCode>(status.error_code()), status.error_message());
+    DAYBOOK_RETURN_IF_ERROR(Describe(timeout, answer));
     TakeTimelines(options_, answer);
     std::vector<CopyState> copies;
     for (const v1::Copies::Copy& told : answer.copies()) {
@@ -191,7 +228,8 @@ class CommandLinks::Link {
     return copies;
   }
 
-  absl::Status Read(const v1::ReadRequest& question, absl::Duration timeout, v1::ReadAnswer& answer) {
+  absl::Status Read(v1::ReadRequest question, absl::Duration timeout, v1::ReadAnswer& answer) {
+    if (options_.session_of) question.set_session(options_.session_of(address_));
     ::grpc::ClientContext context;
     SetTimeout(timeout, context);
     DAYBOOK_RETURN_IF_ERROR(rpc::FromGrpc(stub_->Read(&context, question, &answer)));
@@ -237,6 +275,15 @@ absl::StatusOr<std::vector<CopyState>> CommandLinks::DescribeCopies(const std::s
 absl::Status CommandLinks::Read(const std::string& address, const v1::ReadRequest& question, absl::Duration timeout,
                                 v1::ReadAnswer& answer) {
   return LinkTo(address).Read(question, timeout, answer);
+}
+
+absl::Status CommandLinks::Describe(const std::string& address, absl::Duration timeout, v1::Copies& response) {
+  return LinkTo(address).Describe(timeout, response);
+}
+
+std::unique_ptr<PendingFetch> CommandLinks::Fetch(const std::string& address, const v1::FetchRequest& request,
+                                                  absl::Duration timeout) {
+  return std::make_unique<FetchCall>(LinkTo(address).stub(), request, timeout);
 }
 
 }  // namespace daybook::forwarding

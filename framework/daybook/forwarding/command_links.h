@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_FORWARDING_COMMAND_LINKS_H_
 #define DAYBOOK_FORWARDING_COMMAND_LINKS_H_
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -18,6 +19,9 @@
 #include "daybook/runtime/command_carrier.h"
 
 namespace daybook::v1 {
+class Copies;
+class FetchRequest;
+class FetchResponse;
 class ReadAnswer;
 class ReadRequest;
 }  // namespace daybook::v1
@@ -32,6 +36,19 @@ struct CommandLinksOptions {
   // Gets the timelines that come with a response (CommandServerOptions::timelines), before the response is used. Called
   // from any thread. May be empty.
   std::function<void(const std::string& timelines)> on_timelines = nullptr;
+  // Returns the session that the server at an address must have to accept commands and reads; 0 = any. Called from any
+  // thread. May be empty.
+  std::function<std::uint64_t(const std::string& address)> session_of = nullptr;
+};
+
+// A request for stored events. The destructor cancels it. Thread safety: every method from any thread.
+class PendingFetch {
+ public:
+  virtual ~PendingFetch() = default;
+  // Returns the status of the call, or nullopt if it has not ended within `timeout`.
+  virtual std::optional<absl::Status> Wait(absl::Duration timeout) const = 0;
+  // Precondition: Wait has returned OK.
+  virtual const v1::FetchResponse& response() const = 0;
 };
 
 // Connections to the other instances, one for each address, over gRPC. Each is opened when it is needed, and again
@@ -57,6 +74,12 @@ class CommandLinks final : public runtime::CommandCarrier {
   // For RemoteCopy: asks the instance at `address` what its copy of a partition holds.
   absl::Status Read(const std::string& address, const v1::ReadRequest& question, absl::Duration timeout,
                     v1::ReadAnswer& answer);
+
+  // Internal to the framework: like DescribeCopies, with the whole response. It does not call on_timelines.
+  absl::Status Describe(const std::string& address, absl::Duration timeout, v1::Copies& response);
+  // Internal to the framework: starts to fetch stored events. The links must outlive the result.
+  std::unique_ptr<PendingFetch> Fetch(const std::string& address, const v1::FetchRequest& request,
+                                      absl::Duration timeout);
 
  private:
   class Link;

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,6 +16,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/forwarding/internal/copy_reading.h"
 #include "daybook/forwarding/internal/folder_service.h"
@@ -22,6 +24,7 @@
 #include "daybook/grpc/server.h"
 #include "daybook/grpc/status.h"
 #include "daybook/runtime/command_batch.h"
+#include "daybook/store/internal/history.h"
 #include "daybook/v1/forwarding.grpc.pb.h"
 
 namespace daybook::forwarding {
@@ -30,29 +33,62 @@ namespace {
 constexpr std::size_t kRequestBytesMax = 256 << 20;  // the commands that wait at the sender are sent together
 constexpr absl::Duration kDrain = absl::Seconds(1);
 
-using TimelinesSource = std::function<std::optional<std::string>()>;
+// What all calls of a server share.
+struct Served {
+  absl::Status CheckSession(std::uint64_t expected) const {
+    if (expected == 0 || expected == session) return absl::OkStatus();
+    return WithReason(absl::UnavailableError("the command service has restarted"), "COMMAND_SERVICE_AWAY");
+  }
 
-template <class Response>
-void AddTimelines(const TimelinesSource& source, Response& response) {
-  if (!source) return;
-  if (std::optional<std::string> timelines = source()) response.set_timelines(*std::move(timelines));
+  // A caller with a session already has its timelines.
+  template <class Response>
+  void AddTimelines(std::uint64_t callers_session, Response& response) const {
+    if (callers_session != 0 || !options.timelines) return;
+    if (std::optional<std::string> timelines = options.timelines()) response.set_timelines(*std::move(timelines));
+  }
+
+  CommandServerOptions options;
+  const bus::CommandRouter& router;
+  runtime::Partition& partition;
+  std::uint64_t session = store::internal::NewLogId();
+};
+
+// Turns a forwarded command into one of this instance, which its partition sends to the leader. Returns its handler.
+runtime::OutcomeHandler Relay(runtime::CommandMessage& command, runtime::OutcomeHandler done) {
+  std::shared_ptr<runtime::CommandOutcome> looked_up;
+  if (std::exchange(command.options.passed_on, runtime::PassedOn::kNot) == runtime::PassedOn::kToLookUp) {
+    // A precondition that never holds yields the stored outcome, or else a revision that the leader has confirmed.
+    looked_up = std::make_shared<runtime::CommandOutcome>();
+    looked_up->stream = command.stream;
+    command.options.expected = store::ExpectedRevision::Any();
+    command.options.admits = [looked_up](Revision revision) {
+      looked_up->revision = revision;
+      return false;
+    };
+  }
+  return [looked_up, done = std::move(done)](absl::StatusOr<runtime::CommandOutcome> outcome) mutable {
+    const std::string reason = ReasonOf(outcome.status());
+    if (looked_up != nullptr && reason == "REVISION_MISMATCH") outcome = *looked_up;
+    // The caller can still retry at another instance.
+    if (reason == "OUTCOME_UNKNOWN")
+      outcome = WithReason(absl::UnavailableError(outcome.status().message()), "FATE_UNKNOWN");
+    done(std::move(outcome));
+  };
 }
 
 // One call of another instance. It ends once nothing more can be read, and all that was has been answered.
 class Call final : public ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::ForwardedAnswers>,
                    public std::enable_shared_from_this<Call> {
  public:
-  static Call* Start(const bus::CommandRouter& router, runtime::Partition& partition, RisingClock* clock,
-                     const TimelinesSource& timelines) {
-    const std::shared_ptr<Call> call(new Call(router, partition, clock, timelines));
+  static Call* Start(const Served& served) {
+    const std::shared_ptr<Call> call(new Call(served));
     call->self_ = call;
     call->StartRead(&call->commands_);
     return call.get();
   }
 
  private:
-  Call(const bus::CommandRouter& router, runtime::Partition& partition, RisingClock* clock, TimelinesSource timelines)
-      : router_(router), partition_(partition), clock_(clock), timelines_(std::move(timelines)) {}
+  explicit Call(const Served& served) : served_(served), clock_(served.options.clock) {}
 
   void OnReadDone(bool ok) override ABSL_LOCKS_EXCLUDED(mu_) {
     if (!ok) {
@@ -64,9 +100,10 @@ class Call final : public ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::F
     {
       absl::MutexLock lock(&mu_);
       open_ += static_cast<std::size_t>(commands_.commands_size());
+      callers_session_ = commands_.session();
     }
     {
-      const runtime::CommandBatch together(partition_);
+      const runtime::CommandBatch together(served_.partition);
       for (const v1::ForwardedCommand& command : commands_.commands()) Execute(command);
     }
     StartRead(&commands_);
@@ -76,16 +113,18 @@ class Call final : public ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::F
     const std::uint64_t number = wire.number();
     absl::StatusOr<runtime::CommandMessage> read = FromWire(wire, ToAbslTime(Clock::System().Now()));
     if (!read.ok()) return Answer(number, std::move(read).status());
+    if (const absl::Status same = served_.CheckSession(commands_.session()); !same.ok()) return Answer(number, same);
+    runtime::OutcomeHandler done = [call = shared_from_this(),
+                                    number](const absl::StatusOr<runtime::CommandOutcome>& outcome) {
+      call->Answer(number, outcome);
+    };
+    if (served_.options.relays) done = Relay(*read, std::move(done));
     bus::BusCommand command;
     command.id = read->options.id;
     command.stream = std::move(read->stream);
     command.type = std::move(read->type);
     command.payload = std::move(read->payload);
-    const absl::Status taken =
-        router_.Execute(command, std::move(read->options),
-                        [call = shared_from_this(), number](const absl::StatusOr<runtime::CommandOutcome>& outcome) {
-                          call->Answer(number, outcome);
-                        });
+    const absl::Status taken = served_.router.Execute(command, std::move(read->options), std::move(done));
     if (!taken.ok()) Answer(number, taken);
   }
 
@@ -105,7 +144,7 @@ class Call final : public ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::F
     written_.Swap(&next_);
     next_.Clear();
     if (clock_ != nullptr) written_.set_now_us(clock_->Now().micros());
-    AddTimelines(timelines_, written_);
+    served_.AddTimelines(callers_session_, written_);
     StartWrite(&written_);
   }
 
@@ -125,14 +164,13 @@ class Call final : public ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::F
 
   void OnDone() override { const std::shared_ptr<Call> last = std::move(self_); }
 
-  const bus::CommandRouter& router_;
-  runtime::Partition& partition_;
+  const Served& served_;
   RisingClock* const clock_;
-  const TimelinesSource timelines_;
   std::shared_ptr<Call> self_;      // until gRPC is done with it
   v1::ForwardedCommands commands_;  // being read
 
   absl::Mutex mu_;
+  std::uint64_t callers_session_ ABSL_GUARDED_BY(mu_) = 0;
   bool is_read_ ABSL_GUARDED_BY(mu_) = false;  // to the end
   bool is_cut_ ABSL_GUARDED_BY(mu_) = false;   // nobody reads the answers
   bool is_writing_ ABSL_GUARDED_BY(mu_) = false;
@@ -142,62 +180,78 @@ class Call final : public ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::F
   v1::ForwardedAnswers next_ ABSL_GUARDED_BY(mu_);
 };
 
-class Service final : public v1::Forwarding::CallbackService {
+// Read and Fetch can block, so they run on the threads of the synchronous API.
+class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
+                          v1::Forwarding::WithCallbackMethod_DescribeCopies<v1::Forwarding::Service>> {
  public:
   Service(const CommandServerOptions& options, const bus::CommandRouter& router, runtime::Partition& partition)
-      : router_(router),
-        partition_(partition),
-        copies_(options.copies),
-        copy_of_(options.copy_of),
-        clock_(options.clock),
-        timelines_(options.timelines) {}
+      : served_{options, router, partition} {}
 
   ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::ForwardedAnswers>* Execute(
       ::grpc::CallbackServerContext*) override {
-    return Call::Start(router_, partition_, clock_, timelines_);
+    return Call::Start(served_);
   }
 
   ::grpc::ServerUnaryReactor* DescribeCopies(::grpc::CallbackServerContext* context, const v1::DescribeCopiesRequest*,
                                              v1::Copies* answer) override {
-    for (const CopyState& copy : copies_()) {
+    for (const CopyState& copy : served_.options.copies()) {
       v1::Copies::Copy& told = *answer->add_copies();
       told.set_lag(copy.lag);
       told.set_error(std::string(copy.health.message()));
       told.set_kind(static_cast<v1::Copies::Copy::Kind>(copy.kind));
     }
-    AddTimelines(timelines_, *answer);
+    served_.AddTimelines(0, *answer);
+    if (served_.options.describe) {
+      served_.options.describe(*answer->mutable_command_side());
+      answer->mutable_command_side()->set_session(served_.session);
+    }
     ::grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     reactor->Finish(::grpc::Status::OK);
     return reactor;
   }
 
-  ::grpc::ServerUnaryReactor* Read(::grpc::CallbackServerContext* context, const v1::ReadRequest* question,
-                                   v1::ReadAnswer* answer) override {
-    const auto copy = copy_of_ ? copy_of_(PartitionId(question->partition())) : nullptr;
-    const absl::Status read =
-        copy == nullptr ? NoCopy(question->partition()) : ReadCopy(*copy, WithinRetention(*question), *answer);
-    AddTimelines(timelines_, *answer);
-    ::grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    reactor->Finish(read.ok() ? ::grpc::Status::OK : rpc::ToGrpc(read, "daybook"));
-    return reactor;
+  ::grpc::Status Read(::grpc::ServerContext*, const v1::ReadRequest* question, v1::ReadAnswer* answer) override {
+    const absl::Status read = ReadReplica(WithinRetention(*question), *answer);
+    served_.AddTimelines(question->session(), *answer);
+    return read.ok() ? ::grpc::Status::OK : rpc::ToGrpc(read, "daybook");
+  }
+
+  ::grpc::Status Fetch(::grpc::ServerContext*, const v1::FetchRequest* request, v1::FetchResponse* response) override {
+    absl::Status fetched = ReplicaFor(*request).status();
+    if (fetched.ok()) fetched = FetchEvents(*served_.partition.parts()[request->partition()], *request, *response);
+    // The caller is a query service, whose operator needs the cause of every error.
+    return {static_cast<::grpc::StatusCode>(fetched.code()), std::string(fetched.message())};
   }
 
  private:
+  template <class Request>
+  absl::StatusOr<std::shared_ptr<store::EventStore>> ReplicaFor(const Request& request) const {
+    DAYBOOK_RETURN_IF_ERROR(served_.CheckSession(request.session()));
+    const auto& copy_of = served_.options.copy_of;
+    const bool exists = copy_of && request.partition() < served_.partition.parts().size();
+    std::shared_ptr<store::EventStore> copy = exists ? copy_of(PartitionId(request.partition())) : nullptr;
+    if (copy == nullptr) return NoCopy(request.partition());
+    return copy;
+  }
+
+  absl::Status ReadReplica(const v1::ReadRequest& question, v1::ReadAnswer& answer) const {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto copy, ReplicaFor(question));
+    DAYBOOK_RETURN_IF_ERROR(ReadCopy(*copy, question, answer));
+    if (!served_.options.relays || !question.has_outcome() || answer.has_outcome()) return absl::OkStatus();
+    DAYBOOK_RETURN_IF_ERROR(AwaitReplication(*served_.partition.parts()[question.partition()]));
+    return ReadCopy(*copy, question, answer);
+  }
+
   // The one who asks may not know how long outcomes are kept here.
   v1::ReadRequest WithinRetention(v1::ReadRequest question) const {
     if (!question.has_outcome()) return question;
-    const runtime::PartitionOptions& options = partition_.options();
+    const runtime::PartitionOptions& options = served_.partition.options();
     const Timestamp oldest = FromAbslTime(ToAbslTime(options.clock->Now()) - options.outcome_retention);
     question.mutable_outcome()->set_not_before_us(std::max(question.outcome().not_before_us(), oldest.micros()));
     return question;
   }
 
-  const bus::CommandRouter& router_;
-  runtime::Partition& partition_;
-  const std::function<std::vector<CopyState>()> copies_;
-  const std::function<std::shared_ptr<store::EventStore>(PartitionId)> copy_of_;
-  RisingClock* const clock_;
-  const TimelinesSource timelines_;
+  const Served served_;
 };
 
 }  // namespace
@@ -221,7 +275,7 @@ absl::StatusOr<std::unique_ptr<CommandServer>> CommandServer::Start(const Comman
   server.address = options.address;
   server.tls = options.tls;
   server.request_bytes_max = kRequestBytesMax;
-  server.response_bytes_max = kRequestBytesMax;
+  server.response_bytes_max = std::numeric_limits<int>::max();  // the events of a command are never split
   server.memory_bytes_max = 2 * kRequestBytesMax;
   server.pings_at_most_every = absl::Seconds(1);
   server.reflection = rpc::Reflection::kOff;

@@ -18,6 +18,10 @@
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 
+namespace daybook::v1 {
+class CommandSide;
+}  // namespace daybook::v1
+
 namespace daybook::forwarding {
 
 struct CommandServerOptions {
@@ -36,6 +40,12 @@ struct CommandServerOptions {
   // The timelines of the only log, as text. They are sent with every response, for CommandLinksOptions::on_timelines.
   // Called from any thread. Empty, or nullopt: none are sent.
   std::function<std::optional<std::string>()> timelines = nullptr;
+  // Internal to the framework. Set if the callers are query services: fills in everything but the session. Called from
+  // any thread.
+  std::function<void(v1::CommandSide&)> describe = nullptr;
+  // For callers that do not know the leaders: commands are forwarded to them, and an outcome is reported as missing
+  // only after this replica has caught up.
+  bool relays = false;
 };
 
 // Takes commands that other instances pass on (command_links.h), and gives new ones a copy (folder_copy.h).

@@ -13,6 +13,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/hash.h"
 #include "daybook/base/reason.h"
 #include "daybook/runtime/forwarding_partition.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
@@ -22,24 +23,27 @@
 namespace daybook::runtime {
 namespace {
 
-class FixedOwner final : public SharedPartition {
+class CurrentOwner final : public SharedPartition {
  public:
-  explicit FixedOwner(std::string address) { owner_.address = std::move(address); }
-  Owner owner() const override { return owner_; }
+  explicit CurrentOwner(const RemoteOwner& remote) : remote_(remote) {}
+  Owner owner() const override {
+    std::string address = remote_.current_address ? remote_.current_address() : remote_.address;
+    return {.term = Uuid(Hash128(address)), .address = std::move(address)};
+  }
   std::uint64_t AskForAll() override { return 0; }
   bool HasArrived(std::uint64_t /*asked*/) const override { return true; }
 
  private:
-  Owner owner_;
+  const RemoteOwner& remote_;
 };
 
 class RemotePartition final : public Partition {
  public:
   RemotePartition(const PartitionOptions& options, RemoteOwner owner, store::EventStore& store, CommandCarrier& carrier)
       : owner_(std::move(owner)),
-        fixed_(owner_.address),
+        current_(owner_),
         here_(options, store),
-        forwarding_(here_, fixed_, carrier, owner_.health),
+        forwarding_(here_, current_, carrier, owner_.health),
         thread_([this] { Run(); }) {}
   ~RemotePartition() override { Stop(absl::InfiniteDuration()); }
 
@@ -146,7 +150,7 @@ class RemotePartition final : public Partition {
   }
 
   const RemoteOwner owner_;
-  FixedOwner fixed_;
+  CurrentOwner current_;
   MovingPartition here_;  // never gets a copy
   ForwardingPartition forwarding_;
 

@@ -18,6 +18,8 @@ struct RemoteOwner {
   std::string address;
   std::function<absl::Status()> health;        // OK, or why commands are refused at once. Called from any thread
   absl::Duration timeout = absl::Seconds(10);  // how long a command waits for it, unless its deadline is earlier
+  // Replaces `address` if the process can change. Commands in flight are then sent again. Called from any thread.
+  std::function<std::string()> current_address = nullptr;
 };
 
 // A partition for executors whose commands are all decided by one other process. If the connection breaks, a command is

@@ -6,7 +6,9 @@ daybook_module(topics
           command_metrics.cc command_program.cc command_side.cc copy_folders.cc kafka_settings.cc query_program.cc
           store_folders.cc internal/command_service_watch.cc internal/remote_writes.cc internal/writes_settings.cc
           internal/journal_start.cc internal/leave_cluster.cc internal/publishing.cc
-          internal/command_gate.cc internal/followed_history.cc internal/query_service.cc listen.cc
+          internal/command_gate.cc internal/followed_history.cc listen.cc
+          internal/query_checks.cc internal/query_role.cc internal/query_settings.cc internal/query_source_file.cc
+          internal/query_topics.cc internal/remote_events.cc internal/writes_server.cc
           internal/consuming.cc
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store daybook::subscriptions
   PRIVATE daybook::cluster daybook::cluster_data daybook::forwarding daybook::rocks daybook::topic_source
@@ -14,7 +16,13 @@ daybook_module(topics
 # A program has the settings of the objects that it links. Each of these is an object of its own, so that a program can
 # have other settings under the same names.
 set_source_files_properties(cluster.cc command_program.cc internal/writes_settings.cc kafka_settings.cc query_program.cc
-                            listen.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+                            internal/query_settings.cc listen.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+if(NOT TARGET daybook_topics)
+  return()
+endif()
+target_include_directories(daybook_topics SYSTEM PRIVATE
+  $<BUILD_INTERFACE:$<TARGET_PROPERTY:daybook_forwarding_proto,INTERFACE_INCLUDE_DIRECTORIES>>)
+add_dependencies(daybook_topics daybook_forwarding_proto)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(topics_test SOURCES tests/cluster_page_test.cc tests/cluster_recovery_test.cc tests/command_side_test.cc
@@ -26,10 +34,10 @@ if(DAYBOOK_BUILD_TESTS)
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook_subscriptions_test_proto
          daybook::topic_source daybook_test_proto
     SLOW PublishingTest.ACluster*:ConsumingTest.ACluster*)
-  daybook_test(query_service_test SOURCES tests/query_service_test.cc
-    DEPS daybook::topics daybook::forwarding daybook::http_testing daybook::subscriptions daybook::testing
-         daybook::testing_bus daybook_app_test_proto Boost::json gRPC::grpc++
-    SLOW QueryServiceTest.AnEncryptedCursor*)
+  daybook_test(query_service_test SOURCES tests/query_role_test.cc tests/query_service_test.cc
+    DEPS daybook::topics daybook::cluster daybook::forwarding daybook::http_testing daybook::subscriptions
+         daybook::testing daybook::testing_bus daybook_app_test_proto Boost::json gRPC::grpc++
+    SLOW QueryServiceTest.AnEncryptedCursor*:QueryRoleTest.*)
   target_include_directories(query_service_test SYSTEM PRIVATE
     $<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>)
   add_dependencies(query_service_test daybook_rpc_proto)

@@ -15,10 +15,10 @@ struct QueryService {
   std::string writes_note = {};            // logged with --writes_address: what forwarded writes do not trigger
 };
 
-// Runs a query service: a program that builds the app's read models from its event topics, and serves the routes of the
-// app and its extensions. If an extension serves a route or gRPC service that the app also declares, the extension's is
-// used. Any number of query services can run side by side, each with its own data_dir. docs/reference/settings.md lists
-// their settings.
+// Runs a query service: a program that builds the app's read models from its event topics or, with
+// --events_from=command_side, from the command side's log. It serves the routes of the app and its extensions. If an
+// extension serves a route or gRPC service that the app also declares, the extension's is used. Any number of query
+// services can run side by side, each with its own data_dir. docs/reference/settings.md lists their settings.
 //
 // With --writes_address, writes are forwarded to the command service, and extensions get an ApiContext::engine that
 // reads single streams and outcomes from it. Without it, the declared writes fail with NOT_SERVED_HERE, and

@@ -26,6 +26,7 @@ LAYERS = {
     },
     "topics": {
         "core", "base", "store", "runtime", "bus", "forwarding", "cluster", "http", "observe", "app", "subscriptions",
+        "projection",
     },
     "capture": {"base", "store", "bus", "cdc", "http", "observe", "app", "topics"},
     "testing": {"core", "base", "store", "bus"},
@@ -40,7 +41,7 @@ SHARED_INTERNAL = {
     "daybook/subscriptions/internal/listener_source.h", "daybook/subscriptions/internal/conversion.h",
     "daybook/bus/internal/publisher_role.h", "daybook/bus/internal/stored_events.h",
     "daybook/bus/internal/topic_tail.h",
-    "daybook/base/internal/periodic_task.h",
+    "daybook/base/internal/periodic_task.h", "daybook/subscriptions/internal/catalog.h",
     "daybook/runtime/internal/leader_input.h", "daybook/bus/internal/answered_offsets.h",
     "daybook/store/internal/batch_checks.h", "daybook/store/internal/history.h",
     "daybook/store/internal/history_file.h", "daybook/projection/internal/model_marks.h",

@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "daybook/app/admission.h"
 #include "daybook/app/app.h"
+#include "daybook/app/edges.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
 #include "daybook/app/lag_board.h"
@@ -16,6 +17,10 @@
 // The steps that every program takes to serve an engine, whether or not it holds the log.
 // Thread safety: call them from the thread that starts the host.
 namespace daybook::app::internal {
+
+// Like App::Start, but in the caller's host, and with `extensions` instead of the app's. Returns the listeners.
+absl::StatusOr<const Edges*> StartService(const App& app, const Settings& settings,
+                                          std::vector<std::shared_ptr<Extension>> extensions, Host& host);
 
 // Adds the metrics, backups and status of the engine's data directory.
 void ExposeStorage(Engine& engine, Host& host);

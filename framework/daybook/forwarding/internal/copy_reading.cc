@@ -1,20 +1,53 @@
 #include "daybook/forwarding/internal/copy_reading.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/core/uuid.h"
+#include "daybook/store/internal/history.h"
 
 namespace daybook::forwarding {
 namespace {
 
-constexpr std::size_t kAnswerBytes = 4 << 20;  // more comes with the next question
+constexpr std::size_t kAnswerBytes = 4 << 20;                     // more comes with the next question
+constexpr absl::Duration kReadWaitMax = absl::Milliseconds(500);  // less than the server's drain time
+
+void CopyEvent(const store::EventView& event, v1::ReadAnswer::Event& read) {
+  read.set_revision(event.revision.value());
+  read.set_position(event.position.value());
+  read.set_index(event.index);
+  read.set_count(event.count);
+  read.set_type(std::string(event.type));
+  read.set_envelope(std::string(event.envelope));
+  read.set_data(std::string(event.data));
+}
+
+absl::Status CheckFetchPosition(runtime::Partition& partition, const v1::FetchRequest& request) {
+  store::EventStore& log = partition.store();
+  const Position after(request.after());
+  if (log.DurableWatermark() < after) {
+    const absl::Status replicated = AwaitReplication(partition);
+    if (const Position end = log.DurableWatermark(); end < after) {
+      DAYBOOK_RETURN_IF_ERROR(replicated);
+      return absl::FailedPreconditionError(absl::StrCat("partition ", request.partition(), " ends at position ",
+                                                        end.value(), ", before ", after.value()));
+    }
+  }
+  if (after == Position() || request.tip().empty()) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const auto mark, store::internal::MarkAt(log, after));
+  if (mark && std::string(mark->tip.begin(), mark->tip.end()) == request.tip()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("partition ", request.partition(), " has another event at position ", after.value()));
+}
 
 absl::Status ReadEvents(store::EventStore& copy, const v1::ReadRequest::Events& question, v1::ReadAnswer& answer) {
   const auto direction = question.backwards() ? store::Direction::kBackwards : store::Direction::kForwards;
@@ -29,14 +62,7 @@ absl::Status ReadEvents(store::EventStore& copy, const v1::ReadRequest::Events& 
       return absl::OkStatus();
     }
     const store::EventView& event = cursor->event();
-    v1::ReadAnswer::Event& read = *answer.add_events();
-    read.set_revision(event.revision.value());
-    read.set_position(event.position.value());
-    read.set_index(event.index);
-    read.set_count(event.count);
-    read.set_type(std::string(event.type));
-    read.set_envelope(std::string(event.envelope));
-    read.set_data(std::string(event.data));
+    CopyEvent(event, *answer.add_events());
     bytes += event.envelope.size() + event.data.size();
   }
 }
@@ -78,6 +104,33 @@ absl::Status ReadCopy(store::EventStore& copy, const v1::ReadRequest& question, 
       break;
   }
   return absl::UnimplementedError("this release does not support the request: update this instance");
+}
+
+absl::Status FetchEvents(runtime::Partition& partition, const v1::FetchRequest& request, v1::FetchResponse& response) {
+  DAYBOOK_RETURN_IF_ERROR(CheckFetchPosition(partition, request));
+  if (request.events_max() > 0) {
+    const store::BatchLimits limits = {request.events_max(),
+                                       std::clamp<std::size_t>(request.bytes_max(), 1, kAnswerBytes)};
+    const auto subscription = partition.store().Subscribe(Position(request.after()).Next());
+    DAYBOOK_ASSIGN_OR_RETURN(const auto events, subscription->NextBatch(limits, kReadWaitMax));
+    for (const store::EventView& event : events) {
+      v1::ReadAnswer::Event& read = *response.add_events();
+      CopyEvent(event, read);
+      read.set_stream(std::string(event.stream));
+    }
+  }
+  response.set_end(partition.store().DurableWatermark().value());
+  return absl::OkStatus();
+}
+
+absl::Status AwaitReplication(runtime::Partition& partition) {
+  const absl::Duration deadline = MonotonicNow() + kReadWaitMax;
+  const std::uint64_t barrier = partition.AskForAll();
+  while (!partition.HasArrived(barrier)) {
+    if (MonotonicNow() >= deadline) return absl::UnavailableError("its replica has not caught up with the journal");
+    absl::Notification().WaitForNotificationWithTimeout(absl::Milliseconds(2));  // a barrier can only be polled
+  }
+  return absl::OkStatus();
 }
 
 absl::Status NoCopy(std::uint32_t partition) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
+#include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 #include "daybook/v1/forwarding.pb.h"
 
@@ -13,6 +14,11 @@ namespace daybook::forwarding {
 //
 // Thread safety: free functions. Errors as those of the store.
 absl::Status ReadCopy(store::EventStore& copy, const v1::ReadRequest& question, v1::ReadAnswer& answer);
+// Reads the next events for a query service, and waits briefly at the end of the log. kFailedPrecondition: the log does
+// not have the caller's last event. kUnavailable: this replica may still get it.
+absl::Status FetchEvents(runtime::Partition& partition, const v1::FetchRequest& request, v1::FetchResponse& response);
+// Waits briefly until the replica has everything that any instance has committed. kUnavailable: it is still behind.
+absl::Status AwaitReplication(runtime::Partition& partition);
 // kUnavailable, NOT_OWNER: there is no copy here.
 absl::Status NoCopy(std::uint32_t partition);
 

@@ -1,40 +1,51 @@
 #include "daybook/topics/internal/followed_history.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 
 #include "daybook/base/status.h"
 
 namespace daybook::topics::internal {
 
-absl::Status FollowedHistory::FromTopics(std::string_view text) {
+absl::Status FollowedHistory::FromTopics(PartitionId partition, std::string_view text) {
   DAYBOOK_ASSIGN_OR_RETURN(store::internal::Timelines timelines, store::internal::Timelines::Parse(text));
   const absl::MutexLock lock(&mu_);
-  of_topics_ = std::move(timelines);
-  Update();
+  of_topics_[partition.value()] = std::move(timelines);
+  Update(partition);
   return absl::OkStatus();
 }
 
-absl::Status FollowedHistory::FromCommandService(std::string_view text) {
+absl::Status FollowedHistory::FromCommandService(PartitionId partition, std::string_view text,
+                                                 const store::internal::LogIdentity& identity) {
   DAYBOOK_ASSIGN_OR_RETURN(store::internal::Timelines timelines, store::internal::Timelines::Parse(text));
   const absl::MutexLock lock(&mu_);
-  if (timelines == of_service_) return absl::OkStatus();
-  of_service_ = std::move(timelines);
-  Update();
+  RemoteHistory& known = of_service_[partition.value()];
+  if (timelines == known.timelines && identity.id == known.identity.id) return absl::OkStatus();
+  known = {std::move(timelines), identity};
+  Update(partition);
   return absl::OkStatus();
+}
+
+RemoteHistory FollowedHistory::OfCommandService(PartitionId partition) const {
+  const absl::MutexLock lock(&mu_);
+  return of_service_[partition.value()];
 }
 
 void FollowedHistory::Mirror(app::History* other) {
   const absl::MutexLock lock(&mu_);
   mirror_ = other;
-  Update();
+  for (std::uint32_t i = 0; i < of_topics_.size(); ++i) Update(PartitionId(i));
 }
 
-void FollowedHistory::Update() {
-  const auto& shown = of_topics_.starts();
-  const auto& told = of_service_.starts();
+void FollowedHistory::Update(PartitionId partition) {
+  const store::internal::Timelines& of_topics = of_topics_[partition.value()];
+  const RemoteHistory& of_service = of_service_[partition.value()];
+  const auto& shown = of_topics.starts();
+  const auto& told = of_service.timelines.starts();
   const bool continues = std::mismatch(shown.begin(), shown.end(), told.begin(), told.end()).first == shown.end();
-  if (mirror_ != nullptr) mirror_->Follow(PartitionId(0), continues ? of_service_ : of_topics_, nullptr);
+  if (mirror_ != nullptr)
+    mirror_->FollowRemote(partition, continues ? of_service.timelines : of_topics, of_service.identity);
 }
 
 }  // namespace daybook::topics::internal

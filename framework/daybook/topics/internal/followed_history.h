@@ -1,36 +1,48 @@
 #ifndef DAYBOOK_TOPICS_INTERNAL_FOLLOWED_HISTORY_H_
 #define DAYBOOK_TOPICS_INTERNAL_FOLLOWED_HISTORY_H_
 
+#include <cstddef>
 #include <string_view>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/history.h"
+#include "daybook/core/strong.h"
 #include "daybook/store/internal/history.h"
 
 namespace daybook::topics::internal {
 
-// The history of the command service's log, in a query service. The topics show a timeline with its first event. The
-// command service knows it earlier, but what it last said can be out of date.
+struct RemoteHistory {
+  store::internal::Timelines timelines;
+  store::internal::LogIdentity identity;
+};
+
+// The history of the command side's log, in a query service. The topics show a timeline with its first event. The
+// command side knows it earlier, but its last response can be out of date.
 //
-// Nothing is stored: the last events of the topics list the timelines, and are read before the read models are served.
 // Thread safety: every method from any thread.
 class FollowedHistory {
  public:
+  explicit FollowedHistory(std::size_t partitions) : of_topics_(partitions), of_service_(partitions) {}
+
   // Each takes the timelines as text. kDataLoss: it is damaged.
-  absl::Status FromTopics(std::string_view text) ABSL_LOCKS_EXCLUDED(mu_);
-  absl::Status FromCommandService(std::string_view text) ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status FromTopics(PartitionId partition, std::string_view text) ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status FromCommandService(PartitionId partition, std::string_view text,
+                                  const store::internal::LogIdentity& identity) ABSL_LOCKS_EXCLUDED(mu_);
+
+  RemoteHistory OfCommandService(PartitionId partition) const ABSL_LOCKS_EXCLUDED(mu_);
 
   // Keeps `other` up to date, until it is called with null.
   void Mirror(app::History* other) ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
-  void Update() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Update(PartitionId partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
-  absl::Mutex mu_;
-  store::internal::Timelines of_topics_ ABSL_GUARDED_BY(mu_);
-  store::internal::Timelines of_service_ ABSL_GUARDED_BY(mu_);
+  mutable absl::Mutex mu_;
+  std::vector<store::internal::Timelines> of_topics_ ABSL_GUARDED_BY(mu_);
+  std::vector<RemoteHistory> of_service_ ABSL_GUARDED_BY(mu_);
   app::History* mirror_ ABSL_GUARDED_BY(mu_) = nullptr;
 };
 

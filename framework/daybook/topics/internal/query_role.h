@@ -28,6 +28,9 @@ struct QueryRoleOptions {
   std::string cursor_secret;  // see app::ExternalEvents
   // Used if the number of partitions is neither stored nor can be discovered; 0 = wait until it is discovered.
   std::size_t assumed_partitions = 0;
+  bool restricts_callers = false;
+  // RunQueries and RunCommands can share a data directory, because the latter has no read models.
+  bool may_share_directory = false;
 };
 
 // Returns the extension whose Configure and Start turn a service into a query service. It serves one start. `bus` must

@@ -10,8 +10,8 @@
 
 namespace daybook::topics::internal {
 
-// Reads --events_from, --events_topics, --cursor_secret_file and the --writes_ settings. `events_topics` is used if that
-// flag is empty. The caller sets upstream_admin. kInvalidArgument names the setting.
+// Reads --events_from, --events_topics, --cursor_secret_file and the --writes_ settings. `events_topics` is used if
+// that flag is empty. The caller sets upstream_admin. kInvalidArgument names the setting.
 absl::StatusOr<QueryRoleOptions> ReadQueryRoleOptions(const std::string& program, const app::Settings& settings,
                                                       const std::vector<std::string>& events_topics);
 

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <string>
 #include <utility>
@@ -14,9 +15,9 @@
 #include "daybook/base/status.h"
 #include "daybook/forwarding/command_links.h"
 #include "daybook/forwarding/remote_copy.h"
+#include "daybook/runtime/partition_set.h"
 #include "daybook/runtime/remote_partition.h"
 #include "daybook/runtime/standing_partition.h"
-#include "daybook/topics/internal/command_service_watch.h"
 
 namespace daybook::topics::internal {
 namespace {
@@ -33,61 +34,67 @@ absl::Status CommandServiceAway() {
       absl::Seconds(1));
 }
 
-// The log of the command service, for the engine. Nothing of it is stored here.
+// The log of the command side, for the engine. Nothing of it is stored here. Without a watch it refuses everything,
+// because an empty store would make every aggregate look new.
 class CommandServiceLog final : public app::SharedLog {
  public:
-  CommandServiceLog(std::shared_ptr<forwarding::CommandLinks> links, std::string address, absl::Duration timeout)
-      : address_(std::move(address)),
-        timeout_(timeout),
-        links_(std::move(links)),
-        watch_(*links_, address_),
-        copy_(links_, PartitionId(0),
-              {.address = [this] { return health().ok() ? address_ : ""; }, .if_silent = CommandServiceAway()}) {}
+  CommandServiceLog(std::size_t partitions, const CommandServiceWatch* watch,
+                    std::shared_ptr<forwarding::CommandLinks> links, absl::Duration timeout)
+      : partitions_(partitions), watch_(watch), timeout_(timeout), links_(std::move(links)) {}
 
-  std::size_t partitions() const override { return 1; }
+  std::size_t partitions() const override { return partitions_; }
   absl::StatusOr<runtime::Partition*> Open(const runtime::PartitionOptions& each,
                                            const std::vector<store::EventStore*>& /*stores*/) override {
-    const auto takes_commands = [this] { return health().ok() ? absl::OkStatus() : CommandServiceAway(); };
-    partition_ = runtime::NewRemotePartition(each, {address_, takes_commands, timeout_}, copy_, *links_);
+    std::vector<std::unique_ptr<runtime::Partition>> parts;
+    runtime::PartitionOptions options = each;
+    for (std::uint32_t i = 0; i < partitions_; ++i) {
+      options.partition = PartitionId(i);
+      parts.push_back(watch_ != nullptr ? OpenRemote(options) : OpenRefusing(options));
+    }
+    if (parts.size() == 1) {
+      partition_ = std::move(parts.front());
+    } else {
+      DAYBOOK_ASSIGN_OR_RETURN(partition_, runtime::PartitionSet::Join(std::move(parts)));
+    }
     return partition_.get();
   }
   absl::Status Start(const bus::CommandRouter& /*router*/) override { return absl::OkStatus(); }
   void Leave() override {}
-  void Stop(absl::Duration grace) override {
-    if (partition_ != nullptr) partition_->Stop(grace);
+  void Stop(absl::Duration /*grace*/) override {
+    if (partition_ != nullptr) partition_->Stop(absl::ZeroDuration());  // the listeners have drained by now
   }
 
-  absl::Status health() const { return watch_.health(); }
+  absl::Status health() const { return watch_->health(); }
   std::uint64_t waiting_commands() const { return partition_ == nullptr ? 0 : partition_->stats().queue_commands; }
 
  private:
-  const std::string address_;
+  std::unique_ptr<runtime::Partition> OpenRemote(const runtime::PartitionOptions& options) {
+    const PartitionId id = options.partition;
+    runtime::RemoteOwner owner;
+    owner.health = [this, id] { return watch_->health(id).ok() ? absl::OkStatus() : CommandServiceAway(); };
+    owner.timeout = timeout_;
+    owner.current_address = [this, id] { return watch_->AddressOf(id); };
+    const forwarding::CopyPlace place = {
+        .address = [this, id] { return watch_->health(id).ok() ? watch_->AddressOf(id) : ""; },
+        .if_silent = CommandServiceAway()};
+    return runtime::NewRemotePartition(options, std::move(owner), copies_.emplace_back(links_, id, place), *links_);
+  }
+
+  std::unique_ptr<runtime::Partition> OpenRefusing(const runtime::PartitionOptions& options) {
+    const forwarding::CopyPlace place = {.address = [] { return std::string(); }, .if_silent = NotServedHere()};
+    auto partition =
+        std::make_unique<runtime::StandingPartition>(options, copies_.emplace_back(nullptr, options.partition, place));
+    partition->Refuse(NotServedHere());
+    return partition;
+  }
+
+  const std::size_t partitions_;
+  const CommandServiceWatch* const watch_;
   const absl::Duration timeout_;
   // Stopped first, but destroyed after the links: they answer their open calls when they end.
   std::unique_ptr<runtime::Partition> partition_;
   const std::shared_ptr<forwarding::CommandLinks> links_;
-  CommandServiceWatch watch_;
-  forwarding::RemoteCopy copy_;
-};
-
-// Replaces CommandServiceLog if there is no address. An empty store would make every aggregate look new.
-class UnreachableLog final : public app::SharedLog {
- public:
-  std::size_t partitions() const override { return 1; }
-  absl::StatusOr<runtime::Partition*> Open(const runtime::PartitionOptions& each,
-                                           const std::vector<store::EventStore*>& /*stores*/) override {
-    partition_ = std::make_unique<runtime::StandingPartition>(each, copy_);
-    partition_->Refuse(NotServedHere());
-    return partition_.get();
-  }
-  absl::Status Start(const bus::CommandRouter& /*router*/) override { return absl::OkStatus(); }
-  void Leave() override {}
-  void Stop(absl::Duration /*grace*/) override {}
-
- private:
-  forwarding::RemoteCopy copy_{
-      nullptr, PartitionId(0), {.address = [] { return std::string(); }, .if_silent = NotServedHere()}};
-  std::unique_ptr<runtime::StandingPartition> partition_;
+  std::list<forwarding::RemoteCopy> copies_;
 };
 
 // Not a check of readiness: reads do not need the command service.
@@ -112,21 +119,24 @@ absl::Status NotServedHere() {
       "NOT_SERVED_HERE");
 }
 
-absl::Status ConfigureRemoteWrites(const WritesSettings& settings, absl::Duration timeout, FollowedHistory& history,
+absl::Status ConfigureRemoteWrites(const QueryRoleOptions& role, std::size_t partitions,
+                                   const CommandServiceWatch* watch, FollowedHistory& history,
                                    app::EngineOptions& options, app::Host& host) {
-  if (settings.address.empty()) {
-    options.shared_log = std::make_shared<UnreachableLog>();
+  if (watch == nullptr) {
+    options.shared_log = std::make_shared<CommandServiceLog>(partitions, nullptr, nullptr, role.writes_timeout);
     return absl::OkStatus();
   }
   forwarding::CommandLinksOptions linking;
-  linking.tls = settings.tls;
+  linking.tls = role.writes.tls;
+  linking.session_of = [watch](const std::string& address) { return watch->SessionOf(address); };
+  // An older command service has no sessions, and sends its timelines with every response instead.
   linking.on_timelines = [&history](const std::string& timelines) {
-    const absl::Status taken = history.FromCommandService(timelines);
+    const absl::Status taken = history.FromCommandService(PartitionId(0), timelines, {});
     if (!taken.ok())
       Log(LogLevel::kError, "the command service's timelines are ignored", {{"error", taken.ToString()}});
   };
   DAYBOOK_ASSIGN_OR_RETURN(auto links, forwarding::CommandLinks::Open(linking));
-  const auto log = std::make_shared<CommandServiceLog>(std::move(links), settings.address, timeout);
+  const auto log = std::make_shared<CommandServiceLog>(partitions, watch, std::move(links), role.writes_timeout);
   options.shared_log = log;
   options.outcome_retention = kAnyRetention;
   ExposeCommandService(*log, host);

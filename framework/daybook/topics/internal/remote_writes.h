@@ -1,21 +1,24 @@
 #ifndef DAYBOOK_TOPICS_INTERNAL_REMOTE_WRITES_H_
 #define DAYBOOK_TOPICS_INTERNAL_REMOTE_WRITES_H_
 
+#include <cstddef>
+
 #include "absl/status/status.h"
-#include "absl/time/time.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
+#include "daybook/topics/internal/command_service_watch.h"
 #include "daybook/topics/internal/followed_history.h"
-#include "daybook/topics/internal/writes_settings.h"
+#include "daybook/topics/internal/query_role.h"
 
 namespace daybook::topics::internal {
 
-// Makes the engine that `options` will open forward its commands to the command service, which need not be running. A
-// command waits `timeout` for it. Without an address, commands and reads of the log fail with NotServedHere().
+// Makes the engine that `options` will open forward its commands to the instances that `watch` chooses. If `watch` is
+// null, commands and reads of the log fail with NotServedHere().
 //
-// The host must keep the engine. `history` must outlive it, and gets the command service's timelines before each
-// response is used. kInvalidArgument: a TLS file cannot be used.
-absl::Status ConfigureRemoteWrites(const WritesSettings& settings, absl::Duration timeout, FollowedHistory& history,
+// The host must keep the engine, and `watch` and `history` must outlive it. kInvalidArgument: a TLS file cannot be
+// used.
+absl::Status ConfigureRemoteWrites(const QueryRoleOptions& role, std::size_t partitions,
+                                   const CommandServiceWatch* watch, FollowedHistory& history,
                                    app::EngineOptions& options, app::Host& host);
 
 // kUnimplemented, reason NOT_SERVED_HERE.

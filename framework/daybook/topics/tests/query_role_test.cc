@@ -1,0 +1,431 @@
+// Query services against command sides with several partitions, process managers or a cluster.
+#include "daybook/topics/internal/query_role.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <filesystem>
+#include <fstream>
+#include <future>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/base/reason.h"
+#include "daybook/store/internal/history_file.h"
+#include "daybook/testing/forgetting_bus.h"
+#include "daybook/testing/forwarding_bus.h"
+#include "daybook/testing/temporary_directory.h"
+#include "daybook/topics/internal/cluster_log.h"
+#include "daybook/topics/internal/journal_start.h"
+#include "daybook/topics/internal/publishing.h"
+#include "daybook/topics/internal/writes_server.h"
+#include "daybook/topics/tests/freezable_proxy.h"
+#include "daybook/topics/tests/parcel_caller.h"
+
+namespace daybook::topics {
+namespace {
+
+using internal::EventsFrom;
+
+// Weighs each parcel that is sent.
+struct Scales {
+  static constexpr std::string_view kCategory = "scales";
+  using State = pb::ParcelState;
+  using Input = std::variant<pb::Sent>;
+
+  static Route RouteOf(const Recorded<pb::Sent>& sent) { return Route::Start(sent.stream.key()); }
+  static void React(State& /*state*/, const Recorded<pb::Sent>& sent, Reaction& out) {
+    pb::Weigh weigh;
+    weigh.set_grams(777);
+    out.Send(sent.stream, weigh);
+  }
+  static void React(State& /*state*/, const DeadlineReached& /*deadline*/, Reaction& /*out*/) {}
+  static void React(State& /*state*/, const CommandRefused& /*refusal*/, Reaction& /*out*/) {}
+};
+
+struct Weighings {
+  static constexpr std::string_view kName = "weighings.v1";
+  template <class E>
+  static void On(const Recorded<E>& recorded, ViewWriter& out) {
+    out.Put(recorded.stream.key(), "");
+  }
+};
+
+App WithScales() {
+  App declared = MakeParcelApp();
+  declared.Process<Scales, process::From::kBeginning, ParcelAggregate>();
+  return declared;
+}
+
+// While it is paused, its consumers receive nothing.
+class PausableBus final : public testing::ForwardingBus {
+ public:
+  using ForwardingBus::ForwardingBus;
+  absl::StatusOr<std::unique_ptr<bus::Consumer>> NewConsumer(const bus::ConsumerOptions& options) override {
+    DAYBOOK_ASSIGN_OR_RETURN(auto inner, ForwardingBus::NewConsumer(options));
+    return std::make_unique<Consumer>(std::move(inner), is_paused);
+  }
+
+  std::atomic<bool> is_paused = false;
+
+ private:
+  struct Consumer final : testing::ForwardingConsumer {
+    Consumer(std::unique_ptr<bus::Consumer> inner, const std::atomic<bool>& paused)
+        : ForwardingConsumer(std::move(inner)), is_paused(paused) {}
+    absl::StatusOr<bus::RecordBatch> Poll(const bus::PollOptions& options) override {
+      absl::StatusOr<bus::RecordBatch> batch = ForwardingConsumer::Poll(options);
+      EXPECT_TRUE(testing::Eventually([this] { return !is_paused; }));
+      return batch;
+    }
+    const std::atomic<bool>& is_paused;
+  };
+};
+
+struct SideOptions {
+  std::string name = "command";
+  std::size_t partitions = 1;
+  std::string address = "127.0.0.1:0";  // becomes the bound address, which a restart uses again
+  bus::Bus* journal = nullptr;
+  bus::Bus* topics = nullptr;
+  const std::atomic<bool>* is_loading = nullptr;
+};
+
+class SideRoles final : public app::Extension {
+ public:
+  explicit SideRoles(SideOptions& options) : options_(options) {}
+
+  absl::Status Configure(app::EngineOptions& engine, app::Host& /*host*/) override {
+    engine.partitions = options_.partitions;
+    if (options_.journal == nullptr) return absl::OkStatus();
+    const internal::JournalRequest request = {"journal", engine.data_dir, options_.partitions, 1};
+    DAYBOOK_ASSIGN_OR_RETURN(const auto plan, internal::PlanJournal(request, *options_.journal));
+    DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, *options_.journal));
+    cluster::InstanceOptions instance;
+    instance.journal = request.topic;
+    instance.replication = 1;
+    instance.drain_timeout = absl::ZeroDuration();
+    engine.shared_log = std::make_shared<internal::ClusterLog>(*options_.journal, instance, plan.partitions);
+    return absl::OkStatus();
+  }
+
+  absl::Status Start(app::Engine& engine, app::Host& host) override {
+    host.health().AddCheck("first_load", [loading = options_.is_loading] {
+      return loading != nullptr && *loading ? absl::UnavailableError("importing") : absl::OkStatus();
+    });
+    DAYBOOK_ASSIGN_OR_RETURN(options_.address, internal::ServeWrites({{options_.address, {}}}, engine, host));
+    if (options_.topics == nullptr) return absl::OkStatus();
+    const internal::PublishingOptions publishing = {
+        .routes = {{.category = "parcel", .events_topic = "parcels.events"}}, .aggregates = engine.aggregates()};
+    for (const bus::TopicSpec& topic : internal::PublishedTopics(publishing.routes, options_.partitions, 1)) {
+      DAYBOOK_RETURN_IF_ERROR(options_.topics->admin().CreateTopic(topic, absl::Minutes(1)));
+    }
+    DAYBOOK_ASSIGN_OR_RETURN(auto started,
+                             internal::Publishing::Start(publishing, *options_.topics, engine.partitions()));
+    host.Keep(std::move(started));
+    return absl::OkStatus();
+  }
+
+ private:
+  SideOptions& options_;
+};
+
+class QueryRoleTest : public ::testing::Test {
+ protected:
+  std::string Path(const std::string& name) const { return directory_.path() + "/" + name; }
+
+  std::unique_ptr<Node> StartSide(SideOptions& options, App declared = MakeParcelApp()) {
+    declared.With(std::make_unique<SideRoles>(options));
+    return std::make_unique<Node>(std::move(declared), Path(options.name));
+  }
+
+  App QueryApp(const std::string& addresses, EventsFrom from = EventsFrom::kCommandSide,
+               App declared = MakeParcelApp()) {
+    internal::QueryRoleOptions options;
+    options.program = "parcels-query";
+    options.events_from = from;
+    options.events_topics = {"parcels.events"};
+    options.writes.address = addresses;
+    options.writes_timeout = absl::Seconds(30);
+    declared.With(internal::NewQueryRole(options, from == EventsFrom::kTopics ? bus_.get() : nullptr));
+    return declared;
+  }
+  std::unique_ptr<Node> StartQuery(const std::string& addresses, const std::string& name = "query") {
+    return std::make_unique<Node>(QueryApp(addresses), Path(name));
+  }
+  std::string Refusal(const App& declared, const std::string& name = "query") {
+    return declared.Start(RestrictingSettings(Path(name))).status().ToString();
+  }
+
+  static Reply Post(const Caller& caller, const std::string& key) {
+    return caller.Send("POST", "/clients/ACME/parcels", Writing("ACME", key), kRiga);
+  }
+  static Reply Create(const Caller& caller, const std::string& key) {
+    Reply reply = Post(caller, key);
+    EXPECT_EQ(reply.status, 201) << reply.body;
+    return reply;
+  }
+  // Reads a parcel with the consistency token of its creation.
+  static Reply ReadBack(const Caller& caller, const Reply& created) {
+    return caller.Send("GET", std::string(created.Header("Location")),
+                       As("ACME", {{"Consistency-Token", std::string(created.Header("Consistency-Token"))}}));
+  }
+  static bool Shows(const Caller& caller, const Reply& created) {
+    return testing::Eventually([&] { return ReadBack(caller, created).status == 200; });
+  }
+  // Makes `leader` lead all partitions of a cluster of two.
+  static bool HandOver(const Node& follower, const Node& leader) {
+    follower.engine().Leave();
+    return testing::Eventually([&] {
+      for (const runtime::Partition* const partition : leader.engine().partitions()) {
+        if (partition->term() == 0) return false;
+      }
+      return true;
+    });
+  }
+
+  void ExpectSameResponses(const Caller& query, std::size_t partitions) {
+    SideOptions options = {.name = "single", .partitions = partitions};
+    const auto single = StartSide(options);
+    ASSERT_TRUE(single->BecomesReady() && query.BecomesReady());
+    const std::vector<std::string> expected = PlayAll(*single);
+    const std::vector<std::string> actual = PlayAll(query);
+    ASSERT_EQ(actual.size(), expected.size());
+    for (std::size_t i = 0; i < expected.size(); ++i) EXPECT_EQ(actual[i], expected[i]);
+  }
+
+  testing::TemporaryDirectory directory_;
+  std::unique_ptr<bus::Bus> bus_ = testing::NewForgettingMemoryBus();
+};
+
+TEST_F(QueryRoleTest, WithoutKafkaItRespondsLikeOneProcess) {
+  SideOptions options = {.partitions = 3};
+  const auto side = StartSide(options);
+  ExpectSameResponses(*StartQuery(options.address), 3);
+}
+
+TEST_F(QueryRoleTest, OnPartitionedTopicsItRespondsLikeOneProcess) {
+  SideOptions options = {.partitions = 3, .topics = bus_.get()};
+  const auto side = StartSide(options);
+  ExpectSameResponses(Node(QueryApp(options.address, EventsFrom::kTopics), Path("query")), 3);
+  EXPECT_THAT(Refusal(QueryApp(options.address)), HasSubstr("was built with --events_from=topics"));
+}
+
+TEST_F(QueryRoleTest, ThroughAnInstanceThatLeadsNothingItRespondsLikeOneProcess) {
+  SideOptions a = {.name = "a", .partitions = 2, .journal = bus_.get()};
+  SideOptions b = {.name = "b", .partitions = 2, .journal = bus_.get()};
+  const auto leader = StartSide(a);
+  const auto follower = StartSide(b);
+  ASSERT_TRUE(HandOver(*follower, *leader));
+  ExpectSameResponses(*StartQuery(b.address), 2);
+}
+
+TEST_F(QueryRoleTest, ReadsAndWritesFailOverFromAFrozenInstance) {
+  SideOptions a = {.name = "a", .partitions = 2, .journal = bus_.get()};
+  SideOptions b = {.name = "b", .partitions = 2, .journal = bus_.get()};
+  const auto leader = StartSide(a);
+  const auto follower = StartSide(b);
+  ASSERT_TRUE(HandOver(*follower, *leader));
+  FreezableProxy proxy(static_cast<std::uint16_t>(std::stoi(a.address.substr(a.address.find(':') + 1))));
+  const auto query = StartQuery(b.address + "," + proxy.address());
+  ASSERT_TRUE(query->BecomesReady());
+  Create(*query, "before");
+  proxy.Freeze();
+  std::jthread unguarded(
+      [&] { EXPECT_EQ(query->Send("POST", "/clients/ACME/parcels", Writing("*", "any"), kRiga).status, 201); });
+  Create(*query, "guarded");
+  unguarded.join();
+  EXPECT_EQ(leader->engine().partition().stats().durable, Position(3));
+  EXPECT_TRUE(query->BecomesReady());
+}
+
+TEST_F(QueryRoleTest, AReplicaThatIsBehindIsWaitedFor) {
+  PausableBus slow(*bus_);
+  SideOptions a = {.name = "a", .partitions = 2, .journal = bus_.get()};
+  SideOptions b = {.name = "b", .partitions = 2, .journal = &slow};
+  const auto leader = StartSide(a);
+  const auto follower = StartSide(b);
+  ASSERT_TRUE(HandOver(*follower, *leader));
+  auto query = StartQuery(a.address);
+  ASSERT_TRUE(query->BecomesReady());
+  slow.is_paused = true;
+  const Reply created = Create(*query, "a");
+  query.reset();
+  query = StartQuery(b.address);
+  EXPECT_TRUE(query->Reports("has not caught up with the journal"));
+  EXPECT_TRUE(Shows(*query, created));
+  slow.is_paused = false;
+  EXPECT_TRUE(Shows(*query, Create(*leader, "b")));
+}
+
+TEST_F(QueryRoleTest, ItRestartsAndServesReadsWhileTheCommandSideIsDown) {
+  SideOptions options = {.partitions = 2};
+  auto side = StartSide(options);
+  auto query = StartQuery(options.address);
+  ASSERT_TRUE(query->BecomesReady());
+  const Reply created = Create(*query, "a");
+  EXPECT_EQ(Create(*side, "a").Header("Consistency-Token"), created.Header("Consistency-Token"));
+  query.reset();
+  side.reset();
+  query = StartQuery(options.address);
+  EXPECT_TRUE(Shows(*query, created));
+  EXPECT_THAT(Post(*query, "b").body, HasSubstr("command-service-away"));
+  EXPECT_EQ(query->Admin("/readyz").status, 503);
+  EXPECT_EQ(query->Admin("/readyz?exclude=follows").status, 200);
+
+  SideOptions unrelated = {.name = "unrelated", .partitions = 2};
+  const auto other = StartSide(unrelated);
+  ASSERT_TRUE(other->BecomesReady());
+  EXPECT_THAT(ReadBack(*query, Create(*other, "a")).body, HasSubstr("consistency-token-lost"));
+
+  std::unique_ptr<Node> added;
+  std::jthread waiting([&, address = options.address] { added = StartQuery(address, "new"); });
+  side = StartSide(options);
+  waiting.join();
+  ASSERT_TRUE(query->BecomesReady());
+  EXPECT_TRUE(Shows(*added, Create(*query, "b")));
+
+  query.reset();
+  std::ofstream(Path("query/query-source")) << "daybook query-source 1\nevents-from command_side\npartition 0 0 0 \n";
+  EXPECT_TRUE(Shows(*StartQuery(options.address), created)) << "a truncated file is ignored";
+}
+
+TEST_F(QueryRoleTest, ItWaitsForTheFirstLoadOfTheCommandSide) {
+  std::atomic<bool> is_loading = true;
+  SideOptions options = {.is_loading = &is_loading};
+  const auto side = StartSide(options);
+  StartQuery(options.address).reset();  // a restart must continue to wait
+  const auto query = StartQuery(options.address);
+  EXPECT_TRUE(query->Reports("importing"));
+  EXPECT_EQ(query->Get("/parcels/1").status, 503);
+  ASSERT_TRUE(side->engine().executor<ParcelAggregate>().ExecuteAndWait("1", SendOf("ACME"), {}).ok());
+  is_loading = false;
+  int status = 0;
+  ASSERT_TRUE(testing::Eventually([&] { return (status = query->Get("/parcels/1").status) != 503; }));
+  EXPECT_EQ(status, 200);
+}
+
+TEST_F(QueryRoleTest, AfterARestoreOnlyReadModelsWithoutLostEventsContinue) {
+  SideOptions options;
+  auto side = StartSide(options);
+  ASSERT_TRUE(side->BecomesReady());
+  const Reply kept = Create(*side, "kept");
+  ASSERT_TRUE(Shows(*StartQuery(options.address, "early"), kept));
+  side.reset();
+  std::filesystem::copy(Path("command"), Path("restored"), std::filesystem::copy_options::recursive);
+  ASSERT_TRUE(store::internal::RequestTimeline(Path("restored")).ok());
+  side = StartSide(options);
+  auto query = StartQuery(options.address);
+  ASSERT_TRUE(query->BecomesReady());
+  const Reply lost = Create(*query, "lost");
+  side.reset();
+  options.name = "restored";
+  side = StartSide(options);
+  EXPECT_EQ(Post(*query, "refused").status, 503);
+  EXPECT_TRUE(query->Reports("HISTORY_CONFLICT"));
+  EXPECT_TRUE(testing::Eventually([&] { return ReadBack(*query, lost).status == 503; }));
+  EXPECT_EQ(side->engine().store().DurableWatermark(), Position(1));
+
+  const auto early = StartQuery(options.address, "early");
+  ASSERT_TRUE(early->BecomesReady());
+  Create(*early, "replacement");
+  EXPECT_EQ(ReadBack(*early, kept).status, 200);
+  EXPECT_THAT(ReadBack(*early, lost).body, HasSubstr("consistency-token-lost"));
+  query.reset();
+  query = StartQuery(options.address);
+  EXPECT_TRUE(query->Reports("has another event at position 2"));
+  EXPECT_EQ(ReadBack(*query, lost).status, 503);
+}
+
+TEST_F(QueryRoleTest, ARestartedInstanceRefusesCommandsOfAnEarlierSession) {
+  SideOptions options;
+  const auto side = StartSide(options);
+  const auto links = forwarding::CommandLinks::Open({.session_of = [](const std::string&) { return 1U; }}).value();
+  runtime::CommandMessage command;
+  command.stream = StreamId("parcel", "1");
+  command.type = "daybook_test.v1.Send";
+  command.payload = SendOf("ACME").SerializeAsString();
+  const auto reason = std::make_shared<std::promise<std::string>>();
+  links->Execute(options.address, std::move(command),
+                 [reason](const auto& outcome) { reason->set_value(ReasonOf(outcome.status())); });
+  EXPECT_EQ(reason->get_future().get(), "COMMAND_SERVICE_AWAY");
+  EXPECT_EQ(side->engine().store().DurableWatermark(), Position());
+}
+
+TEST_F(QueryRoleTest, MistakesAreRefusedWithTheirCauseAndChangeNothing) {
+  SideOptions options = {.topics = bus_.get()};
+  const auto side = StartSide(options);
+  ASSERT_TRUE(side->BecomesReady());
+  const Reply created = Create(*side, "a");
+  ASSERT_TRUE(Shows(*StartQuery(options.address), created));
+  EXPECT_THAT(Refusal(QueryApp(options.address), "command"), HasSubstr("holds a log"));
+  EXPECT_THAT(Refusal(QueryApp("", EventsFrom::kTopics)), HasSubstr("was built with --events_from=command_side"));
+  ASSERT_TRUE(Shows(Node(QueryApp("", EventsFrom::kTopics), Path("topics")), created));
+  EXPECT_TRUE(StartQuery(options.address, "topics")->Reports("was built with --events_from=topics"));
+  EXPECT_THAT(Refusal(QueryApp(absl::StrCat("127.0.0.1:", side->grpc_port)), "new"),
+              HasSubstr("not a command service"));
+
+  SideOptions foreign = {.name = "foreign"};
+  App scales({.name = "scales", .about = "Scales.", .version = "0.1.0"});
+  scales.Add<process::ProcessAggregate<Scales>>();
+  const auto another_service = StartSide(foreign, std::move(scales));
+  EXPECT_THAT(Refusal(QueryApp(foreign.address), "new"), HasSubstr("belongs to another service"));
+  SideOptions wider = {.name = "wider", .partitions = 2};
+  const auto repartitioned = StartSide(wider);
+  EXPECT_TRUE(StartQuery(wider.address)->Reports("PARTITION_COUNT_MISMATCH"));
+  SideOptions empty = {.name = "empty"};
+  const auto replaced = StartSide(empty);
+  const Node on_topics(QueryApp(empty.address, EventsFrom::kTopics), Path("topics"));
+  EXPECT_TRUE(Shows(on_topics, created));
+  EXPECT_EQ(Post(on_topics, "b").status, 503);
+  EXPECT_TRUE(on_topics.Reports("lacks events"));
+
+  EXPECT_TRUE(Shows(*StartQuery(foreign.address + "," + options.address), created));
+}
+
+TEST_F(QueryRoleTest, ProcessManagersRunOnlyOnTheCommandSide) {
+  SideOptions options = {.partitions = 2, .topics = bus_.get()};
+  const auto side = StartSide(options, WithScales());
+  int number = 0;
+  for (const EventsFrom from : {EventsFrom::kTopics, EventsFrom::kCommandSide}) {
+    for (const auto declare : {MakeParcelApp, WithScales}) {
+      const std::string name = absl::StrCat("query", ++number);
+      const Node query(QueryApp(options.address, from, declare()), Path(name));
+      ASSERT_TRUE(query.BecomesReady()) << name;
+      const Reply created = Create(query, name);
+      EXPECT_TRUE(
+          testing::Eventually([&] { return ReadBack(query, created).body.find("\"777\"") != std::string::npos; }));
+      EXPECT_EQ(query.engine().models().CatchUp(side->engine().LogEnds(), absl::Minutes(1)), absl::OkStatus());
+      EXPECT_EQ(query.engine().models().Names().size(), 2U);
+    }
+  }
+  const auto reading_processes = [&](EventsFrom from) {
+    App declared = QueryApp(options.address, from, WithScales());
+    declared.Project<Weighings, process::ProcessAggregate<Scales>>();
+    return declared;
+  };
+  EXPECT_THAT(Refusal(reading_processes(EventsFrom::kTopics)), HasSubstr("weighings.v1 needs the events"));
+  const Node query(reading_processes(EventsFrom::kCommandSide), Path("query"));
+  ASSERT_TRUE(query.BecomesReady());
+  EXPECT_GT(query.engine().models().Status().back().events, 0U);
+}
+
+TEST_F(QueryRoleTest, ItReadsEventsOfTheLargestSize) {
+  SideOptions options;
+  const auto side = StartSide(options);
+  const auto query = StartQuery(options.address);
+  pb::Send large = SendOf("ACME");
+  large.add_tags(std::string(store::kEventBytesMax - 1024, 'x'));
+  ASSERT_EQ(side->engine().executor<ParcelAggregate>().ExecuteAndWait("1", large, {}).status(), absl::OkStatus());
+  ASSERT_EQ(query->engine().models().CatchUp(Position(1), absl::Minutes(1)), absl::OkStatus());
+  const auto row = query->engine().models().Model("parcels.v1").value().Get("1").value();
+  EXPECT_GT(row.value_or("").size(), large.tags(0).size());
+}
+
+}  // namespace
+
+}  // namespace daybook::topics

@@ -1,9 +1,10 @@
-// beneficiary: the whole service in one process, with BOS as its source.
+// beneficiary: the whole service. Its settings choose the roles of each process.
 #include <functional>
 #include <memory>
 
 #include "beneficiary/capture/bos.h"
 #include "beneficiary/processes/beneficiary_app.h"
+#include "beneficiary/processes/commands.h"
 #include "beneficiary/screening/add_screening.h"
 #include "beneficiary/write_back/add_write_back.h"
 #include "beneficiary/write_back/refusal_reader.h"
@@ -11,6 +12,7 @@
 #include "daybook/capture/capture.h"
 #include "daybook/subscriptions/serve.h"
 #include "daybook/topics/cluster.h"
+#include "daybook/topics/kafka.h"
 
 DAYBOOK_FLAG(bool, subscriptions, "Edges", false,
              "serve subscriptions to all events, with their personal data, to callers who may read all clients");
@@ -28,6 +30,8 @@ beneficiary::RefusalFinder StartRefusalReader(daybook::app::Engine& engine, dayb
 int main(int argc, char** argv) {
   daybook::App app = beneficiary::BeneficiaryApp(StartRefusalReader);
   app.With(daybook::topics::Cluster());
+  const daybook::topics::CommandService topics = beneficiary::BeneficiaryCommands();
+  app.With(daybook::topics::Kafka({.command_topics = topics.command_topics, .routes = topics.routes}));
   app.With(daybook::capture::Capture(beneficiary::Bos()));
   app.With(daybook::subscriptions::ServeIf([] { return daybook::FlagValue(FLAGS_subscriptions); }));
   beneficiary::AddScreening(app);

@@ -27,15 +27,15 @@ namespace {
 // Whether changes arrive: the connectors live, and the gateway does not fall behind.
 void AddFollowingChecks(const LiveGateway& live, SourceWatch& connectors, const std::vector<Source>& sources,
                         app::Host& host) {
-  host.health().AddCheck("follows",
-                         [&live, &connectors, lag = std::make_shared<observe::LagWatch>("changes")]() -> absl::Status {
-                           const LiveGatewayStatus status = live.status();
-                           if (status.phase == LiveGatewayStatus::Phase::kStopped)
-                             return absl::OkStatus();  // see "gateway"
-                           DAYBOOK_RETURN_IF_ERROR(connectors.Check(status));
-                           const auto [position, end] = ReadOf(status);
-                           return lag->Check(position, end, MonotonicNow());
-                         });
+  host.AddSharedCheck("follows",
+                      [&live, &connectors, lag = std::make_shared<observe::LagWatch>("changes")]() -> absl::Status {
+                        const LiveGatewayStatus status = live.status();
+                        if (status.phase == LiveGatewayStatus::Phase::kStopped)
+                          return absl::OkStatus();  // see "gateway"
+                        DAYBOOK_RETURN_IF_ERROR(connectors.Check(status));
+                        const auto [position, end] = ReadOf(status);
+                        return lag->Check(position, end, MonotonicNow());
+                      });
   host.health().AddNote("follows", [&live, &connectors] { return connectors.Note(live.database()); });
   for (std::size_t i = 0; i < sources.size(); ++i) {
     host.metrics().AddCallback("gateway_connector_silent_seconds",
@@ -110,12 +110,18 @@ absl::Status StartLiveGateway(LivePartOptions options, app::Host& host) {
     for (const auto& one : live.status().instances) all.emplace(one.source.instance, one.incomplete_transactions);
     return all;
   });
-  host.pages().Add(http::Method::kGet, options.page,
-                   http::Answering([&live, on_topics, directory = options.directory](const http::Request&) {
-                     LiveGatewayStatus status = live.status();
-                     if (on_topics != nullptr) status.dead_letters = on_topics->Counts();
-                     return http::Response(http::StatusCode::kOk, "application/json", StatusJson(status, directory));
-                   }));
+  const auto json = [&live, on_topics, directory = options.directory] {
+    LiveGatewayStatus status = live.status();
+    if (on_topics != nullptr) status.dead_letters = on_topics->Counts();
+    return StatusJson(status, directory);
+  };
+  if (options.page == "/status") {
+    host.AddStatus("", json);
+  } else {
+    host.pages().Add(http::Method::kGet, options.page, http::Answering([json](const http::Request&) {
+                       return http::Response(http::StatusCode::kOk, "application/json", json());
+                     }));
+  }
   return absl::OkStatus();
 }
 

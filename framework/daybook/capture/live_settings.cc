@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
+#include "daybook/topics/internal/forget_positions.h"
 
 DAYBOOK_FLAG(std::string, sources, "Capture", "",
              "the captured databases, each with the prefix of its topics: uk:db-uk,eu:db-eu");
@@ -15,8 +16,6 @@ DAYBOOK_FLAG(std::string, kafka_connect, "Capture", "",
 DAYBOOK_FLAG(absl::Duration, heartbeat_timeout, "Capture", absl::Seconds(30),
              "how long the connector may send neither changes nor heartbeats before it is considered dead: at least "
              "three times its heartbeat.interval.ms; 0 = not monitored");
-DAYBOOK_FLAG(std::vector<std::string>, forget_positions, "Capture", {},
-             "topics to read from their first record again: they were recreated, or records were deleted unread");
 DAYBOOK_FLAG(std::string, missing_history, "Capture", "refuse",
              "what to do about a topic whose first records are gone when it is first read: refuse, or accept");
 
@@ -41,7 +40,7 @@ absl::StatusOr<LiveGatewayOptions> ReadLiveSettings(const Database& database) {
   if (live.heartbeat_timeout < absl::ZeroDuration()) {
     return absl::InvalidArgumentError("--heartbeat_timeout must not be negative");
   }
-  live.forget_positions = FlagValue(FLAGS_forget_positions);
+  live.forget_positions = topics::internal::ReadForgetPositions();
   const std::string missing = FlagValue(FLAGS_missing_history);
   if (missing == "accept") {
     live.missing_history = LiveGatewayOptions::MissingHistory::kAccept;

@@ -2,21 +2,25 @@
 daybook_module(topics
   HEADERS bus_figures.h cluster.h cluster_import.h cluster_page.h cluster_report.h cluster_watch.h command_metrics.h
           command_program.h command_side.h copy_folders.h kafka_settings.h listen.h query_program.h store_folders.h
+          kafka.h
   SOURCES bus_figures.cc cluster.cc cluster_import.cc cluster_page.cc cluster_report.cc cluster_watch.cc
           command_metrics.cc command_program.cc command_side.cc copy_folders.cc kafka_settings.cc query_program.cc
           store_folders.cc internal/command_service_watch.cc internal/remote_writes.cc internal/writes_settings.cc
           internal/journal_start.cc internal/leave_cluster.cc internal/publishing.cc
-          internal/command_gate.cc internal/followed_history.cc listen.cc
+          internal/followed_history.cc listen.cc
           internal/query_checks.cc internal/query_role.cc internal/query_settings.cc internal/query_source_file.cc
           internal/query_topics.cc internal/remote_events.cc internal/writes_server.cc
           internal/consuming.cc
+          kafka.cc internal/command_engine.cc internal/command_role.cc internal/forget_positions.cc
+          internal/stage_status.cc internal/topic_settings.cc internal/topic_stages.cc
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store daybook::subscriptions
   PRIVATE daybook::cluster daybook::cluster_data daybook::forwarding daybook::rocks daybook::topic_source
-          absl::synchronization)
+          absl::synchronization Boost::json)
 # A program has the settings of the objects that it links. Each of these is an object of its own, so that a program can
 # have other settings under the same names.
 set_source_files_properties(cluster.cc command_program.cc internal/writes_settings.cc kafka_settings.cc query_program.cc
-                            internal/query_settings.cc listen.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+                            internal/query_settings.cc listen.cc kafka.cc internal/forget_positions.cc
+                            internal/topic_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(NOT TARGET daybook_topics)
   return()
 endif()

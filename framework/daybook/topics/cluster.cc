@@ -176,7 +176,7 @@ class ClusterExtension final : public app::Extension {
     host.health().AddNote("journal", [&instance] { return std::string(instance.topic_health().message()); });
     const auto lags = std::make_shared<std::deque<observe::LagWatch>>();
     for (std::size_t i = 0; i < log_->partitions(); ++i) lags->emplace_back(absl::StrCat("records of partition ", i));
-    host.health().AddCheck("follows", [&instance, lags] { return CheckFollowsJournal(instance, *lags); });
+    host.AddSharedCheck("follows", [&instance, lags] { return CheckFollowsJournal(instance, *lags); });
     DAYBOOK_ASSIGN_OR_RETURN(auto links, forwarding::CommandLinks::Open({.tls = options_.tls}));
     ClusterWatch& watch = host.Keep(std::make_unique<ClusterWatch>(instance, std::move(links)));
     host.AtStop([&watch] { watch.Stop(); });

@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "daybook/app/internal/service_parts.h"
 #include "daybook/bus/admin.h"
 #include "daybook/bus/bus.h"
 #include "daybook/bus/command_consumer.h"
@@ -40,9 +41,11 @@ struct ServiceAggregates {
   std::vector<runtime::TaggedCategory> tagged;                        // the aggregates whose events have tags
   std::vector<const google::protobuf::FileDescriptor*> schemas = {};  // the schemas of the events
   std::map<std::string, codec::Upcasters> upcasters = {};             // by category, for the state topics
+  std::vector<app::internal::AggregatePart> parts = {};               // internal to the framework: for public events
 };
 
 namespace internal {
+class TopicStages;
 ServiceAggregates AggregatesIn(const App& app, const std::vector<std::string_view>& categories);
 }  // namespace internal
 
@@ -58,6 +61,7 @@ ServiceAggregates AggregatesOf(const App& app) {
 // Returns the aggregates without upcasters, and with the default snapshot policy.
 template <Aggregate... As>
 ServiceAggregates AggregatesOf() {
+  static_assert((!app::internal::HasPublicEvents<As> && ...), "aggregates with public events need AggregatesOf(app)");
   ServiceAggregates aggregates;
   aggregates.open = [](runtime::Partition& partition, bus::CommandRouter& router) -> std::shared_ptr<void> {
     auto executors = std::make_shared<std::tuple<std::unique_ptr<runtime::Executor<As>>...>>(
@@ -104,7 +108,7 @@ struct CommandSideOptions {
 };
 
 // The command side of a CQRS service on topics. It consumes commands, commits them to one log, and publishes events and
-// states.
+// states. An App gets the same from Kafka() (kafka.h), together with process managers, partitions and failover.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(auto side, CommandSide::Start({.service = Payees(), .data_dir = "/var/lib/payee"}, *bus));
 //   …
@@ -144,6 +148,8 @@ class CommandSide {
   absl::Status CommandsReadiness() const;
   // Returns the log's timelines for forwarding::CommandServerOptions, or nullopt until commands may be executed.
   std::optional<std::string> timelines() const;
+  // Internal to this module.
+  const internal::TopicStages& stages() const;
 
  private:
   struct Impl;

@@ -57,7 +57,7 @@ absl::Status ResendIfLogLostEvents(app::Engine& engine, store::KeyValue& rows, c
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> recorded, rows.Get(table, kLineageKey));
   const bool has_read = recorded.has_value() || !gateway.Positions().empty();
   // Rows of an earlier release have recorded nothing. They belong to the original timeline.
-  if (has_read && (HasNoEvents(engine) || !ContinuesHistory(engine, recorded.value_or("0")))) {
+  if (has_read && (HasNoEvents(engine) || engine.may_fork() || !ContinuesHistory(engine, recorded.value_or("0")))) {
     Log(LogLevel::kWarning, "the log may lack captured changes, so every aggregate is sent to it again");
     DAYBOOK_RETURN_IF_ERROR(gateway.Resend());
   }

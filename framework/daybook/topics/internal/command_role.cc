@@ -1,0 +1,109 @@
+#include "daybook/topics/internal/command_role.h"
+
+#include <utility>
+
+#include "daybook/app/first_load.h"
+#include "daybook/app/internal/command_gate.h"
+#include "daybook/app/status_json.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/status.h"
+#include "daybook/bus/dead_letter_topics.h"
+#include "daybook/observe/lag_watch.h"
+#include "daybook/topics/command_metrics.h"
+#include "daybook/topics/internal/stage_status.h"
+#include "daybook/topics/internal/writes_server.h"
+
+namespace daybook::topics::internal {
+namespace {
+
+void AddConsumingChecks(Consuming& consuming, app::FirstLoad& first, app::Host& host) {
+  host.health().AddCheck("commands", [&consuming] { return consuming.consumer().Readiness(); });
+  host.health().AddCheck("first_load",
+                         [&consuming, &first] { return consuming.CheckFirstLoad(first, MonotonicNow()); });
+  host.AddSharedCheck("follows", [&consuming] { return consuming.CheckLag(MonotonicNow()); });
+}
+
+void AddPublishingChecks(const Publishing& publishing, app::Host& host) {
+  host.health().AddCheck("events", [&publishing] { return publishing.Readiness(); });
+  host.health().AddNote("events", [&publishing] { return std::string(publishing.OtherLeaders().message()); });
+  host.AddSharedCheck("follows", [&publishing, lag = std::make_shared<observe::LagWatch>("events")] {
+    const bus::EventPublisherStats stats = publishing.stats();
+    // The backlog of another leader must not take this instance out of service.
+    const Position published = publishing.OtherLeaders().ok() ? stats.published : stats.durable;
+    return lag->Check(published.value(), stats.durable.value(), MonotonicNow());
+  });
+}
+
+class CommandRole final : public app::Extension {
+ public:
+  CommandRole(CommandRoleOptions options, bus::Bus* bus) : options_(std::move(options)), bus_(bus) {}
+
+  absl::Status Configure(app::EngineOptions& options, app::Host& host) override {
+    options.is_gated = options_.stages.publishes;
+    if (options_.stages.consumes) {
+      // This runs before anything is written, so a start after a failed one still knows that the data is incomplete.
+      options.check_log = [this](const app::DataDirectory& directory, store::EventStore& /*log*/) -> absl::Status {
+        DAYBOOK_ASSIGN_OR_RETURN(first_load_, app::FirstLoad::Start(directory, options_.upstream_admin));
+        return absl::OkStatus();
+      };
+    }
+    host.AtStop([this] {  // registered before the engine's callback, so it runs after it
+      if (stages_ != nullptr) std::exchange(stages_, nullptr)->StopPublishing(options_.drain_timeout);
+    });
+    return absl::OkStatus();
+  }
+
+  absl::Status Start(app::Engine& engine, app::Host& host) override {
+    app::internal::CommandGate* const gate = engine.gate();
+    // A queued command would have had its ETag checked against a timeline that may still fork.
+    if (gate != nullptr) gate->RefuseWhileWaiting();
+    if (options_.stages.consumes || options_.stages.publishes) DAYBOOK_RETURN_IF_ERROR(StartStages(engine, host));
+    if (gate != nullptr) gate->AwaitDecision(options_.gate_timeout);
+    if (options_.writes.address.empty()) return absl::OkStatus();
+    WritesServerOptions serving = {options_.writes};
+    if (gate != nullptr) serving.readiness = [gate] { return gate->Readiness(); };
+    return ServeWrites(serving, engine, host).status();
+  }
+
+ private:
+  absl::Status StartStages(app::Engine& engine, app::Host& host) {
+    if (!engine.conflict().ok()) {  // this may be the wrong log, so the topics are left alone
+      host.AddStatus("error", [&engine] { return app::ToJson(engine.conflict()); });
+      return absl::OkStatus();
+    }
+    TopicStagesOptions options = options_.stages;
+    if (options.consumes) options.side.on_answered = CommandLatencies(options_.captured, host.metrics());
+    if (options.publishes) options.side.on_published = PublishLatencies(host.metrics());
+    DAYBOOK_ASSIGN_OR_RETURN(auto started, TopicStages::Start(options, *bus_, engine));
+    TopicStages& stages = host.Keep(std::move(started));
+    stages_ = &stages;
+    host.AtStop([&stages, grace = options_.drain_timeout] { stages.StopConsuming(grace); });
+    host.health().AddCheck("topics", [&stages] { return stages.TopicsReadiness(); });
+    bus::DeadLetterBox* letters = nullptr;
+    if (options.consumes) {
+      const CommandService& service = options.side.service;
+      DAYBOOK_ASSIGN_OR_RETURN(
+          auto followed, bus::DeadLetterTopics::Start({.name = service.name, .topics = service.command_topics}, *bus_));
+      letters = &host.Keep(std::move(followed));
+      host.AddDeadLetters(*letters);
+      AddConsumingChecks(*stages.consuming(), host.Keep(std::move(first_load_)), host);
+    }
+    if (options.publishes) AddPublishingChecks(*stages.publishing(), host);
+    AddStageMetrics(stages, host.metrics());
+    AddStageStatus(stages, letters, host.status());
+    return absl::OkStatus();
+  }
+
+  const CommandRoleOptions options_;
+  bus::Bus* const bus_;
+  std::unique_ptr<app::FirstLoad> first_load_;  // until Start gives it to the host
+  TopicStages* stages_ = nullptr;
+};
+
+}  // namespace
+
+std::unique_ptr<app::Extension> NewCommandRole(CommandRoleOptions options, bus::Bus* bus) {
+  return std::make_unique<CommandRole>(std::move(options), bus);
+}
+
+}  // namespace daybook::topics::internal

@@ -1,0 +1,118 @@
+#include "daybook/topics/internal/topic_stages.h"
+
+#include <utility>
+
+#include "daybook/app/internal/command_gate.h"
+#include "daybook/base/internal/backoff.h"
+#include "daybook/base/log.h"
+#include "daybook/base/status.h"
+
+namespace daybook::topics::internal {
+namespace {
+
+constexpr absl::Duration kCreateTopicsTimeout = absl::Seconds(5);
+constexpr absl::Duration kCreateTopicsRetryMin = absl::Milliseconds(500);
+constexpr absl::Duration kCreateTopicsRetryMax = absl::Seconds(3);
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<TopicStages>> TopicStages::Start(const TopicStagesOptions& options, bus::Bus& bus,
+                                                                app::Engine& engine) {
+  std::unique_ptr<TopicStages> stages(new TopicStages(engine));
+  const CommandSideOptions& side = options.side;
+  std::vector<bus::TopicSpec> specs;
+  if (options.consumes) {
+    DAYBOOK_RETURN_IF_ERROR(stages->StartConsuming(side, bus));
+    specs = ConsumedTopics(side.service.command_topics, side.replication);
+  }
+  if (options.publishes) {
+    DAYBOOK_RETURN_IF_ERROR(stages->StartPublishing(options, bus));
+    const auto published = PublishedTopics(side.service.routes, engine.partitions().size(), side.replication);
+    specs.insert(specs.end(), published.begin(), published.end());
+  }
+  if (side.topics == CommandSideOptions::Topics::kCreate) {
+    const absl::MutexLock lock(&stages->mu_);
+    stages->topics_ = absl::UnavailableError("the topics are being checked");
+    stages->topic_creator_ = std::jthread([raw = stages.get(), &bus, specs] { raw->CreateTopics(bus.admin(), specs); });
+  }
+  return stages;
+}
+
+TopicStages::~TopicStages() { StopConsuming(absl::ZeroDuration()); }
+
+absl::Status TopicStages::StartPublishing(const TopicStagesOptions& options, bus::Bus& bus) {
+  if (engine_.is_shared() && options.journal.empty()) {
+    return absl::InvalidArgumentError("a shared log can be published only with --cluster, which fences its publishers");
+  }
+  const CommandService& service = options.side.service;
+  PublishingOptions publishing;
+  publishing.name = service.name;
+  publishing.routes = service.routes;
+  for (bus::EventRoute& route : publishing.routes) {
+    const auto given = service.aggregates.upcasters.find(route.category);
+    if (route.upcasters.empty() && given != service.aggregates.upcasters.end()) route.upcasters = given->second;
+  }
+  publishing.aggregates = service.aggregates.parts;
+  if (engine_.is_shared()) publishing.journal = options.journal;
+  publishing.on_published = options.side.on_published;
+  if (auto* const gate = engine_.gate()) {
+    publishing.on_compared = [gate](const absl::Status& result) { gate->OnCompared(result); };
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(publishing_, Publishing::Start(std::move(publishing), bus, engine_.partitions()));
+  return absl::OkStatus();
+}
+
+absl::Status TopicStages::StartConsuming(const CommandSideOptions& side, bus::Bus& bus) {
+  bus::CommandConsumerOptions consuming;
+  consuming.name = side.service.name;
+  consuming.topics = side.service.command_topics;
+  if (const auto* const gate = engine_.gate()) consuming.may_read = [gate] { return gate->MayReadTopics(); };
+  consuming.log_is_shared = engine_.is_shared();
+  consuming.in_flight_max = side.in_flight_max;
+  consuming.forget_positions = side.forget_positions;
+  consuming.on_answered = side.on_answered;
+  DAYBOOK_ASSIGN_OR_RETURN(consuming_,
+                           Consuming::Start(std::move(consuming), bus, engine_.partition(), engine_.router()));
+  return absl::OkStatus();
+}
+
+void TopicStages::CreateTopics(bus::Admin& admin, const std::vector<bus::TopicSpec>& specs) {
+  daybook::internal::Backoff backoff(kCreateTopicsRetryMin, kCreateTopicsRetryMax);
+  while (true) {
+    const absl::Status result = bus::EnsureTopics(admin, specs, kCreateTopicsTimeout);
+    const absl::MutexLock lock(&mu_);
+    if (is_stopping_) return;
+    if (result != topics_) {
+      const bool is_expected = result.ok() || absl::IsUnavailable(result);
+      Log(is_expected ? LogLevel::kInfo : LogLevel::kWarning, "topics", {{"status", result.ToString()}});
+    }
+    topics_ = result;
+    if (result.ok() || mu_.AwaitWithTimeout(absl::Condition(&is_stopping_), backoff.Next())) return;
+  }
+}
+
+void TopicStages::StopConsuming(absl::Duration grace) {
+  {
+    const absl::MutexLock lock(&mu_);
+    is_stopping_ = true;
+  }
+  if (consuming_ != nullptr) consuming_->Stop(grace);
+}
+
+void TopicStages::StopPublishing(absl::Duration grace) {
+  if (publishing_ != nullptr) publishing_->Stop(grace);
+}
+
+absl::Status TopicStages::TopicsReadiness() const {
+  const absl::MutexLock lock(&mu_);
+  return topics_;
+}
+
+absl::Status TopicStages::Readiness() const {
+  DAYBOOK_RETURN_IF_ERROR(engine_.CommandsReadiness());
+  if (consuming_ != nullptr) DAYBOOK_RETURN_IF_ERROR(consuming_->consumer().Readiness());
+  if (publishing_ != nullptr) DAYBOOK_RETURN_IF_ERROR(publishing_->Readiness());
+  return TopicsReadiness();
+}
+
+}  // namespace daybook::topics::internal

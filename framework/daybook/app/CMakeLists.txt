@@ -38,7 +38,7 @@ if(DAYBOOK_BUILD_TESTS)
     PROTOS daybook_test/v1/parcel.proto)
   daybook_test(app_test
     SOURCES tests/admission_test.cc tests/app_test.cc tests/batch_test.cc tests/canonical_json_test.cc
-            tests/checkpoints_test.cc tests/conditions_test.cc tests/data_directory_test.cc
+            tests/checkpoints_test.cc tests/conditions_test.cc tests/data_directory_test.cc tests/host_test.cc
             tests/dead_letter_pages_test.cc tests/first_load_test.cc tests/grpc_test.cc tests/identifiers_test.cc
             tests/lag_board_test.cc tests/local_only_test.cc tests/long_reads_test.cc tests/message_json_test.cc
             tests/model_pages_test.cc tests/partitions_test.cc tests/processes_test.cc tests/state_page_test.cc

@@ -16,6 +16,9 @@ from pages import EXAMPLE, FRAMEWORK, Mismatch, escaped, section, sources
 PROGRAMS = {"payee": "App", "transfers": "Cluster", "beneficiary": "Capture", "beneficiary-command": "RunCommands",
             "beneficiary-query": "RunQueries", "beneficiary-gateway": "RunGateway", "beneficiary-switch": ""}
 APP_PARTS = ("App", "Cluster", "Capture")
+# The settings that `beneficiary` gets from topics::Kafka() instead of capture.
+KAFKA_GROUPS = ("Topics", "Events", "Writes")
+KAFKA_SETTINGS = ("cursor_secret_file", "recover_from_topics", "replay_dead_letters")
 # The framework's names of the settings that the example renames.
 RENAMED = {"bos": "sources", "bos_records": "records", "bos_instance": "instance"}
 # Settings whose default every program has to supply.
@@ -66,7 +69,8 @@ def split(helps: dict[str, str], of_framework: set[str], of_switch: set[str]) ->
             if part in APP_PARTS and common.name in of_app:
                 common = of_app[common.name]
             elif part and not is_own:
-                framework[common].append(part)
+                is_kafka = part == "Capture" and (common.group in KAFKA_GROUPS or common.name in KAFKA_SETTINGS)
+                framework[common].append("Kafka" if is_kafka else part)
                 if part in APP_PARTS:
                     of_app[common.name] = common
             if program.startswith("beneficiary") and (is_own or setting != common):

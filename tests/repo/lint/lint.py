@@ -28,6 +28,7 @@ ALLOWED = [
     ("printf", "framework/daybook/base/config.cc", "--help goes to standard output, before there is anything to log"),
     ("exit", "framework/daybook/base/config.cc", "--help and a wrong setting end the program before it has begun"),
     ("printf", "framework/daybook/capture/capture.cc", "prints what --dry_run and --missing_rows ask for"),
+    ("printf", "framework/daybook/topics/kafka.cc", "prints the results of one-off tasks"),
     ("printf", "framework/daybook/store/rocks/internal/*.cc", "RocksDB hands its log lines over as a va_list"),
     ("exit", "framework/daybook/base/check.cc", "a broken invariant of the program ends it: DAYBOOK_CHECK"),
     ("clock", "framework/daybook/base/clock.cc", "the one place that reads the machine's clock"),

@@ -7,7 +7,7 @@ endif()
 if(TARGET beneficiary-command AND TARGET beneficiary-query AND TARGET daybook_tool AND NOT DAYBOOK_SANITIZE)
   add_test(NAME command_service.restore
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/restore_test.py $<TARGET_FILE:beneficiary-command>
-                   $<TARGET_FILE:beneficiary-query> $<TARGET_FILE:daybook_tool>)
+                   $<TARGET_FILE:beneficiary-query> $<TARGET_FILE:daybook_tool> $<TARGET_FILE:beneficiary>)
   set_tests_properties(command_service.restore PROPERTIES
                        TIMEOUT 300 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
   add_test(NAME DeadLettersTest.EachIsSentBackOrDiscardedOnce

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """beneficiary-command is restored from a backup that was made under load, and later loses its whole directory.
 
-usage: restore_test.py COMMAND QUERY DAYBOOK [--commands N] [--per-second N] [--seed N]
+usage: restore_test.py COMMAND QUERY DAYBOOK APP [--commands N] [--per-second N] [--seed N]
 
 It gets commands for clients and beneficiaries from topics, and writes from a query service. After each loss it must
-execute nothing until --recover_from_topics has run, and then have every event as it was.
+execute nothing until --recover_from_topics has run, and then have every event as it was. Finally, `beneficiary`
+takes over its directory and topics.
 """
 
 import argparse
@@ -12,6 +13,7 @@ import base64
 import json
 import pathlib
 import random
+import re
 import shutil
 import signal
 import subprocess
@@ -32,6 +34,14 @@ from tests.system.service import Service
 ARGUMENTS = argparse.Namespace()
 CREATE = "/v1/clients/EBPCLI999999/beneficiaries"
 WAIT = {"Prefer": "wait=60"}
+
+
+def admin_names(get):
+    """Returns the names of a program's readiness checks, /status fields and stage metrics."""
+    status = json.loads(get("/status"))
+    return {*status, *(f"{stage}.{field}" for stage, fields in status["stages"].items() for field in fields),
+            *re.findall(r"^\[\+\]\w+", get("/readyz?verbose"), re.MULTILINE),
+            *re.findall(r"# TYPE ((?:command|publisher|bos|store|partition|dead)\w+)", get("/metrics"))}
 
 
 class RestoreTest(unittest.TestCase):
@@ -156,6 +166,34 @@ class RestoreTest(unittest.TestCase):
         self.assertEqual([int(event["ce_sequence"]) for event in self.published()], list(range(1, len(after) + 1)))
         self.create_once_possible("last")
         self.query.wait_ready(60)
+        self.check_app_takes_over()
+
+    def check_app_takes_over(self):
+        self.settle(0)
+        before = self.log()
+        names = admin_names(lambda path: self.command.get(path)[1])
+        self.assertEqual(self.command.end(signal.SIGTERM), 0)
+        flags = ["--consume_commands", "--publish_events", f"--kafka_brokers={self.broker.bootstrap}", self.writes]
+        write = ("POST", CREATE, WAIT | {"Idempotency-Key": "app"}, json.dumps({"name": "App", "type": "business"}))
+        with Service(ARGUMENTS.app, self.data, *flags) as app:
+            shown = admin_names(lambda path: app.request("GET", path, edge="admin")[2].decode())
+            self.assertEqual(names - shown, set())
+            status, created, _ = app.request(*write)
+            self.assertEqual(status, 201)
+            self.assertIn(b"\ncommand_topic_commands 0\n", app.request("GET", "/metrics", edge="admin")[2])
+            self.assertEqual(app.stop(), 0)
+        positions = [int(event["ce_sequence"]) for event in self.published()]
+        self.assertGreater(len(positions), len(before))
+        self.assertEqual(positions, list(range(1, len(positions) + 1)), data_fault("the topics have gaps or repeats"))
+
+        shutil.rmtree(self.data)
+        with Service(ARGUMENTS.app, self.data, *flags, until=Service.SERVING) as app:
+            app.wait_unready("partition: TOPIC_AHEAD_OF_LOG")
+            self.assertEqual(app.request(*write)[0], 503, data_fault("a command was executed"))
+        subprocess.run([ARGUMENTS.app, f"--data_dir={self.data}", "--recover_from_topics", *flags], timeout=200,
+                       check=True)
+        with Service(ARGUMENTS.app, self.data, *flags) as app:
+            self.assertEqual(app.request("GET", created["Location"])[0], 200)
 
     def check_tokens_and_etags(self, survivor):
         """Returns the ETag of the beneficiary that `survivor` has created, after a change in the new timeline."""
@@ -175,7 +213,7 @@ class RestoreTest(unittest.TestCase):
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
-    for program in ("command", "query", "daybook"):
+    for program in ("command", "query", "daybook", "app"):
         parser.add_argument(program)
     parser.add_argument("--commands", type=int, default=900)
     parser.add_argument("--per-second", type=int, default=300)

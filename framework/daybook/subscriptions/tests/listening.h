@@ -89,6 +89,7 @@ class Service {
     App app({.name = "test", .about = "A test.", .version = "1"});
     app.Add<Tab>().Add<Account>().With(subscriptions::Serve()).With(std::make_unique<Probe>(*this));
     if (listener != nullptr) app.With(std::move(listener));
+    declare(app);
     DAYBOOK_ASSIGN_OR_RETURN(running_, app.Start(settings));
     settings.edges.grpc_address = absl::StrCat("127.0.0.1:", running_->grpc_port());  // for restarts
     return absl::OkStatus();
@@ -147,6 +148,7 @@ class Service {
   testing::TemporaryDirectory directory;
   app::Settings settings = app::Settings::ForTests(directory.path() + "/data");
   std::function<void(app::EngineOptions&)> configure = [](app::EngineOptions&) {};
+  std::function<void(App&)> declare = [](App&) {};
   app::Engine* engine = nullptr;
 
  private:

@@ -1,0 +1,188 @@
+#include "daybook/topics/internal/command_role.h"
+
+#include <filesystem>
+
+#include "absl/flags/commandlineflag.h"
+#include "absl/flags/reflection.h"
+#include "absl/strings/str_split.h"
+#include "daybook/app/status_json.h"
+#include "daybook/base/reason.h"
+#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/subscriptions/tests/listening.h"
+#include "daybook/topics/kafka.h"
+
+namespace daybook::listening {
+namespace {
+
+// Stores one event for each order.
+struct Waiter {
+  static constexpr std::string_view kCategory = "waiter";
+  using State = pb::TabState;
+  using Input = std::variant<pb::Ordered>;
+
+  static Route RouteOf(const Recorded<pb::Ordered>& r) { return Route::Start(std::string(r.stream.key())); }
+  static void React(State& state, const Recorded<pb::Ordered>&, Reaction&) { state.set_cents(state.cents() + 1); }
+  static void React(State&, const DeadlineReached&, Reaction&) {}
+  static void React(State&, const CommandRefused&, Reaction&) {}
+};
+
+App TabsAndAccounts() {
+  App app({.name = "tabs", .about = "", .version = ""});
+  app.Add<Tab>().Add<Account>();
+  return app;
+}
+
+class CommandRoleTest : public ::testing::TestWithParam<std::size_t> {
+ protected:
+  CommandRoleTest() {
+    options_.stages.publishes = true;
+    options_.stages.consumes = true;
+    options_.gate_timeout = absl::Minutes(1);
+    options_.stages.side.data_dir = service_.settings.data_dir;
+    options_.stages.side.service = {"tabs",
+                                    topics::AggregatesOf(TabsAndAccounts()),
+                                    {"commands"},
+                                    {{"tab", "tab.events", "", nullptr}, {"account", "account.events", "", nullptr}}};
+  }
+
+  void Start() { service_.Start(topics::internal::NewCommandRole(options_, bus_.get())); }
+  std::uint64_t Events() const { return service_.engine->partition().stats().durable.value(); }
+  std::size_t Published() const {
+    std::size_t count = 0;
+    for (std::int32_t i = 0; i < static_cast<std::int32_t>(GetParam()); ++i) {
+      count += bus::ReadTail(*bus_, {"tab.events", bus::BusPartition(i)}, 10'000, absl::Minutes(1))->records().size();
+    }
+    return count;
+  }
+  void ExpectEveryPartitionRefuses() const {
+    for (int key = 0; key < 20; ++key) {
+      const auto outcome = service_.engine->executor<Tab>().ExecuteAndWait(absl::StrCat(key), pb::Settle(), {});
+      EXPECT_EQ(ReasonOf(outcome.status()), "COMMAND_SERVICE_AWAY") << key;
+    }
+  }
+  // Leaves two events on the topics, and only the first in the log.
+  void PublishAndRollBack() {
+    const std::string& data = service_.settings.data_dir;
+    Start();
+    service_.Order("a", 1);
+    service_.Stop();
+    std::filesystem::copy(data, data + ".old", std::filesystem::copy_options::recursive);
+    Start();
+    service_.Order("a", 2);
+    service_.Stop();
+    std::filesystem::remove_all(data);
+    std::filesystem::rename(data + ".old", data);
+  }
+
+  std::unique_ptr<bus::Bus> bus_ = bus::NewMemoryBus();
+  Service service_{GetParam()};
+  topics::internal::CommandRoleOptions options_;
+};
+
+TEST_P(CommandRoleTest, PublishesAnExistingLogAndTheLastEventsBeforeShutdown) {
+  service_.Start();
+  for (const char* key : {"a", "b", "c"}) service_.Order(key, 1);
+  Start();
+  service_.Await("/status", R"("durable_position":3,"published_position":3)");
+  service_.Await("/status", R"("error":null)");
+  EXPECT_EQ(app::CountIn(service_.Get("/status"), "/stages/commands/dead_letters"), 0U);
+  EXPECT_EQ(service_.engine->history().timeline(), 0U);
+  service_.Order("d", 1, "tea", 2000);
+  service_.Stop();
+  EXPECT_EQ(Published(), 2003U);
+}
+
+TEST_P(CommandRoleTest, NothingIsExecutedWhileTheTopicsAreAheadOfAnyPartition) {
+  PublishAndRollBack();
+  Service source;
+  source.Start();
+  source.Order("b", 5);
+  service_.declare = [&](App& app) {
+    app.Process<Waiter, process::From::kBeginning, Tab>().With(subscriptions::Listen<OnTabs>({{source.address()}}));
+  };
+  Start();
+  service_.Await("/readyz?verbose", "[-]partition: TOPIC_AHEAD_OF_LOG");
+  service_.Await("/status", R"("caught_up":true)");
+  ExpectEveryPartitionRefuses();
+  EXPECT_FALSE(Eventually([&] { return Events() > 1; }, absl::Milliseconds(300)));
+  service_.Stop();
+
+  bus_ = bus::NewMemoryBus();  // the operator gives up the topics
+  Start();
+  service_.AwaitDeposits("b", "5");
+  EXPECT_TRUE(
+      Eventually([&] { return service_.engine->store().Head(StreamId("waiter", "a"))->revision != Revision(); }));
+  EXPECT_NE(service_.engine->history().timeline(), 0U);
+  service_.Stop();
+}
+
+TEST_P(CommandRoleTest, WithoutTopicsOnlyTheLogOfTheLastRunAcceptsCommands) {
+  options_.stages.side.topics = topics::CommandSideOptions::Topics::kExpect;
+  options_.gate_timeout = absl::ZeroDuration();
+  Start();
+  service_.Await("/readyz?verbose", "compared with the log: ");
+  ExpectEveryPartitionRefuses();
+  EXPECT_TRUE(service_.engine->may_fork());
+  service_.Start();
+  options_.gate_timeout = absl::Minutes(1);
+  Start();
+  service_.Order("a", 1);
+  EXPECT_FALSE(service_.engine->may_fork());
+}
+
+TEST_P(CommandRoleTest, RecoversOnlyALogWithOnePartition) {
+  PublishAndRollBack();
+  const auto recovered = topics::RecoverFromTopics(options_.stages.side, *bus_);
+  ASSERT_EQ(recovered.ok(), GetParam() == 1) << recovered.status();
+  if (!recovered.ok()) return;
+  Start();
+  service_.Order("a", 3);
+  EXPECT_NE(service_.engine->history().timeline(), 0U);
+  service_.Stop();
+  EXPECT_EQ(Published(), 3U);
+}
+
+INSTANTIATE_TEST_SUITE_P(Partitions, CommandRoleTest, ::testing::Values(1, 3));
+
+std::string KafkaSettingsError(const std::string& flags, std::size_t partitions = 1, topics::KafkaTopics names = {}) {
+  const absl::FlagSaver saved;
+  for (const absl::string_view flag : absl::StrSplit(flags, ' ', absl::SkipEmpty())) {
+    const std::pair<std::string, std::string> parts = absl::StrSplit(flag, '=');
+    std::string error;
+    EXPECT_TRUE(
+        absl::FindCommandLineFlag(parts.first)->ParseFrom(parts.second.empty() ? "true" : parts.second, &error));
+  }
+  App app = TabsAndAccounts();
+  app.With(topics::Kafka(std::move(names))).Process<Waiter, process::From::kBeginning, Tab>();
+  app::Settings settings;
+  settings.partitions = partitions;
+  return std::string(app.ReadExtensionSettings(settings).message());
+}
+
+TEST(KafkaSettingsTest, CombinationsThatCannotWorkAreRefused) {
+  const std::string brokers = " kafka_brokers=127.0.0.1:1";  // never contacted
+  EXPECT_EQ(KafkaSettingsError("publish_events consume_commands" + brokers), "");
+  EXPECT_EQ(KafkaSettingsError("queries_only" + brokers), "");
+  EXPECT_EQ(KafkaSettingsError("queries_only events_from=command_side writes_address=1"), "");
+  for (const char* flag : {"publish_events", "consume_commands", "queries_only", "recover_from_topics"}) {
+    EXPECT_THAT(KafkaSettingsError(flag), HasSubstr(absl::StrCat("--", flag, " needs --kafka_brokers")));
+  }
+  for (const char* flag : {"publish_events", "consume_commands", "listen_topics=a"}) {
+    EXPECT_THAT(KafkaSettingsError(flag + brokers + " queries_only"), HasSubstr("combined with --queries_only"));
+  }
+  EXPECT_EQ(KafkaSettingsError("events_from=command_side writes_address=1"), "--events_from needs --queries_only");
+  EXPECT_THAT(KafkaSettingsError("upstream_admin=127.0.0.1:1"), HasSubstr("needs --consume_commands"));
+  EXPECT_THAT(KafkaSettingsError("recover_from_topics" + brokers, 2), HasSubstr("one partition"));
+  EXPECT_THAT(KafkaSettingsError("publish_events" + brokers, 1, {.routes = {{"tab", "events", "", nullptr}}}),
+              HasSubstr("account has no event topic"));
+}
+
+TEST(KafkaSettingsTest, WithoutSettingsItDoesNothing) {
+  Service service;
+  service.Start(topics::Kafka());
+  service.Order("a", 1);
+  service.Await("/readyz?verbose", "[+]partition ok\n[+]read_models ok\nok");
+}
+
+}  // namespace
+}  // namespace daybook::listening

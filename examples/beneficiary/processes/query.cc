@@ -13,6 +13,6 @@ int main(int argc, char** argv) {
       beneficiary::BeneficiaryApp(),
       {.events_topics = {beneficiary::kBeneficiaryEvents, beneficiary::kClientEvents},
        .captured = "bos",
-       .writes_note = "Beneficiaries are not screened, and changes are not written back to BOS: both need the program "
-                      "beneficiary."});
+       .writes_note = "beneficiary-command neither screens these writes nor writes them back to BOS. Run beneficiary "
+                      "as the command side for both."});
 }

@@ -8,7 +8,7 @@ namespace daybook::topics {
 
 // Runs a command service: a program that executes the commands on a service's topics and publishes every event. It has
 // an admin address and, with --writes_address, an address for the writes that query services forward.
-// docs/reference/settings.md lists its settings.
+// docs/reference/settings.md lists its settings. New services use App with Kafka() (kafka.h) instead.
 //
 //   int main(int argc, char** argv) {
 //     return daybook::topics::RunCommands(argc, argv, {.program = "payee-command", .env_prefix = "PAYEE_COMMAND"},

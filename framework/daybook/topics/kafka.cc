@@ -144,7 +144,7 @@ class KafkaExtension final : public app::Extension {
     if (settings_.recover_from_topics && (settings.partitions > 1 || !stages.journal.empty())) {
       return absl::InvalidArgumentError(
           "--recover_from_topics works only for a standalone service with one partition. A cluster recovers from its "
-          "journal. With several partitions, restore the latest backup: see docs/operate/kafka.md");
+          "journal. With several partitions, keep the topics and see docs/operate/backup.md");
     }
     if (!stages.publishes && !settings_.recover_from_topics) return absl::OkStatus();
     return internal::CheckEveryAggregateHasRoute(service_.routes, service_.aggregates.parts);

@@ -14,7 +14,6 @@ add_library(beneficiary_api STATIC
   api.cc
   grpc_api.cc
   identifiers.cc
-  internal/conditional_write.cc
   internal/conflict_page.cc
   internal/grpc_commands.cc
   internal/grpc_from_json.cc

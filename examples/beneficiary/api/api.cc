@@ -62,8 +62,7 @@ class BeneficiaryApi final : public app::Extension {
 
   absl::Status Serve(const app::ApiContext& context, daybook::http::Router& router,
                      std::vector<daybook::rpc::ServiceEntry>& services) override {
-    options_.history = context.history;
-    service_ = std::make_unique<Service>(context.models, context.engine, options_);
+    service_ = std::make_unique<Service>(context, options_);
     for (Endpoint& endpoint : Endpoints(*service_, {.admission = context.admission})) {
       router.Add(endpoint.method, endpoint.path_template, std::move(endpoint.handler));
     }

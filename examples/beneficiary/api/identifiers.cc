@@ -2,15 +2,11 @@
 
 #include <algorithm>
 
-#include "beneficiary/domain/identity.h"
-#include "daybook/base/uuid_source.h"
+#include "daybook/core/uuid.h"
 
 namespace beneficiary::api {
 
-using daybook::CommandId;
 using daybook::Uuid;
-
-Uuid BeneficiaryIdOf(const CommandId& command_id) { return daybook::NameBasedUuid(kNamespace, command_id.ToString()); }
 
 std::optional<std::string> CanonicalUuid(std::string_view text) {
   const std::optional<Uuid> id = Uuid::Parse(text);

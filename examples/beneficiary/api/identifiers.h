@@ -5,13 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "daybook/core/strong.h"
-#include "daybook/core/uuid.h"
-
 namespace beneficiary::api {
-
-// The id of the beneficiary that a registration with this command id creates.
-daybook::Uuid BeneficiaryIdOf(const daybook::CommandId& command_id);
 
 // Lower-case canonical text of a UUID written in any case; nullopt if it is none.
 std::optional<std::string> CanonicalUuid(std::string_view text);

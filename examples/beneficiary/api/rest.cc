@@ -44,9 +44,9 @@ std::vector<Endpoint> Endpoints(Service& service, const RestOptions& options) {
        }});
   std::vector<Endpoint> out;
   for (internal::Route& route : routes) {
-    if (service.serves() == Service::Serves::kReads && IsOfTheCommandSide(route)) {
-      route.handler = [](const app::Caller&, const http::Request&, http::Responder responder) {
-        responder.Send(internal::ProblemOfStatus(Service::NotServedHere()));
+    if (service.engine() == nullptr && IsOfTheCommandSide(route)) {
+      route.handler = [&service](const app::Caller&, const http::Request&, http::Responder responder) {
+        responder.Send(internal::ProblemOfStatus(service.pipeline().CheckWritable()));
       };
     }
     out.push_back({route.method, route.path_template,

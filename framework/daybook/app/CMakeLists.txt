@@ -3,7 +3,7 @@ daybook_module(app
   HEADERS admin_server.h admission.h answer_metrics.h answers.h app.h batch.h build_id.h caller.h canonical_json.h
           checkpoints.h conditions.h data_directory.h data_wait.h dead_letter_pages.h edge_settings.h edges.h engine.h
           event_page.h extension.h first_load.h health_watch.h history.h host.h html_text.h identifiers.h
-          internal/event_parts.h internal/service_parts.h key_reuse.h
+          internal/event_parts.h internal/service_parts.h key_reuse.h pipeline.h
           json_fields.h json_text.h lag_board.h local_only.h long_reads.h masked_json.h message_json.h model_pages.h
           operation.h parked_letters.h partition_metrics.h process_metrics.h process_watch.h read_model_status.h
           schemas.h settings.h shared_log.h state_page.h status_json.h tracing.h verify.h write_head.h
@@ -15,7 +15,7 @@ daybook_module(app
           process_watch.cc read_model_status.cc schemas.cc settings.cc settings_for_tests.cc state_page.cc
           status_json.cc tracing.cc verify.cc write_head.cc internal/api.cc internal/grpc_api.cc internal/grpc_batch.cc
           internal/grpc_command.cc internal/openapi.cc internal/ownership.cc internal/path_template.cc internal/reads.cc
-          internal/rest_api.cc internal/service_parts.cc internal/writes.cc html_text.cc history.cc
+          internal/rest_api.cc internal/service_parts.cc internal/writes.cc html_text.cc history.cc pipeline.cc
           internal/cluster_directory.cc internal/model_lineage.cc internal/scratch_copy.cc internal/sealed_cursor.cc
           key_reuse.cc internal/assembly.cc
           internal/command_gate.cc internal/status_registry.cc

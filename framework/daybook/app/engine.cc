@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "daybook/app/internal/cluster_directory.h"
 #include "daybook/app/internal/command_gate.h"
+#include "daybook/app/internal/model_check.h"
 #include "daybook/app/internal/model_lineage.h"
 #include "daybook/app/internal/sealed_cursor.h"
 #include "daybook/base/check.h"
@@ -438,13 +439,18 @@ absl::Status Engine::CheckModel(std::string_view name) {
   const std::string served = models_->ServedVersion(name);
   const auto gate = std::find_if(gates_.begin(), gates_.end(), [&](const auto& one) { return one->model == served; });
   DAYBOOK_CHECK(gate != gates_.end(), "the service has such a read model");
-  const bool open = (*gate)->open.load(std::memory_order_relaxed);
-  if (open && !models_->AnyStopped()) return absl::OkStatus();
-  for (const projection::ProjectionStatus& status : models_->Status()) {
+  return internal::CheckServedModel(*models_, served, (*gate)->open);
+}
+
+absl::Status internal::CheckServedModel(const projection::ProjectionRunner& models, std::string_view served,
+                                        std::atomic<bool>& caught_up) {
+  const bool open = caught_up.load(std::memory_order_relaxed);
+  if (open && !models.AnyStopped()) return absl::OkStatus();
+  for (const projection::ProjectionStatus& status : models.Status()) {
     if (status.name != served) continue;
     if (!status.error.ok()) return Stopped(served);
     if (!open && !status.caught_up) return CatchingUp(served);
-    (*gate)->open.store(true, std::memory_order_relaxed);
+    caught_up.store(true, std::memory_order_relaxed);
   }
   return absl::OkStatus();
 }

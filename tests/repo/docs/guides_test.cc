@@ -18,6 +18,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/answers.h"
 #include "daybook/app/app.h"
+#include "daybook/app/pipeline.h"
 #include "daybook/base/reason.h"
 #include "daybook/codec/schema_compatibility.h"
 #include "daybook/http/clients.h"
@@ -193,17 +194,20 @@ struct CardIssuer final : app::Extension {
 struct SupportApi final : app::Extension {
   absl::Status Serve(const app::ApiContext& context, http::Router& router,
                      std::vector<daybook::rpc::ServiceEntry>&) override {
-    auto evict = [engine = context.engine](const app::Caller& caller, http::Request request, http::Responder out) {
-      if (!caller.writable.IsAll()) return out.Send(absl::PermissionDeniedError("Only support may evict."));
-      auto respond = [out = std::move(out)](const auto& outcome) mutable {
-        if (!outcome.ok()) return out.Send(outcome.status());
-        if (outcome->rejection) return out.Send(http::ProblemOf(*outcome->rejection));
-        out.Send(http::Response(http::StatusCode::kNoContent));
+    const app::Pipeline pipeline(context, {.service = "shop"});
+    auto evict = [pipeline](const app::Caller& caller, const http::Request& request, http::Responder out) {
+      auto respond = [path = std::string(request.path()),
+                      out = std::move(out)](const absl::StatusOr<app::WriteResult>& result) mutable {
+        const auto accepted = [] { return http::Response(http::StatusCode::kNoContent); };
+        app::SendAnswer(out, path, app::Pipeline::ResponseTo(result, accepted));
       };
-      engine->executor<Customer>().Execute(request.PathParam("id"), v1::Leave(), {.actor = caller.name},
-                                           std::move(respond));
+      if (!caller.writable.IsAll()) return respond(pipeline.Denied());
+      absl::StatusOr<app::Write> write = pipeline.ParseWrite(caller, request);
+      if (!write.ok()) return respond(write.status());
+      write->id = request.PathParam("id");
+      pipeline.Execute<Customer>(caller, v1::Leave(), *std::move(write), std::move(respond));
     };
-    router.Add(Method::kPost, "/customers/{id}:evict", app::Admitting(context.admission, "shop", evict));
+    router.Add(Method::kPost, "/customers/{id}:evict", pipeline.Admit(evict));
     return absl::OkStatus();
   }
 };
@@ -405,8 +409,14 @@ TEST_F(GuidesServiceTest, CallersSeeOnlyTheirClientsAndOnlySupportEvicts) {
   EXPECT_EQ(Send("other", "GET", customer_).status, 403);
   EXPECT_EQ(Send("other", "POST", customer_ + ":leave").status, 403);
   EXPECT_EQ(Send("acme", "POST", customer_ + ":evict").status, 403);
-  EXPECT_EQ(Send("*", "POST", customer_ + ":evict").status, 204);
-  EXPECT_TRUE(Eventually([&] { return List("acme") == kEmpty; }));
+  const auto evicted = Send("*", "POST", customer_ + ":evict");
+  EXPECT_EQ(evicted.status, 204);
+  EXPECT_EQ(evicted.Header("Preference-Applied"), "wait=10");
+  EXPECT_EQ(List("acme"), kEmpty);
+  EXPECT_NE(evicted.Header("Consistency-Token"), "");
+  EXPECT_EQ(Send("*", "POST", customer_ + ":evict").Header("Consistency-Token"), evicted.Header("Consistency-Token"));
+  EXPECT_EQ(Send("*", "POST", customer_ + ":evict", "{}").status, 422) << "the key was used for another request";
+  EXPECT_EQ(Send("*", "POST", customer_ + ":evict?now").status, 422);
 }
 
 }  // namespace

@@ -4,14 +4,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "beneficiary/api/identifiers.h"
-#include "beneficiary/api/internal/conditional_write.h"
 #include "beneficiary/api/internal/grpc_convert.h"
 #include "beneficiary/api/internal/grpc_services.h"
 #include "beneficiary/api/v1/commands.grpc.pb.h"
-#include "beneficiary/domain/identity.h"
 #include "daybook/app/caller.h"
 #include "daybook/app/conditions.h"
-#include "daybook/app/identifiers.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/grpc/status.h"
@@ -21,7 +18,6 @@ namespace beneficiary::api::internal {
 
 namespace app = daybook::app;
 namespace rpc = daybook::rpc;
-namespace runtime = daybook::runtime;
 using daybook::Violation;
 using daybook::WithReason;
 using ::grpc::CallbackServerContext;
@@ -31,13 +27,14 @@ namespace {
 
 enum class Key { kRequired, kOptional };
 enum class Etag { kRequired, kOptional };
+enum class Returns { kBeneficiary, kNothing };
 
 // What one method asks of WriteOptions.
 struct Method {
   std::string_view name;
   Key key = Key::kRequired;
   Etag etag = Etag::kOptional;
-  WriteRequest::Answer answer = WriteRequest::Answer::kBeneficiary;
+  Returns answer = Returns::kBeneficiary;
 };
 
 absl::Status Bad(std::string_view reason, std::string_view message) {
@@ -71,8 +68,8 @@ class Commands : public v1::BeneficiaryCommands::CallbackService {
 
   ServerUnaryReactor* DeleteBeneficiary(CallbackServerContext* context, const v1::DeleteBeneficiaryRequest* request,
                                         v1::WriteResponse* response) override {
-    return WriteOne(context, {"DeleteBeneficiary", Key::kOptional, Etag::kOptional, WriteRequest::Answer::kNothing},
-                    request, commands::v1::RemoveBeneficiary(), {}, response);
+    return WriteOne(context, {"DeleteBeneficiary", Key::kOptional, Etag::kOptional, Returns::kNothing}, request,
+                    commands::v1::RemoveBeneficiary(), {}, response);
   }
 
   ServerUnaryReactor* RestoreBeneficiary(CallbackServerContext* context, const v1::RestoreBeneficiaryRequest* request,
@@ -110,7 +107,7 @@ class Commands : public v1::BeneficiaryCommands::CallbackService {
                                   v1::WriteResponse* response) override {
     commands::v1::RemoveAlias command;
     command.set_alias(request->alias());
-    return WriteOne(context, {"RemoveAlias", Key::kOptional, Etag::kOptional, WriteRequest::Answer::kNothing}, request,
+    return WriteOne(context, {"RemoveAlias", Key::kOptional, Etag::kOptional, Returns::kNothing}, request,
                     std::move(command), {}, response);
   }
 
@@ -131,8 +128,8 @@ class Commands : public v1::BeneficiaryCommands::CallbackService {
                                         v1::WriteResponse* response) override {
     commands::v1::RemoveBankAccount command;
     command.set_account_id(request->account_id());
-    return WriteOne(context, {"DeleteBankAccount", Key::kOptional, Etag::kOptional, WriteRequest::Answer::kNothing},
-                    request, std::move(command), {}, response);
+    return WriteOne(context, {"DeleteBankAccount", Key::kOptional, Etag::kOptional, Returns::kNothing}, request,
+                    std::move(command), {}, response);
   }
 
   ServerUnaryReactor* MakeBankAccountDefault(CallbackServerContext* context,
@@ -162,9 +159,7 @@ class Commands : public v1::BeneficiaryCommands::CallbackService {
   void Write(rpc::UnaryCall call, const app::Caller& caller, Method method, const Request& request,
              const std::string& resource, std::string beneficiary_id, Beneficiary::Command command,
              std::vector<Violation> malformed, v1::WriteResponse* response) {
-    if (service_.serves() == ::beneficiary::Service::Serves::kReads) {
-      return call.Finish(::beneficiary::Service::NotServedHere(), kErrorDomain);
-    }
+    if (service_.engine() == nullptr) return call.Finish(service_.pipeline().CheckWritable(), kErrorDomain);
     if (!malformed.empty()) {
       rpc::ErrorDetails details{"MALFORMED_REQUEST", kErrorDomain, {}, std::move(malformed), std::nullopt};
       return call.Finish(rpc::ToGrpc(
@@ -173,27 +168,23 @@ class Commands : public v1::BeneficiaryCommands::CallbackService {
     }
     Request content = request;
     content.clear_options();
-    absl::StatusOr<WriteRequest> write =
+    absl::StatusOr<app::Write> write =
         Prepare(call, caller, method, request.options(), resource, content.SerializeAsString());
     if (!write.ok()) return call.Finish(write.status(), kErrorDomain);
-    absl::StatusOr<app::Preconditions> conditions = ConditionsOf(method, request.options().etag());
-    if (!conditions.ok()) return call.Finish(conditions.status(), kErrorDomain);
-    write->beneficiary_id =
-        beneficiary_id.empty() ? BeneficiaryIdOf(write->options.id).ToString() : std::move(beneficiary_id);
-    write->command = std::move(command);
-    write->answer = method.answer;
-    WriteIf(service_, caller, *std::move(write), *std::move(conditions),
-            [this, caller, method, response, call = std::move(call)](absl::StatusOr<WriteReply> reply) mutable {
-              if (!reply.ok()) return call.Finish(reply.status(), kErrorDomain);
-              if (reply->outcome.rejection) return call.Finish(*reply->outcome.rejection, kErrorDomain);
-              call.Finish(Answer(caller, *reply, method, *response), kErrorDomain);
-            });
+    write->id = std::move(beneficiary_id);
+    service_.Write(
+        caller, std::move(command), *std::move(write),
+        [this, caller, method, response, call = std::move(call)](absl::StatusOr<app::WriteResult> reply) mutable {
+          if (!reply.ok()) return call.Finish(reply.status(), kErrorDomain);
+          if (reply->outcome.rejection) return call.Finish(*reply->outcome.rejection, kErrorDomain);
+          call.Finish(Answer(caller, *reply, method, *response), kErrorDomain);
+        });
   }
 
-  absl::Status Answer(const app::Caller& caller, const WriteReply& reply, const Method& method,
+  absl::Status Answer(const app::Caller& caller, const app::WriteResult& reply, const Method& method,
                       v1::WriteResponse& response) {
-    FillOperation(Operation{reply.outcome, reply.pending, reply.token}, *response.mutable_operation());
-    if (!reply.shown || method.answer == WriteRequest::Answer::kNothing) return absl::OkStatus();
+    FillOperation(reply, *response.mutable_operation());
+    if (!reply.visible || method.answer == Returns::kNothing) return absl::OkStatus();
     const absl::StatusOr<ShownDetail> detail = service_.Get(caller, reply.outcome.stream.key());
     // Gone again, or of a client that the caller may write and not read: what was stored stays stored.
     if (!detail.ok()) return absl::OkStatus();
@@ -201,26 +192,30 @@ class Commands : public v1::BeneficiaryCommands::CallbackService {
   }
 
   // Everything of the write but id and command.
-  absl::StatusOr<WriteRequest> Prepare(const rpc::UnaryCall& call, const app::Caller& caller, const Method& method,
-                                       const v1::WriteOptions& options, const std::string& resource,
-                                       const std::string& content) {
-    WriteRequest write;
+  absl::StatusOr<app::Write> Prepare(const rpc::UnaryCall& call, const app::Caller& caller, const Method& method,
+                                     const v1::WriteOptions& options, const std::string& resource,
+                                     const std::string& content) {
     if (!options.request_id().empty()) {
       if (const absl::Status checked = app::CheckIdempotencyKey(options.request_id()); !checked.ok()) {
         return Bad("REQUEST_ID_MALFORMED", "request_id must be 1 to 128 printable ASCII characters.");
       }
-      write.options.id = app::CommandIdOfKey(kNamespace, caller.name, resource, options.request_id());
-      write.options.fingerprint =
-          app::RequestFingerprint(absl::StrCat("grpc ", std::string(method.name)), resource, options.etag(), content);
     } else if (method.key == Key::kRequired) {
       return Bad("REQUEST_ID_REQUIRED", "options.request_id is required.");
     }
+    app::WriteHead head;
+    head.caller = caller.name;
+    head.resource = resource;
+    head.idempotency_key = options.request_id();
+    head.condition_text = options.etag();
+    app::Write write =
+        service_.pipeline().WriteOf(std::move(head), "grpc " + std::string(method.name), resource, content);
     const absl::Time now = daybook::ToAbslTime(options_.clock->Now());
     write.options.deadline = std::min(call.deadline(), now + options_.command_wait);
-    write.options.actor = caller.name;
+    if (method.answer == Returns::kBeneficiary) write.response_model = DetailProjection::kName;
     if (options.has_wait()) {
-      DAYBOOK_ASSIGN_OR_RETURN(write.wait, WaitOf(options.wait(), call.deadline() - now));
+      DAYBOOK_ASSIGN_OR_RETURN(write.prefer, WaitOf(options.wait(), call.deadline() - now));
     }
+    DAYBOOK_ASSIGN_OR_RETURN(write.conditions, ConditionsOf(method, options.etag()));
     return write;
   }
 
@@ -236,14 +231,12 @@ class Commands : public v1::BeneficiaryCommands::CallbackService {
     return conditions;
   }
 
-  absl::StatusOr<ShowWait> WaitOf(const v1::Wait& wait, absl::Duration left) const {
+  absl::StatusOr<app::Prefer> WaitOf(const v1::Wait& wait, absl::Duration left) const {
     const absl::Duration timeout = absl::Seconds(wait.timeout().seconds()) + absl::Nanoseconds(wait.timeout().nanos());
     if (timeout < absl::ZeroDuration()) return Bad("WAIT_OUT_OF_RANGE", "options.wait.timeout must not be negative.");
-    ShowWait out;
-    out.timeout = std::clamp(left, absl::ZeroDuration(), std::min(timeout, absl::Seconds(app::kWaitSecondsMax)));
+    app::Prefer out;
+    out.wait = std::clamp(left, absl::ZeroDuration(), std::min(timeout, absl::Seconds(app::kWaitSecondsMax)));
     out.models.assign(wait.models().begin(), wait.models().end());
-    // As in REST: an unknown name means all read models.
-    if (!service_.CheckModels(out.models).ok()) out.models.clear();
     return out;
   }
 

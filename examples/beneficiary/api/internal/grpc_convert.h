@@ -20,7 +20,7 @@ absl::Status BeneficiaryFromJson(const Service& service, std::string_view json, 
 absl::Status PageFromJson(const Service& service, std::string_view json, v1::ListBeneficiariesResponse& out);
 absl::Status WarningsFromJson(std::string_view json, v1::BeneficiaryValidation& out);
 
-void FillOperation(const Operation& operation, v1::Operation& out);
+void FillOperation(const daybook::app::WriteResult& operation, v1::Operation& out);
 
 // From requests to commands. What cannot be meant is added to `malformed`; the aggregate judges the rest.
 commands::v1::RegisterBeneficiary ToCommand(const v1::CreateBeneficiaryRequest& request);

@@ -144,7 +144,7 @@ absl::Status WarningsFromJson(std::string_view text, v1::BeneficiaryValidation& 
   return absl::OkStatus();
 }
 
-void FillOperation(const Operation& operation, v1::Operation& out) {
+void FillOperation(const daybook::app::WriteResult& operation, v1::Operation& out) {
   const daybook::runtime::CommandOutcome& outcome = operation.outcome;
   out.set_id(daybook::app::OperationId{outcome.partition, outcome.id}.Encode());
   out.set_state(outcome.rejection ? v1::Operation::STATE_FAILED : v1::Operation::STATE_SUCCEEDED);

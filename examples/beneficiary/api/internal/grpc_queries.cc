@@ -182,8 +182,8 @@ class Queries : public v1::BeneficiaryQueries::CallbackService {
     const auto read = [=, this](const app::Caller& caller) -> absl::Status {
       const std::optional<app::OperationId> id = app::OperationId::Parse(request->id());
       if (!id) return daybook::WithReason(absl::NotFoundError("There is no such operation."), "OPERATION_NOT_FOUND");
-      DAYBOOK_ASSIGN_OR_RETURN(const Operation operation,
-                               service_.FindOperation(caller, id->partition, id->command_id));
+      DAYBOOK_ASSIGN_OR_RETURN(const app::WriteResult operation,
+                               service_.pipeline().FindOperation(caller, request->id()));
       FillOperation(operation, *response);
       return absl::OkStatus();
     };
@@ -203,7 +203,7 @@ class Queries : public v1::BeneficiaryQueries::CallbackService {
   }
 
   absl::StatusOr<daybook::LogPlaces> PlacesOf(const std::string& token) const {
-    return service_.PlacesOf(std::vector<std::string_view>(token.empty() ? 0 : 1, token));
+    return service_.pipeline().PlacesOf(std::vector<std::string_view>(token.empty() ? 0 : 1, token));
   }
 
   // How long a read may wait until it is fresh.

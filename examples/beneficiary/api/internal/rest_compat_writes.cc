@@ -7,13 +7,12 @@
 #include <utility>
 
 #include "beneficiary/api/internal/rest_compat.h"
+#include "beneficiary/api/internal/write_exchange.h"
 #include "beneficiary/api/write_body.h"
-#include "beneficiary/domain/identity.h"
 #include "beneficiary/read_models/compat.h"
 #include "beneficiary/read_models/render.h"
 #include "daybook/app/write_head.h"
 #include "daybook/base/strings.h"
-#include "daybook/base/uuid_source.h"
 #include "daybook/http/query.h"
 
 namespace beneficiary::api::internal {
@@ -82,35 +81,22 @@ void Execute(const SharedContext& context, const app::Caller& caller, const http
   absl::StatusOr<app::WriteHead> head =
       app::ReadWriteHead([&](std::string_view name) { return request.HeaderAll(name); }, {}, caller.name, path);
   if (!head.ok()) return SendAnswer(responder, path, ErrorOf(head.status()));
-  WriteRequest write;
-  write.options = app::OptionsOf(kNamespace, *head, http::MethodName(request.method()), path, body.canonical);
-  const daybook::Timestamp now = context->options.clock->Now();
-  write.options.deadline = daybook::ToAbslTime(now) + context->options.command_wait;
-  if (write.options.id == daybook::CommandId()) {
-    write.options.id = daybook::CommandId(daybook::UuidSource::System().New(now));
-  }
-  write.beneficiary_id = to.beneficiary_id.empty() ? BeneficiaryIdOf(write.options.id).ToString() : to.beneficiary_id;
-  write.command = std::move(body.command);
-  write.wait = ShowWait{kShownWithin, {std::string(CompatProjection::kName)}};
-  write.answer = WriteRequest::Answer::kNothing;
-  context->service.Write(caller, std::move(write),
-                         [context, caller, path, success = to.success,
-                          responder = std::move(responder)](absl::StatusOr<WriteReply> reply) mutable {
-                           if (!reply.ok()) return SendAnswer(responder, path, ErrorOf(reply.status()));
-                           if (reply->outcome.rejection) {
-                             return SendAnswer(responder, path, RefusalOf(*reply->outcome.rejection));
-                           }
-                           if (success == http::StatusCode::kNoContent) {
-                             return SendAnswer(responder, path, http::Response(success));
-                           }
-                           absl::StatusOr<std::string> shown =
-                               context->service.GetAsBos(caller, reply->outcome.stream.key());
-                           // Of a client that the caller may write and not read: what was accepted stays accepted.
-                           if (!shown.ok()) {
-                             return SendAnswer(responder, path, http::Response(http::StatusCode::kNoContent));
-                           }
-                           SendAnswer(responder, path, http::Response(success, http::kJson, *std::move(shown)));
-                         });
+  app::Write write = WriteOf(*context, request, *std::move(head), body.canonical);
+  write.id = std::move(to.beneficiary_id);
+  write.conditions = {};  // BOS ignores them
+  write.prefer = {kShownWithin, {std::string(CompatProjection::kName)}};
+  auto respond = [context, caller, path, success = to.success,
+                  responder = std::move(responder)](const absl::StatusOr<app::WriteResult>& reply) mutable {
+    if (!reply.ok()) return SendAnswer(responder, path, ErrorOf(reply.status()));
+    const daybook::runtime::CommandOutcome& outcome = reply->outcome;
+    if (outcome.rejection) return SendAnswer(responder, path, RefusalOf(*outcome.rejection));
+    if (success == http::StatusCode::kNoContent) return SendAnswer(responder, path, http::Response(success));
+    absl::StatusOr<std::string> shown = context->service.GetAsBos(caller, outcome.stream.key(), outcome.revision);
+    // The write stands even if the caller may not read it, or this replica does not have it yet.
+    if (!shown.ok()) return SendAnswer(responder, path, http::Response(http::StatusCode::kNoContent));
+    SendAnswer(responder, path, http::Response(success, http::kJson, *std::move(shown)));
+  };
+  context->service.Write(caller, std::move(body.command), std::move(write), std::move(respond));
 }
 
 http::Response Show(const RestContext& context, const app::Caller& caller, const http::Request& request) {
@@ -151,8 +137,14 @@ void AddWrite(const SharedContext& context, http::Method method, http::StatusCod
 
 void AddCompatWrites(const SharedContext& context, std::vector<Route>& out) {
   const auto reading = [context](auto answer) {
-    return [context, answer](const app::Caller& caller, const http::Request& request, http::Responder responder) {
-      SendAnswer(responder, request.path(), answer(*context, caller, request));
+    return [context, answer](const app::Caller& caller, http::Request request, http::Responder responder) {
+      const absl::StatusOr<daybook::LogPlaces> places = TokenOf(*context, request);
+      if (!places.ok()) return SendAnswer(responder, request.path(), ErrorOf(places.status()));
+      auto read = [context, answer, caller, request = std::move(request),
+                   responder = std::move(responder)](const absl::Status& fresh) mutable {
+        SendAnswer(responder, request.path(), fresh.ok() ? answer(*context, caller, request) : ErrorOf(fresh));
+      };
+      context->service.WhenFresh(CompatProjection::kName, *places, context->options.freshness_wait, std::move(read));
     };
   };
   out.push_back({http::Method::kGet, "/clients", reading(ListClients), Refused});

@@ -17,7 +17,7 @@ namespace runtime = daybook::runtime;
 using daybook::ToAbsl;
 
 absl::StatusOr<daybook::LogPlaces> TokenOf(const RestContext& context, const http::Request& request) {
-  return context.service.PlacesOf(request.HeaderAll("Consistency-Token"));
+  return context.service.pipeline().PlacesOf(request.HeaderAll("Consistency-Token"));
 }
 
 namespace {
@@ -45,8 +45,8 @@ void ReadWhenFresh(const SharedContext& context, std::string_view model, const a
 
 std::string OperationPath(const runtime::CommandOutcome& outcome) { return app::PathOf(outcome, LinksOf(outcome, "")); }
 
-std::string RenderOperation(const Operation& operation) {
-  return app::RenderOperation({operation.outcome, operation.pending}, LinksOf(operation.outcome, operation.token));
+std::string RenderOperation(const app::WriteResult& operation) {
+  return app::RenderOperation(operation, LinksOf(operation.outcome, operation.token));
 }
 
 }  // namespace beneficiary::api::internal

@@ -48,7 +48,7 @@ struct Route {
   Refuse refuse = RefuseWithProblem;
 };
 
-// What the request's Consistency-Token headers ask for, as Service::PlacesOf.
+// What the request's Consistency-Token headers ask for, as Pipeline::PlacesOf.
 absl::StatusOr<daybook::LogPlaces> TokenOf(const RestContext& context, const daybook::http::Request& request);
 
 // Answers with `read` as soon as `model` shows what the request's Consistency-Token asks for; 400 and 503 as a problem.
@@ -58,7 +58,7 @@ void ReadWhenFresh(const SharedContext& context, std::string_view model, const d
                    Service::ReadLength length = Service::ReadLength::kShort);
 
 // {"id":…,"status":…,"resource":…,"version":…,"consistency_token":…,"pending":[…],"error":…}
-std::string RenderOperation(const Operation& operation);
+std::string RenderOperation(const daybook::app::WriteResult& operation);
 
 std::string OperationPath(const daybook::runtime::CommandOutcome& outcome);
 

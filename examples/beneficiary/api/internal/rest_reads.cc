@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <functional>
 #include <initializer_list>
 #include <optional>
 #include <string>
@@ -209,30 +210,23 @@ void GetRefusal(const RestContext& context, const app::Caller& caller, const htt
                               std::move(answer));
 }
 
-Answer GetOperation(Service& service, const app::Caller& caller, const http::Request& request) {
-  if (const auto query = ReadQuery(request, {}); !query.ok()) return ProblemOfStatus(query.status());
-  const std::optional<app::OperationId> id = app::OperationId::Parse(request.PathParam("operation_id"));
-  if (!id) return ProblemWith(http::StatusCode::kNotFound, "OPERATION_NOT_FOUND", "There is no such operation.");
-  const absl::StatusOr<Operation> operation = service.FindOperation(caller, id->partition, id->command_id);
-  if (!operation.ok()) return ProblemOfStatus(operation.status());
-  http::Response response(http::StatusCode::kOk, http::kJson, RenderOperation(*operation));
-  response.AddHeader("Consistency-Token", operation->token);
-  return response;
-}
-
-// Operations come from the log. A replica can lack the outcome, and has it once a read model has reached the token.
-void ReadOperation(const SharedContext& context, const app::Caller& caller, http::Request request,
-                   http::Responder responder) {
-  const auto read = [context](const app::Caller& of, const http::Request& r) {
-    return GetOperation(context->service, of, r);
+void GetOperation(const RestContext& context, const app::Caller& caller, const http::Request& request,
+                  http::Responder responder) {
+  auto respond = [path = std::string(request.path()),
+                  responder = std::move(responder)](const absl::StatusOr<app::WriteResult>& found) mutable {
+    if (!found.ok()) return SendAnswer(responder, path, ProblemOfStatus(found.status()));
+    http::Response response(http::StatusCode::kOk, http::kJson, RenderOperation(*found));
+    response.AddHeader("Consistency-Token", found->token);
+    SendAnswer(responder, path, std::move(response));
   };
-  const absl::Status understood = TokenOf(*context, request).status();
-  Answer answer = understood.ok() ? read(caller, request) : ProblemOfStatus(understood);
-  const app::Engine* const engine = context->service.engine();
-  if (std::holds_alternative<http::Response>(answer) || engine == nullptr || !engine->is_shared()) {
-    return SendAnswer(responder, request.path(), std::move(answer));
+  if (const auto token = TokenOf(context, request); !token.ok()) return respond(token.status());
+  if (const auto query = ReadQuery(request, {}); !query.ok()) return respond(query.status());
+  const std::string_view id = request.PathParam("operation_id");
+  if (!app::OperationId::Parse(id)) {
+    return respond(daybook::WithReason(absl::NotFoundError("There is no such operation."), "OPERATION_NOT_FOUND"));
   }
-  ReadWhenFresh(context, DetailProjection::kName, caller, std::move(request), std::move(responder), read);
+  context.service.pipeline().FindOperation(caller, id, request.HeaderAll("Consistency-Token"),
+                                           context.options.freshness_wait, std::move(respond));
 }
 
 Answer GetRequirements(const http::Request& request) {
@@ -259,23 +253,15 @@ void AddReads(const SharedContext& context, std::vector<Route>& out) {
                length);
          }});
   };
-  out.push_back({http::Method::kGet, "/v1/clients/{client_id}/beneficiaries",
-                 [context](const app::Caller& caller, http::Request request, http::Responder responder) {
-                   ListBeneficiaries(context, caller, std::move(request), std::move(responder));
-                 }});
+  out.push_back(
+      {http::Method::kGet, "/v1/clients/{client_id}/beneficiaries", std::bind_front(ListBeneficiaries, context)});
   add("/v1/screening-reviews", ListProjection::kName, ListScreeningReviews, Service::ReadLength::kLong);
   add("/v1/conflicts", ConflictProjection::kName, ListConflicts, Service::ReadLength::kLong);
   add("/v1/beneficiaries/{id}", DetailProjection::kName, GetBeneficiary);
   add("/v1/beneficiaries/{id}/bank-accounts/{account_id}", DetailProjection::kName, GetBankAccount);
   add("/v1/beneficiaries/{id}/validation", DetailProjection::kName, GetValidation);
-  out.push_back({http::Method::kGet, "/v1/beneficiaries/{id}/refusal",
-                 [context](const app::Caller& caller, const http::Request& request, http::Responder responder) {
-                   GetRefusal(*context, caller, request, std::move(responder));
-                 }});
-  out.push_back({http::Method::kGet, "/v1/operations/{operation_id}",
-                 [context](const app::Caller& caller, http::Request request, http::Responder responder) {
-                   ReadOperation(context, caller, std::move(request), std::move(responder));
-                 }});
+  out.push_back({http::Method::kGet, "/v1/beneficiaries/{id}/refusal", std::bind_front(GetRefusal, *context)});
+  out.push_back({http::Method::kGet, "/v1/operations/{operation_id}", std::bind_front(GetOperation, *context)});
   // No client's: for every caller.
   out.push_back({http::Method::kGet, "/v1/beneficiary-requirements",
                  [](const app::Caller&, const http::Request& request, http::Responder responder) {

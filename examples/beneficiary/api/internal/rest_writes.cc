@@ -45,13 +45,10 @@ void AddWrite(const SharedContext& context, const WriteRoute& route, ReadBody re
     if (auto problem = ProblemOfBody(std::move(body.malformed), std::move(body.broken_rules))) {
       return SendAnswer(responder, request.path(), *std::move(problem));
     }
-    app::WriteHead& checked = std::get<app::WriteHead>(head);
-    WriteRequest write;
-    write.beneficiary_id = *id;
-    write.command = complete(request, std::move(body.command));
-    write.options = OptionsOf(*context, request, checked, body.canonical);
-    Execute(context, caller, std::move(write), std::move(checked), std::string(request.path()), route.success,
-            route.kind, std::move(responder));
+    app::Write write = WriteOf(*context, request, std::get<app::WriteHead>(std::move(head)), body.canonical);
+    write.id = *id;
+    Execute(context, caller, complete(request, std::move(body.command)), std::move(write), std::string(request.path()),
+            route.success, route.kind, std::move(responder));
   };
   out.push_back({route.method, std::string(route.path_template), handle});
 }
@@ -99,12 +96,8 @@ void AddRegister(const SharedContext& context, std::vector<Route>& out) {
     }
     checked.conditions = app::Preconditions();  // a new beneficiary always meets If-None-Match
     body.command.set_client_id(std::string(client_id));
-    WriteRequest write;
-    write.options = OptionsOf(*context, request, checked, body.canonical);
-    write.beneficiary_id = BeneficiaryIdOf(write.options.id).ToString();
-    write.command = std::move(body.command);
-    Execute(context, caller, std::move(write), std::move(checked), std::string(request.path()), Success::kCreated,
-            BodyKind::kBeneficiary, std::move(responder));
+    Execute(context, caller, std::move(body.command), WriteOf(*context, request, std::move(checked), body.canonical),
+            std::string(request.path()), Success::kCreated, BodyKind::kBeneficiary, std::move(responder));
   };
   out.push_back({http::Method::kPost, "/v1/clients/{client_id}/beneficiaries", handle});
 }

@@ -1,17 +1,10 @@
 #include "beneficiary/api/internal/write_exchange.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "beneficiary/api/internal/conditional_write.h"
 #include "beneficiary/domain/identity.h"
 #include "daybook/app/caller.h"
-#include "daybook/app/identifiers.h"
-#include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
 #include "daybook/base/uuid_source.h"
 
@@ -19,9 +12,7 @@ namespace beneficiary::api::internal {
 
 namespace app = daybook::app;
 namespace http = daybook::http;
-namespace runtime = daybook::runtime;
 using daybook::ToAbsl;
-using daybook::ToStd;
 using daybook::Violation;
 
 namespace {
@@ -37,28 +28,21 @@ void PointIntoAccount(std::vector<Violation>& violations) {
   }
 }
 
-http::Response Accepted(const WriteReply& reply) {
-  http::Response response(http::StatusCode::kAccepted, http::kJson,
-                          RenderOperation(Operation{reply.outcome, reply.pending, reply.token}));
+http::Response Accepted(const app::WriteResult& reply) {
+  http::Response response(http::StatusCode::kAccepted, http::kJson, RenderOperation(reply));
   response.AddHeader("Operation-Location", OperationPath(reply.outcome));
   return response;
 }
 
-http::Response Refused(const WriteReply& reply, BodyKind kind) {
-  daybook::Reject rejection = *reply.outcome.rejection;
-  if (kind == BodyKind::kBankAccount) PointIntoAccount(rejection.violations);
-  return http::ToResponse(http::ProblemOf(rejection));
-}
-
 // Where what a POST created is found.
-std::string LocationOf(const WriteReply& reply, BodyKind kind) {
+std::string LocationOf(const app::WriteResult& reply, BodyKind kind) {
   const std::string beneficiary = absl::StrCat("/v1/beneficiaries/", ToAbsl(reply.outcome.stream.key()));
   if (kind == BodyKind::kBeneficiary) return beneficiary;
   const daybook::Uuid account = daybook::NameBasedUuid(kNamespace, CreatedBankAccountName(reply.outcome.id, 0));
   return absl::StrCat(beneficiary, "/bank-accounts/", account.ToString());
 }
 
-http::Response Shown(const Service& service, const app::Caller& caller, const WriteReply& reply, Success success,
+http::Response Shown(const Service& service, const app::Caller& caller, const app::WriteResult& reply, Success success,
                      BodyKind kind) {
   if (success == Success::kNoContent) return http::Response(http::StatusCode::kNoContent);
   const std::string id(reply.outcome.stream.key());
@@ -82,8 +66,8 @@ std::variant<app::WriteHead, http::Problem> ReadWriteHead(const RestContext& con
                           .needs_if_match = request.method() == http::Method::kPatch},
                          caller.name, std::move(resource));
   if (!head.ok()) return ProblemOfStatus(head.status());
-  // An unknown name is ignored by waiting for all read models, which include those that were meant.
-  if (!context.service.CheckModels(head->prefer.models).ok()) head->prefer.models.clear();
+  // An unknown name stands for all read models, so Preference-Applied names none.
+  if (!context.service.pipeline().CheckModelNames(head->prefer.models).ok()) head->prefer.models.clear();
   if (const auto type = request.Header("Content-Type"); type && !request.body().empty() && !app::SaysJson(*type)) {
     return http::Problem(http::StatusCode::kUnsupportedMediaType, "The body must be application/json.");
   }
@@ -95,30 +79,28 @@ std::optional<http::Problem> ProblemOfBody(std::vector<Violation> malformed, std
   return app::ProblemOfBody(std::move(malformed), std::move(broken_rules));
 }
 
-runtime::CommandOptions OptionsOf(const RestContext& context, const http::Request& request, const app::WriteHead& head,
-                                  std::string_view canonical_body) {
-  runtime::CommandOptions options =
-      app::OptionsOf(kNamespace, head, http::MethodName(request.method()), request.path(), canonical_body);
-  options.deadline = daybook::ToAbslTime(context.options.clock->Now()) + context.options.command_wait;
-  return options;
+app::Write WriteOf(const RestContext& context, const http::Request& request, app::WriteHead head,
+                   std::string_view canonical_body) {
+  app::Write write = context.service.pipeline().WriteOf(std::move(head), http::MethodName(request.method()),
+                                                        request.path(), canonical_body);
+  write.options.deadline = daybook::ToAbslTime(context.options.clock->Now()) + context.options.command_wait;
+  return write;
 }
 
-void Execute(const SharedContext& context, const app::Caller& caller, WriteRequest write, app::WriteHead head,
+void Execute(const SharedContext& context, const app::Caller& caller, Beneficiary::Command command, app::Write write,
              std::string path, Success success, BodyKind kind, http::Responder responder) {
-  if (head.prefer.wait) write.wait = ShowWait{*head.prefer.wait, head.prefer.models};
-  write.answer = success == Success::kNoContent ? WriteRequest::Answer::kNothing : WriteRequest::Answer::kBeneficiary;
-  std::string applied = head.prefer.wait ? head.prefer.Applied() : std::string();
-  WriteIf(context->service, caller, std::move(write), std::move(head.conditions),
-          [context, caller, success, kind, applied = std::move(applied), path = std::move(path),
-           responder = std::move(responder)](absl::StatusOr<WriteReply> reply) mutable {
-            if (!reply.ok()) return SendAnswer(responder, path, ProblemOfStatus(reply.status()));
-            http::Response response = reply->outcome.rejection ? Refused(*reply, kind)
-                                      : reply->shown           ? Shown(context->service, caller, *reply, success, kind)
-                                                               : Accepted(*reply);
-            response.AddHeader("Consistency-Token", reply->token);
-            if (!applied.empty() && !reply->outcome.rejection) response.AddHeader("Preference-Applied", applied);
-            SendAnswer(responder, path, std::move(response));
-          });
+  if (success != Success::kNoContent) write.response_model = DetailProjection::kName;
+  auto respond = [context, caller, success, kind, path = std::move(path),
+                  responder = std::move(responder)](absl::StatusOr<app::WriteResult> reply) mutable {
+    if (reply.ok() && reply->outcome.rejection && kind == BodyKind::kBankAccount) {
+      PointIntoAccount(reply->outcome.rejection->violations);
+    }
+    const auto accepted = [&] {
+      return reply->visible ? Shown(context->service, caller, *reply, success, kind) : Accepted(*reply);
+    };
+    SendAnswer(responder, path, app::Pipeline::ResponseTo(reply, accepted));
+  };
+  context->service.Write(caller, std::move(command), std::move(write), std::move(respond));
 }
 
 }  // namespace beneficiary::api::internal

@@ -30,13 +30,13 @@ std::variant<daybook::app::WriteHead, daybook::http::Problem> ReadWriteHead(cons
 std::optional<daybook::http::Problem> ProblemOfBody(std::vector<daybook::Violation> malformed,
                                                     std::vector<daybook::Violation> broken_rules);
 
-// Turns head and body into command options: id, fingerprint, actor, deadline.
-daybook::runtime::CommandOptions OptionsOf(const RestContext& context, const daybook::http::Request& request,
-                                           const daybook::app::WriteHead& head, std::string_view canonical_body);
+// Builds the write, with a fingerprint of the request's method, path and canonical body.
+daybook::app::Write WriteOf(const RestContext& context, const daybook::http::Request& request,
+                            daybook::app::WriteHead head, std::string_view canonical_body);
 
-// Executes the write if the conditions hold, and answers the request for `path`.
-void Execute(const SharedContext& context, const daybook::app::Caller& caller, WriteRequest write,
-             daybook::app::WriteHead head, std::string path, Success success, BodyKind kind,
+// Executes the command, and responds to the request for `path`.
+void Execute(const SharedContext& context, const daybook::app::Caller& caller, Beneficiary::Command command,
+             daybook::app::Write write, std::string path, Success success, BodyKind kind,
              daybook::http::Responder responder);
 
 }  // namespace beneficiary::api::internal

@@ -18,6 +18,7 @@
 #include "beneficiary/write_back/refusal_reader.h"
 #include "daybook/http/server.h"
 #include "daybook/http/testing/client.h"
+#include "daybook/testing/eventually.h"
 
 namespace beneficiary {
 
@@ -44,6 +45,7 @@ class ApiTest : public ::testing::Test {
     auto engine = app.Open(Options());
     ASSERT_TRUE(engine.ok()) << engine.status();
     engine_ = *std::move(engine);
+    ASSERT_TRUE(daybook::testing::Eventually([&] { return engine_->models().Readiness().ok(); }));
     refusals_ = std::make_unique<write_back::RefusalReader>(*engine_);
     Serve({});
   }

@@ -139,5 +139,24 @@ TEST_F(CompatWritesTest, ClientsAreListedPageByPage) {
   EXPECT_EQ(Get("/clients?after=EBPCLI000003").body, "[]");
 }
 
+TEST_F(CompatWritesTest, ReadsWaitForTheConsistencyToken) {
+  Serve({.compat_instance = "uk"}, {.freshness_wait = absl::Milliseconds(1)});
+  Sync("1234", Acme());
+  const std::string future =
+      engine_->history().TokenOf("beneficiary", {daybook::PartitionId(), daybook::Position(99)}).Encode();
+  for (const char* const path : {"/clients", "/beneficiaries/1234"}) {
+    EXPECT_EQ(Get(path).status, 200) << path;
+    EXPECT_EQ(Get(path, {{"Consistency-Token", future}}).status, 503) << path;
+    EXPECT_EQ(Get(path, {{"Consistency-Token", "x"}}).status, 400) << path;
+  }
+}
+
+TEST_F(CompatWritesTest, AReplicaThatLacksAWriteDoesNotReturnTheOlderState) {
+  Sync("1234", Acme());
+  const auto caller = daybook::app::Caller::Unlimited();
+  EXPECT_TRUE(service_->GetAsBos(caller, "1234", daybook::Revision(1)).ok());
+  EXPECT_FALSE(service_->GetAsBos(caller, "1234", daybook::Revision(99)).ok());
+}
+
 }  // namespace
 }  // namespace beneficiary

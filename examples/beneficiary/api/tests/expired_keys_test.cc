@@ -4,10 +4,10 @@
 #include <set>
 #include <string>
 
-#include "beneficiary/api/identifiers.h"
 #include "beneficiary/api/tests/api_fixture.h"
 #include "beneficiary/domain/identity.h"
 #include "daybook/app/identifiers.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/testing/fake_clock.h"
 
 namespace beneficiary::expired_keys_test {
@@ -67,7 +67,8 @@ TEST_F(ExpiredKeysTest, ALostOutcomeIsNotAnExpiredOne) {
   other.set_client_id(kClientId);
   other.mutable_details()->set_name("Acme Iberia SL");
   other.mutable_details()->set_type(types::v1::ENTITY_TYPE_BUSINESS);
-  const auto stored = engine_->executor<Beneficiary>().ExecuteAndWait(api::BeneficiaryIdOf(id).ToString(), other, {});
+  const auto stored = engine_->executor<Beneficiary>().ExecuteAndWait(
+      daybook::NameBasedUuid(kNamespace, id.ToString()).ToString(), other, {});
   ASSERT_TRUE(stored.ok() && stored->event_count == 1) << stored.status();
   EXPECT_EQ(Post(kCollection, kAcme).status, 409);
   clock.Advance(absl::Hours(169));

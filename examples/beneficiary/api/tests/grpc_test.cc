@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "beneficiary/api/grpc_api.h"
 #include "beneficiary/api/identifiers.h"
@@ -482,6 +483,53 @@ TEST_F(GrpcTest, NothingThatARequestSaysIsLogged) {
   const std::string log = ::testing::internal::GetCapturedStderr();
   EXPECT_THAT(log, ::testing::Not(HasSubstr(mark)));
   EXPECT_THAT(log, ::testing::Not(HasSubstr("Lovelace")));
+}
+
+class PartitionedApiTest : public GrpcTest {
+ protected:
+  daybook::app::EngineOptions Options() const override { return {.partitions = 4}; }
+};
+
+// The values come from an earlier build. If they change, a retry across an upgrade is refused or executed twice.
+TEST_F(PartitionedApiTest, CommandIdsAndFingerprintsNeverChange) {
+  const std::string id = "15321401-786e-50d8-a34f-ec9cf1970736";
+  const std::string path = "/v1/beneficiaries/" + id;
+  const Reply created = Write("POST", kCollection, R"({"type":"business", "name":"Acme"})", {{"Idempotency-Key", "a"}});
+  EXPECT_EQ(created.Header("Location"), path);
+  Write("PATCH", path, R"({"name":"B"})", {{"Idempotency-Key", "b"}, {"If-Match", "\"1\""}});
+  Write("POST", "/beneficiaries", R"({"client_id":"EBPCLI000042","name":"C"})", {{"Idempotency-Key", "c"}});
+  v1::AddAliasRequest request;
+  request.set_id(id);
+  request.set_alias("x");
+  *request.mutable_options() = Waiting("d", "*");
+  v1::WriteResponse response;
+  ASSERT_TRUE(Call(*commands_, &v1::BeneficiaryCommands::Stub::AddAlias, request, response).ok());
+  const Headers pinned = {{"eec220a0-1fa8-56e1-a7e8-62a5bd56af37", "ba79319d19c84360fcfcbc725315ec99"},
+                          {"192b2fbf-8a00-5621-9422-933158c272e4", "678af30ee51a32622aeefc95aa97185b"},
+                          {"110d0104-24e3-5f0b-b567-df0c5e9e6a44", "c915d9b22ad1d732a6c2f5c82518ca88"},
+                          {"e04ef3b3-fb21-59d1-a1f2-191e65c3d962", "c924bd7a0f3db432b29774bade614ff3"}};
+  for (const auto& [command, fingerprint] : pinned) {
+    const auto row =
+        engine_->store().FindOutcome(daybook::CommandId(*daybook::Uuid::Parse(command)), daybook::Timestamp());
+    ASSERT_TRUE(row.ok() && row->has_value()) << command;
+    EXPECT_THAT(absl::BytesToHexString((*row)->value), HasSubstr(fingerprint)) << command;
+  }
+}
+
+TEST_F(PartitionedApiTest, TokensOperationsAndConflictsWorkInEveryPartition) {
+  for (int i = 0; i < 24; ++i) {
+    const Reply accepted =
+        Write("POST", kCollection, R"({"name":"Acme","type":"business"})", {{"Prefer", "respond-async"}});
+    ASSERT_EQ(accepted.status, 202) << accepted.body;
+    const Headers token = {{"Consistency-Token", std::string(accepted.Header("Consistency-Token"))}};
+    const std::string path = Parse(accepted.body).at("resource").as_string().c_str();
+    EXPECT_EQ(Get(path, token).status, 200);
+    EXPECT_EQ(Get(path.substr(3), token).status, 200) << "BOS's route";
+    EXPECT_EQ(Get(accepted.Header("Operation-Location"), token).status, 200);
+    EXPECT_THAT(Write("DELETE", path, "", {{"If-Match", "\"2\""}}).body,
+                HasSubstr(R"(beneficiary's ETag is now \"1\")"));
+  }
+  for (const daybook::LogPlace& end : engine_->LogEnds()) EXPECT_NE(end.position, daybook::Position());
 }
 
 }  // namespace

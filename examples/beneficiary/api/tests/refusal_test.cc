@@ -76,7 +76,7 @@ TEST_F(RefusalTest, IsNotServedByAQueryServiceWithOrWithoutWrites) {
   const std::string id = IdOf(Create());
   for (app::Engine* const engine : std::vector<app::Engine*>{engine_.get(), nullptr}) {
     absl::Status status;
-    Service(engine_->models(), engine, {})
+    Service({engine_->models(), engine, nullptr, &engine_->history()}, {})
         .FindRefusal(app::Caller::Unlimited("test"), id, {}, absl::ZeroDuration(),
                      [&](const Found& found) { status = found.status(); });
     EXPECT_EQ(status.code(), absl::StatusCode::kUnimplemented);
@@ -166,6 +166,23 @@ TEST_F(RefusalInAClusterTest, ACopyThatCatchesUpShowsWhatItLacked) {
   answered.WaitForNotification();
   ASSERT_TRUE(found.ok()) << found.status();
   EXPECT_TRUE(found->has_value());
+}
+
+using OperationInAClusterTest = RefusalInAClusterTest;
+
+TEST_F(OperationInAClusterTest, AReplicaWaitsForTheTokenBeforeItReportsAnUnknownOperation) {
+  const daybook::CommandId id = app::CommandIdOfKey(app::NamespaceOf("beneficiary"), "anonymous", kCollection, "key-1");
+  const std::string token =
+      engine_->history().TokenOf("beneficiary", {daybook::PartitionId(), daybook::Position(1)}).Encode();
+  EXPECT_EQ(Get("/v1/operations/0-" + id.ToString()).status, 404);
+  absl::Notification answered;
+  service_->pipeline().FindOperation(app::Caller::Unlimited(), "0-" + id.ToString(), {token}, absl::Seconds(30),
+                                     [&](const absl::StatusOr<app::WriteResult>& found) {
+                                       EXPECT_TRUE(found.ok()) << found.status();
+                                       answered.Notify();
+                                     });
+  Create();
+  answered.WaitForNotification();
 }
 
 TEST_F(RefusalInAClusterTest, AQuestionThatWaitsIsAnsweredAtTheEnd) {

@@ -9,6 +9,7 @@
 #include "daybook/app/caller.h"
 #include "daybook/base/reason.h"
 #include "daybook/codec/envelope.h"
+#include "daybook/testing/eventually.h"
 
 namespace beneficiary {
 
@@ -52,6 +53,7 @@ class StoppedModelTest : public ::testing::Test {
     auto engine = BeneficiaryApp().Open({});
     ASSERT_TRUE(engine.ok()) << engine.status();
     engine_ = *std::move(engine);
+    ASSERT_TRUE(daybook::testing::Eventually([&] { return engine_->models().Readiness().ok(); }));
     service_.emplace(*engine_, Service::Options{.compat_instance = "uk"});
   }
 
@@ -107,6 +109,17 @@ TEST_F(StoppedModelTest, IsNotWaitedFor) {
                         answered.Notify();
                       });
   EXPECT_TRUE(answered.WaitForNotificationWithTimeout(kLimit));
+}
+
+TEST_F(StoppedModelTest, AServiceWithoutAnEngineChecksItsModelsAndRefusesWrites) {
+  Service queries({engine_->models(), nullptr, nullptr, &engine_->history()}, {});
+  EXPECT_EQ(ReasonOf(queries.Get(caller_, "1").status()), "BENEFICIARY_NOT_FOUND");
+  const auto note = [&](const absl::StatusOr<app::WriteResult>& result) { out_ += ReasonOf(result.status()) + " "; };
+  queries.Write(caller_, commands::v1::RemoveBeneficiary(), {.id = "1"}, note);
+  queries.pipeline().FindOperation(caller_, "1", {"token"}, kLimit, note);
+  EXPECT_EQ(out_, "NOT_SERVED_HERE NOT_SERVED_HERE ");
+  StopReadModels(*engine_);
+  EXPECT_EQ(ReasonOf(queries.Get(caller_, "1").status()), "READ_MODEL_STOPPED");
 }
 
 }  // namespace

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/identifiers.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
@@ -100,9 +99,9 @@ RowKey ViewRoute::KeyOf(const VariableValue& value) const {
 
 absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const ServiceParts& parts, Engine& engine,
                                                      std::shared_ptr<Admission> admission, absl::Status write_refusal) {
-  const Uuid name_space = NamespaceOf(service);
+  Pipeline pipeline({engine.models(), &engine, admission, &engine.history()}, {.service = service});
   auto api = std::make_shared<Api>(
-      Api{std::move(service), name_space, engine, std::move(admission), std::move(write_refusal), {}, {}});
+      Api{std::move(service), std::move(pipeline), engine, std::move(admission), std::move(write_refusal), {}, {}});
   for (const ViewPart& view : parts.views) {
     DAYBOOK_RETURN_IF_ERROR(CheckView(parts, view));
     api->views.push_back(std::make_unique<ViewRoute>(ViewRoute{&view, PathTemplate(view.path)}));
@@ -123,10 +122,11 @@ absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const 
   return api;
 }
 
-OperationLinks Api::LinksOf(const runtime::CommandOutcome& outcome) const {
+OperationLinks Api::LinksOf(const WriteResult& result) const {
+  const runtime::CommandOutcome& outcome = result.outcome;
   OperationLinks links;
   links.operations = "/operations/";
-  links.token = engine.history().TokenOf(service, outcome.place()).Encode();
+  links.token = result.token;
   const std::string id(outcome.stream.key());
   for (const CommandRoute& command : commands) {
     if (command.part->category != outcome.stream.category() || command.path.variables().size() != 1) continue;

@@ -15,7 +15,7 @@
 #include "daybook/app/internal/reads.h"
 #include "daybook/app/internal/service_parts.h"
 #include "daybook/app/operation.h"
-#include "daybook/core/uuid.h"
+#include "daybook/app/pipeline.h"
 
 namespace daybook::app::internal {
 
@@ -47,11 +47,11 @@ struct Api {
                                                          std::shared_ptr<Admission> admission,
                                                          absl::Status write_refusal);
 
-  // Links of what `outcome` changed.
-  OperationLinks LinksOf(const runtime::CommandOutcome& outcome) const;
+  // Links of what a write changed.
+  OperationLinks LinksOf(const WriteResult& result) const;
 
   std::string service;
-  Uuid name_space;  // NamespaceOf(service)
+  Pipeline pipeline;
   Engine& engine;
   std::shared_ptr<Admission> admission;
   absl::Status write_refusal;  // OK, or the response to every write and operation lookup
@@ -61,9 +61,6 @@ struct Api {
 
 // Where many writes are sent in one request.
 inline constexpr char kBatchPath[] = "/operations:batch";
-
-// How long a command may wait to be decided.
-inline constexpr absl::Duration kCommandWait = absl::Seconds(30);
 
 }  // namespace daybook::app::internal
 

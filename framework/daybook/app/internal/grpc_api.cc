@@ -62,23 +62,23 @@ absl::StatusOr<WriteRequest> ReadWrite(const CommandRoute& route, const Caller& 
 }
 
 void RespondTo(const Api& api, const CommandRoute& route, const Caller& caller, const Message& command, bool empty,
-               const absl::StatusOr<WriteReply>& reply, rpc::BytesCall call) {
+               const absl::StatusOr<WriteResult>& reply, rpc::BytesCall call) {
   if (!reply.ok()) return call.Refuse(reply.status(), api.service);
-  const runtime::CommandOutcome& outcome = reply->operation.outcome;
-  call.call().AddTrailing("consistency-token", api.LinksOf(outcome).token);
+  const runtime::CommandOutcome& outcome = reply->outcome;
+  call.call().AddTrailing("consistency-token", reply->token);
   if (outcome.rejection) return call.Refuse(*outcome.rejection, api.service);
   if (empty) return call.Respond("");
   const auto value = [&](std::string_view variable) {
     return variable == "id" ? std::string(outcome.stream.key()) : TextOf(command, variable);
   };
-  if (!reply->shown) {
+  if (!reply->visible) {
     return call.Refuse(
         WithReason(absl::UnavailableError("The command was executed, but the read model does not show it "
                                           "yet. Read it later, or send the same idempotency-key again."),
                    "NOT_YET_SHOWN"),
         api.service);
   }
-  const absl::StatusOr<ShownRow> row = ReadRow(api.engine, *route.shows->part, caller, route.shows->KeyOf(value));
+  const absl::StatusOr<ShownRow> row = ReadRow(api, *route.shows->part, caller, route.shows->KeyOf(value));
   if (!row.ok()) {
     return call.Refuse(Annotate(row.status(), "The command was executed, but its row cannot be returned"), api.service);
   }
@@ -94,9 +94,9 @@ Handle HandlerOf(const SharedApi& api, const CommandRoute& route, bool empty) {
       if (!write.ok()) return call.Refuse(write.status(), api->service);
       std::shared_ptr<Message> command(write->command->New());
       command->CopyFrom(*write->command);
-      ExecuteWrite(api->engine, api->name_space, caller, *std::move(write),
+      ExecuteWrite(api->pipeline, caller, *std::move(write),
                    [api, &route, caller, command, empty,
-                    call = std::move(call)](const absl::StatusOr<WriteReply>& reply) mutable {
+                    call = std::move(call)](const absl::StatusOr<WriteResult>& reply) mutable {
                      RespondTo(*api, route, caller, *command, empty, reply, std::move(call));
                    });
     });
@@ -112,15 +112,17 @@ Handle HandlerOf(const SharedApi& api, const ViewPart& view, const Message& requ
     Admitted(*api, call, [&](const Caller& caller) {
       std::shared_ptr<Message> request(request_type.New());
       if (!request->ParseFromString(bytes)) return call.Refuse(NotOfType(*request->GetDescriptor()), api->service);
-      const std::vector<std::string_view> tokens = call.call().MetadataAll("consistency-token");
-      WhenFresh(api->engine, api->service, view.model, tokens,
-                [api, &view, caller, request, read, call = std::move(call)](const absl::Status& fresh) mutable {
-                  const std::uint64_t missing = MissingChanges(api->engine, view, caller);
-                  const absl::StatusOr<std::string> response = fresh.ok() ? read(caller, *request) : fresh;
-                  if (!response.ok()) return call.Refuse(response.status(), api->service);
-                  if (missing > 0) call.call().AddTrailing("missing-changes", absl::StrCat(missing));
-                  call.Respond(*response);
-                });
+      const absl::StatusOr<LogPlaces> places = api->pipeline.PlacesOf(call.call().MetadataAll("consistency-token"));
+      if (!places.ok()) return call.Refuse(places.status(), api->service);
+      api->pipeline.WhenFresh(
+          view.model, *places, Pipeline::kTokenWait,
+          [api, &view, caller, request, read, call = std::move(call)](const absl::Status& fresh) mutable {
+            const std::uint64_t missing = MissingChanges(*api, view, caller);
+            const absl::StatusOr<std::string> response = fresh.ok() ? read(caller, *request) : fresh;
+            if (!response.ok()) return call.Refuse(response.status(), api->service);
+            if (missing > 0) call.call().AddTrailing("missing-changes", absl::StrCat(missing));
+            call.Respond(*response);
+          });
     });
   };
 }
@@ -129,7 +131,7 @@ absl::StatusOr<std::string> RowFor(const Api& api, const ViewRoute& route, const
                                    const Message& request) {
   DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, request));
   const RowKey key = route.KeyOf([&](std::string_view variable) { return TextOf(request, variable); });
-  DAYBOOK_ASSIGN_OR_RETURN(const ShownRow row, ReadRow(api.engine, *route.part, caller, key));
+  DAYBOOK_ASSIGN_OR_RETURN(const ShownRow row, ReadRow(api, *route.part, caller, key));
   return row.message->SerializeAsString();
 }
 
@@ -158,7 +160,7 @@ PageRequest PageRequestOf(const ViewRoute& route, const Message& request) {
 absl::StatusOr<std::string> PageFor(const Api& api, const ViewRoute& route, const Message& response_type,
                                     const Caller& caller, const Message& request) {
   DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, request));
-  DAYBOOK_ASSIGN_OR_RETURN(const Page page, ReadPage(api.engine, *route.part, caller, PageRequestOf(route, request)));
+  DAYBOOK_ASSIGN_OR_RETURN(const Page page, ReadPage(api, *route.part, caller, PageRequestOf(route, request)));
   const std::unique_ptr<Message> response(response_type.New());
   const pb::FieldDescriptor* const items = response->GetDescriptor()->FindFieldByName("items");
   for (const std::unique_ptr<Message>& item : page.items) {

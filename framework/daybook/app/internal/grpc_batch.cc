@@ -66,17 +66,17 @@ v1::BatchResult Refused(const Api& api, const absl::Status& status) {
   return result;
 }
 
-v1::BatchResult ResultOf(const Api& api, const absl::StatusOr<WriteReply>& reply) {
+v1::BatchResult ResultOf(const Api& api, const absl::StatusOr<WriteResult>& reply) {
   if (!reply.ok()) return Refused(api, reply.status());
-  const runtime::CommandOutcome& outcome = reply->operation.outcome;
+  const runtime::CommandOutcome& outcome = reply->outcome;
   v1::BatchResult result;
   if (outcome.rejection) {
     result.mutable_error()->ParseFromString(rpc::SerializeStatus(*outcome.rejection, api.service));
   }
   result.set_id(std::string(outcome.stream.key()));
   result.set_revision(outcome.revision.value());
-  result.set_consistency_token(api.LinksOf(outcome).token);
-  for (const std::string& model : reply->operation.pending) result.add_pending(model);
+  result.set_consistency_token(reply->token);
+  for (const std::string& model : reply->pending) result.add_pending(model);
   return result;
 }
 
@@ -118,8 +118,8 @@ void Execute(const SharedApi& api, const v1::BatchRequest& batch, rpc::BytesCall
         results->Take(place, Refused(*api, write.status()));
         continue;
       }
-      ExecuteWrite(api->engine, api->name_space, *caller, *std::move(write),
-                   [api, results, place](const absl::StatusOr<WriteReply>& reply) {
+      ExecuteWrite(api->pipeline, *caller, *std::move(write),
+                   [api, results, place](const absl::StatusOr<WriteResult>& reply) {
                      results->Take(place, ResultOf(*api, reply));
                    });
     }

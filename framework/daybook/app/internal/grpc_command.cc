@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/message_json.h"
 #include "daybook/app/write_head.h"
-#include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 
@@ -53,10 +52,10 @@ absl::StatusOr<WriteRequest> ReadCommand(const CommandRoute& route, const Caller
                                                          {.needs_key = method == http::Method::kPost,
                                                           .needs_if_match = method == http::Method::kPatch},
                                                          caller.name, route.path.Fill(value)));
-  WriteRequest write{route.part, route.path, std::move(command), std::move(head)};
+  WriteRequest write{route.part, std::move(command), std::move(head)};
   write.id = std::move(id);
   write.ambiguous = std::move(ambiguous);
-  write.deadline = std::min(deadline, ToAbslTime(Clock::System().Now()) + kCommandWait);
+  write.deadline = deadline;
   return write;
 }
 

@@ -7,7 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/conditions.h"
-#include "daybook/app/identifiers.h"
+#include "daybook/app/internal/api.h"
 #include "daybook/app/internal/grpc_command.h"
 #include "daybook/app/internal/ownership.h"
 #include "daybook/app/internal/path_template.h"
@@ -30,7 +30,6 @@ constexpr std::size_t kPageBytesMax = 4 << 20;  // as stored
 // A page skips between this many and twice as many other rows; each KiB of a row counts as one more. With a fixed
 // limit, a caller could find a hidden key by trying cursors.
 constexpr std::size_t kRowsSkippedMin = 50'000;
-constexpr absl::Duration kFreshnessWait = absl::Seconds(2);
 
 absl::Status BadParameter(std::string_view name, std::string_view what) {
   return WithReason(absl::InvalidArgumentError(absl::StrCat("Parameter ", ToAbsl(name), ": ", ToAbsl(what))),
@@ -76,16 +75,6 @@ class Filter {
 bool ShowsOneAggregate(const ViewPart& view) {
   const PathTemplate path(view.path);
   return view.kind == ViewPart::Kind::kOne && path.variables() == std::vector<std::string>{"id"};
-}
-
-// An old row must not pass for the present one.
-absl::Status CheckParked(Engine& engine, const ViewPart& view, std::string_view key) {
-  if (engine.models().ParkedEvents(view.model) == 0 || !ShowsOneAggregate(view)) return absl::OkStatus();
-  if (!engine.models().IsParked(view.model, key)) return absl::OkStatus();
-  return WithReason(
-      absl::UnavailableError(absl::StrCat(
-          "The read model ", view.model, " failed to apply an event for this resource. An operator has to repair it.")),
-      "CHANGES_PARKED");
 }
 
 // A value with a slash makes keys ambiguous: "acme/uk/7" can be of "acme" or of "acme/uk". The row's fields tell.
@@ -167,15 +156,15 @@ std::string TagOfRow(Engine& engine, const ViewPart& view, std::string_view key,
 
 }  // namespace
 
-std::uint64_t MissingChanges(Engine& engine, const ViewPart& view, const Caller& caller) {
-  const std::uint64_t parked = engine.models().ParkedEvents(view.model);
-  if (parked == 0 || ShowsOneAggregate(view)) return 0;
-  return caller.readable.IsAll() ? parked : 1;
+std::uint64_t MissingChanges(const Api& api, const ViewPart& view, const Caller& caller) {
+  const std::uint64_t missing = api.pipeline.MissingChanges(view.model, caller);
+  return missing == 0 || ShowsOneAggregate(view) ? 0 : missing;
 }
 
-absl::StatusOr<ShownRow> ReadRow(Engine& engine, const ViewPart& view, const Caller& caller, const RowKey& key) {
-  DAYBOOK_RETURN_IF_ERROR(engine.CheckModel(view.model));
-  const absl::Status parked = CheckParked(engine, view, key.text);
+absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewPart& view, const Caller& caller, const RowKey& key) {
+  Engine& engine = api.engine;
+  DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckModel(view.model));
+  const absl::Status parked = api.pipeline.CheckParked(view.model, key.text);
   DAYBOOK_ASSIGN_OR_RETURN(const StoredRow stored, ReadStored(engine, view, key.text));
   ShownRow row;
   if (stored.bytes) {
@@ -183,7 +172,7 @@ absl::StatusOr<ShownRow> ReadRow(Engine& engine, const ViewPart& view, const Cal
     if (IsOfOtherPath(view, key, key.text, *row.message)) row.message.reset();
   }
   if (row.message == nullptr ? !caller.readable.IsAll() : !IsAllowed(caller.readable, *row.message)) return Denied();
-  DAYBOOK_RETURN_IF_ERROR(parked);
+  if (!parked.ok() && ShowsOneAggregate(view)) return parked;
   if (row.message == nullptr) return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND");
   if (const auto revision = RevisionOf(*row.message)) {
     row.tag = TagOfRow(engine, view, key.text, *revision, stored.model);
@@ -191,8 +180,9 @@ absl::StatusOr<ShownRow> ReadRow(Engine& engine, const ViewPart& view, const Cal
   return row;
 }
 
-absl::StatusOr<Page> ReadPage(Engine& engine, const ViewPart& view, const Caller& caller, const PageRequest& request) {
-  DAYBOOK_RETURN_IF_ERROR(engine.CheckModel(view.model));
+absl::StatusOr<Page> ReadPage(const Api& api, const ViewPart& view, const Caller& caller, const PageRequest& request) {
+  Engine& engine = api.engine;
+  DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckModel(view.model));
   if (request.limit < 1 || request.limit > kPageLimitMax) {
     return BadParameter("limit", absl::StrCat("expected an integer from 1 to ", kPageLimitMax, "."));
   }
@@ -229,22 +219,6 @@ absl::StatusOr<Page> ReadPage(Engine& engine, const ViewPart& view, const Caller
   }
   page.next_cursor = absl::WebSafeBase64Escape(last);
   return page;
-}
-
-void WhenFresh(Engine& engine, std::string_view service, std::string_view model,
-               const std::vector<std::string_view>& tokens, absl::AnyInvocable<void(absl::Status)> done) {
-  const absl::StatusOr<LogPlaces> newest = engine.history().PlacesOf(service, engine.models().partitions(), tokens);
-  if (!newest.ok() || newest->empty()) return done(newest.status());
-  engine.models().WhenReached(
-      {std::string(model)}, *newest, kFreshnessWait,
-      [&engine, name = std::string(model), done = std::move(done)](const absl::Status& reached) mutable {
-        if (reached.ok()) return done(absl::OkStatus());
-        if (ReasonOf(reached) == "CHANGES_PARKED") return done(reached);
-        if (absl::Status complete = engine.CheckModel(name); !complete.ok()) return done(std::move(complete));
-        done(WithReason(absl::UnavailableError(absl::StrCat(
-                            "The read model ", name, " has not caught up with the consistency token. Try again.")),
-                        "NOT_YET_SHOWN"));
-      });
 }
 
 }  // namespace daybook::app::internal

@@ -10,19 +10,19 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "daybook/app/caller.h"
-#include "daybook/app/engine.h"
 #include "daybook/app/internal/service_parts.h"
 
 namespace daybook::app::internal {
 
-// The one way from a request to a read model, for both edges.
+// Reads the declared views and lists, for REST and gRPC.
+
+struct Api;
 
 // How many changes may be missing from an answer of this view because the read model has parked them. 0 for a view of
 // one aggregate: ReadRow refuses what is parked. At most 1 for a caller who may not read every client.
-std::uint64_t MissingChanges(Engine& engine, const ViewPart& view, const Caller& caller);
+std::uint64_t MissingChanges(const Api& api, const ViewPart& view, const Caller& caller);
 
 // A row's key, or the prefix of all keys of a list.
 struct RowKey {
@@ -37,9 +37,9 @@ struct ShownRow {
   std::string tag;
 };
 
-// The row with this key. kNotFound NOT_FOUND; CLIENT_NOT_ALLOWED; as Engine::CheckModel. kUnavailable CHANGES_PARKED:
+// The row with this key. kNotFound NOT_FOUND; CLIENT_NOT_ALLOWED; as Pipeline::CheckModel. kUnavailable CHANGES_PARKED:
 // the view's path names the aggregate, and events of it are parked.
-absl::StatusOr<ShownRow> ReadRow(Engine& engine, const ViewPart& view, const Caller& caller, const RowKey& key);
+absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewPart& view, const Caller& caller, const RowKey& key);
 
 struct PageRequest {
   RowKey prefix;
@@ -56,13 +56,8 @@ struct Page {
 
 // The next rows that the caller may see and that meet the filters. A page may be shorter than its limit, also empty,
 // before the last one: each reads a bounded part of the model. Rows that the caller may not read do not affect a page,
-// unless it has to skip tens of thousands. kInvalidArgument BAD_PARAMETER; as Engine::CheckModel.
-absl::StatusOr<Page> ReadPage(Engine& engine, const ViewPart& view, const Caller& caller, const PageRequest& request);
-
-// Calls `done` with OK once the read model shows what the consistency tokens ask for. kInvalidArgument
-// CONSISTENCY_TOKEN_MALFORMED; kUnavailable NOT_YET_SHOWN. `service` is its name.
-void WhenFresh(Engine& engine, std::string_view service, std::string_view model,
-               const std::vector<std::string_view>& tokens, absl::AnyInvocable<void(absl::Status)> done);
+// unless it has to skip tens of thousands. kInvalidArgument BAD_PARAMETER; as Pipeline::CheckModel.
+absl::StatusOr<Page> ReadPage(const Api& api, const ViewPart& view, const Caller& caller, const PageRequest& request);
 
 }  // namespace daybook::app::internal
 

@@ -2,7 +2,6 @@
 
 #include <google/protobuf/descriptor.h>
 
-#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <optional>
@@ -13,15 +12,11 @@
 #include "daybook/app/answers.h"
 #include "daybook/app/batch.h"
 #include "daybook/app/conditions.h"
-#include "daybook/app/identifiers.h"
-#include "daybook/app/internal/ownership.h"
 #include "daybook/app/internal/reads.h"
 #include "daybook/app/internal/writes.h"
 #include "daybook/app/json_fields.h"
 #include "daybook/app/json_text.h"
 #include "daybook/app/message_json.h"
-#include "daybook/app/read_model_status.h"
-#include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/http/query.h"
@@ -79,7 +74,7 @@ std::variant<WriteRequest, http::Problem> ReadWrite(const CommandRoute& route, c
   if (type && !request.body().empty() && !SaysJson(*type)) {
     return http::Problem(http::StatusCode::kUnsupportedMediaType, "The body must be application/json.");
   }
-  WriteRequest write{route.part, route.path, std::unique_ptr<Message>(route.part->type->New()), *std::move(head)};
+  WriteRequest write{route.part, std::unique_ptr<Message>(route.part->type->New()), *std::move(head)};
   std::vector<Violation> malformed;
   // A command without fields needs no body.
   if (!request.body().empty()) ReadJson(request.body(), *write.command, malformed);
@@ -88,12 +83,11 @@ std::variant<WriteRequest, http::Problem> ReadWrite(const CommandRoute& route, c
   if (route.path.HasId()) write.id = std::string(request.PathParam("id"));
   write.ambiguous = route.AmbiguousVariable(ValuesOf(request));
   if (route.shows != nullptr) write.shown_by = route.shows->part->model;
-  write.deadline = ToAbslTime(Clock::System().Now()) + kCommandWait;
   return write;
 }
 
-http::Response AsOperation(const Api& api, const Operation& operation, http::StatusCode status) {
-  const OperationLinks links = api.LinksOf(operation.outcome);
+http::Response AsOperation(const Api& api, const WriteResult& operation, http::StatusCode status) {
+  const OperationLinks links = api.LinksOf(operation);
   http::Response response(status, http::kJson, RenderOperation(operation, links));
   response.AddHeader("Operation-Location", PathOf(operation.outcome, links));
   return response;
@@ -104,35 +98,32 @@ void AddTag(const ShownRow& row, http::Response& response) {
 }
 
 // What a write that its read model shows is answered with.
-http::Response AsRow(const Api& api, const CommandRoute& route, const Caller& caller, const WriteReply& reply,
+http::Response AsRow(const Api& api, const CommandRoute& route, const Caller& caller, const WriteResult& reply,
                      const VariableValue& value) {
-  const http::StatusCode status = reply.created ? http::StatusCode::kCreated : http::StatusCode::kOk;
+  const bool created = reply.outcome.event_count > 0 && reply.outcome.revision == Revision(reply.outcome.event_count);
+  const http::StatusCode status = created ? http::StatusCode::kCreated : http::StatusCode::kOk;
   if (route.part->method == http::Method::kDelete) return http::Response(http::StatusCode::kNoContent);
-  if (route.shows == nullptr) return AsOperation(api, reply.operation, status);
-  const absl::StatusOr<ShownRow> row = ReadRow(api.engine, *route.shows->part, caller, route.shows->KeyOf(value));
+  if (route.shows == nullptr) return AsOperation(api, reply, status);
+  const absl::StatusOr<ShownRow> row = ReadRow(api, *route.shows->part, caller, route.shows->KeyOf(value));
   // Gone again, or of a client that the caller may write and not read: what was accepted stays accepted.
-  if (!row.ok()) return AsOperation(api, reply.operation, http::StatusCode::kAccepted);
+  if (!row.ok()) return AsOperation(api, reply, http::StatusCode::kAccepted);
   std::string json;
   AppendJson(*row->message, json);
   http::Response response(status, http::kJson, std::move(json));
   AddTag(*row, response);
-  if (reply.created) response.AddHeader("Location", route.shows->path.Fill(value));
+  if (created) response.AddHeader("Location", route.shows->path.Fill(value));
   return response;
 }
 
 Answer AnswerOf(const Api& api, const CommandRoute& route, const Caller& caller, const http::Request& request,
-                const Prefer& prefer, const absl::StatusOr<WriteReply>& reply) {
-  if (!reply.ok()) return ProblemOfStatus(reply.status());
-  const runtime::CommandOutcome& outcome = reply->operation.outcome;
+                const absl::StatusOr<WriteResult>& reply) {
   const auto value = [&](std::string_view variable) {
-    return variable == "id" ? std::string(outcome.stream.key()) : std::string(request.PathParam(variable));
+    return std::string(variable == "id" ? reply->outcome.stream.key() : request.PathParam(variable));
   };
-  http::Response response = outcome.rejection ? http::ToResponse(http::ProblemOf(*outcome.rejection))
-                            : reply->shown    ? AsRow(api, route, caller, *reply, value)
-                                              : AsOperation(api, reply->operation, http::StatusCode::kAccepted);
-  response.AddHeader("Consistency-Token", api.LinksOf(outcome).token);
-  if (prefer.wait && !outcome.rejection) response.AddHeader("Preference-Applied", prefer.Applied());
-  return response;
+  return Pipeline::ResponseTo(reply, [&] {
+    return reply->visible ? AsRow(api, route, caller, *reply, value)
+                          : AsOperation(api, *reply, http::StatusCode::kAccepted);
+  });
 }
 
 void HandleWrite(const SharedApi& api, const CommandRoute& route, const Caller& caller, http::Request request,
@@ -142,11 +133,10 @@ void HandleWrite(const SharedApi& api, const CommandRoute& route, const Caller& 
     return SendAnswer(responder, request.path(), std::move(*problem));
   }
   WriteRequest& write = std::get<WriteRequest>(read);
-  const Prefer prefer = write.head.prefer;
-  ExecuteWrite(api->engine, api->name_space, caller, std::move(write),
-               [api, &route, caller, prefer, request = std::move(request),
-                responder = std::move(responder)](const absl::StatusOr<WriteReply>& reply) mutable {
-                 SendAnswer(responder, request.path(), AnswerOf(*api, route, caller, request, prefer, reply));
+  ExecuteWrite(api->pipeline, caller, std::move(write),
+               [api, &route, caller, request = std::move(request),
+                responder = std::move(responder)](const absl::StatusOr<WriteResult>& reply) mutable {
+                 SendAnswer(responder, request.path(), AnswerOf(*api, route, caller, request, reply));
                });
 }
 
@@ -156,7 +146,7 @@ Answer AnswerWithRow(const Api& api, const ViewRoute& route, const Caller& calle
   if (!request.raw_query().empty()) {
     return ProblemOfStatus(BadParameter(std::string(request.raw_query()), "there are no parameters here."));
   }
-  const absl::StatusOr<ShownRow> row = ReadRow(api.engine, *route.part, caller, route.KeyOf(ValuesOf(request)));
+  const absl::StatusOr<ShownRow> row = ReadRow(api, *route.part, caller, route.KeyOf(ValuesOf(request)));
   if (!row.ok()) return ProblemOfStatus(row.status());
   std::string json;
   const bool known = !row->tag.empty() && NoneMatchNames(request.HeaderAll("If-None-Match"), row->tag);
@@ -190,7 +180,7 @@ absl::StatusOr<PageRequest> ReadPageRequest(const ViewRoute& route, const http::
 Answer AnswerWithPage(const Api& api, const ViewRoute& route, const Caller& caller, const http::Request& request) {
   const absl::StatusOr<PageRequest> asked = ReadPageRequest(route, request);
   if (!asked.ok()) return ProblemOfStatus(asked.status());
-  const absl::StatusOr<Page> page = ReadPage(api.engine, *route.part, caller, *asked);
+  const absl::StatusOr<Page> page = ReadPage(api, *route.part, caller, *asked);
   if (!page.ok()) return ProblemOfStatus(page.status());
   std::string json = "{\"items\":[";
   for (const std::unique_ptr<Message>& item : page->items) {
@@ -207,71 +197,27 @@ Answer AnswerWithPage(const Api& api, const ViewRoute& route, const Caller& call
   return http::Response(http::StatusCode::kOk, http::kJson, std::move(json));
 }
 
-void HandleRead(const SharedApi& api, const ViewRoute& route, const Caller& caller, http::Request request,
-                http::Responder responder) {
-  const std::vector<std::string_view> tokens = request.HeaderAll("Consistency-Token");
-  WhenFresh(api->engine, api->service, route.part->model, tokens,
-            [api, &route, caller, request = std::move(request),
-             responder = std::move(responder)](const absl::Status& fresh) mutable {
-              if (!fresh.ok()) return SendAnswer(responder, request.path(), ProblemOfStatus(fresh));
-              // Before the answer is read: what is parked later was not there yet.
-              const std::uint64_t missing = MissingChanges(api->engine, *route.part, caller);
-              Answer answer = route.part->kind == ViewPart::Kind::kOne ? AnswerWithRow(*api, route, caller, request)
-                                                                       : AnswerWithPage(*api, route, caller, request);
-              if (auto* const response = std::get_if<http::Response>(&answer); response != nullptr && missing > 0) {
-                response->AddHeader("Missing-Changes", absl::StrCat(missing));
-              }
-              SendAnswer(responder, request.path(), std::move(answer));
-            });
+Answer AnswerWithView(const Api& api, const ViewRoute& route, const Caller& caller, const http::Request& request) {
+  const std::uint64_t missing = MissingChanges(api, *route.part, caller);
+  Answer answer = route.part->kind == ViewPart::Kind::kOne ? AnswerWithRow(api, route, caller, request)
+                                                           : AnswerWithPage(api, route, caller, request);
+  if (auto* const response = std::get_if<http::Response>(&answer); response != nullptr && missing > 0) {
+    response->AddHeader("Missing-Changes", absl::StrCat(missing));
+  }
+  return answer;
 }
 
-Answer AnswerWithOperation(const Api& api, const Caller& caller, const http::Request& request) {
-  const absl::Status unknown = WithReason(
-      absl::NotFoundError("There is no such operation. It was never accepted, or its outcome has expired. In a "
-                          "cluster, send the write's Consistency-Token, because this replica may be behind."),
-      "OPERATION_NOT_FOUND");
-  const std::optional<OperationId> id = OperationId::Parse(request.PathParam("operation_id"));
-  if (!id) return ProblemOfStatus(unknown);
-  absl::StatusOr<runtime::CommandOutcome> outcome = api.engine.FindOutcome(id->partition, id->command_id);
-  const bool is_restricted = !caller.readable.IsAll() && !caller.writable.IsAll();
-  if (absl::IsNotFound(outcome.status())) return ProblemOfStatus(is_restricted ? Denied() : unknown);
-  if (!outcome.ok()) return ProblemOfStatus(outcome.status());
-  if (is_restricted) {
-    // The process that stored the outcome may have aggregates that this one lacks.
-    const std::vector<std::string> known = api.engine.categories();
-    if (std::find(known.begin(), known.end(), outcome->stream.category()) == known.end()) {
-      return ProblemOfStatus(Denied());
-    }
-    const auto state = api.engine.commander(outcome->stream.category()).Load(outcome->stream.key());
-    if (!state.ok()) return ProblemOfStatus(state.status());
-    if (!IsAllowed(caller.readable, **state) && !IsAllowed(caller.writable, **state)) return ProblemOfStatus(Denied());
-  }
-  Operation operation;
-  if (!outcome->rejection) {
-    operation.pending = api.engine.models().Pending(NamesForCallers(api.engine.models()), LogPlaces{outcome->place()});
-  }
-  operation.outcome = *std::move(outcome);
-  const OperationLinks links = api.LinksOf(operation.outcome);
-  http::Response response(http::StatusCode::kOk, http::kJson, RenderOperation(operation, links));
-  response.AddHeader("Consistency-Token", links.token);
-  return response;
-}
-
-// A replica can lack the outcome. It has it once any read model has reached the write's token.
-void HandleOperation(const SharedApi& api, const Caller& caller, http::Request request, http::Responder responder) {
-  Answer answer = AnswerWithOperation(*api, caller, request);
-  const std::vector<std::string> models = NamesForCallers(api->engine.models());
-  const bool is_replica = api->engine.is_shared() && api->engine.has_whole_log();
-  if (std::holds_alternative<http::Response>(answer) || !is_replica || models.empty()) {
-    return SendAnswer(responder, request.path(), std::move(answer));
-  }
-  const std::vector<std::string_view> tokens = request.HeaderAll("Consistency-Token");
-  WhenFresh(
-      api->engine, api->service, models.front(), tokens,
-      [api, caller, request = std::move(request), responder = std::move(responder)](const absl::Status& fresh) mutable {
-        SendAnswer(responder, request.path(),
-                   fresh.ok() ? AnswerWithOperation(*api, caller, request) : ProblemOfStatus(fresh));
-      });
+void HandleOperation(const SharedApi& api, const Caller& caller, const http::Request& request,
+                     http::Responder responder) {
+  auto respond = [api, path = std::string(request.path()),
+                  responder = std::move(responder)](const absl::StatusOr<WriteResult>& found) mutable {
+    if (!found.ok()) return SendAnswer(responder, path, ProblemOfStatus(found.status()));
+    http::Response response(http::StatusCode::kOk, http::kJson, RenderOperation(*found, api->LinksOf(*found)));
+    response.AddHeader("Consistency-Token", found->token);
+    SendAnswer(responder, path, std::move(response));
+  };
+  api->pipeline.FindOperation(caller, request.PathParam("operation_id"), request.HeaderAll("Consistency-Token"),
+                              Pipeline::kTokenWait, std::move(respond));
 }
 
 }  // namespace
@@ -279,7 +225,7 @@ void HandleOperation(const SharedApi& api, const Caller& caller, http::Request r
 std::vector<http::Router::Route> MakeRoutes(const SharedApi& api, std::string document) {
   std::vector<http::Router::Route> routes;
   const auto add = [&](http::Method method, const std::string& path, CallerHandler handler) {
-    routes.push_back({method, path, Admitting(api->admission, api->service, std::move(handler)), {}});
+    routes.push_back({method, path, api->pipeline.Admit(std::move(handler)), {}});
   };
   const auto add_of_command_side = [&](http::Method method, const std::string& path, CallerHandler handler) {
     if (api->write_refusal.ok()) return add(method, path, std::move(handler));
@@ -294,17 +240,17 @@ std::vector<http::Router::Route> MakeRoutes(const SharedApi& api, std::string do
                         });
   }
   for (const std::unique_ptr<ViewRoute>& route : api->views) {
-    add(http::Method::kGet, route->part->path,
-        [api, &route = *route](const Caller& caller, http::Request request, http::Responder responder) {
-          HandleRead(api, route, caller, std::move(request), std::move(responder));
-        });
+    const auto read = [api, &route = *route](const Caller& caller, const http::Request& request) {
+      return AnswerWithView(*api, route, caller, request);
+    };
+    routes.push_back({http::Method::kGet, route->part->path, api->pipeline.ReadHandler(route->part->model, read), {}});
   }
   if (!api->commands.empty()) {
     add_of_command_side(http::Method::kPost, kBatchPath, BatchHandler(api->engine.partition(), api->admission));
   }
   add_of_command_side(http::Method::kGet, "/operations/{operation_id}",
-                      [api](const Caller& caller, http::Request request, http::Responder responder) {
-                        HandleOperation(api, caller, std::move(request), std::move(responder));
+                      [api](const Caller& caller, const http::Request& request, http::Responder responder) {
+                        HandleOperation(api, caller, request, std::move(responder));
                       });
   add(http::Method::kGet, "/openapi.json",
       [document = std::make_shared<const std::string>(std::move(document))](const Caller&, const http::Request&,

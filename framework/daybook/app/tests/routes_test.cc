@@ -352,6 +352,18 @@ TEST_F(RoutesTest, AValueThatMakesATagTooLongIsTheCallersMistake) {
             ::grpc::StatusCode::INVALID_ARGUMENT);
 }
 
+// If they change, a retry across an upgrade is refused or executed twice.
+TEST_F(RoutesTest, CommandIdsAndFingerprintsNeverChange) {
+  const std::string id = "3bf62737-ad0d-548c-b70b-9a6288d00151";
+  EXPECT_EQ(Create("k"), "/parcels/" + id);
+  const auto retried = engine_->executor<ParcelAggregate>().ExecuteAndWait(
+      id, pb::Send(),
+      {.id = CommandId(*Uuid::Parse("38d5264a-aa2f-574c-862b-366ea750a034")),
+       .fingerprint = absl::HexStringToBytes("74c9774f3e7be5669e79d8e48968fdf9d93b53cf203fa375e3961775d8fa1ba8")});
+  ASSERT_TRUE(retried.ok()) << retried.status();
+  EXPECT_TRUE(retried->duplicate);
+}
+
 TEST_F(RoutesTest, StatusesWithoutABodyAreDescribed) {
   const boost::json::value document = boost::json::parse(Get("/openapi.json").body);
   for (const auto& [method, status] : Headers{{"get", "304"}, {"delete", "204"}}) {

@@ -76,7 +76,7 @@ absl::StatusOr<std::unique_ptr<DaybookWatch>> DaybookWatch::Start(const DaybookP
     return absl::OkStatus();
   };
   DAYBOOK_RETURN_IF_ERROR(add("gateway", "beneficiary-gateway", processes.gateways));
-  DAYBOOK_RETURN_IF_ERROR(add("command service", "beneficiary-command", processes.command_services));
+  DAYBOOK_RETURN_IF_ERROR(add("command service", "the command service", processes.command_services));
   DAYBOOK_RETURN_IF_ERROR(add("query service", "beneficiary-query", processes.query_services));
   return watch;
 }

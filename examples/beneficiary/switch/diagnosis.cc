@@ -54,6 +54,9 @@ constexpr Remedy kFaults[] = {
 
 // These pass by themselves, unless they are the effect of another reason.
 constexpr Remedy kDelays[] = {
+    {"--consume_commands",
+     "Wait while the backlog shrinks. If it does not, check that the partition has a leader on the page /cluster, "
+     "and that every instance runs with --consume_commands."},
     {"FIRST_LOAD", kWaitForData},
     {"full snapshot", kWaitForData},
     {"to their end yet", kWaitForData},

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -72,6 +73,24 @@ WriteHealth::Backlog BacklogOf(const std::vector<ProcessReport>& reports, dayboo
   return backlog;
 }
 
+std::uint64_t UnreportedPartitions(const std::vector<ProcessReport>& reports) {
+  std::uint64_t partitions = 0;
+  std::set<std::int64_t> reported;
+  for (const ProcessReport& report : reports) {
+    boost::system::error_code error;
+    const json::value page = json::parse(report.status, error);
+    if (error) continue;
+    const json::value* const all = page.find_pointer("/partitions", error);
+    const json::value* const led = page.find_pointer("/led_partitions", error);
+    if (all == nullptr || !all->is_int64() || led == nullptr || !led->is_array()) return 0;  // an older release
+    partitions = std::max(partitions, static_cast<std::uint64_t>(all->get_int64()));
+    for (const json::value& number : led->get_array()) {
+      if (number.is_int64()) reported.insert(number.get_int64());
+    }
+  }
+  return partitions - std::min<std::uint64_t>(partitions, reported.size());
+}
+
 absl::StatusOr<std::unique_ptr<HealthWatch>> HealthWatch::Start(const std::vector<std::string>& writers, Parts parts) {
   std::unique_ptr<ProcessWatch> watch;
   if (!writers.empty()) {
@@ -105,6 +124,7 @@ WriteHealth HealthWatch::writes() const {
   health.backlog = BacklogOf(writers, daybook::Clock::System().Now());
   if (!modes->Chooses(Side::kDaybook)) return health;
   health.lacks_address = writers_ == nullptr;
+  health.unreported_partitions = UnreportedPartitions(writers);
   health.is_known = !writers.empty();
   if (health.is_known) health.writer = Diagnose({"writer", "beneficiary"}, writers, daybook::MonotonicNow());
   return health;

@@ -2,6 +2,7 @@
 #define BENEFICIARY_SWITCH_HEALTH_WATCH_H_
 
 #include <array>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -65,6 +66,8 @@ class HealthWatch {
 
 // What the writers' pages /write-back, in the `status` of their reports, say together.
 WriteHealth::Backlog BacklogOf(const std::vector<daybook::app::ProcessReport>& reports, daybook::Timestamp now);
+// Returns how many partitions none of those pages covers.
+std::uint64_t UnreportedPartitions(const std::vector<daybook::app::ProcessReport>& reports);
 
 }  // namespace beneficiary::switching
 

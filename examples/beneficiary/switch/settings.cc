@@ -47,7 +47,7 @@ DAYBOOK_FLAG(absl::Duration, suspend_for, "Sides", absl::Seconds(1),
              "how long a side stays suspended before it is retried");
 
 DAYBOOK_FLAG(std::string, daybook_write_address, "Writes", "",
-             "address of the Daybook service that executes writes, HOST:PORT; empty = daybook_address");
+             "address of the Daybook service that accepts writes, HOST:PORT; empty = daybook_address");
 DAYBOOK_FLAG(absl::Duration, write_timeout, "Writes", absl::Seconds(10), "timeout for a write to either side");
 DAYBOOK_FLAG(
     std::vector<std::string>, own_headers, "Writes", {},
@@ -56,11 +56,11 @@ DAYBOOK_FLAG(
 DAYBOOK_FLAG(std::vector<std::string>, gateway_admin, "Health", {},
              "admin addresses of the gateways: the page then shows whether Daybook follows BOS; empty = not checked");
 DAYBOOK_FLAG(std::vector<std::string>, command_admin, "Health", {},
-             "admin addresses of the command service, checked like gateway_admin; empty = not checked");
+             "admin addresses of all command instances, checked like gateway_admin; empty = not checked");
 DAYBOOK_FLAG(std::vector<std::string>, query_admin, "Health", {},
              "admin addresses of the query services, checked like gateway_admin; empty = not checked");
 DAYBOOK_FLAG(std::vector<std::string>, writer_admin, "Health", {},
-             "admin addresses of the processes behind daybook_write_address: the page then shows whether they are "
+             "admin addresses of all instances that execute the writes: the page then shows whether they are "
              "ready and whether BOS refuses their changes; empty = not checked");
 
 DAYBOOK_FLAG(std::vector<std::string>, compare_headers, "Comparison",

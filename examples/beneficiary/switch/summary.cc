@@ -143,6 +143,11 @@ std::string NextStepOf(const Recent& recent, const Following& following, const W
   if (writes.writer) return writes.writer->next_step;
   if (following.IsLate()) return following.next_step;
   if (differs) return "Look at the latest differences below.";
+  if (writes.unreported_partitions > 0) {
+    return absl::StrCat("No writer reports the write-back of ", writes.unreported_partitions,
+                        " of the partitions. If that outlasts a failover, list every instance in --writer_admin, "
+                        "and give each one --write_back_address.");
+  }
   if (writes.lacks_address) {
     return "To see whether the writer is ready and whether BOS accepts its changes, start the switch with "
            "--writer_admin.";
@@ -184,7 +189,7 @@ Summary Summarise(const Recent& recent, const Following& following, const WriteH
   const bool is_down = Fails(recent, Side::kBos) || Fails(recent, Side::kDaybook);
   if (lags || differs || is_down || !failing.empty() || !backlog.empty()) {
     summary.state = Summary::State::kBad;
-  } else if (is_proven && writes.is_known && silent.empty()) {
+  } else if (is_proven && writes.is_known && writes.unreported_partitions == 0 && silent.empty()) {
     summary.state = Summary::State::kGood;
   }
   // What is wrong comes first.

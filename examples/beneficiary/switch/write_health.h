@@ -24,8 +24,9 @@ struct WriteHealth {
   std::array<std::optional<WriteFailures::Failing>, 2> failing = {};  // by Side
   std::optional<Trouble> writer = {};                                 // only while Daybook owns clients
   Backlog backlog = {};
-  bool lacks_address = false;  // Daybook owns clients, and the writer's admin address was not given
-  bool is_known = true;        // false: Daybook owns clients, and there is no report of the writer
+  bool lacks_address = false;               // Daybook owns clients, and the writer's admin address was not given
+  bool is_known = true;                     // false: Daybook owns clients, and there is no report of the writer
+  std::uint64_t unreported_partitions = 0;  // of a cluster: no listed writer reports their write-back
 };
 
 }  // namespace beneficiary::switching

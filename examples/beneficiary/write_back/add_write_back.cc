@@ -53,6 +53,12 @@ absl::StatusOr<http::ClientOptions> ReadOptions() {
   if (WhereToBegin() && FlagValue(FLAGS_write_back_instance).empty()) {
     return absl::InvalidArgumentError("--write_back_address needs --write_back_instance, such as uk");
   }
+  // Ignoring it would let BOS win the conflicts of clients whose writes have moved.
+  if (daybook::SettingText("consume_commands") == "true" &&
+      !daybook::SettingText("switch_admin").value_or("").empty()) {
+    return absl::InvalidArgumentError(
+        "--switch_admin has no effect with --consume_commands: give it to beneficiary-gateway");
+  }
   http::ClientOptions options;
   options.address = FlagValue(FLAGS_write_back_address);
   options.connections_max = static_cast<std::size_t>(in_flight);

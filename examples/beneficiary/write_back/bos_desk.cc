@@ -84,7 +84,14 @@ Queue::Processes ProcessesOf(daybook::app::Engine& engine) {
     const auto loaded = engine.executor<Beneficiary>().Load(beneficiary);
     return loaded.ok() ? MarkOf(refusal.parts(), loaded->state) : std::string();
   };
-  return {is_here, is_refused, mark_of};
+  const auto scope = [&engine] {
+    Queue::Scope covered = {.led = {}, .partitions = engine.partitions().size()};
+    for (std::size_t i = 0; i < covered.partitions; ++i) {
+      if (engine.partitions()[i]->term() != 0) covered.led.push_back(i);
+    }
+    return covered;
+  };
+  return {is_here, is_refused, mark_of, scope};
 }
 
 }  // namespace

@@ -67,11 +67,21 @@ void Queue::AddRefused(const std::string& beneficiary, const v1::Refusal& refusa
 
 std::vector<Queue::Waiting> Queue::GetWaiting() {
   std::vector<Waiting> all;
+  std::vector<Done> moved;
   {
     absl::MutexLock lock(&mu_);
-    std::erase_if(waiting_, [this](const auto& one) { return !processes_.is_here(one.first); });
-    for (const auto& [beneficiary, entry] : waiting_) all.emplace_back(entry.waiting).beneficiary = beneficiary;
+    for (auto at = waiting_.begin(); at != waiting_.end();) {
+      if (processes_.is_here(at->first)) {
+        all.emplace_back(at->second.waiting).beneficiary = at->first;
+        ++at;
+        continue;
+      }
+      if (at->second.waiting.parked) moved.push_back(std::move(at->second.retry));
+      at = waiting_.erase(at);
+    }
   }
+  // If its partition returns, a call that is still open would keep the change parked and unlisted.
+  for (Done& retry : moved) retry(v1::Decision());
   std::sort(all.begin(), all.end(), [](const Waiting& a, const Waiting& b) { return a.since_us < b.since_us; });
   return all;
 }
@@ -87,7 +97,7 @@ std::vector<Queue::Refused> Queue::GetRefused() {
   std::vector<Refused> all;
   for (auto& [number, one] : listed) {
     if (processes_.is_refused(one.beneficiary)) {
-      all.push_back(std::move(one));
+      if (processes_.is_here(one.beneficiary)) all.push_back(std::move(one));  // otherwise its new leader lists it
     } else {
       GiveUp(one.beneficiary, number);  // BOS has taken or deleted it since
     }
@@ -117,6 +127,10 @@ std::optional<v1::Refusal> Queue::FindRefused(const std::string& beneficiary) {
 }
 
 absl::Status Queue::Decide(const std::string& beneficiary, v1::Decision::What what, std::string_view seen) {
+  if (!processes_.is_here(beneficiary)) {
+    return absl::NotFoundError(absl::StrCat("Another instance writes ", beneficiary,
+                                            " back. Resolve it on the instance whose /write-back page lists it."));
+  }
   std::optional<Question> question;
   v1::Decision decision;
   decision.set_what(what);

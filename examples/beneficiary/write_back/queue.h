@@ -30,6 +30,11 @@ namespace beneficiary::write_back {
 // Thread safety: every method from any thread.
 class Queue {
  public:
+  // The partitions whose processes the queue covers.
+  struct Scope {
+    std::vector<std::size_t> led = {0};
+    std::size_t partitions = 1;  // of the whole log
+  };
   // Asked about the process of a beneficiary, from any thread.
   struct Processes {
     // This instance works for it, and not another one. Quick, and calls nothing here.
@@ -37,6 +42,7 @@ class Queue {
     std::function<bool(const std::string& beneficiary)> is_refused;  // it waits for a person
     // The mark of what was refused as it is now (MarkOf in domain/bos_image.h); "" = not known.
     std::function<std::string(const std::string& beneficiary, const v1::Refusal& refusal)> mark_of;
+    std::function<Scope()> scope = nullptr;  // null = the only partition
   };
   using Done = daybook::process::AnswerOf<v1::Decision>;
 
@@ -64,6 +70,7 @@ class Queue {
   void AddParked(const std::string& beneficiary, const v1::Parked& parked, Done retry);
   void AddRefused(const std::string& beneficiary, const v1::Refusal& refusal, Done done);
 
+  Scope scope() const { return processes_.scope ? processes_.scope() : Scope(); }
   // The oldest first.
   std::vector<Waiting> GetWaiting();
   std::vector<Refused> GetRefused();

@@ -70,11 +70,14 @@ std::string JsonOf(const Queue& queue, const std::vector<Queue::Waiting>& waitin
                       {"parts", json::array(refusal.parts().begin(), refusal.parts().end())},
                       {"seen", queue.MarkOf(refused[i])}});
   }
+  const Queue::Scope scope = queue.scope();
   return json::serialize(json::object{{"waiting_count", waiting.size()},
                                       {"waiting", std::move(waits)},
                                       {"parked_count", CountParked(waiting)},
                                       {"refused_count", refused.size()},
-                                      {"refused", std::move(decide)}}) +
+                                      {"refused", std::move(decide)},
+                                      {"partitions", scope.partitions},
+                                      {"led_partitions", json::array(scope.led.begin(), scope.led.end())}}) +
          "\n";
 }
 
@@ -111,12 +114,19 @@ std::string FailuresOf(const std::vector<Queue::Waiting>& waiting) {
       "</table></div>\n", CountParked(waiting) > 0 ? button("/write-back", "Retry all parked changes") : "");
 }
 
+std::string ScopeNote(const Queue::Scope& scope) {
+  if (scope.led.size() == scope.partitions) return "";
+  return absl::StrCat("<p>This instance leads ", scope.led.size(), " of ", scope.partitions,
+                      " partitions. The other instances list the changes of the rest.</p>\n");
+}
+
 std::string HtmlOf(const Queue& queue, const std::vector<Queue::Waiting>& waiting,
                    const std::vector<Queue::Refused>& refused) {
-  std::string page = absl::StrCat(
-      PageHead("Changes for BOS"), "<p>", waiting.size(), " beneficiaries have changes on their way to BOS",
-      waiting.empty() ? "" : ", the oldest since ", waiting.empty() ? "" : TimeOf(waiting.front().since_us), ".</p>\n",
-      FailuresOf(waiting), "<h2>Refused by BOS: ", refused.size(), "</h2>\n");
+  std::string page =
+      absl::StrCat(PageHead("Changes for BOS"), ScopeNote(queue.scope()), "<p>", waiting.size(),
+                   " beneficiaries have changes on their way to BOS", waiting.empty() ? "" : ", the oldest since ",
+                   waiting.empty() ? "" : TimeOf(waiting.front().since_us), ".</p>\n", FailuresOf(waiting),
+                   "<h2>Refused by BOS: ", refused.size(), "</h2>\n");
   if (refused.empty()) return page + "<p>Nothing needs review.</p></body></html>\n";
   page += "<div class=\"scroll\"><table><tr><th>Beneficiary</th><th>Changed</th><th>Reason</th><th>Parts</th></tr>\n";
   for (std::size_t i = 0; i < std::min(refused.size(), kShownAtMost); ++i) page += RowOf(queue, refused[i]);

@@ -67,5 +67,16 @@ TEST(BacklogTest, ItAddsUpTheWritersAndNamesOneThatNeedsAnOperator) {
   EXPECT_THAT(backlog.next_step, HasSubstr("http://b/write-back"));
 }
 
+TEST(BacklogTest, EveryPartitionNeedsAWriterThatReportsIt) {
+  const auto leading = [](const std::string& led) {
+    daybook::app::ProcessReport report;
+    report.status = R"({"partitions":4,"led_partitions":[)" + led + "]}";
+    return report;
+  };
+  const daybook::app::ProcessReport down;
+  EXPECT_EQ(UnreportedPartitions({down, leading("0,1"), leading("2,3")}), 0U);
+  EXPECT_EQ(UnreportedPartitions({down, leading("0,1"), leading("1,2")}), 1U);
+}
+
 }  // namespace
 }  // namespace beneficiary::switching::write_health_test

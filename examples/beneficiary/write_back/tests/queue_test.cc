@@ -52,6 +52,23 @@ TEST_F(QueueTest, WhatAnotherInstanceHasTakenOverDoesNotWaitHere) {
   EXPECT_TRUE(queue_.GetWaiting().empty());  // BOS may have it by now
 }
 
+TEST_F(QueueTest, OnlyTheLeaderListsAndResolvesARefusedChange) {
+  queue_.AddRefused("a", Refusal("X"), Noting("a"));
+  here_.erase("a");
+  EXPECT_TRUE(queue_.GetRefused().empty());
+  EXPECT_TRUE(absl::IsNotFound(queue_.Decide("a", v1::Decision::WHAT_UNDO, "")));
+  here_.insert("a");
+  EXPECT_EQ(queue_.GetRefused().size(), 1u);
+  EXPECT_TRUE(decided_.empty());
+}
+
+TEST_F(QueueTest, AFormerLeaderEndsTheCallOfAParkedChange) {
+  queue_.AddParked("a", v1::Parked(), Noting("a"));
+  here_.erase("a");
+  EXPECT_TRUE(queue_.GetWaiting().empty());
+  EXPECT_EQ(decided_.size(), 1u);
+}
+
 TEST_F(QueueTest, AFailureIsTheChangesOwnIfBosTakesOthersMeanwhile) {
   queue_.NoteAsked("a", 10);
   queue_.NoteTaken();

@@ -161,6 +161,8 @@ class ConsumingTest : public ::testing::Test {
       parts.push_back(std::make_unique<runtime::StandingPartition>(options, *stores.at(i)));
     }
     auto& log = static_cast<runtime::StandingPartition&>(*parts[used]);
+    auto& idle = static_cast<runtime::StandingPartition&>(*parts[1 - used]);
+    EXPECT_TRUE(idle.Begin(runtime::Partition::Start(idle.options(), idle.store()).value()).ok());
     const auto all = runtime::PartitionSet::Join(std::move(parts)).value();
     runtime::Executor<HookedTab> tabs(*all);
     bus::CommandRouter router;

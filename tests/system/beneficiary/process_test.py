@@ -10,6 +10,7 @@ import json
 import os
 import pathlib
 import ssl
+import socket
 import subprocess
 import sys
 import tempfile
@@ -50,12 +51,18 @@ class ProcessTest(unittest.TestCase):
         config = os.path.join(self.directory.name, "bad.conf")
         with open(config, "w") as file:
             file.write("data_dir = x\nnope = 1\n")
+        unused = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        brokers = f"--kafka_brokers=127.0.0.1:{unused.getsockname()[1]}"
         for flags, env, told in ((["--nope"], {}, "nope"), (["--outcome_retention=soon"], {}, "outcome_retention"),
                                  (["--bos_records=x"], {}, "--bos_instance"),
                                  (["--tls_key_file=x"], {}, "--tls_certificate_file"),
                                  (["--read_clients_header=X-Read"], {}, "write_clients_header"),
                                  (["--caller_rate=-1"], {}, "limit"), (["--callers_max=0"], {}, "--callers_max"),
                                  (["--dry_run"], {}, "--bos_records"),
+                                 ([brokers, "--cluster=j", "--bos_instance=uk"], {}, "beneficiary-gateway"),
+                                 ([brokers, "--consume_commands", "--bos_instance=uk"], {}, "beneficiary-gateway"),
+                                 ([brokers, "--consume_commands", "--switch_admin=x"], {}, "beneficiary-gateway"),
+                                 ([brokers, "--cluster=j", "--cluster_partitions=-1"], {}, "--cluster_partitions"),
                                  (["left over"], {}, "left over"), (["--outcome_retention=-1s"], {}, "retention"),
                                  ([f"--config={config}"], {}, "bad.conf:2")):
             done = run(f"--data_dir={self.data_dir}", *flags, env=env)

@@ -53,7 +53,8 @@ absl::StatusOr<CommandSettings> ReadCommandSettings(const std::string& program, 
   role.stages.publishes = true;
   role.captured = captured;
   role.drain_timeout = FlagValue(FLAGS_drain_timeout);
-  role.gate_timeout = absl::ZeroDuration();  // it has no API, and query services wait for its readiness
+  role.serves_api = false;
+  role.gate_timeout = absl::ZeroDuration();  // query services wait for its readiness
   CommandSideOptions& side = role.stages.side;
   side.data_dir = FlagValue(FLAGS_data_dir);
   side.outcome_retention = FlagValue(FLAGS_outcome_retention);

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
 #include "daybook/base/config.h"
+#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/topics/bus_figures.h"
@@ -17,6 +18,7 @@
 #include "daybook/topics/internal/publishing.h"
 #include "daybook/topics/internal/query_role.h"
 #include "daybook/topics/internal/query_settings.h"
+#include "daybook/topics/internal/query_source_file.h"
 #include "daybook/topics/internal/topic_settings.h"
 
 DAYBOOK_FLAG(bool, publish_events, "Topics", false, "publish the log to the event and state topics");
@@ -83,6 +85,9 @@ class KafkaExtension final : public app::Extension {
       DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<bus::Bus> opened, bus::OpenKafkaBus(kafka));
       brokers = &host.Keep(std::move(opened));
     }
+    if (query_)
+      Log(LogLevel::kInfo,
+          "this is a query service: it runs no process managers, and extensions only serve their routes");
     if (query_ && !query_->writes.address.empty()) internal::LogWrites(query_->writes, "");
     role_ = &host.Keep(query_ ? internal::NewQueryRole(*query_, brokers)
                               : internal::NewCommandRole(settings_.role, brokers));
@@ -133,6 +138,16 @@ class KafkaExtension final : public app::Extension {
     if (ValueOfSetting("events_from") != "topics")
       return absl::InvalidArgumentError("--events_from needs --queries_only");
     DAYBOOK_RETURN_IF_ERROR(RefuseSettings({"events_topics", "cursor_secret_file"}, "needs --queries_only"));
+    if (!settings.data_dir.empty() && app::PartitionsIn(settings.data_dir) == 0 &&
+        internal::QuerySourceFile::Read(settings.data_dir)) {
+      return absl::InvalidArgumentError(
+          settings.data_dir + " belongs to a query service. Add --queries_only, or choose another --data_dir");
+    }
+    if (settings_.recover_from_topics || !settings_.replay_dead_letters.empty()) {
+      DAYBOOK_RETURN_IF_ERROR(RefuseSettings(
+          {"verify", "show_state", "cluster_import", "dry_run", "missing_rows"},
+          "cannot be combined with --recover_from_topics or --replay_dead_letters. Run one task at a time"));
+    }
     if (!stages.consumes) {
       DAYBOOK_RETURN_IF_ERROR(RefuseSettings({"upstream_admin"}, "needs --consume_commands or --queries_only"));
     }

@@ -1,5 +1,6 @@
 #include "daybook/topics/internal/command_role.h"
 
+#include <functional>
 #include <utility>
 
 #include "daybook/app/first_load.h"
@@ -16,15 +17,17 @@
 namespace daybook::topics::internal {
 namespace {
 
+bool IsTransientStageError(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+}
+
 void AddConsumingChecks(Consuming& consuming, app::FirstLoad& first, app::Host& host) {
-  host.health().AddCheck("commands", [&consuming] { return consuming.consumer().Readiness(); });
   host.health().AddCheck("first_load",
                          [&consuming, &first] { return consuming.CheckFirstLoad(first, MonotonicNow()); });
   host.AddSharedCheck("follows", [&consuming] { return consuming.CheckLag(MonotonicNow()); });
 }
 
 void AddPublishingChecks(const Publishing& publishing, app::Host& host) {
-  host.health().AddCheck("events", [&publishing] { return publishing.Readiness(); });
   host.health().AddNote("events", [&publishing] { return std::string(publishing.OtherLeaders().message()); });
   host.AddSharedCheck("follows", [&publishing, lag = std::make_shared<observe::LagWatch>("events")] {
     const bus::EventPublisherStats stats = publishing.stats();
@@ -66,6 +69,16 @@ class CommandRole final : public app::Extension {
   }
 
  private:
+  void AddStageCheck(const char* name, const std::function<absl::Status()>& check, app::Host& host) const {
+    if (!options_.serves_api) return host.health().AddCheck(name, check);
+    host.health().AddCheck(name, [check] {
+      const absl::Status status = check();
+      return IsTransientStageError(status) ? absl::OkStatus() : status;
+    });
+    // It reports other errors too, so that a status that changes between the two calls cannot pass both.
+    host.AddSharedCheck("follows", check);
+  }
+
   absl::Status StartStages(app::Engine& engine, app::Host& host) {
     if (!engine.conflict().ok()) {  // this may be the wrong log, so the topics are left alone
       host.AddStatus("error", [&engine] { return app::ToJson(engine.conflict()); });
@@ -78,7 +91,14 @@ class CommandRole final : public app::Extension {
     TopicStages& stages = host.Keep(std::move(started));
     stages_ = &stages;
     host.AtStop([&stages, grace = options_.drain_timeout] { stages.StopConsuming(grace); });
-    host.health().AddCheck("topics", [&stages] { return stages.TopicsReadiness(); });
+    if (options.consumes)
+      AddStageCheck(
+          "commands", [&stages] { return stages.consuming()->consumer().Readiness(); }, host);
+    if (options.publishes)
+      AddStageCheck(
+          "events", [&stages] { return stages.publishing()->Readiness(); }, host);
+    AddStageCheck(
+        "topics", [&stages] { return stages.TopicsReadiness(); }, host);
     bus::DeadLetterBox* letters = nullptr;
     if (options.consumes) {
       const CommandService& service = options.side.service;

@@ -9,6 +9,8 @@
 #include "daybook/base/reason.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/subscriptions/tests/listening.h"
+#include "daybook/testing/forwarding_bus.h"
+#include "daybook/topics/internal/query_source_file.h"
 #include "daybook/topics/kafka.h"
 
 namespace daybook::listening {
@@ -119,6 +121,7 @@ TEST_P(CommandRoleTest, NothingIsExecutedWhileTheTopicsAreAheadOfAnyPartition) {
 TEST_P(CommandRoleTest, WithoutTopicsOnlyTheLogOfTheLastRunAcceptsCommands) {
   options_.stages.side.topics = topics::CommandSideOptions::Topics::kExpect;
   options_.gate_timeout = absl::ZeroDuration();
+  options_.drain_timeout = absl::ZeroDuration();
   Start();
   service_.Await("/readyz?verbose", "compared with the log: ");
   ExpectEveryPartitionRefuses();
@@ -140,6 +143,23 @@ TEST_P(CommandRoleTest, RecoversOnlyALogWithOnePartition) {
   EXPECT_NE(service_.engine->history().timeline(), 0U);
   service_.Stop();
   EXPECT_EQ(Published(), 3U);
+}
+
+TEST_P(CommandRoleTest, ABrokerOutageDoesNotTakeTheApiOutOfService) {
+  struct Unreachable final : testing::ForwardingBus {
+    using ForwardingBus::ForwardingBus;
+    absl::StatusOr<std::unique_ptr<bus::Consumer>> NewConsumer(const bus::ConsumerOptions& /*options*/) override {
+      return absl::UnavailableError("the brokers are down");
+    }
+  };
+  Start();
+  options_.drain_timeout = absl::ZeroDuration();
+  Unreachable unreachable(*bus_);
+  service_.Start(topics::internal::NewCommandRole(options_, &unreachable));
+  service_.Await("/readyz", "the brokers are down");
+  EXPECT_EQ(service_.Send("GET", "/readyz?exclude=follows").status, 200) << service_.Get("/readyz");
+  service_.Order("a", 1);
+  service_.Stop();
 }
 
 INSTANTIATE_TEST_SUITE_P(Partitions, CommandRoleTest, ::testing::Values(1, 3));
@@ -175,6 +195,16 @@ TEST(KafkaSettingsTest, CombinationsThatCannotWorkAreRefused) {
   EXPECT_THAT(KafkaSettingsError("recover_from_topics" + brokers, 2), HasSubstr("one partition"));
   EXPECT_THAT(KafkaSettingsError("publish_events" + brokers, 1, {.routes = {{"tab", "events", "", nullptr}}}),
               HasSubstr("account has no event topic"));
+}
+
+TEST(KafkaSettingsTest, TheDirectoryOfAQueryServiceNeedsItsFlag) {
+  const testing::TemporaryDirectory directory;
+  topics::internal::QuerySourceFile file;
+  file.partitions.resize(1);
+  ASSERT_EQ(file.Write(directory.path()), absl::OkStatus());
+  const absl::Status read =
+      TabsAndAccounts().With(topics::Kafka()).ReadExtensionSettings(app::Settings::ForTests(directory.path()));
+  EXPECT_THAT(read.ToString(), HasSubstr("Add --queries_only"));
 }
 
 TEST(KafkaSettingsTest, WithoutSettingsItDoesNothing) {

@@ -476,11 +476,11 @@ TEST_F(RecoveryTest, TimelinesReachQueryServicesAndSurviveTheNextRecovery) {
   EXPECT_EQ(cloudevents::FindHeader(records.records()[1].headers, bus::kTimelinesHeader), timelines);
 
   app::History of_engine;
-  internal::FollowedHistory followed;
+  internal::FollowedHistory followed(1);
   followed.Mirror(&of_engine);
   bus::TopicEventSourceOptions reading;
   reading.topics = {"level.events", "named.events"};
-  reading.on_timelines = [&](std::string_view text) { return followed.FromTopics(text); };
+  reading.on_timelines = [&](std::string_view text) { return followed.FromTopics(PartitionId(0), text); };
   bus::TopicEventSource source(*bus_, reading);
   const auto feed = source.Open({});
   ASSERT_TRUE(feed.ok()) << feed.status();
@@ -496,17 +496,17 @@ TEST_F(RecoveryTest, TimelinesReachQueryServicesAndSurviveTheNextRecovery) {
 }
 
 TEST(FollowedHistoryTest, TheCommandServiceIsBelievedUnlessTheTopicsContradictIt) {
-  internal::FollowedHistory followed;
+  internal::FollowedHistory followed(1);
   app::History of_engine;
   followed.Mirror(&of_engine);
   const std::string lost = of_engine.TokenOf("level", {PartitionId(0), Position(6)}).Encode();
-  ASSERT_TRUE(followed.FromCommandService("100000001@5").ok());
+  ASSERT_TRUE(followed.FromCommandService(PartitionId(0), "100000001@5", {}).ok());
   EXPECT_EQ(ReasonOf(of_engine.PlacesOf("level", 1, {lost}).status()), "CONSISTENCY_TOKEN_LOST");
-  ASSERT_TRUE(followed.FromTopics("100000002@5").ok());
+  ASSERT_TRUE(followed.FromTopics(PartitionId(0), "100000002@5").ok());
   EXPECT_EQ(of_engine.timeline(), 0x100000002U);
-  ASSERT_TRUE(followed.FromCommandService("100000002@5 200000001@9").ok());
+  ASSERT_TRUE(followed.FromCommandService(PartitionId(0), "100000002@5 200000001@9", {}).ok());
   EXPECT_EQ(of_engine.timeline(), 0x200000001U);
-  EXPECT_TRUE(absl::IsDataLoss(followed.FromTopics("nonsense")));
+  EXPECT_TRUE(absl::IsDataLoss(followed.FromTopics(PartitionId(0), "nonsense")));
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "daybook/bus/internal/offset_reader.h"
 
 #include "absl/cleanup/cleanup.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 
 namespace daybook::bus::internal {
@@ -19,8 +20,13 @@ absl::StatusOr<OffsetRange> OffsetReader::Read(const TopicPartition& partition, 
   };
   if (consumer_ == nullptr) {
     DAYBOOK_ASSIGN_OR_RETURN(consumer_, bus_.NewConsumer({.name = "watch", .isolation = Isolation::kReadUncommitted}));
+    created_at_ = MonotonicNow();
   }
-  return consumer_->Offsets(partition, timeout);
+  absl::StatusOr<OffsetRange> range = consumer_->Offsets(partition, timeout);
+  // A client's cached metadata may lack a topic that was just created.
+  constexpr absl::Duration kReplaceAfter = absl::Seconds(5);
+  if (absl::IsNotFound(range.status()) && MonotonicNow() - created_at_ > kReplaceAfter) consumer_.reset();
+  return range;
 }
 
 }  // namespace daybook::bus::internal

@@ -24,6 +24,7 @@ class OffsetReader {
  private:
   Bus& bus_;
   std::unique_ptr<Consumer> consumer_;  // used by whoever has cleared is_free_
+  absl::Duration created_at_;           // of the consumer, in monotonic time
   absl::Mutex mu_;
   bool is_free_ ABSL_GUARDED_BY(mu_) = true;
 };

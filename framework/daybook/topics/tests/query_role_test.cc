@@ -398,7 +398,7 @@ TEST_F(QueryRoleTest, ProcessManagersRunOnlyOnTheCommandSide) {
       ASSERT_TRUE(query.BecomesReady()) << name;
       const Reply created = Create(query, name);
       EXPECT_TRUE(
-          testing::Eventually([&] { return ReadBack(query, created).body.find("\"777\"") != std::string::npos; }));
+          testing::Eventually([&] { return ReadBack(query, created).body.find("grams\":777") != std::string::npos; }));
       EXPECT_EQ(query.engine().models().CatchUp(side->engine().LogEnds(), absl::Minutes(1)), absl::OkStatus());
       EXPECT_EQ(query.engine().models().Names().size(), 2U);
     }

@@ -62,6 +62,7 @@ class QueryRole final : public app::Extension {
   absl::Status PrepareDirectory(const app::DataDirectory& directory, app::Host& host);
   absl::Status CheckFirstLoad() const;
   absl::Status CheckComplete() const;
+  void ConfirmPartitions();
   void NoteTopicEnds() const;
   void SaveSource();
 
@@ -76,6 +77,8 @@ class QueryRole final : public app::Extension {
   app::Engine* engine_ = nullptr;
   std::optional<QuerySourceFile> saved_;
   absl::Duration positions_due_;
+  std::atomic<bool> confirms_partitions_ = false;  // partitions_ is still an assumption
+  std::atomic<bool> has_more_partitions_ = false;
   mutable std::atomic<bool> has_compared_ = false;
   std::optional<daybook::internal::PeriodicTask> task_;
 };
@@ -100,7 +103,10 @@ absl::StatusOr<std::size_t> QueryRole::FindPartitions(const app::EngineOptions& 
   }
   if (!has_models && engine.must_exist) return 1;  // the engine refuses the directory, so there is no need to wait
   absl::StatusOr<std::size_t> found = DiscoverPartitions();
-  if (!found.ok() && options_.assumed_partitions != 0) return options_.assumed_partitions;
+  if (!found.ok() && options_.assumed_partitions != 0) {
+    if (!is_direct()) confirms_partitions_ = true;  // the watch compares those of the command side
+    return options_.assumed_partitions;
+  }
   if (!absl::IsUnavailable(found.status())) return found;
   Log(LogLevel::kWarning, "waiting to discover the number of partitions",
       {{"reason", std::string(found.status().message())}});
@@ -184,6 +190,7 @@ absl::Status QueryRole::Start(app::Engine& engine, app::Host& host) {
   history_->Mirror(&engine.history());
   host.health().AddCheck("first_load", [this] { return CheckFirstLoad(); });
   task_.emplace(kSourceCheckInterval, [this] {
+    ConfirmPartitions();
     SaveSource();
     NoteTopicEnds();
   });
@@ -196,6 +203,22 @@ absl::Status QueryRole::Start(app::Engine& engine, app::Host& host) {
   return absl::OkStatus();
 }
 
+// A record reveals a wrong assumption by itself, but the assumed partitions can be empty while others have events.
+void QueryRole::ConfirmPartitions() {
+  if (!confirms_partitions_ || !engine_->models().Readiness().ok()) return;
+  const LogPlaces ends = engine_->LogEnds();
+  if (std::all_of(ends.begin(), ends.end(), [](const LogPlace& end) { return end.position == Position(); })) {
+    if (has_more_partitions_) return;
+    const absl::StatusOr<std::size_t> found = DiscoverPartitions();
+    has_more_partitions_ = found.ok() && *found > partitions_;
+    confirms_partitions_ = !found.ok() || has_more_partitions_;
+    return;
+  }
+  for (const projection::ProjectionStatus& status : engine_->models().Status()) {
+    if (status.position != Position()) confirms_partitions_ = false;
+  }
+}
+
 // A record does not have the stored bytes of its event, so only the position can be compared.
 void QueryRole::NoteTopicEnds() const {
   if (is_direct() || watch_ == nullptr) return;
@@ -203,6 +226,11 @@ void QueryRole::NoteTopicEnds() const {
 }
 
 absl::Status QueryRole::CheckFirstLoad() const {
+  if (confirms_partitions_) {
+    return absl::UnavailableError(
+        has_more_partitions_ ? "the topics have more partitions than this process assumed at its start: restart it"
+                             : "the number of partitions is not confirmed yet");
+  }
   // The watch started before the read models were opened, so it may have accepted a log that they do not belong to.
   if (watch_ != nullptr && !has_compared_) {
     if (!engine_->models().Readiness().ok()) return absl::UnavailableError("the read models have not caught up");

@@ -215,6 +215,25 @@ TEST_F(QueryRoleTest, OnPartitionedTopicsItRespondsLikeOneProcess) {
   EXPECT_THAT(Refusal(QueryApp(options.address)), HasSubstr("was built with --events_from=topics"));
 }
 
+TEST_F(QueryRoleTest, ItServesNothingIfItAssumedTooFewPartitions) {
+  internal::QueryRoleOptions role;
+  role.program = "parcels-query";
+  role.events_topics = {"parcels.events"};
+  role.assumed_partitions = 1;
+  const auto start = [&] {
+    App declared = MakeParcelApp();
+    declared.With(internal::NewQueryRole(role, bus_.get()));
+    return std::make_unique<Node>(std::move(declared), Path("query"));
+  };
+  auto query = start();
+  SideOptions options = {.partitions = 3, .topics = bus_.get()};
+  const auto side = StartSide(options);
+  EXPECT_TRUE(query->Reports("more partitions than this process assumed"));
+  EXPECT_EQ(query->Get("/parcels/1").status, 503);
+  query.reset();
+  EXPECT_TRUE(Shows(*start(), Create(*side, "a")));
+}
+
 TEST_F(QueryRoleTest, ThroughAnInstanceThatLeadsNothingItRespondsLikeOneProcess) {
   SideOptions a = {.name = "a", .partitions = 2, .journal = bus_.get()};
   SideOptions b = {.name = "b", .partitions = 2, .journal = bus_.get()};

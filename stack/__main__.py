@@ -26,16 +26,17 @@ EPILOG = """
 
 DEMO = """Shows Daybook at work next to an old system. Only this machine can reach it. The demo
 
-  1. starts PostgreSQL, Kafka, Kafka Connect with Debezium, BOS (the old system) and Daybook's processes,
+  1. starts BOS (the old system), PostgreSQL, Debezium and Kafka, and then Daybook's recommended deployment: the
+     gateway, the command side, a query service, the switch and a Python subscriber,
   2. changes data in BOS while callers query it, and compares the responses of Daybook and BOS,
   3. changes the same beneficiary on both sides, and shows its change history,
-  4. prints the result, the addresses of everything, and a page to open in a browser.
+  4. creates a beneficiary, which is screened, written back to BOS and sent to the subscriber,
+  5. prints the result, the addresses of everything, and a page to open in a browser.
 
-It takes less than a minute; the first time a few minutes more, to build Daybook and to download 90 MB.
+It takes about a minute; the first time a few minutes more, to build Daybook and to download 100 MB.
 
-With --instances=3 it instead starts three instances of the Beneficiary service that share one log on Kafka. Callers
-write through all of them. It kills one, shows that its partitions fail over and that no request fails, and starts it
-again."""
+With --instances=3, the command side is a cluster. The demo then also kills an instance while BOS changes and callers
+write, shows that its partitions fail over and that nothing is lost, and starts it again."""
 
 DEMO_EPILOG = """
 Everything keeps running afterwards, so you can look around. ./dev stack down stops it and deletes its data. If
@@ -44,8 +45,7 @@ the demo fails, it still prints what runs, then the cause and what to do, and it
 
 
 def up(arguments):
-    instances = arguments.instances.split(",") if arguments.instances else None
-    stack = Stack(arguments.dir, instances, attached=False, binaries=binaries(arguments))
+    stack = Stack(arguments.dir, attached=False, binaries=binaries(arguments), **arguments.instances)
     stack.up(arguments.clients, arguments.beneficiaries)
     show(stack)
     return 0
@@ -106,6 +106,7 @@ def bos(arguments):
 
 def read(arguments):
     options = ["--must-exist"] if arguments.follow else ["--must-exist", "--until-end"]
+    options += ["--read-committed"] if arguments.read_committed else []
     with records.follow(["--bootstrap", existing(arguments).kafka.bootstrap, *options, *arguments.topic]) as child:
         try:
             return child.wait()
@@ -118,10 +119,9 @@ def demo(arguments):
     stack = Stack(arguments.dir, attached=False, binaries=binaries(arguments), cluster=arguments.instances)
     try:
         stack.up()
+        demonstration.run(stack, arguments.count, arguments.rate, arguments.seed)
         if stack.cluster:
             cluster_demo.run(stack, arguments.seed)
-        else:
-            demonstration.run(stack, arguments.count, arguments.rate, arguments.seed)
     except BaseException:
         show(stack)  # what runs can still be looked at
         raise
@@ -146,7 +146,9 @@ def parser():
         return added
 
     ups = command("up", up, "start what does not run, and wait until everything is ready")
-    ups.add_argument("--instances", default="", help="of BOS, e.g. uk,eu (default: uk)")
+    ups.add_argument("--instances", type=instances, default={},
+                     help="names of BOS instances, such as uk,eu (default: uk), or a number: the command side is then "
+                          "a cluster of that size")
     ups.add_argument("--clients", type=int, default=20, help="to seed an empty BOS with")
     ups.add_argument("--beneficiaries", type=int, default=200, help="to seed an empty BOS with; 0: leave it empty")
     ups.add_argument("--without-daybook", action="store_true", help="only the systems around it")
@@ -162,6 +164,7 @@ def parser():
     boss.add_argument("arguments", nargs=argparse.REMAINDER)
     reads = command("records", read, "print the records of topics, one per line, as JSON")
     reads.add_argument("--follow", action="store_true", help="continue with new records")
+    reads.add_argument("--read-committed", action="store_true", help="skip aborted transactions")
     reads.add_argument("topic", nargs="+", help="a name, or ^ and a regular expression")
     add_demo(commands)
     commands.add_parser("soak", help="an hour of changes and faults on a stack of its own; soak --help shows details")
@@ -172,6 +175,11 @@ def several(text):
     if text not in map(str, range(3, 10)):
         raise argparse.ArgumentTypeError("3 to 9 instances are possible: two must remain when one is killed")
     return int(text)
+
+
+def instances(text):
+    """The arguments of Stack that `up --instances` stands for."""
+    return {"cluster": several(text)} if text.isdecimal() else {"instances": text.split(",") if text else None}
 
 
 def add_demo(commands):
@@ -185,7 +193,7 @@ def add_demo(commands):
     parts = made.add_mutually_exclusive_group()
     parts.add_argument("--without-daybook", action="store_true", help="only the systems around it")
     parts.add_argument("--instances", type=several, default=0, metavar="N",
-                       help="start this many instances of the service on one log, without BOS")
+                       help="run the command side as a cluster of this size, and show a failover")
     made.add_argument("--dir", default=argparse.SUPPRESS, help="where everything is stored (default: build/stack)")
 
 

@@ -13,12 +13,12 @@ from stack.stack import Stack
 
 SAME_SECONDS = 60
 SIDES = {"bos": "BOS", "daybook": "Daybook", "both": "both"}
-NEXT_STEP = "See what BOS does not have yet: /write-back on the admin address of the component beneficiary."
+NEXT_STEP = "See what BOS does not have yet: /write-back on the admin address of the command side."
 
 
 def change_on_both_sides(stack: Stack) -> None:
     """Changes different fields and one that is the same, and prints the beneficiary's history."""
-    bos, service = stack.bos[0], stack.find("beneficiary").about()
+    bos, service = stack.bos[0], stack.command_side[0].about()
     key = stack.postgres.sql(ONE, bos.database).strip().partition("|")[2]
     here = daybook_id(bos.instance, "beneficiary", key)
     say("the same beneficiary is changed in BOS and in Daybook")

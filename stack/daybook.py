@@ -60,58 +60,6 @@ class Service(Component):
         return {edge: f"http://{self.address(edge)}" for edge in self.edges}
 
 
-def processes(stack, binaries, attached):
-    """Daybook's processes around a stack, each with the components it needs, in the order in which they start.
-
-    binaries: where the build put them, as in build/release/examples/beneficiary.
-    """
-    binaries = pathlib.Path(binaries)
-    sources = ",".join(f"{source.instance}:{source.prefix}" for source in stack.sources)
-
-    def kafka():
-        return {"kafka_brokers": stack.kafka.bootstrap}
-
-    def service(name, flags, *edges):
-        return Service(stack.directory / name, name, binaries / name, flags, edges, attached)
-
-    # On their first start the command service and the query service ask the one before, so none waits for the next one.
-    gateway = service("beneficiary-gateway", lambda: {**kafka(), "bos": sources}, "admin")
-    command = service("beneficiary-command", lambda: {**kafka(), "upstream_admin": gateway.address("admin")}, "admin")
-    query = service("beneficiary-query", lambda: {
-        **kafka(), "compat_instance": stack.instances[0], "upstream_admin": command.address("admin")},
-                    "http", "grpc", "admin")
-
-    def switch_admin():
-        switch.directory.mkdir(parents=True, exist_ok=True)
-        switch.prepare()  # it starts later, so it may have no ports yet
-        return switch.address("admin")
-
-    # Takes writes, and brings them back to BOS. Tests that need it have their own.
-    writer = service("beneficiary", lambda: {
-        **kafka(), "bos": sources, "write_back_address": f"{HOST}:{stack.bos[0].port}",
-        "write_back_instance": stack.instances[0], "switch_admin": switch_admin()}, "http", "grpc", "admin")
-    writes = [] if attached else [(writer, [stack.connect])]
-    switch = service("beneficiary-switch", lambda: {
-        "bos_address": f"{HOST}:{stack.bos[0].port}", "daybook_address": query.address("http"),
-        "daybook_write_address": "" if attached else writer.address("http"),
-        "writer_admin": "" if attached else writer.address("admin"),
-        "gateway_admin": gateway.address("admin"), "command_admin": command.address("admin"),
-        "query_admin": query.address("admin")}, "http", "admin")
-    return [(gateway, [stack.connect]), (command, [stack.kafka]), (query, [stack.kafka]), *writes,
-            (switch, [stack.bos[0], query])]
-
-
-def cluster(stack, count, binaries, attached):
-    """The whole service as so many instances that share one log, each with the components it needs."""
-    def flags():
-        return {"kafka_brokers": stack.kafka.bootstrap, "cluster": "beneficiary.journal", "cluster_replication": 1,
-                "cluster_session_timeout": "1s", "partitions": 2 * count}
-
-    names = [f"beneficiary-{number}" for number in range(1, count + 1)]
-    return [(Service(stack.directory / name, name, pathlib.Path(binaries) / "beneficiary", flags,
-                     ("http", "grpc", "admin", "cluster"), attached), [stack.kafka]) for name in names]
-
-
 def set_mode(switch, mode, by, reason):
     """The mode for all clients of a beneficiary-switch, from now on."""
     answer = web.ask(f"http://{switch.address('admin')}/api/modes/all", "PUT",

@@ -8,7 +8,7 @@ import threading
 import time
 from typing import Any
 
-from stack import agreement, both_sides, followed_change, web
+from stack import agreement, both_sides, followed_change, screened_write, web
 from stack.base import Problem, say
 from stack.bos import Bos
 from stack.daybook import Service, set_mode
@@ -93,8 +93,8 @@ def run(stack: Stack, count: int, rate: float, seed: int) -> None:
     stack.check()
     which = f"all {agreed}" if len(some(now)) == len(now) else f"{agreed} of {len(now)}"
     tell(callers, before, evidence_when_compared(switch), f"{which} clients")
-    if any(component.name == "beneficiary" for component, _ in stack.components):  # tests leave it out
-        both_sides.change_on_both_sides(stack)
+    both_sides.change_on_both_sides(stack)
+    screened_write.show_screened_write(stack, now[0])
     followed_change.follow_a_change(stack)
 
 

@@ -42,6 +42,7 @@ def suggest(stack: Stack) -> str:
     parts = {
         f"The beneficiaries of client {client}:": _requests(stack, runs, client),
         "Change something in BOS, and see what Debezium makes of it:": _changes(stack, runs),
+        "Watch the events arrive in Python, and on Kafka:": _events(runs),
         "The progress of each program:": _states(stack, runs),
         "Compare BOS and Daybook in a browser:": _pages(runs),
         "Partition leaders and replicas, in a browser:": _cluster_pages(stack, runs),
@@ -63,24 +64,28 @@ def _requests(stack: Stack, runs: dict[str, Component], client: str) -> Iterator
         yield f"curl -i '{runs['beneficiary-switch'].about()['http']}{legacy}'  # the switch"
     if "beneficiary-query" in runs:
         yield f"curl '{runs['beneficiary-query'].about()['http']}/v1/clients/{client}/beneficiaries?limit=2'  # Daybook"
-    for instance in _instances(stack, runs):
-        yield f"curl '{instance.about()['http']}/v1/clients/{client}/beneficiaries?limit=2'  # {instance.name}"
 
 
 def _changes(stack: Stack, runs: dict[str, Component]) -> Iterator[str]:
     if "postgres" in runs:
         yield "./dev stack bos change --count 100 --rate 10"
         yield from (f"psql -h {HOST} -p {stack.postgres.port} -U {USER} {bos.database}" for bos in stack.bos)
-    if "kafka" in runs and not stack.cluster:
+    if "kafka" in runs:
         yield f"./dev stack records --follow {stack.sources[0].prefix}.transaction"
+
+
+def _events(runs: dict[str, Component]) -> Iterator[str]:
+    if "subscriber" in runs:
+        yield "./dev stack logs subscriber --follow"
+        yield "./dev stack records --follow --read-committed beneficiary.beneficiary.events.v1"
 
 
 def _states(stack: Stack, runs: dict[str, Component]) -> Iterator[str]:
     if "connect" in runs:
         for source in stack.sources:
             yield f"curl {stack.connect.url}/connectors/{source.instance}/status  # Debezium"
-    for name in ("beneficiary-gateway", "beneficiary-command", "beneficiary-query"):
-        if name in runs:
+    for name in runs:
+        if name.startswith("beneficiary"):
             yield f"curl {runs[name].about()['admin']}/status  # {name}"
 
 
@@ -90,8 +95,8 @@ def _pages(runs: dict[str, Component]) -> Iterator[str]:
 
 
 def _instances(stack: Stack, runs: dict[str, Component]) -> list[Component]:
-    """Of the whole service, if they share one log."""
-    return [one for name, one in runs.items() if stack.cluster and name != "kafka"]
+    """The running instances of a cluster."""
+    return [one for one in stack.command_side if stack.cluster and one.name in runs]
 
 
 def _cluster_pages(stack: Stack, runs: dict[str, Component]) -> Iterator[str]:

@@ -7,11 +7,12 @@ import pathlib
 import shutil
 import time
 
-from stack import daybook, trace_tree
+from stack import trace_tree
 from stack.base import ROOT, Problem, say
 from stack.bos import Bos
 from stack.component import Component
 from stack.connect import Connect, Source
+from stack.deployments import RECOMMENDED, Deployments, command_side_names
 from stack.kafka import Broker, Options
 from stack.postgres import Postgres
 
@@ -29,14 +30,15 @@ class Stack:
     """Everything in one directory. attached: it ends with this process; otherwise another process finds it there.
 
     instances: of BOS, each with a database, a server and a connector. binaries: where the build put Daybook's processes
-    (build/release/examples/beneficiary); without it they are left out. cluster: instead of all this, so many instances
-    of the whole service on one log, and Kafka. What was chosen at the first start is kept.
+    (build/release/examples/beneficiary); without it they are left out. deployment: one of deployments.py. cluster: the
+    number of instances of the command side, which share log_partitions partitions; 0 is a single process. What was
+    chosen at the first start is kept.
     traces: whether they are taken from these processes; by default unless attached, because tests measure, and the
     receiver is slow. Further keywords go to Connect.
     """
 
     def __init__(self, directory=DIRECTORY, instances=None, attached=True, binaries=None, broker_options=None,
-                 cluster=None, traces=None, **connect):
+                 cluster=None, traces=None, deployment=RECOMMENDED, log_partitions=None, **connect):
         self.directory = pathlib.Path(directory).resolve()
         self._choice = self.directory / "stack.json"
         kept = json.loads(self._choice.read_text("utf-8")) if self._choice.exists() else {}
@@ -48,6 +50,9 @@ class Stack:
             raise Problem(f"the stack in {self.directory} runs other processes", USE_ANOTHER_DIRECTORY)
         self.instances = list(instances or kept.get("instances") or DEFAULT_INSTANCES)
         self.binaries = binaries or kept.get("binaries")
+        self.deployment = kept.get("deployment", deployment)
+        self.log_partitions = kept.get("log_partitions") or log_partitions or 2 * self.cluster or 1
+        self._is_outdated = bool(kept.get("binaries")) and "deployment" not in kept
         self.kafka = Broker(self.directory / "kafka", broker_options or Options(), attached)
         self.postgres = Postgres(self.directory / "postgres", attached)
         self.bos = [Bos(self.directory / f"bos-{name}", self.postgres, name, attached) for name in self.instances]
@@ -55,18 +60,20 @@ class Stack:
         self.connect = Connect(self.directory / "connect", self.kafka, self.postgres, self.sources, attached, **connect)
 
         # Every process of the stack, in the order in which they start, and the ones that must serve before it starts.
-        self.components: list[tuple[Component, list[Component]]] = [(self.kafka, [])]
-        if self.cluster:
-            self.components += daybook.cluster(self, self.cluster, self.binaries, attached)
-            return
-        self.components += [
+        self.components: list[tuple[Component, list[Component]]] = [
+            (self.kafka, []),
             (self.postgres, []),
             *((bos, [self.postgres]) for bos in self.bos),
             (self.connect, [self.kafka, *self.bos]),
             *([(trace_tree.Receiver(self.directory / trace_tree.NAME, attached), [])]
               if self.binaries and (not attached if traces is None else traces) else ()),
-            *(daybook.processes(self, self.binaries, attached) if self.binaries else ()),
         ]
+        self.command_side = []  # the instances of `beneficiary`
+        if self.binaries and self.deployment == RECOMMENDED:
+            self.components += Deployments(self, self.binaries, attached).recommended()
+            self.command_side = [self.find(name) for name in command_side_names(self.cluster)]
+        elif self.binaries:
+            self.components += Deployments(self, self.binaries, attached).command_service()
 
     def __enter__(self):
         return self
@@ -86,9 +93,12 @@ class Stack:
 
     def up(self, clients=20, beneficiaries=200):
         """Starts what does not run, and returns when all of it serves. Seeds BOS before it is captured, if empty."""
+        if self._is_outdated:
+            raise Problem(f"the stack in {self.directory} was created by an earlier version, with other processes",
+                          USE_ANOTHER_DIRECTORY)
         with self._locked():
             choice = {"instances": self.instances, "binaries": self.binaries and str(self.binaries),
-                      "cluster": self.cluster}
+                      "cluster": self.cluster, "deployment": self.deployment, "log_partitions": self.log_partitions}
             self._choice.write_text(json.dumps(choice), "utf-8")
             begin, starting = time.monotonic(), set()
 
@@ -126,6 +136,7 @@ class Stack:
     def stop(self):
         """Ends every process and keeps what they stored."""
         with self._locked():
+            self._stop_unlisted()
             for component, _ in reversed(self.components):
                 component.stop()
 
@@ -133,10 +144,16 @@ class Stack:
         """Ends every process and removes all that they stored."""
         if self.directory.exists():
             with self._locked():
+                self._stop_unlisted()
                 self.connect.stop()  # in peace: it has something to leave for the next one
                 for component, _ in reversed(self.components):
                     component.remove()
             shutil.rmtree(self.directory, ignore_errors=True)
+
+    def _stop_unlisted(self):
+        """Stops the processes that an earlier version started in this stack."""
+        if self._is_outdated:
+            Component(self.directory / "beneficiary-command").stop()
 
     @contextlib.contextmanager
     def _locked(self):

@@ -15,9 +15,8 @@ from collections import OrderedDict
 from collections.abc import Iterator
 from typing import Any
 
-from stack import web
-from stack.base import HOST, ROOT, free_ports
-from stack.component import Component
+from stack.base import HOST
+from stack.python_server import PythonServer
 
 NAME = "traces"
 TRACES_MAX = 5000
@@ -147,25 +146,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class Receiver(Component):
+class Receiver(PythonServer):
     """The process that takes the traces."""
 
     name = NAME
-    working_directory = ROOT
-
-    def prepare(self) -> None:
-        port = self.directory / "port"
-        if not port.exists():
-            port.write_text(str(free_ports(1)[0]), "ascii")
-
-    def command(self) -> list[str]:
-        return [sys.executable, "-m", "stack.trace_tree", (self.directory / "port").read_text("ascii")]
-
-    def is_ready(self) -> bool:
-        return web.ask(self.about()["url"]).status == 200
-
-    def about(self) -> dict[str, str]:
-        return {"url": f"http://{HOST}:{(self.directory / 'port').read_text('ascii')}"}
+    module = "stack.trace_tree"
 
 
 def flags(stack_directory: pathlib.Path) -> dict[str, str]:

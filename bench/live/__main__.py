@@ -20,6 +20,7 @@ from bench.harness.page import machine as this_machine
 from stack.base import ROOT, Problem, say
 from stack.connect import TABLES
 from stack.postgres import USER
+from stack.deployments import COMMAND_SERVICE
 from stack.stack import Stack
 
 DESCRIPTION = """Starts the stack (PostgreSQL, Kafka, Debezium, BOS and Daybook's services) in its own directory and
@@ -168,7 +169,8 @@ def run(arguments):
     (ROOT / "build").mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="bench-live-", dir=ROOT / "build") as scratch:
         pathlib.Path(scratch).chmod(0o711)  # PostgreSQL may have to run as another user
-        with Stack(pathlib.Path(scratch, "stack"), ["uk"], binaries=binaries / "examples" / "beneficiary") as stack:
+        with Stack(pathlib.Path(scratch, "stack"), ["uk"], binaries=binaries / "examples" / "beneficiary",
+                   deployment=COMMAND_SERVICE) as stack:
             stack.up(clients=20, beneficiaries=1500)
             bench = Bench(stack, binaries / "bench" / "live_probe", pathlib.Path(scratch), arguments.step_us)
             made = measure(bench, rates, arguments.rounds)

@@ -24,6 +24,7 @@ import parts
 from monitoring import FOLDER, Prometheus
 from stack import daybook, web
 from stack.base import Problem, say, wait_until
+from stack.deployments import COMMAND_SERVICE
 from stack.kafka import Options
 from stack.stack import Stack
 from tests import ROOT
@@ -114,7 +115,7 @@ class HealthTest(unittest.TestCase):
         directory.chmod(0o711)
         print(f"seed {ARGUMENTS.seed}", file=sys.stderr)
         cls.stack = Stack(directory / "stack", binaries=ARGUMENTS.binaries, broker_options=Options(session_ms=10000),
-                          extra={"heartbeat.interval.ms": "1000"})
+                          deployment=COMMAND_SERVICE, extra={"heartbeat.interval.ms": "1000"})
         cls.services = {name: cls.stack.find(program) for name, program in SERVICES.items()}
         cls.parts = cls.services | {"PostgreSQL": cls.stack.postgres, "connector task": cls.stack.connect,
                                     "broker": cls.stack.kafka}

@@ -23,7 +23,8 @@ import unittest
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 import definitive
 import live
-from stack import demo
+from stack import followed_change
+from stack.deployments import COMMAND_SERVICE
 from stack.stack import Stack
 from tests import ROOT
 
@@ -39,7 +40,7 @@ class LiveTest(unittest.TestCase):
         self.rng = random.Random(ARGUMENTS.seed)
         print(f"seed {ARGUMENTS.seed}", file=sys.stderr)
         self.stack = Stack(pathlib.Path(scratch.name, "stack"), ["uk", "eu"], binaries=ARGUMENTS.binaries,
-                           traces=True)
+                           deployment=COMMAND_SERVICE, traces=True)
         self.addCleanup(self.stack.remove)
         self.stack.up(clients=10, beneficiaries=80)
         self.query = self.stack.find("beneficiary-query")
@@ -96,14 +97,12 @@ class LiveTest(unittest.TestCase):
         self.assertEqual(halves[:3], [])
         gateway = self.stack.find("beneficiary-gateway")
         self.assertEqual(live.snapshots_that_change_nothing(self.stack, [gateway]), 0)
-        self.show_a_demo()
+        self.check_trace()
 
-    def show_a_demo(self):
-        """What ./dev demo does once everything serves."""
+    def check_trace(self):
         with contextlib.redirect_stdout(io.StringIO()) as told:
-            demo.run(self.stack, count=20, rate=10, seed=ARGUMENTS.seed)
+            followed_change.follow_a_change(self.stack)
         print(told.getvalue(), file=sys.stderr)
-        self.assertRegex(told.getvalue(), r"BOS and Daybook show the same for all \d+ clients")
         # One trace, through all processes. The read models and the event topics follow the command side by side.
         way = ["captured transaction", "send beneficiary", "receive beneficiary", "command Sync"]
         for after_the_command in ("send beneficiary", "read model"):

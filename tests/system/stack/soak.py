@@ -28,6 +28,7 @@ from load import Load
 from watch import Prober, Watch
 from stack import daybook
 from stack.base import Problem
+from stack.deployments import COMMAND_SERVICE
 from stack.kafka import Options
 from stack.stack import Stack
 from tests import ROOT
@@ -49,7 +50,7 @@ class Run:
         self.checkpoints = []
         self.problems = []
         self.stack = Stack(self.directory / "stack", ["uk", "eu"], binaries=self.copied_binaries(),
-                           broker_options=Options(session_ms=18000, heap_mb=768))
+                           deployment=COMMAND_SERVICE, broker_options=Options(session_ms=18000, heap_mb=768))
         self.add_second_gateway()
         self.faults = Faults(self)
         self.loads = []

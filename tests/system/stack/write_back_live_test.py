@@ -14,7 +14,7 @@ import time
 import unittest
 import uuid
 from collections.abc import Callable
-from typing import Any
+from typing import Any, cast
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 import compare
@@ -23,7 +23,8 @@ from restores import Restores
 from stack import web
 from stack.base import wait_until
 from stack.bos import daybook_id
-from stack.daybook import Service, processes
+from stack.daybook import Service
+from stack.deployments import Deployments
 from stack.stack import Stack
 from tests import ROOT
 
@@ -58,8 +59,8 @@ class WriteBackLiveTest(unittest.TestCase):
             ("http", "grpc", "admin"))
         cls.restores = Restores(PROGRAMS["daybook"], cls.service)
         # A second log follows BOS, and never writes to it.
-        cls.gateway, command, cls.query = (
-            one for one, _ in processes(cls.stack, PROGRAMS["beneficiary-gateway"].parent, attached=True)[:3])
+        deployments = Deployments(cls.stack, PROGRAMS["beneficiary-gateway"].parent, attached=True)
+        cls.gateway, command, cls.query = (cast(Service, one) for one, _ in deployments.command_service()[:3])
         for one in (cls.service, cls.gateway, command, cls.query):
             cls.addClassCleanup(one.remove)
             one.start()

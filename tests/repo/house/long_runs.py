@@ -1,6 +1,6 @@
 """The long runs, which are too long for CI: kills and faults until rare bugs show.
 
-usage: ./dev test --long [NAME…] [--seed N] [--minutes N] [--transfers N]
+usage: ./dev test --long [NAME…] [--seed N] [--minutes N] [--transfers N] [--partitions N]
 """
 
 import argparse
@@ -68,6 +68,16 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests/system/cluster/take_over_test.py",
         [CLUSTER / "journal_instance", CLUSTER / "journal_witness", "--rounds", 100],
     ),
+    "failover": (
+        "20 killed and frozen leaders of a cluster that follows BOS, writes back and publishes: 6 minutes",
+        "tests/system/stack/failover_test.py",
+        [BINARIES, "--faults", 20],
+    ),
+    "migration": (
+        "the moves from beneficiary-command and from beneficiary --bos to the recommended deployment: 2 minutes",
+        "tests/system/stack/migration_test.py",
+        [BINARIES],
+    ),
     "network": (
         "30 cut networks, frozen instances and dead brokers while a cluster takes writes: 15 minutes",
         "tests/system/cluster/faults_test.py",
@@ -118,7 +128,7 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
 
 
 # The options that only some of them take.
-OPTIONS = {"transfers": ("transfers",), "minutes": ("two-writers", "soak")}
+OPTIONS = {"transfers": ("transfers",), "minutes": ("two-writers", "soak"), "partitions": ("failover",)}
 
 
 def run(name: str, seed: int, options: dict[str, object]) -> bool:
@@ -146,6 +156,7 @@ def main(given: Sequence[str]) -> int:
     parser.add_argument("--seed", type=int, help="the seed that an earlier run printed (default: a random one)")
     parser.add_argument("--transfers", type=int, default=1_000_000, help="of that run (default: a million)")
     parser.add_argument("--minutes", type=float, help="of two-writers and soak (default: 60)")
+    parser.add_argument("--partitions", type=int, help="of the log in failover (default: 6)")
     parser.add_argument("--list", action="store_true", help="print the names of the chosen runs, and run none")
     arguments = parser.parse_args(given)
     unknown = [name for name in arguments.name if name not in RUNS]

@@ -39,6 +39,9 @@ if(TARGET beneficiary-gateway AND TARGET beneficiary-command AND TARGET benefici
   # One cell of each kind of the matrix of faults; ./dev test --long health has all.
   add_test(NAME stack.health COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/health_test.py
                                      $<TARGET_FILE_DIR:beneficiary>)
-  set_tests_properties(stack.live stack.health
+  # The recommended deployment as a cluster, and the demo on it; ./dev test --long failover has 20 faults.
+  add_test(NAME stack.failover COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/failover_test.py
+                                       $<TARGET_FILE_DIR:beneficiary>)
+  set_tests_properties(stack.live stack.health stack.failover
                        PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK stack COST 1000)
 endif()

@@ -83,11 +83,11 @@ def unknown_to_bos(postgres, instances, address):
         for bos in instances:
             known |= set(definitive.beneficiaries(postgres, bos.database, bos.instance))
             for client in postgres.sql("SELECT client_ref FROM clients_client", bos.database).split():
-                listed |= _listed(asker, client)
+                listed |= listed_ids(asker, client)
     return listed - known
 
 
-def _listed(asker, client):
+def listed_ids(asker, client):
     ids, cursor = set(), ""
     while cursor is not None:
         query = urllib.parse.urlencode({"limit": 200, **({"cursor": cursor} if cursor else {})})

@@ -100,6 +100,14 @@ def differences(postgres: Any, database: str, address: str) -> list[Any]:
     return found
 
 
+def unknown_to_bos(postgres: Any, database: str, address: str) -> list[str]:
+    """Returns the ids that Daybook lists and BOS's tables lack."""
+    clients = postgres.sql("SELECT client_ref FROM clients_client", database).split()
+    with compare.Asker(address) as asker:
+        listed = {one for client in clients for one in compare.listed_ids(asker, client)}
+    return sorted(listed - set(ids(postgres, database).values()))
+
+
 def held(postgres: Any, database: str) -> dict[tuple[str, str], str]:
     """What BOS has, and so both sides, of the fields that callers change: {(id, field): value}."""
     found = {}
@@ -120,14 +128,14 @@ def _new_values(change: dict[str, Any]) -> set[str]:
     return values_in([change["after"].encode()]) - values_in([change["before"].encode()])
 
 
-def history(postgres: Any, database: str, service: Any) -> Seen:
+def history(postgres: Any, database: str, service: Any, partitions: int = 1) -> Seen:
     """Where each value has been."""
     at_bos: dict[str, int] = {}
     for change in _noted(postgres, database, "changes"):
         for value in _new_values(change):
             at_bos.setdefault(value, change["number"])
     here: dict[str, int] = {}
-    for position, kind, data in _events(service):
+    for position, kind, data in _events(service, partitions):
         if kind not in ("SyncedFromBos", "ConflictResolved"):
             for value in values_in([data]):
                 here.setdefault(value, position)
@@ -180,20 +188,26 @@ def _conflicts(address: str) -> Iterable[Conflict]:
             cursor = page["next_cursor"]
 
 
-def _events(service: Any) -> Iterable[tuple[int, str, bytes]]:
+def stored_events(service: Any, partitions: int) -> Iterable[dict[str, Any]]:
+    """Yields every event of the service's log, one partition after the other."""
+    for partition in range(partitions):
+        log, position = f"events/{partition}-of-{partitions}" if partitions > 1 else "events/0", 1
+        while True:
+            status, body = service.admin(f"/events?log={log}&from={position}")
+            assert status == 200, f"the service does not show its events: {status} {body[:300]}"
+            found = json.loads(body)["events"]
+            if not found:
+                break
+            yield from found
+            position = found[-1]["position"] + 1
+
+
+def _events(service: Any, partitions: int) -> Iterable[tuple[int, str, bytes]]:
     """(position, type, message) of every event of a beneficiary."""
-    position = 1
-    while True:
-        status, body = service.admin(f"/events?log=events/0&from={position}")
-        assert status == 200, f"the service does not show its events: {status} {body[:300]}"
-        found = json.loads(body)["events"]
-        if not found:
-            return
-        for event in found:
-            package, _, kind = event["type"].rpartition(".")
-            if package == "beneficiary.events.v1":
-                yield event["position"], kind, base64.b64decode(event["data"])
-        position = found[-1]["position"] + 1
+    for event in stored_events(service, partitions):
+        package, _, kind = event["type"].rpartition(".")
+        if package == "beneficiary.events.v1":
+            yield event["position"], kind, base64.b64decode(event["data"])
 
 
 def wrong_parts(postgres: Any, database: str, people: list[Person]) -> list[str]:

@@ -4,7 +4,8 @@
 # The ports for operators (admin_address) can only be reached from this machine.
 #
 # For writes through "query", add --writes_address=0.0.0.0:9097 to "command" and --writes_address=command:9097 to
-# "query". Do not publish that port.
+# "query". Do not publish that port. Give "command" --write_back_address and --write_back_instance, so that the writes
+# reach BOS, and --screening_url to screen them.
 services:
   beneficiary:
     profiles:
@@ -31,13 +32,19 @@ services:
       - topics
     image: beneficiary
     command:
-      - beneficiary-command
+      - beneficiary
+      - --consume_commands
+      - --publish_events
       - --data_dir=/data
       - --wait_for_data
+      - --http_address=0.0.0.0:8080
+      - --grpc_address=0.0.0.0:9090
       - --admin_address=0.0.0.0:9092
       - --kafka_brokers=${KAFKA_BROKERS:-kafka:9092}
       - --upstream_admin=gateway:9092
     ports:
+      - "127.0.0.1:8082:8080"
+      - "127.0.0.1:9098:9090"
       - "127.0.0.1:9093:9092"
     volumes:
       - command:/data

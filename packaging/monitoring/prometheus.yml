@@ -1,4 +1,4 @@
-# What Prometheus needs to watch the Beneficiary service on one machine, with the addresses of /etc/beneficiary. Copy the
+# What Prometheus needs to watch the Beneficiary service, with the ports of /etc/beneficiary. Copy the
 # jobs and rule_files into your own configuration, and put in your machines.
 global:
   scrape_interval: 15s
@@ -8,8 +8,8 @@ rule_files:
 scrape_configs:
   - job_name: beneficiary-gateway
     static_configs: [{targets: ["127.0.0.1:9094"]}]
-  - job_name: beneficiary-command
-    static_configs: [{targets: ["127.0.0.1:9093"]}]
+  - job_name: beneficiary
+    static_configs: [{targets: ["command-1:9091"]}]
   - job_name: beneficiary-query
     static_configs: [{targets: ["127.0.0.1:9091"]}]
   - job_name: beneficiary-switch

@@ -69,7 +69,7 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         [CLUSTER / "journal_instance", CLUSTER / "journal_witness", "--rounds", 100],
     ),
     "failover": (
-        "20 killed and frozen leaders of a cluster that follows BOS, writes back and publishes: 6 minutes",
+        "20 killed and frozen leaders of a cluster that follows BOS, writes back and publishes: 7 minutes",
         "tests/system/stack/failover_test.py",
         [BINARIES, "--faults", 20],
     ),

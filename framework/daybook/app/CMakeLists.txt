@@ -3,13 +3,14 @@ daybook_module(app
   HEADERS admin_server.h admission.h answer_metrics.h answers.h app.h batch.h build_id.h caller.h canonical_json.h
           checkpoints.h conditions.h data_directory.h data_wait.h dead_letter_pages.h edge_settings.h edges.h engine.h
           event_page.h extension.h first_load.h health_watch.h history.h host.h html_text.h identifiers.h
-          internal/event_parts.h internal/service_parts.h key_reuse.h pipeline.h
+          internal/event_parts.h internal/service_parts.h json_calls.h key_reuse.h pipeline.h
           json_fields.h json_text.h lag_board.h local_only.h long_reads.h masked_json.h message_json.h model_pages.h
           operation.h parked_letters.h partition_metrics.h process_metrics.h process_watch.h read_model_status.h
           schemas.h settings.h shared_log.h state_page.h status_json.h tracing.h verify.h write_head.h
   SOURCES admin_server.cc admission.cc answer_metrics.cc answers.cc app.cc app_main.cc batch.cc build_id.cc caller.cc
           canonical_json.cc checkpoints.cc conditions.cc data_directory.cc data_wait.cc dead_letter_pages.cc
           edge_settings.cc edges.cc engine.cc event_page.cc extension.cc first_load.cc health_watch.cc host.cc
+          json_calls.cc
           identifiers.cc json_fields.cc json_text.cc lag_board.cc local_only.cc long_reads.cc masked_json.cc
           message_json.cc model_pages.cc operation.cc parked_letters.cc partition_metrics.cc process_metrics.cc
           process_watch.cc read_model_status.cc schemas.cc settings.cc settings_for_tests.cc state_page.cc
@@ -47,4 +48,8 @@ if(DAYBOOK_BUILD_TESTS)
   target_include_directories(app_test SYSTEM PRIVATE
     $<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>)
   add_dependencies(app_test daybook_rpc_proto)
+  daybook_add_protos(daybook_saga_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
+    PROTOS saga_test/v1/accounts.proto)
+  daybook_test(saga_test SOURCES tests/saga_service_test.cc tests/saga_test.cc
+    DEPS daybook::app daybook::http_testing daybook::process_testing daybook::testing daybook_saga_test_proto)
 endif()

@@ -65,6 +65,11 @@ void ExposeProcesses(const std::vector<std::string>& names, std::function<std::v
         &ProcessStatus::commands);
     add("process_calls_waiting", "External calls by process instances that have no response yet",
         &ProcessStatus::calls);
+    add("process_calls_failed_total", "Attempts at external calls that got no definite response",
+        &ProcessStatus::calls_failed);
+    add("process_calls_refused_total", "External calls that the other service refused", &ProcessStatus::calls_refused);
+    add("process_sagas_stuck", "Sagas that cannot continue, for example because an undo is refused",
+        &ProcessStatus::sagas_stuck);
     add("process_deadlines", "Deadlines that are set", &ProcessStatus::deadlines);
     add("process_events_not_taken",
         "Events that a process instance did not handle, because it had ended or was already running",

@@ -1,6 +1,7 @@
 #include "daybook/app/state_page.h"
 
 #include <algorithm>
+#include <boost/json.hpp>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -19,6 +20,8 @@
 #include "daybook/codec/envelope.h"
 #include "daybook/http/query.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
+#include "daybook/v1/process.pb.h"
+#include "daybook/v1/saga.pb.h"
 
 namespace daybook::app {
 
@@ -59,6 +62,33 @@ absl::StatusOr<const internal::StateFold*> FoldFor(const Wanted& wanted, const s
   return absl::NotFoundError(absl::StrCat("This service has no aggregate ", ToAbsl(wanted.stream.category()), "."));
 }
 
+// Returns null if the type is unknown or the bytes do not parse.
+boost::json::value DecodedMessage(std::string_view type, std::string_view bytes) {
+  boost::json::error_code error;
+  return boost::json::parse(JsonOfMessage(type, bytes).value_or("null"), error);
+}
+
+// Decodes a process manager's own state, and within it the data of a saga.
+boost::json::value DecodedInstanceState(const internal::Message& empty, const std::string& bytes) {
+  boost::json::value decoded = DecodedMessage(empty.GetTypeName(), bytes);
+  v1::SagaState saga;
+  if (empty.GetDescriptor() != v1::SagaState::descriptor() || !saga.ParseFromString(bytes)) return decoded;
+  for (const auto& [name, run] : {std::pair("run", &saga.run()), std::pair("next_run", &saga.next_run())}) {
+    boost::json::value data = DecodedMessage(run->data_type(), run->data());
+    if (!data.is_null()) decoded.at(name).at("data") = std::move(data);
+  }
+  return decoded;
+}
+
+void AppendState(const internal::StateFold& fold, const internal::Message& state, std::string& out) {
+  AppendJson(state, out);
+  const auto* const process = dynamic_cast<const v1::ProcessState*>(&state);
+  if (process == nullptr || fold.instance_state == nullptr) return;
+  out.pop_back();  // reopens the object
+  absl::StrAppend(&out, ",\"decoded_state\":",
+                  boost::json::serialize(DecodedInstanceState(*fold.instance_state, process->state())), "}");
+}
+
 // `events` are those of the stream, from the first one on.
 absl::StatusOr<std::string> StateJson(const Wanted& wanted, const internal::StateFold& fold,
                                       store::EventCursor& events) {
@@ -87,7 +117,7 @@ absl::StatusOr<std::string> StateJson(const Wanted& wanted, const internal::Stat
   AppendJsonString(ReplaceInvalidUtf8(stream), body);
   absl::StrAppend(&body, ",\"revision\":", revision.value(), ",\"position\":", position.value(), ",\"recorded_at\":\"",
                   FormatTimestamp(last.recorded_at), "\",\"state\":");
-  AppendJson(*state, body);
+  AppendState(fold, *state, body);
   return body + "}\n";
 }
 

@@ -3,7 +3,9 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
@@ -42,9 +44,21 @@ using AnswerOf = absl::AnyInvocable<void(absl::StatusOr<Answer>)>;
 // Executes a call. It must not block: it starts the call, and invokes `done` later.
 using CallHandler = std::function<void(const OutsideCall& call, AnswerHandler done)>;
 
+// Returns the error for a call that the other service has definitely refused: it had no effect, and is not retried. Its
+// reason is CALL_REFUSED. After any other error, the call may or may not have taken effect.
+absl::Status CallRefusedError(std::string_view message);
+
+// Retries a failed call with exponential backoff and jitter, until it succeeds, is refused or is cancelled. Attempts
+// share one OutsideCall::key, and are logged but not stored. To limit the total time, cancel the call at a deadline.
+struct RetryPolicy {
+  absl::Duration delay_min = absl::Seconds(1);  // the first delay, also after a restart; jitter takes off up to half
+  absl::Duration delay_max = absl::Minutes(1);  // also limits a delay that the error requests with WithRetryAfter
+};
+
 struct CallOptions {
-  std::size_t in_flight_max = 16;                 // maximum concurrent calls; further calls wait
-  absl::Duration time_limit = absl::Seconds(30);  // timeout per call; the process instance then gets a failure
+  std::size_t in_flight_max = 16;                   // maximum concurrent calls; further calls wait
+  absl::Duration time_limit = absl::Seconds(30);    // timeout per attempt
+  std::optional<RetryPolicy> retry = std::nullopt;  // without one, the process instance gets every failure
 };
 
 }  // namespace daybook::process

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/check.h"
+#include "daybook/base/internal/backoff.h"
 #include "daybook/base/internal/trace_context.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
@@ -25,9 +26,11 @@
 #include "daybook/process/internal/agenda.h"
 #include "daybook/process/internal/call_desk.h"
 #include "daybook/process/internal/clock_watch.h"
+#include "daybook/process/internal/failure_report.h"
 #include "daybook/process/internal/list_news.h"
 #include "daybook/process/internal/own_processes.h"
 #include "daybook/process/internal/refusals.h"
+#include "daybook/process/internal/saga_machine.h"
 #include "daybook/process/internal/trace_of.h"
 #include "daybook/process/internal/waker.h"
 #include "daybook/runtime/command_batch.h"
@@ -37,6 +40,7 @@ namespace daybook::process {
 
 using internal::Agenda;
 using internal::AnswerTo;
+using internal::IsTransient;
 using internal::RefusalOf;
 using internal::TodoRow;
 using internal::UuidOf;
@@ -50,21 +54,7 @@ constexpr absl::Duration kArrivalTick = absl::Milliseconds(5);    // while it wa
 constexpr int kRowsAtOnce = 4096;                                 // of one list, before others have their turn
 constexpr std::size_t kCommandsAtOnce = 64;                       // in one call of the partition
 constexpr std::size_t kWaitingBytesMax = 64 * 1024 * 1024;        // of rows that wait; of more, only the keys are kept
-
-// Nothing was decided, or nobody knows: the same again, later.
-bool IsTransient(const absl::Status& status) {
-  switch (status.code()) {
-    case absl::StatusCode::kUnavailable:
-    case absl::StatusCode::kResourceExhausted:
-    case absl::StatusCode::kDeadlineExceeded:
-    case absl::StatusCode::kCancelled:
-    case absl::StatusCode::kInternal:  // the aggregate's code threw: a new version may not
-    case absl::StatusCode::kDataLoss:
-      return true;
-    default:
-      return false;
-  }
-}
+constexpr std::size_t kRetriedCallsMax = 1024;                    // to one name; further calls wait on disk
 
 // The router here knows the command. So it is another instance, of an older release, that does not.
 bool IsUnknownElsewhere(const absl::Status& status) { return ReasonOf(status) == "UNKNOWN_COMMAND_TYPE"; }
@@ -89,6 +79,8 @@ struct ProcessRunner::Impl {
     std::list<TodoRow> waiting;  // behind it
     int failures = 0;            // in a row
     bool is_busy = false;
+    bool is_cancelled = false;                          // a call that was cancelled while in flight
+    std::optional<daybook::internal::Backoff> backoff;  // of a call with a retry policy
   };
   using Turns = StringMap<Turn>;  // by the process's key; calls by that of their row
 
@@ -98,11 +90,13 @@ struct ProcessRunner::Impl {
     Take take;
     std::optional<projection::ReadModel> model;
     std::optional<Agenda> agenda;
+    internal::FailureReport report;
     // The runner's thread only.
     int begun = 0;  // as the agenda
     std::array<Turns, kSides> turns;
     std::multimap<absl::Duration, std::pair<Side, std::string>> retries;
     std::map<std::string, absl::Duration> unanswered;  // since when calls to this name wait for somebody to know it
+    StringMap<std::size_t> retried_calls;              // turns with a backoff, by the name that they call
     // Under mu.
     std::uint64_t held = 0;
     std::string last_error;
@@ -144,6 +138,7 @@ struct ProcessRunner::Impl {
   void Continue(Kind& kind, Side side, Turns::iterator turn);
   void Fail(Kind& kind, Side side, const std::string& name, Turn& turn, const absl::Status& status);
   void Forget(Kind& kind, const Turn& turn);
+  absl::Duration NextDelay(Kind& kind, Side side, Turn& turn, const absl::Status& status) const;
   void GiveRow(Kind& kind, Side side, const std::string& name, Turn& turn);
   void Give(Kind& kind, Side side, const std::string& name, Turn& turn, Input input);
   void SendCommand(Kind& kind, const std::string& name, const Turn& turn);
@@ -279,7 +274,8 @@ void ProcessRunner::Impl::TakeResult(Result result) {
     return Give(kind, result.side, turn->first, turn->second, *std::move(result.answer));
   }
   if (is_ending) return;
-  if (!result.status.ok()) return Fail(kind, result.side, turn->first, turn->second, result.status);
+  if (!result.status.ok() && !turn->second.is_cancelled)
+    return Fail(kind, result.side, turn->first, turn->second, result.status);
   Continue(kind, result.side, turn);
 }
 
@@ -296,20 +292,35 @@ void ProcessRunner::Impl::Continue(Kind& kind, Side side, Turns::iterator found)
 
 void ProcessRunner::Impl::Forget(Kind& kind, const Turn& turn) {
   if (turn.failures == 0) return;
+  if (turn.backoff) --kind.retried_calls[std::string(internal::ReadCallee(turn.row.key))];
   absl::MutexLock lock(&mu);
   --kind.held;
+}
+
+absl::Duration ProcessRunner::Impl::NextDelay(Kind& kind, Side side, Turn& turn, const absl::Status& status) const {
+  const std::string to(side == Side::kCalls ? internal::ReadCallee(turn.row.key) : "");
+  const std::optional<RetryPolicy> policy = side == Side::kCalls ? desk.RetryPolicyOf(to) : std::nullopt;
+  if (!policy) return std::min(options.retry_delay_min * (1 << std::min(turn.failures, 20)), options.retry_delay_max);
+  if (!turn.backoff) {
+    const absl::Duration first = std::max(policy->delay_min, absl::Milliseconds(1));
+    turn.backoff.emplace(first, std::max(first, policy->delay_max));
+    ++kind.retried_calls[to];
+  }
+  const absl::Duration requested = RetryAfterOf(status).value_or(absl::ZeroDuration());
+  return std::max(turn.backoff->Next(), std::min(requested, policy->delay_max));
 }
 
 void ProcessRunner::Impl::Fail(Kind& kind, Side side, const std::string& name, Turn& turn, const absl::Status& status) {
   turn.is_busy = false;
   const bool is_new = turn.failures == 0;
-  const absl::Duration delay = options.retry_delay_min * (1 << std::min(turn.failures++, 20));
-  kind.retries.emplace(options.clock->Monotonic() + std::min(delay, options.retry_delay_max), std::pair(side, name));
+  kind.retries.emplace(options.clock->Monotonic() + NextDelay(kind, side, turn, status), std::pair(side, name));
+  ++turn.failures;
   {
     absl::MutexLock lock(&mu);
     if (is_new) ++kind.held;
     kind.last_error = std::string(status.message());
   }
+  if (turn.backoff) return;  // the report has logged it
   if (!is_new || absl::IsResourceExhausted(status) || absl::IsCancelled(status)) return;
   Log(LogLevel::kWarning, "a process instance has failed; retrying",
       {{"process", absl::StrCat(kind.category, "/", ProcessOf(side, name, turn))}, {"error", status.ToString()}});
@@ -374,7 +385,9 @@ void ProcessRunner::Impl::Look(Kind& kind) {
   Turns& calls = kind.turns[static_cast<std::size_t>(Side::kCalls)];
   for (const std::string& row : kind.agenda->TakeCancelled()) {
     const auto turn = calls.find(row);
-    if (turn == calls.end() || turn->second.is_busy) continue;
+    if (turn == calls.end()) continue;
+    turn->second.is_cancelled = true;
+    if (turn->second.is_busy) continue;
     Forget(kind, turn->second);
     calls.erase(turn);
   }
@@ -420,11 +433,12 @@ void ProcessRunner::Impl::OfferCalls(Kind& kind) {
       if (kind.agenda->HasCall(to)) NoteUnanswered(kind, to);
       continue;
     }
-    while (desk.HasRoom(to)) {
+    for (std::size_t open = kind.retried_calls[to]; desk.HasRoom(to) && open < kRetriedCallsMax; ++open) {
       std::optional<TodoRow> row = kind.agenda->NextCall(to);
       if (!row) break;
       std::string key = row->key;
       Offer(kind, Side::kCalls, std::move(key), *std::move(row));
+      if (open + 1 == kRetriedCallsMax) waker->Wake();  // there is room for more unless these fail
     }
   }
 }
@@ -447,6 +461,11 @@ ProcessRunner::Impl::Start ProcessRunner::Impl::Begin(Kind& kind, Side side, con
   if (is_in_list && turn.row.value.empty()) {
     const Start read = Read(kind, side, name, turn);
     if (read != Start::kDone) return read;
+  }
+  // The agenda forgets cancellations when it begins anew, so a retry checks that its call is still listed.
+  if (side == Side::kCalls && turn.failures > 0 && desk.HasRoom(internal::ReadCallee(turn.row.key))) {
+    const absl::StatusOr<Agenda::Reading> read = kind.agenda->Read(turn.row);
+    if (read.ok() && *read == Agenda::Reading::kGone) return Start::kGone;
   }
   turn.is_busy = true;
   switch (side) {
@@ -480,6 +499,7 @@ ProcessRunner::Impl::Start ProcessRunner::Impl::Read(Kind& kind, Side side, cons
 void ProcessRunner::Impl::GiveRow(Kind& kind, Side side, const std::string& name, Turn& turn) {
   if (IsDeadline(turn.row)) {
     const internal::DeadlineKey deadline = internal::ReadDeadlineKey(turn.row.key);
+    if (deadline.name == internal::kSagaStuck) kind.report.NoteStuckSaga(StreamId(kind.category, name));
     v1::ProcessDeadline reached;
     reached.set_name(deadline.name);
     reached.set_due_us(deadline.due_us);
@@ -613,28 +633,29 @@ void ProcessRunner::Impl::MakeCall(Kind& kind, const std::string& name, Turn& tu
     kind.retries.emplace(options.clock->Monotonic() + options.retry_delay_min, std::pair(Side::kCalls, name));
     return;
   }
-  OutsideCall call{UuidOf(todo.call().id()).ToString(), todo.process_key(), absl::ZeroDuration(), todo.call().type(),
-                   todo.call().payload()};
-  call.key = todo.call().key().empty() ? call.id : UuidOf(todo.call().key()).ToString();
+  const OutsideCall call = internal::OutsideCallOf(todo.process_key(), todo.call());
   todo.mutable_call()->clear_payload();
-  const std::string cause = internal::TraceOfCall(turn.row.key, StreamId(kind.category, todo.process_key()), partition);
+  const StreamId process(kind.category, todo.process_key());
+  const std::string cause = internal::TraceOfCall(turn.row.key, process, partition);
   std::optional<Span> span = NextSpan(cause, SpanKind::kClient, "call " + to, Clock::System().Now());
   const daybook::internal::CurrentTrace trace(span ? span->context : cause);
-  desk.Start(
-      to, call, options.clock->Monotonic(),
-      [this, span, made = todo.call(), result = Result{&kind, Side::kCalls, name, absl::OkStatus(), std::nullopt}](
-          absl::StatusOr<OutsideAnswer> answer) mutable {
-        if (span) {
-          span->error = ErrorOf(answer.status());
-          EndSpan(*std::move(span));
-        }
-        if (absl::IsCancelled(answer.status())) {
-          result.status = answer.status();
-        } else {
-          result.answer = AnswerTo(made, std::move(answer));
-        }
-        Return(std::move(result));
-      });
+  desk.Start(to, call, options.clock->Monotonic(),
+             [this, span, process, made = todo.call(),
+              result = Result{&kind, Side::kCalls, name, absl::OkStatus(), std::nullopt}](
+                 absl::StatusOr<OutsideAnswer> answer) mutable {
+               if (span) {
+                 span->error = ErrorOf(answer.status());
+                 EndSpan(*std::move(span));
+               }
+               const auto policy = answer.ok() ? std::nullopt : desk.RetryPolicyOf(made.to());
+               if (!answer.ok()) result.kind->report.NoteCall(process, made.to(), answer.status(), policy);
+               if (internal::IsRetried(answer.status(), policy)) {
+                 result.status = answer.status();
+               } else {
+                 result.answer = AnswerTo(made, std::move(answer));
+               }
+               Return(std::move(result));
+             });
 }
 
 ProcessStatus ProcessRunner::Impl::StatusOf(const Kind& kind) const {
@@ -643,7 +664,10 @@ ProcessStatus ProcessRunner::Impl::StatusOf(const Kind& kind) const {
   const auto count = [&](std::string_view prefix) {
     const std::unique_ptr<store::KeyValueCursor> rows = kind.model->ScanPrefix(prefix);
     std::uint64_t counted = 0;
-    while (counted < kCountedAtMost && rows->Next().value_or(false)) ++counted;
+    while (counted < kCountedAtMost && rows->Next().value_or(false)) {
+      ++counted;
+      if (prefix == internal::kDeadlines && rows->key().ends_with(internal::kSagaStuck)) ++status.sagas_stuck;
+    }
     return counted;
   };
   status.inputs = count(internal::kInputs);
@@ -653,6 +677,8 @@ ProcessStatus ProcessRunner::Impl::StatusOf(const Kind& kind) const {
   status.not_taken = count(internal::kFailures);
   status.clock_behind_seconds = clock_watch.behind_seconds();
   absl::MutexLock lock(&mu);
+  status.calls_failed = kind.report.calls_failed();
+  status.calls_refused = kind.report.calls_refused();
   status.held = kind.held;
   status.last_error = kind.last_error;
   return status;

@@ -38,6 +38,9 @@ struct ProcessStatus {
   std::string last_error;       // the most recent failure; "" if there was none
   // How far the wall clock is behind a time that it has shown before. Deadlines can be that late.
   std::uint64_t clock_behind_seconds = 0;
+  std::uint64_t calls_failed = 0;   // attempts without a definite response, since the start
+  std::uint64_t calls_refused = 0;  // calls that ended with CallRefusedError, since the start
+  std::uint64_t sagas_stuck = 0;    // sagas that cannot continue, among the next 10,000 deadlines
 };
 
 struct ProcessRunnerOptions {
@@ -112,7 +115,7 @@ class ProcessRunner {
   //   processes.AnswerCalls<v1::Question, v1::Verdict>("provider", {.in_flight_max = 8},
   //       [&](const OutsideCall& call, const v1::Question& question, AnswerOf<v1::Verdict> done) {…});
   //
-  // `ask` must not block. An error is passed to the process instance as the call's failure, except for kCancelled (see
+  // `ask` must not block. An error is passed to the process instance as the call's failure, unless it is retried (see
   // call.h). It may be called from any thread, even after Start.
   template <class Question, class Answer, class Ask>
   void AnswerCalls(std::string_view to, CallOptions options, Ask ask) {

@@ -87,7 +87,16 @@ struct StateFold {
   const Message* empty = nullptr;  // the default instance
   // kNotFound: no event of this aggregate. kDataLoss: damaged.
   std::function<absl::Status(std::string_view type, std::string_view data, Message& state)> add;
+  const Message* instance_state = nullptr;  // the default instance of a process manager's own state
 };
+
+template <class A>
+const Message* InstanceStateOf() {
+  if constexpr (requires { static_cast<const Message*>(&A::InstanceState::default_instance()); }) {
+    return &A::InstanceState::default_instance();
+  }
+  return nullptr;
+}
 
 template <class... Es>
 std::vector<const google::protobuf::FileDescriptor*> SchemasOf(const std::variant<Es...>*) {
@@ -97,13 +106,15 @@ std::vector<const google::protobuf::FileDescriptor*> SchemasOf(const std::varian
 template <Aggregate A>
 StateFold StateFoldOf(codec::Upcasters upcasters) {
   using State = typename A::State;
-  return {&State::default_instance(), [codec = codec::EventCodec<typename A::Event>(std::move(upcasters))](
-                                          std::string_view type, std::string_view data, Message& state) {
+  return {&State::default_instance(),
+          [codec = codec::EventCodec<typename A::Event>(std::move(upcasters))](std::string_view type,
+                                                                               std::string_view data, Message& state) {
             const absl::StatusOr<typename A::Event> event = codec.Decode(type, data);
             if (!event.ok()) return event.status();
             std::visit([&](const auto& message) { A::Evolve(static_cast<State&>(state), message); }, *event);
             return absl::OkStatus();
-          }};
+          },
+          InstanceStateOf<A>()};
 }
 
 struct AggregatePart {

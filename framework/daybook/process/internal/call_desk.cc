@@ -75,6 +75,12 @@ bool CallDesk::HasRoom(std::string_view to) const {
          callee->second.in_flight < callee->second.options.in_flight_max;
 }
 
+std::optional<RetryPolicy> CallDesk::RetryPolicyOf(std::string_view to) const {
+  absl::MutexLock lock(&state_->mu);
+  const auto callee = state_->callees.find(to);
+  return callee == state_->callees.end() ? std::nullopt : callee->second.options.retry;
+}
+
 void CallDesk::Start(std::string_view to, OutsideCall call, absl::Duration now, AnswerHandler done) {
   CallHandler handler;
   {

@@ -2,6 +2,7 @@
 #define DAYBOOK_PROCESS_INTERNAL_CALL_DESK_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,6 +25,7 @@ class CallDesk {
 
   bool Knows(std::string_view to) const;
   bool HasRoom(std::string_view to) const;
+  std::optional<RetryPolicy> RetryPolicyOf(std::string_view to) const;
 
   // Makes the call. `done` is called once: with the first answer, or with kDeadlineExceeded after the time limit; not
   // after Stop. Precondition: HasRoom, and no call with this id is in flight.

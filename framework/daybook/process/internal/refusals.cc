@@ -4,8 +4,23 @@
 #include <utility>
 
 #include "daybook/base/reason.h"
+#include "daybook/process/internal/advance.h"
 
 namespace daybook::process::internal {
+
+bool IsTransient(const absl::Status& status) {
+  switch (status.code()) {
+    case absl::StatusCode::kUnavailable:
+    case absl::StatusCode::kResourceExhausted:
+    case absl::StatusCode::kDeadlineExceeded:
+    case absl::StatusCode::kCancelled:
+    case absl::StatusCode::kInternal:  // the aggregate's code threw: a new version may not
+    case absl::StatusCode::kDataLoss:
+      return true;
+    default:
+      return false;
+  }
+}
 
 v1::Refusal RefusalOf(const Reject& rejection) {
   v1::Refusal refusal;
@@ -19,6 +34,12 @@ v1::Refusal RefusalOf(const absl::Status& status) {
   const std::string reason = ReasonOf(status);
   return RefusalOf(Reject{
       Code::kFailedPrecondition, reason.empty() ? "NOT_CARRIED_OUT" : reason, std::string(status.message()), {}});
+}
+
+OutsideCall OutsideCallOf(std::string_view process_key, const v1::SentCall& call) {
+  const std::string id = UuidOf(call.id()).ToString();
+  const std::string key = call.key().empty() ? id : UuidOf(call.key()).ToString();
+  return {id, std::string(process_key), absl::ZeroDuration(), call.type(), call.payload(), key};
 }
 
 v1::ProcessCallAnswer AnswerTo(const v1::SentCall& call, absl::StatusOr<OutsideAnswer> given) {

@@ -1,6 +1,8 @@
 #ifndef DAYBOOK_PROCESS_INTERNAL_REFUSALS_H_
 #define DAYBOOK_PROCESS_INTERNAL_REFUSALS_H_
 
+#include <string_view>
+
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/core/decision.h"
@@ -9,9 +11,18 @@
 
 namespace daybook::process::internal {
 
+// The reason of CallRefusedError.
+inline constexpr std::string_view kCallRefused = "CALL_REFUSED";
+
+// Whether a command that failed with this error must be retried, because it has no known outcome.
+bool IsTransient(const absl::Status& status);
+
 // Why a command was not carried out, as the process is told. Thread safety: free functions.
 v1::Refusal RefusalOf(const Reject& rejection);
 v1::Refusal RefusalOf(const absl::Status& status);
+
+// A stored call as its handler sees it, without the time limit.
+OutsideCall OutsideCallOf(std::string_view process_key, const v1::SentCall& call);
 
 // What a call to the outside came to, as the process is told.
 v1::ProcessCallAnswer AnswerTo(const v1::SentCall& call, absl::StatusOr<OutsideAnswer> given);

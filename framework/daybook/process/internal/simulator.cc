@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/check.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/strings.h"
 #include "daybook/base/uuid_source.h"
@@ -11,16 +12,13 @@
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/refusals.h"
 #include "daybook/process/internal/todo.h"
+#include "daybook/runtime/internal/aggregate_ops.h"
 
 namespace daybook::process::internal {
 namespace {
 
 constexpr Timestamp kStart = Timestamp::FromMillis(1'700'000'000'000);
 constexpr std::size_t kPast = 32;
-
-class NoTags final : public TaggedEvents {
-  std::optional<TaggedEvent> Last(std::string_view) const override { return std::nullopt; }
-};
 
 void Learn(const Known& more, Known& known) {
   if (known.size() < more.size()) known.resize(more.size());
@@ -35,11 +33,31 @@ bool Knows(const Known& known, const LogPlace& place) {
 
 }  // namespace
 
-Simulator::Simulator(const SimulatorOptions& options, std::string_view process_category)
+Simulator::Simulator(const SimulatorOptions& options)
     : options_(options),
-      process_category_(process_category),
       now_(kStart),
-      logs_(options.partitions, Known(options.partitions)) {}
+      logs_(options.partitions, Known(options.partitions)),
+      tags_(options.partitions) {}
+
+ViewWriter& Simulator::AddProcess(std::string_view category) {
+  DAYBOOK_CHECK(!kinds_.contains(category), "each process manager of a simulation needs its own category");
+  process_categories_.emplace_back(category);
+  return managers_.try_emplace(std::string(category), *this, category).first->second;
+}
+
+absl::Status Simulator::CheckTags(const std::vector<std::string>& tags) {
+  return runtime::internal::CheckTagLimits(tags);
+}
+
+void Simulator::Tag(const std::vector<std::string>& tags, const TaggedEvent& event) {
+  for (const std::string& tag : tags) tags_[PartitionOf(event.stream).value()].last.insert_or_assign(tag, event);
+}
+
+std::optional<TaggedEvent> Simulator::Tags::Last(std::string_view tag) const {
+  const auto found = last.find(tag);
+  if (found == last.end()) return std::nullopt;
+  return found->second;
+}
 
 std::size_t Simulator::Random(std::size_t limit) {
   std::string number;
@@ -89,10 +107,10 @@ void Simulator::Arrive() {
     coming_.erase(coming_.begin());
   }
   while (!deadlines_.empty()) {
-    const DeadlineKey deadline = ReadDeadlineKey(*deadlines_.begin());
+    const DeadlineKey deadline = ReadDeadlineKey(deadlines_.begin()->first);
     if (deadline.due_us > now_.micros()) return;
-    Process& process = ProcessOf(deadline.process_key);
-    process.due.insert(*deadlines_.begin());
+    Process& process = managers_.at(deadlines_.begin()->second).ProcessOf(deadline.process_key);
+    process.due.insert(deadlines_.begin()->first);
     deadlines_.erase(deadlines_.begin());
     Sort(process);
   }
@@ -100,10 +118,10 @@ void Simulator::Arrive() {
 
 bool Simulator::Wait() {
   if (coming_.empty() && deadlines_.empty()) return false;
-  Timestamp next =
-      coming_.empty() ? Timestamp::FromMicros(ReadDeadlineKey(*deadlines_.begin()).due_us) : coming_.begin()->first;
+  Timestamp next = coming_.empty() ? Timestamp::FromMicros(ReadDeadlineKey(deadlines_.begin()->first).due_us)
+                                   : coming_.begin()->first;
   if (!deadlines_.empty()) {
-    next = std::min(next, Timestamp::FromMicros(ReadDeadlineKey(*deadlines_.begin()).due_us));
+    next = std::min(next, Timestamp::FromMicros(ReadDeadlineKey(deadlines_.begin()->first).due_us));
   }
   now_ = std::max(now_, next);
   Arrive();
@@ -143,14 +161,14 @@ void Simulator::TakeInput(Process& process) {
   }
   const std::string row = *first[Random(first.size())];
   v1::TodoInput todo;
-  todo.ParseFromString(rows_[row]);
+  todo.ParseFromString(process.manager->rows[row]);
   Give(process, todo.input(), Known(process.inputs[row]));
 }
 
 void Simulator::SendCommand(Process& process) {
   const auto& [row, known] = *process.commands.begin();
   v1::TodoCommand todo;
-  todo.ParseFromString(rows_[row]);
+  todo.ParseFromString(process.manager->rows[row]);
   const v1::SentCommand& sent = todo.command();
   const auto answered = answers_.find(row);
   if (answered != answers_.end()) {
@@ -160,7 +178,7 @@ void Simulator::SendCommand(Process& process) {
   }
   const StreamId stream = StreamOf(sent);
   // It follows from all that the process has taken before, such as the answers to earlier commands.
-  Known sender = logs_[PartitionOf(StreamId(process_category_, process.key)).value()];
+  Known sender = logs_[PartitionOf(StreamId(process.manager->category, process.key)).value()];
   Learn(known, sender);
   const std::optional<v1::Refusal> refusal = Execute({CommandId(UuidOf(sent.id())), stream, sent.type(), sent.payload(),
                                                       sent.correlation_id(), sent.causation_id(), std::move(sender)});
@@ -172,7 +190,7 @@ void Simulator::SendCommand(Process& process) {
 
 void Simulator::MakeCall(Process& process, const std::string& row) {
   v1::TodoCall todo;
-  todo.ParseFromString(rows_[row]);
+  todo.ParseFromString(process.manager->rows[row]);
   const auto answered = answers_.find(row);
   if (answered != answers_.end()) {
     v1::ProcessCallAnswer answer;
@@ -180,9 +198,10 @@ void Simulator::MakeCall(Process& process, const std::string& row) {
     return Give(process, answer, {});
   }
   const auto callee = callees_.find(todo.call().to());
-  if (callee == callees_.end()) return Fail(absl::StrCat("no handler is registered for calls to ", todo.call().to()));
+  if (callee == callees_.end())
+    return process.manager->Fail(absl::StrCat("no handler is registered for calls to ", todo.call().to()));
   absl::StatusOr<OutsideAnswer> given = absl::UnavailableError("lost");
-  if (!Happens(options_.lost_calls)) given = callee->second(process.key, todo.call());
+  if (!Happens(options_.lost_calls)) given = callee->second(OutsideCallOf(process.key, todo.call()));
   if (Happens(options_.lost_calls)) given = absl::UnavailableError("the response was lost");
   const v1::ProcessCallAnswer answer = AnswerTo(todo.call(), std::move(given));
   answers_[row] = {answer.GetTypeName(), answer.SerializeAsString(), {}};
@@ -199,7 +218,7 @@ void Simulator::TakeDeadline(Process& process) {
 void Simulator::Give(const Process& process, const google::protobuf::Message& input, const Known& known) {
   SimulatedCommand command;
   command.id = CommandId(NameBasedUuid(Uuid(), absl::StrCat("input/", ++ids_)));
-  command.stream = StreamId(process_category_, process.key);
+  command.stream = StreamId(process.manager->category, process.key);
   command.type = input.GetTypeName();
   command.payload = input.SerializeAsString();
   command.known = known;
@@ -213,7 +232,7 @@ std::optional<v1::Refusal> Simulator::Execute(const SimulatedCommand& command) {
   const auto kind = kinds_.find(command.stream.category());
   if (kind == kinds_.end()) return RefusalOf(absl::InvalidArgumentError("no aggregate accepts this command"));
   // Processes have to know themselves what they have taken: the outcomes of old inputs are forgotten.
-  const bool is_input = command.stream.category() == process_category_;
+  const bool is_input = managers_.contains(command.stream.category());
   const auto outcome = outcomes_.find(command.id);
   if (!is_input && outcome != outcomes_.end()) return outcome->second;
   Learn(command.known, logs_[PartitionOf(command.stream).value()]);
@@ -228,8 +247,8 @@ std::optional<v1::Refusal> Simulator::Execute(const SimulatedCommand& command) {
 }
 
 Context Simulator::ContextOf(const SimulatedCommand& command, Revision revision) const {
-  static const NoTags kNoTags;
-  return {now_, command.id, "", command.stream, revision, &SystemNameBasedIds(), &kNoTags};
+  const Tags& tags = tags_[PartitionOf(command.stream).value()];
+  return {now_, command.id, "", command.stream, revision, &SystemNameBasedIds(), &tags, &process_categories_};
 }
 
 Simulator::Stored Simulator::Append(const SimulatedCommand& command, std::uint32_t index, std::uint32_t count) {
@@ -254,10 +273,11 @@ PartitionId Simulator::PartitionOf(const StreamId& stream) const {
   return runtime::PartitionOf(stream, kind->second.placement, options_.partitions).value_or(PartitionId());
 }
 
-Simulator::Process& Simulator::ProcessOf(std::string_view key) {
-  const auto found = processes_.find(key);
-  if (found != processes_.end()) return found->second;
-  Process& process = processes_[std::string(key)];
+Simulator::Process& Simulator::Manager::ProcessOf(std::string_view key) {
+  const auto found = processes.find(key);
+  if (found != processes.end()) return found->second;
+  Process& process = processes[std::string(key)];
+  process.manager = this;
   process.key = std::string(key);
   return process;
 }
@@ -277,35 +297,35 @@ void Simulator::Sort(Process& process) {
   process.place = 0;
 }
 
-std::optional<std::string> Simulator::Get(std::string_view key) {
-  const auto row = rows_.find(key);
-  if (row == rows_.end()) return std::nullopt;
+std::optional<std::string> Simulator::Manager::Get(std::string_view key) {
+  const auto row = rows.find(key);
+  if (row == rows.end()) return std::nullopt;
   return row->second;
 }
 
-void Simulator::Put(std::string_view key, std::string_view value) {
+void Simulator::Manager::Put(std::string_view key, std::string_view value) {
   const std::string row(key);
-  rows_.insert_or_assign(row, std::string(value));
+  rows.insert_or_assign(row, std::string(value));
   const std::string_view kind = key.substr(0, 1);
   if (kind == kFailures) return Fail(value);
   if (kind == kDeadlines) {
-    if (ReadDeadlineKey(row).due_us != daybook::internal::kNever.micros()) deadlines_.insert(row);
+    if (ReadDeadlineKey(row).due_us != daybook::internal::kNever.micros()) simulator.deadlines_.emplace(row, category);
   } else if (kind == kInputs || kind == kCommands || kind == kCalls) {
     Process& process = ProcessOf(ReadProcessKey(value));
-    if (kind == kInputs) process.inputs[row] = publishing_;
-    if (kind == kCommands) process.commands[row] = publishing_;
+    if (kind == kInputs) process.inputs[row] = simulator.publishing_;
+    if (kind == kCommands) process.commands[row] = simulator.publishing_;
     if (kind == kCalls) process.calls.insert(row);
-    Sort(process);
+    simulator.Sort(process);
   }
 }
 
-void Simulator::Delete(std::string_view key) {
-  const auto found = rows_.find(key);
-  if (found == rows_.end()) return;
+void Simulator::Manager::Delete(std::string_view key) {
+  const auto found = rows.find(key);
+  if (found == rows.end()) return;
   const std::string row = found->first;
   const std::string value = std::move(found->second);
-  rows_.erase(found);
-  answers_.erase(row);
+  rows.erase(found);
+  simulator.answers_.erase(row);
   const std::string_view kind = key.substr(0, 1);
   const bool is_deadline = kind == kDeadlines;
   if (!is_deadline && kind != kInputs && kind != kCommands && kind != kCalls) return;
@@ -314,8 +334,8 @@ void Simulator::Delete(std::string_view key) {
   process.commands.erase(row);
   process.calls.erase(row);
   process.due.erase(row);
-  deadlines_.erase(row);
-  Sort(process);
+  simulator.deadlines_.erase({row, category});
+  simulator.Sort(process);
 }
 
 }  // namespace daybook::process::internal

@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -54,13 +55,16 @@ struct SimulatorOptions {
 // Does one thing at a time of all that could come next, as the seed decides. The to-do list is the real one.
 //
 // Thread safety: one thread.
-class Simulator final : private ViewWriter {
+class Simulator final {
  public:
   // Decides a command, and stores its events with Append. nullopt: it was carried out.
   using Decide = std::function<std::optional<v1::Refusal>(const SimulatedCommand&)>;
-  using Ask = std::function<absl::StatusOr<OutsideAnswer>(const std::string& process_key, const v1::SentCall&)>;
+  using Ask = std::function<absl::StatusOr<OutsideAnswer>(const OutsideCall&)>;
 
-  Simulator(const SimulatorOptions& options, std::string_view process_category);
+  explicit Simulator(const SimulatorOptions& options);
+
+  // Adds a process manager, and returns its to-do list.
+  ViewWriter& AddProcess(std::string_view category);
 
   // `forget` is called at each kill.
   void Add(std::string_view category, runtime::Placement placement, Decide decide, std::function<void()> forget);
@@ -76,7 +80,8 @@ class Simulator final : private ViewWriter {
     EventMetadata metadata;
   };
   Stored Append(const SimulatedCommand& command, std::uint32_t index, std::uint32_t count);
-  ViewWriter& todo_list() { return *this; }
+  static absl::Status CheckTags(const std::vector<std::string>& tags);
+  void Tag(const std::vector<std::string>& tags, const TaggedEvent& event);
 
   std::size_t Random(std::size_t limit);
   Timestamp now() const { return now_; }
@@ -88,8 +93,14 @@ class Simulator final : private ViewWriter {
     Decide decide;
     std::function<void()> forget;
   };
+  struct Tags final : TaggedEvents {
+    std::optional<TaggedEvent> Last(std::string_view tag) const override;
+    StringMap<TaggedEvent> last;
+  };
+  struct Manager;
   // The rows of the to-do list that a process can be given now, or soon.
   struct Process {
+    Manager* manager = nullptr;
     std::string key;
     std::map<std::string, Known> inputs;
     std::map<std::string, Known> commands;
@@ -104,10 +115,21 @@ class Simulator final : private ViewWriter {
     Known known;
   };
 
-  std::optional<std::string> Get(std::string_view key) override;
-  void Put(std::string_view key, std::string_view value) override;
-  void Delete(std::string_view key) override;
-  void Fail(std::string_view why) override { failure_ = std::string(why); }
+  // A process manager's to-do list and instances.
+  struct Manager final : ViewWriter {
+    Manager(Simulator& owner, std::string_view name) : simulator(owner), category(name) {}
+
+    std::optional<std::string> Get(std::string_view key) override;
+    void Put(std::string_view key, std::string_view value) override;
+    void Delete(std::string_view key) override;
+    void Fail(std::string_view why) override { simulator.failure_ = std::string(why); }
+    Process& ProcessOf(std::string_view key);
+
+    Simulator& simulator;
+    const std::string category;
+    StringMap<std::string> rows;
+    std::map<std::string, Process, std::less<>> processes;
+  };
 
   bool Happens(int of_thousand) { return Random(1000) < static_cast<std::size_t>(of_thousand); }
   void Kill();
@@ -124,11 +146,10 @@ class Simulator final : private ViewWriter {
   void Give(const Process& process, const google::protobuf::Message& input, const Known& known);
   std::optional<v1::Refusal> Execute(const SimulatedCommand& command);
   PartitionId PartitionOf(const StreamId& stream) const;
-  Process& ProcessOf(std::string_view key);
   void Sort(Process& process);
 
   const SimulatorOptions options_;
-  const std::string process_category_;
+  std::vector<std::string> process_categories_;
   std::uint64_t randoms_ = 0;
   StringMap<Kind> kinds_;
   StringMap<Ask> callees_;
@@ -141,12 +162,12 @@ class Simulator final : private ViewWriter {
   std::vector<SimulatedCommand> arrived_;
   std::vector<SimulatedCommand> past_;  // some that may come once more
 
-  StringMap<std::string> rows_;
-  std::map<std::string, Process, std::less<>> processes_;
+  std::vector<Tags> tags_;  // by partition
+  std::map<std::string, Manager, std::less<>> managers_;
   std::vector<Process*> active_;
-  std::set<std::string> deadlines_;  // rows that are not due yet
-  StringMap<Answer> answers_;        // by row
-  Known publishing_;                 // what the event that is being stored knows
+  std::set<std::pair<std::string, std::string>> deadlines_;  // not due yet: the row and its manager's category
+  StringMap<Answer> answers_;                                // by row
+  Known publishing_;                                         // what the event that is being stored knows
   std::string failure_;
 };
 

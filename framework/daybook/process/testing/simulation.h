@@ -7,10 +7,10 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <type_traits>
 #include <utility>
 #include <variant>
@@ -19,6 +19,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "daybook/base/check.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/core/aggregate.h"
@@ -43,7 +44,7 @@ struct SimulationOptions {
   std::uint64_t steps_max = 100'000'000;
 };
 
-// A deterministic simulation of aggregates and a process manager. It explores the orderings that can occur in
+// A deterministic simulation of aggregates and process managers. It explores the orderings that can occur in
 // production: the service crashes, callers retry commands, calls are lost, and deadlines fire late. The same seed gives
 // the same run.
 //
@@ -54,8 +55,8 @@ struct SimulationOptions {
 //   ASSERT_TRUE(simulation.Run().ok());
 //   EXPECT_EQ(simulation.StateOf<Account>("alpha.USD").position(), 0);
 //
-// The aggregates, the process manager and its to-do list are the real code. The infrastructure between them is
-// simulated, so a run takes milliseconds. Event tags are not supported.
+// The aggregates, the process managers and their to-do lists are the real code. The infrastructure between them is
+// simulated, so a run takes milliseconds. As in a service, a decision sees the tags of its own partition.
 //
 // Thread safety: use it from one thread.
 template <RunnableProcess P, Aggregate... As>
@@ -63,13 +64,21 @@ class Simulation {
  public:
   explicit Simulation(const SimulationOptions& options)
       : simulator_({options.seed, options.partitions, options.kills, options.repeats, options.lost_calls,
-                    options.step_max, options.steps_max},
-                   P::kCategory) {
+                    options.step_max, options.steps_max}) {
     (Add<As>(), ...);
-    Add<process::ProcessAggregate<P>>();
+    AddProcess<P>();
   }
   Simulation(const Simulation&) = delete;
   Simulation& operator=(const Simulation&) = delete;
+
+  // Adds another process manager, which sees the events that are stored from now on.
+  template <RunnableProcess Other>
+  void AddProcess() {
+    ViewWriter& list = simulator_.AddProcess(Other::kCategory);
+    Add<process::ProcessAggregate<Other>>();
+    Subscribe<Other>(list, static_cast<const typename Other::Input*>(nullptr));
+    Subscribe<Other>(list, static_cast<const std::variant<v1::ProcessAdvanced>*>(nullptr));
+  }
 
   // Simulates a caller that sends a command at a random time within `within`, and retries until it gets a response. It
   // may also be called from a callback during Run.
@@ -84,15 +93,23 @@ class Simulation {
   template <class Question, class Answer>
   void AnswerCalls(std::string_view to,
                    std::function<absl::StatusOr<Answer>(const std::string& process_key, const Question&)> answer) {
+    HandleCalls<Question, Answer>(
+        to, [answer = std::move(answer)](const process::OutsideCall& call, const Question& question) {
+          return answer(call.process_key, question);
+        });
+  }
+
+  // Like AnswerCalls, but `answer` receives the whole call, so that it can deduplicate by the idempotency key.
+  template <class Question, class Answer>
+  void HandleCalls(std::string_view to,
+                   std::function<absl::StatusOr<Answer>(const process::OutsideCall&, const Question&)> answer) {
     simulator_.CarryOut(
-        to,
-        [answer = std::move(answer)](const std::string& process_key,
-                                     const v1::SentCall& call) -> absl::StatusOr<process::OutsideAnswer> {
+        to, [answer = std::move(answer)](const process::OutsideCall& call) -> absl::StatusOr<process::OutsideAnswer> {
           Question question;
-          if (call.type() != question.GetTypeName() || !question.ParseFromString(call.payload())) {
+          if (call.type != question.GetTypeName() || !question.ParseFromString(call.question)) {
             return absl::InvalidArgumentError("the request is not a " + question.GetTypeName());
           }
-          const absl::StatusOr<Answer> given = answer(process_key, question);
+          const absl::StatusOr<Answer> given = answer(call, question);
           if (!given.ok()) return given.status();
           return process::OutsideAnswer{given->GetTypeName(), given->SerializeAsString()};
         });
@@ -137,13 +154,29 @@ class Simulation {
   };
 
   template <class A>
+  Streams<A>& StreamsOf() {
+    const auto found = streams_.find(A::kCategory);
+    DAYBOOK_CHECK(found != streams_.end(), "the aggregate or process manager is not part of the simulation");
+    return *static_cast<Streams<A>*>(found->second.get());
+  }
+
+  template <class Process, class... Es>
+  void Subscribe(ViewWriter& list, const std::variant<Es...>*) {
+    const auto add = [&list](const auto& recorded) {
+      process::TodoList<Process, process::From::kBeginning>::On(recorded, list);
+    };
+    (Watch<Es>(add), ...);
+  }
+
+  template <class A>
   void Add() {
-    static_assert(!kHasTags<A>, "events do not have tags in a simulation");
+    const bool is_new = streams_.try_emplace(std::string(A::kCategory), std::make_shared<Streams<A>>()).second;
+    DAYBOOK_CHECK(is_new, "each aggregate of a simulation needs its own category");
     simulator_.Add(
         A::kCategory, runtime::PlacementOf<A>(),
         [this](const process::internal::SimulatedCommand& command) { return Decide<A>(command); },
         [this] {
-          for (auto& [key, stream] : std::get<Streams<A>>(streams_).by_key) {
+          for (auto& [key, stream] : StreamsOf<A>().by_key) {
             stream.state = typename A::State();
             stream.folded = 0;
           }
@@ -152,7 +185,7 @@ class Simulation {
 
   template <class A>
   Stream<A>& Load(std::string_view key) {
-    Streams<A>& all = std::get<Streams<A>>(streams_);
+    Streams<A>& all = StreamsOf<A>();
     Stream<A>& stream = all.by_key[std::string(key)];
     for (; stream.folded < stream.events.size(); ++stream.folded) {
       const StoredEvent& stored = stream.events[stream.folded];
@@ -164,26 +197,37 @@ class Simulation {
 
   template <class A>
   std::optional<v1::Refusal> Decide(const process::internal::SimulatedCommand& command) {
-    const auto decoded = std::get<Streams<A>>(streams_).commands.Decode(command.type, command.payload);
+    const auto decoded = StreamsOf<A>().commands.Decode(command.type, command.payload);
     if (!decoded.ok()) return process::internal::RefusalOf(decoded.status());
     Stream<A>& stream = Load<A>(command.stream.key());
     const Context context = simulator_.ContextOf(command, Revision(stream.events.size()));
     const Decision<typename A::Event> decision =
         std::visit([&](const auto& message) { return A::Decide(stream.state, message, context); }, *decoded);
     if (decision.rejected()) return process::internal::RefusalOf(decision.rejection());
-    if (decision.emits()) Store<A>(command, decision.events(), stream);
+    if (!decision.emits()) return std::nullopt;
+    if constexpr (kHasTags<A>) {
+      for (const typename A::Event& event : decision.events()) {
+        const absl::Status valid = process::internal::Simulator::CheckTags(daybook::internal::TagsOf<A>(event));
+        if (!valid.ok()) return process::internal::RefusalOf(valid);
+      }
+    }
+    Store<A>(command, decision.events(), stream);
     return std::nullopt;
   }
 
   template <class A>
   void Store(const process::internal::SimulatedCommand& command, const std::vector<typename A::Event>& events,
              Stream<A>& stream) {
-    const auto& codec = std::get<Streams<A>>(streams_).events;
+    const auto& codec = StreamsOf<A>().events;
     for (const typename A::Event& event : events) stream.events.push_back({codec.TypeOf(event), codec.Encode(event)});
     std::uint64_t revision = stream.events.size() - events.size();
     for (std::uint32_t i = 0; i < events.size(); ++i) {
       const auto stored = simulator_.Append(command, i, static_cast<std::uint32_t>(events.size()));
       ++revision;
+      if constexpr (kHasTags<A>) {
+        simulator_.Tag(daybook::internal::TagsOf<A>(events[i]),
+                       {command.stream, std::string(codec.TypeOf(events[i])), stored.place.position});
+      }
       std::visit(
           [&](const auto& message) {
             Publish(Recorded<std::remove_cvref_t<decltype(message)>>{
@@ -196,12 +240,11 @@ class Simulation {
 
   template <class E>
   void Publish(const Recorded<E>& recorded) {
-    process::TodoList<P, process::From::kBeginning>::On(recorded, simulator_.todo_list());
     for (const auto& see : watchers_[E::descriptor()]) see(&recorded);
   }
 
   process::internal::Simulator simulator_;
-  std::tuple<Streams<As>..., Streams<process::ProcessAggregate<P>>> streams_;
+  StringMap<std::shared_ptr<void>> streams_;  // a Streams<A> for each category
   std::map<const google::protobuf::Descriptor*, std::vector<std::function<void(const void* recorded)>>> watchers_;
 };
 

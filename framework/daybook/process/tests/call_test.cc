@@ -19,6 +19,7 @@
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "daybook/base/reason.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/process/tests/bank.h"
 #include "daybook/store/memory/memory_event_store.h"
@@ -151,6 +152,65 @@ TEST_F(CallTest, TheAnswerIsAnInput) {
   bureau_.Answer(1, 8);
   EXPECT_TRUE(Eventually([&] { return bank.Balance("bob") == 8 && IsDone(bank); }));
   EXPECT_EQ(bank.Balance("ada"), 7);
+}
+
+TEST_F(CallTest, ARetryPolicyBacksOffAndStoresOnlyTheDefiniteResult) {
+  Bank bank(*events_, *models_, clock_);
+  bureau_.AnswerThe(bank.processes(), {.time_limit = absl::InfiniteDuration(), .retry = RetryPolicy()});
+  bank.Do("ada", Open());
+  ASSERT_TRUE(Eventually([&] { return bureau_.asked() == 1; }));
+  const auto delay_after = [&](const absl::Status& error) {
+    const std::size_t asked = bureau_.asked();
+    const absl::Duration start = clock_.Monotonic();
+    bureau_.Answer(asked - 1, error);
+    EXPECT_TRUE(Eventually([&] {
+      clock_.Advance(absl::Milliseconds(500));
+      return bureau_.asked() > asked;
+    }));
+    return clock_.Monotonic() - start;
+  };
+  EXPECT_GE(delay_after(WithRetryAfter(absl::UnavailableError("busy"), absl::Seconds(50))), absl::Seconds(50));
+  for (const int seconds : {1, 2, 4, 8, 16}) EXPECT_GE(delay_after(absl::NotFoundError("?")), absl::Seconds(seconds));
+  EXPECT_EQ(bureau_.key(6), bureau_.key(0));
+  EXPECT_EQ(bank.Process("ada").revision, Revision(1));
+  bureau_.Answer(6, CallRefusedError("no"));
+  ASSERT_TRUE(Eventually([&] { return IsDone(bank) && bank.Status().held == 0; }));
+  EXPECT_EQ(bank.Process("ada").revision, Revision(2));
+  EXPECT_EQ(bank.Status().calls_failed, 6u);
+  EXPECT_EQ(bank.Status().calls_refused, 1u);
+}
+
+TEST_F(CallTest, ACallThatIsCancelledInFlightIsNotRetried) {
+  Bank bank(*events_, *models_, clock_);
+  bureau_.AnswerThe(bank.processes(), {.time_limit = absl::InfiniteDuration(), .retry = RetryPolicy()});
+  bank.Do("ada", Open());
+  ASSERT_TRUE(Eventually([&] { return bureau_.asked() == 1; }));
+  bank.Do("ada", Deposit(1, "other step"));
+  ASSERT_TRUE(Eventually([&] { return bureau_.asked() == 2; }));
+  bureau_.Answer(0, absl::UnavailableError("down"));
+  bureau_.Answer(1, 7);
+  ASSERT_TRUE(Eventually([&] { return bank.Balance("ada") == 8 && IsDone(bank); }));
+  EXPECT_EQ(bank.Status().held, 0u);
+}
+
+TEST_F(CallTest, CallsBeyondTheRetryLimitWaitOnDisk) {
+  constexpr std::uint64_t kCalls = 1100;
+  std::atomic<bool> is_down = true;
+  Bank bank(*events_, *models_, clock_);
+  for (std::uint64_t i = 0; i < kCalls; ++i) bank.Do(std::to_string(i), Open());
+  ASSERT_TRUE(Eventually([&] { return bank.Status().calls == kCalls; }));
+  bank.processes().AnswerCalls<StringValue, Int64Value>(
+      "bureau", {.time_limit = absl::InfiniteDuration(), .retry = RetryPolicy()},
+      [&](const OutsideCall&, const StringValue&, Bureau::Done done) {
+        return is_down ? done(absl::UnavailableError("down")) : done(Int64Value());
+      });
+  ASSERT_TRUE(Eventually([&] { return bank.Status().held >= 1024; }));
+  EXPECT_LT(bank.Status().calls_failed, kCalls);
+  is_down = false;
+  EXPECT_TRUE(Eventually([&] {
+    clock_.Advance(absl::Seconds(1));
+    return IsDone(bank) && bank.Status().held == 0;
+  }));
 }
 
 TEST_F(CallTest, OnlyTheFirstAnswerIsTaken) {

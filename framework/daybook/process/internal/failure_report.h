@@ -1,0 +1,39 @@
+#ifndef DAYBOOK_PROCESS_INTERNAL_FAILURE_REPORT_H_
+#define DAYBOOK_PROCESS_INTERNAL_FAILURE_REPORT_H_
+
+#include <atomic>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "daybook/base/rate_limiter.h"
+#include "daybook/core/stream_id.h"
+#include "daybook/process/call.h"
+
+namespace daybook::process::internal {
+
+// Whether the runner retries a call after this error, instead of passing the error to the process instance.
+bool IsRetried(const absl::Status& error, const std::optional<RetryPolicy>& policy);
+
+// Counts the failed calls of one process manager, and logs them and its stuck sagas at a limited rate.
+//
+// Thread safety: every method from any thread.
+class FailureReport {
+ public:
+  void NoteCall(const StreamId& process, const std::string& to, const absl::Status& error,
+                const std::optional<RetryPolicy>& policy);
+  void NoteStuckSaga(const StreamId& process);
+
+  std::uint64_t calls_failed() const { return calls_failed_; }
+  std::uint64_t calls_refused() const { return calls_refused_; }
+
+ private:
+  RateLimiter log_limit_{{.tokens_per_second = 0.1, .burst = 3}};
+  std::atomic<std::uint64_t> calls_failed_ = 0;
+  std::atomic<std::uint64_t> calls_refused_ = 0;
+};
+
+}  // namespace daybook::process::internal
+
+#endif  // DAYBOOK_PROCESS_INTERNAL_FAILURE_REPORT_H_

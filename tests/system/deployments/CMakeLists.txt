@@ -1,0 +1,21 @@
+# One scenario against one service, in every deployment. Every new feature joins it.
+if(NOT TARGET daybook_tool OR NOT TARGET subscriptions_test OR NOT TARGET daybook_kafka)
+  return()
+endif()
+
+daybook_add_protos(club_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto PROTOS club/v1/club.proto)
+foreach(release 1 2)
+  add_executable(club_${release} club.cc)
+  target_compile_definitions(club_${release} PRIVATE CLUB_RELEASE=${release})
+  target_link_libraries(club_${release} PRIVATE daybook_warnings daybook::subscriptions daybook::topics club_proto)
+  daybook_test_code(club_${release})
+endforeach()
+
+set(run ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run.py $<TARGET_FILE:club_1> $<TARGET_FILE:club_2>
+        $<TARGET_FILE:daybook_tool>)
+add_test(NAME deployments.without_kafka COMMAND ${run} WithoutKafkaTest)
+set_tests_properties(deployments.without_kafka PROPERTIES TIMEOUT 600 LABELS system)
+if(NOT DAYBOOK_SANITIZE MATCHES "thread")  # ThreadSanitizer misreads librdkafka's threads
+  add_test(NAME deployments.with_kafka COMMAND ${run} WithKafkaTest)
+  set_tests_properties(deployments.with_kafka PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
+endif()

@@ -1,0 +1,1 @@
+"""One scenario against one service, in every deployment."""

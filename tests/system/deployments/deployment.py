@@ -1,0 +1,107 @@
+"""The processes of a deployment. They all run the same program, and differ only in their settings."""
+
+import os
+import pathlib
+import subprocess
+from collections.abc import Sequence
+
+from stack.base import HOST, free_ports
+from tests.system.deployments.partner import Partner
+from tests.system.deployments.topics import Topics
+from tests.system.service import Service
+
+FIRST_RELEASE, SECOND_RELEASE, TOOL = os.environ["DEPLOYMENTS_PROGRAMS"].split(os.pathsep)
+
+
+class Process:
+    """A process that keeps its ports across restarts."""
+
+    def __init__(self, data_dir: pathlib.Path, ports: list[int]) -> None:
+        self.data_dir = data_dir
+        self.http, self.grpc, self.admin, self.writes, self.cluster = (f"{HOST}:{ports.pop()}" for _ in range(5))
+        self.flags = [f"--http_address={self.http}", f"--grpc_address={self.grpc}", f"--admin_address={self.admin}",
+                      "--read_clients_header=X-Read-Clients", "--write_clients_header=X-Write-Clients"]
+        self.runs: list[Service] = []
+
+    @property
+    def service(self) -> Service:
+        return self.runs[-1]
+
+    def start(self, program: str) -> None:
+        self.runs.append(Service(program, str(self.data_dir), *self.flags, until=Service.SERVING))
+
+    def stop(self) -> None:
+        code = self.service.stop()
+        assert code == 0, f"{self.data_dir.name} exited with code {code}"
+
+    def serve_model(self, name: str) -> bool:
+        """Switches to a version of the read model. Returns False while that version is being built."""
+        return subprocess.run([TOOL, "models", self.admin, "serve", name], stdout=subprocess.DEVNULL, timeout=60,
+                              check=False).returncode == 0
+
+
+class Deployment:
+    """A command side of one or more instances, and a query service for each value of --events_from in `queries`."""
+
+    def __init__(self, folder: pathlib.Path, partitions: int, instances: int = 1, queries: Sequence[str] = (),
+                 topics: Topics | None = None) -> None:
+        self.partitions = partitions
+        self.topics = topics
+        self.partner = Partner()
+        ports = list(free_ports(5 * (instances + len(queries))))
+        self.instances = [Process(folder / f"instance-{number}", ports) for number in range(instances)]
+        kafka = [f"--kafka_brokers={topics.bootstrap}"] if topics else []
+        for instance in self.instances:
+            instance.flags += [f"--partitions={partitions}", f"--partner_address={self.partner.address}"]
+            if topics:
+                instance.flags += [*kafka, "--publish_events", "--consume_commands"]
+            if queries:
+                instance.flags += [f"--writes_address={instance.writes}"]
+            if instances > 1:
+                instance.flags += [f"--cluster=club.journal.{partitions}", f"--cluster_address={instance.cluster}",
+                                   "--cluster_replication=1", "--cluster_session_timeout=2s"]
+        self.processes = list(self.instances)
+        for source in queries:
+            query = Process(folder / f"query-{source}", ports)
+            query.flags += ["--queries_only", f"--events_from={source}", *(kafka if source == "topics" else []),
+                            f"--writes_address={','.join(instance.writes for instance in self.instances)}"]
+            self.processes.append(query)
+
+    def start(self) -> None:
+        for process in self.processes:
+            process.start(FIRST_RELEASE)
+        self.wait_until_ready()
+
+    def upgrade(self) -> None:
+        """Restarts one process at a time with the second release, query services first."""
+        for process in reversed(self.processes):
+            process.stop()
+            process.start(SECOND_RELEASE)
+        self.wait_until_ready()
+
+    def crash(self) -> None:
+        """Kills and restarts each process."""
+        for process in self.processes:
+            assert process.service.process.poll() is None, f"{process.data_dir.name} has exited"
+            process.service.kill()
+            process.start(SECOND_RELEASE)
+        self.wait_until_ready()
+
+    def wait_until_ready(self) -> None:
+        for process in self.processes:
+            process.service.wait_ready(90)
+
+    def stop(self) -> None:
+        for process in self.processes:
+            process.stop()
+
+    def print_logs(self) -> None:
+        for process in self.processes:
+            lines = [line for run in process.runs for line in run.lines]
+            print(f"--- {process.data_dir.name}\n{''.join(lines[-30:])}", flush=True)
+
+    def close(self) -> None:
+        for process in self.processes:
+            for run in process.runs:
+                run.__exit__()
+        self.partner.close()

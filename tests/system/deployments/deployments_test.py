@@ -1,0 +1,64 @@
+"""Runs the scenario in each deployment, with one partition and with four."""
+
+import contextlib
+import pathlib
+import tempfile
+import unittest
+
+from stack.kafka_cluster import Cluster
+from tests.system.deployments.deployment import Deployment
+from tests.system.deployments.scenario import Scenario
+from tests.system.deployments.topics import Topics
+
+
+def run_scenario(**layout):
+    with (tempfile.TemporaryDirectory(prefix="daybook-deployments-") as folder,
+          contextlib.closing(Deployment(pathlib.Path(folder), **layout)) as deployment):
+        try:
+            Scenario(deployment).run()
+        except Exception:
+            deployment.print_logs()
+            raise
+
+
+class WithoutKafkaTest(unittest.TestCase):
+    def test_one_process(self):
+        run_scenario(partitions=1)
+
+    def test_one_process_with_partitions(self):
+        run_scenario(partitions=4)
+
+    def test_query_service(self):
+        run_scenario(partitions=1, queries=["command_side"])
+
+    def test_query_service_with_partitions(self):
+        run_scenario(partitions=4, queries=["command_side"])
+
+
+class WithKafkaTest(unittest.TestCase):
+    brokers: Cluster
+
+    @classmethod
+    def setUpClass(cls):
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="daybook-deployments-"))
+        cls.brokers = Cluster(folder, brokers=1, session_ms=30_000)
+        cls.addClassCleanup(cls.brokers.end)
+        cls.brokers.start()
+
+    def setUp(self):
+        self.topics = Topics(self.brokers.bootstrap)
+        self.addCleanup(self.topics.delete_all)
+
+    def test_topics(self):
+        run_scenario(partitions=1, queries=["topics"], topics=self.topics)
+
+    def test_topics_with_partitions(self):
+        run_scenario(partitions=4, queries=["topics"], topics=self.topics)
+
+    def test_cluster(self):
+        # The first instance would create 16 partitions.
+        self.brokers.create("club.journal.1", 1, {"retention.ms": "-1", "message.timestamp.type": "LogAppendTime"})
+        run_scenario(partitions=1, instances=3, queries=["topics", "command_side"], topics=self.topics)
+
+    def test_cluster_with_partitions(self):
+        run_scenario(partitions=4, instances=3, queries=["topics", "command_side"], topics=self.topics)

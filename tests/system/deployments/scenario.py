@@ -1,0 +1,235 @@
+"""What callers do and expect, in every deployment. Requests go to all processes in turn."""
+
+import collections
+import itertools
+import json
+import time
+import unittest
+import uuid
+from collections.abc import Callable, Iterable
+from typing import Any
+
+import daybook
+import grpc
+
+from stack import web
+from tests.data_fault import data_fault
+from tests.system.deployments.deployment import Deployment, Process
+
+CLIENTS = [f"c{number}" for number in range(12)]
+OLD_MEMBERS = [f"{client}-ann" for client in CLIENTS]  # sign up before the upgrade
+NEW_MEMBERS = [f"{client}-bob" for client in CLIENTS]
+MEMBERS = sorted(OLD_MEMBERS + NEW_MEMBERS)
+LAST_MONTH = 20
+check = unittest.TestCase()
+
+
+def wait_until(condition: Callable[..., object], what: str, *arguments: object) -> None:
+    deadline = time.monotonic() + 90
+    while not condition(*arguments):
+        assert time.monotonic() < deadline, f"timed out waiting until {what}"
+        time.sleep(0.05)
+
+
+def rights(clients: str = "*") -> dict[str, str]:
+    return {"x-caller-identity": "test", "x-read-clients": clients, "x-write-clients": clients}
+
+
+def token_of(response: web.Answer) -> dict[str, str]:
+    return {"Consistency-Token": response.headers["Consistency-Token"]}
+
+
+def application(member: str) -> dict[str, str]:
+    client, name = member.split("-")
+    return {"client_id": client, "email": f"{name}@example.org"}
+
+
+def pay_fee(member: str, month: int) -> bytes:
+    """Returns a serialized club.v1.PayFee."""
+    return bytes([1 << 3 | 2, len(member), *member.encode(), 2 << 3, month])
+
+
+def grouped(pairs: Iterable[tuple[str, Any]]) -> dict[str, list[Any]]:
+    groups = collections.defaultdict(list)
+    for key, value in pairs:
+        groups[key].append(value)
+    return dict(groups)
+
+
+class Scenario:
+    def __init__(self, deployment: Deployment) -> None:
+        self.deployment = deployment
+        self._turns = itertools.cycle(deployment.processes)
+
+    def run(self) -> None:
+        self.deployment.start()
+        self.sign_up(OLD_MEMBERS)
+        operations = [self.pay(member, 1) for member in OLD_MEMBERS]
+        self.deployment.upgrade()
+        check.assertEqual([self.pay(member, 1) for member in OLD_MEMBERS], operations)
+        self.sign_up(NEW_MEMBERS)
+        self.pay_over_grpc(NEW_MEMBERS, 1)
+        for process in self.deployment.processes:
+            self.check_refusals(process)
+            self.check_restricted_caller(process)
+            self.switch_read_model(process)
+        self.pay_conditionally(2)
+        self.pay_in_batch(range(3, 5))
+        self.order_cards()
+        self.import_payments(range(5, 12))
+        self.deployment.crash()
+        self.import_payments(range(10, LAST_MONTH + 1))  # the first two months are duplicates
+        self.deployment.partner.is_up = True
+        for process in self.deployment.processes:
+            self.check_rows(process)
+        self.sign_up(OLD_MEMBERS)  # changes nothing, and the logs now end in events of the process manager
+        self.check_events()
+        self.deployment.stop()
+
+    def request(self, expected: int, line: str, body: Any = None, headers: dict[str, str] | None = None,
+                at: Process | None = None) -> web.Answer:
+        """Sends a request, and retries it after 503 and 504, as the manual tells callers to."""
+        process = at or next(self._turns)
+        method, path = line.split()
+        deadline = time.monotonic() + 60
+        while True:
+            response = web.ask(f"http://{process.http}{path}", method, body, 60, rights() | (headers or {}))
+            if response.status not in (503, 504) or time.monotonic() > deadline:
+                check.assertEqual(response.status, expected, f"{line} at {process.data_dir.name}: {response}")
+                return response
+            time.sleep(0.05)
+
+    def read_everywhere(self, path: str, after: web.Answer) -> Any:
+        """Returns the JSON with which every process responds to the token of a write."""
+        bodies = {self.request(200, f"GET {path}", None, token_of(after), process).body
+                  for process in self.deployment.processes}
+        check.assertEqual(len(bodies), 1, data_fault(f"the processes disagree on {path}: {bodies}"))
+        return json.loads(bodies.pop())
+
+    def rows(self, process: Process, clients: str = "*") -> list[dict[str, Any]]:
+        rows, cursor = [], ""
+        while True:
+            page = json.loads(self.request(200, f"GET /members?limit=7{cursor}", None, rights(clients), process).body)
+            rows += page["items"]
+            if not page["next_cursor"]:
+                return rows
+            cursor = f"&cursor={page['next_cursor']}"
+
+    def sign_up(self, members: list[str]) -> None:
+        for member in members:
+            written = self.request(202, f"PUT /members/{member}", application(member))
+            row = self.read_everywhere(f"/members/{member}", written)
+            check.assertEqual(row["email"], application(member)["email"])
+
+    def pay(self, member: str, month: int) -> Any:
+        """Returns the operation."""
+        written = self.request(202, f"POST /members/{member}:pay", {"month": month}, {"Idempotency-Key": str(month)})
+        return self.read_everywhere(written.headers["Location"], written)
+
+    def pay_over_grpc(self, members: list[str], month: int) -> None:
+        metadata = tuple((rights() | {"idempotency-key": str(month), "prefer": "wait=60"}).items())
+
+        def is_paid(process: Process, member: str) -> bool:
+            with grpc.insecure_channel(process.grpc) as channel:
+                call = channel.unary_unary("/club.v1.Members/Pay").future(pay_fee(member, month), metadata=metadata)
+                if call.code() in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED):
+                    return False
+                check.assertIn(application(member)["email"].encode(), call.result())
+                return True
+
+        for process, member in zip(itertools.cycle(self.deployment.processes), members):
+            wait_until(is_paid, "the call succeeds", process, member)
+            self.pay(member, month)  # a retry over the other protocol
+
+    def check_refusals(self, process: Process) -> None:
+        for member in MEMBERS:
+            check.assertIn(b"EMAIL_TAKEN", self.request(409, f"PUT /members/{member}2", application(member), {},
+                                                        process).body)
+        self.request(404, "GET /members/c0-nobody", at=process)
+        self.request(404, "POST /members/c0-nobody:pay", {"month": 1}, {"Idempotency-Key": "1"}, process)
+        self.request(422, "POST /members/c0-ann:pay", {"month": 99}, {"Idempotency-Key": "1"}, process)
+
+    def check_restricted_caller(self, process: Process) -> None:
+        check.assertEqual([row["id"] for row in self.rows(process, "c1")], ["c1-ann", "c1-bob"])
+        self.request(202, "PUT /members/c1-ann", application("c1-ann"), rights("c1"), process)
+        self.request(403, "GET /members/c2-ann", None, rights("c1"), process)
+        self.request(403, "POST /members/c2-ann:pay", {"month": 99}, rights("c1") | {"Idempotency-Key": "99"}, process)
+        self.request(403, "GET /events", None, rights("c1"), process)
+
+    def switch_read_model(self, process: Process) -> None:
+        check.assertEqual({row["model_version"] for row in self.rows(process)}, {1})
+        wait_until(process.serve_model, "the new read model is built", "members.v2")
+        check.assertEqual([(row["model_version"], row["email"]) for row in self.rows(process)],
+                          [(2, application(member)["email"]) for member in MEMBERS])
+
+    def pay_conditionally(self, month: int) -> None:
+        for member in MEMBERS:
+            previous = token_of(self.request(202, f"PUT /members/{member}", application(member)))
+            etag = self.request(200, f"GET /members/{member}", None, previous).headers["ETag"]
+            headers = {"If-Match": etag, "Prefer": "wait=60", "Idempotency-Key": str(month)}
+            written = self.request(200, f"POST /members/{member}:pay", {"month": month}, headers)
+            check.assertEqual(json.loads(written.body)["months"][-1], month)
+            self.request(412, f"POST /members/{member}:pay", {"month": 99}, headers | {"Idempotency-Key": "stale"})
+
+    def pay_in_batch(self, months: range) -> None:
+        def is_paid(month: int) -> bool:
+            written = self.request(200, "POST /operations:batch", {"requests": [
+                {"method": "POST", "path": f"/members/{member}:pay", "headers": {"Idempotency-Key": str(month)},
+                 "body": {"month": month}} for member in MEMBERS]})
+            statuses = {response["status"] for response in json.loads(written.body)["responses"]}
+            check.assertLessEqual(statuses, {202, 503, 504})
+            if statuses != {202}:
+                return False
+            for row in self.read_everywhere("/members?limit=100", written)["items"]:
+                check.assertIn(month, row["months"], data_fault("the batch's token does not cover all of its writes"))
+            return True
+
+        for month in months:
+            wait_until(is_paid, "the batch succeeds", month)
+
+    def import_payments(self, months: range) -> None:
+        """Sends commands in bulk: on the command topic if there is one, and otherwise in batches."""
+        if self.deployment.topics is None:
+            self.pay_in_batch(months)
+            return
+        self.deployment.topics.send([
+            (str(uuid.uuid5(uuid.NAMESPACE_URL, f"{member}/{month}")), member, "club.v1.PayFee", pay_fee(member, month))
+            for month in months for member in MEMBERS])
+
+    def order_cards(self) -> None:
+        for member in MEMBERS:
+            written = self.request(202, f"POST /members/{member}:orderCard", {}, {"Idempotency-Key": "card"})
+            self.read_everywhere(f"/members/{member}", written)
+        attempts = self.deployment.partner.keys
+        wait_until(lambda: all(len(attempts[member]) > 1 for member in MEMBERS), "each deadline has caused a retry")
+
+    def check_rows(self, process: Process) -> None:
+        wait_until(lambda: all(row["cards"] and LAST_MONTH in row["months"] for row in self.rows(process)),
+                   f"{process.data_dir.name} has all cards and payments")
+        attempts = self.deployment.partner.keys
+        check.assertEqual([(row["id"], row["months"], row["cards"]) for row in self.rows(process)],
+                          [(member, list(range(1, LAST_MONTH + 1)), list(set(attempts[member]))) for member in MEMBERS],
+                          data_fault("a command or a call was lost, repeated or reordered"))
+
+    def subscribe(self, instance: Process) -> dict[str, list[str]]:
+        """Checks an instance's events, and returns their ids by subject."""
+        events = []
+        with daybook.follow(instance.grpc, metadata=rights()) as subscription:
+            for page in subscription.pages():
+                events += page.events
+                if page.caught_up:
+                    break
+        check.assertEqual({event.partition for event in events}, set(range(self.deployment.partitions)))
+        check.assertEqual({event.type for event in events if event.revision == 1}, {"club.v1.SignedUp"})
+        check.assertEqual(grouped((event.subject, event.revision) for event in events),
+                          {f"member/{member}": list(range(1, LAST_MONTH + 4)) for member in MEMBERS},
+                          data_fault("the subscriber did not get each event once and in order"))
+        return grouped((event.subject, event.id) for event in events)
+
+    def check_events(self) -> None:
+        expected, *others = map(self.subscribe, self.deployment.instances)
+        if topics := self.deployment.topics:
+            wait_until(lambda: len(topics.read_events()) >= sum(map(len, expected.values())), "all are published")
+            others.append(grouped(topics.read_events()))
+        for events in others:
+            check.assertEqual(events, expected, data_fault("a replica or the topic differs from the log"))

@@ -1,0 +1,52 @@
+"""The club's topics, as a third-party Kafka client sees them."""
+
+import time
+
+from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient
+
+COMMANDS = "club.member.commands.v1"
+EVENTS = "club.member.events.v1"
+TIMEOUT_S = 60
+
+
+class Topics:
+    def __init__(self, bootstrap: str) -> None:
+        self.bootstrap = bootstrap
+        self._settings = {"bootstrap.servers": bootstrap, "broker.address.family": "v4", "enable.metrics.push": False}
+
+    def send(self, commands: list[tuple[str, str, str, bytes]]) -> None:
+        """Sends commands, each given as its id, member, type and payload."""
+        producer = Producer(self._settings | {"enable.idempotence": True})
+        for command_id, member, kind, payload in commands:
+            producer.produce(COMMANDS, key=member, value=payload, headers={
+                "ce_specversion": "1.0", "ce_id": command_id, "ce_source": "/test", "ce_type": kind,
+                "ce_subject": f"member/{member}", "content-type": "application/protobuf"})
+        assert producer.flush(TIMEOUT_S) == 0, "the broker did not accept all commands"
+
+    def read_events(self) -> list[tuple[str, str]]:
+        """Returns the subject and id of each committed event."""
+        consumer = Consumer(self._settings | {"group.id": "test", "enable.auto.commit": False, "fetch.wait.max.ms": 20,
+                                              "isolation.level": "read_committed", "enable.partition.eof": True})
+        unread = set(consumer.list_topics(timeout=TIMEOUT_S).topics[EVENTS].partitions)
+        consumer.assign([TopicPartition(EVENTS, partition, 0) for partition in unread])
+        events = []
+        while unread:
+            record = consumer.poll(TIMEOUT_S)
+            assert record is not None, f"partitions {unread} were not read to their end"
+            if error := record.error():
+                assert error.code() == KafkaError._PARTITION_EOF, error
+                unread.discard(record.partition())
+            else:
+                headers = dict(record.headers())
+                events.append((headers["ce_subject"].decode(), headers["ce_id"].decode()))
+        consumer.close()
+        return events
+
+    def delete_all(self) -> None:
+        admin = AdminClient(self._settings)
+        deadline = time.monotonic() + TIMEOUT_S
+        while names := [name for name in admin.list_topics(timeout=TIMEOUT_S).topics if name.startswith("club.")]:
+            assert time.monotonic() < deadline, f"these topics still exist: {names}"
+            for deletion in admin.delete_topics(names).values():
+                deletion.exception()  # the next listing shows the result

@@ -471,7 +471,7 @@ absl::StatusOr<Offset> KafkaConsumer::AskOffset(const TopicPartition& partition,
                                                 absl::Duration timeout) {
   Offset found;
   DAYBOOK_RETURN_IF_ERROR(AskAgain(timeout, [&](absl::Duration left) {
-    if (doubts_leader_) {  // librdkafka looks for new leaders only in topics that it reads
+    if (stale_leaders_.erase(partition) > 0) {  // librdkafka looks for new leaders only in topics that it reads
       const absl::Duration begun = MonotonicNow();
       [[maybe_unused]] const auto count = PartitionCount(partition.topic, std::min(left / 2, kAskTimeout));
       left -= MonotonicNow() - begun;
@@ -483,7 +483,7 @@ absl::StatusOr<Offset> KafkaConsumer::AskOffset(const TopicPartition& partition,
     rd_kafka_resp_err_t error =
         rd_kafka_offsets_for_times(client_->get(), list.get(), ToMilliseconds(std::min(left, kAskTimeout)));
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = one->err;
-    doubts_leader_ = error != RD_KAFKA_RESP_ERR_NO_ERROR;
+    if (error != RD_KAFKA_RESP_ERR_NO_ERROR) stale_leaders_.insert(partition);
     found = Offset(one->offset);
     return WithRight(RdStatus(error, "offsets of " + partition.ToString()), "Describe", "topic " + partition.topic);
   }));

@@ -101,7 +101,7 @@ class KafkaConsumer : public Consumer {
   std::map<TopicPartition, ReadMark> open_marks_;           // not looked at yet
   std::map<TopicPartition, std::int32_t> checked_leaders_;  // the brokers that were asked for the others
   bool is_suspected_ = false;                               // the check before found another topic
-  bool doubts_leader_ = false;                              // the last question for an offset has failed
+  std::set<TopicPartition> stale_leaders_;                  // their last offset request failed
   std::optional<Start> missing_;                            // a broker does not know it
   absl::Status failure_;                                    // given by every Poll after what was read before it
   absl::Duration reassign_at_ = absl::InfiniteDuration();   // after a refusal

@@ -84,8 +84,11 @@ class MemoryEventStore : public EventStore {
   const std::shared_ptr<internal::DurableWatermark> watermark_ =
       std::make_shared<internal::DurableWatermark>(Position());
 
+  friend class MemoryLogReader;
+  const std::shared_ptr<std::deque<Record>> records_ = std::make_shared<std::deque<Record>>();
+
   mutable absl::Mutex mu_;
-  std::deque<Record> log_ ABSL_GUARDED_BY(mu_);
+  std::deque<Record>& log_ ABSL_GUARDED_BY(mu_) = *records_;
   StringMap<std::vector<Position>> streams_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_map<CommandId, OutcomeRow> outcomes_ ABSL_GUARDED_BY(mu_);
   StringMap<SnapshotRow> snapshots_ ABSL_GUARDED_BY(mu_);
@@ -106,6 +109,7 @@ class MemoryLogReader : public internal::LogReader {
 
  private:
   const MemoryEventStore& store_;
+  const std::shared_ptr<const void> records_ = store_.records_;  // a subscription's views may outlive the store
 };
 
 absl::Status MemoryEventStore::CheckAppends(const Batch& batch) const {

@@ -1,5 +1,6 @@
 # One scenario against one service, in every deployment. Every new feature joins it.
-if(NOT TARGET daybook_tool OR NOT TARGET subscriptions_test OR NOT TARGET daybook_kafka)
+# The roles' own tests in topics/ run under the sanitizers.
+if(DAYBOOK_SANITIZE OR NOT TARGET daybook_tool OR NOT TARGET subscriptions_test OR NOT TARGET daybook_kafka)
   return()
 endif()
 
@@ -15,7 +16,5 @@ set(run ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run.py $<TARGET_FILE:c
         $<TARGET_FILE:daybook_tool>)
 add_test(NAME deployments.without_kafka COMMAND ${run} WithoutKafkaTest)
 set_tests_properties(deployments.without_kafka PROPERTIES TIMEOUT 600 LABELS system)
-if(NOT DAYBOOK_SANITIZE MATCHES "thread")  # ThreadSanitizer misreads librdkafka's threads
-  add_test(NAME deployments.with_kafka COMMAND ${run} WithKafkaTest)
-  set_tests_properties(deployments.with_kafka PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
-endif()
+add_test(NAME deployments.with_kafka COMMAND ${run} WithKafkaTest)
+set_tests_properties(deployments.with_kafka PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)

@@ -1,6 +1,7 @@
 """The service that the club's process manager calls."""
 
 import collections
+import contextlib
 import http.server
 import threading
 
@@ -16,6 +17,10 @@ class Partner:
         partner = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
+            def handle(self) -> None:
+                with contextlib.suppress(ConnectionError):  # the caller was killed
+                    super().handle()
+
             def do_POST(self) -> None:
                 key = self.headers["Idempotency-Key"]
                 partner.keys[self.path[1:]].append(key)

@@ -101,10 +101,12 @@ class Scenario:
 
     def read_everywhere(self, path: str, after: web.Answer) -> Any:
         """Returns the JSON with which every process responds to the token of a write."""
-        bodies = {self.request(200, f"GET {path}", None, token_of(after), process).body
-                  for process in self.deployment.processes}
-        check.assertEqual(len(bodies), 1, data_fault(f"the processes disagree on {path}: {bodies}"))
-        return json.loads(bodies.pop())
+        bodies = [json.loads(self.request(200, f"GET {path}", None, token_of(after), process).body)
+                  for process in self.deployment.processes]
+        for body in bodies:
+            body.pop("pending", None)  # an operation lists the local read models that lag behind it
+            check.assertEqual(body, bodies[0], data_fault(f"the processes disagree on {path}"))
+        return bodies[0]
 
     def rows(self, process: Process, clients: str = "*") -> list[dict[str, Any]]:
         rows, cursor = [], ""
@@ -124,7 +126,7 @@ class Scenario:
     def pay(self, member: str, month: int) -> Any:
         """Returns the operation."""
         written = self.request(202, f"POST /members/{member}:pay", {"month": month}, {"Idempotency-Key": str(month)})
-        return self.read_everywhere(written.headers["Location"], written)
+        return self.read_everywhere(written.headers["Operation-Location"], written)
 
     def pay_over_grpc(self, members: list[str], month: int) -> None:
         metadata = tuple((rights() | {"idempotency-key": str(month), "prefer": "wait=60"}).items())
@@ -143,7 +145,7 @@ class Scenario:
 
     def check_refusals(self, process: Process) -> None:
         for member in MEMBERS:
-            check.assertIn(b"EMAIL_TAKEN", self.request(409, f"PUT /members/{member}2", application(member), {},
+            check.assertIn(b"email-taken", self.request(409, f"PUT /members/{member}2", application(member), {},
                                                         process).body)
         self.request(404, "GET /members/c0-nobody", at=process)
         self.request(404, "POST /members/c0-nobody:pay", {"month": 1}, {"Idempotency-Key": "1"}, process)

@@ -105,6 +105,7 @@ class Scenario:
                   for process in self.deployment.processes]
         for body in bodies:
             body.pop("pending", None)  # an operation lists the local read models that lag behind it
+            body.pop("consistency_token", None)  # a query service on topics issues tokens without the log's id
             check.assertEqual(body, bodies[0], data_fault(f"the processes disagree on {path}"))
         return bodies[0]
 

@@ -25,7 +25,7 @@ class Topics:
         assert producer.flush(TIMEOUT_S) == 0, "the broker did not accept all commands"
 
     def read_events(self) -> list[tuple[str, str]]:
-        """Returns the subject and id of each committed event."""
+        """Returns the subject and id of each committed event, without the placeholders of private ones."""
         consumer = Consumer(self._settings | {"group.id": "test", "enable.auto.commit": False, "fetch.wait.max.ms": 20,
                                               "isolation.level": "read_committed", "enable.partition.eof": True})
         unread = set(consumer.list_topics(timeout=TIMEOUT_S).topics[EVENTS].partitions)
@@ -37,8 +37,9 @@ class Topics:
             if error := record.error():
                 assert error.code() == KafkaError._PARTITION_EOF, error
                 unread.discard(record.partition())
+            elif (headers := dict(record.headers()))["ce_type"] == b"daybook.v1.Omitted":
+                assert not record.value(), "a placeholder has data"
             else:
-                headers = dict(record.headers())
                 events.append((headers["ce_subject"].decode(), headers["ce_id"].decode()))
         consumer.close()
         return events

@@ -24,6 +24,10 @@ set_source_files_properties(cluster.cc command_program.cc internal/writes_settin
 if(NOT TARGET daybook_topics)
   return()
 endif()
+get_target_property(missing daybook_topics DAYBOOK_MISSING)
+if(missing)
+  return()
+endif()
 target_include_directories(daybook_topics SYSTEM PRIVATE
   $<BUILD_INTERFACE:$<TARGET_PROPERTY:daybook_forwarding_proto,INTERFACE_INCLUDE_DIRECTORIES>>)
 add_dependencies(daybook_topics daybook_forwarding_proto)

@@ -643,7 +643,7 @@ absl::Status CommandConsumer::Readiness() const {
   for (const absl::Status* status : {&impl_->assignment, &impl_->lettering, &impl_->connection}) {
     if (!status->ok()) return *status;
   }
-  const CommandConsumerStats& figures = impl_->figures;
+  const CommandConsumerStats figures = impl_->figures;
   if (figures.has_caught_up) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat("has not read the commands to their end yet: ", figures.lag_records,
                                              " are left", figures.awaited ? figures.awaited->Explain() : ""));

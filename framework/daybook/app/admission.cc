@@ -30,30 +30,36 @@ bool IsIdentity(std::string_view text) {
          std::all_of(text.begin(), text.end(), [](char c) { return absl::ascii_isgraph(c); });
 }
 
-bool IsClientId(std::string_view text) {
-  return !text.empty() && text.size() <= Admission::kClientIdBytesMax &&
-         std::all_of(text.begin(), text.end(), [](char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_'; });
-}
-
 absl::Status Malformed(std::string_view reason, std::string_view header, std::string_view what) {
   return WithReason(absl::InvalidArgumentError(absl::StrCat("The header ", ToAbsl(header), " ", ToAbsl(what), ".")),
                     reason);
 }
 
-absl::StatusOr<ClientSet> ReadClients(std::string_view header, const std::vector<std::string_view>& values) {
-  constexpr std::string_view kReason = "CLIENTS_MALFORMED";
+// What a header lists, for its errors.
+struct Listed {
+  const char* items;
+  std::string_view reason;
+};
+constexpr Listed kListedClients = {"client ids", "CLIENTS_MALFORMED"};
+constexpr Listed kListedRoles = {"roles", "ROLES_MALFORMED"};
+
+absl::StatusOr<ClientSet> ReadList(const Listed& listed, std::string_view header, Admission::Values values_of) {
+  const std::vector<std::string_view> values = values_of(header);
   if (values.empty()) return ClientSet();
   // Which of two would be the proxy's own?
-  if (values.size() > 1) return Malformed(kReason, header, "occurs more than once");
+  if (values.size() > 1) return Malformed(listed.reason, header, "occurs more than once");
   const std::string_view text = ToStd(absl::StripAsciiWhitespace(ToAbsl(values.front())));
   if (text.empty()) return ClientSet();
   if (text == "*") return ClientSet::All();
   std::vector<std::string> ids;
   for (const absl::string_view part : absl::StrSplit(ToAbsl(text), ',')) {
     const std::string_view id = ToStd(absl::StripAsciiWhitespace(part));
-    if (!IsClientId(id)) return Malformed(kReason, header, "is neither * nor a list of client ids");
+    if (!Admission::IsListable(id)) {
+      return Malformed(listed.reason, header, absl::StrCat("is neither * nor a list of ", listed.items));
+    }
     if (ids.size() == Admission::kClientIdsMax) {
-      return Malformed(kReason, header, absl::StrCat("has more than ", Admission::kClientIdsMax, " client ids"));
+      return Malformed(listed.reason, header,
+                       absl::StrCat("has more than ", Admission::kClientIdsMax, " ", listed.items));
     }
     ids.emplace_back(id);
   }
@@ -80,16 +86,19 @@ std::string CountedAs(const std::vector<std::string_view>& identities, std::stri
 
 }  // namespace
 
+bool Admission::IsListable(std::string_view text) {
+  return !text.empty() && text.size() <= kClientIdBytesMax &&
+         std::all_of(text.begin(), text.end(), [](char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_'; });
+}
+
 absl::Status Admission::Check(const AdmissionOptions& options) {
   if (options.read_clients_header.empty() != options.write_clients_header.empty()) {
     return absl::InvalidArgumentError("read_clients_header and write_clients_header must be set together");
   }
   std::vector<std::string> names;
-  if (!options.read_clients_header.empty()) {
-    names = {options.identity_header, options.read_clients_header, options.write_clients_header};
-  } else if (!options.identity_header.empty()) {
-    names = {options.identity_header};
-  }
+  if (!options.read_clients_header.empty()) names = {options.read_clients_header, options.write_clients_header};
+  if (!options.roles_header.empty()) names.push_back(options.roles_header);
+  if (!names.empty() || !options.identity_header.empty()) names.insert(names.begin(), options.identity_header);
   for (std::string& name : names) {
     if (!IsHeaderName(name)) {
       return absl::InvalidArgumentError(absl::StrCat(
@@ -99,7 +108,8 @@ absl::Status Admission::Check(const AdmissionOptions& options) {
   }
   std::sort(names.begin(), names.end());
   if (std::adjacent_find(names.begin(), names.end()) != names.end()) {
-    return absl::InvalidArgumentError("the caller's identity and its lists of clients need separate headers");
+    return absl::InvalidArgumentError(
+        "the caller's identity, its roles and its lists of clients need separate headers");
   }
   const auto within = [](double value, double low) { return value >= low && value <= kRateMax; };
   if (options.requests_per_second_max == 0) return absl::OkStatus();
@@ -168,13 +178,15 @@ absl::StatusOr<Caller> Admission::Identify(const std::vector<std::string_view>& 
         absl::StrCat("must occur exactly once, with 1 to ", kIdentityBytesMax,
                      " visible ASCII characters; the reverse proxy must remove any value that the caller sent"));
   }
-  if (!Restricts()) return Caller::Unlimited(std::string(identities.front()));
-  Caller caller;
-  caller.name = std::string(identities.front());
-  DAYBOOK_ASSIGN_OR_RETURN(caller.readable,
-                           ReadClients(options_.read_clients_header, values(options_.read_clients_header)));
-  DAYBOOK_ASSIGN_OR_RETURN(caller.writable,
-                           ReadClients(options_.write_clients_header, values(options_.write_clients_header)));
+  Caller caller = Caller::Unlimited(std::string(identities.front()));
+  if (!options_.read_clients_header.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(caller.readable, ReadList(kListedClients, options_.read_clients_header, values));
+    DAYBOOK_ASSIGN_OR_RETURN(caller.writable, ReadList(kListedClients, options_.write_clients_header, values));
+    caller.roles = RoleSet();
+  }
+  if (!options_.roles_header.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(caller.roles, ReadList(kListedRoles, options_.roles_header, values));
+  }
   return caller;
 }
 

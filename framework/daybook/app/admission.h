@@ -37,6 +37,10 @@ struct AdmissionOptions {
 
   // Called for each request that is not admitted, with the edge's name and the reason; must not block.
   std::function<void(std::string_view edge, std::string_view reason)> on_refused;
+
+  // The header with the caller's roles, in the syntax of the lists of clients. If it is empty, callers have every role
+  // where clients are not restricted, and no role otherwise.
+  std::string roles_header = {};
 };
 
 // The first thing that happens to a request, at every edge and for every route and method: whether its caller has asked
@@ -49,7 +53,8 @@ struct AdmissionOptions {
 //   1. The headers are trusted to come from the proxy in front, and are hostile until read: one that comes twice, or is
 //      longer or of other characters than it may be, is refused, never read in part, whether clients are restricted
 //      or not.
-//   2. Where clients are restricted, a request without an identity is refused, and a missing list is an empty one.
+//   2. Where clients or roles are restricted, a request without an identity is refused, and a missing list is an empty
+//      one.
 class Admission {
  public:
   static constexpr std::size_t kIdentityBytesMax = 256;
@@ -59,6 +64,9 @@ class Admission {
   // kInvalidArgument: a header's name that is none, one list's header without the other, a limit that is none.
   static absl::Status Check(const AdmissionOptions& options);
 
+  // Returns whether a header can list `text` as a client id or a role.
+  static bool IsListable(std::string_view text);
+
   // Precondition (checked): Check(options) is OK.
   explicit Admission(AdmissionOptions options);
 
@@ -67,7 +75,7 @@ class Admission {
 
   // The caller of a request that came from `peer`. kUnavailable (reason CATCHING_UP) and kResourceExhausted
   // (RATE_LIMITED): RetryAfterOf says when again. kUnauthenticated (IDENTITY_REQUIRED), kInvalidArgument
-  // (IDENTITY_MALFORMED, CLIENTS_MALFORMED).
+  // (IDENTITY_MALFORMED, CLIENTS_MALFORMED, ROLES_MALFORMED).
   absl::StatusOr<Caller> Admit(std::string_view edge, Values values, std::string_view peer);
 
   // Takes an admitted request out of its caller's limit: it holds others, which count instead.
@@ -75,7 +83,7 @@ class Admission {
 
  private:
   absl::Status IsOpen();
-  bool Restricts() const { return !options_.read_clients_header.empty(); }
+  bool Restricts() const { return !options_.read_clients_header.empty() || !options_.roles_header.empty(); }
   absl::StatusOr<Caller> Identify(const std::vector<std::string_view>& identities, Values values) const;
   absl::Status TakeTurn(const std::vector<std::string_view>& identities, std::string_view peer);
   std::vector<std::string_view> IdentitiesIn(Values values) const;

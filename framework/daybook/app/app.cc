@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
 #include "daybook/app/edges.h"
+#include "daybook/app/internal/access_checks.h"
 #include "daybook/app/internal/assembly.h"
 #include "daybook/app/lag_board.h"
 #include "daybook/app/partition_metrics.h"
@@ -13,6 +15,7 @@
 #include "daybook/app/tracing.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/base/strings.h"
 #include "daybook/observe/lag_watch.h"
 
 namespace daybook {
@@ -120,6 +123,8 @@ absl::Status Assembly::StartEdges() {
 }
 
 absl::Status Assembly::Start() {
+  DAYBOOK_RETURN_IF_ERROR(parts.mistake);
+  DAYBOOK_RETURN_IF_ERROR(app::internal::CheckAccess(parts, settings.edges));
   Extensions active = extensions;
   std::erase_if(active, [](const auto& extension) { return !extension->RunsInQueryService(); });
   if (active.empty()) active = extensions;
@@ -127,6 +132,12 @@ absl::Status Assembly::Start() {
   for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Start(*engine, host));
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.edges.admin_address));
   DAYBOOK_RETURN_IF_ERROR(StartEdges());
+  for (const std::string& address : app::internal::OpenAddresses(parts, settings.edges)) {
+    Log(LogLevel::kWarning,
+        "everyone who can reach this address may read and write all data: listen on loopback, or put a proxy in front "
+        "and set --read_clients_header and --write_clients_header",
+        {{"address", address}});
+  }
   // Called first, while the edges still take requests, so that none is refused.
   host.AtStop([this] { engine->Leave(); });
   host.NoteStarted();
@@ -185,6 +196,44 @@ App App::CopyAs(AppInfo info) const {
   return copy;
 }
 
+App& App::OwnedBy(std::string_view field) {
+  if (field.empty() || (!parts_.owner_field.empty() && parts_.owner_field != field)) {
+    parts_.mistake.Update(absl::InvalidArgumentError("App::OwnedBy: a service has exactly one owner field"));
+  }
+  parts_.owner_field = field;
+  return *this;
+}
+
+App& App::Needs(std::string_view role) {
+  using Kind = app::internal::ServiceParts::Route;
+  const auto refuse = [&](const char* why) {
+    parts_.mistake.Update(absl::InvalidArgumentError(absl::StrCat("App::Needs(\"", ToAbsl(role), "\"): ", why)));
+  };
+  if (!app::Admission::IsListable(role)) refuse("a role has 1 to 64 ASCII letters, digits, - and _");
+  switch (parts_.last_route) {
+    case Kind::kNone:
+      refuse("call it after the route that it restricts");
+      break;
+    case Kind::kCommand:
+      parts_.commands.back().roles.emplace_back(role);
+      break;
+    case Kind::kView:
+      parts_.views.back().roles.emplace_back(role);
+      break;
+  }
+  return *this;
+}
+
+App& App::Shared() {
+  if (parts_.last_route == app::internal::ServiceParts::Route::kView) {
+    parts_.views.back().is_shared = true;
+  } else {
+    parts_.mistake.Update(absl::InvalidArgumentError(
+        "App::Shared() must follow a View or a List. To share an aggregate, call App::Shared<Aggregate>()"));
+  }
+  return *this;
+}
+
 App& App::Replaced(std::string_view model) {
   parts_.replaced_models.emplace_back(model);
   return *this;
@@ -208,6 +257,9 @@ absl::StatusOr<std::unique_ptr<app::Engine>> App::Open(app::EngineOptions option
 absl::StatusOr<std::unique_ptr<app::Engine>> App::OpenAggregates(app::EngineOptions options) const {
   app::internal::ServiceParts parts;
   parts.aggregates = parts_.aggregates;
+  parts.commands = parts_.commands;  // for their roles
+  parts.owner_field = parts_.owner_field;
+  parts.shared_categories = parts_.shared_categories;
   return app::Engine::Open(parts, std::move(options));
 }
 

@@ -150,6 +150,28 @@ class App {
   template <class P, class M>
   App& List(std::string_view path);
 
+  // Declares the string field that names the owning client in commands, states and rows. Every aggregate's state and
+  // every routed row must then have it, unless it is Shared. Without this call, the field is an optional `client_id`.
+  //
+  // A service that calls OwnedBy or Needs starts only if its settings name the headers with callers' rights, or with
+  // --open_access. docs/guides/access.md has the rules.
+  App& OwnedBy(std::string_view field);
+
+  // Restricts the most recently declared route to callers with this role, in addition to the owner rules. It also
+  // restricts every other route to the same command or the same read. Several calls require all of their roles.
+  App& Needs(std::string_view role);
+
+  // Declares that the rows of the most recently declared View or List belong to no client, so all clients may read them.
+  App& Shared();
+
+  // Declares that an aggregate belongs to no client. A command to it needs its route's role or, if there is none, the
+  // right to write every client.
+  template <Aggregate A>
+  App& Shared() {
+    parts_.shared_categories.emplace_back(A::kCategory);
+    return *this;
+  }
+
   // Adds an extension, such as a custom API, change data capture or background work.
   App& With(std::unique_ptr<app::Extension> extension);
 
@@ -270,6 +292,7 @@ App& App::Command(http::Method method, std::string_view path) {
   static_assert(std::is_constructible_v<typename A::Command, const C&>, "the aggregate has no such command");
   parts_.commands.push_back({method, std::string(path), std::string(A::kCategory), &C::default_instance(),
                              &app::internal::CommanderOf<A>::template ExecuteAs<C>});
+  parts_.last_route = app::internal::ServiceParts::Route::kCommand;
   return *this;
 }
 
@@ -277,6 +300,7 @@ template <class P, class M>
 App& App::View(std::string_view path) {
   parts_.views.push_back(
       {app::internal::ViewPart::Kind::kOne, std::string(path), std::string(P::kName), &M::default_instance()});
+  parts_.last_route = app::internal::ServiceParts::Route::kView;
   return *this;
 }
 
@@ -284,6 +308,7 @@ template <class P, class M>
 App& App::List(std::string_view path) {
   parts_.views.push_back(
       {app::internal::ViewPart::Kind::kList, std::string(path), std::string(P::kName), &M::default_instance()});
+  parts_.last_route = app::internal::ServiceParts::Route::kView;
   return *this;
 }
 

@@ -23,11 +23,16 @@ class ClientSet {
   bool Contains(std::string_view client_id) const;
   // True of All() only: whoever may have every client may know too that there is none.
   bool IsAll() const { return all_; }
+  // Returns the named clients in order; none for All().
+  const std::vector<std::string>& ids() const { return ids_; }
 
  private:
   bool all_ = false;
   std::vector<std::string> ids_;  // sorted
 };
+
+// A set of roles, by name: all there are, or those named.
+using RoleSet = ClientSet;
 
 // Who asks, and for whom: what the edge took from the request, once for each. Everything that the service tells or
 // changes, it does for a caller.
@@ -37,10 +42,11 @@ struct Caller {
   std::string name = "anonymous";
   ClientSet readable;
   ClientSet writable;
+  RoleSet roles = {};
 
   // For whom nothing is held back, as where no header says which clients a caller may read or write.
   static Caller Unlimited(std::string name = "anonymous") {
-    return {std::move(name), ClientSet::All(), ClientSet::All()};
+    return {std::move(name), ClientSet::All(), ClientSet::All(), RoleSet::All()};
   }
 };
 

@@ -15,6 +15,10 @@ DAYBOOK_FLAG(std::string, read_clients_header, "Edges", "",
              "empty = every caller may read and write every client");
 DAYBOOK_FLAG(std::string, write_clients_header, "Edges", "",
              "the header in which the proxy lists the clients that the caller may write; needs read_clients_header");
+DAYBOOK_FLAG(std::string, roles_header, "Edges", "",
+             "the header in which the proxy lists the caller's roles: names separated by commas, or *");
+DAYBOOK_FLAG(bool, open_access, "Edges", false,
+             "for development: let every caller do everything, although the service declares an owner or roles");
 DAYBOOK_FLAG(double, caller_rate, "Edges", 0,
              "average rate limit for each caller, in requests per second; 0 = no limit");
 DAYBOOK_FLAG(double, caller_burst, "Edges", 100, "burst size of the rate limit, in requests");
@@ -37,6 +41,7 @@ absl::StatusOr<AdmissionOptions> ReadAdmission() {
   admission.identity_header = FlagValue(FLAGS_identity_header);
   admission.read_clients_header = FlagValue(FLAGS_read_clients_header);
   admission.write_clients_header = FlagValue(FLAGS_write_clients_header);
+  admission.roles_header = FlagValue(FLAGS_roles_header);
   admission.requests_per_second_max = FlagValue(FLAGS_caller_rate);
   admission.requests_burst = FlagValue(FLAGS_caller_burst);
   if (FlagValue(FLAGS_callers_max) < 1 || FlagValue(FLAGS_callers_max) > 10'000'000) {
@@ -61,6 +66,7 @@ absl::StatusOr<EdgeSettings> ReadEdgeSettings() {
   if (settings.tls && (tls.certificate_chain.empty() || tls.private_key.empty())) {
     return absl::InvalidArgumentError("TLS needs both --tls_certificate_file and --tls_key_file");
   }
+  settings.open_access = FlagValue(FLAGS_open_access);
   settings.drain_timeout = FlagValue(FLAGS_drain_timeout);
   DAYBOOK_ASSIGN_OR_RETURN(settings.admission, ReadAdmission());
   if (settings.http_threads < 1 || settings.http_threads > 64) {

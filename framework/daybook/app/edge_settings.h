@@ -25,6 +25,7 @@ struct EdgeSettings {
   AdmissionOptions admission;   // without on_refused
   std::optional<TlsFiles> tls;  // of REST and gRPC; nullopt = in the clear
   absl::Duration drain_timeout;
+  bool open_access = false;  // start without the headers that the declared access rules need
 };
 
 // kInvalidArgument: a setting that makes no sense; the message names it.

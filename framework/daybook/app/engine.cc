@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/app/internal/access_rules.h"
 #include "daybook/app/internal/cluster_directory.h"
 #include "daybook/app/internal/command_gate.h"
 #include "daybook/app/internal/model_check.h"
@@ -158,6 +159,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
   DAYBOOK_RETURN_IF_ERROR(CheckAggregates(parts.aggregates));
   std::unique_ptr<Engine> engine(new Engine());
   engine->aggregates_ = parts.aggregates;
+  engine->access_ = std::make_unique<internal::AccessRules>(parts);
   if (options.shared_log != nullptr) options.partitions = options.shared_log->partitions();
   DAYBOOK_RETURN_IF_ERROR(has_log ? engine->OpenWithLog(parts, options) : engine->OpenWithoutLog(parts, options));
   for (const AggregatePart& aggregate : parts.aggregates) {

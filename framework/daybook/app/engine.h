@@ -33,6 +33,7 @@
 namespace daybook::app {
 
 namespace internal {
+class AccessRules;
 class CommandGate;
 }  // namespace internal
 
@@ -153,6 +154,8 @@ class Engine {
   std::vector<std::string> categories() const;
   // Internal to this module: returns the secret of list cursors, or "" if the log has it.
   const std::string& cursor_secret() const { return cursor_secret_; }
+  // Internal to this module: returns the owner and role rules of the aggregates.
+  const internal::AccessRules& access() const { return *access_; }
   // Internal to the framework: returns the aggregates that were added.
   const std::vector<internal::AggregatePart>& aggregates() const { return aggregates_; }
   // Internal to the framework: null without EngineOptions::is_gated, if the log is shared, and after a conflict().
@@ -181,6 +184,7 @@ class Engine {
 
   // Each member depends on the members above it.
   std::vector<internal::AggregatePart> aggregates_;
+  std::unique_ptr<const internal::AccessRules> access_;
   bool is_gated_ = false;
   bool log_only_ = false;
   DataDirectory directory_;

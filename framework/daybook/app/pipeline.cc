@@ -8,8 +8,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "daybook/app/identifiers.h"
+#include "daybook/app/internal/access_rules.h"
 #include "daybook/app/internal/model_check.h"
-#include "daybook/app/internal/ownership.h"
 #include "daybook/app/key_reuse.h"
 #include "daybook/app/read_model_status.h"
 #include "daybook/base/check.h"
@@ -97,8 +97,12 @@ http::Handler Pipeline::Admit(CallerHandler handler) const {
 
 absl::Status Pipeline::Denied() const { return impl_->Reword(internal::Denied()); }
 
-internal::StateGuard Pipeline::ClientGuard(const Caller& caller, const internal::Message& command) {
-  return internal::GuardOf(caller.writable, command);
+absl::StatusOr<internal::StateGuard> Pipeline::GuardOf(const Caller& caller, std::string_view category,
+                                                       const internal::Message& command) const {
+  DAYBOOK_RETURN_IF_ERROR(CheckWritable());
+  absl::StatusOr<internal::StateGuard> guard = impl_->engine->access().GuardOf(caller, category, command);
+  if (!guard.ok()) return impl_->Reword(guard.status());
+  return guard;
 }
 
 absl::StatusOr<Write> Pipeline::ParseWrite(const Caller& caller, const http::Request& request) const {
@@ -203,7 +207,10 @@ absl::StatusOr<WriteResult> Pipeline::FindOperation(const Caller& caller, std::s
     if (std::count(known.begin(), known.end(), outcome->stream.category()) == 0) return Denied();
     DAYBOOK_ASSIGN_OR_RETURN(const auto state,
                              engine.commander(outcome->stream.category()).Load(outcome->stream.key()));
-    if (!internal::IsAllowed(caller.readable, *state) && !internal::IsAllowed(caller.writable, *state)) return Denied();
+    const std::string field = engine.access().OwnerField(outcome->stream.category());
+    if (!internal::IsAllowed(caller.readable, field, *state) && !internal::IsAllowed(caller.writable, field, *state)) {
+      return Denied();
+    }
   }
   return impl_->ResultOf(*std::move(outcome));
 }

@@ -84,15 +84,17 @@ class Pipeline {
   // Returns NOT_SERVED_HERE in a query service that does not forward writes.
   absl::Status CheckWritable() const;
 
-  // Executes a command if the caller may write the `client_id` of both the command and the state, and then waits as
-  // `write.prefer` asks. A wait that times out is not an error. Fails like runtime::OutcomeHandler and CheckWritable,
-  // or with CLIENT_NOT_ALLOWED, REVISION_CONFLICT, or NOT_FOUND if If-Match has a tag of a missing aggregate.
+  // Executes a command if the caller has the roles of its declared routes, and may write the clients of both the
+  // command and the state. It then waits as `write.prefer` asks; a wait that times out is not an error. Fails like
+  // runtime::OutcomeHandler and CheckWritable, or with ROLE_REQUIRED, CLIENT_NOT_ALLOWED, REVISION_CONFLICT, or
+  // NOT_FOUND if If-Match has a tag of a missing aggregate.
   template <Aggregate A, class C>
   void Execute(const Caller& caller, C command, Write write, WriteHandler done) const {
-    internal::StateGuard guard = ClientGuard(caller, command);
-    ExecuteGuarded<A>(std::move(guard), std::move(command), std::move(write), std::move(done));
+    absl::StatusOr<internal::StateGuard> guard = GuardOf(caller, A::kCategory, command);
+    if (!guard.ok()) return done(guard.status());
+    ExecuteGuarded<A>(*std::move(guard), std::move(command), std::move(write), std::move(done));
   }
-  // Like Execute, with your own access rule. A null guard allows every caller.
+  // Like Execute, with your own rule instead of the declared owner and roles. A null guard allows every caller.
   template <Aggregate A>
   void ExecuteGuarded(typename runtime::Executor<A>::Guard guard, typename A::Command command, Write write,
                       WriteHandler done) const {
@@ -140,10 +142,12 @@ class Pipeline {
   // Internal to this module: Execute without types. `submit` is called more than once only if the write creates.
   using Submit = std::function<void(Engine&, std::string_view id, runtime::CommandOptions, runtime::OutcomeHandler)>;
   void ExecuteWith(std::string_view category, Submit submit, Write write, WriteHandler done) const;
+  // Internal to this module: applies the declared access rules to a command.
+  absl::StatusOr<internal::StateGuard> GuardOf(const Caller& caller, std::string_view category,
+                                               const internal::Message& command) const;
 
  private:
   struct Impl;
-  static internal::StateGuard ClientGuard(const Caller& caller, const internal::Message& command);
 
   std::shared_ptr<const Impl> impl_;
 };

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/access_rules.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
@@ -104,7 +105,8 @@ absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const 
       Api{std::move(service), std::move(pipeline), engine, std::move(admission), std::move(write_refusal), {}, {}});
   for (const ViewPart& view : parts.views) {
     DAYBOOK_RETURN_IF_ERROR(CheckView(parts, view));
-    api->views.push_back(std::make_unique<ViewRoute>(ViewRoute{&view, PathTemplate(view.path)}));
+    api->views.push_back(std::make_unique<ViewRoute>(
+        ViewRoute{&view, PathTemplate(view.path), RolesOf(parts, view), view.is_shared ? "" : parts.OwnerField()}));
   }
   for (const CommandPart& command : parts.commands) {
     PathTemplate path(command.path);

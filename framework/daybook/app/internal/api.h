@@ -34,6 +34,8 @@ struct CommandRoute {
 struct ViewRoute {
   const ViewPart* part;
   PathTemplate path;
+  std::vector<std::string> roles;
+  std::string owner_field;  // "" = its rows are shared
 
   RowKey KeyOf(const VariableValue& value) const;
 };

@@ -78,7 +78,7 @@ void RespondTo(const Api& api, const CommandRoute& route, const Caller& caller, 
                    "NOT_YET_SHOWN"),
         api.service);
   }
-  const absl::StatusOr<ShownRow> row = ReadRow(api, *route.shows->part, caller, route.shows->KeyOf(value));
+  const absl::StatusOr<ShownRow> row = ReadRow(api, *route.shows, caller, route.shows->KeyOf(value));
   if (!row.ok()) {
     return call.Refuse(Annotate(row.status(), "The command was executed, but its row cannot be returned"), api.service);
   }
@@ -131,7 +131,7 @@ absl::StatusOr<std::string> RowFor(const Api& api, const ViewRoute& route, const
                                    const Message& request) {
   DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, request));
   const RowKey key = route.KeyOf([&](std::string_view variable) { return TextOf(request, variable); });
-  DAYBOOK_ASSIGN_OR_RETURN(const ShownRow row, ReadRow(api, *route.part, caller, key));
+  DAYBOOK_ASSIGN_OR_RETURN(const ShownRow row, ReadRow(api, route, caller, key));
   return row.message->SerializeAsString();
 }
 
@@ -160,7 +160,7 @@ PageRequest PageRequestOf(const ViewRoute& route, const Message& request) {
 absl::StatusOr<std::string> PageFor(const Api& api, const ViewRoute& route, const Message& response_type,
                                     const Caller& caller, const Message& request) {
   DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, request));
-  DAYBOOK_ASSIGN_OR_RETURN(const Page page, ReadPage(api, *route.part, caller, PageRequestOf(route, request)));
+  DAYBOOK_ASSIGN_OR_RETURN(const Page page, ReadPage(api, route, caller, PageRequestOf(route, request)));
   const std::unique_ptr<Message> response(response_type.New());
   const pb::FieldDescriptor* const items = response->GetDescriptor()->FindFieldByName("items");
   for (const std::unique_ptr<Message>& item : page.items) {

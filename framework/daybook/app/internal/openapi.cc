@@ -9,7 +9,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "daybook/app/batch.h"
+#include "daybook/app/internal/access_rules.h"
 #include "daybook/app/internal/reads.h"
 #include "daybook/http/types.h"
 
@@ -128,6 +130,13 @@ std::string OperationIdOf(http::Method method, const std::string& path) {
     begins = !absl::ascii_isalnum(c);
   }
   return out;
+}
+
+json::object WithRoles(json::object operation, const std::vector<std::string>& roles) {
+  if (roles.empty()) return operation;
+  operation["description"] = absl::StrCat("Required roles: ", absl::StrJoin(roles, ", "), ". Other callers get 403.");
+  operation["x-required-roles"] = json::array(roles.begin(), roles.end());
+  return operation;
 }
 
 json::object DescribeCommand(const CommandRoute& route, Schemas& schemas) {
@@ -303,9 +312,12 @@ std::string DescribeApi(const Api& api, const std::string& about, const std::str
   };
   for (const CommandRoute& route : api.commands) {
     const std::string method = absl::AsciiStrToLower(std::string(http::MethodName(route.part->method)));
-    at(route.part->path)[method] = DescribeCommand(route, schemas);
+    at(route.part->path)[method] = WithRoles(DescribeCommand(route, schemas),
+                                             api.engine.access().RolesOf(route.part->category, *route.part->type));
   }
-  for (const auto& route : api.views) at(route->part->path)["get"] = DescribeView(*route, schemas);
+  for (const auto& route : api.views) {
+    at(route->part->path)["get"] = WithRoles(DescribeView(*route, schemas), route->roles);
+  }
   if (!api.commands.empty()) paths[kBatchPath] = json::object{{"post", DescribeBatch(api.commands, schemas)}};
   paths["/operations/{operation_id}"] = DescribeOperations();
   json::object components = schemas.Take();

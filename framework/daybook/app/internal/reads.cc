@@ -7,9 +7,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/conditions.h"
+#include "daybook/app/internal/access_rules.h"
 #include "daybook/app/internal/api.h"
 #include "daybook/app/internal/grpc_command.h"
-#include "daybook/app/internal/ownership.h"
 #include "daybook/app/internal/path_template.h"
 #include "daybook/app/internal/sealed_cursor.h"
 #include "daybook/app/message_json.h"
@@ -92,9 +92,9 @@ bool IsOfOtherPath(const ViewPart& view, const RowKey& wanted, std::string_view 
   return false;
 }
 
-bool NamesUnreadableClient(const RowKey& key, const Caller& caller) {
+bool NamesUnreadableClient(const ViewRoute& route, const RowKey& key, const Caller& caller) {
   return std::any_of(key.parts.begin(), key.parts.end(), [&](const auto& part) {
-    return part.first == "client_id" && !caller.readable.Contains(part.second);
+    return part.first == route.owner_field && !caller.readable.Contains(part.second);
   });
 }
 
@@ -161,7 +161,9 @@ std::uint64_t MissingChanges(const Api& api, const ViewPart& view, const Caller&
   return missing == 0 || ShowsOneAggregate(view) ? 0 : missing;
 }
 
-absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewPart& view, const Caller& caller, const RowKey& key) {
+absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const Caller& caller, const RowKey& key) {
+  DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, route.roles));
+  const ViewPart& view = *route.part;
   Engine& engine = api.engine;
   DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckModel(view.model));
   const absl::Status parked = api.pipeline.CheckParked(view.model, key.text);
@@ -171,7 +173,9 @@ absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewPart& view, const Cal
     DAYBOOK_ASSIGN_OR_RETURN(row.message, Parse(view, *stored.bytes));
     if (IsOfOtherPath(view, key, key.text, *row.message)) row.message.reset();
   }
-  if (row.message == nullptr ? !caller.readable.IsAll() : !IsAllowed(caller.readable, *row.message)) return Denied();
+  // A missing row counts as one without a client.
+  if (!IsAllowed(caller.readable, route.owner_field, row.message == nullptr ? *view.type : *row.message))
+    return Denied();
   if (!parked.ok() && ShowsOneAggregate(view)) return parked;
   if (row.message == nullptr) return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND");
   if (const auto revision = RevisionOf(*row.message)) {
@@ -180,7 +184,10 @@ absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewPart& view, const Cal
   return row;
 }
 
-absl::StatusOr<Page> ReadPage(const Api& api, const ViewPart& view, const Caller& caller, const PageRequest& request) {
+absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Caller& caller,
+                              const PageRequest& request) {
+  DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, route.roles));
+  const ViewPart& view = *route.part;
   Engine& engine = api.engine;
   DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckModel(view.model));
   if (request.limit < 1 || request.limit > kPageLimitMax) {
@@ -194,7 +201,7 @@ absl::StatusOr<Page> ReadPage(const Api& api, const ViewPart& view, const Caller
   DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, engine.models().Model(view.model));
   DAYBOOK_ASSIGN_OR_RETURN(const std::string begin, KeyAfter(engine, view, request));
   Page page;
-  if (NamesUnreadableClient(request.prefix, caller)) return page;
+  if (NamesUnreadableClient(route, request.prefix, caller)) return page;
   // Keys that start with a zero byte are the framework's own.
   const std::unique_ptr<store::KeyValueCursor> rows = model.Scan(std::max<std::string>(begin, "\1"), "");
   const std::size_t skipped_max = kRowsSkippedMin + Hash64(daybook::internal::RandomBytes(8)) % kRowsSkippedMin;
@@ -203,7 +210,7 @@ absl::StatusOr<Page> ReadPage(const Api& api, const ViewPart& view, const Caller
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, rows->Next());
     if (!more || !rows->key().starts_with(request.prefix.text)) return page;
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Message> row, Parse(view, rows->value()));
-    if (!IsAllowed(caller.readable, *row)) {
+    if (!IsAllowed(caller.readable, route.owner_field, *row)) {
       skipped += 1 + rows->value().size() / 1024;
       if (skipped < skipped_max) continue;
       DAYBOOK_ASSIGN_OR_RETURN(page.next_cursor, SealCursor(engine, ListOf(view, request), rows->key()));

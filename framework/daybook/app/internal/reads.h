@@ -19,6 +19,7 @@ namespace daybook::app::internal {
 // Reads the declared views and lists, for REST and gRPC.
 
 struct Api;
+struct ViewRoute;
 
 // How many changes may be missing from an answer of this view because the read model has parked them. 0 for a view of
 // one aggregate: ReadRow refuses what is parked. At most 1 for a caller who may not read every client.
@@ -37,9 +38,9 @@ struct ShownRow {
   std::string tag;
 };
 
-// The row with this key. kNotFound NOT_FOUND; CLIENT_NOT_ALLOWED; as Pipeline::CheckModel. kUnavailable CHANGES_PARKED:
-// the view's path names the aggregate, and events of it are parked.
-absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewPart& view, const Caller& caller, const RowKey& key);
+// The row with this key. kNotFound NOT_FOUND; ROLE_REQUIRED; CLIENT_NOT_ALLOWED; as Pipeline::CheckModel.
+// kUnavailable CHANGES_PARKED: the view's path names the aggregate, and events of it are parked.
+absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const Caller& caller, const RowKey& key);
 
 struct PageRequest {
   RowKey prefix;
@@ -56,8 +57,8 @@ struct Page {
 
 // The next rows that the caller may see and that meet the filters. A page may be shorter than its limit, also empty,
 // before the last one: each reads a bounded part of the model. Rows that the caller may not read do not affect a page,
-// unless it has to skip tens of thousands. kInvalidArgument BAD_PARAMETER; as Pipeline::CheckModel.
-absl::StatusOr<Page> ReadPage(const Api& api, const ViewPart& view, const Caller& caller, const PageRequest& request);
+// unless it has to skip tens of thousands. kInvalidArgument BAD_PARAMETER; ROLE_REQUIRED; as Pipeline::CheckModel.
+absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Caller& caller, const PageRequest& request);
 
 }  // namespace daybook::app::internal
 

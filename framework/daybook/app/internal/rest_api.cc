@@ -104,7 +104,7 @@ http::Response AsRow(const Api& api, const CommandRoute& route, const Caller& ca
   const http::StatusCode status = created ? http::StatusCode::kCreated : http::StatusCode::kOk;
   if (route.part->method == http::Method::kDelete) return http::Response(http::StatusCode::kNoContent);
   if (route.shows == nullptr) return AsOperation(api, reply, status);
-  const absl::StatusOr<ShownRow> row = ReadRow(api, *route.shows->part, caller, route.shows->KeyOf(value));
+  const absl::StatusOr<ShownRow> row = ReadRow(api, *route.shows, caller, route.shows->KeyOf(value));
   // Gone again, or of a client that the caller may write and not read: what was accepted stays accepted.
   if (!row.ok()) return AsOperation(api, reply, http::StatusCode::kAccepted);
   std::string json;
@@ -146,7 +146,7 @@ Answer AnswerWithRow(const Api& api, const ViewRoute& route, const Caller& calle
   if (!request.raw_query().empty()) {
     return ProblemOfStatus(BadParameter(std::string(request.raw_query()), "there are no parameters here."));
   }
-  const absl::StatusOr<ShownRow> row = ReadRow(api, *route.part, caller, route.KeyOf(ValuesOf(request)));
+  const absl::StatusOr<ShownRow> row = ReadRow(api, route, caller, route.KeyOf(ValuesOf(request)));
   if (!row.ok()) return ProblemOfStatus(row.status());
   std::string json;
   const bool known = !row->tag.empty() && NoneMatchNames(request.HeaderAll("If-None-Match"), row->tag);
@@ -180,7 +180,7 @@ absl::StatusOr<PageRequest> ReadPageRequest(const ViewRoute& route, const http::
 Answer AnswerWithPage(const Api& api, const ViewRoute& route, const Caller& caller, const http::Request& request) {
   const absl::StatusOr<PageRequest> asked = ReadPageRequest(route, request);
   if (!asked.ok()) return ProblemOfStatus(asked.status());
-  const absl::StatusOr<Page> page = ReadPage(api, *route.part, caller, *asked);
+  const absl::StatusOr<Page> page = ReadPage(api, route, caller, *asked);
   if (!page.ok()) return ProblemOfStatus(page.status());
   std::string json = "{\"items\":[";
   for (const std::unique_ptr<Message>& item : page->items) {

@@ -1,6 +1,7 @@
 #include "daybook/app/internal/service_parts.h"
 
 #include <algorithm>
+#include <cstddef>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/conditions.h"
@@ -11,6 +12,14 @@ namespace daybook::app::internal {
 bool ServiceParts::DeclaresLists() const {
   return std::any_of(views.begin(), views.end(),
                      [](const ViewPart& view) { return view.kind == ViewPart::Kind::kList; });
+}
+
+std::string ServiceParts::FirstVersionOf(std::string model) const {
+  for (std::size_t step = 0; step < versions.size(); ++step) {  // ends even if the versions form a cycle
+    const auto version = std::ranges::find(versions, model, &VersionPart::newer);
+    if (version != versions.end()) model = version->older;
+  }
+  return model;
 }
 
 absl::Status AddModels(const ServiceParts& parts, store::KeyValue& read_models, projection::ProjectionRunner& runner) {

@@ -137,6 +137,7 @@ struct CommandPart {
   std::string category;
   const Message* type;  // the default instance
   Commander::Execute execute;
+  std::vector<std::string> roles = {};
 };
 
 struct ModelPart {
@@ -154,6 +155,8 @@ struct ViewPart {
   std::string path;
   std::string model;
   const Message* type;  // the default instance
+  std::vector<std::string> roles = {};
+  bool is_shared = false;
 };
 
 // A read model and the one that it is a newer version of, by their names.
@@ -170,7 +173,15 @@ struct ServiceParts {
   std::vector<ViewPart> views;
   std::vector<std::function<absl::Status(process::ProcessRunner&)>> processes;
   std::vector<std::string> replaced_models;  // of earlier releases: their tables are removed
+  std::string owner_field;                   // "" = not declared
+  std::vector<std::string> shared_categories;
+  enum class Route { kNone, kCommand, kView };
+  Route last_route = Route::kNone;  // the kind of the most recently declared route
+  absl::Status mistake;             // the first misuse of a method of App
 
+  std::string OwnerField() const { return owner_field.empty() ? "client_id" : owner_field; }
+  // Returns the oldest version of a read model, which identifies all of its versions.
+  std::string FirstVersionOf(std::string model) const;
   bool DeclaresRoutes() const { return !commands.empty() || !views.empty(); }
   bool DeclaresLists() const;
 };

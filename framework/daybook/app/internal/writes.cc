@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/ownership.h"
 #include "daybook/base/reason.h"
 #include "daybook/codec/message_codec.h"
 
@@ -22,6 +21,8 @@ absl::Status AmbiguousKey(const std::string& variable) {
 }  // namespace
 
 void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest request, WriteHandler done) {
+  absl::StatusOr<StateGuard> guard = pipeline.GuardOf(caller, request.part->category, *request.command);
+  if (!guard.ok()) return done(guard.status());
   // The fingerprint covers the command, not its spelling, because a retry may use the other protocol.
   std::string content;
   codec::AppendDeterministically(*request.command, content);
@@ -38,10 +39,9 @@ void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest r
       done(std::move(result));
     };
   }
-  StateGuard guard = GuardOf(caller.writable, *request.command);
   auto submit = [part = request.part, command = std::shared_ptr<Message>(std::move(request.command)),
-                 guard = std::move(guard)](Engine& engine, std::string_view id, runtime::CommandOptions options,
-                                           runtime::OutcomeHandler decided) {
+                 guard = *std::move(guard)](Engine& engine, std::string_view id, runtime::CommandOptions options,
+                                            runtime::OutcomeHandler decided) {
     part->execute(engine.commander(part->category), id, *command, std::move(options), guard, std::move(decided));
   };
   pipeline.ExecuteWith(request.part->category, std::move(submit), std::move(write), std::move(done));

@@ -196,6 +196,16 @@ App App::CopyAs(AppInfo info) const {
   return copy;
 }
 
+void App::AddIndex(std::string_view field) {
+  if (parts_.last_route == app::internal::ServiceParts::Route::kView &&
+      parts_.views.back().kind == app::internal::ViewPart::Kind::kList) {
+    parts_.views.back().indexed.emplace_back(field);
+  } else {
+    parts_.mistake.Update(
+        absl::InvalidArgumentError(absl::StrCat("App::IndexedBy(\"", ToAbsl(field), "\") must follow a List")));
+  }
+}
+
 App& App::OwnedBy(std::string_view field) {
   if (field.empty() || (!parts_.owner_field.empty() && parts_.owner_field != field)) {
     parts_.mistake.Update(absl::InvalidArgumentError("App::OwnedBy: a service has exactly one owner field"));

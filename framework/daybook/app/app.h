@@ -150,6 +150,15 @@ class App {
   template <class P, class M>
   App& List(std::string_view path);
 
+  // Indexes singular scalar fields of the most recently declared List. Filters on these fields, and the restriction to a
+  // caller's clients, then read only matching rows. A changed set of fields is indexed at the next start.
+  template <class... Fields>
+  App& IndexedBy(std::string_view field, const Fields&... more) {
+    AddIndex(field);
+    (AddIndex(more), ...);
+    return *this;
+  }
+
   // Declares the string field that names the owning client in commands, states and rows. Every aggregate's state and
   // every routed row must then have it, unless it is Shared. Without this call, the field is an optional `client_id`.
   //
@@ -218,6 +227,7 @@ class App {
 
  private:
   absl::Status Run(const app::Settings& settings) const;
+  void AddIndex(std::string_view field);
 
   AppInfo info_;
   app::internal::ServiceParts parts_;

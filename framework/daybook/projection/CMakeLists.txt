@@ -3,7 +3,7 @@ daybook_module(projection
           shown.h states.h internal/fold_table.h internal/large_values.h internal/pieces.h internal/staged_writer.h
           internal/typed_body.h
   SOURCES internal/checkpoint.cc internal/fold_table.cc internal/large_values.cc internal/model_marks.cc
-          internal/parked_events.cc
+          internal/index_writer.cc internal/parked_events.cc internal/row_index.cc
           internal/pieces.cc internal/progress_board.cc internal/staged_writer.cc internal/versions.cc
           internal/worker.cc internal/worker_parked.cc event_source.cc model_origin.cc projector.cc
           projector_versions.cc read_model.cc

@@ -125,6 +125,12 @@ absl::Status ProjectionRunner::Follow(std::string_view name, std::shared_ptr<Row
   return absl::OkStatus();
 }
 
+void ProjectionRunner::Index(std::string_view name, const internal::RowIndex& index) {
+  internal::Worker* const worker = Find(name);
+  DAYBOOK_CHECK(worker != nullptr && !impl_->started, "a projection is indexed between Add and Start");
+  worker->SetIndex(index);
+}
+
 void ProjectionRunner::Start() {
   DAYBOOK_CHECK(!impl_->started, "a runner starts once");
   impl_->started = true;

@@ -32,6 +32,7 @@
 namespace daybook::projection {
 
 namespace internal {
+struct RowIndex;
 class Worker;
 }  // namespace internal
 
@@ -159,6 +160,10 @@ class ProjectionRunner {
   // Tells `follower` each row of the projection `name` as it changes. The read model shows it up to 0.1 s later.
   // Before Start. kNotFound: no such projection.
   absl::Status Follow(std::string_view name, std::shared_ptr<RowFollower> follower);
+
+  // Internal to the framework: gives the projection `name` a secondary index, which is built before it counts as caught
+  // up. Preconditions (checked): it was added, and the runner has not started.
+  void Index(std::string_view name, const internal::RowIndex& index);
 
   // Starts one thread per projection. A projection that cannot start (damaged checkpoint, or a read model of another
   // log) stops alone, with its error in Status(). One whose source cannot be reached tries again until it can.

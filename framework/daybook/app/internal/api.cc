@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/access_rules.h"
+#include "daybook/app/internal/list_index.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
@@ -105,8 +106,10 @@ absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const 
       Api{std::move(service), std::move(pipeline), engine, std::move(admission), std::move(write_refusal), {}, {}});
   for (const ViewPart& view : parts.views) {
     DAYBOOK_RETURN_IF_ERROR(CheckView(parts, view));
-    api->views.push_back(std::make_unique<ViewRoute>(
-        ViewRoute{&view, PathTemplate(view.path), RolesOf(parts, view), view.is_shared ? "" : parts.OwnerField()}));
+    DAYBOOK_ASSIGN_OR_RETURN(auto indexed, IndexedFieldsOf(parts, view));
+    api->views.push_back(
+        std::make_unique<ViewRoute>(ViewRoute{&view, PathTemplate(view.path), RolesOf(parts, view),
+                                              view.is_shared ? "" : parts.OwnerField(), std::move(indexed)}));
   }
   for (const CommandPart& command : parts.commands) {
     PathTemplate path(command.path);

@@ -1,6 +1,8 @@
 #ifndef DAYBOOK_APP_INTERNAL_API_H_
 #define DAYBOOK_APP_INTERNAL_API_H_
 
+#include <google/protobuf/descriptor.h>
+
 #include <functional>
 #include <memory>
 #include <string>
@@ -36,6 +38,7 @@ struct ViewRoute {
   PathTemplate path;
   std::vector<std::string> roles;
   std::string owner_field;  // "" = its rows are shared
+  std::vector<const google::protobuf::FieldDescriptor*> indexed;
 
   RowKey KeyOf(const VariableValue& value) const;
 };

@@ -2,6 +2,7 @@
 
 #include <google/protobuf/descriptor.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <string_view>
 #include <utility>
@@ -193,7 +194,10 @@ json::object DescribeView(const ViewRoute& route, Schemas& schemas) {
   for (int i = 0; i < type.field_count(); ++i) {
     const pb::FieldDescriptor& field = *type.field(i);
     if (field.is_repeated() || field.cpp_type() == pb::FieldDescriptor::CPPTYPE_MESSAGE) continue;
-    parameters.push_back(Parameter(field.name(), "query", false, "Only rows with this value.", schemas.Of(field)));
+    const char* const about = std::ranges::count(route.indexed, &field) > 0
+                                  ? "Only rows with this value. It is indexed."
+                                  : "Only rows with this value.";
+    parameters.push_back(Parameter(field.name(), "query", false, about, schemas.Of(field)));
   }
   json::object page = {
       {"type", "object"},

@@ -10,6 +10,7 @@
 #include "daybook/app/internal/access_rules.h"
 #include "daybook/app/internal/api.h"
 #include "daybook/app/internal/grpc_command.h"
+#include "daybook/app/internal/list_index.h"
 #include "daybook/app/internal/path_template.h"
 #include "daybook/app/internal/sealed_cursor.h"
 #include "daybook/app/message_json.h"
@@ -18,6 +19,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/projection/internal/row_index.h"
 
 namespace daybook::app::internal {
 
@@ -54,13 +56,16 @@ class Filter {
     }
     const std::unique_ptr<Message> wanted(view.type->New());
     if (!SetFromText(*field, value, *wanted)) return BadParameter(name, "the field cannot have this value.");
-    return Filter(*field, JsonOf(*field, *wanted));
+    return Filter(*field, *wanted);
   }
 
   bool Admits(const Message& row) const { return JsonOf(*field_, row) == wanted_; }
+  const FieldDescriptor* field() const { return field_; }
+  const std::string& term() const { return term_; }
 
  private:
-  Filter(const FieldDescriptor& field, std::string wanted) : field_(&field), wanted_(std::move(wanted)) {}
+  Filter(const FieldDescriptor& field, const Message& wanted)
+      : field_(&field), wanted_(JsonOf(field, wanted)), term_(TermOf(field, wanted)) {}
   static std::string JsonOf(const FieldDescriptor& field, const Message& row) {
     std::string out;
     AppendJsonValue(row, field, out);
@@ -69,7 +74,32 @@ class Filter {
 
   const FieldDescriptor* field_;
   std::string wanted_;
+  std::string term_;
 };
+
+// Returns what the index can decide about a page; nothing if the rows must be scanned.
+std::vector<projection::internal::IndexCondition> IndexConditionsOf(const ViewRoute& route, const Caller& caller,
+                                                                    const std::vector<Filter>& filters) {
+  const auto is_indexed = [&](const FieldDescriptor* field) { return std::ranges::count(route.indexed, field) > 0; };
+  std::vector<projection::internal::IndexCondition> conditions;
+  // The clients come first, so that the index never returns another client's row.
+  if (!caller.readable.IsAll() && !route.owner_field.empty()) {
+    const FieldDescriptor* const owner = OwnerFieldOf(*route.part->type->GetDescriptor(), route.owner_field);
+    if (!is_indexed(owner)) return conditions;
+    const std::unique_ptr<Message> example(route.part->type->New());
+    conditions.emplace_back();
+    for (const std::string& client : caller.readable.ids()) {
+      example->GetReflection()->SetString(example.get(), owner, client);
+      conditions.back().push_back(TermOf(*owner, *example));
+    }
+  }
+  for (const Filter& filter : filters) {
+    if (is_indexed(filter.field())) conditions.push_back({filter.term()});
+  }
+  // A damaged row fails the page, as it does in a scan.
+  for (auto& condition : conditions) condition.emplace_back(kUnreadableTerm);
+  return conditions;
+}
 
 // True if the row with a key shows the aggregate with this key, and nothing else.
 bool ShowsOneAggregate(const ViewPart& view) {
@@ -203,7 +233,12 @@ absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Call
   Page page;
   if (NamesUnreadableClient(route, request.prefix, caller)) return page;
   // Keys that start with a zero byte are the framework's own.
-  const std::unique_ptr<store::KeyValueCursor> rows = model.Scan(std::max<std::string>(begin, "\1"), "");
+  const std::string from = std::max<std::string>(begin, "\1");
+  const auto conditions = IndexConditionsOf(route, caller, filters);
+  const std::unique_ptr<store::KeyValueCursor> rows =
+      conditions.empty()
+          ? model.Scan(from, "")
+          : projection::internal::ScanIndex(model, conditions, from, store::PrefixEnd(request.prefix.text));
   const std::size_t skipped_max = kRowsSkippedMin + Hash64(daybook::internal::RandomBytes(8)) % kRowsSkippedMin;
   std::string last;
   for (std::size_t read = 0, bytes = 0, skipped = 0;;) {

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/conditions.h"
+#include "daybook/app/internal/list_index.h"
 #include "daybook/base/status.h"
 
 namespace daybook::app::internal {
@@ -52,7 +53,7 @@ absl::Status AddModels(const ServiceParts& parts, store::KeyValue& read_models, 
   }
   // A read model skips the events of aggregates that it does not show.
   for (const AggregatePart& aggregate : parts.aggregates) aggregate.recognise(runner);
-  return absl::OkStatus();
+  return AddIndexes(parts, runner);
 }
 
 }  // namespace daybook::app::internal

@@ -157,6 +157,7 @@ struct ViewPart {
   const Message* type;  // the default instance
   std::vector<std::string> roles = {};
   bool is_shared = false;
+  std::vector<std::string> indexed = {};  // field names
 };
 
 // A read model and the one that it is a newer version of, by their names.

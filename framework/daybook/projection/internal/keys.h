@@ -22,6 +22,10 @@ inline constexpr std::string_view kParkedReasonPrefix{"\0pr", 3};  // + parking 
 inline constexpr std::string_view kPieceListPrefix{"\0m", 2};  // + key of the row whose value is in pieces
 inline constexpr std::string_view kPiecePrefix{"\0v", 2};      // + that key, length-prefixed + id of the piece
 
+// --verify compares the keys behind the checkpoints, and so the entries but not the mark.
+inline constexpr std::string_view kIndexMarkKey{"\0b", 2};
+inline constexpr std::string_view kIndexEntryPrefix{"\0i", 2};  // + hash of a term + key of the row
+
 // The table that says which version of a read model is served.
 inline constexpr std::string_view kVersionsTable = "served_versions";
 

@@ -87,6 +87,14 @@ void StagedWriter::Keep(RowFollower& follower) {
   staged_.clear();
 }
 
+absl::Status StagedWriter::ForEachChange(Visit visit) const {
+  for (const auto& [key, kept] : kept_) {
+    if (!staged_.contains(key)) DAYBOOK_RETURN_IF_ERROR(visit(key, kept.value));
+  }
+  for (const auto& [key, value] : staged_) DAYBOOK_RETURN_IF_ERROR(visit(key, value));
+  return absl::OkStatus();
+}
+
 template <class Changes, class ValueOf>
 absl::Status StagedWriter::MoveTo(store::WriteBatch& batch, Changes& changes, ValueOf value_of) {
   std::vector<typename Changes::iterator> ordered;

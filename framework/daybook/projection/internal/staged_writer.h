@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/projection.h"
@@ -50,6 +51,10 @@ class StagedWriter final : public ViewWriter {
   void Keep(RowFollower& follower);
   // What the rows that are kept take in memory.
   std::size_t kept_bytes() const { return kept_bytes_; }
+
+  // Calls `visit` once for each key that MoveTo would write, until it fails. nullopt = deleted.
+  using Visit = absl::FunctionRef<absl::Status(std::string_view key, const std::optional<std::string>& value)>;
+  absl::Status ForEachChange(Visit visit) const;
 
   // Moves all staged changes into `batch`, in key order. Commit follows once that is stored, or else Clear. An error: a
   // row that changes is damaged.

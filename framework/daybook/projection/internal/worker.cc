@@ -39,6 +39,13 @@ store::EventView WithPacked(std::size_t log, const store::EventView& event) {
   packed.position = Pack(log, event.position);
   return packed;
 }
+
+// The progress of all logs identifies a table's rows, for its index.
+void AppendProgress(const Checkpoint& checkpoint, std::string& progress) {
+  AppendVarint(progress, checkpoint.position.value());
+  AppendVarint(progress, checkpoint.events);
+  AppendVarint(progress, checkpoint.parked);
+}
 }  // namespace
 
 absl::StatusOr<StreamId> StreamOf(const store::EventView& event) {
@@ -113,6 +120,9 @@ absl::StatusOr<Checkpoint> Worker::Load(const PartitionLog& log) {
   }
   DAYBOOK_RETURN_IF_ERROR(writer_.Load(logs_.front()->checkpoint.large));
   DAYBOOK_RETURN_IF_ERROR(parked_.Load(models_, table_, logs_.front()->checkpoint.parked));
+  std::string progress;
+  for (const auto& each : logs_) AppendProgress(each->checkpoint, progress);
+  DAYBOOK_RETURN_IF_ERROR(row_index_.Prepare(name(), progress, [this] { return is_cancelled(); }));
   return log.checkpoint;
 }
 
@@ -398,6 +408,9 @@ absl::Status Worker::TryToWriteStaged() {
   if (!first.staged) first.staged = first.checkpoint;
   first.staged->parked = parked_.CountAfterCommit();
   store::WriteBatch batch;
+  std::string progress;
+  for (const auto& log : logs_) AppendProgress(log->staged ? *log->staged : log->checkpoint, progress);
+  DAYBOOK_RETURN_IF_ERROR(row_index_.Stage(writer_, progress, batch));
   DAYBOOK_RETURN_IF_ERROR(writer_.MoveTo(batch));
   first.staged->large = writer_.large_values();
   if (daybook::internal::SeededBug("checkpoint_apart")) [[unlikely]] {

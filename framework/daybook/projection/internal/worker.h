@@ -21,6 +21,7 @@
 #include "daybook/projection/event_source.h"
 #include "daybook/projection/follower.h"
 #include "daybook/projection/internal/checkpoint.h"
+#include "daybook/projection/internal/index_writer.h"
 #include "daybook/projection/internal/parked_events.h"
 #include "daybook/projection/internal/progress_board.h"
 #include "daybook/projection/internal/staged_writer.h"
@@ -59,6 +60,9 @@ class Worker {
   // Before Run. What was applied is then stored a little later, once there is more of it or nothing comes. A failing
   // event stops the projection: it is not parked.
   void SetFollower(std::shared_ptr<RowFollower> follower) { follower_ = std::move(follower); }
+
+  // Before Run.
+  void SetIndex(const RowIndex& index) { row_index_.Define(index); }
 
   // Returns after Cancel, or when the projection stops for good, which the board then knows.
   void Run(std::size_t log, const Settings& settings);
@@ -159,6 +163,7 @@ class Worker {
   // Held by the thread that works on the table, and guards what is between here and busy_since_.
   absl::Mutex turn_;
   StagedWriter writer_;
+  IndexWriter row_index_{models_, table_};
   StringMap<Verdict> verdicts_;
   ParkedEvents parked_;                       // read from any thread
   std::optional<absl::Duration> kept_since_;  // monotonic; nullopt: nothing is kept

@@ -16,7 +16,8 @@ daybook_module(app
           process_watch.cc read_model_status.cc schemas.cc settings.cc settings_for_tests.cc state_page.cc
           status_json.cc tracing.cc verify.cc write_head.cc internal/api.cc internal/grpc_api.cc internal/grpc_batch.cc
           internal/grpc_command.cc internal/openapi.cc internal/path_template.cc internal/reads.cc
-          internal/access_checks.cc internal/access_rules.cc internal/list_index.cc
+          internal/access_checks.cc internal/access_rules.cc internal/event_history.cc internal/grpc_history.cc
+          internal/list_index.cc
           internal/rest_api.cc internal/service_parts.cc internal/writes.cc html_text.cc history.cc pipeline.cc
           internal/cluster_directory.cc internal/model_lineage.cc internal/scratch_copy.cc internal/sealed_cursor.cc
           key_reuse.cc internal/assembly.cc
@@ -49,6 +50,13 @@ if(DAYBOOK_BUILD_TESTS)
   target_include_directories(app_test SYSTEM PRIVATE
     $<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>)
   add_dependencies(app_test daybook_rpc_proto)
+  daybook_add_protos(daybook_access_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
+    PROTOS access_test/v1/accounts.proto)
+  daybook_test(access_test SOURCES tests/access_test.cc tests/event_history_test.cc tests/indexed_list_test.cc
+    DEPS daybook::app daybook::http_testing daybook::testing daybook_access_test_proto Boost::json gRPC::grpc++)
+  target_include_directories(access_test SYSTEM PRIVATE
+    $<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>)
+  add_dependencies(access_test daybook_rpc_proto)
   daybook_add_protos(daybook_saga_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS saga_test/v1/accounts.proto)
   daybook_test(saga_test SOURCES tests/saga_service_test.cc tests/saga_test.cc

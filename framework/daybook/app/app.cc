@@ -230,6 +230,9 @@ App& App::Needs(std::string_view role) {
     case Kind::kView:
       parts_.views.back().roles.emplace_back(role);
       break;
+    case Kind::kHistory:
+      parts_.histories.back().roles.emplace_back(role);
+      break;
   }
   return *this;
 }

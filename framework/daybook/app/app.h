@@ -150,8 +150,17 @@ class App {
   template <class P, class M>
   App& List(std::string_view path);
 
-  // Indexes singular scalar fields of the most recently declared List. Filters on these fields, and the restriction to a
-  // caller's clients, then read only matching rows. A changed set of fields is indexed at the next start.
+  // Adds a route that returns an aggregate's stored events after upcasting, page by page. The path's only variable is
+  // {id}. Over gRPC, the method is daybook.v1.Histories/Read.
+  template <Aggregate A>
+  App& History(std::string_view path) {
+    parts_.histories.push_back({std::string(path), std::string(A::kCategory), &app::internal::EventDecoderOf<A>});
+    parts_.last_route = app::internal::ServiceParts::Route::kHistory;
+    return *this;
+  }
+
+  // Indexes singular scalar fields of the most recently declared List. Filters on these fields, and the restriction to
+  // a caller's clients, then read only matching rows. A changed set of fields is indexed at the next start.
   template <class... Fields>
   App& IndexedBy(std::string_view field, const Fields&... more) {
     AddIndex(field);
@@ -170,7 +179,7 @@ class App {
   // restricts every other route to the same command or the same read. Several calls require all of their roles.
   App& Needs(std::string_view role);
 
-  // Declares that the rows of the most recently declared View or List belong to no client, so all clients may read them.
+  // Declares that the rows of the most recently declared View or List belong to no client. All clients may read them.
   App& Shared();
 
   // Declares that an aggregate belongs to no client. A command to it needs its route's role or, if there is none, the

@@ -6,7 +6,7 @@ endif()
 # google.rpc's messages, compiled into this module: a user who links Google's own has no second copy in the way unless
 # this module is used.
 daybook_add_protos(daybook_rpc_proto ROOT ${PROJECT_SOURCE_DIR}/proto
-  PROTOS google/rpc/status.proto google/rpc/error_details.proto daybook/v1/operations.proto)
+  PROTOS google/rpc/status.proto google/rpc/error_details.proto daybook/v1/history.proto daybook/v1/operations.proto)
 
 daybook_module(grpc
   HEADERS named_methods.h server.h status.h unary_call.h

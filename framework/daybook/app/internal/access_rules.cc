@@ -65,6 +65,14 @@ std::vector<std::string> RolesOf(const ServiceParts& parts, const ViewPart& view
   return roles;
 }
 
+std::vector<std::string> RolesOf(const ServiceParts& parts, const HistoryPart& history) {
+  std::vector<std::string> roles;
+  for (const HistoryPart& other : parts.histories) {
+    if (other.category == history.category) AddRoles(other.roles, roles);
+  }
+  return roles;
+}
+
 AccessRules::AccessRules(const ServiceParts& parts)
     : owner_field_(parts.OwnerField()), shared_categories_(parts.shared_categories) {
   for (const CommandPart& command : parts.commands) {

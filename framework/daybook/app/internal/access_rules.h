@@ -31,6 +31,8 @@ absl::Status CheckRoles(const Caller& caller, const std::vector<std::string>& ro
 
 // Returns the roles of a view or list, and those of every other route that returns the same rows.
 std::vector<std::string> RolesOf(const ServiceParts& parts, const ViewPart& view);
+// Returns the roles of all History routes of the same aggregate.
+std::vector<std::string> RolesOf(const ServiceParts& parts, const HistoryPart& history);
 
 // The rules of a service's aggregates. Thread safety: const, from any thread.
 class AccessRules {

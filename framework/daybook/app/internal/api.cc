@@ -46,6 +46,18 @@ absl::Status CheckView(const ServiceParts& parts, const ViewPart& view) {
       absl::StrCat("the route ", view.path, ": add its read model ", view.model, " first, with App::Project"));
 }
 
+absl::StatusOr<HistoryRoute> HistoryRouteOf(const ServiceParts& parts, const HistoryPart& history) {
+  const std::string place = absl::StrCat("the route ", history.path, ": ");
+  const auto aggregate = std::ranges::find(parts.aggregates, history.category, &AggregatePart::category);
+  if (aggregate == parts.aggregates.end()) {
+    return absl::InvalidArgumentError(absl::StrCat(place, "add its aggregate first, with App::Add"));
+  }
+  if (PathTemplate(history.path).variables() != std::vector<std::string>{"id"}) {
+    return absl::InvalidArgumentError(absl::StrCat(place, "a history's path has {id}, and no other variable"));
+  }
+  return HistoryRoute{&history, RolesOf(parts, history), history.decoder_of(aggregate->upcasters)};
+}
+
 // The view of what a command with {id} changes: the one with the longest path that the command's is at or below.
 const ViewRoute* ShownBy(const std::vector<std::unique_ptr<ViewRoute>>& views, const PathTemplate& path) {
   const ViewRoute* found = nullptr;
@@ -100,16 +112,20 @@ RowKey ViewRoute::KeyOf(const VariableValue& value) const {
 }
 
 absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const ServiceParts& parts, Engine& engine,
-                                                     std::shared_ptr<Admission> admission, absl::Status write_refusal) {
+                                                     std::shared_ptr<Admission> admission, absl::Status write_refusal,
+                                                     LongReads* history_reads) {
   Pipeline pipeline({engine.models(), &engine, admission, &engine.history()}, {.service = service});
-  auto api = std::make_shared<Api>(
-      Api{std::move(service), std::move(pipeline), engine, std::move(admission), std::move(write_refusal), {}, {}});
+  auto api = std::make_shared<Api>(Api{std::move(service), std::move(pipeline), engine, std::move(admission),
+                                       std::move(write_refusal), history_reads});
   for (const ViewPart& view : parts.views) {
     DAYBOOK_RETURN_IF_ERROR(CheckView(parts, view));
     DAYBOOK_ASSIGN_OR_RETURN(auto indexed, IndexedFieldsOf(parts, view));
     api->views.push_back(
         std::make_unique<ViewRoute>(ViewRoute{&view, PathTemplate(view.path), RolesOf(parts, view),
                                               view.is_shared ? "" : parts.OwnerField(), std::move(indexed)}));
+  }
+  for (const HistoryPart& history : parts.histories) {
+    DAYBOOK_ASSIGN_OR_RETURN(api->histories.emplace_back(), HistoryRouteOf(parts, history));
   }
   for (const CommandPart& command : parts.commands) {
     PathTemplate path(command.path);

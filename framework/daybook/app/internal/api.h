@@ -16,6 +16,7 @@
 #include "daybook/app/internal/path_template.h"
 #include "daybook/app/internal/reads.h"
 #include "daybook/app/internal/service_parts.h"
+#include "daybook/app/long_reads.h"
 #include "daybook/app/operation.h"
 #include "daybook/app/pipeline.h"
 
@@ -42,15 +43,20 @@ struct ViewRoute {
 
   RowKey KeyOf(const VariableValue& value) const;
 };
+struct HistoryRoute {
+  const HistoryPart* part;
+  std::vector<std::string> roles;
+  EventDecoder decode;
+};
 
 // The routes of a service and what their handlers work with, the same for REST and gRPC.
 //
-// Thread safety: const after Make, from any thread. Engine and parts outlive it.
+// Thread safety: const after Make, from any thread. The engine, the parts and `history_reads` outlive its use.
 struct Api {
   // kInvalidArgument: a route that cannot work, with what to change.
   static absl::StatusOr<std::shared_ptr<const Api>> Make(std::string service, const ServiceParts& parts, Engine& engine,
                                                          std::shared_ptr<Admission> admission,
-                                                         absl::Status write_refusal);
+                                                         absl::Status write_refusal, LongReads* history_reads);
 
   // Links of what a write changed.
   OperationLinks LinksOf(const WriteResult& result) const;
@@ -60,8 +66,10 @@ struct Api {
   Engine& engine;
   std::shared_ptr<Admission> admission;
   absl::Status write_refusal;  // OK, or the response to every write and operation lookup
-  std::vector<std::unique_ptr<ViewRoute>> views;
-  std::vector<CommandRoute> commands;
+  LongReads* history_reads;    // null if there are no histories
+  std::vector<std::unique_ptr<ViewRoute>> views = {};
+  std::vector<CommandRoute> commands = {};
+  std::vector<HistoryRoute> histories = {};
 };
 
 // Where many writes are sent in one request.

@@ -83,7 +83,13 @@ void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host) {
 absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, Engine& engine,
                                const absl::Status& write_refusal, Routes& routes, Host& host) {
   if (!parts.DeclaresRoutes()) return absl::OkStatus();
-  DAYBOOK_ASSIGN_OR_RETURN(const auto api, Api::Make(info.name, parts, engine, routes.admission, write_refusal));
+  LongReads* history_reads = nullptr;
+  if (!parts.histories.empty()) {
+    history_reads = &host.Keep(std::make_unique<LongReads>());
+    host.AtStop([history_reads] { history_reads->End(); });
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const auto api,
+                           Api::Make(info.name, parts, engine, routes.admission, write_refusal, history_reads));
   AddRestRoutes(MakeRoutes(api, DescribeApi(*api, info.about, info.version)), routes.rest);
   AddGrpcServices(MakeServices(api), routes.grpc, host);
   return absl::OkStatus();

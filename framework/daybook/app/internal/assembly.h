@@ -36,7 +36,7 @@ struct Routes {
   std::vector<rpc::ServiceEntry> grpc = {};
 };
 
-// Adds the routes of App::Command, View and List, with batches, operations and /openapi.json. A REST route or gRPC
+// Adds the routes that an App declares, with batches, operations and /openapi.json. A REST route or gRPC
 // service that `routes` already has stays as it is. Unless `write_refusal` is OK, it is the response to every write and
 // operation lookup. `info` and `parts` must outlive the host. kInvalidArgument: a declaration error.
 absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, Engine& engine,

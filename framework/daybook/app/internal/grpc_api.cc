@@ -16,6 +16,7 @@
 #include "daybook/app/conditions.h"
 #include "daybook/app/internal/grpc_batch.h"
 #include "daybook/app/internal/grpc_command.h"
+#include "daybook/app/internal/grpc_history.h"
 #include "daybook/app/internal/reads.h"
 #include "daybook/app/internal/writes.h"
 #include "daybook/base/log.h"
@@ -222,6 +223,7 @@ std::vector<std::unique_ptr<rpc::NamedMethods>> MakeServices(const SharedApi& ap
   for (const auto& route : api->views) note(*route->part->type);
   std::vector<std::unique_ptr<rpc::NamedMethods>> services;
   if (!api->commands.empty()) services.push_back(MakeBatchService(api));
+  if (!api->histories.empty()) services.push_back(MakeHistoryService(api));
   for (const pb::FileDescriptor* file : files) {
     for (int i = 0; i < file->service_count(); ++i) {
       const pb::ServiceDescriptor& service = *file->service(i);

@@ -171,44 +171,75 @@ json::object DescribeCommand(const CommandRoute& route, Schemas& schemas) {
   return out;
 }
 
-json::object DescribeView(const ViewRoute& route, Schemas& schemas) {
-  const pb::Descriptor& type = *route.part->type->GetDescriptor();
-  json::array parameters = PathParameters(route.path);
+json::array ReadParameters(const PathTemplate& path) {
+  json::array parameters = PathParameters(path);
   parameters.push_back(Parameter(
       "Consistency-Token", "header", false,
       "The token from a write's response, for read-your-writes: the read reflects that write, or fails with 503."));
-  json::object responses;
-  if (route.part->kind == ViewPart::Kind::kOne) {
-    parameters.push_back(Parameter("If-None-Match", "header", false,
-                                   "The ETag that the caller has. The response is 304 if it still matches."));
-    responses["200"] = Response("It.", schemas.RefTo(type));
-    responses["304"] = json::object{{"description", "Not modified: the ETag in If-None-Match is still current."}};
-    responses["default"] = Problems();
-    return {{"operationId", OperationIdOf(http::Method::kGet, route.part->path)},
-            {"parameters", std::move(parameters)},
-            {"responses", std::move(responses)}};
-  }
-  parameters.push_back(Parameter("limit", "query", false, "Maximum number of rows per page.",
+  return parameters;
+}
+
+json::object DescribeRead(const std::string& path, json::array parameters, json::object responses) {
+  responses["default"] = Problems();
+  return {{"operationId", OperationIdOf(http::Method::kGet, path)},
+          {"parameters", std::move(parameters)},
+          {"responses", std::move(responses)}};
+}
+
+json::object DescribePages(const std::string& path, std::string_view limit, const json::array& filters,
+                           json::object item) {
+  json::array parameters = ReadParameters(PathTemplate(path));
+  parameters.push_back(Parameter("limit", "query", false, limit,
                                  {{"type", "integer"}, {"minimum", 1}, {"maximum", kPageLimitMax}, {"default", 50}}));
   parameters.push_back(Parameter("cursor", "query", false, "next_cursor of the previous page."));
+  for (const json::value& filter : filters) parameters.push_back(filter);
+  json::object page = {
+      {"type", "object"},
+      {"properties", json::object{{"items", json::object{{"type", "array"}, {"items", std::move(item)}}},
+                                  {"next_cursor", json::object{{"type", json::array{"string", "null"}}}}}}};
+  json::object responses;
+  responses["200"] =
+      Response("A page. It can be shorter than limit. next_cursor is null on the last page.", std::move(page));
+  return DescribeRead(path, std::move(parameters), std::move(responses));
+}
+
+json::object DescribeView(const ViewRoute& route, Schemas& schemas) {
+  const pb::Descriptor& type = *route.part->type->GetDescriptor();
+  if (route.part->kind == ViewPart::Kind::kOne) {
+    json::array parameters = ReadParameters(route.path);
+    parameters.push_back(Parameter("If-None-Match", "header", false,
+                                   "The ETag that the caller has. The response is 304 if it still matches."));
+    json::object responses;
+    responses["200"] = Response("It.", schemas.RefTo(type));
+    responses["304"] = json::object{{"description", "Not modified: the ETag in If-None-Match is still current."}};
+    return DescribeRead(route.part->path, std::move(parameters), std::move(responses));
+  }
+  json::array filters;
   for (int i = 0; i < type.field_count(); ++i) {
     const pb::FieldDescriptor& field = *type.field(i);
     if (field.is_repeated() || field.cpp_type() == pb::FieldDescriptor::CPPTYPE_MESSAGE) continue;
-    const char* const about = std::ranges::count(route.indexed, &field) > 0
-                                  ? "Only rows with this value. It is indexed."
-                                  : "Only rows with this value.";
-    parameters.push_back(Parameter(field.name(), "query", false, about, schemas.Of(field)));
+    const bool is_indexed = std::ranges::count(route.indexed, &field) > 0;
+    const std::string about = absl::StrCat("Only rows with this value.", is_indexed ? " It is indexed." : "");
+    filters.push_back(Parameter(field.name(), "query", false, about, schemas.Of(field)));
   }
-  json::object page = {
-      {"type", "object"},
-      {"properties", json::object{{"items", json::object{{"type", "array"}, {"items", schemas.RefTo(type)}}},
-                                  {"next_cursor", json::object{{"type", json::array{"string", "null"}}}}}}};
-  responses["200"] =
-      Response("A page. It can be shorter than limit. next_cursor is null on the last page.", std::move(page));
-  responses["default"] = Problems();
-  return {{"operationId", OperationIdOf(http::Method::kGet, route.part->path)},
-          {"parameters", std::move(parameters)},
-          {"responses", std::move(responses)}};
+  return DescribePages(route.part->path, "Maximum number of rows per page.", filters, schemas.RefTo(type));
+}
+
+json::object DescribeHistory(const HistoryRoute& route, const Engine& engine, Schemas& schemas) {
+  json::array names;
+  json::array events;
+  const auto aggregate = std::ranges::find(engine.aggregates(), route.part->category, &AggregatePart::category);
+  for (const EventPart& event : aggregate->events) {
+    names.emplace_back(event.type->GetTypeName());
+    events.push_back(schemas.RefTo(*event.type->GetDescriptor()));
+  }
+  json::object properties = {{"revision", json::object{{"type", "integer"}}},
+                             {"time", json::object{{"type", "string"}, {"format", "date-time"}}},
+                             {"caller", json::object{{"type", "string"}}},
+                             {"type", json::object{{"type", "string"}, {"enum", std::move(names)}}},
+                             {"event", json::object{{"anyOf", std::move(events)}}}};
+  return DescribePages(route.part->path, "Maximum number of stored events per page.", json::array(),
+                       {{"type", "object"}, {"properties", std::move(properties)}});
 }
 
 // "^/payees/[^/]+:suspend$" for /payees/{id}:suspend.
@@ -321,6 +352,9 @@ std::string DescribeApi(const Api& api, const std::string& about, const std::str
   }
   for (const auto& route : api.views) {
     at(route->part->path)["get"] = WithRoles(DescribeView(*route, schemas), route->roles);
+  }
+  for (const HistoryRoute& route : api.histories) {
+    at(route.part->path)["get"] = WithRoles(DescribeHistory(route, api.engine, schemas), route.roles);
   }
   if (!api.commands.empty()) paths[kBatchPath] = json::object{{"post", DescribeBatch(api.commands, schemas)}};
   paths["/operations/{operation_id}"] = DescribeOperations();

@@ -33,11 +33,6 @@ constexpr std::size_t kPageBytesMax = 4 << 20;  // as stored
 // limit, a caller could find a hidden key by trying cursors.
 constexpr std::size_t kRowsSkippedMin = 50'000;
 
-absl::Status BadParameter(std::string_view name, std::string_view what) {
-  return WithReason(absl::InvalidArgumentError(absl::StrCat("Parameter ", ToAbsl(name), ": ", ToAbsl(what))),
-                    "BAD_PARAMETER");
-}
-
 absl::StatusOr<std::unique_ptr<Message>> Parse(const ViewPart& view, std::string_view bytes) {
   std::unique_ptr<Message> row(view.type->New());
   if (row->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return row;
@@ -186,6 +181,16 @@ std::string TagOfRow(Engine& engine, const ViewPart& view, std::string_view key,
 
 }  // namespace
 
+absl::Status BadParameter(std::string_view name, std::string_view what) {
+  return WithReason(absl::InvalidArgumentError(absl::StrCat("Parameter ", ToAbsl(name), ": ", ToAbsl(what))),
+                    "BAD_PARAMETER");
+}
+
+absl::Status CheckLimit(std::size_t limit) {
+  if (limit >= 1 && limit <= kPageLimitMax) return absl::OkStatus();
+  return BadParameter("limit", absl::StrCat("expected an integer from 1 to ", kPageLimitMax, "."));
+}
+
 std::uint64_t MissingChanges(const Api& api, const ViewPart& view, const Caller& caller) {
   const std::uint64_t missing = api.pipeline.MissingChanges(view.model, caller);
   return missing == 0 || ShowsOneAggregate(view) ? 0 : missing;
@@ -220,9 +225,7 @@ absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Call
   const ViewPart& view = *route.part;
   Engine& engine = api.engine;
   DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckModel(view.model));
-  if (request.limit < 1 || request.limit > kPageLimitMax) {
-    return BadParameter("limit", absl::StrCat("expected an integer from 1 to ", kPageLimitMax, "."));
-  }
+  DAYBOOK_RETURN_IF_ERROR(CheckLimit(request.limit));
   std::vector<Filter> filters;
   for (const auto& [name, value] : request.filters) {
     DAYBOOK_ASSIGN_OR_RETURN(Filter filter, Filter::Of(view, name, value));

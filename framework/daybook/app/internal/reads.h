@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/app/caller.h"
 #include "daybook/app/internal/service_parts.h"
@@ -49,6 +50,11 @@ struct PageRequest {
   std::vector<std::pair<std::string, std::string>> filters;  // a field and its value as text
 };
 inline constexpr std::size_t kPageLimitMax = 200;
+
+// Returns BAD_PARAMETER, naming the parameter.
+absl::Status BadParameter(std::string_view name, std::string_view what);
+// Returns BAD_PARAMETER unless a page can have this limit.
+absl::Status CheckLimit(std::size_t limit);
 
 struct Page {
   std::vector<std::unique_ptr<Message>> items;

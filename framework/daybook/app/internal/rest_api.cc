@@ -12,12 +12,13 @@
 #include "daybook/app/answers.h"
 #include "daybook/app/batch.h"
 #include "daybook/app/conditions.h"
+#include "daybook/app/internal/event_history.h"
 #include "daybook/app/internal/reads.h"
 #include "daybook/app/internal/writes.h"
 #include "daybook/app/json_fields.h"
 #include "daybook/app/json_text.h"
 #include "daybook/app/message_json.h"
-#include "daybook/base/reason.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/http/query.h"
 
@@ -26,10 +27,6 @@ namespace daybook::app::internal {
 namespace {
 
 using SharedApi = std::shared_ptr<const Api>;
-
-absl::Status BadParameter(const std::string& name, const std::string& what) {
-  return WithReason(absl::InvalidArgumentError(absl::StrCat("Parameter ", name, ": ", what)), "BAD_PARAMETER");
-}
 
 VariableValue ValuesOf(const http::Request& request) {
   return [&request](std::string_view variable) { return std::string(request.PathParam(variable)); };
@@ -144,7 +141,7 @@ void HandleWrite(const SharedApi& api, const CommandRoute& route, const Caller& 
 
 Answer AnswerWithRow(const Api& api, const ViewRoute& route, const Caller& caller, const http::Request& request) {
   if (!request.raw_query().empty()) {
-    return ProblemOfStatus(BadParameter(std::string(request.raw_query()), "there are no parameters here."));
+    return ProblemOfStatus(BadParameter(request.raw_query(), "there are no parameters here."));
   }
   const absl::StatusOr<ShownRow> row = ReadRow(api, route, caller, route.KeyOf(ValuesOf(request)));
   if (!row.ok()) return ProblemOfStatus(row.status());
@@ -157,11 +154,11 @@ Answer AnswerWithRow(const Api& api, const ViewRoute& route, const Caller& calle
   return response;
 }
 
-absl::StatusOr<PageRequest> ReadPageRequest(const ViewRoute& route, const http::Request& request) {
+absl::StatusOr<PageRequest> ReadPageRequest(RowKey prefix, const http::Request& request) {
   DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
                            http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
   PageRequest page;
-  page.prefix = route.KeyOf(ValuesOf(request));
+  page.prefix = std::move(prefix);
   for (const auto& [name, value] : query.items()) {
     if (query.All(name).size() > 1) return BadParameter(name, "must not be given more than once.");
     if (name == "cursor") {
@@ -177,24 +174,51 @@ absl::StatusOr<PageRequest> ReadPageRequest(const ViewRoute& route, const http::
   return page;
 }
 
-Answer AnswerWithPage(const Api& api, const ViewRoute& route, const Caller& caller, const http::Request& request) {
-  const absl::StatusOr<PageRequest> asked = ReadPageRequest(route, request);
-  if (!asked.ok()) return ProblemOfStatus(asked.status());
-  const absl::StatusOr<Page> page = ReadPage(api, route, caller, *asked);
-  if (!page.ok()) return ProblemOfStatus(page.status());
+void AppendItem(const std::unique_ptr<Message>& row, std::string& json) { AppendJson(*row, json); }
+
+void AppendItem(const HistoryItem& item, std::string& json) {
+  absl::StrAppend(&json, R"({"revision":)", item.revision.value(), R"(,"time":")", FormatTimestamp(item.time),
+                  R"(","caller":)");
+  AppendJsonString(item.caller, json);
+  absl::StrAppend(&json, R"(,"type":")", item.event->GetTypeName(), R"(","event":)");
+  AppendJson(*item.event, json);
+  json.push_back('}');
+}
+
+template <class AnyPage>
+http::Response AsPage(const AnyPage& page) {
   std::string json = "{\"items\":[";
-  for (const std::unique_ptr<Message>& item : page->items) {
+  for (const auto& item : page.items) {
     if (json.back() != '[') json.push_back(',');
-    AppendJson(*item, json);
+    AppendItem(item, json);
   }
   json += "],\"next_cursor\":";
-  if (page->next_cursor.empty()) {
+  if (page.next_cursor.empty()) {
     json += "null";
   } else {
-    AppendJsonString(page->next_cursor, json);
+    AppendJsonString(page.next_cursor, json);
   }
   json.push_back('}');
   return http::Response(http::StatusCode::kOk, http::kJson, std::move(json));
+}
+
+Answer AnswerWithPage(const Api& api, const ViewRoute& route, const Caller& caller, const http::Request& request) {
+  const absl::StatusOr<PageRequest> asked = ReadPageRequest(route.KeyOf(ValuesOf(request)), request);
+  if (!asked.ok()) return ProblemOfStatus(asked.status());
+  const absl::StatusOr<Page> page = ReadPage(api, route, caller, *asked);
+  if (!page.ok()) return ProblemOfStatus(page.status());
+  return AsPage(*page);
+}
+
+void HandleHistory(const SharedApi& api, const HistoryRoute& route, const Caller& caller, const http::Request& request,
+                   http::Responder responder) {
+  absl::StatusOr<PageRequest> asked = ReadPageRequest({std::string(request.PathParam("id")), {}}, request);
+  if (!asked.ok()) return SendAnswer(responder, request.path(), ProblemOfStatus(asked.status()));
+  ReadHistory(api, route, caller, *std::move(asked), request.HeaderAll("Consistency-Token"),
+              [path = std::string(request.path()),
+               responder = std::move(responder)](const absl::StatusOr<HistoryPage>& page) mutable {
+                SendAnswer(responder, path, page.ok() ? Answer(AsPage(*page)) : ProblemOfStatus(page.status()));
+              });
 }
 
 Answer AnswerWithView(const Api& api, const ViewRoute& route, const Caller& caller, const http::Request& request) {
@@ -244,6 +268,12 @@ std::vector<http::Router::Route> MakeRoutes(const SharedApi& api, std::string do
       return AnswerWithView(*api, route, caller, request);
     };
     routes.push_back({http::Method::kGet, route->part->path, api->pipeline.ReadHandler(route->part->model, read), {}});
+  }
+  for (const HistoryRoute& route : api->histories) {
+    add(http::Method::kGet, route.part->path,
+        [api, &route](const Caller& caller, const http::Request& request, http::Responder responder) {
+          HandleHistory(api, route, caller, request, std::move(responder));
+        });
   }
   if (!api->commands.empty()) {
     add_of_command_side(http::Method::kPost, kBatchPath, BatchHandler(api->engine.partition(), api->admission));

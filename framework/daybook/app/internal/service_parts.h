@@ -160,6 +160,30 @@ struct ViewPart {
   std::vector<std::string> indexed = {};  // field names
 };
 
+// Decodes a stored event into the events that it stands for today.
+using EventDecoder =
+    std::function<absl::StatusOr<std::vector<std::unique_ptr<Message>>>(std::string_view type, std::string_view data)>;
+
+template <Aggregate A>
+EventDecoder EventDecoderOf(const codec::Upcasters& upcasters) {
+  return [codec = codec::EventCodec<typename A::Event>(upcasters)](std::string_view type,
+                                                                   std::string_view data) -> EventDecoder::result_type {
+    std::vector<std::unique_ptr<Message>> events;
+    const auto add = [&]<class E>(const E& event) { events.push_back(std::make_unique<E>(event)); };
+    const absl::StatusOr<typename A::Event> event = codec.Decode(type, data);
+    if (!event.ok()) return event.status();
+    std::visit(add, *event);
+    return events;
+  };
+}
+
+struct HistoryPart {
+  std::string path;
+  std::string category;
+  EventDecoder (*decoder_of)(const codec::Upcasters&);
+  std::vector<std::string> roles = {};
+};
+
 // A read model and the one that it is a newer version of, by their names.
 struct VersionPart {
   std::string newer;
@@ -172,18 +196,19 @@ struct ServiceParts {
   std::vector<VersionPart> versions;
   std::vector<CommandPart> commands;
   std::vector<ViewPart> views;
+  std::vector<HistoryPart> histories;
   std::vector<std::function<absl::Status(process::ProcessRunner&)>> processes;
   std::vector<std::string> replaced_models;  // of earlier releases: their tables are removed
   std::string owner_field;                   // "" = not declared
   std::vector<std::string> shared_categories;
-  enum class Route { kNone, kCommand, kView };
+  enum class Route { kNone, kCommand, kView, kHistory };
   Route last_route = Route::kNone;  // the kind of the most recently declared route
   absl::Status mistake;             // the first misuse of a method of App
 
   std::string OwnerField() const { return owner_field.empty() ? "client_id" : owner_field; }
   // Returns the oldest version of a read model, which identifies all of its versions.
   std::string FirstVersionOf(std::string model) const;
-  bool DeclaresRoutes() const { return !commands.empty() || !views.empty(); }
+  bool DeclaresRoutes() const { return !commands.empty() || !views.empty() || !histories.empty(); }
   bool DeclaresLists() const;
 };
 

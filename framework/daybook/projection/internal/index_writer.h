@@ -16,8 +16,8 @@ namespace daybook::projection::internal {
 // Maintains the secondary index of one table.
 //
 // Thread safety: one thread at a time, which is the table's only writer.
-// Invariant: if the table's mark has an index's definition and the table's progress, that index is complete. Every batch
-// rewrites the mark, so rows that a release without indexes has written are noticed too.
+// Invariant: if the table's mark has an index's definition and the table's progress, that index is complete. Every
+// batch rewrites the mark, so rows that a release without indexes has written are noticed too.
 class IndexWriter {
  public:
   IndexWriter(store::KeyValue& models, store::TableId table) : models_(models), table_(table) {}
@@ -25,8 +25,8 @@ class IndexWriter {
   // Call it before Prepare.
   void Define(RowIndex index) { index_ = std::move(index); }
 
-  // Builds, rebuilds or removes the stored index, unless it matches the definition. `progress` identifies what the table
-  // has applied. kCancelled: `is_cancelled` returned true, and the next call starts again.
+  // Builds, rebuilds or removes the stored index, unless it matches the definition. `progress` identifies what the
+  // table has applied. kCancelled: `is_cancelled` returned true, and the next call starts again.
   absl::Status Prepare(std::string_view model, std::string_view progress, absl::FunctionRef<bool()> is_cancelled);
 
   // Adds the index changes for the rows that `rows` is about to store. `progress` includes those rows.

@@ -281,6 +281,56 @@ TEST_F(QueryRoleTest, AReplicaThatIsBehindIsWaitedFor) {
   EXPECT_TRUE(Shows(*query, Create(*leader, "b")));
 }
 
+struct RolesHeader final : app::Extension {
+  void AdjustSettings(const App& /*app*/, app::Settings& settings) override {
+    settings.edges.admission.roles_header = "x-roles";
+  }
+};
+
+App WithRolesIndexesAndHistory() {
+  App declared = MakeParcelApp();
+  declared.OwnedBy("client_id").With(std::make_unique<RolesHeader>());
+  declared.Command<ParcelAggregate, pb::Discard>(http::Method::kPut, "/parcels/{id}:discard").Needs("support");
+  declared.List<app::Parcels<false>, pb::Parcel>("/parcels").IndexedBy("to");
+  declared.History<ParcelAggregate>("/parcels/{id}/history");
+  return declared;
+}
+
+TEST_F(QueryRoleTest, RolesIndexesAndHistoriesWorkOnReplicasAndInQueryServices) {
+  PausableBus slow(*bus_);
+  SideOptions a = {.name = "a", .partitions = 2, .journal = bus_.get()};
+  SideOptions b = {.name = "b", .partitions = 2, .journal = &slow};
+  const auto leader = StartSide(a, WithRolesIndexesAndHistory());
+  const auto follower = StartSide(b, WithRolesIndexesAndHistory());
+  ASSERT_TRUE(HandOver(*follower, *leader));
+  const Node query(QueryApp(a.address, EventsFrom::kCommandSide, WithRolesIndexesAndHistory()), Path("query"));
+  ASSERT_TRUE(query.BecomesReady());
+  slow.is_paused = true;
+  const Reply created = Create(query, "a");
+  const std::string path(created.Header("Location"));
+  const Headers fresh = As("ACME", {{"Consistency-Token", std::string(created.Header("Consistency-Token"))}});
+  EXPECT_EQ(follower->Send("GET", path + "/history", fresh).status, 503);
+  slow.is_paused = false;
+  for (const Node* const node : std::vector<const Node*>{follower.get(), &query}) {
+    ASSERT_TRUE(Shows(*node, created));
+    EXPECT_THAT(node->Send("GET", path + "/history", fresh).body, HasSubstr("daybook_test.v1.Sent"));
+    EXPECT_EQ(node->Get(path + "/history", "OTHER").status, 403);
+    EXPECT_THAT(node->Get("/parcels?to=Riga", "ACME").body, HasSubstr(StringIn(created, "id")));
+    EXPECT_THAT(node->Send("DELETE", path, As("ACME")).body, HasSubstr("needs the role support"));
+  }
+  EXPECT_EQ(query.Send("DELETE", path, As("ACME", {{"x-roles", "support"}})).status, 202);
+}
+
+TEST_F(QueryRoleTest, WithoutTheCommandSideItRefusesHistories) {
+  SideOptions options = {.topics = bus_.get()};
+  const auto side = StartSide(options);
+  const Node query(QueryApp("", EventsFrom::kTopics, WithRolesIndexesAndHistory()), Path("query"));
+  ASSERT_TRUE(query.BecomesReady());
+  const Reply refused = query.Get("/parcels/1/history");
+  EXPECT_EQ(refused.status, 501);
+  EXPECT_THAT(refused.body, HasSubstr("--writes_address"));
+}
+
 TEST_F(QueryRoleTest, ItRestartsAndServesReadsWhileTheCommandSideIsDown) {
   SideOptions options = {.partitions = 2};
   auto side = StartSide(options);

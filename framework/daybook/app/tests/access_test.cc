@@ -1,0 +1,209 @@
+// Owners and roles, on every way to a command or a read.
+#include <google/protobuf/empty.pb.h>
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "daybook/app/internal/access_checks.h"
+#include "daybook/app/pipeline.h"
+#include "daybook/app/tests/owned_accounts.h"
+#include "daybook/base/reason.h"
+#include "daybook/projection/states.h"
+#include "daybook/v1/operations.pb.h"
+
+namespace daybook::app::owned {
+namespace {
+
+struct Plan {
+  static constexpr std::string_view kCategory = "plan";
+  using State = v1::PlanState;
+  using Command = std::variant<v1::Open, v1::Enable>;
+  using Event = std::variant<v1::Offered>;
+
+  template <class C>
+  static Decision<Event> Decide(const State& /*state*/, const C& /*command*/, const Context& /*context*/) {
+    return Emit(v1::Offered());
+  }
+  static void Evolve(State& /*state*/, const v1::Offered& /*event*/) {}
+};
+
+struct Plans : projection::States<Plan> {
+  static constexpr std::string_view kName = "plans.v1";
+};
+
+struct CustomEnable final : Extension {
+  absl::Status Serve(const ApiContext& context, http::Router& router,
+                     std::vector<rpc::ServiceEntry>& /*services*/) override {
+    const Pipeline pipeline(context, {.service = "accounts"});
+    auto enable = [pipeline](const Caller& caller, const http::Request& request, http::Responder out) {
+      auto respond = [out = std::move(out)](const absl::StatusOr<WriteResult>& result) mutable {
+        SendAnswer(out, "", Pipeline::ResponseTo(result, [] { return http::Response(http::StatusCode::kAccepted); }));
+      };
+      pipeline.Execute<Account>(caller, v1::Enable(), {.id = std::string(request.PathParam("id"))}, std::move(respond));
+    };
+    router.Add(Method::kPut, "/custom/{id}", pipeline.Admit(enable));
+    return absl::OkStatus();
+  }
+};
+
+App RestrictedApp() {
+  App app = BasicApp();
+  // [owner]
+  app.OwnedBy("tenant");
+  // [owner]
+  // [roles]
+  app.Command<Account, v1::Enable>(Method::kPost, "/accounts/{id}:enable").Needs("support");
+  app.List<Accounts, v1::AccountState>("/accounts").Needs("audit");
+  // [roles]
+  app.View<Accounts, v1::AccountState>("/accounts/{id}");
+  app.With(std::make_unique<CustomEnable>());
+  return app;
+}
+
+using AccessTest = OwnedTest;
+
+TEST_F(AccessTest, EveryRestRouteToACommandNeedsItsRole) {
+  Start(RestrictedApp());
+  Open("a", "acme");
+  for (const auto& [method, path] : {std::pair("POST", "/accounts/a:enable"), std::pair("PUT", "/accounts/a/enabled"),
+                                     std::pair("PUT", "/custom/a")}) {
+    const Headers key = {{"idempotency-key", "k"}};
+    EXPECT_EQ(Send(method, path, As("acme", "audit, support", key)).status, 202) << path;
+    const Reply replayed = Send(method, path, As("*", "audit", key));
+    EXPECT_EQ(replayed.status, 403) << path;
+    EXPECT_THAT(replayed.body, HasSubstr("needs the role support"));
+    EXPECT_THAT(Send(method, path, As("other", "support", key)).body, HasSubstr("client-not-allowed"));
+  }
+  const std::string batch = R"({"requests":[{"method":"PUT","path":"/accounts/a/enabled"}]})";
+  EXPECT_THAT(Send("POST", "/operations:batch", As("acme"), batch).body, HasSubstr("needs the role support"));
+  EXPECT_THAT(Send("POST", "/operations:batch", As("acme", "support"), batch).body, HasSubstr(R"("status":202)"));
+}
+
+TEST_F(AccessTest, GrpcMethodsAndBatchesNeedTheRole) {
+  Start(RestrictedApp());
+  Open("a", "acme");
+  v1::Enable enable;
+  enable.set_id("a");
+  google::protobuf::Empty nothing;
+  const absl::Status refused = Call("/access_test.v1.Accounts/EnableAccount", enable, nothing, As("acme"));
+  EXPECT_TRUE(absl::IsPermissionDenied(refused));
+  EXPECT_THAT(refused.ToString(), HasSubstr("needs the role support"));
+  EXPECT_TRUE(Call("/access_test.v1.Accounts/EnableAccount", enable, nothing, As("acme", "support")).ok());
+
+  daybook::v1::BatchRequest batch;
+  batch.add_requests()->mutable_command()->PackFrom(enable);
+  daybook::v1::BatchResponse results;
+  ASSERT_TRUE(Call("/daybook.v1.Operations/Batch", batch, results, As("acme")).ok());
+  EXPECT_THAT(results.responses(0).error().message(), HasSubstr("needs the role support"));
+
+  v1::ListAccountsResponse page;
+  const std::string list = "/access_test.v1.Accounts/ListAccounts";
+  EXPECT_EQ(ReasonOf(Call(list, v1::ListAccountsRequest(), page, As("acme"))), "ROLE_REQUIRED");
+  EXPECT_TRUE(Call(list, v1::ListAccountsRequest(), page, As("acme", "audit")).ok());
+  EXPECT_EQ(page.items_size(), 1);
+}
+
+TEST_F(AccessTest, ARowNeedsTheRoleOfItsViewOnEveryRouteAndInTheResponseToAWrite) {
+  App app = BasicApp();
+  app.OwnedBy("tenant").View<Accounts, v1::AccountState>("/accounts/{id}");
+  app.View<Accounts, v1::AccountState>("/v2/accounts/{id}").Needs("audit").Needs("support");
+  Start(app);
+  EXPECT_EQ(Open("a", "acme").status, 201);
+  EXPECT_EQ(Get("/accounts/a", As("acme", "audit")).status, 403);
+  EXPECT_EQ(Get("/accounts/a", As("acme", "audit,support")).status, 200);
+  EXPECT_EQ(Send("PUT", "/accounts/a/enabled", As("acme", "", {{"prefer", "wait=60"}})).status, 202);
+}
+
+TEST_F(AccessTest, TheDeclaredFieldNamesTheOwner) {
+  Start(RestrictedApp());
+  EXPECT_EQ(Send("PUT", "/accounts/a", As("other"), R"({"tenant":"acme"})").status, 403);
+  const Reply opened = Send("PUT", "/accounts/a", As("acme"), R"({"tenant":"acme"})");
+  const std::string operation(opened.Header("Operation-Location"));
+  Open("b", "other");
+  Enable("a");
+  EXPECT_EQ(Get(operation, As("acme")).status, 200);
+  EXPECT_EQ(Get(operation, As("other")).status, 403);
+  EXPECT_EQ(Get("/accounts/a", As("acme")).status, 200);
+  EXPECT_EQ(Get("/accounts/a", As("other")).status, 403);
+  EXPECT_EQ(Get("/accounts/none", As("other")).status, 403);
+  EXPECT_THAT(FieldOfItems(Get("/accounts", As("other", "audit")), "id"), ElementsAre("b"));
+}
+
+TEST_F(AccessTest, TheRolesHeaderIsReadLikeTheClientHeaders) {
+  settings_.edges.admission.read_clients_header = settings_.edges.admission.write_clients_header = "";
+  App app = BasicApp();
+  Start(app.List<Accounts, v1::AccountState>("/accounts").Needs("audit"));
+  EXPECT_EQ(Get("/accounts", {{"x-roles", "audit"}}).status, 401);
+  EXPECT_EQ(Get("/accounts", {{"x-caller-identity", "ann"}}).status, 403);
+  EXPECT_EQ(Get("/accounts", {{"x-caller-identity", "ann"}, {"x-roles", "audit"}}).status, 200);
+  EXPECT_THAT(Get("/accounts", As("*", "audit;support")).body, HasSubstr("roles-malformed"));
+  EXPECT_THAT(Get("/accounts", As("*", "audit", {{"x-roles", "audit"}})).body, HasSubstr("more than once"));
+}
+
+TEST_F(AccessTest, AServiceWithRulesStartsOnlyWithTheirHeadersOrWithOpenAccess) {
+  settings_.edges.admission.roles_header = "";
+  EXPECT_THAT(Refusal(RestrictedApp()), HasSubstr("Set --roles_header."));
+  settings_.edges.open_access = true;
+  EXPECT_THAT(Refusal(RestrictedApp()), HasSubstr("--open_access contradicts"));
+  settings_.edges.admission = {};
+  Start(RestrictedApp());
+  EXPECT_EQ(Get("/accounts", {}).status, 200);
+  settings_.edges.open_access = false;
+  EXPECT_THAT(Refusal(BasicApp().OwnedBy("tenant")),
+              HasSubstr("Set --read_clients_header and --write_clients_header."));
+  EXPECT_EQ(Refusal(BasicApp()), "OK");
+}
+
+TEST_F(AccessTest, MistakesInDeclarationsAreRefusedByName) {
+  EXPECT_THAT(Refusal(RestrictedApp().Add<Plan>()), HasSubstr("PlanState, the state of the aggregate plan, has no"));
+  EXPECT_THAT(Refusal(RestrictedApp().View<Accounts, v1::PlanState>("/plans/{id}")),
+              HasSubstr("PlanState, the row of /plans/{id}, has no string field tenant"));
+  EXPECT_THAT(Refusal(NewApp().Needs("support")), HasSubstr("call it after the route"));
+  EXPECT_THAT(Refusal(BasicApp().Needs("*")), HasSubstr("a role has 1 to 64"));
+  EXPECT_THAT(Refusal(BasicApp().Shared()), HasSubstr("must follow a View or a List"));
+  EXPECT_THAT(Refusal(RestrictedApp().OwnedBy("name")), HasSubstr("exactly one owner field"));
+}
+
+TEST_F(AccessTest, EveryClientReadsSharedDataAndOnlyARoleOrAllClientsChangeIt) {
+  App app = RestrictedApp();
+  // [shared]
+  app.Add<Plan>().Shared<Plan>();
+  app.Project<Plans, Plan>().View<Plans, v1::PlanState>("/plans/{id}").Shared();
+  // [shared]
+  app.Command<Plan, v1::Open>(Method::kPut, "/plans/{id}");
+  app.Command<Plan, v1::Enable>(Method::kPut, "/plans/{id}/enabled").Needs("sales");
+  Start(app);
+  EXPECT_EQ(Get("/plans/p", As("acme")).status, 404);
+  EXPECT_EQ(Send("PUT", "/plans/p", As("acme", "*"), R"({"tenant":"acme"})").status, 403);
+  Write("PUT", "/plans/p");
+  EXPECT_EQ(Get("/plans/p", As("acme")).status, 200);
+  EXPECT_EQ(Send("PUT", "/plans/p/enabled", As("acme", "sales")).status, 202);
+}
+
+TEST_F(AccessTest, OpenApiNamesTheRolesOfEachRoute) {
+  Start(RestrictedApp());
+  const boost::json::value paths = boost::json::parse(Get("/openapi.json").body).at("paths");
+  EXPECT_EQ(paths.at("/accounts/{id}/enabled").at("put").at("x-required-roles").at(0), "support");
+  EXPECT_EQ(paths.at("/accounts").at("get").at("x-required-roles").at(0), "audit");
+  EXPECT_FALSE(paths.at("/accounts/{id}").at("get").as_object().contains("x-required-roles"));
+}
+
+TEST(OpenAddressesTest, OnlyUnrestrictedAddressesBeyondLoopbackAreOpen) {
+  const App app = BasicApp();
+  EdgeSettings edges;
+  edges.http_address = "0.0.0.0:8080";
+  edges.grpc_address = "[::1]:9090";
+  EXPECT_THAT(internal::OpenAddresses(app.parts(), edges), ElementsAre("0.0.0.0:8080"));
+  edges.admission.roles_header = "x-roles";
+  EXPECT_THAT(internal::OpenAddresses(app.parts(), edges), ElementsAre("0.0.0.0:8080"));
+  EXPECT_THAT(internal::OpenAddresses(RestrictedApp().parts(), edges), IsEmpty());
+  edges.admission.read_clients_header = "x-read";
+  EXPECT_THAT(internal::OpenAddresses(app.parts(), edges), IsEmpty());
+}
+
+}  // namespace
+}  // namespace daybook::app::owned

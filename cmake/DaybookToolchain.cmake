@@ -40,6 +40,10 @@ if(DAYBOOK_SANITIZE)
   add_link_options(-fsanitize=${DAYBOOK_SANITIZE})
   # For tests of memory's size, which a sanitizer multiplies: the compiler's own macros do not tell in every build.
   add_compile_definitions(DAYBOOK_SANITIZED)
+  if(DAYBOOK_SANITIZE MATCHES "thread")
+    # mold exports a symbol that a shared library uses, whatever the version script says.
+    add_link_options(-fuse-ld=bfd LINKER:--version-script=${CMAKE_CURRENT_LIST_DIR}/tsan.map)
+  endif()
   if(DAYBOOK_SANITIZE MATCHES "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # Where GCC says that it sanitizes, protobuf's headers give map fields one more member, which Debian's protobuf was
     # built without. The standard library keeps its own macro.

@@ -7,6 +7,8 @@
 #include <fstream>
 #include <optional>
 #include <random>
+#include <thread>
+#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -62,6 +64,30 @@ class RocksKeyValueTest : public ::testing::Test {
   TableId left_;
   TableId right_;
 };
+
+// RocksDB merges concurrent batches in a buffer that these growing batches keep reallocating, on different threads.
+// ThreadSanitizer must not report that as a race.
+TEST_F(RocksKeyValueTest, ConcurrentWritersAllSucceed) {
+  constexpr int kWriters = 8;
+  constexpr std::size_t kBatches = 200;
+  kv_ = OpenRocksKeyValue({.path = path_}).value();  // the mutex in `faults_` would order the writers
+  left_ = kv_->OpenTable("left").value();
+  std::vector<std::jthread> writers;
+  for (int writer = 0; writer < kWriters; ++writer) {
+    writers.emplace_back([this, writer] {
+      const Durability durability = writer == 0 ? Durability::kSynced : Durability::kUnsynced;  // a sync queues others
+      for (std::size_t i = 1; i <= kBatches; ++i) {
+        WriteBatch batch;
+        batch.Put(left_, std::to_string(writer), std::string(i * i, 'x'));
+        EXPECT_EQ(kv_->Write(batch, durability), absl::OkStatus());
+      }
+    });
+  }
+  writers.clear();
+  for (int writer = 0; writer < kWriters; ++writer) {
+    EXPECT_EQ(kv_->Get(left_, std::to_string(writer)).value().value_or("").size(), kBatches * kBatches);
+  }
+}
 
 TEST_F(RocksKeyValueTest, UnsyncedBatchesSurviveTheProcess) {
   ASSERT_TRUE(Open().ok());

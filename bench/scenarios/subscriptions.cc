@@ -34,6 +34,8 @@ namespace {
 constexpr std::uint64_t kHistoryEvents = 500'000;
 constexpr std::uint64_t kHistoryStreams = 50'000;
 constexpr int kIdleSubscribers = 100;
+// The disk drifts by more than the subscribers cost, so each round is divided into this many short pairs.
+constexpr int kIdlePairsPerRound = 10;
 
 // Stores registrations of beneficiaries with UUID keys, and the envelopes of traced requests.
 void FillWithBeneficiaries(const std::string& directory) {
@@ -159,17 +161,18 @@ Row MeasureIdleSubscribers(const Settings& settings, std::uint16_t port, const S
     for (int i = 0; i < subscribers; ++i) {
       idle.push_back(std::make_unique<SubscriberClient>(port, "end", absl::StrCat("notes/quiet-", i)));
     }
-    const LoopResult result = RunClosedLoop(0, 256, settings.duration, write);
+    const LoopResult result = RunClosedLoop(0, 256, settings.duration / kIdlePairsPerRound, write);
     DAYBOOK_CHECK(result.errors == 0, "a command failed");
     return result.per_second;
   };
-  rate_with(0);  // states cached
+  RunClosedLoop(0, 256, settings.duration, write);  // caches the states
   const Row row = {.scenario = absl::StrCat(kIdleSubscribers, " idle subscribers, 256 in flight"),
                    .unit = "commands/s",
                    .floor = "no subscribers",
                    .target = 0.95};
   return MeasurePairs(
-      row, settings.rounds, [&] { return rate_with(kIdleSubscribers); }, [&] { return rate_with(0); });
+      row, settings.rounds * kIdlePairsPerRound, [&] { return rate_with(kIdleSubscribers); },
+      [&] { return rate_with(0); });
 }
 
 }  // namespace

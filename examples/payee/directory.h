@@ -11,6 +11,7 @@ namespace payee {
 // Every payee by id, as the API shows it.
 struct Directory {
   static constexpr std::string_view kName = "directory.v1";  // a new name is a new read model, built from position 1
+  using RowMessage = v1::Entry;
   static void On(const daybook::Recorded<v1::Registered>& recorded, daybook::ViewWriter& out);
   static void On(const daybook::Recorded<v1::Suspended>& recorded, daybook::ViewWriter& out);
 };

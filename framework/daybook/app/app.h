@@ -19,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/extension.h"
+#include "daybook/app/internal/declaration_checks.h"
 #include "daybook/app/internal/service_parts.h"
 #include "daybook/app/settings.h"
 #include "daybook/codec/upcasters.h"
@@ -281,6 +282,7 @@ App& App::Project() {
 
 template <RunnableProcess P, process::From kFrom, Aggregate... As>
 App& App::Process() {
+  app::internal::CheckProcessInputs<P, As...>(static_cast<const typename P::Input*>(nullptr), parts_.warnings);
   Add<process::ProcessAggregate<P>>();
   Project<process::TodoList<P, kFrom>, As..., process::ProcessAggregate<P>>();
   parts_.models.back().process = P::kCategory;
@@ -291,6 +293,7 @@ App& App::Process() {
 template <RunnableProcess P, Aggregate... As>
 App& App::ProcessIf(std::function<std::optional<process::From>()> from) {
   using process::From;
+  app::internal::CheckProcessInputs<P, As...>(static_cast<const typename P::Input*>(nullptr), parts_.warnings);
   Add<process::ProcessAggregate<P>>();  // even if it is disabled: its events may be in the log
   Project<process::TodoList<P, From::kNow>, As..., process::ProcessAggregate<P>>();
   parts_.models.back().is_wanted = [from] { return from() == From::kNow; };
@@ -317,6 +320,7 @@ App& App::Command(http::Method method, std::string_view path) {
 
 template <class P, class M>
 App& App::View(std::string_view path) {
+  app::internal::CheckRowMessage<P, M>(std::string(path), parts_.warnings);
   parts_.views.push_back(
       {app::internal::ViewPart::Kind::kOne, std::string(path), std::string(P::kName), &M::default_instance()});
   parts_.last_route = app::internal::ServiceParts::Route::kView;
@@ -325,6 +329,7 @@ App& App::View(std::string_view path) {
 
 template <class P, class M>
 App& App::List(std::string_view path) {
+  app::internal::CheckRowMessage<P, M>(std::string(path), parts_.warnings);
   parts_.views.push_back(
       {app::internal::ViewPart::Kind::kList, std::string(path), std::string(P::kName), &M::default_instance()});
   parts_.last_route = app::internal::ServiceParts::Route::kView;

@@ -63,6 +63,8 @@ void ExposeProcesses(const std::vector<std::string>& names, std::function<std::v
     add("process_inputs_waiting", "Events that process instances have not handled yet", &ProcessStatus::inputs);
     add("process_commands_waiting", "Commands sent by process instances that have no outcome yet",
         &ProcessStatus::commands);
+    add("process_commands_misrouted_total", "Commands sent by process instances that no aggregate accepts",
+        &ProcessStatus::commands_misrouted);
     add("process_calls_waiting", "External calls by process instances that have no response yet",
         &ProcessStatus::calls);
     add("process_calls_failed_total", "Attempts at external calls that got no definite response",

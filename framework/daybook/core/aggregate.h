@@ -53,10 +53,22 @@ template <class A, class E>
 concept TagsEvent = requires(const E& event) {
   { A::TagsOf(event) } -> std::same_as<std::vector<std::string>>;
 };
+template <class A, class E>
+concept MeansToTag = requires(A& aggregate, E& event) {
+  aggregate.TagsOf(event);
+};
+
+// A TagsOf with another signature would be ignored, and with it the rule that its tags enforce.
+template <class A, class E>
+struct CheckTagsOf {
+  static_assert(TagsEvent<A, E> || !MeansToTag<A, E>,
+                "TagsOf must be: static std::vector<std::string> TagsOf(const E&)");
+  static constexpr bool kHasTags = TagsEvent<A, E>;
+};
 template <class A, class Events>
 struct AnyTags : std::false_type {};
 template <class A, class... Es>
-struct AnyTags<A, std::variant<Es...>> : std::bool_constant<(TagsEvent<A, Es> || ...)> {};
+struct AnyTags<A, std::variant<Es...>> : std::bool_constant<(CheckTagsOf<A, Es>::kHasTags || ...)> {};
 
 template <class A>
 std::vector<std::string> TagsOf(const typename A::Event& event) {

@@ -72,6 +72,11 @@ struct CheckOns<P, std::variant<Es...>> : std::bool_constant<(CheckOn<P, Es>::kO
 //
 // Two streams need the same key if the order among their events changes a row.
 //
+// A projection with routes names the protobuf message of its rows, or a std::variant of several. A route with another
+// message then does not compile:
+//
+//   using RowMessage = pb::Entry;
+//
 // Invariants: On is deterministic and reads only its arguments, so a rebuild gives the same bytes.
 template <class P, class... Aggregates>
 concept ProjectionOf = sizeof...(Aggregates) > 0 && requires {

@@ -5,7 +5,7 @@ daybook_module(process
   SOURCES process_runner.cc internal/advance.cc internal/agenda.cc internal/call_desk.cc internal/catch_up.cc
           internal/clock_watch.cc internal/deadline_timers.cc internal/due_deadlines.cc internal/list_front.cc
           internal/list_news.cc internal/own_processes.cc internal/refusals.cc internal/todo.cc internal/trace_of.cc
-          call.cc internal/failure_report.cc internal/saga_machine.cc
+          call.cc internal/failure_report.cc internal/saga_machine.cc internal/took_effect.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::projection daybook::proto daybook::runtime
   PRIVATE absl::synchronization)
 

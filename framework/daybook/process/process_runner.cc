@@ -20,7 +20,6 @@
 #include "daybook/base/strings.h"
 #include "daybook/base/trace.h"
 #include "daybook/bus/command_record.h"
-#include "daybook/codec/envelope.h"
 #include "daybook/core/log_place.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/agenda.h"
@@ -31,6 +30,7 @@
 #include "daybook/process/internal/own_processes.h"
 #include "daybook/process/internal/refusals.h"
 #include "daybook/process/internal/saga_machine.h"
+#include "daybook/process/internal/took_effect.h"
 #include "daybook/process/internal/trace_of.h"
 #include "daybook/process/internal/waker.h"
 #include "daybook/runtime/command_batch.h"
@@ -147,11 +147,6 @@ struct ProcessRunner::Impl {
   bool IsFull() const ABSL_LOCKS_EXCLUDED(mu);
   // Counts a command that is in flight until its Finish, and sees to it that not too many go together.
   void Launch() ABSL_LOCKS_EXCLUDED(mu);
-  // Whether the outcomes of all commands that follow from this event are still kept. Then whoever decides a command
-  // knows whether it was done, and nobody has to read its stream, which can be long.
-  absl::StatusOr<bool> IsRemembered(const LogPlace& cause) const;
-  // Whether an earlier run has sent the command, and it took effect, but its outcome may have been forgotten since.
-  absl::StatusOr<bool> TookEffect(const std::string& row, const bus::BusCommand& command) const;
 
   // From any thread.
   void Return(Result result) ABSL_LOCKS_EXCLUDED(mu);
@@ -557,31 +552,6 @@ void ProcessRunner::Impl::Finish(Result result) {
   sleeper->Wake();
 }
 
-absl::StatusOr<bool> ProcessRunner::Impl::IsRemembered(const LogPlace& cause) const {
-  runtime::Partition& log = *own.logs()[own.logs().size() == 1 ? 0 : cause.partition.value()];
-  const auto events = log.store().ReadAll(cause.position);
-  DAYBOOK_ASSIGN_OR_RETURN(const bool found, events->Next());
-  if (!found) return false;
-  DAYBOOK_ASSIGN_OR_RETURN(const EventMetadata metadata, codec::DecodeEnvelope(events->event().envelope));
-  const absl::Duration age = ToAbslTime(options.clock->Now()) - ToAbslTime(metadata.recorded_at);
-  return age < log.options().outcome_retention / 2;  // clocks may differ
-}
-
-absl::StatusOr<bool> ProcessRunner::Impl::TookEffect(const std::string& row, const bus::BusCommand& command) const {
-  const LogPlace cause = internal::ReadPlace(row);
-  if (!own.MayBeDone(cause)) return false;
-  DAYBOOK_ASSIGN_OR_RETURN(const bool is_remembered, IsRemembered(cause));
-  if (is_remembered) return false;
-  const Position first = own.logs().size() == 1 ? cause.position : Position();  // of other logs it says nothing
-  const auto events = partition.store().ReadStream(command.stream, Revision(), store::Direction::kBackwards);
-  while (true) {
-    DAYBOOK_ASSIGN_OR_RETURN(const bool more, events->Next());
-    if (!more || events->event().position < first) return false;
-    DAYBOOK_ASSIGN_OR_RETURN(const EventMetadata metadata, codec::DecodeEnvelope(events->event().envelope));
-    if (metadata.command_id == command.id) return true;
-  }
-}
-
 void ProcessRunner::Impl::SendCommand(Kind& kind, const std::string& name, const Turn& turn) {
   v1::TodoCommand todo;
   todo.ParseFromString(turn.row.value);
@@ -600,7 +570,8 @@ void ProcessRunner::Impl::SendCommand(Kind& kind, const std::string& name, const
   v1::ProcessAnswer answer;
   answer.set_command_id(std::move(*sent.mutable_id()));
   Result result{&kind, Side::kSends, name, absl::OkStatus(), std::nullopt};
-  const absl::StatusOr<bool> took_effect = TookEffect(turn.row.key, command);
+  const absl::StatusOr<bool> took_effect =
+      internal::TookEffect(command, internal::ReadPlace(turn.row.key), own, partition, options.clock->Now());
   if (!took_effect.ok() || *took_effect) {
     result.status = took_effect.status();
     if (took_effect.ok()) result.answer = std::move(answer);
@@ -619,6 +590,7 @@ void ProcessRunner::Impl::SendCommand(Kind& kind, const std::string& name, const
         Finish(std::move(result));
       });
   if (taken.ok()) return;
+  kind.report.NoteMisroutedCommand(StreamId(kind.category, name), command.stream.category(), command.type);
   *answer.mutable_refusal() = RefusalOf(taken);
   result.answer = std::move(answer);
   Finish(std::move(result));
@@ -679,6 +651,7 @@ ProcessStatus ProcessRunner::Impl::StatusOf(const Kind& kind) const {
   absl::MutexLock lock(&mu);
   status.calls_failed = kind.report.calls_failed();
   status.calls_refused = kind.report.calls_refused();
+  status.commands_misrouted = kind.report.commands_misrouted();
   status.held = kind.held;
   status.last_error = kind.last_error;
   return status;

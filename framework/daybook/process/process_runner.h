@@ -41,6 +41,8 @@ struct ProcessStatus {
   std::uint64_t calls_failed = 0;   // attempts without a definite response, since the start
   std::uint64_t calls_refused = 0;  // calls that ended with CallRefusedError, since the start
   std::uint64_t sagas_stuck = 0;    // sagas that cannot continue, among the next 10,000 deadlines
+  // Commands that no aggregate accepts, since the start.
+  std::uint64_t commands_misrouted = 0;
 };
 
 struct ProcessRunnerOptions {

@@ -28,6 +28,12 @@ template <class P, class A>
 concept FoldsAggregate = requires(const Folded<typename A::State>& folded, ViewWriter& out) {
   { P::On(folded, out) } -> std::same_as<void>;
 };
+
+// True even if On has the wrong signature, so that the compiler's message asks for the intended kind of On.
+template <class P, class A>
+concept MeansToFold = requires(P& projection, Folded<typename A::State>& folded, ViewWriter& out) {
+  projection.On(folded, out);
+};
 }  // namespace internal
 
 // A projection of aggregates' states rather than of their single events: one overload of On per aggregate, called once

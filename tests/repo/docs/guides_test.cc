@@ -120,6 +120,7 @@ struct Customers : daybook::projection::States<Customer> {
 // [folding]
 struct ActiveByClient {
   static constexpr std::string_view kName = "active_by_client.v1";
+  using RowMessage = v1::CustomerState;
 
   static void On(const daybook::projection::Folded<v1::CustomerState>& customer, daybook::ViewWriter& out) {
     v1::CustomerState row = customer.state;

@@ -91,6 +91,7 @@ struct Member {
 template <std::uint32_t kVersion>
 struct Members {
   static constexpr std::string_view kName = kVersion == 1 ? "members.v1" : "members.v2";
+  using RowMessage = v1::MemberRow;
 
   template <class Event, class Change>
   static void Update(const Recorded<Event>& recorded, ViewWriter& out, Change change) {

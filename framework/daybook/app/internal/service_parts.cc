@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/conditions.h"
 #include "daybook/app/internal/list_index.h"
+#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 
 namespace daybook::app::internal {
@@ -24,6 +25,9 @@ std::string ServiceParts::FirstVersionOf(std::string model) const {
 }
 
 absl::Status AddModels(const ServiceParts& parts, store::KeyValue& read_models, projection::ProjectionRunner& runner) {
+  for (const std::string& warning : parts.warnings) {
+    Log(LogLevel::kWarning, "a declaration may be wrong", {{"why", warning}});
+  }
   const std::vector<std::string> tables = read_models.TableNames();
   for (const std::string& replaced : parts.replaced_models) {
     if (std::find(tables.begin(), tables.end(), replaced) == tables.end()) continue;

@@ -202,8 +202,9 @@ struct ServiceParts {
   std::string owner_field;                   // "" = not declared
   std::vector<std::string> shared_categories;
   enum class Route { kNone, kCommand, kView, kHistory };
-  Route last_route = Route::kNone;  // the kind of the most recently declared route
-  absl::Status mistake;             // the first misuse of a method of App
+  Route last_route = Route::kNone;    // the kind of the most recently declared route
+  absl::Status mistake;               // the first misuse of a method of App
+  std::vector<std::string> warnings;  // possible mistakes in the declarations, logged at startup
 
   std::string OwnerField() const { return owner_field.empty() ? "client_id" : owner_field; }
   // Returns the oldest version of a read model, which identifies all of its versions.

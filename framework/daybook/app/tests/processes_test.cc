@@ -16,6 +16,7 @@
 #include "daybook/observe/metrics.h"
 #include "daybook/process/todo_list.h"
 #include "daybook/projection/projector.h"
+#include "daybook/projection/states.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
 #include "daybook/testing/eventually.h"
@@ -96,6 +97,54 @@ TEST_F(ProcessesTest, TwoProcessManagersWorkSideBySideAndAreCountedApart) {
   clock_.Advance(absl::Hours(24));
   EXPECT_TRUE(Eventually([&] { return !parcels.Load("a")->state.is_there(); }));
   EXPECT_TRUE(Eventually([&] { return shows(R"(process_deadlines{process="shredder"} 0)"); }));
+}
+
+struct Mistyped : Scales {
+  using Scales::React;
+  static void React(State&, const Recorded<pb::Sent>& r, Reaction& out) {
+    out.Send(StreamId("parcle", r.stream.key()), pb::Weigh());
+  }
+};
+
+TEST_F(ProcessesTest, ACommandForAMistypedCategoryIsLoggedAndCounted) {
+  App app = MakeParcelApp();
+  app.Process<Mistyped, From::kBeginning, ParcelAggregate>();
+  ::testing::internal::CaptureStderr();
+  {
+    const auto engine = Open(app);
+    observe::Metrics metrics;
+    ExposeProcesses(engine->processes(), metrics);
+    EXPECT_TRUE(engine->executor<ParcelAggregate>().ExecuteAndWait("a", ToRiga(), {}).ok());
+    EXPECT_TRUE(Eventually([&] {
+      return metrics.Text().find(R"(process_commands_misrouted_total{process="scales"} 1)") != std::string::npos;
+    }));
+  }
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(),
+              HasSubstr(R"("process":"scales/a","category":"parcle","command":"daybook_test.v1.Weigh")"));
+}
+
+struct Unheard : Scales {
+  using Input = std::variant<pb::Sent, pb::Discard>;
+  using Scales::React;
+  using Scales::RouteOf;
+  static Route RouteOf(const Recorded<pb::Discard>&) { return Route::Ignore(); }
+  static void React(State&, const Recorded<pb::Discard>&, Reaction&) {}
+};
+
+struct ParcelStates : projection::States<ParcelAggregate> {
+  static constexpr std::string_view kName = "parcel_states.v1";
+};
+
+TEST_F(ProcessesTest, PossibleMistakesInTheDeclarationsAreLoggedAtStartup) {
+  App app({.name = "parcels"});
+  app.Add<ParcelAggregate>().Process<Unheard, From::kNow, ParcelAggregate>().Project<ParcelStates, ParcelAggregate>();
+  app.View<ParcelStates, pb::ParcelState>("/right/{id}").List<ParcelStates, pb::Send>("/wrong");
+  ::testing::internal::CaptureStderr();
+  Open(app);
+  const std::string log = ::testing::internal::GetCapturedStderr();
+  EXPECT_THAT(log, HasSubstr("scales never receives daybook_test.v1.Discard."));
+  EXPECT_THAT(log, HasSubstr("/wrong parses the rows of parcel_states.v1 as daybook_test.v1.Send"));
+  EXPECT_THAT(log, ::testing::Not(::testing::AnyOf(HasSubstr("/right"), HasSubstr("daybook_test.v1.Sent"))));
 }
 
 TEST_F(ProcessesTest, EachScrapeCountsTheListsOnce) {

@@ -23,6 +23,14 @@ void FailureReport::NoteCall(const StreamId& process, const std::string& to, con
       {{"process", process.text()}, {"to", to}, {"reason", ReasonOf(error)}, {"error", text}});
 }
 
+void FailureReport::NoteMisroutedCommand(const StreamId& process, std::string_view category, const std::string& type) {
+  ++commands_misrouted_;
+  if (log_limit_.Take("misrouted/" + type) > absl::ZeroDuration()) return;
+  Log(LogLevel::kError,
+      "no aggregate accepts a command that a process manager has sent; check the category, and App::Add",
+      {{"process", process.text()}, {"category", std::string(category)}, {"command", type}});
+}
+
 void FailureReport::NoteStuckSaga(const StreamId& process) {
   if (log_limit_.Take("stuck") > absl::ZeroDuration()) return;
   Log(LogLevel::kError, "a saga is stuck and keeps retrying; `daybook state` shows the cause",

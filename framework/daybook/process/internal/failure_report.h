@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "daybook/base/rate_limiter.h"
@@ -16,22 +17,27 @@ namespace daybook::process::internal {
 // Whether the runner retries a call after this error, instead of passing the error to the process instance.
 bool IsRetried(const absl::Status& error, const std::optional<RetryPolicy>& policy);
 
-// Counts the failed calls of one process manager, and logs them and its stuck sagas at a limited rate.
+// Counts the failed calls and misrouted commands of one process manager, and logs them and its stuck sagas at a limited
+// rate.
 //
 // Thread safety: every method from any thread.
 class FailureReport {
  public:
   void NoteCall(const StreamId& process, const std::string& to, const absl::Status& error,
                 const std::optional<RetryPolicy>& policy);
+  // No aggregate of this service accepts a command that `process` has sent to `category`.
+  void NoteMisroutedCommand(const StreamId& process, std::string_view category, const std::string& type);
   void NoteStuckSaga(const StreamId& process);
 
   std::uint64_t calls_failed() const { return calls_failed_; }
   std::uint64_t calls_refused() const { return calls_refused_; }
+  std::uint64_t commands_misrouted() const { return commands_misrouted_; }
 
  private:
   RateLimiter log_limit_{{.tokens_per_second = 0.1, .burst = 3}};
   std::atomic<std::uint64_t> calls_failed_ = 0;
   std::atomic<std::uint64_t> calls_refused_ = 0;
+  std::atomic<std::uint64_t> commands_misrouted_ = 0;
 };
 
 }  // namespace daybook::process::internal

@@ -228,10 +228,20 @@ class FoldingBody final : public ProjectionBody {
   FoldTable table_;
 };
 
+template <class P, class Events>
+struct HandlesEvents : std::false_type {};
+template <class P, class... Es>
+struct HandlesEvents<P, std::variant<Es...>> : std::bool_constant<(daybook::internal::ProjectsEvent<P, Es> && ...)> {};
+
 template <class P, class... As>
 std::unique_ptr<ProjectionBody> MakeBody(codec::EventCodec<typename As::Event>... codecs) {
   if constexpr (FoldingProjectionOf<P, As...>) {
     return std::make_unique<FoldingBody<P, As...>>(std::move(codecs)...);
+  } else if constexpr ((MeansToFold<P, As> || ...) && !(HandlesEvents<P, typename As::Event>::value && ...)) {
+    static_assert(sizeof(P) == 0,
+                  "a folding projection needs kName and, for each aggregate: "
+                  "static void On(const Folded<State>&, ViewWriter&)");
+    return nullptr;
   } else {
     static_assert(ProjectionOf<P, As...>);
     return std::make_unique<RecordedBody<P, As...>>(std::move(codecs)...);

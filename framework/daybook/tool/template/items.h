@@ -12,6 +12,7 @@ namespace my_service {
 // The read model: every item by its id, as the API shows it.
 struct Items {
   static constexpr std::string_view kName = "items.v1";  // change it to build the read model again from all events
+  using RowMessage = v1::ItemView;
 
   // Called after every change of an item.
   static void On(const daybook::projection::Folded<v1::ItemState>& item, daybook::ViewWriter& out);

@@ -1,0 +1,15 @@
+// expect: the route's message is not the projection's RowMessage
+#include "daybook/app/internal/declaration_checks.h"
+#include "door.h"
+
+struct Doors {
+  using RowMessage = std::variant<Opened, Closed>;
+};
+
+void Declare(std::vector<std::string>& warnings) {
+#ifdef FIXED
+  daybook::app::internal::CheckRowMessage<Doors, Closed>("/doors", warnings);
+#else
+  daybook::app::internal::CheckRowMessage<Doors, Painted>("/doors", warnings);
+#endif
+}

@@ -140,7 +140,8 @@ def follow(
     """Subscribes to a service's events: first the history, then new events as they are committed.
 
     Args:
-        address: The service's gRPC address, or those of a cluster's instances. They are tried in turn.
+        address: The service's gRPC address, or those of a cluster's instances, as a list or separated by commas. They
+            are tried in turn.
         after: A cursor, or None or "" for the beginning. With "end", this call waits until it is connected, and the
             subscription has every event that is committed after it returns.
         types: Full message names. A trailing * matches any suffix.
@@ -158,7 +159,7 @@ def follow(
         ValueError: An argument is invalid.
         Error: While iterating, or here with after="end". See its subclasses.
     """
-    addresses = _to_list("address", address)
+    addresses = [one.strip() for entry in _to_list("address", address) for one in entry.split(",")]
     if not all(addresses):
         raise ValueError("An address is empty. Use HOST:PORT.")
     if url := next((one for one in addresses if one.startswith(("http://", "https://"))), None):

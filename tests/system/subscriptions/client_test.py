@@ -184,6 +184,7 @@ class ConsumerTest(ClientCase):
     def test_invalid_arguments_are_refused_immediately(self):
         address = self.serve().address
         for options, text in [({"address": []}, "address"), ({"address": f"http://{address}"}, "is a URL"),
+                              ({"address": f"{address}, http://{address}"}, "is a URL"),
                               ({"types": []}, "types"), ({"silence_timeout": 0}, "positive")]:
             with self.subTest(options), self.assertRaisesRegex(ValueError, re.escape(text)):
                 daybook.follow(**{"address": address} | options)

@@ -1,24 +1,16 @@
 #include "daybook/subscriptions/listen.h"
 
-#include <algorithm>
-
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/status_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/http/query.h"
+#include "daybook/subscriptions/internal/filter.h"
 #include "daybook/subscriptions/internal/listener.h"
 
 namespace daybook::subscriptions::internal {
 namespace {
-
-absl::Status CheckListenerName(const std::string& name) {
-  const auto is_allowed = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.'; };
-  if (!name.empty() && name.size() <= 64 && std::all_of(name.begin(), name.end(), is_allowed)) return absl::OkStatus();
-  return absl::InvalidArgumentError("kName must have 1 to 64 letters, digits, -, _ or dots");
-}
 
 absl::StatusOr<http::Response> ResumeListener(Listener& listener, const http::Request& request) {
   DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
@@ -35,8 +27,12 @@ absl::StatusOr<http::Response> ResumeListener(Listener& listener, const http::Re
 
 class ListenerExtension final : public app::Extension {
  public:
-  ListenerExtension(ListenerPart part, ConnectorFactory factory)
-      : part_(std::move(part)), factory_(std::move(factory)) {}
+  ListenerExtension(ListenerPart part, ConnectorFactory factory, SettingsCheck check)
+      : part_(std::move(part)), factory_(std::move(factory)), check_(check) {}
+
+  absl::Status ReadSettings(const app::Settings& /*settings*/) override {
+    return check_ == nullptr ? absl::OkStatus() : Annotate(check_(part_), absl::StrCat("listener ", part_.name));
+  }
 
   absl::Status Start(app::Engine& engine, app::Host& host) override {
     return Annotate(StartListener(engine, host), absl::StrCat("listener ", part_.name));
@@ -44,7 +40,7 @@ class ListenerExtension final : public app::Extension {
 
  private:
   absl::Status StartListener(app::Engine& engine, app::Host& host) const {
-    DAYBOOK_RETURN_IF_ERROR(CheckListenerName(part_.name));
+    if (!IsSubscriberName(part_.name)) return absl::InvalidArgumentError(absl::StrCat("kName must have ", kNameRule));
     DAYBOOK_ASSIGN_OR_RETURN(Connector connector, factory_(part_, host));
     const std::string note = absl::StrCat("listener_", part_.name);
     if (!connector) {
@@ -67,12 +63,14 @@ class ListenerExtension final : public app::Extension {
 
   const ListenerPart part_;
   const ConnectorFactory factory_;
+  const SettingsCheck check_;
 };
 
 }  // namespace
 
-std::unique_ptr<app::Extension> MakeListenerExtension(ListenerPart listener, ConnectorFactory factory) {
-  return std::make_unique<ListenerExtension>(std::move(listener), std::move(factory));
+std::unique_ptr<app::Extension> MakeListenerExtension(ListenerPart listener, ConnectorFactory factory,
+                                                      SettingsCheck check) {
+  return std::make_unique<ListenerExtension>(std::move(listener), std::move(factory), check);
 }
 
 std::unique_ptr<app::Extension> ListenTo(ListenerPart listener, Source source) {

@@ -30,8 +30,9 @@ absl::StatusOr<std::vector<std::string>> ValuesForListener(std::string_view sett
     const std::pair<std::string, std::string> parts =
         absl::StrSplit(absl::StripAsciiWhitespace(entry), absl::MaxSplits('=', 1));
     if (parts.first.empty() || parts.second.empty()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("each entry of --", name, " must be NAME=VALUE, where NAME is a listener such as ", listener));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "each entry of --", name, " must be NAME=VALUE. Repeat the listener's name for several values: ", listener,
+          "=A,", listener, "=B"));
     }
     if (parts.first == listener) values.push_back(parts.second);
   }
@@ -57,9 +58,15 @@ absl::StatusOr<Connector> ConnectorBySettings(const ListenerPart& listener) {
   return SubscriptionConnector(listener, std::move(source));
 }
 
+absl::Status CheckListenSettings(const ListenerPart& listener) {
+  DAYBOOK_RETURN_IF_ERROR(ValuesForListener("listen_topics", listener.name).status());
+  DAYBOOK_ASSIGN_OR_RETURN(const auto addresses, ValuesForListener("listen", listener.name));
+  return addresses.empty() ? absl::OkStatus() : ConnectorBySettings(listener).status();
+}
+
 std::unique_ptr<app::Extension> ListenBySettings(ListenerPart listener) {
-  return MakeListenerExtension(std::move(listener),
-                               [](const ListenerPart& part, app::Host&) { return ConnectorBySettings(part); });
+  const auto factory = [](const ListenerPart& part, app::Host&) { return ConnectorBySettings(part); };
+  return MakeListenerExtension(std::move(listener), factory, CheckListenSettings);
 }
 
 }  // namespace daybook::subscriptions::internal

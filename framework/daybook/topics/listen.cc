@@ -157,7 +157,8 @@ absl::StatusOr<Connector> KafkaConnectorBySettings(const ListenerPart& listener,
 }  // namespace
 
 std::unique_ptr<app::Extension> ListenBySettings(ListenerPart listener) {
-  return subscriptions::internal::MakeListenerExtension(std::move(listener), KafkaConnectorBySettings);
+  return subscriptions::internal::MakeListenerExtension(std::move(listener), KafkaConnectorBySettings,
+                                                        subscriptions::internal::CheckListenSettings);
 }
 
 std::unique_ptr<app::Extension> ListenTo(ListenerPart listener, bus::Bus& bus, std::vector<std::string> topics) {

@@ -72,6 +72,11 @@ absl::Status BadParameter(std::string_view name, const std::string& problem) {
                     "BAD_PARAMETER");
 }
 
+bool IsSubscriberName(std::string_view name) {
+  const auto is_allowed = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.'; };
+  return !name.empty() && name.size() <= 64 && std::all_of(name.begin(), name.end(), is_allowed);
+}
+
 absl::StatusOr<Filter> Filter::Parse(const v1::FollowRequest& request, const Catalog& catalog) {
   Filter filter;
   DAYBOOK_ASSIGN_OR_RETURN(filter.types_, ParsePatterns("type", request.types()));

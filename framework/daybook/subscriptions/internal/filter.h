@@ -18,6 +18,10 @@ namespace daybook::subscriptions::internal {
 // Returns kInvalidArgument with the reason BAD_PARAMETER.
 absl::Status BadParameter(std::string_view name, const std::string& problem);
 
+// Returns whether a subscriber or a listener may have this name, which becomes the label of its metrics.
+bool IsSubscriberName(std::string_view name);
+inline constexpr char kNameRule[] = "1 to 64 letters, digits, -, _ or dots";
+
 // A new event that is not a process manager's.
 struct Candidate {
   Position position;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/engine.h"
 #include "daybook/base/reason.h"
@@ -13,14 +12,7 @@
 namespace daybook::subscriptions::internal {
 namespace {
 
-constexpr std::size_t kNameBytesMax = 64;
 constexpr std::size_t kNamesMax = 1024;
-
-absl::Status CheckSubscriberName(const std::string& name) {
-  const auto is_allowed = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.'; };
-  if (name.size() <= kNameBytesMax && std::all_of(name.begin(), name.end(), is_allowed)) return absl::OkStatus();
-  return BadParameter("name", absl::StrCat("expected at most ", kNameBytesMax, " letters, digits, -, _ or dots."));
-}
 
 double LagOf(const Progress& progress, const std::vector<runtime::Partition*>& partitions) {
   const std::uint64_t read = progress.load(std::memory_order_relaxed);
@@ -41,7 +33,9 @@ Hub::Hub(app::Engine& engine, observe::Metrics& metrics)
 }
 
 absl::StatusOr<PageReader> Hub::NewReader(const v1::FollowRequest& request) {
-  DAYBOOK_RETURN_IF_ERROR(CheckSubscriberName(request.name()));
+  if (!request.name().empty() && !IsSubscriberName(request.name())) {
+    return BadParameter("name", absl::StrCat("expected ", kNameRule, "."));
+  }
   DAYBOOK_ASSIGN_OR_RETURN(Filter filter, Filter::Parse(request, catalog_));
   DAYBOOK_ASSIGN_OR_RETURN(Cursor cursor, Cursor::Parse(request.after(), partitions_));
   std::shared_ptr<Progress> progress;

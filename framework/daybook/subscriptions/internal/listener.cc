@@ -240,7 +240,8 @@ void Listener::ReportFailure(const absl::Status& error, const Session& session) 
       ":resume on the admin address skips the events that were seen, and handles the rest. The latest event that was "
       "seen is from ",
       FormatTimestamp(Timestamp::FromMicros(latest_us)),
-      ", but other partitions may have been read less far. The commands of lost events are not undone"));
+      ", but other partitions may have been read less far. The commands of lost events are not undone, and a lost "
+      "write that is executed again may be handled twice"));
 }
 
 void Listener::SetProblem(const std::string& problem) {

@@ -56,13 +56,20 @@ using Connector = std::function<absl::StatusOr<std::unique_ptr<SourceReader>>(co
 // Called when the service starts. Returns an empty connector if the listener is turned off.
 using ConnectorFactory = std::function<absl::StatusOr<Connector>(const ListenerPart& listener, app::Host& host)>;
 
-std::unique_ptr<app::Extension> MakeListenerExtension(ListenerPart listener, ConnectorFactory factory);
+// Called when the settings are read, so that an invalid one is a usage error, before any file is created.
+using SettingsCheck = absl::Status (*)(const ListenerPart& listener);
+
+std::unique_ptr<app::Extension> MakeListenerExtension(ListenerPart listener, ConnectorFactory factory,
+                                                      SettingsCheck check = nullptr);
 
 // kInvalidArgument: an address, a file or the metadata is invalid.
 absl::StatusOr<Connector> SubscriptionConnector(const ListenerPart& listener, Source source);
 
 // Returns the connector that the setting `listen` describes. kInvalidArgument: it names no source for the listener.
 absl::StatusOr<Connector> ConnectorBySettings(const ListenerPart& listener);
+
+// Checks the values that are set. A source may be missing, because tasks such as --verify need none.
+absl::Status CheckListenSettings(const ListenerPart& listener);
 
 // Returns a listener's values in a setting of the form LISTENER=VALUE,LISTENER=VALUE.
 absl::StatusOr<std::vector<std::string>> ValuesForListener(std::string_view setting, const std::string& listener);

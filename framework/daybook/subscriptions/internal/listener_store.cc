@@ -45,7 +45,7 @@ absl::Status ListenerStore::CheckTerm(std::uint64_t term) const {
   }
   if (term != 0 && term == first_.term()) return absl::OkStatus();
   return WithReason(absl::FailedPreconditionError("Listeners run on the instance that leads partition 0, and this one "
-                                                  "does not. Repeat the request there."),
+                                                  "does not. Repeat the request there; /cluster names the leader."),
                     "NOT_OWNER");
 }
 

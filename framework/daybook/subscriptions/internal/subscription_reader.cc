@@ -11,6 +11,7 @@
 #include "absl/strings/strip.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/text_file.h"
+#include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/tls.h"
@@ -181,7 +182,6 @@ class SubscriptionReader final : public SourceReader {
     batch_.cursor = page_.cursor();
     batch_.is_caught_up = page_.caught_up();
     batch_.partitions = static_cast<std::uint32_t>(std::count(batch_.cursor.begin(), batch_.cursor.end(), ',') + 1);
-    batch_.warning = warning_;
     return std::exchange(batch_, {});
   }
 
@@ -191,9 +191,14 @@ class SubscriptionReader final : public SourceReader {
       if (std::find(page_.types().begin(), page_.types().end(), type) == page_.types().end()) missing.push_back(type);
     }
     if (missing.empty()) return absl::OkStatus();
-    warning_ = absl::StrCat("the source does not publish ", absl::StrJoin(missing, ", "));
-    if (missing.size() < types_.size()) return absl::OkStatus();
-    return absl::FailedPreconditionError(absl::StrCat(warning_, ". Check the address and the listener's Input"));
+    const std::string names = absl::StrJoin(missing, ", ");
+    if (missing.size() == types_.size()) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("the source does not publish ", names, ". Check the address and the listener's Input"));
+    }
+    Log(LogLevel::kWarning, "a listener's source does not publish some of its types, which is normal around a rename",
+        {{"source", address_}, {"types", names}});
+    return absl::OkStatus();
   }
 
   const std::string address_;
@@ -207,7 +212,6 @@ class SubscriptionReader final : public SourceReader {
   v1::Page page_;
   ::grpc::Status status_;
   bool is_first_page_ = true;
-  std::string warning_;
   ReceivedBatch batch_;
 };
 

@@ -299,6 +299,22 @@ TEST_F(ListenTest, DoesNotSkipThroughASourceThatHasNoneOfItsTypes) {
   EXPECT_EQ(Checkpoint(), "");
 }
 
+struct OnRenamedType : OnTabs {
+  using Input = std::variant<pb::Ordered, pb::OrderedInEuros>;
+  using OnTabs::On;
+  static void On(const Recorded<pb::OrderedInEuros>&, Commands&) {}
+};
+
+TEST_F(ListenTest, ATypeThatTheSourceDoesNotPublishYetIsNoProblem) {
+  tabs_.Start();
+  accounts_.Start(Listen<OnRenamedType>({{tabs_.address()}}));
+  for (const std::string id : {"a", "b"}) {  // the second shows that the first batch is complete
+    tabs_.Order(id, 1);
+    accounts_.AwaitDeposits(id, "1");
+  }
+  EXPECT_THAT(accounts_.Get("/metrics"), HasSubstr(R"(listener_problem{listener="tabs"} 0)"));
+}
+
 TEST_F(ListenTest, SettingsReachARestrictedSourceOverMutualTls) {
   testing::TestCertificates certificates;
   certificates.Issue("server");
@@ -326,6 +342,7 @@ TEST_F(ListenTest, RefusesToStartWithoutAValidSource) {
   EXPECT_THAT(Refusal(Listen<OnTabs>()), HasSubstr("listener tabs: it has no source. Set --listen=tabs="));
   absl::SetFlag(&FLAGS_listen, {tabs_.address()});
   EXPECT_THAT(Refusal(Listen<OnTabs>()), HasSubstr("must be NAME=VALUE"));
+  EXPECT_THAT(Listen<OnTabs>()->ReadSettings(accounts_.settings).ToString(), HasSubstr("tabs=A,tabs=B"));
   EXPECT_THAT(Refusal(Listen<OnTabs>({{"http://" + tabs_.address()}})), HasSubstr("must be HOST:PORT"));
   EXPECT_THAT(Refusal(Listen<OnTabs>({.addresses = {tabs_.address()}, .metadata = {{"a b", "c"}}})),
               HasSubstr("KEY:VALUE"));

@@ -307,6 +307,9 @@ void Client::OnError(rd_kafka_resp_err_t error, std::string_view reason) {
     fatal_.store(fatal, std::memory_order_release);
     return;
   }
+  if (error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART || error == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION) {
+    has_lost_partition_ = true;
+  }
   absl::MutexLock lock(&mu_);
   const bool decides = error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || error == RD_KAFKA_RESP_ERR__AUTHENTICATION ||
                        error == RD_KAFKA_RESP_ERR__SSL;

@@ -77,6 +77,8 @@ class Client {
     const std::uint64_t lost = connections_->lost();
     return std::exchange(known_lost_, lost) != lost;
   }
+  // Whether an assigned partition has disappeared from the metadata since the last call.
+  bool TakePartitionLost() { return has_lost_partition_.exchange(false); }
   const Connections& connections() const { return *connections_; }
 
   // The code of a fatal error; NO_ERROR if there is none.
@@ -95,6 +97,7 @@ class Client {
   const Role role_;
   const std::string name_;
   std::atomic<rd_kafka_resp_err_t> fatal_ = RD_KAFKA_RESP_ERR_NO_ERROR;
+  std::atomic<bool> has_lost_partition_ = false;
   std::atomic<bool> is_reachable_ = true;
   std::atomic<bool> is_silent_ = false;  // a connection alone does not make it reachable again
   const std::shared_ptr<Connections> connections_ = std::make_shared<Connections>();

@@ -24,13 +24,13 @@ constexpr absl::Duration kAfterRefusal = absl::Seconds(1);
 
 absl::Status Gone(const TopicPartition& partition, Offset next) {
   if (next == Offset()) {
-    return WithReason(absl::FailedPreconditionError(
-                          absl::StrCat("there is no ", partition.ToString(), ": create the topic, then assign it")),
-                      "PARTITION_GONE");
+    return WithReason(
+        absl::FailedPreconditionError(absl::StrCat("there is no ", partition.ToString(), ": create the topic")),
+        "PARTITION_GONE");
   }
   return WithReason(absl::FailedPreconditionError(absl::StrCat(
                         partition.ToString(), " does not exist, but it was read up to offset ", next.value(),
-                        ": the topic was deleted or recreated; decide what that means, then assign without it")),
+                        ": the topic was deleted or recreated. See docs/operate/kafka.md#recreate-a-topic")),
                     "PARTITION_GONE");
 }
 
@@ -250,7 +250,7 @@ absl::Status KafkaConsumer::AssignList(const std::vector<Start>& starts) {
 absl::Status KafkaConsumer::OutOfRange(const TopicPartition& partition, Offset next, std::string_view how) {
   return WithReason(
       absl::FailedPreconditionError(absl::StrCat(partition.ToString(), " cannot be read from offset ", next.value(),
-                                                 ": ", ToAbsl(how), "; decide what that means, then assign it again")),
+                                                 ": ", ToAbsl(how), ". See docs/operate/kafka.md#recreate-a-topic")),
       "OFFSET_OUT_OF_RANGE");
 }
 
@@ -294,6 +294,7 @@ absl::StatusOr<RecordBatch> KafkaConsumer::PollNow(const PollOptions& options) {
   const bool retries = MonotonicNow() >= reassign_at_;
   if (retries) reassign_at_ = absl::InfiniteDuration();
   if ((was_away || retries) && failure_.ok()) check_ = Check::kDue;
+  if (failure_.ok()) LookForLostPartitions();
   if (check_ != Check::kNone) CheckAgain(options.timeout);
   if (check_ != Check::kNone) return RecordBatch();
   if (has_news_.load(std::memory_order_acquire)) TakeNewPartitions();
@@ -307,6 +308,7 @@ absl::StatusOr<RecordBatch> KafkaConsumer::PollNow(const PollOptions& options) {
       check_ = Check::kDue;
       break;
     }
+    if (LookForLostPartitions()) break;
     if (message == nullptr) {
       if (!batch.memory->messages.empty() || MonotonicNow() >= deadline) break;
       continue;
@@ -436,6 +438,25 @@ void KafkaConsumer::LookForMissing() {
   } else {
     check_ = Check::kDue;  // assigns it again, if it is still the same
   }
+}
+
+// librdkafka reports a deleted topic as an error of the whole client. It would continue at the old offset once a topic
+// of that name exists again.
+bool KafkaConsumer::LookForLostPartitions() {
+  if (!client_->TakePartitionLost()) return false;
+  check_ = Check::kDue;
+  std::map<std::string, Start> last_read;
+  for (const Start& place : Places()) {
+    if (place.next > Offset()) last_read.insert_or_assign(place.partition.topic, place);
+  }
+  for (auto& [topic, place] : last_read) {
+    missing_ = std::move(place);
+    LookForMissing();
+    if (failure_.ok()) continue;
+    check_ = Check::kNone;
+    break;
+  }
+  return true;
 }
 
 KafkaConsumer::State* KafkaConsumer::Find(std::string_view topic, std::int32_t number) {

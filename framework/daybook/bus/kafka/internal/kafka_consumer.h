@@ -82,6 +82,8 @@ class KafkaConsumer : public Consumer {
   // `which`: RD_KAFKA_OFFSET_BEGINNING or RD_KAFKA_OFFSET_END.
   absl::StatusOr<Offset> AskOffset(const TopicPartition& partition, std::int64_t which, absl::Duration timeout);
   void LookForMissing();
+  // Returns whether the client has lost a partition. If so, the consumer has failed, or a check is due.
+  bool LookForLostPartitions();
   // The brokers refuse a fetch. OK if it is retried.
   absl::Status Refuse(const TopicPartition& partition, const rd_kafka_message_t& message)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

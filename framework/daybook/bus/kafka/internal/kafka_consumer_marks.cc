@@ -18,13 +18,13 @@ constexpr int kLooksMax = 1000;                            // at records in one 
 constexpr absl::Duration kMarkTimeout = absl::Seconds(5);  // for the requests about a record that is gone
 
 absl::Status Recreated(const TopicPartition& partition, const ReadMark& last, std::string_view found) {
-  return WithReason(absl::FailedPreconditionError(absl::StrCat(
-                        partition.ToString(), " does not have at offset ", last.offset.value(),
-                        " the record that was read from it (there is ", ToAbsl(found), " instead of one of time ",
-                        last.timestamp.millis(),
-                        "): the topic was recreated, or its brokers have lost records; decide what that means, "
-                        "then assign it from its first record")),
-                    "TOPIC_RECREATED");
+  return WithReason(
+      absl::FailedPreconditionError(absl::StrCat(partition.ToString(), " does not have at offset ", last.offset.value(),
+                                                 " the record that was read from it (there is ", ToAbsl(found),
+                                                 " instead of one of time ", last.timestamp.millis(),
+                                                 "): the topic was recreated, or its brokers have lost records. See "
+                                                 "docs/operate/kafka.md#recreate-a-topic")),
+      "TOPIC_RECREATED");
 }
 
 // Whether a reader that asked for a place got another one, or none.

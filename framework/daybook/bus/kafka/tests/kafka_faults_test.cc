@@ -417,6 +417,25 @@ TEST(KafkaBrokerFaultsTest, ATopicMadeAnewWhileAReaderHadNoConnectionIsNotReadOn
   EXPECT_EQ(ReasonOf(batch.status()), "TOPIC_RECREATED") << batch.status();
 }
 
+// A reader that just waited would continue at its old offset once the topic is refilled.
+TEST(KafkaBrokerFaultsTest, AConnectedReaderNoticesThatItsTopicIsDeleted) {
+  const auto bus = *OpenKafkaBus({.brokers = SharedBroker().plain().bootstrap});
+  const std::string topic = NewTopic(*bus);
+  auto producer = *bus->NewProducer({.name = "test", .topics = {topic}});
+  ASSERT_TRUE(producer->Send({.topic = topic, .value = "only"}, [](const auto&) {}).ok());
+  ASSERT_TRUE(producer->Flush(kBrokerLimit).ok());
+  producer.reset();
+  auto consumer = *bus->NewConsumer({.name = "test"});
+  ASSERT_TRUE(consumer->AssignTopics({topic}, {}, kBrokerLimit).ok());
+  const absl::Duration deadline = MonotonicNow() + kBrokerLimit;
+  while (!consumer->CaughtUp() && MonotonicNow() < deadline) ASSERT_TRUE(consumer->Poll({}).ok());
+
+  ASSERT_TRUE(bus->admin().DeleteTopic(topic, kBrokerLimit).ok());
+  absl::Status polled;
+  while (polled.ok() && MonotonicNow() < deadline) polled = consumer->Poll({}).status();
+  EXPECT_EQ(ReasonOf(polled), "PARTITION_GONE") << polled;
+}
+
 TEST(KafkaBrokerFaultsTest, ClosingDoesNotWaitForABrokerThatIsAway) {
   BrokerProcess broker({});
   auto bus = *OpenKafkaBus({.brokers = broker.plain().bootstrap});

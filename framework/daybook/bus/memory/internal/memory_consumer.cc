@@ -22,7 +22,7 @@ absl::Status OutOfRange(const TopicPartition& partition, Offset next, const Part
   return WithReason(
       absl::FailedPreconditionError(absl::StrCat(partition.ToString(), " cannot be read from offset ", next.value(),
                                                  ": it holds ", log.begin().value(), " to ", log.end(isolation).value(),
-                                                 "; decide what that means, then assign it again")),
+                                                 ". See docs/operate/kafka.md#recreate-a-topic")),
       "OFFSET_OUT_OF_RANGE");
 }
 

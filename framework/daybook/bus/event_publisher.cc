@@ -570,9 +570,14 @@ absl::Status EventPublisher::Impl::PrepareState(const store::EventView& event) {
   Lane& lane = *found;
   Output& states = outputs[*lane.states];
   if (event.position <= states.last) return absl::OkStatus();  // no state ends inside a command, so neither does `last`
-  lane.types.emplace_back(lane.route->upcasters.CurrentType(event.type));
   DAYBOOK_RETURN_IF_ERROR(Annotate(lane.fold->Apply(event, store), absl::StrCat("position ", event.position.value())));
-  if (event.index + 1 < event.count) return absl::OkStatus();
+  if (const codec::Upcasters& upcasters = lane.route->upcasters; upcasters.IsSplit(event.type)) {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto parts, upcasters.Apply(event.type, event.data));
+    for (const codec::Upcasters::Part& part : parts) lane.types.push_back(part.type);
+  } else {
+    lane.types.emplace_back(upcasters.CurrentType(event.type));
+  }
+  if (event.index + 1 < event.count || lane.types.empty()) return absl::OkStatus();  // empty: all were dropped
   StateChange change;
   change.stream = event.stream;
   change.event_types.swap(lane.types);

@@ -126,9 +126,11 @@ class TypedStateFold final : public StateFold {
   }
 
   absl::Status Fold(const store::EventView& event, Entry& entry) {
-    DAYBOOK_RETURN_IF_ERROR(codec_.DecodeInto(event.type, event.data, event_));
     try {
-      std::visit([&](const auto& message) { A::Evolve(entry.state, message); }, event_);
+      DAYBOOK_RETURN_IF_ERROR(codec_.DecodeEach(event.type, event.data, event_, [&](auto /*part*/) {
+        std::visit([&](const auto& message) { A::Evolve(entry.state, message); }, event_);
+        return absl::OkStatus();
+      }));
     } catch (...) {
       return absl::InternalError(
           absl::StrCat("Evolve threw an exception at ", ToAbsl(event.stream), " ", event.revision.value()));

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
+#include "daybook/codec/envelope.h"
 
 namespace daybook::codec::internal {
 
@@ -24,33 +25,21 @@ std::size_t TypeTable::Find(std::string_view type) const {
   return kUnknown;
 }
 
-bool TypeTable::Knows(std::string_view type) const {
-  return Find(type) != kUnknown || upcasters_.Find(type) != nullptr;
+bool TypeTable::Knows(std::string_view type) const { return Find(type) != kUnknown || upcasters_.Has(type); }
+
+absl::StatusOr<std::vector<Upcasters::Part>> TypeTable::Upcast(std::string_view type, std::string_view data) const {
+  if (upcasters_.Has(type)) return upcasters_.Apply(type, data);
+  return absl::NotFoundError(
+      absl::StrCat("unknown event type ", ToAbsl(type), ": this program has neither the type nor an upcaster for it"));
 }
 
-absl::StatusOr<std::size_t> TypeTable::Upcast(std::string_view type, std::string_view& data,
-                                              std::string& scratch) const {
-  const Upcasters::Step* step = upcasters_.Find(type);
-  if (step == nullptr) {
-    return absl::NotFoundError(absl::StrCat("unknown event type ", ToAbsl(type),
-                                            ": this program has neither the type nor an upcaster for it"));
+absl::StatusOr<Upcasters::Part> TypeTable::UpcastToOne(std::string_view type, std::string_view data) const {
+  if (upcasters_.IsSplit(type)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("an upcaster splits or drops ", ToAbsl(type), ": read it with EventCodec::DecodeAll"));
   }
-  std::string_view from = type;
-  while (step != nullptr) {
-    if (step->function) {
-      absl::StatusOr<std::string> made = step->function(data);
-      if (!made.ok()) {
-        return absl::DataLossError(
-            absl::StrCat("upcasting ", ToAbsl(from), " to ", step->to, ": ", made.status().message()));
-      }
-      scratch = *std::move(made);
-      data = scratch;
-    }
-    if (const std::size_t index = Find(step->to); index != kUnknown) return index;
-    from = step->to;
-    step = upcasters_.Find(from);
-  }
-  return absl::InternalError(absl::StrCat("upcaster chain of ", ToAbsl(type), " has no end"));
+  DAYBOOK_ASSIGN_OR_RETURN(std::vector<Upcasters::Part> parts, Upcast(type, data));
+  return std::move(parts.front());
 }
 
 absl::Status TypeTable::Parse(std::size_t index, std::string_view data, google::protobuf::Message& message) const {
@@ -58,6 +47,10 @@ absl::Status TypeTable::Parse(std::size_t index, std::string_view data, google::
   if (reshapes_[index] != nullptr) [[unlikely]]
     (*reshapes_[index])(message);
   return absl::OkStatus();
+}
+
+Uuid PartIdOf(const Uuid& stored_id, std::uint32_t part) {
+  return part == 0 ? stored_id : EventIdOf(CommandId(stored_id), part);
 }
 
 }  // namespace daybook::codec::internal

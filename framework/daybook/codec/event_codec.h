@@ -10,11 +10,14 @@
 #include <variant>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "daybook/base/check.h"
+#include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/codec/upcasters.h"
+#include "daybook/core/uuid.h"
 
 namespace daybook::codec {
 
@@ -34,9 +37,10 @@ class TypeTable {
   // The alternative stored under `type` itself; kUnknown if there is none.
   std::size_t Find(std::string_view type) const;
   bool Knows(std::string_view type) const;
-  // Follows the upcasters from `type` to an alternative. `data` then points to the result: into `scratch` if an
-  // upcaster made it.
-  absl::StatusOr<std::size_t> Upcast(std::string_view type, std::string_view& data, std::string& scratch) const;
+  // Follows the upcasters from `type`, which is not an alternative. Find knows the type of each result.
+  absl::StatusOr<std::vector<Upcasters::Part>> Upcast(std::string_view type, std::string_view data) const;
+  // The same for a caller that takes exactly one event.
+  absl::StatusOr<Upcasters::Part> UpcastToOne(std::string_view type, std::string_view data) const;
   // Parses into `message`, and brings it into today's shape.
   absl::Status Parse(std::size_t index, std::string_view data, google::protobuf::Message& message) const;
 
@@ -60,6 +64,9 @@ struct Alternatives<std::variant<Es...>> {
   using EmplaceFunction = google::protobuf::Message& (*)(std::variant<Es...>&);
   static constexpr std::array<EmplaceFunction, sizeof...(Es)> kEmplace = {&Emplace<Es>...};
 };
+
+// The id of a part of a split event. Subscribers deduplicate by it, so it can never change.
+Uuid PartIdOf(const Uuid& stored_id, std::uint32_t part);
 
 }  // namespace internal
 
@@ -99,7 +106,8 @@ class EventCodec {
   }
 
   // kNotFound: neither an alternative of Event nor an upcaster knows `type`. kDataLoss: the bytes do not parse (cut,
-  // damaged, bad UTF-8), or an upcaster refused them. Callers add the position.
+  // damaged, bad UTF-8), or an upcaster refused them. kFailedPrecondition: the type is split or dropped, which needs
+  // DecodeAll or DecodeEach. Callers add the position.
   absl::StatusOr<Event> Decode(std::string_view type, std::string_view data) const {
     Event event;
     if (absl::Status status = DecodeInto(type, data, event); !status.ok()) return status;
@@ -113,6 +121,29 @@ class EventCodec {
       return UpcastInto(type, data, event);
     return ParseInto(index, data, event);
   }
+
+  // Returns the events that a stored event is read as: several after a Split, and none after a Drop.
+  absl::StatusOr<std::vector<Event>> DecodeAll(std::string_view type, std::string_view data) const {
+    std::vector<Event> all;
+    Event event;
+    DAYBOOK_RETURN_IF_ERROR(DecodeEach(type, data, event, [&](std::uint32_t /*part*/) {
+      all.push_back(event);
+      return absl::OkStatus();
+    }));
+    return all;
+  }
+
+  // Decodes each of these events into `event`, and calls `visit` with its number, from 0. It stops at the first error.
+  template <class Visit>
+  absl::Status DecodeEach(std::string_view type, std::string_view data, Event& event, Visit visit) const {
+    const std::size_t index = table_->Find(type);
+    if (index == internal::TypeTable::kUnknown) [[unlikely]]
+      return UpcastEach(type, data, event, visit);
+    DAYBOOK_RETURN_IF_ERROR(ParseInto(index, data, event));
+    return visit(std::uint32_t{0});
+  }
+
+  const Upcasters& upcasters() const { return table_->upcasters(); }
 
   // True if Decode would find the type.
   bool Knows(std::string_view type) const { return table_->Knows(type); }
@@ -128,10 +159,17 @@ class EventCodec {
     return table_->Parse(index, data, internal::Alternatives<Event>::kEmplace[index](event));
   }
   absl::Status UpcastInto(std::string_view type, std::string_view data, Event& event) const {
-    std::string scratch;
-    absl::StatusOr<std::size_t> index = table_->Upcast(type, data, scratch);
-    if (!index.ok()) return std::move(index).status();
-    return ParseInto(*index, data, event);
+    DAYBOOK_ASSIGN_OR_RETURN(const Upcasters::Part part, table_->UpcastToOne(type, data));
+    return ParseInto(table_->Find(part.type), part.data, event);
+  }
+  absl::Status UpcastEach(std::string_view type, std::string_view data, Event& event,
+                          absl::FunctionRef<absl::Status(std::uint32_t)> visit) const {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Upcasters::Part> parts, table_->Upcast(type, data));
+    for (std::uint32_t i = 0; i < parts.size(); ++i) {
+      DAYBOOK_RETURN_IF_ERROR(ParseInto(table_->Find(parts[i].type), parts[i].data, event));
+      DAYBOOK_RETURN_IF_ERROR(visit(i));
+    }
+    return absl::OkStatus();
   }
 
   std::shared_ptr<const internal::TypeTable> table_;

@@ -1,16 +1,24 @@
 #include "daybook/codec/upcasters.h"
 
 #include <algorithm>
-#include <set>
+#include <exception>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::codec {
 
 Upcasters& Upcasters::AddRaw(std::string from, std::string to, RawFunction function) {
-  const auto added = steps_.try_emplace(from, Step{std::move(to), std::move(function)});
-  if (!added.second) twice_.push_back(std::move(from));
+  if (Has(from)) twice_.push_back(from);
+  steps_.try_emplace(std::move(from), Step{std::move(to), std::move(function)});
+  return *this;
+}
+
+Upcasters& Upcasters::AddSplit(std::string from, SplitStep step) {
+  if (Has(from)) twice_.push_back(from);
+  splits_.try_emplace(std::move(from), std::move(step));
   return *this;
 }
 
@@ -37,25 +45,29 @@ absl::Status Upcasters::Check(const std::vector<std::string>& known) const {
           absl::StrCat("Reshape of ", reshape.first, ": it is not an event of this aggregate; use Add"));
     }
   }
-  for (const auto& start : steps_) {
-    if (is_known(start.first)) {
-      return absl::InvalidArgumentError(absl::StrCat("upcaster chain ", start.first, " -> ", start.second.to, ": ",
-                                                     start.first,
-                                                     " is a current event, which is never upcast; use Reshape"));
+  for (const std::string& old : OldTypes()) {
+    if (is_known(old)) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "upcaster of ", old, ": it is a current event, which is never upcast; remove it from Event, or use Reshape"));
     }
-    std::string chain = start.first;
-    std::set<std::string> seen = {start.first};
-    for (const Step* step = &start.second; step != nullptr; step = Find(chain.substr(chain.rfind(' ') + 1))) {
-      absl::StrAppend(&chain, " -> ", step->to);
-      if (is_known(step->to)) break;
-      if (!seen.insert(step->to).second) {
-        return absl::InvalidArgumentError(absl::StrCat("upcaster chain ", chain, ": it has a cycle"));
-      }
-      if (Find(step->to) == nullptr) {
-        return absl::InvalidArgumentError(absl::StrCat("upcaster chain ", chain, ": ", step->to,
-                                                       " is not an event of this aggregate and has no upcaster"));
-      }
+    DAYBOOK_RETURN_IF_ERROR(CheckChain({old}, known));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Upcasters::CheckChain(const std::vector<std::string>& chain, const std::vector<std::string>& known) const {
+  for (const std::string& target : TargetsOf(chain.back())) {
+    if (std::find(known.begin(), known.end(), target) != known.end()) continue;
+    std::vector<std::string> longer = chain;
+    longer.push_back(target);
+    const std::string place = absl::StrCat("upcaster chain ", absl::StrJoin(longer, " -> "), ": ");
+    if (std::find(chain.begin(), chain.end(), target) != chain.end()) {
+      return absl::InvalidArgumentError(place + "it has a cycle");
     }
+    if (!Has(target)) {
+      return absl::InvalidArgumentError(place + target + " is not an event of this aggregate and has no upcaster");
+    }
+    DAYBOOK_RETURN_IF_ERROR(CheckChain(longer, known));
   }
   return absl::OkStatus();
 }
@@ -68,7 +80,62 @@ std::string_view Upcasters::CurrentType(std::string_view type) const {
 std::vector<std::string> Upcasters::OldTypes() const {
   std::vector<std::string> types;
   for (const auto& [from, step] : steps_) types.push_back(from);
+  for (const auto& [from, step] : splits_) types.push_back(from);
   return types;
+}
+
+std::vector<std::string> Upcasters::TargetsOf(std::string_view type) const {
+  if (const Step* const step = Find(type)) return {step->to};
+  return splits_.find(type)->second.to;
+}
+
+std::vector<std::string> Upcasters::CurrentTypes(std::string_view type) const {
+  if (!Has(type)) return {std::string(type)};
+  std::vector<std::string> types;
+  for (const std::string& target : TargetsOf(type)) {
+    for (std::string& current : CurrentTypes(target)) types.push_back(std::move(current));
+  }
+  return types;
+}
+
+absl::StatusOr<std::vector<Upcasters::Part>> Upcasters::Apply(std::string_view type, std::string_view data) const try {
+  std::vector<Part> parts;
+  DAYBOOK_RETURN_IF_ERROR(AppendParts({std::string(type), std::string(data)}, parts));
+  return parts;
+} catch (const std::exception& thrown) {
+  return absl::InternalError(absl::StrCat("upcasting ", ToAbsl(type), ": an upcaster threw: ", thrown.what()));
+} catch (...) {
+  return absl::InternalError(absl::StrCat("upcasting ", ToAbsl(type), ": an upcaster threw"));
+}
+
+absl::Status Upcasters::AppendParts(Part event, std::vector<Part>& parts) const {
+  while (const Step* const step = Find(event.type)) {
+    if (step->function) {
+      absl::StatusOr<std::string> made = step->function(event.data);
+      if (!made.ok()) {
+        return absl::DataLossError(
+            absl::StrCat("upcasting ", event.type, " to ", step->to, ": ", made.status().message()));
+      }
+      event.data = *std::move(made);
+    }
+    event.type = step->to;
+  }
+  const auto split = splits_.find(event.type);
+  if (split == splits_.end()) {
+    parts.push_back(std::move(event));
+    return absl::OkStatus();
+  }
+  std::vector<Part> made;
+  if (split->second.function && !split->second.function(event.data, made)) {
+    return absl::DataLossError(absl::StrCat("splitting ", event.type, ": it does not parse"));
+  }
+  for (Part& part : made) DAYBOOK_RETURN_IF_ERROR(AppendParts(std::move(part), parts));
+  return absl::OkStatus();
+}
+
+const google::protobuf::Descriptor* Upcasters::FindSource(std::string_view type) const {
+  const auto it = sources_.find(type);
+  return it == sources_.end() ? nullptr : it->second;
 }
 
 const Upcasters::Step* Upcasters::Find(std::string_view type) const {

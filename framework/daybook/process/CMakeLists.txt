@@ -1,11 +1,12 @@
 # Process managers: events in, commands out, and deadlines in between.
 daybook_module(process
   HEADERS call.h internal/advance.h internal/call_desk.h internal/todo.h process_aggregate.h process_runner.h
-          internal/saga_machine.h saga.h saga_step.h todo_list.h
+          internal/saga_machine.h internal/upcast_input.h saga.h saga_step.h todo_list.h
   SOURCES process_runner.cc internal/advance.cc internal/agenda.cc internal/call_desk.cc internal/catch_up.cc
           internal/clock_watch.cc internal/deadline_timers.cc internal/due_deadlines.cc internal/list_front.cc
           internal/list_news.cc internal/own_processes.cc internal/refusals.cc internal/todo.cc internal/trace_of.cc
           call.cc internal/failure_report.cc internal/saga_machine.cc internal/took_effect.cc
+          internal/upcast_input.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::projection daybook::proto daybook::runtime
   PRIVATE absl::synchronization)
 

@@ -28,6 +28,7 @@ struct ProcessAggregate {
   static constexpr std::string_view kCategory = P::kCategory;
   using State = v1::ProcessState;
   using InstanceState = typename P::State;  // the message in State::state
+  using Manager = P;
   using Command = std::variant<v1::ProcessInput, v1::ProcessAnswer, v1::ProcessDeadline, v1::ProcessDeclared,
                                v1::ProcessCallAnswer>;
   using Event = std::variant<v1::ProcessAdvanced, v1::ProcessDeclared>;

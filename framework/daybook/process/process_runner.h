@@ -18,6 +18,7 @@
 #include "daybook/bus/command_router.h"
 #include "daybook/core/reaction.h"
 #include "daybook/process/call.h"
+#include "daybook/process/internal/upcast_input.h"
 #include "daybook/process/process_aggregate.h"
 #include "daybook/process/todo_list.h"
 #include "daybook/projection/projector.h"
@@ -84,6 +85,11 @@ class ProcessRunner {
   // Calls Stop().
   ~ProcessRunner();
 
+  // Converts the events of this category that an earlier release left in the to-do lists. Call it before Add.
+  void UpcastWith(std::string category, codec::Upcasters upcasters) {
+    if (!upcasters.empty()) upcasters_[std::move(category)] = std::move(upcasters);
+  }
+
   // Adds a process manager, whose TodoList must be among the projections. With From::kNow, the first call stores the
   // starting position, which precedes every event that is appended after the call. In a cluster, the first leader of a
   // partition that has this process manager stores the position before it executes any other command.
@@ -103,7 +109,13 @@ class ProcessRunner {
     return AddKind(
         std::string(P::kCategory), std::string(TodoList<P, kFrom>::kName),
         CallingProcess<P> ? Calls::kTaken : Calls::kNone,
-        [executor](const std::string& key, Input input, runtime::CommandOptions options, runtime::OutcomeHandler done) {
+        [executor, upcasters = upcasters_, types = internal::InputTypesOf<P>()](
+            const std::string& key, Input input, runtime::CommandOptions options, runtime::OutcomeHandler done) {
+          if (auto* const event = std::get_if<v1::ProcessInput>(&input)) {
+            if (absl::Status upcast = internal::UpcastInput(upcasters, types, *event); !upcast.ok()) {
+              return done(std::move(upcast));
+            }
+          }
           std::visit(
               [&](auto& message) { executor->Execute(key, std::move(message), std::move(options), std::move(done)); },
               input);
@@ -170,6 +182,7 @@ class ProcessRunner {
   absl::Status AddKind(std::string category, std::string todo, Calls calls, Take take);
 
   runtime::Partition& partition_;
+  internal::UpcastersByCategory upcasters_;
   std::unique_ptr<Impl> impl_;
 };
 

@@ -49,6 +49,7 @@ class Saga {
  public:
   static constexpr std::string_view kCategory = Definition::kCategory;
   using State = v1::SagaState;
+  using RunData = Data;  // the message in State::Run::data
   using Input = typename internal::SagaInput<typename Definition::StartsOn, typename Definition::CancelsOn>::Type;
 
   template <class E>

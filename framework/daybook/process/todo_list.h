@@ -4,10 +4,13 @@
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
+#include "daybook/codec/upcasters.h"
 #include "daybook/core/process_manager.h"
 #include "daybook/core/projection.h"
 #include "daybook/core/reaction.h"
 #include "daybook/process/internal/todo.h"
+#include "daybook/process/internal/upcast_input.h"
 #include "daybook/v1/process.pb.h"
 
 namespace daybook::process {
@@ -28,6 +31,11 @@ struct TodoList {
   // "todo.onboarding", or "todo.onboarding.now"
   static constexpr auto kNameText = internal::TodoName<P>(kFrom == From::kNow);
   static constexpr std::string_view kName = kNameText.view();
+
+  // Rows are keyed by position, so P can take only one part of a split event.
+  static absl::Status CheckUpcasters(const codec::Upcasters& upcasters) {
+    return internal::CheckTakesOnePart(P::kCategory, internal::InputTypesOf<P>(), upcasters);
+  }
 
   template <class E>
   static void On(const Recorded<E>& recorded, ViewWriter& out) {

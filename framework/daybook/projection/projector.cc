@@ -102,6 +102,7 @@ absl::Status ProjectionRunner::AddBody(std::unique_ptr<internal::ProjectionBody>
   if (impl_->board.Find(body->name())) {
     return absl::AlreadyExistsError(absl::StrCat("projection ", ToAbsl(body->name()), " was added before"));
   }
+  DAYBOOK_RETURN_IF_ERROR(body->CheckUpcasters());
   DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, impl_->models.OpenTable(body->name()));
   DAYBOOK_ASSIGN_OR_RETURN(const std::size_t index, impl_->board.AddName(body->name()));
   body->LimitMemory(impl_->options.fold_cache_bytes_max);

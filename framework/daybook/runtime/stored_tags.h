@@ -2,6 +2,7 @@
 #define DAYBOOK_RUNTIME_STORED_TAGS_H_
 
 #include <algorithm>
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -34,7 +35,9 @@ std::vector<std::string> TaggedTypes(const std::variant<Es...>* /*events*/, cons
   std::vector<std::string> types = {(daybook::internal::TagsEvent<A, Es> ? codec::TypeName<Es>() : std::string())...};
   std::erase(types, std::string());
   for (const std::string& old : upcasters.OldTypes()) {
-    if (std::find(types.begin(), types.end(), upcasters.CurrentType(old)) != types.end()) types.push_back(old);
+    const std::vector<std::string> current = upcasters.CurrentTypes(old);
+    if (std::find_first_of(types.begin(), types.end(), current.begin(), current.end()) == types.end()) continue;
+    types.push_back(old);
   }
   return types;
 }
@@ -43,17 +46,21 @@ std::vector<std::string> TaggedTypes(const std::variant<Es...>* /*events*/, cons
 
 template <Aggregate A>
 requires kHasTags<A> TaggedCategory TaggedCategoryOf(codec::Upcasters upcasters = {}) {
-  return {
-      std::string(A::kCategory),
-      [codec = codec::EventCodec<typename A::Event>(upcasters)](
-          std::string_view type, std::string_view data) -> absl::StatusOr<std::vector<std::string>> {
-        DAYBOOK_ASSIGN_OR_RETURN(const typename A::Event event, codec.Decode(type, data));
-        std::vector<std::string> tags;
-        DAYBOOK_RETURN_IF_ERROR(internal::GuardUserCode("TagsOf", [&] { tags = daybook::internal::TagsOf<A>(event); }));
-        DAYBOOK_RETURN_IF_ERROR(internal::CheckTagLimits(tags));
-        return tags;
-      },
-      internal::TaggedTypes<A>(static_cast<const typename A::Event*>(nullptr), upcasters)};
+  return {std::string(A::kCategory),
+          [codec = codec::EventCodec<typename A::Event>(upcasters)](
+              std::string_view type, std::string_view data) -> absl::StatusOr<std::vector<std::string>> {
+            typename A::Event event;
+            std::vector<std::string> all;
+            DAYBOOK_RETURN_IF_ERROR(codec.DecodeEach(type, data, event, [&](std::uint32_t /*part*/) {
+              std::vector<std::string> tags;
+              DAYBOOK_RETURN_IF_ERROR(
+                  internal::GuardUserCode("TagsOf", [&] { tags = daybook::internal::TagsOf<A>(event); }));
+              all.insert(all.end(), tags.begin(), tags.end());
+              return internal::CheckTagLimits(tags);
+            }));
+            return all;
+          },
+          internal::TaggedTypes<A>(static_cast<const typename A::Event*>(nullptr), upcasters)};
 }
 
 // Tags stored events that lack their tags, so that decisions find them: those from before their type had TagsOf, and

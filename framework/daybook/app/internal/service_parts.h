@@ -88,12 +88,21 @@ struct StateFold {
   // kNotFound: no event of this aggregate. kDataLoss: damaged.
   std::function<absl::Status(std::string_view type, std::string_view data, Message& state)> add;
   const Message* instance_state = nullptr;  // the default instance of a process manager's own state
+  const Message* saga_data = nullptr;       // the default instance of a saga's data
 };
 
 template <class A>
 const Message* InstanceStateOf() {
   if constexpr (requires { static_cast<const Message*>(&A::InstanceState::default_instance()); }) {
     return &A::InstanceState::default_instance();
+  }
+  return nullptr;
+}
+
+template <class A>
+const Message* SagaDataOf() {
+  if constexpr (requires { static_cast<const Message*>(&A::Manager::RunData::default_instance()); }) {
+    return &A::Manager::RunData::default_instance();
   }
   return nullptr;
 }
@@ -109,12 +118,13 @@ StateFold StateFoldOf(codec::Upcasters upcasters) {
   return {&State::default_instance(),
           [codec = codec::EventCodec<typename A::Event>(std::move(upcasters))](std::string_view type,
                                                                                std::string_view data, Message& state) {
-            const absl::StatusOr<typename A::Event> event = codec.Decode(type, data);
-            if (!event.ok()) return event.status();
-            std::visit([&](const auto& message) { A::Evolve(static_cast<State&>(state), message); }, *event);
-            return absl::OkStatus();
+            typename A::Event event;
+            return codec.DecodeEach(type, data, event, [&](auto /*part*/) {
+              std::visit([&](const auto& message) { A::Evolve(static_cast<State&>(state), message); }, event);
+              return absl::OkStatus();
+            });
           },
-          InstanceStateOf<A>()};
+          InstanceStateOf<A>(), SagaDataOf<A>()};
 }
 
 struct AggregatePart {

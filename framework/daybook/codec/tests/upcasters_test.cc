@@ -102,6 +102,39 @@ TEST(UpcastersTest, ReshapingWhatIsNoEventIsNamed) {
   EXPECT_THAT(std::string(status.message()), HasSubstr("Reshape of daybook_test.v1.Withdrawn"));
 }
 
+auto OpenedAndGifts(const pb::OpenedV0& old) { return Emit(FromV0(old), std::vector<pb::Withdrawn>(2)); }
+
+TEST(UpcastersTest, ThePartsOfASplitFollowTheirOwnChains) {
+  const Codec codec(Upcasters()
+                        .Rename("acme.Opened", "daybook_test.v1.OpenedV0")
+                        .Split<pb::OpenedV0>(OpenedAndGifts)
+                        .Rename("daybook_test.v1.Withdrawn", "daybook_test.v1.Deposited")
+                        .Reshape<pb::Deposited>([](pb::Deposited& event) { event.set_note("gift"); }));
+  const auto events = codec.DecodeAll("acme.Opened", "");
+  ASSERT_TRUE(events.ok()) << events.status();
+  ASSERT_EQ(events->size(), 3U);
+  EXPECT_EQ(std::get<pb::Opened>(events->front()).owner(), " ");
+  EXPECT_EQ(std::get<pb::Deposited>(events->back()).note(), "gift");
+  EXPECT_EQ(codec.DecodeAll("acme.Opened", "\x0a\x7f").status().code(), absl::StatusCode::kDataLoss);
+}
+
+TEST(UpcastersTest, DecodeRefusesWhatMayNotBeOneEvent) {
+  const Codec codec(Upcasters().Drop<pb::Withdrawn>());
+  EXPECT_TRUE(codec.DecodeAll("daybook_test.v1.Withdrawn", "")->empty());
+  EXPECT_THAT(std::string(codec.Decode("daybook_test.v1.Withdrawn", "").status().message()), HasSubstr("DecodeAll"));
+}
+
+TEST(UpcastersTest, APartThatIsNoEventIsNamed) {
+  const absl::Status status = Codec::CheckUpcasters(Upcasters().Split<pb::OpenedV0>(OpenedAndGifts));
+  EXPECT_THAT(std::string(status.message()), HasSubstr("OpenedV0 -> daybook_test.v1.Withdrawn: "));
+}
+
+TEST(UpcastersTest, TheIdsOfPartsNeverChange) {
+  const Uuid stored = *Uuid::Parse("6ba7b810-9dad-11d1-80b4-00c04fd430c8");
+  EXPECT_EQ(internal::PartIdOf(stored, 0), stored);
+  EXPECT_EQ(internal::PartIdOf(stored, 1).ToString(), "f5ac9305-f142-8480-bb90-0b4c19d411ff");
+}
+
 TEST(UpcastersDeathTest, ACodecWithABrokenChainDoesNotStart) {
   EXPECT_DEATH(Codec(Upcasters().Rename("acme.A", "acme.B")), "acme.A -> acme.B: acme.B is not an event");
 }

@@ -46,12 +46,18 @@ class Reader {
 
   bool Knows(std::string_view type) const { return codec_.Knows(type); }
 
-  // The event, valid until the next one of its type.
-  absl::StatusOr<const typename A::Event*> Read(const store::EventView& event) {
+  const codec::Upcasters& upcasters() const { return codec_.upcasters(); }
+
+  // Calls `visit` with each event that the stored one is read as, and with its number.
+  template <class Visit>
+  absl::Status Read(const store::EventView& event, Visit visit) {
     auto slot = slots_.find(event.type);
     if (slot == slots_.end()) slot = slots_.emplace(std::string(event.type), typename A::Event()).first;
-    DAYBOOK_RETURN_IF_ERROR(codec_.DecodeInto(event.type, event.data, slot->second));
-    return &slot->second;
+    typename A::Event& decoded = slot->second;
+    return codec_.DecodeEach(event.type, event.data, decoded, [&](std::uint32_t part) {
+      std::visit([&](const auto& e) { visit(e, part); }, std::as_const(decoded));
+      return absl::OkStatus();
+    });
   }
 
  private:
@@ -78,6 +84,9 @@ class ProjectionBody {
 
   virtual std::string_view name() const = 0;
   virtual bool Knows(std::string_view type) const = 0;
+
+  // Returns an error if the projection cannot take what an upcaster gives.
+  virtual absl::Status CheckUpcasters() const { return absl::OkStatus(); }
 
   // How much state to keep parsed between batches.
   virtual void LimitMemory(std::size_t bytes_max) = 0;
@@ -115,6 +124,13 @@ class RecordedBody final : public ProjectionBody {
   bool Knows(std::string_view type) const override {
     return std::apply([&](const auto&... arm) { return (arm.reader.Knows(type) || ...); }, arms_);
   }
+  absl::Status CheckUpcasters() const override {
+    absl::Status status;
+    if constexpr (requires { P::CheckUpcasters(codec::Upcasters()); }) {
+      std::apply([&](const auto&... arm) { (status.Update(P::CheckUpcasters(arm.reader.upcasters())), ...); }, arms_);
+    }
+    return status;
+  }
   void LimitMemory(std::size_t) override {}
   void SetPartitions(std::uint32_t partitions) override { partitions_ = partitions; }
 
@@ -140,16 +156,13 @@ class RecordedBody final : public ProjectionBody {
 
   template <class A>
   absl::Status ApplyWith(Arm<A>& arm, const store::EventView& event, PartitionId partition, StagedWriter& out) {
-    DAYBOOK_ASSIGN_OR_RETURN(const typename A::Event* const decoded, arm.reader.Read(event));
     DAYBOOK_RETURN_IF_ERROR(codec::DecodeEnvelopeInto(event.envelope, metadata_));
     DAYBOOK_ASSIGN_OR_RETURN(const StreamId stream, StreamOf(event));
-    std::visit(
-        [&](const auto& e) {
-          using E = std::remove_cvref_t<decltype(e)>;
-          P::On(Recorded<E>{e, stream, event.revision, event.position, partition, metadata_, partitions_}, out);
-        },
-        *decoded);
-    return absl::OkStatus();
+    const Uuid stored_id = metadata_.event_id;
+    return arm.reader.Read(event, [&]<class E>(const E& e, std::uint32_t part) {
+      if (part > 0) metadata_.event_id = codec::internal::PartIdOf(stored_id, part);
+      P::On(Recorded<E>{e, stream, event.revision, event.position, partition, metadata_, partitions_}, out);
+    });
   }
 
   std::tuple<Arm<As>...> arms_;
@@ -213,8 +226,7 @@ class FoldingBody final : public ProjectionBody {
     using State = typename A::State;
     DAYBOOK_ASSIGN_OR_RETURN(FoldTable::Entry * entry, Advance(event, arm.empty, out));
     auto& state = static_cast<State&>(*entry->state);
-    DAYBOOK_ASSIGN_OR_RETURN(const typename A::Event* const decoded, arm.reader.Read(event));
-    std::visit([&](const auto& e) { A::Evolve(state, e); }, *decoded);
+    DAYBOOK_RETURN_IF_ERROR(arm.reader.Read(event, [&](const auto& e, std::uint32_t) { A::Evolve(state, e); }));
     if (event.index + 1 < event.count) return absl::OkStatus();
 
     DAYBOOK_RETURN_IF_ERROR(codec::DecodeEnvelopeInto(event.envelope, metadata_));

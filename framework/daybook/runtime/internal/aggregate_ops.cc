@@ -51,6 +51,12 @@ absl::Status FoldError(const absl::Status& error, std::string_view place) {
   return WithReason(absl::DataLossError(placed.message()), "UNKNOWN_EVENT_TYPE");
 }
 
+// After a rollback, a rule that compares types would take a later release's claim for a released value.
+absl::Status UnknownTaggedType(std::string_view type) {
+  return absl::NotFoundError(
+      absl::StrCat("unknown event type ", ToAbsl(type), "; run the release that wrote it, or add an upcaster"));
+}
+
 absl::Status GuardUserCode(std::string_view what, absl::FunctionRef<void()> code) {
   try {
     code();
@@ -113,10 +119,15 @@ Fingerprint FingerprintOf(const StreamId& stream, std::string_view given, const 
   return fingerprint;
 }
 
-std::uint64_t StateFingerprint(std::uint64_t schema, std::uint64_t fold_version) {
+std::uint64_t StateFingerprint(std::uint64_t schema, std::uint64_t fold_version, const codec::Upcasters& upcasters) {
   std::string content;
   AppendBigEndian64(content, schema);
   AppendBigEndian64(content, fold_version);
+  for (const std::string& old : upcasters.OldTypes()) {
+    if (!upcasters.IsSplit(old)) continue;
+    absl::StrAppend(&content, " ", old);
+    for (const std::string& current : upcasters.CurrentTypes(old)) absl::StrAppend(&content, ",", current);
+  }
   return Hash64(content);
 }
 

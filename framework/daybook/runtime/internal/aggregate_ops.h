@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_RUNTIME_INTERNAL_AGGREGATE_OPS_H_
 #define DAYBOOK_RUNTIME_INTERNAL_AGGREGATE_OPS_H_
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -20,6 +21,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/status.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/core/aggregate.h"
@@ -121,8 +123,9 @@ class AggregateOps {
   virtual absl::Status ParseState(std::string_view bytes, StateBox& state) const = 0;
   // Decodes one event and folds it in. kNotFound: unknown type; kDataLoss: damaged; kInternal: Evolve threw.
   virtual absl::Status Fold(std::string_view type, std::string_view data, StateBox& state) const = 0;
-  // The type that events stored as `type` are read as; empty if they cannot be read.
-  virtual std::string_view CurrentType(std::string_view type) const = 0;
+  // The type that an event with this tag is read as. Of a split event, it is the last part with the tag; "" if none has
+  // it. Errors as Fold.
+  virtual absl::StatusOr<std::string> TaggedType(const store::EventView& event, std::string_view tag) const = 0;
 
   const OpsRegistry* registry = nullptr;  // that owns it
 };
@@ -145,6 +148,8 @@ absl::Status GuardUserCode(std::string_view what, absl::FunctionRef<void()> code
 
 // Why the stored event at `place` could not be folded. An unknown type becomes kDataLoss (reason UNKNOWN_EVENT_TYPE).
 absl::Status FoldError(const absl::Status& error, std::string_view place);
+
+absl::Status UnknownTaggedType(std::string_view type);
 
 // kInternal if the events cannot be stored: too many, too large, or with a string that could not be read back.
 absl::Status CheckEventLimits(std::size_t events, std::string_view category);
@@ -174,8 +179,9 @@ constexpr std::uint64_t FoldVersionOf() {
   }
 }
 
-// Mixes the schema's number with the fold's version.
-std::uint64_t StateFingerprint(std::uint64_t schema, std::uint64_t fold_version);
+// Mixes the schema's number with the fold's version, and with the types that are split or dropped.
+std::uint64_t StateFingerprint(std::uint64_t schema, std::uint64_t fold_version,
+                               const codec::Upcasters& upcasters = {});
 
 template <Aggregate A>
 class TypedOps final : public AggregateOps {
@@ -186,7 +192,8 @@ class TypedOps final : public AggregateOps {
   TypedOps(SnapshotPolicy snapshots, codec::Upcasters upcasters)
       : codec_(std::move(upcasters)),
         snapshots_(std::move(snapshots)),
-        fingerprint_(StateFingerprint(codec::SchemaFingerprint(*State::descriptor()), FoldVersionOf<A>())) {}
+        fingerprint_(
+            StateFingerprint(codec::SchemaFingerprint(*State::descriptor()), FoldVersionOf<A>(), codec_.upcasters())) {}
 
   static const void* TypeTag() {
     static const char tag = 0;
@@ -215,11 +222,24 @@ class TypedOps final : public AggregateOps {
   }
   absl::Status Fold(std::string_view type, std::string_view data, StateBox& state) const override {
     Event event;
-    if (absl::Status decoded = codec_.DecodeInto(type, data, event); !decoded.ok()) return decoded;
-    return GuardUserCode("Evolve", [&] { Apply(event, Of(state)); });
+    return codec_.DecodeEach(type, data, event, [&](std::uint32_t /*part*/) {
+      return GuardUserCode("Evolve", [&] { Apply(event, Of(state)); });
+    });
   }
-  std::string_view CurrentType(std::string_view type) const override {
-    return codec_.Knows(type) ? codec_.CurrentType(type) : std::string_view();
+  absl::StatusOr<std::string> TaggedType(const store::EventView& stored, std::string_view tag) const override {
+    if (!codec_.Knows(stored.type)) return UnknownTaggedType(stored.type);
+    if (!codec_.upcasters().IsSplit(stored.type)) return std::string(codec_.CurrentType(stored.type));
+    std::string type;
+    if constexpr (kHasTags<A>) {
+      Event event;
+      DAYBOOK_RETURN_IF_ERROR(codec_.DecodeEach(stored.type, stored.data, event, [&](std::uint32_t /*part*/) {
+        return GuardUserCode("TagsOf", [&] {
+          const std::vector<std::string> tags = daybook::internal::TagsOf<A>(event);
+          if (std::find(tags.begin(), tags.end(), tag) != tags.end()) type = codec_.TypeOf(event);
+        });
+      }));
+    }
+    return type;
   }
 
   static void Apply(const Event& event, State& state) {

@@ -2,6 +2,7 @@
 #define DAYBOOK_RUNTIME_INTERNAL_REPLAYER_H_
 
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -60,6 +61,7 @@ class Replayer {
   struct Pending {
     ReplayPlace place;
     typename A::Event event;
+    std::optional<std::vector<typename A::Event>> parts;  // instead of `event`, if that is split or dropped
     Entry* aggregate = nullptr;
   };
 
@@ -73,10 +75,20 @@ class Replayer {
     pending.place.key.assign(key);
     pending.place.revision = event.revision;
     pending.place.position = event.position;
+    pending.parts.reset();
     absl::Status decoded = codec_.DecodeInto(event.type, event.data, pending.event);
-    if (!decoded.ok()) [[unlikely]]
-      return ReplayError(decoded, kCategory, pending.place);
-    return decoded;
+    if (decoded.ok()) [[likely]]
+      return decoded;
+    auto parts = codec_.DecodeAll(event.type, event.data);
+    if (!parts.ok()) return ReplayError(parts.status(), kCategory, pending.place);
+    pending.parts = *std::move(parts);
+    return absl::OkStatus();
+  }
+
+  static void Evolve(const Pending& pending) {
+    if (!pending.parts) [[likely]]
+      return TypedOps<A>::Apply(pending.event, pending.aggregate->state);
+    for (const auto& part : *pending.parts) TypedOps<A>::Apply(part, pending.aggregate->state);
   }
 
   absl::Status Fold(std::span<Pending> group) {
@@ -90,7 +102,7 @@ class Replayer {
     }
     std::size_t done = 0;
     const absl::Status evolved = GuardUserCode("Evolve", [&] {
-      for (; done < group.size(); ++done) TypedOps<A>::Apply(group[done].event, group[done].aggregate->state);
+      for (; done < group.size(); ++done) Evolve(group[done]);
     });
     return evolved.ok() ? evolved : ReplayError(evolved, kCategory, group[done].place);
   }

@@ -50,15 +50,15 @@ absl::StatusOr<std::optional<TaggedEvent>> StagedTags::FindStored(std::string_vi
   const std::optional<StreamId> stream = StreamId::Parse(events.front().stream);
   if (!stream) return absl::DataLossError(absl::StrCat("position ", position.value(), " does not have a valid stream"));
   const AggregateOps* const ops = aggregates_->Find(stream->category());
-  const std::string_view stored = events.front().type;
-  const std::string_view type = ops == nullptr ? stored : ops->CurrentType(stored);
-  if (type.empty()) {
-    // After a rollback, a rule that compares types would take a later release's claim for a released value.
-    return FoldError(absl::NotFoundError(absl::StrCat("unknown event type ", ToAbsl(stored),
-                                                      "; run the release that wrote it, or add an upcaster")),
-                     ToStd(absl::StrCat("the tagged event at position ", position.value())));
+  const store::EventView& event = events.front();
+  absl::StatusOr<std::string> type = ops == nullptr ? std::string(event.type) : ops->TaggedType(event, tag);
+  if (type.ok() && type->empty()) {
+    // The index does not have the tag's previous event, and reporting none could give out a taken value.
+    type = absl::InternalError(absl::StrCat("the upcaster of ", ToAbsl(event.type),
+                                            " loses one of its tags; upcast it to an event that has the tag"));
   }
-  return TaggedEvent{*stream, std::string(type), position};
+  if (!type.ok()) return FoldError(type.status(), absl::StrCat("the tagged event at position ", position.value()));
+  return TaggedEvent{*stream, *std::move(type), position};
 }
 
 }  // namespace daybook::runtime::internal

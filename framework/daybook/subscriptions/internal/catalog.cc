@@ -41,8 +41,8 @@ void Catalog::AddStoredType(Aggregate& aggregate, const std::string& name) {
   StoredType stored{.index = stored_types_.size(), .aggregate = &aggregate};
   for (const auto* type : part.public_types) stored.published.push_back(type->GetTypeName());
   if (stored.published.empty()) {
-    stored.published.emplace_back(part.upcasters.CurrentType(name));
-    stored.is_verbatim = stored.published.front() == name && part.upcasters.FindReshape(name) == nullptr;
+    stored.published = part.upcasters.CurrentTypes(name);
+    stored.is_verbatim = !part.upcasters.Has(name) && part.upcasters.FindReshape(name) == nullptr;
   }
   aggregate.stored[name] = stored.index;
   stored_types_.push_back(std::move(stored));

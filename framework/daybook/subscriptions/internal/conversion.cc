@@ -1,5 +1,6 @@
 #include "daybook/subscriptions/internal/conversion.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <exception>
 #include <memory>
@@ -10,31 +11,62 @@
 #include "daybook/codec/message_codec.h"
 
 namespace daybook::subscriptions::internal {
+namespace {
 
-absl::Status ConvertEvent(const store::EventView& event, const Catalog::Aggregate& aggregate, StateCache& states,
-                          store::EventStore& log, std::string& type, std::string& data) try {
-  std::string_view stored = event.data;
-  std::string upcast;
-  std::size_t index = aggregate.table.Find(event.type);
-  if (index == codec::internal::TypeTable::kUnknown) {
-    DAYBOOK_ASSIGN_OR_RETURN(index, aggregate.table.Upcast(event.type, stored, upcast));
-  }
+using google::protobuf::Message;
+
+absl::Status ConvertPart(std::size_t index, std::string_view data, const Catalog::Aggregate& aggregate,
+                         const Message* state, std::uint32_t part, std::vector<ConvertedEvent>& out) {
   const app::internal::EventPart& current = aggregate.part.events[index];
-  std::unique_ptr<google::protobuf::Message> message(current.type->New());
-  DAYBOOK_RETURN_IF_ERROR(aggregate.table.Parse(index, stored, *message));
-  StateCache::State state;
-  if (current.needs_state) {
-    DAYBOOK_ASSIGN_OR_RETURN(state, states.After(event, aggregate.part.fold, log));
-  }
-  if (current.to_public != nullptr) message = current.to_public(state.get(), *message);
-  type.clear();
+  std::unique_ptr<Message> message(current.type->New());
+  DAYBOOK_RETURN_IF_ERROR(aggregate.table.Parse(index, data, *message));
+  if (current.to_public != nullptr) message = current.to_public(state, *message);
   if (message == nullptr) return absl::OkStatus();
   if (const absl::Status valid = codec::CheckStrings(*message); !valid.ok())
     return absl::InternalError(valid.message());
-  type = message->GetDescriptor()->full_name();
-  data.clear();
-  codec::AppendDeterministically(*message, data);
+  out.push_back({part, message->GetDescriptor()->full_name(), codec::SerializeDeterministically(*message)});
   return absl::OkStatus();
+}
+
+// Each part is mapped with the state after that part.
+absl::Status ConvertOldEvent(const store::EventView& event, const Catalog::Aggregate& aggregate, StateCache& states,
+                             store::EventStore& log, std::vector<ConvertedEvent>& out) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto parts, aggregate.table.Upcast(event.type, event.data));
+  const auto needs_state = [&](const auto& part) {
+    return aggregate.part.events[aggregate.table.Find(part.type)].needs_state;
+  };
+  const app::internal::StateFold& fold = aggregate.part.fold;
+  std::unique_ptr<Message> state;
+  if (std::any_of(parts.begin(), parts.end(), needs_state)) {
+    DAYBOOK_ASSIGN_OR_RETURN(const StateCache::State before, states.Before(event, fold, log));
+    state.reset(fold.empty->New());
+    state->CopyFrom(*before);
+  }
+  for (std::uint32_t i = 0; i < parts.size(); ++i) {
+    const auto& [type, data] = parts[i];
+    if (state != nullptr) DAYBOOK_RETURN_IF_ERROR(fold.add(type, data, *state));
+    DAYBOOK_RETURN_IF_ERROR(ConvertPart(aggregate.table.Find(type), data, aggregate, state.get(), i, out));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<ConvertedEvent>> ConvertEvent(const store::EventView& event,
+                                                         const Catalog::Aggregate& aggregate, StateCache& states,
+                                                         store::EventStore& log) try {
+  std::vector<ConvertedEvent> out;
+  const std::size_t index = aggregate.table.Find(event.type);
+  if (index == codec::internal::TypeTable::kUnknown) {
+    DAYBOOK_RETURN_IF_ERROR(ConvertOldEvent(event, aggregate, states, log, out));
+    return out;
+  }
+  StateCache::State state;
+  if (aggregate.part.events[index].needs_state) {
+    DAYBOOK_ASSIGN_OR_RETURN(state, states.After(event, aggregate.part.fold, log));
+  }
+  DAYBOOK_RETURN_IF_ERROR(ConvertPart(index, event.data, aggregate, state.get(), 0, out));
+  return out;
 } catch (const std::exception& thrown) {
   return absl::InternalError(absl::StrCat("PublicEventOf, Evolve or an upcaster threw: ", thrown.what()));
 } catch (...) {

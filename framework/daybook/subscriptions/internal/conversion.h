@@ -1,21 +1,30 @@
 #ifndef DAYBOOK_SUBSCRIPTIONS_INTERNAL_CONVERSION_H_
 #define DAYBOOK_SUBSCRIPTIONS_INTERNAL_CONVERSION_H_
 
+#include <cstdint>
 #include <string>
+#include <vector>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "daybook/store/event_store.h"
 #include "daybook/subscriptions/internal/catalog.h"
 #include "daybook/subscriptions/internal/state_cache.h"
 
 namespace daybook::subscriptions::internal {
 
-// Upcasts an event of `log`, and maps it to a public event if its aggregate has them. `type` is empty afterwards if the
-// event is private. kNotFound: its stream has an event of an unknown type. kInternal: user code threw.
+struct ConvertedEvent {
+  std::uint32_t part = 0;  // its number within a split event, where private parts count too
+  std::string type;
+  std::string data;
+};
+
+// Upcasts an event of `log`, and maps the results to public events if its aggregate has them. Private events are left
+// out. kNotFound: its stream has an event of an unknown type. kInternal: user code threw.
 //
 // Thread safety: a free function.
-absl::Status ConvertEvent(const store::EventView& event, const Catalog::Aggregate& aggregate, StateCache& states,
-                          store::EventStore& log, std::string& type, std::string& data);
+absl::StatusOr<std::vector<ConvertedEvent>> ConvertEvent(const store::EventView& event,
+                                                         const Catalog::Aggregate& aggregate, StateCache& states,
+                                                         store::EventStore& log);
 
 }  // namespace daybook::subscriptions::internal
 

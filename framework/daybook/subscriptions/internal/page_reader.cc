@@ -26,6 +26,10 @@ absl::Status UnknownEventType(const store::EventView& event) {
       "UNKNOWN_EVENT_TYPE");
 }
 
+std::size_t BytesOf(const store::EventView& event, std::string_view type, std::string_view data) {
+  return type.size() + data.size() + event.envelope.size() + 2 * event.stream.size() + kAttributeBytes;
+}
+
 }  // namespace
 
 // The page that is being read.
@@ -33,6 +37,12 @@ struct PageReader::Page {
   bool IsFull() const {
     return is_split || continues_command || events >= kPageEventsMax || bytes >= kPageBytesMax ||
            scanned_events >= kScannedEventsMax || scanned_bytes >= kScannedBytesMax;
+  }
+  // Counts the current event's bytes, or ends the page before it.
+  bool Takes(std::size_t more) {
+    is_split = commands == Commands::kMaySplit && events > 0 && bytes + more > kSplitBytes;
+    if (!is_split) bytes += more;
+    return !is_split;
   }
 
   Commands commands;
@@ -44,10 +54,7 @@ struct PageReader::Page {
   bool is_split = false;  // the current event did not fit, and begins the next page
   // The page ends with the command that an earlier page began. Otherwise every page could end without a cursor.
   bool continues_command = false;
-  // The current event. `type` and `data` are set only if it was converted; an empty type means that it is not public.
-  EventMetadata metadata = {};
-  std::string type = {};
-  std::string data = {};
+  EventMetadata metadata = {};  // of the current event
 };
 
 absl::StatusOr<PageReader::End> PageReader::Read(Commands commands, Sink sink) {
@@ -86,30 +93,33 @@ absl::Status PageReader::Deliver(const store::EventView& event, Page& page) {
   const Catalog::StoredType* const stored = catalog_.Find(event);
   if (!filter_.MayMatch(stored, event.stream)) return absl::OkStatus();
   if (stored == nullptr) return UnknownEventType(event);
-  PublishedEvent published{event, PartitionId(static_cast<std::uint32_t>(partition_)), page.metadata, event.type,
-                           event.data};
-  if (!stored->is_verbatim) {
-    const absl::Status converted =
-        ConvertEvent(event, *stored->aggregate, states_, cursor_.log(partition_), page.type, page.data);
-    if (!converted.ok()) {
-      if (absl::IsNotFound(converted)) return UnknownEventType(event);  // an earlier event of its stream
-      return Annotate(converted, absl::StrCat("partition ", partition_, ", position ", event.position.value()));
-    }
-    if (page.type.empty() || !filter_.MatchesType(page.type)) return absl::OkStatus();
-    published.type = page.type;
-    published.data = page.data;
+  if (stored->is_verbatim) {
+    return page.Takes(BytesOf(event, event.type, event.data)) ? Send(event, 0, event.type, event.data, page)
+                                                              : absl::OkStatus();
   }
-  const std::size_t bytes =
-      published.type.size() + published.data.size() + event.envelope.size() + 2 * event.stream.size() + kAttributeBytes;
-  page.is_split = page.commands == Commands::kMaySplit && page.events > 0 && page.bytes + bytes > kSplitBytes;
-  if (page.is_split) return absl::OkStatus();
+  auto converted = ConvertEvent(event, *stored->aggregate, states_, cursor_.log(partition_));
+  if (!converted.ok()) {
+    if (absl::IsNotFound(converted.status())) return UnknownEventType(event);  // an earlier event of its stream
+    return Annotate(converted.status(), absl::StrCat("partition ", partition_, ", position ", event.position.value()));
+  }
+  std::erase_if(*converted, [&](const ConvertedEvent& one) { return !filter_.MatchesType(one.type); });
+  std::size_t bytes = 0;
+  for (const ConvertedEvent& one : *converted) bytes += BytesOf(event, one.type, one.data);
+  // A cursor cannot point between the parts of an event, so they share a page.
+  if (converted->empty() || !page.Takes(bytes)) return absl::OkStatus();
+  for (const ConvertedEvent& one : *converted) DAYBOOK_RETURN_IF_ERROR(Send(event, one.part, one.type, one.data, page));
+  return absl::OkStatus();
+}
+
+absl::Status PageReader::Send(const store::EventView& event, std::uint32_t part, std::string_view type,
+                              std::string_view data, Page& page) const {
   DAYBOOK_RETURN_IF_ERROR(codec::DecodeEnvelopeInto(event.envelope, page.metadata));
+  if (part > 0) page.metadata.event_id = codec::internal::PartIdOf(page.metadata.event_id, part);
   page.metadata.event_index = event.index;
   page.metadata.event_count = event.count;
-  if (published.type != event.type) page.metadata.schema = 1;
+  if (type != event.type) page.metadata.schema = 1;
   ++page.events;
-  page.bytes += bytes;
-  return page.sink(published);
+  return page.sink({event, PartitionId(static_cast<std::uint32_t>(partition_)), page.metadata, type, data});
 }
 
 absl::StatusOr<std::string> PageReader::FormatCursor() {

@@ -74,6 +74,8 @@ class PageReader {
 
   absl::Status ReadPartition(Page& page);
   absl::Status Deliver(const store::EventView& event, Page& page);
+  absl::Status Send(const store::EventView& event, std::uint32_t part, std::string_view type, std::string_view data,
+                    Page& page) const;
 
   const Catalog& catalog_;
   StateCache& states_;

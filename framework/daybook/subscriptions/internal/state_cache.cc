@@ -8,9 +8,9 @@ namespace {
 
 constexpr std::size_t kEntryOverheadBytes = 256;
 
-// Applies the stream's events after revision `after`, up to and including `last`.
-absl::Status FoldUpTo(const store::EventView& last, Revision after, const app::internal::StateFold& fold,
-                      store::EventStore& log, google::protobuf::Message& state) {
+// Applies the stream's events after revision `after`, and before `last`.
+absl::Status FoldBetween(const store::EventView& last, Revision after, const app::internal::StateFold& fold,
+                         store::EventStore& log, google::protobuf::Message& state) {
   if (after.Next() < last.revision) {
     const std::size_t slash = last.stream.find('/');
     const StreamId stream(last.stream.substr(0, slash), last.stream.substr(slash + 1));
@@ -21,20 +21,32 @@ absl::Status FoldUpTo(const store::EventView& last, Revision after, const app::i
       DAYBOOK_RETURN_IF_ERROR(fold.add(cursor->event().type, cursor->event().data, state));
     }
   }
-  return fold.add(last.type, last.data, state);
+  return absl::OkStatus();
 }
 
 }  // namespace
 
 absl::StatusOr<StateCache::State> StateCache::After(const store::EventView& event, const app::internal::StateFold& fold,
                                                     store::EventStore& log) {
-  const Key key(event.stream, event.revision);
-  const auto [revision, earlier] = Nearest(key);
-  if (revision == event.revision) return earlier;
+  return At(event.revision, event, fold, log);
+}
+
+absl::StatusOr<StateCache::State> StateCache::Before(const store::EventView& event,
+                                                     const app::internal::StateFold& fold, store::EventStore& log) {
+  if (event.revision == Revision(1)) return State(fold.empty->New());
+  return At(Revision(event.revision.value() - 1), event, fold, log);
+}
+
+absl::StatusOr<StateCache::State> StateCache::At(Revision revision, const store::EventView& event,
+                                                 const app::internal::StateFold& fold, store::EventStore& log) {
+  const Key key(event.stream, revision);
+  const auto [cached, earlier] = Nearest(key);
+  if (cached == revision) return earlier;
   const std::shared_ptr<google::protobuf::Message> state(fold.empty->New());
   if (earlier != nullptr) state->CopyFrom(*earlier);
-  DAYBOOK_RETURN_IF_ERROR(FoldUpTo(event, revision, fold, log, *state));
-  Insert(key, state, revision);
+  DAYBOOK_RETURN_IF_ERROR(FoldBetween(event, cached, fold, log, *state));
+  if (revision == event.revision) DAYBOOK_RETURN_IF_ERROR(fold.add(event.type, event.data, *state));
+  Insert(key, state, cached);
   return state;
 }
 

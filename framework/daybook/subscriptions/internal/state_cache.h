@@ -28,6 +28,9 @@ class StateCache {
   // Returns the state after `event`, which is in `log`. The aggregate's Evolve and upcasters may throw.
   absl::StatusOr<State> After(const store::EventView& event, const app::internal::StateFold& fold,
                               store::EventStore& log) ABSL_LOCKS_EXCLUDED(mu_);
+  // Returns the state before `event`.
+  absl::StatusOr<State> Before(const store::EventView& event, const app::internal::StateFold& fold,
+                               store::EventStore& log) ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
   using Key = std::pair<std::string, Revision>;
@@ -43,6 +46,9 @@ class StateCache {
     std::list<Key>::iterator place;
   };
 
+  // `revision` is that of `event`, or the one before it.
+  absl::StatusOr<State> At(Revision revision, const store::EventView& event, const app::internal::StateFold& fold,
+                           store::EventStore& log) ABSL_LOCKS_EXCLUDED(mu_);
   // Returns the latest cached state of the stream up to the key's revision; {0, null} if there is none.
   std::pair<Revision, State> Nearest(const Key& key) ABSL_LOCKS_EXCLUDED(mu_);
   void Insert(const Key& key, State state, Revision supersedes) ABSL_LOCKS_EXCLUDED(mu_);

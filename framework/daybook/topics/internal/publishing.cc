@@ -54,10 +54,22 @@ int ComparisonRank(const absl::Status& result) {
   return bus::internal::IsTopicConflict(result) ? 4 : 3;
 }
 
+// A topic has exactly one record for each position.
+absl::Status CheckOneRecordPerEvent(const app::internal::AggregatePart& part) {
+  for (const std::string& old : part.upcasters.OldTypes()) {
+    if (part.public_types.empty() || part.upcasters.CurrentTypes(old).size() <= 1) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        part.category, " splits ", old, ", but a topic can carry only one public event for each stored event. ",
+        "Keep the type in Event instead of splitting it, or serve the public events by subscription only"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CompleteRoutes(PublishingOptions& options) {
   for (bus::EventRoute& route : options.routes) {
     for (const app::internal::AggregatePart& part : options.aggregates) {
       if (part.category != route.category) continue;
+      DAYBOOK_RETURN_IF_ERROR(CheckOneRecordPerEvent(part));
       if (route.upcasters.empty()) route.upcasters = part.upcasters;
       if (part.public_types.empty() || route.state_topic.empty() || route.state_is_public) continue;
       return absl::InvalidArgumentError(
@@ -166,7 +178,12 @@ bus::internal::PublisherRole Publishing::Impl::RoleOf(std::size_t number) {
                                                             ToAbsl(event.type), ". Upgrade this instance")),
                         "UNKNOWN_EVENT_TYPE");
     }
-    return subscriptions::internal::ConvertEvent(event, *stored->aggregate, states, partition->store(), type, data);
+    auto converted = subscriptions::internal::ConvertEvent(event, *stored->aggregate, states, partition->store());
+    if (!converted.ok()) return converted.status();
+    converted->resize(1);  // CheckOneRecordPerEvent allows no more; an empty type means that it is private
+    type = std::move(converted->front().type);
+    data = std::move(converted->front().data);
+    return absl::OkStatus();
   };
   role.checkpoint_events = options.checkpoint_events;
   role.store_checkpoint = [partition](store::InputPosition input) {

@@ -328,6 +328,16 @@ TEST_F(PublishingTest, AggregatesNeedARouteAndProcessManagersMustNotHaveOne) {
   EXPECT_THAT(check(), HasSubstr("tab has no event topic"));
 }
 
+TEST_F(PublishingTest, ASplitIsRefusedWherePublicEventsGoToATopic) {
+  AggregateOptions splitting;
+  splitting.upcasters.Split<pb::OrderedInEuros>([](const auto&) { return Emit(pb::Ordered(), pb::Settled()); });
+  app_.Add<DiscreetTab>(splitting);
+  const auto engine = Open();
+  options_.aggregates = engine->aggregates();
+  EXPECT_THAT(Publishing::Start(options_, *bus_, engine->partitions()).status().ToString(),
+              HasSubstr("tab splits daybook_test.v1.OrderedInEuros"));
+}
+
 TEST_F(PublishingTest, TopicsRevealOnlyPublicEvents) {
   app_.Add<DiscreetTab>();
   const auto engine = Open();

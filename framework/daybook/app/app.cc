@@ -30,6 +30,7 @@ app::EngineOptions EngineOptionsOf(const app::Settings& settings) {
   options.must_exist = settings.must_exist;
   options.outcome_retention = settings.outcome_retention;
   options.partitions = settings.partitions;
+  options.accept_schema_changes = settings.accept_schema_changes;
   return options;
 }
 

@@ -12,6 +12,7 @@
 #include "daybook/app/internal/command_gate.h"
 #include "daybook/app/internal/model_check.h"
 #include "daybook/app/internal/model_lineage.h"
+#include "daybook/app/internal/schema_check.h"
 #include "daybook/app/internal/sealed_cursor.h"
 #include "daybook/base/check.h"
 #include "daybook/base/internal/seal.h"
@@ -183,6 +184,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
   processes.clock = options.clock;
   engine->processes_ =
       std::make_unique<process::ProcessRunner>(*engine->partition_, engine->router_, *engine->models_, processes);
+  for (const AggregatePart& one : parts.aggregates) engine->processes_->UpcastWith(one.category, one.upcasters);
   for (const auto& add : parts.processes) DAYBOOK_RETURN_IF_ERROR(add(*engine->processes_));
   if (has_log && parts.DeclaresLists()) {
     DAYBOOK_RETURN_IF_ERROR(engine->partitions_.front()->AtEachTerm(internal::EnsureCursorSecret));
@@ -200,8 +202,15 @@ absl::Status Engine::OpenWithLog(const ServiceParts& parts, EngineOptions& optio
   log_only_ = options.log_only;
   DAYBOOK_RETURN_IF_ERROR(OpenStores(options));
   if (options.check_log) DAYBOOK_RETURN_IF_ERROR(options.check_log(directory_, *events_.front()));
+  const auto check_schemas = [&] {
+    internal::SchemaCheck check = {directory_.path, options.accept_schema_changes};
+    for (const auto& log : events_) check.AddLog(*log, log->DurableWatermark());
+    return internal::CheckAndRecordSchemas(parts.aggregates, check);
+  };
+  if (has_whole_log()) DAYBOOK_RETURN_IF_ERROR(check_schemas());
   if (!log_only_) internal::RecordObsoleteModels(parts, *read_models_, directory_.path);
   DAYBOOK_RETURN_IF_ERROR(StartPartitions(parts, options));
+  if (!has_whole_log()) DAYBOOK_RETURN_IF_ERROR(check_schemas());  // its replicas are open only now
   internal::WarnOfDisabledProcesses(parts, *read_models_, events_);
   return absl::OkStatus();
 }

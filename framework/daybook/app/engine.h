@@ -72,6 +72,8 @@ struct EngineOptions {
   // divide the cache size among them.
   runtime::PartitionOptions partition;
   ExternalEvents external_events = {};
+  // The full names of fields, enum values and event types whose change may misread stored events.
+  std::vector<std::string> accept_schema_changes = {};
 
   // The remaining fields are internal to the framework.
   const internal::ServiceParts* parts = nullptr;  // set by App::Start, for the extensions

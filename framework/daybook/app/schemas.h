@@ -12,7 +12,7 @@ namespace daybook::app {
 
 // Keeps the schemas of a process's messages in its data directory (codec::kSchemasFile), so that `daybook events` can
 // show them without the program. `files` declare the messages; what they import is added. The file changes only if its
-// content does. If it cannot be written, a warning is logged: the process itself does not need it.
+// content does, and keeps the versions that Engine has recorded. If it cannot be written, a warning is logged.
 //
 //   KeepSchemas(directory.path, {v1::Registered::descriptor()->file()});
 //

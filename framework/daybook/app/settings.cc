@@ -13,6 +13,8 @@ DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
 DAYBOOK_FLAG(
     absl::Duration, outcome_retention, "Data", absl::Hours(168),
     "how long outcomes are kept for deduplication: within this time, a retried command gets the same response");
+DAYBOOK_FLAG(std::vector<std::string>, accept_schema_changes, "Data", {},
+             "full names of fields, enum values or event types whose change may misread stored events; needed once");
 DAYBOOK_FLAG(int, partitions, "Data", 1,
              "number of partitions, each with its own log and command thread; cannot be changed once there is data");
 DAYBOOK_FLAG(
@@ -41,6 +43,7 @@ absl::StatusOr<Settings> ReadSettings(const std::string& service) {
     return absl::InvalidArgumentError(absl::StrCat("--partitions must be 1 to ", runtime::kPartitionsMax));
   }
   settings.partitions = static_cast<std::size_t>(partitions);
+  settings.accept_schema_changes = FlagValue(FLAGS_accept_schema_changes);
   settings.verify = FlagValue(FLAGS_verify);
   settings.show_state = FlagValue(FLAGS_show_state);
   settings.show_state_at = FlagValue(FLAGS_show_state_at);

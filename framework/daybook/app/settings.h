@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -25,6 +26,7 @@ struct Settings {
   std::string show_state;
   std::string show_state_at;
   bool queries_only = false;  // run as a query service; set by the extension that supplies the events
+  std::vector<std::string> accept_schema_changes = {};  // see EngineOptions
 
   // Returns settings for tests, with the given directory and free local ports.
   static Settings ForTests(std::string data_dir);

@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/data_directory.h"
+#include "daybook/app/internal/schema_check.h"
 #include "daybook/app/json_text.h"
 #include "daybook/app/local_only.h"
 #include "daybook/app/message_json.h"
@@ -158,10 +159,14 @@ absl::Status PrintState(const std::vector<internal::AggregatePart>& aggregates, 
   const std::size_t partitions = PartitionsIn(data_dir);
   if (partitions == 0) return absl::NotFoundError(absl::StrCat(data_dir, " holds no events"));
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> logs, EventLogsIn(data_dir, partitions));
+  internal::SchemaCheck schemas = {data_dir};
   absl::StatusOr<std::string> shown;
   for (const std::string& log : logs) {  // the stream is in one of them
     DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::RocksEventReader> reader,
                              store::RocksEventReader::Open(absl::StrCat(data_dir, "/", log)));
+    schemas.AddLog(*reader, reader->end());
+    DAYBOOK_RETURN_IF_ERROR(internal::CheckSchemas(aggregates, schemas));
+    schemas.logs.back() = {};  // the reader closes, and the next log keeps its partition's index
     shown = StateJson(wanted, *fold, *reader->ReadStream(wanted.stream, Revision(1), store::Direction::kForwards));
     if (!absl::IsNotFound(shown.status())) break;
   }

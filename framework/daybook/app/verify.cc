@@ -13,6 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "daybook/app/app.h"
 #include "daybook/app/data_directory.h"
+#include "daybook/app/internal/schema_check.h"
 #include "daybook/app/internal/scratch_copy.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -165,6 +166,9 @@ absl::StatusOr<VerifyReport> OpenAndVerify(const App& app, const std::string& da
     }
     logs.push_back(events.back().get());
   }
+  internal::SchemaCheck schemas = {data_dir};
+  for (store::EventStore* const log : logs) schemas.AddLog(*log, log->DurableWatermark());
+  DAYBOOK_RETURN_IF_ERROR(internal::CheckSchemas(app.aggregates(), schemas));  // before the read models catch up
   // Such read models can be compared only after the replica has caught up with the journal.
   if (check.models_are_ahead) return VerifyStores(app, logs, *store::NewMemoryKeyValue());
   DAYBOOK_ASSIGN_OR_RETURN(const auto read_models, store::OpenRocksKeyValue({.path = data_dir + "/read-models"}));

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "daybook/app/host.h"
 #include "daybook/app/internal/assembly.h"
@@ -26,6 +27,8 @@ DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
 DAYBOOK_FLAG(
     absl::Duration, outcome_retention, "Data", absl::Hours(168),
     "how long outcomes are kept for deduplication: within this time, a retried command gets the same response");
+DAYBOOK_FLAG(std::vector<std::string>, accept_schema_changes, "Data", {},
+             "full names of fields, enum values or event types whose change may misread stored events; needed once");
 
 DAYBOOK_FLAG(std::string, admin_address, "Edges", "127.0.0.1:9092",
              "listen address for /livez, /readyz, /status, /metrics and /version");
@@ -78,6 +81,7 @@ absl::Status Start(const CommandSettings& settings, app::Host& host) {
   app::Extension& role = host.Keep(internal::NewCommandRole(settings.topics.role, &host.Keep(std::move(brokers))));
   app::EngineOptions options;
   options.must_exist = settings.must_exist;
+  options.accept_schema_changes = FlagValue(FLAGS_accept_schema_changes);
   DAYBOOK_RETURN_IF_ERROR(role.Configure(options, host));
   DAYBOOK_ASSIGN_OR_RETURN(auto opened, internal::OpenCommandEngine(side, std::move(options)));
   app::Engine& engine = host.Keep(std::move(opened));

@@ -89,6 +89,7 @@ TEST_F(PublicEventsTest, OldEventsAreUpcastBeforeTheFilter) {
 TEST_F(PublicEventsTest, AnEventThatCannotBeReadIsNeverSkipped) {
   Start(TabApp<TabInEuros>());
   Order("a", 1300);
+  settings_.accept_schema_changes = {"daybook_test.v1.OrderedInEuros"};
   Start(TabApp());
   EXPECT_EQ(ReasonOf(Follower(channel_, After("", "daybook_test.v1.Settled")).Error()), "UNKNOWN_EVENT_TYPE");
   Start(TabApp(FromEuros()));

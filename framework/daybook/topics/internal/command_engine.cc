@@ -39,6 +39,11 @@ app::internal::ServiceParts ServicePartsOf(const CommandService& service) {
   std::map<std::string, app::internal::AggregatePart> by_category;
   for (const bus::EventRoute& route : service.routes) by_category.try_emplace(route.category);
   for (const runtime::TaggedCategory& tagged : service.aggregates.tagged) by_category[tagged.category].tags = tagged;
+  for (const app::internal::AggregatePart& part : service.aggregates.parts) {  // for the schema check
+    if (!by_category.contains(part.category)) continue;
+    by_category[part.category].events = part.events;
+    by_category[part.category].upcasters = part.upcasters;
+  }
   app::internal::ServiceParts parts;
   RoutedCommander::Open open_all = service.aggregates.open;  // the first part opens every aggregate
   for (auto& [category, part] : by_category) {

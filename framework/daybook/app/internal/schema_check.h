@@ -1,0 +1,49 @@
+#ifndef DAYBOOK_APP_INTERNAL_SCHEMA_CHECK_H_
+#define DAYBOOK_APP_INTERNAL_SCHEMA_CHECK_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "daybook/app/internal/service_parts.h"
+#include "daybook/core/strong.h"
+#include "daybook/store/event_store.h"
+
+// Compares a program's schemas with those that wrote the events of a data directory.
+//
+// Thread safety: one thread at a time.
+// Invariants:
+//   1. The schemas file has every version that has started on the directory, and where in the logs it began.
+//   2. A change is judged once, at the first start that has it. After a refusal, the file is unchanged.
+//   3. A change is refused only if a stored event shows it. The log is read only to find that event.
+namespace daybook::app::internal {
+
+struct SchemaCheck {
+  struct Log {
+    Position end;
+    std::function<std::unique_ptr<store::EventCursor>(Position from)> read;
+  };
+
+  // The log must outlive the check.
+  template <class Readable>
+  void AddLog(Readable& log, Position end) {
+    logs.push_back({end, [&log](Position from) { return log.ReadAll(from); }});
+  }
+
+  std::string data_dir;
+  std::vector<std::string> accepted = {};  // the names of changes that the operator accepts
+  std::vector<Log> logs = {};              // by partition
+};
+
+// kFailedPrecondition (reason SCHEMA_INCOMPATIBLE): the program would misread stored events. Other breaks are logged.
+// Nothing is checked without a directory, or if an aggregate does not list its events.
+absl::Status CheckSchemas(const std::vector<AggregatePart>& aggregates, const SchemaCheck& check);
+
+// The same for a program that is about to write. Its version is then added to the file.
+absl::Status CheckAndRecordSchemas(const std::vector<AggregatePart>& aggregates, const SchemaCheck& check);
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_SCHEMA_CHECK_H_

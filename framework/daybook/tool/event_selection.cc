@@ -24,11 +24,7 @@ bool IsBehind(const Bound& bound, const store::EventView& event, const EventMeta
 }
 
 bool IsWanted(const EventSelection& selection, const store::EventView& event) {
-  const std::string_view type = selection.type;
-  if (!type.empty() && event.type != type &&
-      !(event.type.ends_with(type) && event.type[event.type.size() - type.size() - 1] == '.')) {
-    return false;
-  }
+  if (!IsNamed(event.type, selection.type) && std::ranges::count(selection.old_types, event.type) == 0) return false;
   const std::string_view category = selection.category;
   return category.empty() || (event.stream.starts_with(category) && event.stream.size() > category.size() &&
                               event.stream[category.size()] == '/');
@@ -117,6 +113,10 @@ absl::StatusOr<std::uint64_t> StartOf(const store::RocksEventReader& log, const 
 }
 
 }  // namespace
+
+bool IsNamed(std::string_view type, std::string_view name) {
+  return name.empty() || type == name || (type.ends_with(name) && type[type.size() - name.size() - 1] == '.');
+}
 
 bool IsSelected(const EventSelection& selection, const SelectedEvent& selected) {
   const auto& [partition, event, metadata] = selected;

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -34,6 +35,7 @@ struct EventSelection {
   Bound to;
   // Only so many of the newest ones are needed: SelectEvents may leave out what was before them. 0 = all are.
   std::uint64_t last = 0;
+  std::vector<std::string> old_types = {};  // selected besides `type`, because they can be upcast to it
 };
 
 struct SelectedEvent {
@@ -43,6 +45,8 @@ struct SelectedEvent {
 };
 
 // Thread safety: free functions.
+// Whether `name` is the full name of `type`, its last part, or "".
+bool IsNamed(std::string_view type, std::string_view name);
 bool IsSelected(const EventSelection& selection, const SelectedEvent& event);
 
 // Calls `show` for the selected events of all logs in the order in which they were recorded, until it returns false.

@@ -1,5 +1,6 @@
 #include "daybook/tool/events_command.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstdint>
 #include <deque>
@@ -8,18 +9,22 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/codec/event_codec.h"
 #include "daybook/codec/schema_compatibility.h"
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/arguments.h"
+#include "daybook/tool/current_events.h"
 #include "daybook/tool/data_source.h"
 #include "daybook/tool/event_follower.h"
 #include "daybook/tool/event_selection.h"
@@ -42,12 +47,13 @@ of a stopped one, or a backup.
   daybook events /backup/payees --from=2026-03-01T12:00:00Z --to=2026-03-01T12:05:00Z --json
 
   --stream=NAME      only the events of one aggregate, such as payee/7, or of all aggregates of a type, such as payee
-  --type=NAME        only events of this type: payee.v1.Renamed, or Renamed
+  --type=NAME        only events of this type: payee.v1.Renamed, or Renamed; also old events that are read as it
   --from=PLACE       from this position or time on, inclusive
   --to=PLACE         up to this position or time, inclusive
   --first=NUMBER     only the oldest ones, at most this many
   --last=NUMBER      only the newest ones, at most this many
   --follow           then show new events as the service stores them, until it is interrupted (Ctrl-C)
+  --stored           show old events as they were stored, instead of as today's types
   --schemas=PATH     for a directory without schemas.binpb: that file from another one
   --json             one JSON object per line, with everything that is stored about the event
 )";
@@ -87,15 +93,15 @@ absl::StatusOr<EventSelection> SelectionOf(const Arguments& call) {
   return selection;
 }
 
-boost::json::object JsonOf(const SelectedEvent& selected, boost::json::value message) {
+boost::json::object JsonOf(const SelectedEvent& selected, const ShownEvent& one, boost::json::value message) {
   const auto& [partition, event, metadata] = selected;
   boost::json::object shown = {{"partition", partition.value()},
                                {"position", event.position.value()},
                                {"stream", ReplaceInvalidUtf8(event.stream)},
                                {"revision", event.revision.value()},
-                               {"type", std::string(event.type)},
+                               {"type", one.type},
                                {"recorded_at", FormatTimestamp(metadata.recorded_at)},
-                               {"event_id", metadata.event_id.ToString()},
+                               {"event_id", codec::internal::PartIdOf(metadata.event_id, one.part).ToString()},
                                {"command_id", metadata.command_id.ToString()},
                                {"actor", metadata.actor},
                                {"correlation_id", metadata.correlation_id},
@@ -103,44 +109,49 @@ boost::json::object JsonOf(const SelectedEvent& selected, boost::json::value mes
                                {"traceparent", metadata.traceparent}};
   if (metadata.source_time) shown["source_time"] = FormatTimestamp(*metadata.source_time);
   if (!metadata.source_change.empty()) shown["source_change"] = metadata.source_change;
-  if (message.is_null()) shown["data"] = absl::Base64Escape(ToAbsl(event.data));
+  if (one.type != event.type) shown["stored_type"] = std::string(event.type);
+  if (!one.note.empty()) shown["not_upcast"] = one.note;
+  if (message.is_null()) shown["data"] = absl::Base64Escape(one.data);
   shown["event"] = std::move(message);
   return shown;
 }
 
-// An event that outlives the cursor.
-struct KeptEvent {
-  explicit KeptEvent(const SelectedEvent& selected)
-      : partition(selected.partition),
-        stream(selected.event.stream),
-        type(selected.event.type),
-        data(selected.event.data),
-        event(selected.event),
-        metadata(selected.metadata) {}
-  SelectedEvent view() {
-    event.stream = stream;
-    event.type = type;
-    event.data = data;
-    return {partition, event, metadata};
+std::string TextOf(const SelectedEvent& selected, const ShownEvent& one, const boost::json::value& message,
+                   bool several) {
+  const store::EventView& event = selected.event;
+  return absl::StrCat(FormatTimestamp(selected.metadata.recorded_at), "  ",
+                      several ? absl::StrCat(selected.partition.value(), ":") : "", event.position.value(), "  ",
+                      absl::CHexEscape(ToAbsl(event.stream)), " #", event.revision.value(), "  ", one.type, "  ",
+                      message.is_null() ? absl::StrCat("(", one.data.size(), " bytes of a type that is not known here)")
+                                        : boost::json::serialize(message),
+                      one.note.empty() ? "" : absl::StrCat("  (as stored: ", one.note, ")"));
+}
+
+// Turns stored events into lines of output.
+struct EventPrinter {
+  // Returns "" if the event has no part of the wanted type. Its stored type selects all parts.
+  absl::StatusOr<std::string> LinesOf(const SelectedEvent& selected) {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::vector<ShownEvent> parts, current.Of(selected));
+    const auto is_wanted = [this](std::string_view name) { return IsNamed(name, type); };
+    std::string lines;
+    for (const ShownEvent& one : parts) {
+      if (!is_wanted(selected.event.type) && !is_wanted(one.type) && std::ranges::none_of(one.candidates, is_wanted)) {
+        continue;
+      }
+      const boost::json::value message = messages.ToJson(one.type, one.data);
+      lines +=
+          is_json ? boost::json::serialize(JsonOf(selected, one, message)) : TextOf(selected, one, message, several);
+      lines += '\n';
+    }
+    return lines;
   }
 
-  PartitionId partition;
-  std::string stream;
+  MessageReader& messages;
+  CurrentEvents current;
   std::string type;
-  std::string data;
-  store::EventView event;
-  EventMetadata metadata;
+  bool is_json = false;
+  bool several = false;  // partitions
 };
-
-std::string TextOf(const SelectedEvent& selected, const boost::json::value& message, bool several) {
-  const store::EventView& event = selected.event;
-  return absl::StrCat(
-      FormatTimestamp(selected.metadata.recorded_at), "  ",
-      several ? absl::StrCat(selected.partition.value(), ":") : "", event.position.value(), "  ",
-      absl::CHexEscape(ToAbsl(event.stream)), " #", event.revision.value(), "  ", ToAbsl(event.type), "  ",
-      message.is_null() ? absl::StrCat("(", event.data.size(), " bytes of a type that is not known here)")
-                        : boost::json::serialize(message));
-}
 
 // What comes behind these logs, which are those of the source.
 std::vector<FollowedLog> NextOf(const DataSource& source,
@@ -193,16 +204,14 @@ absl::StatusOr<std::unique_ptr<MessageReader>> MessagesOf(const DataSource& sour
 }
 
 absl::Status RunEvents(const std::vector<std::string>& arguments, std::ostream& out) {
-  DAYBOOK_ASSIGN_OR_RETURN(
-      const Arguments call,
-      Arguments::Parse("events", arguments,
-                       {"stream=", "type=", "from=", "to=", "first=", "last=", "schemas=", "follow", "json"}));
+  DAYBOOK_ASSIGN_OR_RETURN(const Arguments call, Arguments::Parse("events", arguments,
+                                                                  {"stream=", "type=", "from=", "to=", "first=",
+                                                                   "last=", "schemas=", "follow", "json", "stored"}));
   if (call.words().size() != 1) {
     return absl::InvalidArgumentError("name a service, as in: daybook events 127.0.0.1:9091 --stream=payee/7");
   }
   DAYBOOK_ASSIGN_OR_RETURN(EventSelection selection, SelectionOf(call));
   DAYBOOK_ASSIGN_OR_RETURN(const Amount amount, AmountOf(call));
-  selection.last = amount.last.value_or(0);
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<DataSource> source, DataSource::Open(call.words()[0]));
   std::vector<absl::Status> faults;
   DAYBOOK_ASSIGN_OR_RETURN(auto logs, OpenLogs(*source, &faults));
@@ -211,30 +220,35 @@ absl::Status RunEvents(const std::vector<std::string>& arguments, std::ostream& 
         absl::StrCat(call.words()[0], " has no event log. Use the service that executes the commands"));
   }
   DAYBOOK_ASSIGN_OR_RETURN(const auto messages, MessagesOf(*source, call));
-  const bool several = logs.size() > 1;
-  const auto print = [&](const SelectedEvent& selected) {
-    boost::json::value message = messages->ToJson(selected.event.type, selected.event.data);
-    out << (call.Has("json") ? boost::json::serialize(JsonOf(selected, std::move(message)))
-                             : TextOf(selected, message, several))
-        << "\n";
-    if (amount.follows) out.flush();
-  };
+  const std::string address = IsAdminAddress(call.words()[0]) ? call.words()[0] : "";
+  EventPrinter printer = {*messages,
+                          CurrentEvents(call.Has("stored") ? v1::SchemaVersion() : messages->program(), address),
+                          selection.type, call.Has("json"), logs.size() > 1};
+  selection.old_types = printer.current.OldTypesOf(selection.type);
+  if (selection.old_types.empty()) selection.last = amount.last.value_or(0);  // an old event may not match after all
   std::uint64_t found = 0;
-  std::deque<KeptEvent> newest;
+  std::optional<std::deque<std::string>> newest;  // while they are being collected
+  if (amount.last) newest.emplace();
   std::uint64_t stored = 0;
   for (const auto& log : logs) stored += log->end().value();
   Progress progress("read", stored, &CountText);  // with --last, nothing is shown for a while
+  absl::Status upcast;
   const auto take = [&](const SelectedEvent& selected) {
-    if (!amount.last) {
-      print(selected);
+    absl::StatusOr<std::string> lines = printer.LinesOf(selected);
+    upcast = lines.status();
+    if (!lines.ok() || lines->empty()) return lines.ok();
+    if (newest) {
+      newest->push_back(*std::move(lines));
+      if (newest->size() > *amount.last) newest->pop_front();
     } else {
-      newest.emplace_back(selected);
-      if (newest.size() > *amount.last) newest.pop_front();
+      out << *lines;
+      if (amount.follows) out.flush();
     }
     return ++found != amount.first && out.good();
   };
-  const absl::Status read = SelectEvents(logs, selection, take, amount.last ? &progress : nullptr);
-  for (KeptEvent& event : newest) print(event.view());
+  absl::Status read = SelectEvents(logs, selection, take, amount.last ? &progress : nullptr);
+  read.Update(upcast);
+  if (newest) out << absl::StrJoin(*std::exchange(newest, std::nullopt), "") << std::flush;
   if (!faults.empty()) {
     return absl::DataLossError(absl::StrCat("not all events can be read: ", faults.front().message(),
                                             ". daybook verify names all damage, and says what to do"));
@@ -243,10 +257,8 @@ absl::Status RunEvents(const std::vector<std::string>& arguments, std::ostream& 
   std::vector<FollowedLog> followed = NextOf(*source, logs);
   logs.clear();
   source.reset();  // removes the copy of the data
-  return FollowEvents(call.words()[0], std::move(followed), selection, [&](const SelectedEvent& selected) {
-    print(selected);
-    return ++found != amount.first && out.good();
-  });
+  DAYBOOK_RETURN_IF_ERROR(FollowEvents(address, std::move(followed), selection, take));
+  return upcast;
 }
 
 }  // namespace

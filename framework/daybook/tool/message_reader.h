@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "daybook/v1/stored_schemas.pb.h"
 
 namespace boost::json {
 class value;
@@ -26,7 +27,10 @@ class MessageReader {
   static absl::StatusOr<std::unique_ptr<MessageReader>> Open(const std::filesystem::path& schemas);
   ~MessageReader();
 
-  // The message with the names of the .proto; null if its type is not known, or its bytes are damaged.
+  // Returns how the last program that ran there reads events; empty if it did not say.
+  const v1::SchemaVersion& program() const;
+
+  // The message by the newest schema that has its type; null if its type is not known, or its bytes are damaged.
   boost::json::value ToJson(std::string_view type, std::string_view data);
 
  private:

@@ -10,6 +10,7 @@
 #include "daybook/app/internal/grpc_api.h"
 #include "daybook/app/internal/openapi.h"
 #include "daybook/app/internal/rest_api.h"
+#include "daybook/app/internal/upcast_page.h"
 #include "daybook/app/model_pages.h"
 #include "daybook/app/parked_letters.h"
 #include "daybook/app/read_model_status.h"
@@ -67,6 +68,7 @@ void ExposeStorage(Engine& engine, Host& host) {
   ExposeDataDirectory(engine.directory(), host.metrics());
   for (store::OpenStore& store : engine.stores()) host.AddStore(engine.directory().path, std::move(store));
   host.AddStatus("data_dir", [&engine] { return ToJson(engine.directory()); });
+  if (std::ranges::any_of(engine.stores(), &store::OpenStore::events)) AddUpcastPage(engine, host.pages());
 }
 
 void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host) {

@@ -22,6 +22,7 @@ daybook_module(app
           internal/rest_api.cc internal/service_parts.cc internal/writes.cc html_text.cc history.cc pipeline.cc
           internal/cluster_directory.cc internal/model_lineage.cc internal/scratch_copy.cc internal/sealed_cursor.cc
           key_reuse.cc internal/assembly.cc
+          internal/schema_check.cc internal/schema_version.cc internal/upcast_page.cc
           internal/command_gate.cc internal/status_registry.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe
          daybook::process daybook::projection daybook::rocks daybook::runtime protobuf::libprotobuf
@@ -62,4 +63,9 @@ if(DAYBOOK_BUILD_TESTS)
     PROTOS saga_test/v1/accounts.proto)
   daybook_test(saga_test SOURCES tests/saga_service_test.cc tests/saga_test.cc
     DEPS daybook::app daybook::http_testing daybook::process_testing daybook::testing daybook_saga_test_proto)
+  daybook_add_protos(daybook_versioning_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
+    PROTOS versioning_test/v1/contacts.proto)
+  daybook_test(versioning_test SOURCES tests/versioning_test.cc
+    DEPS daybook::subscriptions daybook::http_testing daybook::testing daybook_tool_parts daybook_versioning_test_proto
+         Boost::json)
 endif()

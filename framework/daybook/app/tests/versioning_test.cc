@@ -190,8 +190,9 @@ class VersioningTest : public ::testing::Test {
   std::string Open(const App& app, std::vector<std::string> accepted = {}) {
     engine_.reset();
     auto opened = app.Open({.data_dir = data_, .accept_schema_changes = std::move(accepted)});
-    if (opened.ok()) engine_ = *std::move(opened);
-    return std::string(opened.status().message());
+    if (!opened.ok()) return std::string(opened.status().message());
+    engine_ = *std::move(opened);
+    return "";
   }
   void Start(const App& app) {
     running_.reset();

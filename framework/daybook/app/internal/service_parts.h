@@ -180,9 +180,8 @@ EventDecoder EventDecoderOf(const codec::Upcasters& upcasters) {
                                                                    std::string_view data) -> EventDecoder::result_type {
     std::vector<std::unique_ptr<Message>> events;
     const auto add = [&]<class E>(const E& event) { events.push_back(std::make_unique<E>(event)); };
-    const absl::StatusOr<typename A::Event> event = codec.Decode(type, data);
-    if (!event.ok()) return event.status();
-    std::visit(add, *event);
+    DAYBOOK_ASSIGN_OR_RETURN(const std::vector<typename A::Event> parts, codec.DecodeAll(type, data));
+    for (const typename A::Event& part : parts) std::visit(add, part);
     return events;
   };
 }

@@ -1,5 +1,6 @@
 // The History route.
 #include <string>
+#include <utility>
 
 #include "daybook/app/tests/owned_accounts.h"
 #include "daybook/base/clock.h"
@@ -71,6 +72,23 @@ TEST_F(EventHistoryTest, OldEventsAppearAsTodaysTypes) {
   Start(NewApp().Add<Renamed>(options).History<Renamed>("/accounts/{id}/history"));
   EXPECT_THAT(FieldOfItems(Get("/accounts/a/history"), "type"),
               ElementsAre("access_test.v1.Opened", "access_test.v1.Activated"));
+}
+
+TEST_F(EventHistoryTest, ASplitEventAppearsAsItsPartsAndADroppedOneNotAtAll) {
+  using Changed = AccountWith<v1::Activated>;
+  const auto revisions_with = [&](AggregateOptions options) {
+    Start(NewApp().Add<Changed>(std::move(options)).History<Changed>("/accounts/{id}/history"));
+    return FieldOfItems(Get("/accounts/a/history"), "revision");
+  };
+  Start(HistoryApp());
+  Open("a", "acme");
+  Enable("a");
+  AggregateOptions split;
+  split.upcasters.Split<v1::Enabled>([](const v1::Enabled&) { return Emit(v1::Activated(), v1::Closed()); });
+  EXPECT_THAT(revisions_with(split), ElementsAre("1", "2", "2"));
+  AggregateOptions dropped;
+  dropped.upcasters.Drop<v1::Enabled>();
+  EXPECT_THAT(revisions_with(dropped), ElementsAre("1"));
 }
 
 TEST_F(EventHistoryTest, GrpcServesTheSamePages) {

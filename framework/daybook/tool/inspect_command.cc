@@ -61,7 +61,11 @@ void AddRows(const store::StoredRows& rows, json::object& shown) {
   json::array inputs;
   for (const store::InputPosition& input : rows.inputs) {
     if (input.source == "daybook.cursor_secret") continue;  // a key, and this output is often shared
-    inputs.push_back({{"source", absl::CHexEscape(input.source)}, {"position", absl::CHexEscape(input.value)}});
+    // A listener's rows include its dead letters, with the data of their events.
+    const bool is_private = input.source.starts_with("daybook.listener/");
+    inputs.push_back(
+        {{"source", absl::CHexEscape(input.source)},
+         {"position", is_private ? absl::StrCat("(", input.value.size(), " bytes)") : absl::CHexEscape(input.value)}});
   }
   shown["inputs"] = std::move(inputs);
   shown["deadlines"] = rows.deadlines;

@@ -111,6 +111,17 @@ TEST_F(EventsCommandTest, InspectCountsWhatIsThere) {
                     HasSubstr("payee: 2 events in 1 streams"), HasSubstr("bank: 1 events in 1 streams")));
 }
 
+TEST_F(EventsCommandTest, InspectHidesTheDeadLettersOfListeners) {
+  const std::string data = directory_.path() + "/listening";
+  std::filesystem::create_directories(data + "/events");
+  store::Batch batch;
+  batch.inputs.push_back({"daybook.listener/deposits/letters/0", "ann@example.com"});
+  ASSERT_TRUE(store::OpenRocksEventStore({.path = data + "/events/0"}).value()->Append(batch).ok());
+  std::ostringstream out;
+  EXPECT_EQ(InspectCommand().run({data}, out), absl::OkStatus());
+  EXPECT_THAT(out.str(), HasSubstr("daybook.listener/deposits/letters/0 at (15 bytes)"));
+}
+
 TEST_F(EventsCommandTest, TheLastOnesAreFoundHoweverFarBackTheyAre) {
   const std::string data = directory_.path() + "/large";
   {

@@ -236,7 +236,9 @@ void Listener::ReportFailure(const absl::Status& error, const Session& session) 
   for (const auto& entry : session.checkpoint.latest()) latest_us = std::max(latest_us, entry.second.recorded_us());
   SetProblem(absl::StrCat(
       "LOG_REPLACED: stopped, because the source cannot continue from the cursor (", error.message(),
-      "). If it is the right source, POST /listeners/", name_,
+      "). If unread records of a topic have expired, republish it first, or they are lost. If it is the right "
+      "source, POST /listeners/",
+      name_,
       ":resume on the admin address skips the events that were seen, and handles the rest. The latest event that was "
       "seen is from ",
       FormatTimestamp(Timestamp::FromMicros(latest_us)),

@@ -191,7 +191,9 @@ class ClusterExtension final : public app::Extension {
  private:
   absl::Status Import(const App& app, const app::Settings& settings) const {
     DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<bus::Bus> bus, bus::OpenKafkaBus(kafka_));
-    return ImportIntoCluster({import_from_, options_.journal, partitions_, replication_}, app, settings, *bus);
+    const bool is_published = SettingText(SettingName("publish_events")) == "true";
+    return ImportIntoCluster({import_from_, options_.journal, partitions_, replication_, is_published}, app, settings,
+                             *bus);
   }
 
   // The journal has everything, too: without a copy, the start only takes longer.

@@ -104,7 +104,7 @@ absl::Status ImportIntoCluster(const ClusterImport& import, const App& app, cons
                                       .data_dir = settings.data_dir,
                                       .replication = import.replication,
                                       .purpose = internal::JournalRequest::For::kImport};
-  if (from.size() > 1 || logs.is_replica) request.default_partitions = from.size();
+  if (from.size() > 1 || logs.is_replica || import.is_published) request.default_partitions = from.size();
   request.Require(import.partitions);
   DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, bus));
 

@@ -17,7 +17,8 @@ struct ClusterImport {
   // The journal's number of partitions. 0 keeps the number of an existing topic; a new topic then gets as many as
   // `from` has, or 16 for a single log.
   std::size_t partitions = 0;
-  int replication = 3;  // the replication factor of a new topic
+  int replication = 3;        // the replication factor of a new topic
+  bool is_published = false;  // event topics hold the log's positions, so a single log stays one partition
 };
 
 // Copies a log into the journal of a cluster (cluster/journal_import.h), and creates the journal topic if it is

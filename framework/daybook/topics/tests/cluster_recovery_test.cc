@@ -485,6 +485,15 @@ TEST_F(ClusterRecoveryTest, ALogThatWasRolledBackIsNotImported) {
   EXPECT_FALSE(HasTopic("new"));
 }
 
+TEST_F(ClusterRecoveryTest, AnImportKeepsAPublishedLogInOnePartition) {
+  Alone("old", 1).OpenAccounts();
+  app::Settings settings;
+  settings.data_dir = Path("first");
+  const ClusterImport import = {.from = Path("old"), .journal = "new", .replication = 1, .is_published = true};
+  ASSERT_EQ(ImportIntoCluster(import, MakeApp(), settings, *bus_), absl::OkStatus());
+  EXPECT_EQ(bus_->admin().DescribeTopic("new", kLong).value().partitions, 1);
+}
+
 TEST_F(ClusterRecoveryTest, AnImportThatRenumbersKeepsTheTimelineOfEveryEvent) {
   Alone("old", 1).OpenAccounts();
   std::vector<Seen> kept = Alone("old", 1).DepositToAll();

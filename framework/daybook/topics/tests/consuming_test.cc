@@ -17,8 +17,7 @@
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/seeded_bug.h"
 #include "daybook/topics/cluster_import.h"
-#include "daybook/topics/internal/cluster_log.h"
-#include "daybook/topics/internal/journal_start.h"
+#include "daybook/topics/tests/cluster_instance.h"
 
 namespace daybook::listening::consuming {
 namespace {
@@ -58,20 +57,8 @@ class ConsumingTest : public ::testing::Test {
     return app_.Open(std::move(options)).value();
   }
   std::unique_ptr<app::Engine> OpenInstance(std::size_t copies = 0) {
-    topics::internal::JournalRequest request = {.topic = "journal", .data_dir = "", .replication = 1};
-    request.Require(partitions_);
-    EXPECT_EQ(CreateJournal(request, PlanJournal(request, *bus_).value(), *bus_), absl::OkStatus());
     options_.log_is_shared = true;
-    cluster::InstanceOptions instance;
-    instance.journal = request.topic;
-    instance.drain_timeout = absl::ZeroDuration();
-    instance.copies = copies;
-    instance.copies_move_after = absl::ZeroDuration();
-    instance.folders = {[](PartitionId) { return false; }, [](PartitionId) { return store::NewMemoryEventStore(); },
-                        [](PartitionId) { return absl::OkStatus(); }};
-    app::EngineOptions options;
-    options.shared_log = std::make_shared<topics::internal::ClusterLog>(*bus_, instance, partitions_);
-    return Open(std::move(options));
+    return Open(topics::ClusterInstanceOptions(*bus_, partitions_, copies));
   }
   std::unique_ptr<Consuming> Consume(app::Engine& engine) {
     return Consuming::Start(options_, *bus_, engine.partition(), engine.router()).value();

@@ -19,9 +19,8 @@
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/seeded_bug.h"
-#include "daybook/topics/internal/cluster_log.h"
-#include "daybook/topics/internal/journal_start.h"
 #include "daybook/topics/listen.h"
+#include "daybook/topics/tests/cluster_instance.h"
 #include "daybook_test/v1/tab_public.pb.h"
 
 namespace daybook::listening {
@@ -87,20 +86,8 @@ class PublishingTest : public ::testing::Test {
     return app_.Open(std::move(options)).value();
   }
   std::unique_ptr<app::Engine> OpenInstance(std::size_t copies = 0) {
-    const topics::internal::JournalRequest request = {"journal", "", partitions_, 1};
-    if (std::exchange(options_.journal, request.topic).empty()) {
-      EXPECT_EQ(CreateJournal(request, PlanJournal(request, *bus_).value(), *bus_), absl::OkStatus());
-    }
-    cluster::InstanceOptions instance;
-    instance.journal = request.topic;
-    instance.drain_timeout = absl::ZeroDuration();
-    instance.copies = copies;
-    instance.copies_move_after = absl::ZeroDuration();
-    instance.folders = {[](PartitionId) { return false; }, [](PartitionId) { return store::NewMemoryEventStore(); },
-                        [](PartitionId) { return absl::OkStatus(); }};
-    app::EngineOptions options;
-    options.shared_log = std::make_shared<topics::internal::ClusterLog>(*bus_, instance, partitions_);
-    return Open(std::move(options));
+    options_.journal = "journal";
+    return Open(topics::ClusterInstanceOptions(*bus_, partitions_, copies));
   }
   std::unique_ptr<Publishing> Publish(app::Engine& engine) {
     options_.aggregates = engine.aggregates();

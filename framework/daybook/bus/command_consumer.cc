@@ -42,6 +42,7 @@ struct Place {
   std::size_t index = 0;
   std::shared_ptr<AnsweredOffsets> offsets;
   std::optional<Timestamp> source_time;
+  internal::CommandPositions::Inputs all_offsets = {};  // if its log is unknown: these wait for its dead letter too
 
   const Record& record() const { return batch->records()[index]; }
 };
@@ -336,8 +337,14 @@ absl::Status CommandConsumer::Impl::Take(Consumer& consumer) {
 void CommandConsumer::Impl::Execute(Place place) {
   absl::StatusOr<BusCommand> command = DecodeCommand(place.record());
   absl::StatusOr<PartitionId> log = PartitionId(0);
-  if (logs.size() > 1 && command.ok() && command->stream.IsValid()) log = partition.PartitionOf(command->stream);
-  place.offsets = positions->Take(place.record(), log.value_or(PartitionId(0)));
+  const bool is_known = command.ok() && router.HasCategory(command->stream.category());
+  if (logs.size() > 1 && is_known) log = partition.PartitionOf(command->stream);
+  if (is_known && log.ok()) {
+    place.offsets = positions->Take(place.record(), *log);
+  } else {
+    place.all_offsets = positions->TakeInAll(place.record());
+    if (!place.all_offsets.empty()) place.offsets = place.all_offsets.front();
+  }
   if (place.offsets == nullptr) return;
   {
     absl::MutexLock lock(&mu);
@@ -540,7 +547,9 @@ std::size_t CommandConsumer::Impl::SendRound(Producer& producer, std::vector<Let
   std::size_t sent = 0;
   for (std::size_t i = 0; i < letters_now.size(); ++i) {
     if (round->answers[i].ok()) {
-      letters_now[i].place.offsets->Answered(letters_now[i].place.record().offset);
+      const Place& place = letters_now[i].place;
+      place.offsets->Answered(place.record().offset);
+      for (const auto& offsets : place.all_offsets) offsets->Answered(place.record().offset);
       ++sent;
       continue;
     }

@@ -103,7 +103,8 @@ struct CommandConsumerStats {
 //   5. A topic that was made anew, or whose retention overtook the stored position, stops it with the error of
 //      bus/consumer.h; so does a poisoned partition. Readiness says so, and nothing is skipped.
 //   6. If the log has several partitions, invariants 1 and 2 hold for each. Only its leader executes its commands, so
-//      every instance of a cluster needs a consumer. The first partition dead-letters the records without a stream.
+//      every instance of a cluster needs a consumer. A consumer that cannot determine a record's partition dead-letters
+//      it for all partitions that it leads, because another release may assign it to any of them.
 class CommandConsumer {
  public:
   // Starts its threads, which wait for the broker. kInvalidArgument: no topics, one twice, or one to forget that is

@@ -49,6 +49,7 @@ void CommandRouter::AddType(std::string_view category, std::string_view type, Ha
       return inner(told, std::move(options), std::move(done));
     };
   }
+  categories_.emplace(category);
   handlers_.insert_or_assign(KeyOf(category, type), std::move(handler));
 }
 

@@ -2,6 +2,7 @@
 #define DAYBOOK_BUS_COMMAND_ROUTER_H_
 
 #include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,6 +35,9 @@ class CommandRouter {
   // (UNREADABLE_COMMAND).
   absl::Status Execute(const BusCommand& command, runtime::CommandOptions options, runtime::OutcomeHandler done) const;
 
+  // Returns whether an aggregate of this category was added.
+  bool HasCategory(std::string_view category) const { return categories_.contains(category); }
+
  private:
   using Handler = std::function<absl::Status(const BusCommand&, runtime::CommandOptions&&, runtime::OutcomeHandler&&)>;
 
@@ -52,6 +56,7 @@ class CommandRouter {
   void AddType(std::string_view category, std::string_view type, Handler handler);
 
   StringMap<Handler> handlers_;  // by "category type"
+  std::set<std::string, std::less<>> categories_;
 };
 
 }  // namespace daybook::bus

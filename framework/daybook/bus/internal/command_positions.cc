@@ -137,6 +137,14 @@ std::shared_ptr<AnsweredOffsets> CommandPositions::Take(const Record& record, Pa
   return nullptr;
 }
 
+CommandPositions::Inputs CommandPositions::TakeInAll(const Record& record) {
+  Inputs inputs;
+  for (PartitionId log; log.value() < logs_.size(); log = log.Next()) {
+    if (auto input = Take(record, log)) inputs.push_back(std::move(input));
+  }
+  return inputs;
+}
+
 void CommandPositions::Pass(const RecordBatch& batch) {
   const auto records = batch.records();
   for (std::size_t i = 0; i < records.size(); ++i) {

@@ -52,6 +52,8 @@ class CommandPositions {
 
   // Registers a record that belongs to `log`. Returns the input to execute it with, or null to skip it.
   std::shared_ptr<AnsweredOffsets> Take(const Record& record, PartitionId log);
+  // Registers a record that may belong to any log. Returns the inputs of the led logs that have not passed it.
+  Inputs TakeInAll(const Record& record);
   // Moves the led logs past a batch, after all of its records were taken.
   void Pass(const RecordBatch& batch);
   // Returns the inputs whose position has moved since it was last stored.

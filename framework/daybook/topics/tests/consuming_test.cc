@@ -5,6 +5,8 @@
 #include <iostream>
 #include <map>
 #include <random>
+#include <set>
+#include <stdexcept>
 
 #include "absl/synchronization/notification.h"
 #include "daybook/base/reason.h"
@@ -35,6 +37,14 @@ struct HookedTab : Tab {
     on_placement();
     return std::string(key);
   }
+};
+
+struct GroupedTab : Tab {
+  static std::string PlacementOf(std::string_view key) { return absl::StrCat("group of ", ToAbsl(key)); }
+};
+
+struct UnplaceableTab : Tab {
+  static std::string PlacementOf(std::string_view /*key*/) { throw std::runtime_error("PlacementOf has a bug"); }
 };
 
 class ConsumingTest : public ::testing::Test {
@@ -173,6 +183,37 @@ class ConsumingTest : public ::testing::Test {
     return Executed(log);
   }
 
+  // Each of two releases leads one partition. Only the new one can place the commands.
+  template <class OldAggregate>
+  void RunTwoReleases() {
+    partitions_ = 2;
+    App old_release({.name = "tabs", .about = "Tabs.", .version = "1"});
+    App new_release({.name = "tabs", .about = "Tabs.", .version = "2"});
+    old_release.Add<OldAggregate>();
+    new_release.Add<GroupedTab>();
+    const std::array engines = {new_release.Open(topics::ClusterInstanceOptions(*bus_, partitions_)).value(),
+                                old_release.Open(topics::ClusterInstanceOptions(*bus_, partitions_)).value()};
+    ASSERT_TRUE(EachLeadsOne(engines));
+    options_.log_is_shared = true;
+    Send(20, 20);
+    const std::array roles = {Consume(*engines[0]), Consume(*engines[1])};
+    ASSERT_TRUE(CatchesUp(*roles[0]) && CatchesUp(*roles[1]));
+    std::set<std::string> missing;
+    const Orders executed = Executed(engines[0]->partition());
+    for (const auto& [key, serials] : sent_) {
+      if (!executed.contains(key)) missing.insert(key);
+    }
+    EXPECT_FALSE(executed.empty() || missing.empty());
+    const auto letters = bus::ReadTail(*bus_, {absl::StrCat(kCommands, ".dlq"), bus::BusPartition(0)}, 100, kLimit);
+    for (const bus::Record& letter : letters->records()) missing.erase(std::string(*letter.key));
+    EXPECT_THAT(missing, ::testing::IsEmpty()) << testing::DataFault("commands were skipped");
+  }
+  static bool EachLeadsOne(const std::array<std::unique_ptr<app::Engine>, 2>& engines) {
+    const auto leads = [&](std::size_t i, std::size_t log) { return engines.at(i)->partitions()[log]->term() != 0; };
+    return Eventually(
+        [&] { return leads(0, 0) != leads(0, 1) && leads(0, 0) != leads(1, 0) && leads(0, 1) != leads(1, 1); });
+  }
+
   void ImportOneLog(std::uint32_t into) {
     const testing::TemporaryDirectory directory;
     app::EngineOptions alone;
@@ -274,6 +315,10 @@ TEST_F(ConsumingTest, AClusterWithOnePartitionKeepsTheOrder) {
   RunFailovers(0);
 }
 
+TEST_F(ConsumingTest, AClusterSkipsNoCommandOfAnAggregateThatOneInstanceLacks) { RunTwoReleases<Account>(); }
+
+TEST_F(ConsumingTest, AClusterSkipsNoCommandThatOneInstanceCannotPlace) { RunTwoReleases<UnplaceableTab>(); }
+
 TEST_F(ConsumingTest, AClusterResumesWhereTheImportedLogStopped) { ImportOneLog(4); }
 
 TEST_F(ConsumingTest, AClusterCanBeImportedWithOnePartition) { ImportOneLog(1); }
@@ -281,16 +326,15 @@ TEST_F(ConsumingTest, AClusterCanBeImportedWithOnePartition) { ImportOneLog(1); 
 TEST_F(ConsumingTest, AClusterReportsALeaderThatDoesNotConsume) {
   partitions_ = 2;
   const std::array engines = {OpenInstance(), OpenInstance()};
-  const auto leads = [&](std::size_t i, std::size_t log) { return engines.at(i)->partitions()[log]->term() != 0; };
-  ASSERT_TRUE(Eventually(
-      [&] { return leads(0, 0) != leads(0, 1) && leads(0, 0) != leads(1, 0) && leads(0, 1) != leads(1, 1); }));
+  ASSERT_TRUE(EachLeadsOne(engines));
   Send(20);
   const auto first = Consume(*engines[0]);
   ASSERT_TRUE(Eventually([&] {
     const bus::CommandConsumerStats stats = first->consumer().stats();
     return stats.awaited && stats.answered + stats.lag_records == 20;
   }));
-  const std::string culprit = absl::StrCat("partition ", leads(0, 0) ? 1 : 0, ", which must run with --consume");
+  const int awaited = engines[0]->partitions()[0]->term() != 0 ? 1 : 0;
+  const std::string culprit = absl::StrCat("partition ", awaited, ", which must run with --consume");
   EXPECT_THAT(first->consumer().Readiness().ToString(), HasSubstr(culprit));
   EXPECT_THAT(first->CheckLag(MonotonicNow() + kLimit).ToString(), HasSubstr(culprit));
   const auto second = Consume(*engines[1]);

@@ -198,6 +198,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
 absl::Status Engine::OpenWithLog(const ServiceParts& parts, EngineOptions& options) {
   if (options.shared_log != nullptr) DAYBOOK_RETURN_IF_ERROR(CheckNeeds(parts, *options.shared_log));
   shared_log_ = std::move(options.shared_log);
+  if (is_shared() && options.prepare_shared_log) options.prepare_shared_log(*shared_log_);
   is_gated_ = options.is_gated;
   log_only_ = options.log_only;
   DAYBOOK_RETURN_IF_ERROR(OpenStores(options));

@@ -81,6 +81,8 @@ struct EngineOptions {
   bool log_only = false;  // neither create nor open the read models in data_dir
   // Called with the first log before anything is written. An error prevents the start. May be empty.
   std::function<absl::Status(const DataDirectory&, store::EventStore&)> check_log = {};
+  // Called before a shared log is opened. May be empty.
+  std::function<void(SharedLog&)> prepare_shared_log = {};
 };
 
 // A service's log, aggregates, read models and process managers, without any listener. App::Open creates it.

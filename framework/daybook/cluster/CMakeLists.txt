@@ -7,7 +7,7 @@ daybook_module(cluster
           internal/journal_checks.cc internal/journal_survey.cc internal/journal_watch.cc
           internal/journal_writer.cc journal_batch.cc journal_commit_point.cc journal_owner.cc journal_place.cc
           journal_record.cc journal_rules.cc journal_topic.cc member.cc moving_copy.cc moving_store.cc owner_watch.cc
-          replica.cc
+          replica.cc internal/replica_checks.cc
   PUBLIC daybook::bus daybook::forwarding daybook::runtime
   PRIVATE absl::synchronization)
 

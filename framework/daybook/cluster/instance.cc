@@ -19,6 +19,7 @@
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/internal/journal_survey.h"
 #include "daybook/cluster/internal/journal_watch.h"
+#include "daybook/cluster/internal/replica_checks.h"
 #include "daybook/cluster/journal_owner.h"
 #include "daybook/forwarding/remote_copy.h"
 #include "daybook/runtime/forwarding_partition.h"
@@ -105,6 +106,8 @@ class DoubtingCarrier final : public runtime::CommandCarrier {
 
 Instance::Instance(const InstanceOptions& options)
     : options_(options),
+      checks_(std::make_unique<internal::ReplicaChecks>(
+          options.check_replica, [this](const absl::Status& conflict) { RefuseCommands(conflict); })),
       clock_(options.partition.event_clock == nullptr ? *options.partition.clock : *options.partition.event_clock,
              Timestamp()) {}
 
@@ -174,6 +177,7 @@ ReplicaOptions Instance::OptionsOf(PartitionId partition, std::size_t partitions
   options.partition.event_clock = &clock_;
   options.partition.partition = partition;
   options.drain_timeout = options_.drain_timeout;
+  options.may_lead = [this, partition] { return checks_->HasPassed(partition); };
   return options;
 }
 
@@ -299,6 +303,19 @@ void Instance::Fence(const std::string& finding) {
       {{"journal", options_.journal}, {"error", DescribeLoss(finding).ToString()}});
 }
 
+void Instance::RefuseCommands(const absl::Status& why) {
+  if (refuses_commands_.exchange(true)) return;
+  // Callers are not told about topics and flags.
+  const absl::Status refusal = WithRetryAfter(
+      WithReason(
+          absl::UnavailableError("The command service accepts no commands now, so this request was not executed."),
+          "COMMAND_SERVICE_AWAY"),
+      absl::Seconds(1));
+  for (internal::GatedPartition* const gate : gates_) gate->Close(refusal);
+  for (const auto& hosted : hosted_) hosted->Fence(why);
+  Log(LogLevel::kError, "no commands are executed", {{"journal", options_.journal}, {"error", why.ToString()}});
+}
+
 absl::Status Instance::Start(const bus::CommandRouter& router) {
   forwarding::CommandServerOptions server;
   server.address = options_.address;
@@ -317,6 +334,8 @@ absl::Status Instance::Start(const bus::CommandRouter& router) {
     hosted->Announce(address_);
     partitions.push_back(hosted.get());
   }
+  checks_->Start(partitions);  // before joining, so that no handover waits for it
+  if (refuses_commands_) return absl::OkStatus();
   bus::MembershipOptions group;
   group.group = options_.journal;
   group.topics = {options_.journal};
@@ -361,6 +380,7 @@ void Instance::Stop(absl::Duration grace) {
     for (const auto& hosted : hosted_) stopping.emplace_back([&hosted, &left] { hosted->Stop(left()); });
   }
   if (partition_ != nullptr) partition_->Stop(left());
+  checks_->Stop();
   server_.reset();
   links_.reset();  // before the partitions: they wait for its answers
   // The member stays, since health() may be asked meanwhile.
@@ -373,6 +393,7 @@ std::size_t Instance::unused_partitions() const { return watch_->findings().unus
 absl::Status Instance::health() const {
   if (const std::string loss = watch_->findings().loss; !loss.empty()) return DescribeLoss(loss);
   for (const auto& hosted : hosted_) DAYBOOK_RETURN_IF_ERROR(hosted->health());
+  DAYBOOK_RETURN_IF_ERROR(checks_->health());
   return member_ == nullptr ? absl::OkStatus() : member_->health();
 }
 

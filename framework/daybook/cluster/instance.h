@@ -1,7 +1,9 @@
 #ifndef DAYBOOK_CLUSTER_INSTANCE_H_
 #define DAYBOOK_CLUSTER_INSTANCE_H_
 
+#include <atomic>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -35,7 +37,13 @@ namespace internal {
 class GatedPartition;
 class JointConsumer;
 class JournalWatch;
+class ReplicaChecks;
 }  // namespace internal
+
+// Compares a replica with data outside the journal. `catch_up` brings the replica up to date. It is called from several
+// threads.
+using ReplicaCheck =
+    std::function<absl::Status(PartitionId, store::EventStore& replica, const std::function<absl::Status()>& catch_up)>;
 
 struct InstanceOptions {
   std::string journal;  // the topic; its group has the same name
@@ -56,6 +64,9 @@ struct InstanceOptions {
   // Between two checks of the journal's topic. A deletion takes four of them to confirm.
   absl::Duration journal_check_interval = absl::Seconds(2);
   int replication = 0;  // topic_health() reports a topic with fewer replicas
+  // The instance leads a partition only after this has returned OK for it. kFailedPrecondition causes
+  // Instance::RefuseCommands, and other errors are retried. May be empty.
+  ReplicaCheck check_replica = {};
 };
 
 // One process of a cluster. It has a copy of each partition, or of some, decides some, and takes commands for all.
@@ -91,6 +102,8 @@ class Instance {
   void Leave();
   // The same, and then ends.
   void Stop(absl::Duration grace);
+  // Leaves the group, and refuses all commands until a restart. health() then returns `why`.
+  void RefuseCommands(const absl::Status& why);
 
   // Where the others reach it. Empty before Start.
   const std::string& address() const { return address_; }
@@ -129,6 +142,8 @@ class Instance {
   const InstanceOptions options_;
   bus::Bus* bus_ = nullptr;
   std::string address_;
+  std::atomic<bool> refuses_commands_ = false;
+  const std::unique_ptr<internal::ReplicaChecks> checks_;
 
   // Each uses those above it.
   RisingClock clock_;  // its times are later than those of all events that are known here

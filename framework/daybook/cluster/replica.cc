@@ -175,7 +175,7 @@ void Replica::Tend() {
     if (term.epoch == epoch_) Postpone();  // nobody has taken over
   }
   if (MayBegin(term)) {
-    if (follower_->has_caught_up() && MonotonicNow() >= next_try_) BeginTerm();
+    if (follower_->has_caught_up() && MonotonicNow() >= next_try_ && options_.may_lead()) BeginTerm();
   } else if (term.epoch != WriterEpoch()) {
     standing_.Refuse(NotOwner(term));
   }

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -33,6 +34,8 @@ struct ReplicaOptions {
   // How long an owner continues after the group has given its partition to another instance, if that does not begin.
   absl::Duration drain_timeout = absl::Seconds(10);
   std::size_t partitions = 0;  // see JournalCommitPointOptions
+  // No term begins while this returns false. It is called on the replica's thread.
+  std::function<bool()> may_lead = [] { return true; };
 };
 
 // One partition on one instance: its copy, and, while this instance is the owner, the partition that decides.

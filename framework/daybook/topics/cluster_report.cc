@@ -61,7 +61,9 @@ std::string Partitions(std::size_t count) { return absl::StrCat(count, count == 
 
 // What is wrong with this instance itself, and what to do. "" if nothing is.
 std::string FindTroubleHere(const ClusterView& view) {
-  if (ReasonOf(view.health) == "JOURNAL_LOST") {
+  const std::string reason = ReasonOf(view.health);
+  if (reason == "TOPICS_NOT_COMPARED") return absl::StrCat("On this instance, ", view.health.message(), ".");
+  if (reason == "JOURNAL_LOST" || reason == "TOPIC_AHEAD_OF_LOG" || reason == "TOPIC_OF_ANOTHER_LOG") {
     return absl::StrCat("This instance refuses all writes, because ", view.health.message(), ".");
   }
   const auto stopped = std::count_if(view.partitions.begin(), view.partitions.end(),

@@ -22,8 +22,9 @@ namespace {
 constexpr std::size_t kTailRecords = 64;
 
 constexpr char kReplaceTopicsAdvice[] =
-    "restore a newer backup, because this log cannot be recovered from topics. Without one, or after a change of the "
-    "partition count, keep a copy of the topics, stop all instances, and recreate the topics";
+    "restore a newer backup, because this log cannot be recovered from topics. A cluster imports it into a new journal "
+    "with --cluster_import. Without such a backup, or after a change of the partition count, keep a copy of the "
+    "topics, stop all instances, and recreate the topics";
 
 // What the first and last records of a topic say.
 struct TopicEnds {

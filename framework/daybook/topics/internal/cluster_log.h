@@ -52,6 +52,11 @@ class ClusterLog final : public app::SharedLog {
     return stores;
   }
 
+  // Call it before Open.
+  void CheckReplicasWith(cluster::ReplicaCheck check) { options_.check_replica = std::move(check); }
+  // Call it after Start, from any thread.
+  void RefuseCommands(const absl::Status& why) { instance_->RefuseCommands(why); }
+
   // Null before Open.
   const cluster::Instance* instance() const { return instance_.get(); }
 

@@ -11,6 +11,7 @@
 #include "daybook/bus/dead_letter_topics.h"
 #include "daybook/observe/lag_watch.h"
 #include "daybook/topics/command_metrics.h"
+#include "daybook/topics/internal/cluster_log.h"
 #include "daybook/topics/internal/stage_status.h"
 #include "daybook/topics/internal/writes_server.h"
 
@@ -43,6 +44,7 @@ class CommandRole final : public app::Extension {
 
   absl::Status Configure(app::EngineOptions& options, app::Host& host) override {
     options.is_gated = options_.stages.publishes;
+    if (options_.stages.publishes) options.prepare_shared_log = [this](app::SharedLog& log) { GateCluster(log); };
     if (options_.stages.consumes) {
       // This runs before anything is written, so a start after a failed one still knows that the data is incomplete.
       options.check_log = [this](const app::DataDirectory& directory, store::EventStore& /*log*/) -> absl::Status {
@@ -69,6 +71,15 @@ class CommandRole final : public app::Extension {
   }
 
  private:
+  void GateCluster(app::SharedLog& log) {
+    cluster_ = dynamic_cast<ClusterLog*>(&log);
+    if (cluster_ == nullptr) return;
+    cluster_->CheckReplicasWith([routes = options_.stages.side.service.routes, bus = bus_, count = log.partitions()](
+                                    PartitionId partition, store::EventStore& replica, const auto& catch_up) {
+      return CompareReplicaWithTopics(routes, *bus, partition, count, replica, catch_up);
+    });
+  }
+
   void AddStageCheck(const char* name, const std::function<absl::Status()>& check, app::Host& host) const {
     if (!options_.serves_api) return host.health().AddCheck(name, check);
     host.health().AddCheck(name, [check] {
@@ -87,6 +98,8 @@ class CommandRole final : public app::Extension {
     TopicStagesOptions options = options_.stages;
     if (options.consumes) options.side.on_answered = CommandLatencies(options_.captured, host.metrics());
     if (options.publishes) options.side.on_published = PublishLatencies(host.metrics());
+    if (cluster_ != nullptr)
+      options.on_conflict = [log = cluster_](const absl::Status& why) { log->RefuseCommands(why); };
     DAYBOOK_ASSIGN_OR_RETURN(auto started, TopicStages::Start(options, *bus_, engine));
     TopicStages& stages = host.Keep(std::move(started));
     stages_ = &stages;
@@ -118,6 +131,7 @@ class CommandRole final : public app::Extension {
   bus::Bus* const bus_;
   std::unique_ptr<app::FirstLoad> first_load_;  // until Start gives it to the host
   TopicStages* stages_ = nullptr;
+  ClusterLog* cluster_ = nullptr;  // the engine's, if this instance of a cluster publishes
 };
 
 }  // namespace

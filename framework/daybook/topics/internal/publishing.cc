@@ -31,6 +31,7 @@ using EventCatalog = subscriptions::internal::Catalog;
 constexpr std::size_t kWatchSlowdownMax = 5;
 constexpr std::size_t kStallTailRecords = 16;
 constexpr absl::Duration kStallReadTimeout = absl::Seconds(2);  // short, because a shutdown waits for it
+constexpr absl::Duration kComparisonTimeout = absl::Seconds(5);
 
 class PublisherCheckpointInput final : public runtime::InputProgress {
  public:
@@ -114,6 +115,33 @@ absl::Status CheckEveryAggregateHasRoute(const std::vector<bus::EventRoute>& rou
 absl::Status CheckTopicsHaveStoredEvents(const std::vector<app::internal::AggregatePart>& aggregates) {
   for (const app::internal::AggregatePart& part : aggregates) {
     if (!part.public_types.empty()) return bus::internal::PublicEventsOnly("the aggregate " + part.category);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CompareReplicaWithTopics(const std::vector<bus::EventRoute>& routes, bus::Bus& bus, PartitionId partition,
+                                      std::size_t partitions, store::EventStore& replica,
+                                      const std::function<absl::Status()>& catch_up) {
+  using bus::internal::TopicKind;
+  for (const TopicKind kind : {TopicKind::kEvents, TopicKind::kStates}) {
+    for (const bus::EventRoute& route : routes) {
+      const std::string& name = kind == TopicKind::kEvents ? route.events_topic : route.state_topic;
+      if (name.empty()) continue;
+      const bus::internal::LogTopic topic = {
+          .partition = {name, bus::BusPartition(static_cast<std::int32_t>(partition.value()))},
+          .kind = kind,
+          .partitions = static_cast<std::uint32_t>(partitions),
+          .is_recoverable = false};
+      // One topic at a time, because the error of a missing topic would hide that of an unreadable one.
+      const absl::Status result =
+          bus::internal::CompareTopics(bus, {topic}, replica, kComparisonTimeout, catch_up).status();
+      if (bus::internal::IsTopicConflict(result)) return result;
+      if (ComparisonRank(result) <= ComparisonRank(absl::NotFoundError(""))) continue;
+      return WithReason(
+          absl::UnavailableError(
+              absl::StrCat("commands wait until the event topics have been compared with the log: ", result.message())),
+          "TOPICS_NOT_COMPARED");
+    }
   }
   return absl::OkStatus();
 }

@@ -47,6 +47,12 @@ absl::Status CheckEveryAggregateHasRoute(const std::vector<bus::EventRoute>& rou
 // events.
 absl::Status CheckTopicsHaveStoredEvents(const std::vector<app::internal::AggregatePart>& aggregates);
 
+// Returns OK if a cluster's replica has all that the topics hold of its partition. kFailedPrecondition: it does not.
+// kUnavailable (reason TOPICS_NOT_COMPARED): try again.
+absl::Status CompareReplicaWithTopics(const std::vector<bus::EventRoute>& routes, bus::Bus& bus, PartitionId partition,
+                                      std::size_t partitions, store::EventStore& replica,
+                                      const std::function<absl::Status()>& catch_up);
+
 // Publishes all partitions of a log. In a cluster, it publishes those that this instance leads.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(auto publishing, Publishing::Start(options, bus, engine.partitions()));

@@ -53,7 +53,10 @@ absl::Status TopicStages::StartPublishing(const TopicStagesOptions& options, bus
     if (route.upcasters.empty() && given != service.aggregates.upcasters.end()) route.upcasters = given->second;
   }
   publishing.aggregates = service.aggregates.parts;
-  if (engine_.is_shared()) publishing.journal = options.journal;
+  if (engine_.is_shared()) {
+    publishing.journal = options.journal;
+    publishing.on_compared = options.on_conflict;
+  }
   publishing.on_published = options.side.on_published;
   if (auto* const gate = engine_.gate()) {
     publishing.on_compared = [gate](const absl::Status& result) { gate->OnCompared(result); };

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_TOPICS_INTERNAL_TOPIC_STAGES_H_
 #define DAYBOOK_TOPICS_INTERNAL_TOPIC_STAGES_H_
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <thread>
@@ -24,6 +25,8 @@ struct TopicStagesOptions {
   bool consumes = false;
   bool publishes = false;
   std::string journal = {};  // see PublishingOptions
+  // In a cluster, it is called when a publisher finds events on its topics that the log lacks. May be empty.
+  std::function<void(const absl::Status&)> on_conflict = {};
 };
 
 // Connects an engine to its topics. It creates them, consumes commands, publishes events and drives the engine's gate.

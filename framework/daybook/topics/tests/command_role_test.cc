@@ -1,5 +1,6 @@
 #include "daybook/topics/internal/command_role.h"
 
+#include <atomic>
 #include <filesystem>
 
 #include "absl/flags/commandlineflag.h"
@@ -12,6 +13,7 @@
 #include "daybook/testing/forwarding_bus.h"
 #include "daybook/topics/internal/query_source_file.h"
 #include "daybook/topics/kafka.h"
+#include "daybook/topics/tests/cluster_instance.h"
 
 namespace daybook::listening {
 namespace {
@@ -33,6 +35,15 @@ App TabsAndAccounts() {
   app.Add<Tab>().Add<Account>();
   return app;
 }
+
+struct UnreachableBus final : testing::ForwardingBus {
+  using ForwardingBus::ForwardingBus;
+  absl::StatusOr<std::unique_ptr<bus::Consumer>> NewConsumer(const bus::ConsumerOptions& options) override {
+    return is_down ? absl::UnavailableError("the brokers are down") : ForwardingBus::NewConsumer(options);
+  }
+
+  std::atomic<bool> is_down = true;
+};
 
 class CommandRoleTest : public ::testing::TestWithParam<std::size_t> {
  protected:
@@ -62,6 +73,25 @@ class CommandRoleTest : public ::testing::TestWithParam<std::size_t> {
       EXPECT_EQ(ReasonOf(outcome.status()), "COMMAND_SERVICE_AWAY") << key;
     }
   }
+  void StartInstance(bus::Bus& brokers, std::size_t copies = 0) {
+    topics::internal::CommandRoleOptions role = options_;
+    role.stages.journal = "journal";
+    role.drain_timeout = absl::ZeroDuration();
+    service_.settings.edges.drain_timeout = absl::ZeroDuration();
+    service_.configure = [this, copies](app::EngineOptions& engine) {
+      engine.shared_log = topics::ClusterInstanceOptions(*bus_, GetParam(), copies).shared_log;
+      cluster_ = dynamic_cast<topics::internal::ClusterLog*>(engine.shared_log.get());
+    };
+    service_.Start(topics::internal::NewCommandRole(role, &brokers));
+  }
+  bool ClusterReports(const std::string& reason) const {
+    return Eventually([&] { return ReasonOf(cluster_->instance()->health()) == reason; });
+  }
+  void PublishAnotherLog() const {
+    Service other(GetParam());
+    other.Start(topics::internal::NewCommandRole(options_, bus_.get()));
+    other.Order("a", 1);
+  }
   // Leaves two events on the topics, and only the first in the log.
   void PublishAndRollBack() {
     const std::string& data = service_.settings.data_dir;
@@ -79,6 +109,7 @@ class CommandRoleTest : public ::testing::TestWithParam<std::size_t> {
   std::unique_ptr<bus::Bus> bus_ = bus::NewMemoryBus();
   Service service_{GetParam()};
   topics::internal::CommandRoleOptions options_;
+  const topics::internal::ClusterLog* cluster_ = nullptr;  // the engine's
 };
 
 TEST_P(CommandRoleTest, PublishesAnExistingLogAndTheLastEventsBeforeShutdown) {
@@ -118,6 +149,52 @@ TEST_P(CommandRoleTest, NothingIsExecutedWhileTheTopicsAreAheadOfAnyPartition) {
   service_.Stop();
 }
 
+TEST_P(CommandRoleTest, AClusterExecutesNothingWhileTheTopicsAreAheadOfItsJournal) {
+  PublishAnotherLog();
+  StartInstance(*bus_);
+  ExpectEveryPartitionRefuses();
+  EXPECT_EQ(Events(), 0U);
+  ASSERT_TRUE(ClusterReports("TOPIC_AHEAD_OF_LOG"));
+  service_.Stop();
+
+  ASSERT_EQ(bus_->admin().DeleteTopic("tab.events", absl::Minutes(1)), absl::OkStatus());
+  StartInstance(*bus_);
+  service_.Order("a", 1);
+  service_.Stop();
+}
+
+TEST_P(CommandRoleTest, AClusterComparesAReplicaThatArrivesLaterBeforeItLeads) {
+  PublishAnotherLog();
+  StartInstance(*bus_, 2);
+  const auto outcome = service_.engine->executor<Tab>().ExecuteAndWait("a", pb::Settle(), {});
+  EXPECT_TRUE(absl::IsUnavailable(outcome.status())) << outcome.status();
+  ASSERT_TRUE(ClusterReports("TOPIC_AHEAD_OF_LOG"));
+  ExpectEveryPartitionRefuses();
+  service_.Stop();
+}
+
+TEST_P(CommandRoleTest, AClusterStopsWhenAnotherLogPublishesToItsTopics) {
+  StartInstance(*bus_);
+  ASSERT_TRUE(Eventually([&] { return service_.Send("GET", "/readyz").status == 200; }));
+  PublishAnotherLog();
+  ASSERT_TRUE(ClusterReports("TOPIC_AHEAD_OF_LOG"));
+  ExpectEveryPartitionRefuses();
+  service_.Stop();
+}
+
+TEST_P(CommandRoleTest, AClusterLeadsNothingUntilItHasComparedTheTopics) {
+  UnreachableBus brokers(*bus_);
+  StartInstance(brokers);
+  runtime::CommandOptions brief;
+  brief.deadline = ToAbslTime(Clock::System().Now()) + absl::Milliseconds(500);
+  EXPECT_FALSE(service_.engine->executor<Tab>().ExecuteAndWait("a", pb::Settle(), brief).ok());
+  EXPECT_TRUE(ClusterReports("TOPICS_NOT_COMPARED"));
+  brokers.is_down = false;
+  service_.Order("a", 1);
+  EXPECT_EQ(Events(), 1U);
+  service_.Stop();
+}
+
 TEST_P(CommandRoleTest, WithoutTopicsOnlyTheLogOfTheLastRunAcceptsCommands) {
   options_.stages.side.topics = topics::CommandSideOptions::Topics::kExpect;
   options_.gate_timeout = absl::ZeroDuration();
@@ -146,15 +223,9 @@ TEST_P(CommandRoleTest, RecoversOnlyALogWithOnePartition) {
 }
 
 TEST_P(CommandRoleTest, ABrokerOutageDoesNotTakeTheApiOutOfService) {
-  struct Unreachable final : testing::ForwardingBus {
-    using ForwardingBus::ForwardingBus;
-    absl::StatusOr<std::unique_ptr<bus::Consumer>> NewConsumer(const bus::ConsumerOptions& /*options*/) override {
-      return absl::UnavailableError("the brokers are down");
-    }
-  };
   Start();
   options_.drain_timeout = absl::ZeroDuration();
-  Unreachable unreachable(*bus_);
+  UnreachableBus unreachable(*bus_);
   service_.Start(topics::internal::NewCommandRole(options_, &unreachable));
   service_.Await("/readyz", "the brokers are down");
   EXPECT_EQ(service_.Send("GET", "/readyz?exclude=follows").status, 200) << service_.Get("/readyz");

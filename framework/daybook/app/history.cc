@@ -75,6 +75,7 @@ struct History::Impl {
     const absl::ReaderMutexLock lock(&mu);
     const auto is_another = [&](const Log& log) { return log.identity.id != 0 && log.identity.id != token.log; };
     if (token.log != 0 && std::any_of(logs.begin(), logs.end(), is_another)) return TokenLost();
+    if (token.log != 0 && std::find(foreign.begin(), foreign.end(), token.log) != foreign.end()) return TokenLost();
     if (token.timeline == current) return absl::OkStatus();
     const bool has_log = std::any_of(logs.begin(), logs.end(), [](const Log& log) { return log.store != nullptr; });
     if (!has_log && token.timeline >> 32U > current >> 32U) return TimelineNotSeen();
@@ -99,6 +100,7 @@ struct History::Impl {
   std::atomic<TimelineId> current = 0;
   mutable absl::Mutex mu;
   std::vector<Log> logs ABSL_GUARDED_BY(mu);  // by partition
+  std::vector<std::uint64_t> foreign ABSL_GUARDED_BY(mu);
 };
 
 History::History() : impl_(std::make_unique<Impl>()) {}
@@ -116,6 +118,11 @@ void History::Follow(PartitionId partition, const store::internal::Timelines& ti
 void History::FollowRemote(PartitionId partition, const store::internal::Timelines& timelines,
                            const store::internal::LogIdentity& identity) {
   impl_->Set(partition, {timelines, nullptr, identity});
+}
+
+void History::SetForeignLogs(std::vector<std::uint64_t> ids) {
+  const absl::MutexLock lock(&impl_->mu);
+  impl_->foreign = std::move(ids);
 }
 
 ConsistencyToken History::TokenOf(std::string_view category, const LogPlace& place) const {

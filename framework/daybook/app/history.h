@@ -76,6 +76,8 @@ class History {
   // The same for a remote log whose identity is known.
   void FollowRemote(PartitionId partition, const store::internal::Timelines& timelines,
                     const store::internal::LogIdentity& identity);
+  // Replaces the list of logs whose tokens are refused although this process does not know the id of its own log.
+  void SetForeignLogs(std::vector<std::uint64_t> ids);
 
  private:
   struct Impl;

@@ -181,6 +181,7 @@ class TopicEventSource::Feed final : public projection::EventFeed {
 
   absl::Status AddAll(const std::shared_ptr<const RecordBatch>& batch, Timestamp received) {
     const std::uint64_t repeats = log_.repeats();
+    const Record* last = nullptr;
     for (const Record& record : batch->records()) {
       Offset& next = next_.find(record.topic)->second;
       if (record.offset < next) continue;  // read before it shared
@@ -192,6 +193,11 @@ class TopicEventSource::Feed final : public projection::EventFeed {
       }
       DAYBOOK_RETURN_IF_ERROR(added);
       DAYBOOK_RETURN_IF_ERROR(source_.NoteTimelines(record));
+      last = &record;
+    }
+    if (last != nullptr && source_.options_.on_read) {
+      DAYBOOK_ASSIGN_OR_RETURN(const EventRecord event, DecodeEvent(*last));
+      source_.options_.on_read(event.position, event.metadata.event_id);
     }
     source_.RaiseEnd(log_.highest());
     if (log_.repeats() > repeats) {
@@ -327,6 +333,7 @@ absl::StatusOr<Position> TopicEventSource::ReadEnd() {
     const TopicPartition partition{topic, BusPartition(static_cast<std::int32_t>(options_.partition.value()))};
     const auto check = [this](const Record& record, const EventRecord& event) {
       DAYBOOK_RETURN_IF_ERROR(internal::CheckReadable(event, record.topic, options_.partitions));
+      if (options_.on_read) options_.on_read(event.position, event.metadata.event_id);
       return NoteTimelines(record);
     };
     const absl::StatusOr<Position> last = LastPosition(bus_, partition, options_.answer_timeout, check);

@@ -22,6 +22,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/bus/bus.h"
 #include "daybook/core/strong.h"
+#include "daybook/core/uuid.h"
 #include "daybook/projection/event_source.h"
 
 namespace daybook::bus {
@@ -50,6 +51,9 @@ struct TopicEventSourceOptions {
   // timeline is given to a feed. One call at a time. An error stops the feed. May be empty.
   std::function<absl::Status(std::string_view timelines)> on_timelines = nullptr;
   std::uint32_t partitions = 1;  // the number of partitions of the log; each needs its own source
+  // Called with the last event of each topic when a feed is opened, and of each batch that it reads. It is called from
+  // several threads, in no particular order. May be empty.
+  std::function<void(Position, const Uuid& event_id)> on_read = nullptr;
 };
 
 // Returns the number of partitions of the log that is published to `topics`. kUnavailable: a topic does not exist yet,

@@ -11,6 +11,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/internal/topic_tail.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/core/uuid.h"
 #include "daybook/store/internal/history.h"
@@ -31,6 +32,19 @@ void CopyEvent(const store::EventView& event, v1::ReadAnswer::Event& read) {
   read.set_data(std::string(event.data));
 }
 
+absl::StatusOr<bool> HasCallersEvent(store::EventStore& log, const v1::FetchRequest& request) {
+  const Position after(request.after());
+  if (after == Position()) return true;
+  if (const std::optional<Uuid> id = Uuid::FromBytes(request.event_id())) {
+    const absl::Status compared = bus::internal::LogComparer(log).Check({after, *id}, {});
+    if (compared.ok() || bus::internal::IsTopicConflict(compared)) return compared.ok();
+    return compared;
+  }
+  if (request.tip().empty()) return true;
+  DAYBOOK_ASSIGN_OR_RETURN(const auto mark, store::internal::MarkAt(log, after));
+  return mark && std::string(mark->tip.begin(), mark->tip.end()) == request.tip();
+}
+
 absl::Status CheckFetchPosition(runtime::Partition& partition, const v1::FetchRequest& request) {
   store::EventStore& log = partition.store();
   const Position after(request.after());
@@ -42,9 +56,8 @@ absl::Status CheckFetchPosition(runtime::Partition& partition, const v1::FetchRe
                                                         end.value(), ", before ", after.value()));
     }
   }
-  if (after == Position() || request.tip().empty()) return absl::OkStatus();
-  DAYBOOK_ASSIGN_OR_RETURN(const auto mark, store::internal::MarkAt(log, after));
-  if (mark && std::string(mark->tip.begin(), mark->tip.end()) == request.tip()) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const bool matches, HasCallersEvent(log, request));
+  if (matches) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("partition ", request.partition(), " has another event at position ", after.value()));
 }

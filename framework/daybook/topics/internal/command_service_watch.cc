@@ -59,8 +59,13 @@ absl::Status AcceptsNoCommands(const std::string& address, const std::string& wh
       absl::StrCat("the command service at ", address, " accepts no commands (", why, "): see its /readyz?verbose"));
 }
 
-std::ptrdiff_t CountHeld(const std::vector<store::internal::LogMark>& marks) {
-  return std::count_if(marks.begin(), marks.end(), [](const auto& mark) { return mark.position != Position(); });
+std::ptrdiff_t CountHeld(const std::vector<HeldEvent>& events) {
+  return std::count_if(events.begin(), events.end(), [](const auto& held) { return held.mark.position != Position(); });
+}
+
+std::uint64_t LogIdOf(const v1::Copies& described) {
+  const v1::CommandSide& side = described.command_side();
+  return side.partitions().empty() ? 0 : side.partitions(0).log_id();
 }
 
 void AppendCause(const absl::Status& cause, std::string& causes) {
@@ -125,6 +130,7 @@ struct CommandServiceWatch::Instance {
   // Guarded by mu_.
   absl::Status status = absl::UnavailableError("not polled yet");
   std::ptrdiff_t compared_partitions = 0;
+  std::uint64_t foreign_log = 0;            // the id of its log, if that failed the last comparison
   v1::Copies accepted;                      // the last response with which `status` was OK
   std::vector<absl::Duration> progress_at;  // when each replica last advanced, or was not behind another one
 };
@@ -153,7 +159,7 @@ CommandServiceWatch::CommandServiceWatch(forwarding::CommandLinks& links, Expect
 CommandServiceWatch::~CommandServiceWatch() = default;
 
 void CommandServiceWatch::Poll(Instance& instance) {
-  std::vector<store::internal::LogMark> held;
+  std::vector<HeldEvent> held;
   {
     const absl::MutexLock lock(&mu_);
     held = held_;  // before the request, so that the log in its response must have these events
@@ -170,7 +176,12 @@ void CommandServiceWatch::Poll(Instance& instance) {
         instance.progress_at[static_cast<std::size_t>(i)] = MonotonicNow();
       }
     }
-    if (status.ok()) instance.accepted = *std::move(described);
+    if (described.ok() && absl::IsFailedPrecondition(status)) instance.foreign_log = LogIdOf(*described);
+    if (status.ok()) {
+      instance.foreign_log = 0;
+      instance.accepted = *std::move(described);
+    }
+    if (!expected_.supplies_events) history_.SetForeignLogs(ForeignLogs());
     for (int i = 0; i < static_cast<int>(partitions_); ++i) {
       Choose(i);
       status.Update(instance.TakesCommands(i));
@@ -184,7 +195,7 @@ void CommandServiceWatch::Poll(Instance& instance) {
 }
 
 absl::Status CommandServiceWatch::Compare(Instance& instance, const v1::Copies& described,
-                                          const std::vector<store::internal::LogMark>& held) const {
+                                          const std::vector<HeldEvent>& held) const {
   if (static_cast<std::size_t>(described.copies_size()) != partitions_) {
     return WithReason(absl::FailedPreconditionError(absl::StrCat(
                           "the number of partitions is ", described.copies_size(), " at ", instance.address, ", but ",
@@ -200,8 +211,9 @@ absl::Status CommandServiceWatch::Compare(Instance& instance, const v1::Copies& 
   if (!instance.conflict.ok() || !side.has_whole_log()) return instance.conflict;
   for (std::uint32_t i = 0; i < partitions_; ++i) {
     // Only a replica can be behind. Any other log that is shorter is a copy that has diverged since it was verified.
-    const bool is_short = !side.is_cluster() && side.partitions(static_cast<int>(i)).end() < held[i].position.value();
-    if (held[i].position == Position() || (instance.is_verified[i] && !is_short)) continue;
+    const bool is_short =
+        !side.is_cluster() && side.partitions(static_cast<int>(i)).end() < held[i].mark.position.value();
+    if (held[i].mark.position == Position() || (instance.is_verified[i] && !is_short)) continue;
     const absl::Status verified = Verify({instance.address, side.session()}, PartitionId(i), held[i]).status();
     if (absl::IsFailedPrecondition(verified)) instance.conflict = verified;
     DAYBOOK_RETURN_IF_ERROR(verified);
@@ -226,6 +238,18 @@ absl::Status CommandServiceWatch::FollowTimelines(const v1::Copies& described) {
     number = number.Next();
   }
   return absl::OkStatus();
+}
+
+std::vector<std::uint64_t> CommandServiceWatch::ForeignLogs() const {
+  std::vector<std::uint64_t> ids;
+  for (const auto& instance : instances_) {
+    if (instance->foreign_log != 0) ids.push_back(instance->foreign_log);
+  }
+  // A diverged copy of the right log has the same id.
+  for (const auto& instance : instances_) {
+    if (instance->foreign_log == 0) std::erase(ids, LogIdOf(instance->accepted));
+  }
+  return ids;
 }
 
 void CommandServiceWatch::Choose(int partition) {
@@ -307,27 +331,29 @@ bool CommandServiceWatch::HasCompared() const {
   });
 }
 
-void CommandServiceWatch::NoteHeld(PartitionId partition, const store::internal::LogMark& mark) {
+void CommandServiceWatch::NoteHeld(PartitionId partition, const HeldEvent& event) {
   const absl::MutexLock lock(&mu_);
-  if (held_[partition.value()].position < mark.position) held_[partition.value()] = mark;
+  if (held_[partition.value()].mark.position < event.mark.position) held_[partition.value()] = event;
 }
 
 std::unique_ptr<forwarding::PendingFetch> CommandServiceWatch::Fetch(const Route& route, PartitionId partition,
-                                                                     const store::internal::LogMark& mark,
+                                                                     const HeldEvent& held,
                                                                      const store::BatchLimits& limits) const {
+  const store::internal::LogMark& mark = held.mark;
   v1::FetchRequest request;
   request.set_session(route.session);
   request.set_partition(partition.value());
   request.set_after(mark.position.value());
   if (mark.tip != store::internal::LogTip()) request.set_tip(mark.tip.data(), mark.tip.size());
+  if (held.id) request.set_event_id(std::string(held.id->raw()));
   request.set_events_max(limits.events_max);
   request.set_bytes_max(limits.bytes_max / partitions_);  // a read model holds one page for each partition
   return links_.Fetch(route.address, request, kFetchTimeout);
 }
 
 absl::StatusOr<Position> CommandServiceWatch::Verify(const Route& route, PartitionId partition,
-                                                     const store::internal::LogMark& mark) const {
-  const auto fetch = Fetch(route, partition, mark, {.events_max = 0});
+                                                     const HeldEvent& held) const {
+  const auto fetch = Fetch(route, partition, held, {.events_max = 0});
   const absl::Status status = fetch->Wait(kSilenceMax).value_or(absl::DeadlineExceededError("it does not respond"));
   if (!status.ok()) return ExplainFetchError(route.address, status);
   return Position(fetch->response().end());

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/base/internal/periodic_task.h"
+#include "daybook/core/uuid.h"
 #include "daybook/forwarding/command_links.h"
 #include "daybook/store/event_store.h"
 #include "daybook/store/internal/history.h"
@@ -26,6 +28,12 @@ struct ExpectedCommandSide {
   std::vector<std::string> addresses;
   std::vector<std::string> categories;  // of this program's aggregates; the command side must have one of them
   bool supplies_events = false;
+};
+
+// An event that a query service holds. A record on a topic lacks the stored bytes, so it has an id instead of a tip.
+struct HeldEvent {
+  store::internal::LogMark mark;
+  std::optional<Uuid> id = std::nullopt;
 };
 
 // Returns the number of partitions of the first suitable instance. kFailedPrecondition: no address belongs to this
@@ -64,17 +72,15 @@ class CommandServiceWatch {
 
   // Returns the instance for events. kFailedPrecondition: the command side has another log. kUnavailable: try again.
   absl::StatusOr<Route> EventsOf(PartitionId partition) const;
-  // Records an event that this process holds. If the mark has no tip, only its position is compared.
-  void NoteHeld(PartitionId partition, const store::internal::LogMark& mark);
+  // Records an event that this process holds.
+  void NoteHeld(PartitionId partition, const HeldEvent& event);
   // Returns whether every instance has been polled since the first event of each partition was recorded.
   bool HasCompared() const;
-  // Starts to fetch the events after `mark`. Pass its error to ExplainFetchError.
-  std::unique_ptr<forwarding::PendingFetch> Fetch(const Route& route, PartitionId partition,
-                                                  const store::internal::LogMark& mark,
+  // Starts to fetch the events after `held`. Pass its error to ExplainFetchError.
+  std::unique_ptr<forwarding::PendingFetch> Fetch(const Route& route, PartitionId partition, const HeldEvent& held,
                                                   const store::BatchLimits& limits) const;
-  // Returns the end of the log, if it has the event at `mark`. Errors as ExplainFetchError.
-  absl::StatusOr<Position> Verify(const Route& route, PartitionId partition,
-                                  const store::internal::LogMark& mark) const;
+  // Returns the end of the log, if it has that event. Errors as ExplainFetchError.
+  absl::StatusOr<Position> Verify(const Route& route, PartitionId partition, const HeldEvent& held) const;
 
  private:
   struct Instance;
@@ -84,9 +90,9 @@ class CommandServiceWatch {
   };
 
   void Poll(Instance& instance) ABSL_LOCKS_EXCLUDED(mu_);
-  absl::Status Compare(Instance& instance, const v1::Copies& described,
-                       const std::vector<store::internal::LogMark>& held) const;
+  absl::Status Compare(Instance& instance, const v1::Copies& described, const std::vector<HeldEvent>& held) const;
   absl::Status FollowTimelines(const v1::Copies& described);
+  std::vector<std::uint64_t> ForeignLogs() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Choose(int partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   forwarding::CommandLinks& links_;
@@ -95,7 +101,7 @@ class CommandServiceWatch {
   FollowedHistory& history_;
   std::vector<std::unique_ptr<Instance>> instances_;
   mutable absl::Mutex mu_;
-  std::vector<store::internal::LogMark> held_ ABSL_GUARDED_BY(mu_);
+  std::vector<HeldEvent> held_ ABSL_GUARDED_BY(mu_);
   std::vector<Choice> choices_ ABSL_GUARDED_BY(mu_);
   std::list<daybook::internal::PeriodicTask> polls_;  // one for each instance, so that a frozen one delays no other
 };

@@ -27,6 +27,13 @@ absl::Status FollowedHistory::FromCommandService(PartitionId partition, std::str
   return absl::OkStatus();
 }
 
+void FollowedHistory::SetForeignLogs(std::vector<std::uint64_t> ids) {
+  const absl::MutexLock lock(&mu_);
+  if (ids == foreign_) return;
+  foreign_ = std::move(ids);
+  if (mirror_ != nullptr) mirror_->SetForeignLogs(foreign_);
+}
+
 RemoteHistory FollowedHistory::OfCommandService(PartitionId partition) const {
   const absl::MutexLock lock(&mu_);
   return of_service_[partition.value()];
@@ -35,6 +42,7 @@ RemoteHistory FollowedHistory::OfCommandService(PartitionId partition) const {
 void FollowedHistory::Mirror(app::History* other) {
   const absl::MutexLock lock(&mu_);
   mirror_ = other;
+  if (mirror_ != nullptr) mirror_->SetForeignLogs(foreign_);
   for (std::uint32_t i = 0; i < of_topics_.size(); ++i) Update(PartitionId(i));
 }
 

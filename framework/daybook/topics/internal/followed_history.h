@@ -2,6 +2,7 @@
 #define DAYBOOK_TOPICS_INTERNAL_FOLLOWED_HISTORY_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <string_view>
 #include <vector>
 
@@ -32,6 +33,9 @@ class FollowedHistory {
   absl::Status FromCommandService(PartitionId partition, std::string_view text,
                                   const store::internal::LogIdentity& identity) ABSL_LOCKS_EXCLUDED(mu_);
 
+  // Like app::History::SetForeignLogs.
+  void SetForeignLogs(std::vector<std::uint64_t> ids) ABSL_LOCKS_EXCLUDED(mu_);
+
   RemoteHistory OfCommandService(PartitionId partition) const ABSL_LOCKS_EXCLUDED(mu_);
 
   // Keeps `other` up to date, until it is called with null.
@@ -43,6 +47,7 @@ class FollowedHistory {
   mutable absl::Mutex mu_;
   std::vector<store::internal::Timelines> of_topics_ ABSL_GUARDED_BY(mu_);
   std::vector<RemoteHistory> of_service_ ABSL_GUARDED_BY(mu_);
+  std::vector<std::uint64_t> foreign_ ABSL_GUARDED_BY(mu_);
   app::History* mirror_ ABSL_GUARDED_BY(mu_) = nullptr;
 };
 

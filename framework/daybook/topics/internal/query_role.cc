@@ -63,7 +63,6 @@ class QueryRole final : public app::Extension {
   absl::Status CheckFirstLoad() const;
   absl::Status CheckComplete() const;
   void ConfirmPartitions();
-  void NoteTopicEnds() const;
   void SaveSource();
 
   const QueryRoleOptions options_;
@@ -130,7 +129,7 @@ absl::Status QueryRole::OpenSources(const app::internal::ServiceParts& parts, ap
   if (links_ != nullptr)
     watch_ = &host.Keep(std::make_unique<CommandServiceWatch>(*links_, expected_, partitions_, *history_));
   if (!is_direct()) {
-    DAYBOOK_ASSIGN_OR_RETURN(external.sources, OpenTopicSources(options_, partitions_, *bus_, *history_, host));
+    DAYBOOK_ASSIGN_OR_RETURN(external.sources, OpenTopicSources(options_, partitions_, *bus_, *history_, watch_, host));
     return absl::OkStatus();
   }
   RemoteEventsOptions remote;
@@ -192,7 +191,6 @@ absl::Status QueryRole::Start(app::Engine& engine, app::Host& host) {
   task_.emplace(kSourceCheckInterval, [this] {
     ConfirmPartitions();
     SaveSource();
-    NoteTopicEnds();
   });
   host.AtStop([this] {
     task_.reset();
@@ -219,12 +217,6 @@ void QueryRole::ConfirmPartitions() {
   }
 }
 
-// A record does not have the stored bytes of its event, so only the position can be compared.
-void QueryRole::NoteTopicEnds() const {
-  if (is_direct() || watch_ == nullptr) return;
-  for (const LogPlace& end : engine_->LogEnds()) watch_->NoteHeld(end.partition, {.position = end.position});
-}
-
 absl::Status QueryRole::CheckFirstLoad() const {
   if (confirms_partitions_) {
     return absl::UnavailableError(
@@ -234,7 +226,6 @@ absl::Status QueryRole::CheckFirstLoad() const {
   // The watch started before the read models were opened, so it may have accepted a log that they do not belong to.
   if (watch_ != nullptr && !has_compared_) {
     if (!engine_->models().Readiness().ok()) return absl::UnavailableError("the read models have not caught up");
-    NoteTopicEnds();
     if (!watch_->HasCompared()) return absl::UnavailableError("comparing the read models with the command side");
     has_compared_ = true;
   }

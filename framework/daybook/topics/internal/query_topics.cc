@@ -50,7 +50,8 @@ absl::Status ExposeTopics(const QueryRoleOptions& options, bus::Bus& bus, const 
 
 absl::StatusOr<std::vector<projection::EventSource*>> OpenTopicSources(const QueryRoleOptions& options,
                                                                        std::size_t partitions, bus::Bus& bus,
-                                                                       FollowedHistory& history, app::Host& host) {
+                                                                       FollowedHistory& history,
+                                                                       CommandServiceWatch* watch, app::Host& host) {
   TopicInput& input = host.Keep(std::make_unique<TopicInput>());
   DAYBOOK_ASSIGN_OR_RETURN(
       input.letters, bus::DeadLetterWriter::Start({.name = options.program, .topics = options.events_topics}, bus));
@@ -67,6 +68,11 @@ absl::StatusOr<std::vector<projection::EventSource*>> OpenTopicSources(const Que
     source.on_timelines = [&history, i](std::string_view timelines) {
       return history.FromTopics(PartitionId(i), timelines);
     };
+    if (watch != nullptr) {
+      source.on_read = [watch, i](Position position, const Uuid& id) {
+        watch->NoteHeld(PartitionId(i), {{.position = position}, id});
+      };
+    }
     sources.push_back(&input.sources.emplace_back(bus, std::move(source)));
   }
   DAYBOOK_RETURN_IF_ERROR(ExposeTopics(options, bus, input, host));

@@ -8,16 +8,18 @@
 #include "daybook/app/host.h"
 #include "daybook/bus/bus.h"
 #include "daybook/projection/event_source.h"
+#include "daybook/topics/internal/command_service_watch.h"
 #include "daybook/topics/internal/followed_history.h"
 #include "daybook/topics/internal/query_role.h"
 
 namespace daybook::topics::internal {
 
 // Returns a source for each partition of the event topics. The host keeps them, and exposes their metrics and dead
-// letters. `bus` and `history` must outlive them. The brokers need not be running.
+// letters. `bus`, `history` and `watch`, which may be null, must outlive them. The brokers need not be running.
 absl::StatusOr<std::vector<projection::EventSource*>> OpenTopicSources(const QueryRoleOptions& options,
                                                                        std::size_t partitions, bus::Bus& bus,
-                                                                       FollowedHistory& history, app::Host& host);
+                                                                       FollowedHistory& history,
+                                                                       CommandServiceWatch* watch, app::Host& host);
 
 }  // namespace daybook::topics::internal
 

@@ -46,7 +46,7 @@ class RemoteEventSource final : public projection::EventSource {
 
   absl::StatusOr<Position> ReadEnd(const Mark& mark) const {
     DAYBOOK_ASSIGN_OR_RETURN(const Route route, watch_.EventsOf(options_.partition));
-    if (options_.complete_at || route.loading.empty()) return watch_.Verify(route, options_.partition, mark);
+    if (options_.complete_at || route.loading.empty()) return watch_.Verify(route, options_.partition, {mark});
     return WithReason(absl::UnavailableError(absl::StrCat("the command side at ", route.address,
                                                           " does not have all data yet: ", route.loading)),
                       "FIRST_LOAD");
@@ -66,7 +66,7 @@ class RemoteEventSource final : public projection::EventSource {
       const std::optional<absl::Status> ended = page->Wait(absl::ZeroDuration());
       if (!ended || (ended->ok() && !page->response().events().empty())) return page;
     }
-    page = watch_.Fetch(route, options_.partition, mark, limits);
+    page = watch_.Fetch(route, options_.partition, {mark}, limits);
     shared = page;
     return page;
   }
@@ -156,7 +156,7 @@ class RemoteEventSource::Feed final : public projection::EventFeed {
                         event.count(), type, event.envelope(), event.data()});
     }
     mark_ = {events.back().position, projection::TipOf(events.back())};
-    source_.watch_.NoteHeld(source_.options_.partition, mark_);
+    source_.watch_.NoteHeld(source_.options_.partition, {mark_});
     source_.RaiseEnd(Position(delivered_->response().end()));
     return events;
   }
@@ -179,7 +179,7 @@ absl::StatusOr<std::unique_ptr<projection::EventFeed>> RemoteEventSource::Open(c
         "it was built with --events_from=topics. Keep that setting, or use a new --data_dir");
   }
   const Mark mark = {start.after, start.tip};
-  watch_.NoteHeld(options_.partition, mark);
+  watch_.NoteHeld(options_.partition, {mark});
   absl::StatusOr<Position> log_end = ReadEnd(mark);
   if (absl::IsUnavailable(log_end.status()) && options_.complete_at && *options_.complete_at <= start.after) {
     log_end = *options_.complete_at;

@@ -456,6 +456,26 @@ TEST_F(QueryRoleTest, MistakesAreRefusedWithTheirCauseAndChangeNothing) {
   EXPECT_TRUE(Shows(*StartQuery(foreign.address + "," + options.address), created));
 }
 
+TEST_F(QueryRoleTest, OnTopicsItRefusesAnUnrelatedLongerLogAndItsTokens) {
+  SideOptions options = {.topics = bus_.get()};
+  SideOptions unrelated = {.name = "unrelated"};
+  const auto side = StartSide(options);
+  const auto other = StartSide(unrelated);
+  ASSERT_TRUE(side->BecomesReady() && other->BecomesReady());
+  const Reply foreign = Create(*other, "a");
+  Create(*other, "b");
+  auto query = std::make_unique<Node>(QueryApp(unrelated.address, EventsFrom::kTopics), Path("query"));
+  const Reply created = Create(*side, "c");
+  for (int start = 0; start < 2; ++start) {  // the event arrives while it runs, and is then already there
+    EXPECT_TRUE(Shows(*query, created));
+    ASSERT_TRUE(query->Reports("has another event at position 1"));
+    EXPECT_THAT(ReadBack(*query, foreign).body, HasSubstr("consistency-token-lost"));
+    EXPECT_EQ(Post(*query, "d").status, 503);
+    query.reset();
+    query = std::make_unique<Node>(QueryApp(unrelated.address, EventsFrom::kTopics), Path("query"));
+  }
+}
+
 TEST_F(QueryRoleTest, ProcessManagersRunOnlyOnTheCommandSide) {
   SideOptions options = {.partitions = 2, .topics = bus_.get()};
   const auto side = StartSide(options, WithScales());

@@ -114,7 +114,14 @@ absl::Status Import::CheckLog(std::size_t number) {
   DAYBOOK_RETURN_IF_ERROR(CheckTags(log, rows.inputs));
   DAYBOOK_RETURN_IF_ERROR(history_.AddLog(rows.inputs));
   for (const store::InputPosition& input : rows.inputs) {
-    if (CommandOffsetOf(input)) command_positions_[input.source].push_back(input);
+    if (!CommandOffsetOf(input)) continue;
+    std::vector<store::InputPosition>& of_logs = command_positions_[input.source];
+    if (of_logs.empty()) {
+      DAYBOOK_ASSIGN_OR_RETURN(const bus::ReadMark start, number == 0 ? bus::internal::DecodeCommonStart(input.value)
+                                                                      : bus::internal::kBeforeFirstRecord);
+      of_logs.assign(logs_.size(), {input.source, bus::internal::EncodeMark(start)});
+    }
+    of_logs[number] = input;
   }
   const std::unique_ptr<store::EventCursor> cursor = log.ReadAll(Position(1));
   while (true) {
@@ -250,8 +257,8 @@ void Import::Tell(std::string_view what) {
 absl::Status Import::AddCommandPositions() {
   const auto is_earlier = [](const auto& a, const auto& b) { return CommandOffsetOf(a) < CommandOffsetOf(b); };
   for (const auto& [source, inputs] : command_positions_) {
-    if (inputs.size() < logs_.size()) continue;  // one log is still at the first record
     const store::InputPosition& earliest = *std::min_element(inputs.begin(), inputs.end(), is_earlier);
+    if (CommandOffsetOf(earliest) < bus::Offset(0)) continue;  // one log is still at the first record
     for (const auto& target : targets_) DAYBOOK_RETURN_IF_ERROR(target->Add(earliest));
   }
   return absl::OkStatus();

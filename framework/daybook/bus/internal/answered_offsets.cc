@@ -7,27 +7,48 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::bus::internal {
+namespace {
+
+// Returns one mark or two.
+absl::StatusOr<std::vector<ReadMark>> DecodeReadMarks(std::string_view text) {
+  const std::vector<std::string> parts = absl::StrSplit(ToAbsl(text), ' ');
+  std::vector<ReadMark> marks;
+  for (std::size_t i = 0; i + 1 < parts.size(); i += 2) {
+    std::int64_t offset = 0;
+    std::int64_t millis = 0;
+    if (!absl::SimpleAtoi(parts[i], &offset) || !absl::SimpleAtoi(parts[i + 1], &millis)) break;
+    marks.push_back({Offset(offset), Timestamp::FromMillis(millis)});
+  }
+  if (marks.size() <= 2 && parts.size() == 2 * marks.size() && !marks.empty()) return marks;
+  return absl::DataLossError(absl::StrCat("a stored input position cannot be read: ", ToAbsl(text)));
+}
+
+}  // namespace
 
 std::string InputSourceOf(const TopicPartition& partition) { return partition.ToString(); }
 
 std::string EncodeMark(const ReadMark& mark) { return absl::StrCat(mark.offset.value(), " ", mark.timestamp.millis()); }
 
 absl::StatusOr<ReadMark> DecodeMark(std::string_view text) {
-  const std::vector<std::string> parts = absl::StrSplit(ToAbsl(text), ' ');
-  std::int64_t offset = 0;
-  std::int64_t millis = 0;
-  if (parts.size() != 2 || !absl::SimpleAtoi(parts[0], &offset) || !absl::SimpleAtoi(parts[1], &millis)) {
-    return absl::DataLossError(absl::StrCat("a stored input position cannot be read: ", ToAbsl(text)));
-  }
-  return ReadMark{Offset(offset), Timestamp::FromMillis(millis)};
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<ReadMark> marks, DecodeReadMarks(text));
+  return marks.front();
+}
+
+absl::StatusOr<ReadMark> DecodeCommonStart(std::string_view text) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<ReadMark> marks, DecodeReadMarks(text));
+  return marks.back();
 }
 
 AnsweredOffsets::AnsweredOffsets(TopicPartition partition, std::optional<ReadMark> stored, PartitionId log,
-                                 std::uint64_t term)
-    : LeaderInput(log, term), source_(InputSourceOf(partition)), mark_(stored) {}
+                                 std::uint64_t term, std::optional<ReadMark> common_start)
+    : LeaderInput(log, term),
+      source_(InputSourceOf(partition)),
+      suffix_(common_start ? " " + EncodeMark(*common_start) : ""),
+      mark_(stored) {}
 
 void AnsweredOffsets::Took(Offset offset, Timestamp timestamp) {
   absl::MutexLock lock(&mu_);
@@ -67,7 +88,7 @@ bool AnsweredOffsets::NeedsStoring() const {
 store::InputPosition AnsweredOffsets::position() {
   absl::MutexLock lock(&mu_);
   moved_ = false;
-  return {source_, mark_.has_value() ? EncodeMark(*mark_) : EncodeMark({Offset(-1), Timestamp()})};
+  return {source_, EncodeMark(mark_.value_or(kBeforeFirstRecord)) + suffix_};
 }
 
 }  // namespace daybook::bus::internal

@@ -21,13 +21,20 @@ std::string InputSourceOf(const TopicPartition& partition);
 std::string EncodeMark(const ReadMark& mark);
 absl::StatusOr<ReadMark> DecodeMark(std::string_view text);  // kDataLoss
 
+// An import by release 0.2.0 left a single log's position in partition 0 only. The other partitions start there while
+// they have no position. Partition 0 therefore keeps this common start as a second mark when it moves on.
+// Takes the text of partition 0. kDataLoss.
+absl::StatusOr<ReadMark> DecodeCommonStart(std::string_view text);
+inline constexpr ReadMark kBeforeFirstRecord = {Offset(-1), Timestamp()};
+
 // Which records of one partition are answered: the low watermark of those that were read.
 //
 // Thread safety: every method from any thread.
 class AnsweredOffsets final : public runtime::internal::LeaderInput {
  public:
-  // `stored`: the mark that the store has.
-  AnsweredOffsets(TopicPartition partition, std::optional<ReadMark> stored, PartitionId log, std::uint64_t term);
+  // `stored`: the mark that the store has. `common_start` is set for partition 0 of several.
+  AnsweredOffsets(TopicPartition partition, std::optional<ReadMark> stored, PartitionId log, std::uint64_t term,
+                  std::optional<ReadMark> common_start = std::nullopt);
 
   // Read, in rising order.
   void Took(Offset offset, Timestamp timestamp);
@@ -48,6 +55,7 @@ class AnsweredOffsets final : public runtime::internal::LeaderInput {
   };
 
   const std::string source_;
+  const std::string suffix_;  // of the stored text
   mutable absl::Mutex mu_;
   std::deque<Taken> taken_ ABSL_GUARDED_BY(mu_);  // behind the mark, by offset
   std::optional<ReadMark> mark_ ABSL_GUARDED_BY(mu_);

@@ -37,7 +37,8 @@ CommandPositions::Track CommandPositions::NewTrack(const TopicPartition& source,
                                                    std::optional<ReadMark> stored) const {
   if (terms_[log] == 0) return {stored, nullptr, {}};
   const PartitionId id(static_cast<std::uint32_t>(log));
-  return {stored, std::make_shared<AnsweredOffsets>(source, stored, id, terms_[log]), {}};
+  const auto start = log == 0 && logs_.size() > 1 ? std::optional(CommonStart(source)) : std::nullopt;
+  return {stored, std::make_shared<AnsweredOffsets>(source, stored, id, terms_[log], start), {}};
 }
 
 std::vector<CommandPositions::Track>& CommandPositions::TracksOf(const TopicPartition& source) {
@@ -49,12 +50,25 @@ std::vector<CommandPositions::Track>& CommandPositions::TracksOf(const TopicPart
 absl::StatusOr<std::optional<ReadMark>> CommandPositions::ReadStored(const TopicPartition& source,
                                                                      std::size_t log) const {
   DAYBOOK_ASSIGN_OR_RETURN(const auto text, logs_[log]->store().FindInputPosition(InputSourceOf(source)));
-  if (!text) return std::nullopt;
-  DAYBOOK_ASSIGN_OR_RETURN(const ReadMark mark, DecodeMark(*text));
+  DAYBOOK_ASSIGN_OR_RETURN(const ReadMark mark, text ? DecodeMark(*text) : CommonStart(source));
   return mark.offset < Offset(0) ? std::nullopt : std::optional(mark);
 }
 
+ReadMark CommandPositions::CommonStart(const TopicPartition& source) const {
+  const auto found = common_starts_.find(source);
+  return found == common_starts_.end() ? kBeforeFirstRecord : found->second;
+}
+
+absl::Status CommandPositions::LoadCommonStart(const TopicPartition& source) {
+  const auto text = logs_.front()->store().FindInputPosition(InputSourceOf(source));
+  if (absl::IsFailedPrecondition(text.status())) return absl::OkStatus();  // there is no replica here
+  if (!text.ok() || !text->has_value()) return text.status();
+  DAYBOOK_ASSIGN_OR_RETURN(common_starts_[source], DecodeCommonStart(**text));
+  return absl::OkStatus();
+}
+
 absl::Status CommandPositions::Load(const TopicPartition& source) {
+  if (logs_.size() > 1) DAYBOOK_RETURN_IF_ERROR(LoadCommonStart(source));
   for (std::size_t log = 0; log < logs_.size(); ++log) {
     const absl::StatusOr<std::optional<ReadMark>> stored = ReadStored(source, log);
     if (!stored.ok() && terms_[log] != 0) return stored.status();
@@ -72,6 +86,7 @@ absl::StatusOr<CommandPositions::Inputs> CommandPositions::Reset(
       if (track.input == nullptr || !track.stored) continue;
       DAYBOOK_ASSIGN_OR_RETURN(const bool selected, select(Start{source, OffsetAfter(track.stored), track.stored}));
       if (!selected) continue;
+      if (log == 0) common_starts_.erase(source);
       track = NewTrack(source, log, std::nullopt);
       reset.push_back(track.input);
     }

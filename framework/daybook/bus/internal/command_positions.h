@@ -83,11 +83,14 @@ class CommandPositions {
   std::vector<Track>& TracksOf(const TopicPartition& source);
   Track NewTrack(const TopicPartition& source, std::size_t log, std::optional<ReadMark> stored) const;
   absl::StatusOr<std::optional<ReadMark>> ReadStored(const TopicPartition& source, std::size_t log) const;
+  absl::Status LoadCommonStart(const TopicPartition& source);
+  ReadMark CommonStart(const TopicPartition& source) const;
   void DropExecuted(const TopicPartition& source, std::size_t log, std::deque<Pending>& pending) const;
 
   const std::vector<runtime::Partition*> logs_;
   const std::vector<std::uint64_t> terms_;
   std::map<TopicPartition, std::vector<Track>> tracks_;  // each by log
+  std::map<TopicPartition, ReadMark> common_starts_;     // see DecodeCommonStart
   std::vector<Start> unverified_;
 };
 

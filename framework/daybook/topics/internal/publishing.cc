@@ -17,10 +17,10 @@
 #include "daybook/base/strings.h"
 #include "daybook/bus/dead_letter.h"
 #include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/fixed_input.h"
 #include "daybook/bus/internal/publisher_role.h"
 #include "daybook/bus/internal/stored_events.h"
 #include "daybook/bus/internal/topic_tail.h"
-#include "daybook/runtime/input_progress.h"
 #include "daybook/subscriptions/internal/conversion.h"
 
 namespace daybook::topics::internal {
@@ -32,16 +32,6 @@ constexpr std::size_t kWatchSlowdownMax = 5;
 constexpr std::size_t kStallTailRecords = 16;
 constexpr absl::Duration kStallReadTimeout = absl::Seconds(2);  // short, because a shutdown waits for it
 constexpr absl::Duration kComparisonTimeout = absl::Seconds(5);
-
-class PublisherCheckpointInput final : public runtime::InputProgress {
- public:
-  explicit PublisherCheckpointInput(store::InputPosition input) : input_(std::move(input)) {}
-  void Decided(std::uint64_t /*ticket*/) override {}
-  store::InputPosition position() override { return input_; }
-
- private:
-  const store::InputPosition input_;
-};
 
 bool IsProcessAggregate(const app::internal::AggregatePart& part) {
   return !part.events.empty() && EventCatalog::IsProcessEvent(part.events.front().type->GetTypeName());
@@ -216,8 +206,7 @@ bus::internal::PublisherRole Publishing::Impl::RoleOf(std::size_t number) {
   role.checkpoint_events = options.checkpoint_events;
   role.store_checkpoint = [partition](store::InputPosition input) {
     // If this write fails, the next start only rereads more of the log.
-    partition->StoreInput(std::make_shared<PublisherCheckpointInput>(std::move(input)),
-                          [](const absl::StatusOr<runtime::CommandOutcome>&) {});
+    bus::internal::StoreInputLater(*partition, std::move(input));
   };
   if (options.journal.empty()) return role;
   role.transactional_id = absl::StrCat(options.journal, ".publisher.", number);

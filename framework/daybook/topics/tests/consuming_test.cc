@@ -10,6 +10,7 @@
 
 #include "absl/synchronization/notification.h"
 #include "daybook/base/reason.h"
+#include "daybook/bus/internal/fixed_input.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/runtime/partition_set.h"
 #include "daybook/runtime/standing_partition.h"
@@ -294,6 +295,21 @@ TEST_F(ConsumingTest, EachPartitionResumesAtItsOwnPosition) {
   CreateTopics();
   Send(5);
   run("TOPIC_RECREATED");
+}
+
+// The commands before that position have no outcomes here, as if those had expired.
+TEST_F(ConsumingTest, AllPartitionsStartAtAPositionThatWasImportedIntoTheFirst) {
+  Send(20);
+  const auto tail = bus::ReadTail(*bus_, {kCommands, bus::BusPartition(0)}, 1, kLimit).value();
+  const auto engine = Open();
+  const std::string source = absl::StrCat(kCommands, "/0");
+  runtime::Partition& first = *engine->partitions()[0];
+  bus::internal::StoreInputLater(first, {source, absl::StrCat("19 ", tail.records()[0].timestamp.millis())});
+  ASSERT_TRUE(Eventually([&] { return first.store().FindInputPosition(source)->has_value(); }));
+  sent_.clear();
+  Send(20);
+  ExpectEveryCommandOnce(*Consume(*engine), *engine);
+  EXPECT_THAT(**first.store().FindInputPosition(source), ::testing::MatchesRegex("39 [0-9]+ 19 [0-9]+"));
 }
 
 TEST_F(ConsumingTest, AFrozenReaderKeepsTheOrder) {

@@ -25,7 +25,7 @@ daybook_module(bus_runtime
           internal/decided_commands.cc internal/log_recovery.cc internal/partition_reader.cc internal/state_record.cc
           internal/topic_tail.cc internal/topic_watch.cc source_owner.cc
           internal/event_substitute.cc internal/fenced_writer.cc internal/offset_reader.cc
-          internal/publisher_checkpoint.cc internal/command_positions.cc
+          internal/publisher_checkpoint.cc internal/command_positions.cc internal/direct_capture.cc
   PUBLIC daybook::bus daybook::codec daybook::runtime absl::flat_hash_map
   PRIVATE daybook::proto absl::flat_hash_set absl::synchronization)
 

@@ -18,6 +18,7 @@
 #include "daybook/bus/dead_letter.h"
 #include "daybook/bus/internal/answered_offsets.h"
 #include "daybook/bus/internal/command_positions.h"
+#include "daybook/bus/internal/direct_capture.h"
 
 namespace daybook::bus {
 namespace {
@@ -142,6 +143,7 @@ struct CommandConsumer::Impl {
   // The partition's threads, or the reader's.
   void OnOutcome(const Place& place, absl::StatusOr<runtime::CommandOutcome> outcome);
   void OnError(const Place& place, const absl::Status& error);
+  void FailTerm(const AnsweredOffsets& input, const absl::Status& why) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu);
   void SetAside(Place place, std::string_view stage, const absl::Status& why);
 
   // The thread of dead letters.
@@ -160,6 +162,7 @@ struct CommandConsumer::Impl {
 
   // The reader's thread only.
   std::optional<internal::CommandPositions> positions;
+  internal::DirectCapture direct_capture;
   absl::Duration stored_at;                   // monotonic
   std::optional<std::uint64_t> catch_up_end;  // the ends of the topics when they were first reached
   bool only_watches = false;                  // may_read has refused for good
@@ -241,6 +244,7 @@ absl::Status CommandConsumer::Impl::ReadFromStoredPositions() {
   const std::vector<std::uint64_t> terms = LedTerms();  // first, so that the positions are not older than the terms
   positions.emplace(logs, terms);
   catch_up_end.reset();
+  DAYBOOK_ASSIGN_OR_RETURN(direct_capture, internal::DirectCapture::Read(logs.front()->store()));
   DAYBOOK_RETURN_IF_ERROR(LoadPositions(*consumer));
   if (!has_forgotten) DAYBOOK_RETURN_IF_ERROR(ForgetPositions(*consumer));
   has_forgotten = has_forgotten || (!options.log_is_shared && std::count(terms.begin(), terms.end(), 0U) == 0);
@@ -352,6 +356,11 @@ void CommandConsumer::Impl::Execute(Place place) {
   }
   if (!command.ok()) return SetAside(std::move(place), kUndecodable, command.status());
   if (!log.ok()) return SetAside(std::move(place), kNotCarriedOut, log.status());
+  if (const absl::Status stale = direct_capture.Check(*command, place.record()); !stale.ok()) {
+    Log(LogLevel::kError, "commands are not executed", {{"consumer", options.name}, {"error", stale.ToString()}});
+    absl::MutexLock lock(&mu);
+    return FailTerm(*place.offsets, stale);
+  }
   if (IsTracing()) command->traceparent = TraceArrival(command->traceparent, place.record());
   place.source_time = command->source_time;
   while (const std::optional<absl::Duration> delay = TryExecute(*command, place)) {
@@ -468,13 +477,16 @@ void CommandConsumer::Impl::OnError(const Place& place, const absl::Status& erro
       return;
     }
     if (is_refused || absl::IsUnavailable(error) || absl::IsResourceExhausted(error)) {
-      TermFailure& failure = failures[place.offsets->partition().value()];
-      if (failure.term != place.offsets->term()) failure = {place.offsets->term(), error};
-      must_reload = true;
-      return;
+      return FailTerm(*place.offsets, error);
     }
   }
   SetAside(place, kNotCarriedOut, error);
+}
+
+void CommandConsumer::Impl::FailTerm(const AnsweredOffsets& input, const absl::Status& why) {
+  TermFailure& failure = failures[input.partition().value()];
+  if (failure.term != input.term()) failure = {input.term(), why};
+  must_reload = true;
 }
 
 void CommandConsumer::Impl::SetAside(Place place, std::string_view stage, const absl::Status& why) {

@@ -105,6 +105,8 @@ struct CommandConsumerStats {
 //   6. If the log has several partitions, invariants 1 and 2 hold for each. Only its leader executes its commands, so
 //      every instance of a cluster needs a consumer. A consumer that cannot determine a record's partition dead-letters
 //      it for all partitions that it leads, because another release may assign it to any of them.
+//   7. If the log has captured a database without topics, a gateway's command from before then stops it with reason
+//      STALE_COMMANDS.
 class CommandConsumer {
  public:
   // Starts its threads, which wait for the broker. kInvalidArgument: no topics, one twice, or one to forget that is
@@ -120,7 +122,7 @@ class CommandConsumer {
   void Stop(absl::Duration grace);
 
   // OK; kUnavailable: starting, stopping, the broker, dead letters that cannot be sent; kFailedPrecondition: a human
-  // must act (invariant 5).
+  // must act (invariants 5 and 7).
   absl::Status Readiness() const;
 
   CommandConsumerStats stats() const;

@@ -9,7 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/engine.h"
 #include "daybook/base/config.h"
+#include "daybook/base/internal/periodic_task.h"
+#include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/internal/direct_capture.h"
 #include "daybook/capture/dead_letter_files.h"
 #include "daybook/capture/executor_sink.h"
 #include "daybook/capture/file_feed.h"
@@ -35,6 +38,7 @@ namespace daybook::capture {
 namespace {
 
 constexpr char kGatewayPage[] = "/gateway";
+constexpr absl::Duration kDirectCaptureInterval = absl::Seconds(5);
 
 std::string Setting(std::string_view name) { return "--" + SettingName(name); }
 
@@ -42,6 +46,17 @@ std::string Setting(std::string_view name) { return "--" + SettingName(name); }
 bool IsSwitchedOn(std::string_view name) {
   const std::string value = SettingText(SettingName(name)).value_or("");
   return !value.empty() && value != "false";
+}
+
+// Lets a later command consumer recognise the commands that are older than this log's data.
+void RecordDirectCapture(const Database& database, app::Engine& engine, app::Host& host) {
+  const auto record = [&engine, actor = std::string(database.actor())] {
+    const absl::Status recorded = bus::internal::DirectCapture::Advance(engine.partitions(), actor);
+    if (!recorded.ok())
+      Log(LogLevel::kWarning, "the time of the capture was not recorded", {{"error", recorded.ToString()}});
+  };
+  host.Keep(std::make_unique<daybook::internal::PeriodicTask>(kDirectCaptureInterval, record));
+  host.AtStop(record);
 }
 
 class CaptureInApp final : public app::Extension {
@@ -139,8 +154,9 @@ absl::Status CaptureInApp::Start(app::Engine& engine, app::Host& host) {
   if (!uses_brokers && !kafka_.brokers.empty()) return NeedsBoth();
   // The engine refuses every command and is not ready. The changes stay in their topics or file until that is resolved.
   if (!engine.conflict().ok()) return absl::OkStatus();
-  if (!instance_.empty()) return StartFile(engine, host);
-  return live_.sources.empty() ? absl::OkStatus() : StartLive(engine, host);
+  if (!captures()) return absl::OkStatus();
+  RecordDirectCapture(database_, engine, host);  // first, so that it stops after the capture
+  return instance_.empty() ? StartLive(engine, host) : StartFile(engine, host);
 }
 
 absl::Status CaptureInApp::StartFile(app::Engine& engine, app::Host& host) const {

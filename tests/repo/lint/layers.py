@@ -40,7 +40,7 @@ SHARED_INTERNAL = {
     "daybook/base/internal/backoff.h", "daybook/base/internal/text_file.h",
     "daybook/subscriptions/internal/listener_source.h", "daybook/subscriptions/internal/conversion.h",
     "daybook/bus/internal/publisher_role.h", "daybook/bus/internal/stored_events.h",
-    "daybook/bus/internal/topic_tail.h", "daybook/bus/internal/fixed_input.h",
+    "daybook/bus/internal/topic_tail.h", "daybook/bus/internal/fixed_input.h", "daybook/bus/internal/direct_capture.h",
     "daybook/codec/internal/schema_changes.h", "daybook/codec/internal/stored_schemas.h",
     "daybook/base/internal/periodic_task.h", "daybook/subscriptions/internal/catalog.h",
     "daybook/runtime/internal/leader_input.h", "daybook/bus/internal/answered_offsets.h",

@@ -12,8 +12,10 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/base/config.h"
+#include "daybook/bus/internal/direct_capture.h"
 #include "daybook/capture/tests/parcel_database.h"
 #include "daybook/http/testing/client.h"
+#include "daybook/runtime/last_recorded_at.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/temporary_directory.h"
 
@@ -66,6 +68,14 @@ TEST_F(CaptureTest, RecordedRowsBecomeAggregatesOfTheApp) {
   EXPECT_THAT(std::string(client.Send("GET", "/parcels/north-7", {}, "")->body),
               HasSubstr(R"("client_id":"ACME","to":"Riga")"));
   EXPECT_THAT(std::string(admin.Send("GET", "/metrics", {}, "")->body), HasSubstr("\ngateway_applied 4"));
+
+  running->reset();
+  app::EngineOptions options;
+  options.data_dir = settings_.data_dir;
+  const auto engine = app_.Open(options).value();
+  const auto recorded = bus::internal::DirectCapture::Read(engine->store()).value();
+  EXPECT_EQ(recorded.actor, Depot().actor());
+  EXPECT_EQ(recorded.until, runtime::LastRecordedAt(engine->store()).value());
 }
 
 TEST_F(CaptureTest, SettingsThatDoNotFitAreNamedAsTheProgramHasThem) {

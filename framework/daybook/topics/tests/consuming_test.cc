@@ -10,6 +10,7 @@
 
 #include "absl/synchronization/notification.h"
 #include "daybook/base/reason.h"
+#include "daybook/bus/internal/direct_capture.h"
 #include "daybook/bus/internal/fixed_input.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/runtime/partition_set.h"
@@ -91,6 +92,7 @@ class ConsumingTest : public ::testing::Test {
       command.type = order.GetTypeName();
       command.payload = order.SerializeAsString();
       command.source = "/test";
+      command.actor = actor_;
       bus::HeaderList headers;
       Write(bus::EncodeCommand(kCommands, command, headers).value());
       sent_[key].push_back(serial_);
@@ -240,6 +242,7 @@ class ConsumingTest : public ::testing::Test {
   bus::CommandConsumerOptions options_;
   std::uint32_t partitions_ = 4;
   int serial_ = 0;
+  std::string actor_ = "shop";
   Orders sent_;
 };
 
@@ -310,6 +313,33 @@ TEST_F(ConsumingTest, AllPartitionsStartAtAPositionThatWasImportedIntoTheFirst) 
   Send(20);
   ExpectEveryCommandOnce(*Consume(*engine), *engine);
   EXPECT_THAT(**first.store().FindInputPosition(source), ::testing::MatchesRegex("39 [0-9]+ 19 [0-9]+"));
+}
+
+TEST_F(ConsumingTest, AGatewaysCommandsFromBeforeADirectCaptureAreRefused) {
+  Send(1, 1);  // of another sender, so it is executed
+  actor_ = "gateway";
+  Send(5, 1);
+  const std::int64_t sent_ms = Clock::System().Now().millis();
+  ASSERT_TRUE(Eventually([&] { return Clock::System().Now().millis() > sent_ms; }));
+  const auto engine = Open();
+  ASSERT_TRUE(engine->executor<Tab>().ExecuteAndWait("captured", pb::Settle(), {}).ok());
+  ASSERT_EQ(bus::internal::DirectCapture::Advance(engine->partitions(), actor_), absl::OkStatus());
+  store::EventStore& first = engine->partitions()[0]->store();
+  ASSERT_TRUE(Eventually([&] { return bus::internal::DirectCapture::Read(first)->actor == actor_; }));
+  for (int start = 0; start < 2; ++start) {
+    const auto role = Consume(*engine);
+    absl::Status readiness;
+    ASSERT_TRUE(Eventually([&] { return !absl::IsUnavailable(readiness = role->consumer().Readiness()); }));
+    EXPECT_EQ(ReasonOf(readiness), "STALE_COMMANDS");
+  }
+  sent_["0"].resize(1);
+  EXPECT_EQ(Executed(engine->partition()), sent_) << testing::DataFault("stale commands were executed");
+
+  ASSERT_EQ(bus_->admin().DeleteTopic(kCommands, kLimit), absl::OkStatus());
+  CreateTopics();
+  options_.forget_positions = {kCommands};
+  Send(5);
+  ExpectEveryCommandOnce(*Consume(*engine), *engine);
 }
 
 TEST_F(ConsumingTest, AFrozenReaderKeepsTheOrder) {

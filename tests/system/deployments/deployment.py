@@ -7,10 +7,14 @@ from collections.abc import Sequence
 
 from stack.base import HOST, free_ports
 from tests.system.deployments.partner import Partner
-from tests.system.deployments.topics import Topics
+from tests.system.deployments.topics import EVENTS, Topics
 from tests.system.service import Service
 
 FIRST_RELEASE, SECOND_RELEASE, TOOL = os.environ["DEPLOYMENTS_PROGRAMS"].split(os.pathsep)
+
+
+def run_tool(*arguments: object) -> None:
+    subprocess.run([TOOL, *map(str, arguments)], stdout=subprocess.DEVNULL, timeout=120, check=True)
 
 
 class Process:
@@ -34,6 +38,9 @@ class Process:
         code = self.service.stop()
         assert code == 0, f"{self.data_dir.name} exited with code {code}"
 
+    def move_data_aside(self) -> None:
+        self.data_dir.rename(f"{self.data_dir}.old")
+
     def serve_model(self, name: str) -> bool:
         """Switches to a version of the read model. Returns False while that version is being built."""
         return subprocess.run([TOOL, "models", self.admin, "serve", name], stdout=subprocess.DEVNULL, timeout=60,
@@ -45,6 +52,7 @@ class Deployment:
 
     def __init__(self, folder: pathlib.Path, partitions: int, instances: int = 1, queries: Sequence[str] = (),
                  topics: Topics | None = None) -> None:
+        self.backups = folder / "backups"
         self.partitions = partitions
         self.topics = topics
         self.partner = Partner()
@@ -86,6 +94,35 @@ class Deployment:
             process.service.kill()
             process.start(SECOND_RELEASE)
         self.wait_until_ready()
+
+    def back_up(self) -> None:
+        self.backups.mkdir(mode=0o700)
+        run_tool("backup", self.instances[0].admin, self.backups)
+
+    def restore(self) -> None:
+        """Restores the first instance, as docs/operate/backup.md says."""
+        instance = self.instances[0]
+        instance.stop()
+        instance.move_data_aside()
+        run_tool("restore", self.backups, instance.data_dir)
+        instance.start(SECOND_RELEASE)
+        if len(self.instances) == 1:
+            if self.topics:
+                self.republish(self.topics)
+            for query in self.processes[1:]:
+                query.stop()
+                query.move_data_aside()
+                query.start(SECOND_RELEASE)
+        self.wait_until_ready()
+
+    def republish(self, topics: Topics) -> None:
+        """Replaces the event topics. A log with a process manager cannot be recovered from them."""
+        instance = self.instances[0]
+        instance.service.wait_unready("recreate the topics")
+        instance.stop()
+        topics.delete(EVENTS)
+        instance.start(SECOND_RELEASE)
+        instance.service.wait_ready(90)
 
     def wait_until_ready(self) -> None:
         for process in self.processes:

@@ -47,7 +47,7 @@ class WithKafkaTest(unittest.TestCase):
 
     def setUp(self):
         self.topics = Topics(self.brokers.bootstrap)
-        self.addCleanup(self.topics.delete_all)
+        self.addCleanup(self.topics.delete)
 
     def test_topics(self):
         run_scenario(partitions=1, queries=["topics"], topics=self.topics)

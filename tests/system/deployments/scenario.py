@@ -76,7 +76,8 @@ class Scenario:
         self.pay_conditionally(2)
         self.pay_in_batch(range(3, 5))
         self.order_cards()
-        self.import_payments(range(5, 12))
+        self.restore(5)
+        self.import_payments(range(7, 12))
         self.deployment.crash()
         self.import_payments(range(10, LAST_MONTH + 1))  # the first two months are duplicates
         self.deployment.partner.is_up = True
@@ -198,6 +199,26 @@ class Scenario:
         self.deployment.topics.send([
             (str(uuid.uuid5(uuid.NAMESPACE_URL, f"{member}/{month}")), member, "club.v1.PayFee", pay_fee(member, month))
             for month in months for member in MEMBERS])
+
+    def restore(self, month: int) -> None:
+        """Restores a backup that lacks the payments of this month and the next."""
+        self.deployment.back_up()
+        self.import_payments(range(month, month + 1))
+        self.wait_for_month(month)
+        self.pay_in_batch(range(month + 1, month + 2))
+        self.deployment.restore()
+        if self.deployment.topics is None:  # commands on a topic are executed again by themselves
+            self.pay_in_batch(range(month, month + 1))
+        self.wait_for_month(month)
+        if len(self.deployment.instances) > 1:
+            self.wait_for_month(month + 1)  # a cluster loses nothing
+        else:
+            check.assertEqual({row["months"][-1] for row in self.rows(self.deployment.instances[0])}, {month})
+        self.pay_in_batch(range(month + 1, month + 2))  # callers resend their writes with the original keys
+
+    def wait_for_month(self, month: int) -> None:
+        instance = self.deployment.instances[0]
+        wait_until(lambda: all(month in row["months"] for row in self.rows(instance)), f"month {month} is paid")
 
     def order_cards(self) -> None:
         for member in MEMBERS:

@@ -44,10 +44,10 @@ class Topics:
         consumer.close()
         return events
 
-    def delete_all(self) -> None:
+    def delete(self, prefix: str = "club.") -> None:
         admin = AdminClient(self._settings)
         deadline = time.monotonic() + TIMEOUT_S
-        while names := [name for name in admin.list_topics(timeout=TIMEOUT_S).topics if name.startswith("club.")]:
+        while names := [name for name in admin.list_topics(timeout=TIMEOUT_S).topics if name.startswith(prefix)]:
             assert time.monotonic() < deadline, f"these topics still exist: {names}"
             for deletion in admin.delete_topics(names).values():
                 deletion.exception()  # the next listing shows the result

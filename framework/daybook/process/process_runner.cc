@@ -494,7 +494,7 @@ ProcessRunner::Impl::Start ProcessRunner::Impl::Read(Kind& kind, Side side, cons
 void ProcessRunner::Impl::GiveRow(Kind& kind, Side side, const std::string& name, Turn& turn) {
   if (IsDeadline(turn.row)) {
     const internal::DeadlineKey deadline = internal::ReadDeadlineKey(turn.row.key);
-    if (deadline.name == internal::kSagaStuck) kind.report.NoteStuckSaga(StreamId(kind.category, name));
+    kind.report.NoteDeadline(kind.category, name, deadline.name);
     v1::ProcessDeadline reached;
     reached.set_name(deadline.name);
     reached.set_due_us(deadline.due_us);

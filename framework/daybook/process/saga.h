@@ -27,7 +27,7 @@ namespace daybook::process {
 //     static std::vector<SagaStep> Steps(const Data&);
 //     // Optional. Reads the response to a step's call. A rejection means that the call had no effect, and fails it.
 //     static std::optional<Reject> OnResponse(Data&, const CallAnswered&);
-//     // Optional. Sent as soon as a step fails, unless the saga has been cancelled.
+//     // Optional. Sent as soon as a step fails, unless the saga has been cancelled. A rejection is logged.
 //     static SagaStep::Command OnFailure(const Data&, const Reject&);
 //   };
 //   app.Process<Saga<Provisioning>, From::kNow, Account>();

@@ -157,7 +157,8 @@ TEST(SagaTest, ACallWithoutAnUndoIsAbandonedAtItsTimeout) {
   ProcessSpec<Saga<Validation>> spec;
   spec.When("account/7", v1::Created()).WhenDeadline("daybook.saga.timeout");
   EXPECT_THAT(spec.reaction().cancelled_calls(), ::testing::ElementsAre("validate"));
-  spec.WhenRefused("account/7", v1::RecordValidation(), Because("GONE")).ThenEnds();
+  spec.WhenRefused("account/7", v1::RecordValidation(), Because("GONE"));
+  spec.WhenDeadline("daybook.saga.rejected/GONE").ThenEnds();
   EXPECT_THAT(spec.state().failure(), HasSubstr("OnFailure was rejected: GONE"));
 }
 

@@ -3,6 +3,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/process/internal/refusals.h"
+#include "daybook/process/internal/saga_machine.h"
 
 namespace daybook::process::internal {
 
@@ -31,10 +32,17 @@ void FailureReport::NoteMisroutedCommand(const StreamId& process, std::string_vi
       {{"process", process.text()}, {"category", std::string(category)}, {"command", type}});
 }
 
-void FailureReport::NoteStuckSaga(const StreamId& process) {
-  if (log_limit_.Take("stuck") > absl::ZeroDuration()) return;
-  Log(LogLevel::kError, "a saga is stuck and keeps retrying; `daybook state` shows the cause",
-      {{"process", process.text()}});
+void FailureReport::NoteDeadline(std::string_view category, std::string_view key, std::string_view name) {
+  if (name != kSagaStuck && !name.starts_with(kSagaRejected)) return;
+  if (log_limit_.Take(name) > absl::ZeroDuration()) return;
+  const StreamId process(category, key);
+  if (name == kSagaStuck) {
+    Log(LogLevel::kError, "a saga is stuck and keeps retrying; `daybook state` shows the cause",
+        {{"process", process.text()}});
+  } else {
+    Log(LogLevel::kError, "a saga failed, and the command from its OnFailure was rejected; check the aggregate's state",
+        {{"process", process.text()}, {"reason", std::string(name.substr(kSagaRejected.size()))}});
+  }
 }
 
 }  // namespace daybook::process::internal

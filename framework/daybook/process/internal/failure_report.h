@@ -17,8 +17,8 @@ namespace daybook::process::internal {
 // Whether the runner retries a call after this error, instead of passing the error to the process instance.
 bool IsRetried(const absl::Status& error, const std::optional<RetryPolicy>& policy);
 
-// Counts the failed calls and misrouted commands of one process manager, and logs them and its stuck sagas at a limited
-// rate.
+// Counts the failed calls and misrouted commands of one process manager, and logs them and its sagas' problems at a
+// limited rate.
 //
 // Thread safety: every method from any thread.
 class FailureReport {
@@ -27,7 +27,8 @@ class FailureReport {
                 const std::optional<RetryPolicy>& policy);
   // No aggregate of this service accepts a command that `process` has sent to `category`.
   void NoteMisroutedCommand(const StreamId& process, std::string_view category, const std::string& type);
-  void NoteStuckSaga(const StreamId& process);
+  // Logs the problem, if a saga has set this deadline to report one.
+  void NoteDeadline(std::string_view category, std::string_view key, std::string_view name);
 
   std::uint64_t calls_failed() const { return calls_failed_; }
   std::uint64_t calls_refused() const { return calls_refused_; }

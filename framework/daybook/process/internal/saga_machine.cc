@@ -105,23 +105,25 @@ void SagaMachine::On(const CallAnswered& answered) {
   return rejection ? Refuse(*rejection) : Succeed();
 }
 
-void SagaMachine::On(const CommandDone&) {
-  if (!state_.reporting()) return Succeed();
-  state_.set_reporting(false);
-  Proceed();
-}
+void SagaMachine::On(const CommandDone&) { return state_.reporting() ? EndReport() : Succeed(); }
 
 void SagaMachine::On(const CommandRefused& refused) {
   if (!state_.reporting()) return Refuse(refused.rejection);
-  state_.set_reporting(false);
   absl::StrAppend(state_.mutable_failure(),
                   "; the command from OnFailure was rejected: ", DescribeRejection(refused.rejection));
-  Proceed();
+  // The saga waits for this deadline, because ending would cancel it.
+  out_.SetDeadline(std::string(kSagaRejected) + refused.rejection.reason, std::chrono::seconds(0));
 }
 
 void SagaMachine::On(const DeadlineReached& deadline) {
   if (deadline.name == kSagaTimeout) return TimeOut();
+  if (deadline.name.starts_with(kSagaRejected)) return EndReport();
   return state_.has_pending() ? Attempt() : Proceed();
+}
+
+void SagaMachine::EndReport() {
+  state_.set_reporting(false);
+  Proceed();
 }
 
 void SagaMachine::Proceed() {

@@ -19,6 +19,8 @@ namespace daybook::process::internal {
 
 // The deadline at which a stuck saga tries again. Reactions cannot log, so the runner reports these deadlines.
 inline constexpr std::string_view kSagaStuck = "daybook.saga.stuck";
+// The prefix of a deadline that is due at once, and reports that OnFailure's command was rejected. The reason follows.
+inline constexpr std::string_view kSagaRejected = "daybook.saga.rejected/";
 
 template <class Starts, class Cancels>
 struct SagaInput {
@@ -68,6 +70,7 @@ class SagaMachine {
   void LoadSteps();
   const SagaStep* Find(const std::string& name) const;
   void BeginRun(v1::SagaState::Run run);
+  void EndReport();
   void Proceed();
   void ExecuteNext();
   void UndoNext();

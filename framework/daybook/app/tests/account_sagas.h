@@ -112,7 +112,6 @@ struct Validation {
   }
 };
 
-// [saga]
 struct Provisioning {
   static constexpr std::string_view kCategory = "provisioning";
   using Data = v1::Order;
@@ -143,7 +142,6 @@ struct Provisioning {
     return SagaStep::Send<Account>(order.account(), disable);
   }
 };
-// [saga]
 
 }  // namespace saga_test
 

@@ -24,9 +24,7 @@
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/temporary_directory.h"
 
-// [partner]
 DAYBOOK_PARTNER(Bank, bank);  // --bank_url, --bank_token_file and --bank_timeout
-// [partner]
 
 namespace saga_test {
 namespace {
@@ -38,6 +36,7 @@ using daybook::testing::Eventually;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
+template <class Definition = Provisioning>
 daybook::App MakeAccounts() {
   const app::JsonCallOptions options = {.retry = {absl::Milliseconds(1), absl::Milliseconds(10)}};
   daybook::App app({.name = "accounts"});
@@ -46,10 +45,8 @@ daybook::App MakeAccounts() {
   app.Command<Account, v1::Enable>(http::Method::kPost, "/accounts/{id}/enable");
   app.Command<Account, v1::Disable>(http::Method::kPost, "/accounts/{id}/disable");
   app.Process<Saga<Validation>, process::From::kNow, Account>();
-  // [register]
-  app.Process<Saga<Provisioning>, process::From::kNow, Account>();
+  app.Process<Saga<Definition>, process::From::kNow, Account>();
   app.With(app::JsonCalls<v1::Order, v1::Card>("issue card", Bank, "/card/issue", options));
-  // [register]
   app.With(app::JsonCalls<v1::Order, v1::Done>("cancel card", Bank, "/card/cancel", options));
   app.With(app::JsonCalls<v1::Order, v1::Done>("open ledger", Bank, "/ledger/open", options));
   app.With(app::JsonCalls<v1::Order, v1::Done>("close ledger", Bank, "/ledger/close", options));
@@ -231,6 +228,24 @@ TEST_F(SagaServiceTest, ARefusedUndoIsReportedAndRetried) {
   service_.reset();
   EXPECT_THAT(::testing::internal::GetCapturedStderr(),
               ::testing::AllOf(HasSubstr("an external call was refused"), HasSubstr("a saga is stuck")));
+  EXPECT_THAT(partner_.office().effects, ElementsAre("open ledger", "close ledger"));
+}
+
+struct Misreported : Provisioning {
+  static SagaStep::Command OnFailure(const Data&, const Reject&) {
+    return SagaStep::Send<Account>("unknown", v1::Disable());
+  }
+};
+
+TEST_F(SagaServiceTest, ARejectedCommandFromOnFailureIsLoggedAndTheSagaCompensates) {
+  partner_.Set("issue card", Mode::kRefuses);
+  ::testing::internal::CaptureStderr();
+  service_ = MakeAccounts<Misreported>().Start(settings_).value();
+  CreateAndEnable("7");
+  EXPECT_TRUE(Reaches("provisioning/7", "PHASE_COMPENSATED"));
+  service_.reset();
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(),
+              ::testing::ContainsRegex("OnFailure was rejected[^\n]*provisioning/7[^\n]*WRONG_STATUS"));
   EXPECT_THAT(partner_.office().effects, ElementsAre("open ledger", "close ledger"));
 }
 

@@ -1,0 +1,127 @@
+#include "accounts/account.h"
+
+#include "accounts/input.h"
+
+namespace accounts {
+namespace {
+
+using daybook::Code;
+using daybook::Emit;
+using daybook::Reject;
+using daybook::Unchanged;
+
+Reject WrongStatus(const Account::State& state, const std::string& rule) {
+  if (state.status() == v1::STATUS_UNSPECIFIED) {
+    return {Code::kNotFound, "ACCOUNT_NOT_FOUND", "There is no such account. Check its id."};
+  }
+  return {Code::kFailedPrecondition, "WRONG_STATUS", "The account has " + Status_Name(state.status()) + ". " + rule};
+}
+
+Reject EmailTaken() { return {Code::kAlreadyExists, "EMAIL_TAKEN", "An account has this address. Use another."}; }
+
+bool IsTaken(const std::string& email, const daybook::Context& context) {
+  const auto last = context.LastTagged(Account::TagOf(email));
+  return last && last->type != v1::EmailReleased::descriptor()->full_name();
+}
+
+v1::EmailReleased ReleaseEmail(const Account::State& state) {
+  v1::EmailReleased released;
+  released.set_email(state.email());
+  return released;
+}
+
+}  // namespace
+
+Account::Decision Account::Decide(const State& state, const v1::CreateAccount& command, const Context& context) {
+  if (state.status() != v1::STATUS_UNSPECIFIED) return WrongStatus(state, "It cannot be created again.");
+  Input input;
+  v1::AccountCreated created;
+  created.set_client_id(input.ClientId(command.client_id()));
+  created.set_holder(input.Text("/holder", command.holder()));
+  created.set_email(input.Email(command.email()));
+  if (!input.ok()) return input.rejection;
+  if (IsTaken(created.email(), context)) return EmailTaken();
+  return Emit(created);
+}
+
+Account::Decision Account::Decide(const State& state, const v1::ChangeEmail& command, const Context& context) {
+  if (state.email().empty()) return WrongStatus(state, "Create a new account.");
+  Input input;
+  v1::EmailChanged changed;
+  changed.set_email(input.Email(command.email()));
+  if (!input.ok()) return input.rejection;
+  if (changed.email() == state.email()) return Unchanged{};
+  if (IsTaken(changed.email(), context)) return EmailTaken();
+  return Emit(ReleaseEmail(state), changed);
+}
+
+Account::Decision Account::Decide(const State& state, const v1::EnableAccount&, const Context&) {
+  if (state.status() == v1::STATUS_ENABLED) return Unchanged{};
+  if (state.status() == v1::STATUS_CREATED) return WrongStatus(state, "Wait until it is validated.");
+  if (state.status() != v1::STATUS_VALIDATED && state.status() != v1::STATUS_DISABLED) {
+    return WrongStatus(state, "It cannot be enabled. Create a new account.");
+  }
+  v1::AccountEnabled enabled;
+  enabled.set_enablement(state.enablement() + 1);
+  return Emit(enabled);
+}
+
+Account::Decision Account::Decide(const State& state, const v1::DisableAccount& command, const Context&) {
+  Input input;
+  v1::AccountDisabled disabled;
+  disabled.set_reason(input.Text("/reason", command.reason()));
+  if (!input.ok()) return input.rejection;
+  if (state.status() == v1::STATUS_DISABLED) return Unchanged{};
+  if (state.status() != v1::STATUS_ENABLED) return WrongStatus(state, "Only an enabled account needs disabling.");
+  return Emit(disabled);
+}
+
+Account::Decision Account::Decide(const State& state, const v1::DeactivateAccount&, const Context&) {
+  if (state.status() == v1::STATUS_UNSPECIFIED) return WrongStatus(state, "");
+  if (state.status() == v1::STATUS_DEACTIVATED) return Unchanged{};
+  return Emit(ReleaseEmail(state), v1::AccountDeactivated());
+}
+
+Account::Decision Account::Decide(const State& state, const v1::RecordValidation& command, const Context&) {
+  if (state.status() != v1::STATUS_CREATED) return Unchanged{};
+  if (command.valid()) return Emit(v1::AccountValidated());
+  v1::AccountRejected rejected;
+  rejected.set_reason(command.reason());
+  return Emit(rejected);
+}
+
+Account::Decision Account::Decide(const State& state, const v1::CompleteEnabling& command, const Context&) {
+  if (state.status() != v1::STATUS_ENABLED || state.enablement() != command.enablement()) return Unchanged{};
+  v1::AccountProvisioned provisioned;
+  provisioned.set_card_id(command.card_id());
+  return Emit(provisioned);
+}
+
+// [late]
+Account::Decision Account::Decide(const State& state, const v1::AbortEnabling& command, const Context&) {
+  if (state.status() != v1::STATUS_ENABLED || state.enablement() != command.enablement()) return Unchanged{};
+  v1::AccountDisabled disabled;
+  disabled.set_reason(command.reason());
+  return Emit(disabled);
+}
+// [late]
+
+void Account::Evolve(State& state, const v1::AccountCreated& event) {
+  state.set_status(v1::STATUS_CREATED);
+  state.set_client_id(event.client_id());
+  state.set_holder(event.holder());
+  state.set_email(event.email());
+}
+
+void Account::Evolve(State& state, const v1::AccountEnabled& event) {
+  Become(state, v1::STATUS_ENABLED);
+  state.set_enablement(event.enablement());
+}
+
+void Account::Become(State& state, v1::Status status, const std::string& reason) {
+  state.set_status(status);
+  state.set_reason(reason);
+  state.clear_card_id();
+}
+
+}  // namespace accounts

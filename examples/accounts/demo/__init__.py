@@ -1,0 +1,1 @@
+"""The stand-ins around the Account Details service, and the demo that runs them."""

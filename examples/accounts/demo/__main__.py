@@ -1,0 +1,58 @@
+"""Runs the Account Details service with a stand-in partner and a legacy application, and shows it at work.
+
+Everything listens on free loopback ports. The data is temporary, and is kept only if the demo fails.
+"""
+
+import argparse
+import pathlib
+import shutil
+import sys
+import tempfile
+import threading
+
+from examples.accounts.demo.deployment import BINARY, Deployment, enter_environment
+from examples.accounts.demo.tour import Tour
+from stack.base import Problem
+
+
+def serve(deployment: Deployment) -> None:
+    instance = deployment.instances[0]
+    caller = "-H 'X-Caller-Identity: me' -H 'X-Read-Clients: *'"
+    print(f"""
+Everything keeps running until you press Ctrl-C. gRPC is at {instance.grpc}. Try:
+
+  curl {caller} http://{instance.http}/accounts
+  curl {caller} http://{instance.http}/events
+  curl {caller} http://{instance.http}/openapi.json
+  curl {deployment.partner.url}/records
+  sqlite3 {deployment.legacies[0].database} 'SELECT * FROM accounts'""", flush=True)
+    threading.Event().wait()
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="./dev demo accounts", description=__doc__, allow_abbrev=False)
+    parser.add_argument("--kafka", action="store_true", help="start Kafka, and a legacy application that follows it")
+    parser.add_argument("--instances", type=int, choices=(1, 3), default=1, help="3 runs a cluster, with Kafka")
+    parser.add_argument("--serve", action="store_true", help="keep running afterwards, and print requests to try")
+    parser.add_argument("--binary", type=pathlib.Path, default=BINARY, help="the service (default: the release build)")
+    arguments = parser.parse_args()
+    try:
+        enter_environment()
+    except Problem as problem:
+        sys.exit(str(problem))
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="daybook-accounts-"))
+    try:
+        with Deployment() as deployment:
+            deployment.start(arguments.binary, folder, instances=arguments.instances, kafka=arguments.kafka)
+            Tour(deployment).run()
+            if arguments.serve:
+                serve(deployment)
+    except Problem as problem:
+        sys.exit(f"{problem}\nThe logs and the data are in {folder}.")
+    except KeyboardInterrupt:
+        print()
+    shutil.rmtree(folder)
+
+
+if __name__ == "__main__":
+    main()

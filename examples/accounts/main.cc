@@ -1,0 +1,61 @@
+#include <google/protobuf/empty.pb.h>
+
+#include <string_view>
+
+#include "accounts/account.h"
+#include "accounts/sagas.h"
+#include "daybook/app/app.h"
+#include "daybook/app/json_calls.h"
+#include "daybook/projection/states.h"
+#include "daybook/subscriptions/serve.h"
+#include "daybook/topics/cluster.h"
+#include "daybook/topics/kafka.h"
+
+DAYBOOK_PARTNER(Validator, validator);
+// [partner]
+DAYBOOK_PARTNER(Bank, bank);  // --bank_url, --bank_token_file and --bank_timeout
+// [partner]
+
+namespace accounts {
+
+using daybook::app::JsonCalls;
+using daybook::http::Method;
+using daybook::process::From;
+using daybook::process::Saga;
+using google::protobuf::Empty;
+
+struct Accounts : daybook::projection::States<Account> {
+  static constexpr std::string_view kName = "accounts.v1";
+};
+
+static daybook::App MakeService() {
+  daybook::App app({.name = "accounts", .about = "Clients' accounts and their status.", .version = "0.1.0"});
+  app.Add<Account>().Project<Accounts, Account>();
+
+  app.Command<Account, v1::CreateAccount>(Method::kPost, "/accounts");
+  app.Command<Account, v1::ChangeEmail>(Method::kPut, "/accounts/{id}/email");
+  app.Command<Account, v1::EnableAccount>(Method::kPost, "/accounts/{id}:enable");
+  app.Command<Account, v1::DisableAccount>(Method::kPost, "/accounts/{id}:disable");
+  app.Command<Account, v1::DeactivateAccount>(Method::kPost, "/accounts/{id}:deactivate");
+  app.View<Accounts, v1::AccountDetails>("/accounts/{id}");
+  app.List<Accounts, v1::AccountDetails>("/accounts");
+
+  // [register]
+  const daybook::app::JsonCallOptions options = {.retry = {absl::Milliseconds(200), absl::Seconds(30)}};
+  app.Process<Saga<Provisioning>, From::kBeginning, Account>();
+  app.With(JsonCalls<v1::Order, Empty>("open ledger", Bank, "/ledgers/open", options));
+  app.With(JsonCalls<v1::Order, Empty>("close ledger", Bank, "/ledgers/close", options));
+  app.With(JsonCalls<v1::Order, v1::Card>("issue card", Bank, "/cards/issue", options));
+  app.With(JsonCalls<v1::Order, Empty>("cancel card", Bank, "/cards/cancel", options));
+  // [register]
+  app.Process<Saga<Validation>, From::kBeginning, Account>();
+  app.With(JsonCalls<v1::Applicant, v1::Verdict>("validate", Validator, "/validations", options));
+
+  // Settings decide whether the service publishes to Kafka, and whether it runs as a cluster.
+  app.With(daybook::subscriptions::Serve()).With(daybook::topics::Cluster()).With(daybook::topics::Kafka());
+  return app;
+}
+
+}  // namespace accounts
+
+int main(int argc, char** argv) { return accounts::MakeService().Main(argc, argv); }

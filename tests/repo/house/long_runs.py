@@ -1,6 +1,6 @@
 """The long runs, which are too long for CI: kills and faults until rare bugs show.
 
-usage: ./dev test --long [NAME…] [--seed N] [--minutes N] [--transfers N] [--partitions N]
+usage: ./dev test --long [NAME…] [--seed N] [--minutes N] [--transfers N] [--partitions N] [--instances N]
 """
 
 import argparse
@@ -21,6 +21,7 @@ COMMAND = BINARIES / "beneficiary-command"
 QUERY = BINARIES / "beneficiary-query"
 CLUSTER = ROOT / "build" / "release" / "tests" / "system" / "cluster"
 TRANSFERS = ROOT / "build" / "release" / "examples" / "transfers" / "transfers"
+ACCOUNTS = ROOT / "build" / "release" / "examples" / "accounts" / "accounts"
 WITNESS = ROOT / "build" / "release" / "tests" / "system" / "transfers" / "transfers_witness"
 TOOL = ROOT / "build" / "release" / "framework" / "daybook" / "tool" / "daybook"
 SUBSCRIBED_PARCELS = ROOT / "build" / "release" / "tests" / "system" / "subscriptions" / "subscribed_parcels"
@@ -99,6 +100,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests/system/transfers/kill_test.py",
         [TRANSFERS, WITNESS, "--kills", 100],
     ),
+    "accounts": (
+        "50 kills of the example accounts while 1,000 accounts go through sagas with a failing partner: 2 minutes",
+        "tests/system/accounts/kill_test.py",
+        [ACCOUNTS, "--accounts", 1000, "--kills", 50],
+    ),
     "health": (
         "every fault of every part, and what alerts, /readyz and the switch say of it: 15 minutes",
         "tests/system/stack/health_test.py",
@@ -128,7 +134,8 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
 
 
 # The options that only some of them take.
-OPTIONS = {"transfers": ("transfers",), "minutes": ("two-writers", "soak"), "partitions": ("failover",)}
+OPTIONS = {"transfers": ("transfers",), "minutes": ("two-writers", "soak"), "partitions": ("failover",),
+           "instances": ("accounts",)}
 
 
 def run(name: str, seed: int, options: dict[str, object]) -> bool:
@@ -157,6 +164,7 @@ def main(given: Sequence[str]) -> int:
     parser.add_argument("--transfers", type=int, default=1_000_000, help="of that run (default: a million)")
     parser.add_argument("--minutes", type=float, help="of two-writers and soak (default: 60)")
     parser.add_argument("--partitions", type=int, help="of the log in failover (default: 6)")
+    parser.add_argument("--instances", type=int, choices=(1, 3), help="of accounts; 3 runs a cluster with Kafka")
     parser.add_argument("--list", action="store_true", help="print the names of the chosen runs, and run none")
     arguments = parser.parse_args(given)
     unknown = [name for name in arguments.name if name not in RUNS]

@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+"""The service's REST and gRPC APIs, as restricted callers see them: api_test.py BINARY"""
+
+import concurrent.futures
+import pathlib
+import sys
+import tempfile
+import unittest
+import uuid
+
+sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from examples.accounts.demo.client import Client
+from examples.accounts.demo.deployment import Deployment, enter_environment
+from tests.data_fault import data_fault
+
+
+class ApiTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="daybook-accounts-")))
+        cls.deployment = cls.enterClassContext(Deployment())
+        cls.deployment.start(pathlib.Path(sys.argv[1]), folder, instances=1, kafka=False)
+        cls.instance = cls.deployment.instances[0]
+
+    def setUp(self):
+        self.client_id = uuid.uuid4().hex
+        self.email = f"pay@{self.client_id}.example"
+        self.owner = Client([self.instance.http], "portal", self.client_id)
+        self.other = Client([self.instance.http], "other-portal", "other")
+        self.support = Client([self.instance.http], "support-desk", "*", roles="support")
+
+    def create(self, email, caller=None):
+        body = {"client_id": self.client_id, "holder": "Acme Ltd", "email": email}
+        return (caller or self.owner).send("POST", "/accounts", body)
+
+    def validated(self, email):
+        status, account = self.create(email)
+        self.assertEqual(status, 201, account)
+        return self.owner.wait_while(account, status="STATUS_CREATED")
+
+    def grpc(self, caller, method, **fields):
+        return caller.call_grpc(self.instance.grpc, self.deployment.schemas, method, **fields)
+
+    def test_one_of_many_simultaneous_requests_gets_an_address(self):
+        with concurrent.futures.ThreadPoolExecutor(12) as pool:
+            responses = pool.map(self.create, [self.email, self.email.upper(), f" {self.email} "] * 4)
+        statuses = sorted(status for status, _ in responses)
+        self.assertEqual(statuses, [201] + [409] * 11, data_fault("the address is not unique"))
+
+    def test_a_change_and_a_deactivation_release_the_address(self):
+        first = self.validated(self.email)
+        self.owner.call("PUT", f"/accounts/{first['id']}/email", {"email": f"new.{self.email}"})
+        self.assertEqual(self.create(f"new.{self.email}")[0], 409)
+        second = self.validated(self.email)
+        self.assertEqual(self.owner.send("PUT", f"/accounts/{first['id']}/email", {"email": self.email})[0], 409)
+        self.owner.call("POST", f"/accounts/{second['id']}:deactivate")
+        self.assertEqual(self.create(self.email)[0], 201)
+
+    def test_an_address_past_the_limit_is_refused(self):
+        self.assertEqual(self.create(self.email.rjust(240, "a"))[0], 201)
+        for length in (241, 262, 100_000):
+            self.assertEqual(self.create(self.email.rjust(length, "a"))[0], 422)
+
+    def test_another_client_can_neither_see_nor_change_an_account(self):
+        account = self.validated(self.email)
+        path = f"/accounts/{account['id']}"
+        self.assertEqual(self.create(f"new.{self.email}", self.other)[0], 403)
+        self.assertEqual(self.other.send("GET", path)[0], 403)
+        self.assertEqual(self.other.send("PUT", f"{path}/email", {"email": "a@b"})[0], 403)
+        self.assertEqual(self.other.send("POST", f"{path}:deactivate")[0], 403)
+        self.assertEqual(self.other.accounts(), {})
+        self.assertEqual(self.owner.send("GET", "/events?wait=0")[0], 403)
+        self.assertEqual(self.owner.accounts(), {account["id"]: account})
+
+    def test_grpc_serves_every_method(self):
+        key = self.grpc(self.owner, "Create", client_id=self.client_id, holder="Acme Ltd", email=self.email)["id"]
+        self.owner.wait_while(self.owner.call("GET", f"/accounts/{key}"), status="STATUS_CREATED")
+        self.assertEqual(self.grpc(self.owner, "Get", id=key)["status"], "STATUS_VALIDATED")
+        changed = self.grpc(self.owner, "UpdateEmail", id=key, email=f"A{self.email}")
+        self.assertEqual(changed["email"], f"a{self.email}")
+        self.assertEqual(self.grpc(self.support, "Enable", id=key)["status"], "STATUS_ENABLED")
+        self.assertEqual(self.grpc(self.owner, "Disable", id=key, reason="asked")["status"], "STATUS_DISABLED")
+        self.assertEqual([row["id"] for row in self.grpc(self.owner, "List", status="STATUS_DISABLED")["items"]], [key])
+        self.assertEqual(self.grpc(self.owner, "List", status="STATUS_ENABLED"), {})
+        self.assertEqual(self.grpc(self.owner, "Deactivate", id=key)["status"], "STATUS_DEACTIVATED")
+
+
+if __name__ == "__main__":
+    enter_environment()
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]], verbosity=2)

@@ -101,7 +101,7 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         [TRANSFERS, WITNESS, "--kills", 100],
     ),
     "accounts": (
-        "50 kills of the example accounts while 1,000 accounts go through sagas with a failing partner: 2 minutes",
+        "50 kills of the example accounts while 1,000 accounts go through sagas with a failing partner: 1 minute",
         "tests/system/accounts/kill_test.py",
         [ACCOUNTS, "--accounts", 1000, "--kills", 50],
     ),

@@ -32,13 +32,15 @@ static daybook::App MakeService() {
   daybook::App app({.name = "accounts", .about = "Clients' accounts and their status.", .version = "0.1.0"});
   app.Add<Account>().Project<Accounts, Account>();
 
+  app.OwnedBy("client_id");
   app.Command<Account, v1::CreateAccount>(Method::kPost, "/accounts");
   app.Command<Account, v1::ChangeEmail>(Method::kPut, "/accounts/{id}/email");
-  app.Command<Account, v1::EnableAccount>(Method::kPost, "/accounts/{id}:enable");
+  app.Command<Account, v1::EnableAccount>(Method::kPost, "/accounts/{id}:enable").Needs("support");
   app.Command<Account, v1::DisableAccount>(Method::kPost, "/accounts/{id}:disable");
   app.Command<Account, v1::DeactivateAccount>(Method::kPost, "/accounts/{id}:deactivate");
   app.View<Accounts, v1::AccountDetails>("/accounts/{id}");
-  app.List<Accounts, v1::AccountDetails>("/accounts");
+  app.List<Accounts, v1::AccountDetails>("/accounts").IndexedBy("client_id", "status");
+  app.History<Account>("/accounts/{id}/history").Needs("support");
 
   // [register]
   const daybook::app::JsonCallOptions options = {.retry = {absl::Milliseconds(200), absl::Seconds(30)}};

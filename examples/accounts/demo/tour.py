@@ -84,6 +84,10 @@ class Tour:
         disabled = self.acme.call("POST", f"/accounts/{account['id']}:disable", {"reason": "The card is lost."})
         show("POST /accounts/{id}:disable", disabled, "STATUS_DISABLED")
         self.show_partner(account, [*PROVISIONED, "/cards/cancel", "/ledgers/close"])
+        show_refusal("the client enables it again", self.acme.send("POST", f"/accounts/{account['id']}:enable"), 403)
+        print("\nSupport reads the account's history.")
+        for item in self.support.call("GET", f"/accounts/{account['id']}/history")["items"]:
+            print(f"  {item['type']:34}by {item['caller']}")
 
     def compensate(self) -> None:
         print("\nThe bank refuses another account's card, so the saga compensates and disables the account.")

@@ -3,6 +3,7 @@
 
 import concurrent.futures
 import pathlib
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -71,6 +72,41 @@ class ApiTest(unittest.TestCase):
         self.assertEqual(self.other.accounts(), {})
         self.assertEqual(self.owner.send("GET", "/events?wait=0")[0], 403)
         self.assertEqual(self.owner.accounts(), {account["id"]: account})
+
+    def test_only_support_enables_an_account(self):
+        import grpc
+
+        key = self.validated(self.email)["id"]
+        self.assertEqual(self.owner.send("POST", f"/accounts/{key}:enable")[0], 403)
+        with self.assertRaises(grpc.RpcError) as raised:
+            self.grpc(self.owner, "Enable", id=key)
+        self.assertEqual(raised.exception.code(), grpc.StatusCode.PERMISSION_DENIED)
+        foreign_support = Client([self.instance.http], "other-desk", "other", roles="support")
+        self.assertEqual(foreign_support.send("POST", f"/accounts/{key}:enable")[0], 403)
+        self.assertEqual(self.support.call("POST", f"/accounts/{key}:enable")["enablement"], 1)
+
+    def test_only_support_reads_the_history(self):
+        path = f"/accounts/{self.validated(self.email)['id']}/history"
+        self.assertEqual(self.owner.send("GET", path)[0], 403)
+        self.assertEqual(Client([self.instance.http], "other-desk", "other", roles="support").send("GET", path)[0], 403)
+        self.assertEqual([(item["type"], item["caller"]) for item in self.support.call("GET", path)["items"]],
+                         [("accounts.v1.AccountCreated", "portal"), ("accounts.v1.AccountValidated", "validation")])
+
+    def test_the_list_by_status_follows_changes(self):
+        kept, ended = (self.validated(f"{name}.{self.email}")["id"] for name in ("kept", "ended"))
+        self.owner.call("POST", f"/accounts/{ended}:deactivate")
+        self.assertEqual(list(self.owner.accounts("status=validated")), [kept])
+        self.assertEqual(list(self.support.accounts(f"client_id={self.client_id}&status=deactivated")), [ended])
+        self.assertEqual(self.other.accounts("status=validated"), {})
+
+    def test_the_service_does_not_start_without_access_settings(self):
+        flags = [f"--{edge}_address=127.0.0.1:0" for edge in ("http", "grpc", "admin")]
+        flags += [f"--{partner}_url={self.deployment.partner.url}" for partner in ("bank", "validator")]
+        with tempfile.TemporaryDirectory() as folder:
+            done = subprocess.run([sys.argv[1], f"--data_dir={folder}", *flags], capture_output=True, text=True,
+                                  timeout=60, check=False)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("--open_access", done.stderr)
 
     def test_grpc_serves_every_method(self):
         key = self.grpc(self.owner, "Create", client_id=self.client_id, holder="Acme Ltd", email=self.email)["id"]

@@ -31,10 +31,9 @@ void AddConsumingChecks(Consuming& consuming, app::FirstLoad& first, app::Host& 
 void AddPublishingChecks(const Publishing& publishing, app::Host& host) {
   host.health().AddNote("events", [&publishing] { return std::string(publishing.OtherLeaders().message()); });
   host.AddSharedCheck("follows", [&publishing, lag = std::make_shared<observe::LagWatch>("events")] {
-    const bus::EventPublisherStats stats = publishing.stats();
     // The backlog of another leader must not take this instance out of service.
-    const Position published = publishing.OtherLeaders().ok() ? stats.published : stats.durable;
-    return lag->Check(published.value(), stats.durable.value(), MonotonicNow());
+    const bus::EventPublisherStats stats = publishing.stats(Publishing::Backlog::kOwn);
+    return lag->Check(stats.published.value(), stats.durable.value(), MonotonicNow());
   });
 }
 

@@ -143,6 +143,12 @@ struct Publishing::Impl {
     Position published;
     bool has_stalled = false;
   };
+  // The topics may be new, or recreated. A partition counts as unpublished until they are seen to have caught up.
+  struct Backfill {
+    Position target;
+    Position published;
+    bool is_done = false;
+  };
 
   Impl(PublishingOptions given, bus::Bus& bus, std::vector<runtime::Partition*> all)
       : options(std::move(given)),
@@ -151,7 +157,11 @@ struct Publishing::Impl {
         catalog(options.aggregates),
         offsets(std::make_shared<bus::internal::OffsetReader>(bus)),
         comparisons(partitions.size()),
-        followed(partitions.size()) {}
+        followed(partitions.size()) {
+    for (runtime::Partition* const partition : partitions) {
+      backfills.push_back({.target = partition->store().DurableWatermark(), .published = Position()});
+    }
+  }
 
   bool IsFollower(std::size_t number) const { return !options.journal.empty() && partitions[number]->term() == 0; }
   bus::internal::PublisherRole RoleOf(std::size_t number);
@@ -159,6 +169,8 @@ struct Publishing::Impl {
   void OnCompared(std::size_t number, const absl::Status& result);
   absl::StatusOr<Position> ReadPublished(std::size_t number) const;
   void CheckOtherLeaders();
+  void CheckBackfills();
+  Position PublishedByOtherLeader(std::size_t number, Position durable) const;
 
   const PublishingOptions options;
   bus::Bus& bus;
@@ -172,10 +184,12 @@ struct Publishing::Impl {
   std::vector<std::optional<absl::Status>> comparisons ABSL_GUARDED_BY(comparisons_mu);
   mutable absl::Mutex mu;
   std::vector<Followed> followed ABSL_GUARDED_BY(mu);
+  std::vector<Backfill> backfills ABSL_GUARDED_BY(mu);
 
   std::vector<std::unique_ptr<bus::EventPublisher>> publishers;  // constant after Start
   absl::Mutex stop_mu;
   std::optional<daybook::internal::PeriodicTask> stall_check ABSL_GUARDED_BY(stop_mu);
+  std::optional<daybook::internal::PeriodicTask> backfill_check ABSL_GUARDED_BY(stop_mu);
 };
 
 bus::internal::PublisherRole Publishing::Impl::RoleOf(std::size_t number) {
@@ -278,6 +292,24 @@ void Publishing::Impl::CheckOtherLeaders() {
   }
 }
 
+void Publishing::Impl::CheckBackfills() {
+  for (std::size_t number = 0; number < partitions.size() && !is_stopping; ++number) {
+    if (const absl::MutexLock lock(&mu); backfills[number].is_done) continue;
+    const Position durable = partitions[number]->store().DurableWatermark();
+    const absl::StatusOr<Position> published =
+        IsFollower(number) ? ReadPublished(number) : publishers[number]->stats().published;
+    if (!published.ok()) return;
+    const absl::MutexLock lock(&mu);
+    backfills[number] = {durable, *published, *published >= backfills[number].target};
+  }
+}
+
+Position Publishing::Impl::PublishedByOtherLeader(std::size_t number, Position durable) const {
+  const absl::MutexLock lock(&mu);
+  if (!backfills[number].is_done) return std::min(backfills[number].published, durable);
+  return followed[number].has_stalled ? followed[number].published : durable;
+}
+
 Publishing::Publishing(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Publishing::~Publishing() { Stop(absl::ZeroDuration()); }
@@ -290,6 +322,7 @@ absl::StatusOr<std::unique_ptr<Publishing>> Publishing::Start(PublishingOptions 
   if (!impl->options.journal.empty()) {
     const absl::MutexLock lock(&impl->stop_mu);
     impl->stall_check.emplace(impl->options.stall_timeout, [raw = impl.get()] { raw->CheckOtherLeaders(); });
+    impl->backfill_check.emplace(impl->options.watch_interval, [raw = impl.get()] { raw->CheckBackfills(); });
   }
   return std::unique_ptr<Publishing>(new Publishing(std::move(impl)));
 }
@@ -300,6 +333,7 @@ void Publishing::Stop(absl::Duration grace) {
   std::vector<std::jthread> stops;  // in parallel, so that all partitions share one grace period
   for (const auto& one : impl_->publishers) stops.emplace_back([raw = one.get(), grace] { raw->Stop(grace); });
   impl_->stall_check.reset();
+  impl_->backfill_check.reset();
 }
 
 absl::Status Publishing::Readiness() const {
@@ -325,13 +359,12 @@ absl::Status Publishing::OtherLeaders() const {
                     "PARTITION_NOT_PUBLISHED");
 }
 
-bus::EventPublisherStats Publishing::stats() const {
+bus::EventPublisherStats Publishing::stats(Backlog backlog) const {
   bus::EventPublisherStats sum;
   for (std::size_t i = 0; i < impl_->publishers.size(); ++i) {
     bus::EventPublisherStats one = impl_->publishers[i]->stats();
     if (impl_->IsFollower(i)) {
-      const absl::MutexLock lock(&impl_->mu);
-      one.published = impl_->followed[i].has_stalled ? impl_->followed[i].published : one.durable;
+      one.published = backlog == Backlog::kOwn ? one.durable : impl_->PublishedByOtherLeader(i, one.durable);
     }
     sum.events += one.events;
     sum.states += one.states;

@@ -75,8 +75,10 @@ class Publishing {
   // kUnavailable (reason PARTITION_NOT_PUBLISHED): another leader has left events unpublished for `stall_timeout`. This
   // is a warning, because this instance still works.
   absl::Status OtherLeaders() const;
-  // Returns the sums over all partitions. Those of other leaders count as published, unless they have stalled.
-  bus::EventPublisherStats stats() const;
+  // Returns the sums over all partitions. With kAll, another leader's backlog counts until its topics have first caught
+  // up, and whenever it has stalled.
+  enum class Backlog : std::uint8_t { kAll, kOwn };
+  bus::EventPublisherStats stats(Backlog backlog = Backlog::kAll) const;
   const bus::EventPublisher& publisher(std::size_t partition) const;
 
  private:

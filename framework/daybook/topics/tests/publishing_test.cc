@@ -457,6 +457,28 @@ TEST_F(PublishingTest, AClusterPublishesEveryEventOnceAcrossFailovers) { RunFail
 
 TEST_F(PublishingTest, AClusterWithFewerReplicasPublishesEveryEventOnce) { RunFailovers(2); }
 
+TEST_F(PublishingTest, AFollowerReportsTheBacklogOfNewTopics) {
+  app_.Add<Tab>();
+  partitions_ = 2;
+  const std::array engines = {OpenInstance(), OpenInstance()};
+  const auto leads = [&](std::size_t i, std::size_t number) {
+    return engines.at(i)->partitions()[number]->term() != 0;
+  };
+  ASSERT_TRUE(Eventually([&] { return leads(0, 0) != leads(0, 1) && leads(1, 0) != leads(1, 1); }));
+  Order(*engines[0], 10);
+  const auto has_every_event = [&] {
+    const auto& partitions = engines[0]->partitions();
+    return partitions[0]->store().DurableWatermark().value() + partitions[1]->store().DurableWatermark().value() ==
+           orders_;
+  };
+  ASSERT_TRUE(Eventually(has_every_event));
+  const auto first = Publish(*engines[0]);
+  ASSERT_TRUE(Eventually([&] { return first->stats(Publishing::Backlog::kOwn).published == Position(orders_); }));
+  EXPECT_LT(first->stats().published, first->stats().durable);
+  const auto second = Publish(*engines[1]);
+  EXPECT_TRUE(Eventually([&] { return first->stats().published == Position(orders_); }));
+}
+
 TEST_F(PublishingTest, AClusterWarnsOfALeaderThatDoesNotPublish) {
   app_.Add<Tab>();
   options_.stall_timeout = absl::Milliseconds(20);

@@ -32,8 +32,9 @@ std::string At(const TopicPartition& partition, Offset offset) {
 absl::Status EventsMissing(const std::string& what) {
   return WithReason(absl::DataLossError(absl::StrCat(
                         what,
-                        ": events are missing from the topics. A read model cannot be built without them. See "
-                        "/readyz?verbose of the command service, which checks whether its log can fill them again")),
+                        ": events are missing from the topics. A read model cannot be built without them. Check "
+                        "that --events_topics names every event topic. Then see /readyz?verbose of the command "
+                        "service, which checks whether its log can fill them again")),
                     "EVENTS_MISSING");
 }
 

@@ -2,9 +2,10 @@
 daybook_add_protos(accounts_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto
   PROTOS accounts/v1/accounts.proto accounts/v1/events.proto accounts/v1/partners.proto)
 
-add_library(accounts_domain STATIC account.cc input.cc)
+add_library(accounts_domain STATIC account.cc)
 target_include_directories(accounts_domain PUBLIC ${PROJECT_SOURCE_DIR}/examples)
-target_link_libraries(accounts_domain PUBLIC accounts_proto daybook::core PRIVATE absl::strings daybook_warnings)
+target_link_libraries(accounts_domain PUBLIC accounts_proto daybook::core daybook::codec
+                      PRIVATE absl::strings daybook_warnings)
 
 add_executable(accounts main.cc)
 target_link_libraries(accounts PRIVATE accounts_domain daybook::app daybook::subscriptions daybook::topics

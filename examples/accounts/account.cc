@@ -24,9 +24,9 @@ bool IsTaken(const std::string& email, const daybook::Context& context) {
   return last && last->type != v1::EmailReleased::descriptor()->full_name();
 }
 
-v1::EmailReleased ReleaseEmail(const Account::State& state) {
+v1::EmailReleased Released(const std::string& email) {
   v1::EmailReleased released;
-  released.set_email(state.email());
+  released.set_email(email);
   return released;
 }
 
@@ -52,7 +52,7 @@ Account::Decision Account::Decide(const State& state, const v1::ChangeEmail& com
   if (!input.ok()) return input.rejection;
   if (changed.email() == state.email()) return Unchanged{};
   if (IsTaken(changed.email(), context)) return EmailTaken();
-  return Emit(ReleaseEmail(state), changed);
+  return Emit(Released(state.email()), changed);
 }
 
 Account::Decision Account::Decide(const State& state, const v1::EnableAccount&, const Context&) {
@@ -79,7 +79,7 @@ Account::Decision Account::Decide(const State& state, const v1::DisableAccount& 
 Account::Decision Account::Decide(const State& state, const v1::DeactivateAccount&, const Context&) {
   if (state.status() == v1::STATUS_UNSPECIFIED) return WrongStatus(state, "");
   if (state.status() == v1::STATUS_DEACTIVATED) return Unchanged{};
-  return Emit(ReleaseEmail(state), v1::AccountDeactivated());
+  return Emit(Released(state.email()), v1::AccountDeactivated());
 }
 
 Account::Decision Account::Decide(const State& state, const v1::RecordValidation& command, const Context&) {
@@ -123,5 +123,17 @@ void Account::Become(State& state, v1::Status status, const std::string& reason)
   state.set_reason(reason);
   state.clear_card_id();
 }
+
+// [upcasters]
+daybook::codec::Upcasters AccountUpcasters() {
+  daybook::codec::Upcasters upcasters;
+  upcasters.Split<v1::EmailReplaced>([](const v1::EmailReplaced& old) {
+    v1::EmailChanged changed;
+    changed.set_email(old.new_email());
+    return Emit(Released(old.old_email()), changed);
+  });
+  return upcasters;
+}
+// [upcasters]
 
 }  // namespace accounts

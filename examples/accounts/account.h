@@ -8,6 +8,7 @@
 
 #include "accounts/v1/accounts.pb.h"
 #include "accounts/v1/events.pb.h"
+#include "daybook/codec/upcasters.h"
 #include "daybook/core/aggregate.h"
 
 namespace accounts {
@@ -54,6 +55,8 @@ struct Account {
   static std::string PlacementOf(std::string_view) { return "accounts"; }
 };
 static_assert(daybook::Aggregate<Account> && daybook::kHasTags<Account>);
+
+daybook::codec::Upcasters AccountUpcasters();
 
 }  // namespace accounts
 

@@ -30,8 +30,9 @@ struct Accounts : daybook::projection::States<Account> {
 
 static daybook::App MakeService() {
   daybook::App app({.name = "accounts", .about = "Clients' accounts and their status.", .version = "0.1.0"});
-  app.Add<Account>().Project<Accounts, Account>();
+  app.Add<Account>({.upcasters = AccountUpcasters()}).Project<Accounts, Account>();
 
+  // [routes]
   app.OwnedBy("client_id");
   app.Command<Account, v1::CreateAccount>(Method::kPost, "/accounts");
   app.Command<Account, v1::ChangeEmail>(Method::kPut, "/accounts/{id}/email");
@@ -41,7 +42,7 @@ static daybook::App MakeService() {
   app.View<Accounts, v1::AccountDetails>("/accounts/{id}");
   app.List<Accounts, v1::AccountDetails>("/accounts").IndexedBy("client_id", "status");
   app.History<Account>("/accounts/{id}/history").Needs("support");
-
+  // [routes]
   // [register]
   const daybook::app::JsonCallOptions options = {.retry = {absl::Milliseconds(200), absl::Seconds(30)}};
   app.Process<Saga<Provisioning>, From::kBeginning, Account>();

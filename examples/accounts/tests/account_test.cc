@@ -5,6 +5,7 @@
 #include <string>
 
 #include "accounts/tests/messages.h"
+#include "daybook/codec/event_codec.h"
 #include "daybook/testing/spec.h"
 
 namespace accounts {
@@ -117,6 +118,16 @@ TEST(AccountDetailsSpec, DeactivationIsFinalAndReleasesTheAddress) {
   spec.When(v1::EnableAccount()).ThenRejected(Code::kFailedPrecondition, "WRONG_STATUS");
   spec.When(Make<v1::ChangeEmail>("email: 'a@b'")).ThenRejected(Code::kFailedPrecondition, "WRONG_STATUS");
   spec.When(Create("a@b")).ThenRejected(Code::kFailedPrecondition, "WRONG_STATUS");
+}
+
+TEST(AccountDetailsSpec, ARetiredEventIsReadAsItsParts) {
+  const auto old = Make<v1::EmailReplaced>("old_email: 'pay@acme.example' new_email: 'bills@acme.example'");
+  const auto parts = daybook::codec::EventCodec<Account::Event>(AccountUpcasters())
+                         .DecodeAll(old.GetTypeName(), old.SerializeAsString());
+  ASSERT_TRUE(parts.ok()) << parts.status();
+  ASSERT_EQ(parts->size(), 2U);
+  EXPECT_EQ(std::get<v1::EmailReleased>(parts->front()).email(), old.old_email());
+  Spec().Given(Created()).Given(*parts).When(Make<v1::ChangeEmail>("email: 'bills@acme.example'")).ThenNothing();
 }
 
 }  // namespace

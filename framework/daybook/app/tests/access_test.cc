@@ -52,13 +52,9 @@ struct CustomEnable final : Extension {
 
 App RestrictedApp() {
   App app = BasicApp();
-  // [owner]
   app.OwnedBy("tenant");
-  // [owner]
-  // [roles]
   app.Command<Account, v1::Enable>(Method::kPost, "/accounts/{id}:enable").Needs("support");
   app.List<Accounts, v1::AccountState>("/accounts").Needs("audit");
-  // [roles]
   app.View<Accounts, v1::AccountState>("/accounts/{id}");
   app.With(std::make_unique<CustomEnable>());
   return app;

@@ -87,7 +87,6 @@ struct PublicContact : Contact {
 AggregateOptions Splitting() {
   AggregateOptions options;
   codec::Upcasters& upcasters = options.upcasters;
-  // [split]
   upcasters.Split<pb::ContactChanged>([](const pb::ContactChanged& old) {
     pb::EmailChanged email;
     email.set_email(old.email());
@@ -96,7 +95,6 @@ AggregateOptions Splitting() {
     return Emit(email, phone);
   });
   upcasters.Drop<pb::Viewed>();
-  // [split]
   return options;
 }
 

@@ -18,7 +18,7 @@ daybook_module(app
           status_json.cc tracing.cc verify.cc write_head.cc internal/api.cc internal/grpc_api.cc internal/grpc_batch.cc
           internal/grpc_command.cc internal/openapi.cc internal/path_template.cc internal/reads.cc
           internal/access_checks.cc internal/access_rules.cc internal/event_history.cc internal/grpc_history.cc
-          internal/list_index.cc
+          internal/list_index.cc internal/row_schemas.cc
           internal/rest_api.cc internal/service_parts.cc internal/writes.cc html_text.cc history.cc pipeline.cc
           internal/cluster_directory.cc internal/model_lineage.cc internal/scratch_copy.cc internal/sealed_cursor.cc
           key_reuse.cc internal/assembly.cc

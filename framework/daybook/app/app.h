@@ -277,6 +277,9 @@ App& App::Project() {
                                  codec::EventCodec<typename As::Event>(upcasters(As::kCategory))...);
                            },
                            {}});
+  if constexpr (projection::FoldingProjectionOf<P, As...>) {
+    (parts_.models.back().folded.emplace_back(As::kCategory, &As::State::default_instance()), ...);
+  }
   return *this;
 }
 

@@ -12,6 +12,7 @@
 #include "daybook/app/internal/command_gate.h"
 #include "daybook/app/internal/model_check.h"
 #include "daybook/app/internal/model_lineage.h"
+#include "daybook/app/internal/row_schemas.h"
 #include "daybook/app/internal/schema_check.h"
 #include "daybook/app/internal/sealed_cursor.h"
 #include "daybook/base/check.h"
@@ -177,6 +178,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
                             : std::make_unique<Runner>(engine->sources_, *engine->read_models_, std::move(projector));
   DAYBOOK_RETURN_IF_ERROR(internal::AddModels(parts, *engine->read_models_, *engine->models_));
   for (const std::string& name : engine->models_->Names()) {
+    DAYBOOK_RETURN_IF_ERROR(internal::CheckAndRecordRowSchemas(parts, name, *engine->read_models_));
     engine->gates_.push_back(std::make_unique<Gate>());
     engine->gates_.back()->model = name;
   }

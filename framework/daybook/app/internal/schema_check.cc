@@ -172,7 +172,9 @@ absl::StatusOr<std::vector<ParsedVersion>> ParseVersions(const v1::StoredSchemas
 std::string SchemasPathOf(const SchemaCheck& check) { return absl::StrCat(check.data_dir, "/", codec::kSchemasFile); }
 
 v1::StoredSchemas WarnOfUnchecked(const absl::Status& why, v1::StoredSchemas replacement) {
-  Log(LogLevel::kWarning, "the stored schemas cannot be read, so this start is not checked against them",
+  Log(LogLevel::kWarning,
+      "the stored schemas cannot be read, so this start is not checked against them. If this release changes a "
+      "schema, stop it, and restore schemas.binpb from a backup",
       {{"error", why.ToString()}});
   return replacement;
 }

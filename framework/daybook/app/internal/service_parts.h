@@ -157,6 +157,7 @@ struct ModelPart {
   std::function<absl::Status(projection::ProjectionRunner&, const UpcastersOf&)> add;
   std::function<bool()> is_wanted;  // by the service's settings; empty = always
   std::string process = {};         // the category of the process manager whose to-do list it is; "" = none
+  std::vector<std::pair<std::string, const Message*>> folded = {};  // the categories and states that it stores
 };
 
 struct ViewPart {

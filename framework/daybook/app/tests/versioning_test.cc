@@ -277,6 +277,41 @@ TEST_F(VersioningTest, ADamagedFileIsReplaced) {
   EXPECT_THAT(Open(AppReadingAs<pb::Swapped>()), HasSubstr("email is renumbered"));
 }
 
+template <class Row>
+App AppServing() {
+  App app = AppOf<OldContact>();
+  app.Project<Journal, OldContact>().View<Journal, Row>("/rows/{id}");
+  return app;
+}
+
+TEST_F(VersioningTest, RowsThatWouldBeMisreadAreRefusedUntilTheyAreRebuilt) {
+  ASSERT_EQ(Open(AppServing<pb::ContactChanged>()), "");
+  Row("journal.v1", "all");
+  EXPECT_THAT(Open(AppServing<pb::Swapped>()),
+              AllOf(HasSubstr("email is renumbered"), HasSubstr("rebuild journal.v1")));
+  EXPECT_EQ(Open(AppServing<pb::WithoutPhone>()), "");
+  EXPECT_THAT(Open(AppServing<pb::WithFax>()), HasSubstr("its number 2 is reused for fax"));
+  EXPECT_EQ(Open(AppOf<OldContact>().Replaced("journal.v1")), "");
+  EXPECT_EQ(Open(AppServing<pb::Swapped>()), "");
+}
+
+struct SwappedContact : OldContact {
+  using State = pb::Swapped;
+  static Decision<Event> Decide(const State&, const auto&, const Context&) { return Unchanged{}; }
+  static void Evolve(State&, const auto&) {}
+};
+struct SwappedCards {
+  static constexpr std::string_view kName = Cards::kName;
+  static void On(const projection::Folded<pb::Swapped>&, ViewWriter&) {}
+};
+
+TEST_F(VersioningTest, TheStatesThatAReadModelFoldsAreCompared) {
+  ASSERT_EQ(Open(AppOf<OldContact>().Project<Cards, OldContact>()), "");
+  Row("cards.v1", "a");
+  EXPECT_THAT(Open(AppOf<SwappedContact>().Project<SwappedCards, SwappedContact>()),
+              HasSubstr("ContactState.email is renumbered"));
+}
+
 TEST_F(VersioningTest, TheDataOfASagaIsComparedAndTheSagaMayBeRemoved) {
   using process::From;
   ASSERT_EQ(Open(AppOf<OldContact>().Process<process::Saga<Welcome<pb::WithFax>>, From::kBeginning, OldContact>()), "");

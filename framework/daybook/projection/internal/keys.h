@@ -22,7 +22,8 @@ inline constexpr std::string_view kParkedReasonPrefix{"\0pr", 3};  // + parking 
 inline constexpr std::string_view kPieceListPrefix{"\0m", 2};  // + key of the row whose value is in pieces
 inline constexpr std::string_view kPiecePrefix{"\0v", 2};      // + that key, length-prefixed + id of the piece
 
-// --verify compares the keys behind the checkpoints, and so the entries but not the mark.
+// --verify compares the keys behind the checkpoints, and so the index entries, but not the schemas or the mark.
+inline constexpr std::string_view kSchemasKey{"\0a", 2};
 inline constexpr std::string_view kIndexMarkKey{"\0b", 2};
 inline constexpr std::string_view kIndexEntryPrefix{"\0i", 2};  // + hash of a term + key of the row
 

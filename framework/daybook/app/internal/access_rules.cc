@@ -74,7 +74,9 @@ std::vector<std::string> RolesOf(const ServiceParts& parts, const HistoryPart& h
 }
 
 AccessRules::AccessRules(const ServiceParts& parts)
-    : owner_field_(parts.OwnerField()), shared_categories_(parts.shared_categories) {
+    : owner_field_(parts.OwnerField()),
+      is_owner_declared_(!parts.owner_field.empty()),
+      shared_categories_(parts.shared_categories) {
   for (const CommandPart& command : parts.commands) {
     if (!command.roles.empty()) commands_with_roles_.push_back(command);
   }
@@ -105,8 +107,10 @@ absl::StatusOr<StateGuard> AccessRules::GuardOf(const Caller& caller, std::strin
     if (roles.empty()) return Denied();
     return StateGuard();
   }
-  return StateGuard([writable = caller.writable, field, named = ClientOf(command, field)](const Message& state) {
+  return StateGuard([writable = caller.writable, field, named = ClientOf(command, field),
+                     is_declared = is_owner_declared_](const Message& state) {
     const std::string owner = ClientOf(state, field);
+    if (is_declared && owner.empty() && state.ByteSizeLong() > 0) return Denied();  // any client could claim it
     const bool known = !owner.empty() || !named.empty();
     const bool allowed = (owner.empty() || writable.Contains(owner)) && (named.empty() || writable.Contains(named));
     return known && allowed ? absl::OkStatus() : Denied();

@@ -51,6 +51,7 @@ class AccessRules {
 
  private:
   std::string owner_field_;
+  bool is_owner_declared_;
   std::vector<std::string> shared_categories_;
   std::vector<CommandPart> commands_with_roles_;
 };

@@ -129,6 +129,14 @@ TEST_F(AccessTest, TheDeclaredFieldNamesTheOwner) {
   EXPECT_THAT(FieldOfItems(Get("/accounts", As("other", "audit")), "id"), ElementsAre("b"));
 }
 
+TEST_F(AccessTest, AnotherClientCannotClaimAnAggregateThatHasLostItsOwner) {
+  Start(RestrictedApp());
+  Open("a", "acme", "secret");
+  ASSERT_EQ(Send("PUT", "/accounts/a", As("acme"), R"({"name":"secret"})").status, 202);
+  EXPECT_EQ(Send("PUT", "/accounts/a", As("other"), R"({"tenant":"other"})").status, 403);
+  EXPECT_EQ(Send("PUT", "/accounts/a", As("*"), R"({"tenant":"acme"})").status, 202);
+}
+
 TEST_F(AccessTest, TheRolesHeaderIsReadLikeTheClientHeaders) {
   settings_.edges.admission.read_clients_header = settings_.edges.admission.write_clients_header = "";
   App app = BasicApp();

@@ -1,7 +1,5 @@
 #include <google/protobuf/empty.pb.h>
 
-#include <string_view>
-
 #include "accounts/account.h"
 #include "accounts/sagas.h"
 #include "daybook/app/app.h"
@@ -44,14 +42,15 @@ static daybook::App MakeService() {
   app.History<Account>("/accounts/{id}/history").Needs("support");
   // [routes]
   // [register]
-  const daybook::app::JsonCallOptions options = {.retry = {absl::Milliseconds(200), absl::Seconds(30)}};
+  const daybook::process::RetryPolicy retry = {absl::Milliseconds(200), absl::Seconds(30)};
   app.Process<Saga<Provisioning>, From::kBeginning, Account>();
-  app.With(JsonCalls<v1::Order, Empty>("open ledger", Bank, "/ledgers/open", options));
-  app.With(JsonCalls<v1::Order, Empty>("close ledger", Bank, "/ledgers/close", options));
-  app.With(JsonCalls<v1::Order, v1::Card>("issue card", Bank, "/cards/issue", options));
-  app.With(JsonCalls<v1::Order, Empty>("cancel card", Bank, "/cards/cancel", options));
+  app.With(JsonCalls<v1::Order, Empty>("open ledger", Bank, "/ledgers/open", {.retry = retry}));
+  app.With(JsonCalls<v1::Order, Empty>("close ledger", Bank, "/ledgers/close", {.retry = retry}));
+  app.With(JsonCalls<v1::Order, v1::Card>("issue card", Bank, "/cards/issue", {.retry = retry, .required = {"id"}}));
+  app.With(JsonCalls<v1::Order, Empty>("cancel card", Bank, "/cards/cancel", {.retry = retry}));
   // [register]
   app.Process<Saga<Validation>, From::kBeginning, Account>();
+  const daybook::app::JsonCallOptions options = {.retry = retry, .required = {"valid"}};
   app.With(JsonCalls<v1::Applicant, v1::Verdict>("validate", Validator, "/validations", options));
 
   // Settings decide whether the service publishes to Kafka, and whether it runs as a cluster.

@@ -33,6 +33,10 @@ absl::StatusOr<process::OutsideAnswer> ReadPartnerResponse(const JsonEndpoint& e
   const std::unique_ptr<google::protobuf::Message> message(endpoint.response->New());
   std::vector<Violation> violations;
   if (message->GetDescriptor()->field_count() > 0) ReadJson(response->body, *message, violations);
+  for (const std::string& name : endpoint.options.required) {
+    if (message->GetReflection()->HasField(*message, message->GetDescriptor()->FindFieldByName(name))) continue;
+    violations.push_back({"/" + name, "REQUIRED", ""});
+  }
   for (const Violation& violation : violations) {
     if (violation.code == "UNKNOWN_FIELD") continue;
     return WithReason(absl::UnavailableError(absl::StrCat(summary, ", but the body is not a ", message->GetTypeName(),
@@ -69,6 +73,11 @@ absl::Status CheckJsonEndpoint(const JsonEndpoint& endpoint, const Partner& part
     return invalid("a path that starts with / and has no query, variable or space");
   }
   if (endpoint.options.in_flight_max == 0) return invalid("an in_flight_max of at least 1");
+  for (const std::string& name : endpoint.options.required) {
+    const auto* const field = endpoint.response->GetDescriptor()->FindFieldByName(name);
+    if (field != nullptr && !field->is_repeated()) continue;
+    return invalid("a singular field ", name, " in ", endpoint.response->GetTypeName(), ", because it is required");
+  }
   return absl::OkStatus();
 }
 

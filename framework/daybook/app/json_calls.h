@@ -45,6 +45,8 @@ struct JsonCallOptions {
   std::size_t in_flight_max = 16;
   // The statuses with which the partner states that the request has had no effect, and that a retry is pointless.
   std::vector<int> refusals = {400, 402, 422};
+  // The singular fields that a 2xx response must set. Without presence, a field's default value counts as unset.
+  std::vector<std::string> required = {};
 };
 
 namespace internal {

@@ -78,6 +78,7 @@ struct ProcessRunner::Impl {
     TodoRow row;                 // what is being done, or will be tried again
     std::list<TodoRow> waiting;  // behind it
     int failures = 0;            // in a row
+    bool is_logged = false;      // one of these failures
     bool is_busy = false;
     bool is_cancelled = false;                          // a call that was cancelled while in flight
     std::optional<daybook::internal::Backoff> backoff;  // of a call with a retry policy
@@ -109,6 +110,7 @@ struct ProcessRunner::Impl {
     std::string turn;
     absl::Status status;
     std::optional<Input> answer;  // for the process
+    bool is_reported = false;     // the failure report has logged the status
   };
 
   Impl(runtime::Partition& p, const bus::CommandRouter& r, projection::ProjectionRunner& m, ProcessRunnerOptions o)
@@ -136,7 +138,8 @@ struct ProcessRunner::Impl {
   Start Begin(Kind& kind, Side side, const std::string& name, Turn& turn);
   Start Read(Kind& kind, Side side, const std::string& name, Turn& turn);
   void Continue(Kind& kind, Side side, Turns::iterator turn);
-  void Fail(Kind& kind, Side side, const std::string& name, Turn& turn, const absl::Status& status);
+  void Fail(Kind& kind, Side side, const std::string& name, Turn& turn, const absl::Status& status,
+            bool is_reported = false);
   void Forget(Kind& kind, const Turn& turn);
   absl::Duration NextDelay(Kind& kind, Side side, Turn& turn, const absl::Status& status) const;
   void GiveRow(Kind& kind, Side side, const std::string& name, Turn& turn);
@@ -270,7 +273,7 @@ void ProcessRunner::Impl::TakeResult(Result result) {
   }
   if (is_ending) return;
   if (!result.status.ok() && !turn->second.is_cancelled)
-    return Fail(kind, result.side, turn->first, turn->second, result.status);
+    return Fail(kind, result.side, turn->first, turn->second, result.status, result.is_reported);
   Continue(kind, result.side, turn);
 }
 
@@ -278,6 +281,7 @@ void ProcessRunner::Impl::Continue(Kind& kind, Side side, Turns::iterator found)
   Turn& turn = found->second;
   Forget(kind, turn);
   turn.failures = 0;
+  turn.is_logged = false;
   while (!turn.waiting.empty()) {
     TakeNext(turn);
     if (Begin(kind, side, found->first, turn) != Start::kGone) return;
@@ -305,7 +309,8 @@ absl::Duration ProcessRunner::Impl::NextDelay(Kind& kind, Side side, Turn& turn,
   return std::max(turn.backoff->Next(), std::min(requested, policy->delay_max));
 }
 
-void ProcessRunner::Impl::Fail(Kind& kind, Side side, const std::string& name, Turn& turn, const absl::Status& status) {
+void ProcessRunner::Impl::Fail(Kind& kind, Side side, const std::string& name, Turn& turn, const absl::Status& status,
+                               bool is_reported) {
   turn.is_busy = false;
   const bool is_new = turn.failures == 0;
   kind.retries.emplace(options.clock->Monotonic() + NextDelay(kind, side, turn, status), std::pair(side, name));
@@ -315,8 +320,8 @@ void ProcessRunner::Impl::Fail(Kind& kind, Side side, const std::string& name, T
     if (is_new) ++kind.held;
     kind.last_error = std::string(status.message());
   }
-  if (turn.backoff) return;  // the report has logged it
-  if (!is_new || absl::IsResourceExhausted(status) || absl::IsCancelled(status)) return;
+  if (is_reported || turn.is_logged || absl::IsResourceExhausted(status) || absl::IsCancelled(status)) return;
+  turn.is_logged = true;
   Log(LogLevel::kWarning, "a process instance has failed; retrying",
       {{"process", absl::StrCat(kind.category, "/", ProcessOf(side, name, turn))}, {"error", status.ToString()}});
 }
@@ -623,6 +628,7 @@ void ProcessRunner::Impl::MakeCall(Kind& kind, const std::string& name, Turn& tu
                if (!answer.ok()) result.kind->report.NoteCall(process, made.to(), answer.status(), policy);
                if (internal::IsRetried(answer.status(), policy)) {
                  result.status = answer.status();
+                 result.is_reported = policy.has_value();
                } else {
                  result.answer = AnswerTo(made, std::move(answer));
                }

@@ -25,7 +25,7 @@ namespace daybook::process {
 //     using CancelsOn = std::variant<v1::Disabled, v1::Deactivated>;  // or void
 //     static Data Start(const Recorded<v1::Enabled>&);                // one for each event of StartsOn
 //     static std::vector<SagaStep> Steps(const Data&);
-//     // Optional. Reads the response to a step's call. A rejection means that the call had no effect, and fails it.
+//     // Optional. Reads the response to an action or undo. A rejection means that the call had no effect.
 //     static std::optional<Reject> OnResponse(Data&, const CallAnswered&);
 //     // Optional. Sent as soon as a step fails, unless the saga has been cancelled. A rejection is logged.
 //     static SagaStep::Command OnFailure(const Data&, const Reject&);

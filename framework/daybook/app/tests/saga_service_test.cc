@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <random>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -46,7 +47,8 @@ daybook::App MakeAccounts() {
   app.Command<Account, v1::Disable>(http::Method::kPost, "/accounts/{id}/disable");
   app.Process<Saga<Validation>, process::From::kNow, Account>();
   app.Process<Saga<Definition>, process::From::kNow, Account>();
-  app.With(app::JsonCalls<v1::Order, v1::Card>("issue card", Bank, "/card/issue", options));
+  app.With(app::JsonCalls<v1::Order, v1::Card>("issue card", Bank, "/card/issue",
+                                               {.retry = options.retry, .required = {"id"}}));
   app.With(app::JsonCalls<v1::Order, v1::Done>("cancel card", Bank, "/card/cancel", options));
   app.With(app::JsonCalls<v1::Order, v1::Done>("open ledger", Bank, "/ledger/open", options));
   app.With(app::JsonCalls<v1::Order, v1::Done>("close ledger", Bank, "/ledger/close", options));
@@ -57,8 +59,8 @@ daybook::App MakeAccounts() {
 // The back office behind HTTP.
 class PartnerServer {
  public:
-  // kSlow and kGarbled execute the request. kErratic chooses one of the others for each request.
-  enum class Mode { kWorks, kSlow, kDown, kRefuses, kGarbled, kUnauthorized, kErratic };
+  // kSlow, kGarbled and kIncomplete execute the request. kErratic chooses one of the others for each request.
+  enum class Mode { kWorks, kSlow, kDown, kRefuses, kGarbled, kUnauthorized, kIncomplete, kErratic };
 
   PartnerServer() {
     http::Router router;
@@ -117,6 +119,7 @@ class PartnerServer {
                                       mode == Mode::kRefuses ? BackOffice::Mood::kRefuses : BackOffice::Mood::kAccepts);
     if (mode == Mode::kSlow) return unanswered_.push_back(std::move(responder));
     if (!card) return responder.Send(Json(422, "{}"));
+    if (mode == Mode::kIncomplete) return responder.Send(Json(200, R"({"error":"busy"})"));
     responder.Send(Json(201, mode == Mode::kGarbled ? "<html>" : R"({"extra":1,"id":")" + card->id() + "\"}"));
   }
 
@@ -185,7 +188,7 @@ TEST_F(SagaServiceTest, RetriesStoreNothingAndKeepTheirKeyAcrossRestarts) {
   ASSERT_EQ(Restart(), absl::OkStatus());
   partner_.Set("issue card", Mode::kDown);
   CreateAndEnable("7");
-  for (const Mode mode : {Mode::kSlow, Mode::kDown, Mode::kUnauthorized, Mode::kGarbled}) {
+  for (const Mode mode : {Mode::kSlow, Mode::kDown, Mode::kUnauthorized, Mode::kGarbled, Mode::kIncomplete}) {
     partner_.Set("issue card", mode);
     ASSERT_TRUE(partner_.AwaitRequests("issue card", 3));
     EXPECT_THAT(Admin("/metrics"),
@@ -247,6 +250,22 @@ TEST_F(SagaServiceTest, ARejectedCommandFromOnFailureIsLoggedAndTheSagaCompensat
   EXPECT_THAT(::testing::internal::GetCapturedStderr(),
               ::testing::ContainsRegex("OnFailure was rejected[^\n]*provisioning/7[^\n]*WRONG_STATUS"));
   EXPECT_THAT(partner_.office().effects, ElementsAre("open ledger", "close ledger"));
+}
+
+struct Throwing : Provisioning {
+  static std::optional<Reject> OnResponse(Data&, const CallAnswered&) { throw std::runtime_error("no such case"); }
+};
+
+TEST_F(SagaServiceTest, AnExceptionFromOnResponseIsLoggedEvenAfterFailedAttempts) {
+  partner_.Set("open ledger", Mode::kDown);
+  ::testing::internal::CaptureStderr();
+  service_ = MakeAccounts<Throwing>().Start(settings_).value();
+  CreateAndEnable("7");
+  EXPECT_TRUE(partner_.AwaitRequests("open ledger", 2));
+  partner_.Set("open ledger", Mode::kWorks);
+  EXPECT_TRUE(partner_.AwaitRequests("open ledger", 3));
+  service_.reset();
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(), ::testing::ContainsRegex("provisioning/7[^\n]*no such case"));
 }
 
 TEST_F(SagaServiceTest, AnErraticPartnerAgreesWithTheAccountsAfterRestarts) {

@@ -162,6 +162,22 @@ TEST(SagaTest, ACallWithoutAnUndoIsAbandonedAtItsTimeout) {
   EXPECT_THAT(spec.state().failure(), HasSubstr("OnFailure was rejected: GONE"));
 }
 
+struct Declining : Provisioning {
+  static std::optional<Reject> OnResponse(Data&, const CallAnswered& response) {
+    if (response.As<v1::Verdict>()) return Because("DECLINED");
+    return std::nullopt;
+  }
+};
+
+TEST(SagaTest, AnUndoThatIsDeclinedInTheResponseIsStuck) {
+  ProcessSpec<Saga<Declining>> spec;
+  spec.When("account/7", With<v1::Enabled>("gold")).When("account/7", v1::Disabled());
+  spec.WhenAnswered("open ledger", v1::Done()).WhenAnswered("close ledger", v1::Verdict());
+  ASSERT_THAT(spec.state().stuck(), HasSubstr("the undo of 'ledger' was refused: DECLINED"));
+  spec.WhenDeadline("daybook.saga.stuck").WhenAnswered("close ledger", v1::Done());
+  EXPECT_EQ(spec.state().phase(), SagaState::PHASE_COMPENSATED);
+}
+
 // Its steps change as they would between releases.
 struct Released {
   [[maybe_unused]] static constexpr std::string_view kCategory = "released";

@@ -97,7 +97,6 @@ void SagaMachine::On(const CallAnswered& answered) {
         answered.failure->reason == kCallRefused || daybook::internal::SeededBug("saga_lost_response_is_refusal");
     return is_definite ? Refuse(*answered.failure) : RetryLater(kSagaRetry);
   }
-  if (state_.pending().is_undo()) return Succeed();
   if (!is_readable_) return MarkStuck(mistake_);
   const std::optional<Reject> rejection = definition_.on_response(*data_, answered);
   state_.mutable_run()->set_data(codec::SerializeDeterministically(*data_));

@@ -49,6 +49,7 @@ SHARED_INTERNAL = {
     "daybook/store/internal/journal_input.h", "daybook/runtime/internal/aggregate_ops.h",
     "daybook/app/internal/assembly.h", "daybook/app/internal/command_gate.h", "daybook/app/internal/status_registry.h",
     "daybook/topics/internal/forget_positions.h", "daybook/projection/internal/row_index.h",
+    "daybook/projection/internal/keys.h",
     "daybook/app/internal/cluster_directory.h", "daybook/cluster/internal/journal_checks.h",
     "daybook/cluster/internal/journal_survey.h", "daybook/bus/internal/topic_setup.h",
     "daybook/bus/internal/log_recovery.h", "daybook/runtime/internal/trial_partition.h",

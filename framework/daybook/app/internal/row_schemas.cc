@@ -16,6 +16,7 @@
 #include "daybook/codec/message_codec.h"
 #include "daybook/codec/schema_compatibility.h"
 #include "daybook/projection/internal/keys.h"
+#include "google/protobuf/descriptor.pb.h"
 
 namespace daybook::app::internal {
 namespace {

@@ -41,6 +41,14 @@ boost::json::object Machine() {
 
 }  // namespace
 
+std::optional<std::pair<double, double>> MedianInterval(std::vector<double> values) {
+  if (values.size() < 30) return std::nullopt;
+  std::sort(values.begin(), values.end());
+  const auto count = static_cast<double>(values.size());
+  const auto outside = static_cast<std::size_t>(count / 2 - 0.98 * std::sqrt(count)) - 1;
+  return std::pair(values[outside], values[values.size() - 1 - outside]);
+}
+
 double Median(std::vector<double> values) {
   if (values.empty()) return 0;
   std::sort(values.begin(), values.end());
@@ -57,6 +65,9 @@ std::string Report::ToTable() const {
     std::string ratio;
     if (!row.floor.empty()) {
       ratio = absl::StrFormat("%.2f (%.2f-%.2f)", row.ratio, row.ratio_min, row.ratio_max);
+      if (const auto& interval = row.ratio_interval) {
+        ratio = absl::StrFormat("%.3f (95%% CI %.3f-%.3f)", row.ratio, interval->first, interval->second);
+      }
       if (row.target.has_value()) absl::StrAppend(&ratio, row.ratio < *row.target ? " ! " : " >= ", *row.target);
     }
     std::string latency;
@@ -78,6 +89,8 @@ absl::Status Report::WriteJson(const std::string& path) const {
                                 {"ratio", row.ratio},
                                 {"ratio_min", row.ratio_min},
                                 {"ratio_max", row.ratio_max}};
+    if (row.ratio_interval.has_value())
+      json["ratio_interval"] = {row.ratio_interval->first, row.ratio_interval->second};
     if (row.target.has_value()) json["target"] = *row.target;
     if (row.p50_us.has_value()) json["p50_us"] = *row.p50_us;
     if (row.p99_us.has_value()) json["p99_us"] = *row.p99_us;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -22,6 +23,8 @@ struct Row {
   double ratio = 0;  // the median of the rounds' ratios, pair by pair
   double ratio_min = 0;
   double ratio_max = 0;
+  // The 95% confidence interval of `ratio`. It is shown in place of the range when there are many rounds.
+  std::optional<std::pair<double, double>> ratio_interval;
   std::optional<double> target;  // the ratio it must reach
   std::optional<double> p50_us;  // latency of one, where it means something
   std::optional<double> p99_us;
@@ -51,6 +54,8 @@ template <class Ours, class Floor>
 Row MeasurePairs(Row row, int rounds, Ours ours, Floor floor);
 
 double Median(std::vector<double> values);
+// The distribution-free 95% confidence interval of the median; nullopt for fewer than 30 values.
+std::optional<std::pair<double, double>> MedianInterval(std::vector<double> values);
 
 }  // namespace daybook::bench
 
@@ -79,6 +84,7 @@ daybook::bench::Row daybook::bench::MeasurePairs(Row row, int rounds, Ours ours,
   row.ratio = Median(ratios);
   row.ratio_min = *std::min_element(ratios.begin(), ratios.end());
   row.ratio_max = *std::max_element(ratios.begin(), ratios.end());
+  row.ratio_interval = MedianInterval(ratios);
   return row;
 }
 

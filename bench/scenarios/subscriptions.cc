@@ -23,6 +23,7 @@
 #include "daybook/subscriptions/serve.h"
 #include "daybook/v1/subscriptions.grpc.pb.h"
 #include "harness/closed_loop.h"
+#include "harness/idle.h"
 #include "harness/open_loop.h"
 #include "micro/samples.h"
 #include "scenarios/notes.h"
@@ -35,7 +36,7 @@ constexpr std::uint64_t kHistoryEvents = 500'000;
 constexpr std::uint64_t kHistoryStreams = 50'000;
 constexpr int kIdleSubscribers = 100;
 // The disk drifts by more than the subscribers cost, so each round is divided into this many short pairs.
-constexpr int kIdlePairsPerRound = 10;
+constexpr int kIdlePairsPerRound = 30;
 
 // Stores registrations of beneficiaries with UUID keys, and the envelopes of traced requests.
 void FillWithBeneficiaries(const std::string& directory) {
@@ -161,6 +162,7 @@ Row MeasureIdleSubscribers(const Settings& settings, std::uint16_t port, const S
     for (int i = 0; i < subscribers; ++i) {
       idle.push_back(std::make_unique<SubscriberClient>(port, "end", absl::StrCat("notes/quiet-", i)));
     }
+    AwaitIdle();  // connecting is not part of being idle
     const LoopResult result = RunClosedLoop(0, 256, settings.duration / kIdlePairsPerRound, write);
     DAYBOOK_CHECK(result.errors == 0, "a command failed");
     return result.per_second;

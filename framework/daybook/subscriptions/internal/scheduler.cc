@@ -12,6 +12,9 @@ namespace {
 constexpr int kWorkers = 2;
 constexpr absl::Duration kReplicaPoll = absl::Milliseconds(10);
 constexpr absl::Duration kWatchTimeout = absl::Milliseconds(200);  // how soon a watcher notices the stop
+// A watcher's cost is mostly per batch, so larger batches keep idle subscribers from slowing writes.
+constexpr std::size_t kBusyBatchEvents = 32;
+constexpr absl::Duration kBusyPause = absl::Milliseconds(5);
 
 }  // namespace
 
@@ -152,7 +155,8 @@ void Scheduler::Watch(std::size_t partition, store::EventStore& log) {
     }
     std::sort(candidates.begin(), candidates.end(), [](const auto& a, const auto& b) { return a.stream < b.stream; });
     read = batch->back().position;
-    Offer(partition, candidates, read);
+    const bool is_behind = log.DurableWatermark() >= read.Plus(store::BatchLimits().events_max);
+    Offer(partition, candidates, read, !is_behind && batch->size() >= kBusyBatchEvents);
   }
 }
 
@@ -168,8 +172,9 @@ std::optional<Position> Scheduler::AwaitWatchers(std::size_t partition) {
   return lowest;
 }
 
-void Scheduler::Offer(std::size_t partition, const std::vector<Candidate>& events, Position last) {
+void Scheduler::Offer(std::size_t partition, const std::vector<Candidate>& events, Position last, bool may_pause) {
   const absl::MutexLock lock(&mu_);
+  const std::size_t waiting = watching_.size();
   for (auto next = watching_.begin(); next != watching_.end();) {
     Task& task = **next++;  // WakeTask erases it
     PageReader& reader = task.subscriber->reader();
@@ -181,6 +186,7 @@ void Scheduler::Offer(std::size_t partition, const std::vector<Candidate>& event
       reader.Skip(partition, last);
     }
   }
+  if (may_pause && waiting > 0 && watching_.size() == waiting) has_watchers_.WaitWithTimeout(&mu_, kBusyPause);
 }
 
 }  // namespace daybook::subscriptions::internal

@@ -15,6 +15,7 @@ struct Clearing {
   static constexpr std::string_view kCategory = "clearing";
   static constexpr std::string_view kPayer = "payer";  // whom it calls
   static constexpr std::string_view kPayee = "payee";
+  static constexpr bool kLocalInputs = true;  // it has the transfer's key, and so its partition
   using State = v1::ClearingState;
   using Input = std::variant<v1::Prepared, v1::Committed, v1::Aborted>;
 

@@ -28,6 +28,7 @@ app::EngineOptions EngineOptionsOf(const app::Settings& settings) {
   app::EngineOptions options;
   options.data_dir = settings.data_dir;
   options.must_exist = settings.must_exist;
+  options.process_inline_share = settings.process_inline_share;
   options.outcome_retention = settings.outcome_retention;
   options.partitions = settings.partitions;
   options.accept_schema_changes = settings.accept_schema_changes;

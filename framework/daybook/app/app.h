@@ -289,7 +289,7 @@ App& App::Process() {
   Add<process::ProcessAggregate<P>>();
   Project<process::TodoList<P, kFrom>, As..., process::ProcessAggregate<P>>();
   parts_.models.back().process = P::kCategory;
-  parts_.processes.emplace_back([](process::ProcessRunner& runner) { return runner.Add<P, kFrom>(); });
+  parts_.processes.emplace_back([](process::ProcessRunner& runner) { return runner.Add<P, kFrom, As...>(); });
   return *this;
 }
 
@@ -307,7 +307,7 @@ App& App::ProcessIf(std::function<std::optional<process::From>()> from) {
   parts_.processes.emplace_back([from](process::ProcessRunner& runner) {
     const std::optional<From> begins = from();
     if (!begins) return absl::OkStatus();
-    return *begins == From::kNow ? runner.Add<P, From::kNow>() : runner.Add<P, From::kBeginning>();
+    return *begins == From::kNow ? runner.Add<P, From::kNow, As...>() : runner.Add<P, From::kBeginning, As...>();
   });
   return *this;
 }

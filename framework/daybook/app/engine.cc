@@ -184,6 +184,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
   }
   process::ProcessRunnerOptions processes;
   processes.clock = options.clock;
+  processes.inline_share = options.process_inline_share;
   engine->processes_ =
       std::make_unique<process::ProcessRunner>(*engine->partition_, engine->router_, *engine->models_, processes);
   for (const AggregatePart& one : parts.aggregates) engine->processes_->UpcastWith(one.category, one.upcasters);

@@ -74,6 +74,7 @@ struct EngineOptions {
   ExternalEvents external_events = {};
   // The full names of fields, enum values and event types whose change may misread stored events.
   std::vector<std::string> accept_schema_changes = {};
+  double process_inline_share = 1;  // see ProcessRunnerOptions
 
   // The remaining fields are internal to the framework.
   const internal::ServiceParts* parts = nullptr;  // set by App::Start, for the extensions

@@ -10,6 +10,8 @@ DAYBOOK_FLAG(std::string, data_dir, "Data", "",
 DAYBOOK_FLAG(bool, must_exist, "Data", false, "refuse to start if the data directory holds no data");
 DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
              "if another process uses data_dir, wait until it exits instead of failing immediately");
+DAYBOOK_FLAG(double, process_inline_share, "Data", 1,
+             "fraction of events that process managers may handle in the event's own commit; 0 = never");
 DAYBOOK_FLAG(
     absl::Duration, outcome_retention, "Data", absl::Hours(168),
     "how long outcomes are kept for deduplication: within this time, a retried command gets the same response");
@@ -37,6 +39,10 @@ absl::StatusOr<Settings> ReadSettings(const std::string& service) {
   settings.outcome_retention = FlagValue(FLAGS_outcome_retention);
   if (settings.outcome_retention <= absl::ZeroDuration()) {
     return absl::InvalidArgumentError("--outcome_retention must be positive");
+  }
+  settings.process_inline_share = FlagValue(FLAGS_process_inline_share);
+  if (!(settings.process_inline_share >= 0 && settings.process_inline_share <= 1)) {
+    return absl::InvalidArgumentError("--process_inline_share must be from 0 to 1");
   }
   const int partitions = FlagValue(FLAGS_partitions);
   if (partitions < 1 || partitions > static_cast<int>(runtime::kPartitionsMax)) {

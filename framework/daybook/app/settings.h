@@ -27,6 +27,7 @@ struct Settings {
   std::string show_state_at;
   bool queries_only = false;  // run as a query service; set by the extension that supplies the events
   std::vector<std::string> accept_schema_changes = {};  // see EngineOptions
+  double process_inline_share = 1;                      // see ProcessRunnerOptions
 
   // Returns settings for tests, with the given directory and free local ports.
   static Settings ForTests(std::string data_dir);

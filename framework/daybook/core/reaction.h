@@ -209,6 +209,7 @@ struct CheckReactions<P, std::variant<Es...>> : std::bool_constant<(CheckReact<P
 //     static void React(State&, const CommandRefused&, Reaction&);
 //     static void React(State&, const CallAnswered&, Reaction&);   // only if it uses Reaction::Call
 //     static void React(State&, const CommandDone&, Reaction&);    // optional
+//     static constexpr bool kLocalInputs = true;   // optional: all inputs are in their instance's partition
 //   };
 //   static_assert(daybook::RunnableProcess<Onboarding>);
 //

@@ -26,6 +26,7 @@
 #include "daybook/process/internal/call_desk.h"
 #include "daybook/process/internal/clock_watch.h"
 #include "daybook/process/internal/failure_report.h"
+#include "daybook/process/internal/inline_steps.h"
 #include "daybook/process/internal/list_news.h"
 #include "daybook/process/internal/own_processes.h"
 #include "daybook/process/internal/refusals.h"
@@ -34,6 +35,7 @@
 #include "daybook/process/internal/trace_of.h"
 #include "daybook/process/internal/waker.h"
 #include "daybook/runtime/command_batch.h"
+#include "daybook/runtime/internal/follow_ups.h"
 #include "daybook/runtime/noted_processes.h"
 
 namespace daybook::process {
@@ -91,6 +93,7 @@ struct ProcessRunner::Impl {
     Take take;
     std::optional<projection::ReadModel> model;
     std::optional<Agenda> agenda;
+    std::shared_ptr<internal::InlineSteps> inline_steps;  // null: they are off
     internal::FailureReport report;
     // The runner's thread only.
     int begun = 0;  // as the agenda
@@ -189,12 +192,20 @@ absl::Status ProcessRunner::BegunOtherwise(std::string_view category) {
       " began with the events after its first start, so it cannot begin with the first event of the log now"));
 }
 
-absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Calls calls, Take take) {
+absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Calls calls, internal::StepCode code,
+                                    Take take) {
   auto kind = std::make_unique<Impl::Kind>();
   DAYBOOK_ASSIGN_OR_RETURN(kind->model, impl_->models.Model(todo));
   auto news = std::make_shared<internal::ListNews>(impl_->waker);
   DAYBOOK_RETURN_IF_ERROR(impl_->models.Follow(todo, news));
-  kind->agenda.emplace(category, *kind->model, std::move(news), impl_->own, *impl_->options.clock);
+  kind->agenda.emplace(category, *kind->model, std::move(news), impl_->own, *impl_->options.clock,
+                       code.has_local_inputs ? Agenda::Order::kPerPartition : Agenda::Order::kCausal);
+  // Only a request tells the operations of the process's aggregate.
+  const auto probe = runtime::internal::CaptureRequest(partition_, [&] { take("probe", {}, {}, nullptr); });
+  kind->inline_steps = internal::InlineSteps::New(
+      {category, code, probe->ops, &partition_, static_cast<std::uint32_t>(partition_.parts().size()), &impl_->router,
+       impl_->options.clock},
+      impl_->options.inline_share, upcasters_);
   kind->category = std::move(category);
   kind->calls = calls;
   kind->take = std::move(take);
@@ -214,10 +225,16 @@ void ProcessRunner::Start() {
     return absl::OkStatus();
   });
   DAYBOOK_CHECK(noted.ok(), "a note that fails is only logged");
+  for (const auto& kind : impl_->kinds) {
+    if (kind->inline_steps != nullptr) internal::InlineSteps::Start(kind->inline_steps, partition_);
+  }
   impl_->thread = std::jthread([impl = impl_.get()](const std::stop_token& stop) { impl->Run(stop); });
 }
 
 void ProcessRunner::BeginStop() {
+  for (const auto& kind : impl_->kinds) {
+    if (kind->inline_steps != nullptr) kind->inline_steps->Stop();
+  }
   impl_->thread.request_stop();
   impl_->waker->Wake();
   if (impl_->thread.joinable()) impl_->thread.join();
@@ -244,6 +261,7 @@ void ProcessRunner::Impl::Run(const std::stop_token& stop) {
     TakeResults();
     for (const auto& kind : kinds) {
       if (kind->agenda->Update()) Look(*kind);
+      if (kind->inline_steps != nullptr) kind->inline_steps->LiftBarriers(*kind->model, kind->agenda->stored());
     }
     desk.EndLate(options.clock->Monotonic());
     batch.reset();

@@ -18,6 +18,7 @@
 #include "daybook/bus/command_router.h"
 #include "daybook/core/reaction.h"
 #include "daybook/process/call.h"
+#include "daybook/process/internal/step_code.h"
 #include "daybook/process/internal/upcast_input.h"
 #include "daybook/process/process_aggregate.h"
 #include "daybook/process/todo_list.h"
@@ -53,14 +54,18 @@ struct ProcessRunnerOptions {
   // The interval at which deadlines are checked. A deadline may fire this much too late.
   absl::Duration tick = absl::Milliseconds(100);
   const Clock* clock = &Clock::System();
+  // The fraction of events that may be handled inline: in the commit that stores the event, together with the commands
+  // that follow from it. 0 disables inline steps, and tests use values in between.
+  double inline_share = 1;
 };
 
 // Runs process managers from their to-do lists. It delivers events, deadlines and results to the process instances,
-// their commands to the aggregates, and their external calls to the registered handlers.
+// their commands to the aggregates, and their external calls to the registered handlers. Where it can, it handles an
+// event and the resulting commands inline, in the event's own commit.
 //
 //   DAYBOOK_RETURN_IF_ERROR((runner.Add<TodoList<Onboarding, From::kNow>, Payee, ProcessAggregate<Onboarding>>()));
 //   ProcessRunner processes(*partition, router, runner, {});
-//   DAYBOOK_RETURN_IF_ERROR((processes.Add<Onboarding, From::kNow>()));   // before runner.Start()
+//   DAYBOOK_RETURN_IF_ERROR((processes.Add<Onboarding, From::kNow, Payee>()));   // before runner.Start()
 //   runner.Start();
 //   processes.Start();
 //
@@ -75,7 +80,7 @@ struct ProcessRunnerOptions {
 //   2. A process instance handles one input at a time, in order. A failure delays only that instance.
 //   3. Nothing is sent until the to-do list has caught up with the log, both at the start and after each failover.
 //   4. Causally related events of different partitions reach a process instance in the order in which they were
-//      recorded, provided that the partitions share a RisingClock (base/rising_clock.h).
+//      recorded, provided that the partitions share a RisingClock (base/rising_clock.h), and P has no kLocalInputs.
 //   5. An external call is made at least once, and one response is used. Calls in flight delay only other calls to the
 //      same name.
 class ProcessRunner {
@@ -93,8 +98,9 @@ class ProcessRunner {
   // Adds a process manager, whose TodoList must be among the projections. With From::kNow, the first call stores the
   // starting position, which precedes every event that is appended after the call. In a cluster, the first leader of a
   // partition that has this process manager stores the position before it executes any other command.
+  // `As` enables inline steps, and must be the aggregates whose events the TodoList reads.
   // kFailedPrecondition: the process manager has started with From::kNow, and is now added with From::kBeginning.
-  template <RunnableProcess P, From kFrom>
+  template <RunnableProcess P, From kFrom, Aggregate... As>
   absl::Status Add() {
     auto executor = std::make_shared<runtime::Executor<ProcessAggregate<P>>>(partition_);
     if (kFrom == From::kNow) {  // in each log
@@ -108,7 +114,7 @@ class ProcessRunner {
     }
     return AddKind(
         std::string(P::kCategory), std::string(TodoList<P, kFrom>::kName),
-        CallingProcess<P> ? Calls::kTaken : Calls::kNone,
+        CallingProcess<P> ? Calls::kTaken : Calls::kNone, internal::StepCodeOf<P, As...>(),
         [executor, upcasters = upcasters_, types = internal::InputTypesOf<P>()](
             const std::string& key, Input input, runtime::CommandOptions options, runtime::OutcomeHandler done) {
           if (auto* const event = std::get_if<v1::ProcessInput>(&input)) {
@@ -179,7 +185,7 @@ class ProcessRunner {
   }
 
   static absl::Status BegunOtherwise(std::string_view category);
-  absl::Status AddKind(std::string category, std::string todo, Calls calls, Take take);
+  absl::Status AddKind(std::string category, std::string todo, Calls calls, internal::StepCode code, Take take);
 
   runtime::Partition& partition_;
   internal::UpcastersByCategory upcasters_;

@@ -4,6 +4,7 @@
 
 #include "daybook/base/trace.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
+#include "daybook/runtime/internal/follow_ups.h"
 #include "daybook/runtime/internal/trace_request.h"
 #include "daybook/runtime/partition.h"
 
@@ -12,7 +13,22 @@ namespace {
 
 thread_local CommandBatch* innermost_batch = nullptr;
 
+struct Capture {
+  const Partition* partition = nullptr;
+  std::unique_ptr<internal::Request> request;
+};
+thread_local Capture* open_capture = nullptr;
+
 }  // namespace
+
+std::unique_ptr<internal::Request> internal::CaptureRequest(const Partition& partition,
+                                                            absl::FunctionRef<void()> execute) {
+  Capture capture = {&partition, nullptr};
+  open_capture = &capture;
+  const absl::Status executed = GuardUserCode("a command", execute);
+  open_capture = nullptr;
+  return executed.ok() ? std::move(capture.request) : nullptr;
+}
 
 CommandBatch::CommandBatch(Partition& partition) : partition_(partition), around_(innermost_batch) {
   innermost_batch = this;
@@ -34,7 +50,9 @@ CommandBatch* CommandBatch::Of(const Partition& partition) {
 void CommandBatch::Submit(Partition& partition, std::unique_ptr<internal::Request> request) {
   if (IsTracing()) [[unlikely]]
     internal::TraceRequest(*request);
-  if (CommandBatch* const batch = Of(partition)) {
+  if (open_capture != nullptr) {
+    if (open_capture->partition == &partition) open_capture->request = std::move(request);
+  } else if (CommandBatch* const batch = Of(partition)) {
     batch->kept_.push_back(std::move(request));
   } else {
     partition.Submit(std::move(request));

@@ -11,6 +11,7 @@
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/runtime/internal/answer.h"
 #include "daybook/runtime/internal/leader_input.h"
+#include "daybook/runtime/internal/request_without_tags.h"
 #include "daybook/runtime/internal/stream_reader.h"
 
 namespace daybook::runtime {
@@ -21,53 +22,6 @@ absl::Status InputOfSeveral() {
                         "the position of an input is stored in one partition: read it into one of Partition::parts"),
                     "INPUT_NEEDS_ONE_PARTITION");
 }
-
-// Has no answer, and knows that it was asked.
-class NoTaggedEvents final : public TaggedEvents {
- public:
-  std::optional<TaggedEvent> Last(std::string_view) const override {
-    was_asked = true;
-    return std::nullopt;
-  }
-  mutable bool was_asked = false;
-};
-
-// A command whose decision may not ask for tags.
-class RequestWithoutTags final : public internal::Request {
- public:
-  // `spread`: the category that would have to be placed.
-  RequestWithoutTags(std::unique_ptr<internal::Request> inner, std::string spread)
-      : inner_(std::move(inner)), spread_(std::move(spread)) {
-    ops = inner_->ops;
-    stream = std::move(inner_->stream);
-    options = std::move(inner_->options);
-    done = std::move(inner_->done);
-    fingerprint = inner_->fingerprint;
-    bytes = inner_->bytes;
-  }
-
-  const google::protobuf::Message* message() const override { return inner_->message(); }
-  bool IsGuarded() const override { return inner_->IsGuarded(); }
-  absl::Status AskGuard(const internal::StateBox& state) const override { return inner_->AskGuard(state); }
-
-  absl::Status Decide(internal::StateBox& state, const Context& context, internal::Decided& decided) const override {
-    const NoTaggedEvents none;
-    Context without = context;
-    without.tagged = &none;
-    const absl::Status status = inner_->Decide(state, without, decided);
-    if (!none.was_asked) return status;
-    return WithReason(
-        absl::FailedPreconditionError(absl::StrCat(
-            "the decision queries events with a tag, and other partitions may hold some, because the streams of ",
-            spread_, " are spread over all of them. Give ", spread_,
-            " a PlacementOf (daybook/core/aggregate.h), or start the service with one partition and new data")),
-        "TAGS_IN_SEVERAL_PARTITIONS");
-  }
-
- private:
-  const std::unique_ptr<internal::Request> inner_;
-  const std::string spread_;
-};
 
 }  // namespace
 
@@ -145,7 +99,7 @@ std::optional<std::size_t> PartitionSet::Direct(std::unique_ptr<internal::Reques
   }
   if (parts_.size() > 1) {
     std::string spread = LacksPlacement(request->stream.category());
-    if (!spread.empty()) request = std::make_unique<RequestWithoutTags>(std::move(request), std::move(spread));
+    if (!spread.empty()) request = internal::WithoutTags(std::move(request), std::move(spread));
   }
   return to->value();
 }

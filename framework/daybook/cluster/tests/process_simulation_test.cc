@@ -96,7 +96,7 @@ class Node {
     process.clock = &clock;
     process.tick = absl::Milliseconds(10);
     processes_ = std::make_unique<process::ProcessRunner>(instance_->partition(), router_, *models_, process);
-    EXPECT_EQ((processes_->Add<Relay, From::kNow>()), absl::OkStatus());
+    EXPECT_EQ((processes_->Add<Relay, From::kNow, Account>()), absl::OkStatus());
     models_->Start();
     processes_->Start();
     const absl::Status started = instance_->Start(router_);

@@ -27,16 +27,16 @@ constexpr std::int64_t kEventsAheadMaxUs = 1'000'000;
 
 std::string_view Bytes(const Uuid& id) { return {reinterpret_cast<const char*>(id.bytes().data()), 16}; }
 
-std::string DeriveId(std::string_view names, int number, const Context& context) {
+Uuid DeriveId(std::string_view names, int number, const Context& context) {
   const std::string name =
       absl::StrCat(ToAbsl(names), "/", context.stream.text(), "/", context.revision.value(), "/", number);
-  return std::string(Bytes(context.DeriveId(Uuid(), name)));
+  return context.DeriveId(Uuid(), name);
 }
 
-void AddCommands(const Reaction& reaction, const Cause& cause, const Context& context, v1::ProcessAdvanced& out) {
-  for (const Reaction::Command& command : reaction.commands()) {
+void AddCommands(const Effects& effects, const Cause& cause, const Context& context, v1::ProcessAdvanced& out) {
+  for (const Reaction::Command& command : effects.commands) {
     v1::SentCommand& sent = *out.add_commands();
-    sent.set_id(DeriveId(kCommandNames, out.commands_size() - 1, context));
+    sent.set_id(std::string(Bytes(CommandIdOf(effects.commands_finished + out.commands_size() - 1, context))));
     sent.set_stream(command.stream.text());
     sent.set_type(command.type);
     sent.set_payload(command.payload);
@@ -59,18 +59,18 @@ std::string DeriveCallKey(const ProcessState& process, const Reaction::Question&
 }
 
 // A new call replaces the one to the same name.
-void AddCalls(const ProcessState& process, const Reaction& reaction, const Cause& cause, const Context& context,
+void AddCalls(const ProcessState& process, const Effects& effects, const Cause& cause, const Context& context,
               v1::ProcessAdvanced& out) {
-  std::set<std::string> gone(reaction.cancelled_calls().begin(), reaction.cancelled_calls().end());
+  std::set<std::string> gone(effects.cancelled_calls.begin(), effects.cancelled_calls.end());
   std::map<std::string, const Reaction::Question*> made;  // of several to one name the last one counts
-  for (const Reaction::Question& question : reaction.calls()) made[question.to] = &question;
+  for (const Reaction::Question& question : effects.calls) made[question.to] = &question;
   for (const v1::SentCall& call : process.calls()) {
-    if (reaction.ended() || gone.contains(call.to()) || made.contains(call.to())) out.add_calls_cancelled(call.id());
+    if (effects.ended || gone.contains(call.to()) || made.contains(call.to())) out.add_calls_cancelled(call.id());
   }
-  if (reaction.ended()) return;
+  if (effects.ended) return;
   for (const auto& [to, question] : made) {
     v1::SentCall& call = *out.add_calls();
-    call.set_id(DeriveId(kCallNames, out.calls_size() - 1, context));
+    call.set_id(std::string(Bytes(DeriveId(kCallNames, out.calls_size() - 1, context))));
     call.set_to(to);
     call.set_type(question->type);
     call.set_payload(question->payload);
@@ -97,6 +97,8 @@ void NoteTaken(std::uint64_t position, ProcessState& process) {
 }
 
 }  // namespace
+
+Uuid CommandIdOf(int index, const Context& context) { return DeriveId(kCommandNames, index, context); }
 
 Uuid UuidOf(std::string_view bytes) {
   std::array<std::uint8_t, Uuid::kSize> id{};
@@ -153,33 +155,35 @@ v1::ProcessAdvanced Failed(const ProcessInput& input, const std::string& error) 
 Cause CauseOf(const ProcessInput& input, const ProcessState& process) {
   EventContext event;
   if (!ReadContext(input, event).empty()) return {process.correlation_id(), ""};
-  const EventMetadata& metadata = event.metadata;
-  return {metadata.correlation_id.empty() ? metadata.command_id.ToString() : metadata.correlation_id,
-          metadata.event_id.ToString()};
+  return CauseOf(event.metadata);
+}
+
+Cause CauseOf(const EventMetadata& input) {
+  return {input.correlation_id.empty() ? input.command_id.ToString() : input.correlation_id, input.event_id.ToString()};
 }
 
 Cause CauseOf(const v1::SentCommand& answered) { return {answered.correlation_id(), answered.causation_id()}; }
 
 Cause CauseOf(const ProcessState& process) { return {process.correlation_id(), ""}; }
 
-v1::ProcessAdvanced Advance(const ProcessState& process, const Reaction& reaction, const Cause& cause,
+v1::ProcessAdvanced Advance(const ProcessState& process, const Effects& effects, const Cause& cause,
                             std::int64_t wall_us, const Context& context) {
   v1::ProcessAdvanced out;
-  AddCommands(reaction, cause, context, out);
-  AddCalls(process, reaction, cause, context, out);
+  AddCommands(effects, cause, context, out);
+  AddCalls(process, effects, cause, context, out);
   if (process.status() != ProcessState::STATUS_RUNNING) out.set_correlation_id(cause.correlation_id);
-  std::set<std::string> gone(reaction.cancelled().begin(), reaction.cancelled().end());
-  for (const Reaction::Deadline& deadline : reaction.deadlines()) gone.insert(deadline.name);
-  if (reaction.ended()) {
+  std::set<std::string> gone(effects.cancelled.begin(), effects.cancelled.end());
+  for (const Reaction::Deadline& deadline : effects.deadlines) gone.insert(deadline.name);
+  if (effects.ended) {
     for (const v1::SetDeadline& set : process.deadlines()) gone.insert(set.name());
   }
   for (const std::string& name : gone) Cancel(process, name, out);
-  out.set_ended(reaction.ended());
-  if (reaction.ended()) return out;
+  out.set_ended(effects.ended);
+  if (effects.ended) return out;
   const bool is_ahead = wall_us > 0 && context.now.micros() - wall_us > kEventsAheadMaxUs;
   const Timestamp now = is_ahead ? Timestamp::FromMicros(wall_us) : context.now;
   std::map<std::string, std::int64_t> due;  // of several with one name the last one counts
-  for (const Reaction::Deadline& deadline : reaction.deadlines()) {
+  for (const Reaction::Deadline& deadline : effects.deadlines) {
     due[deadline.name] = daybook::internal::DueAt(now, deadline.after).micros();
   }
   for (const auto& [name, at] : due) {

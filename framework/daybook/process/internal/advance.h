@@ -2,6 +2,7 @@
 #define DAYBOOK_PROCESS_INTERNAL_ADVANCE_H_
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -43,12 +44,36 @@ struct Cause {
   std::string causation_id;
 };
 Cause CauseOf(const v1::ProcessInput& input, const v1::ProcessState& process);
+Cause CauseOf(const EventMetadata& input);
 Cause CauseOf(const v1::SentCommand& answered);
 Cause CauseOf(const v1::ProcessState& process);
 
+// A view of what one or several consecutive steps do. Cancellations apply before new calls and deadlines.
+struct Effects {
+  Effects() = default;
+  Effects(const Reaction& reaction)  // NOLINT(google-explicit-constructor)
+      : commands(reaction.commands()),
+        calls(reaction.calls()),
+        cancelled_calls(reaction.cancelled_calls()),
+        deadlines(reaction.deadlines()),
+        cancelled(reaction.cancelled()),
+        ended(reaction.ended()) {}
+
+  std::span<const Reaction::Command> commands;
+  std::span<const Reaction::Question> calls;
+  std::span<const std::string> cancelled_calls;
+  std::span<const Reaction::Deadline> deadlines;
+  std::span<const std::string> cancelled;
+  bool ended = false;
+  int commands_finished = 0;  // commands before `commands` that already have an outcome
+};
+
+// Returns the id of the command with this index among the commands of the process's next event.
+Uuid CommandIdOf(int index, const Context& context);
+
 // The reaction as an event. Ids of commands and calls come from the process, its revision and their order, so that a
 // repeated decision gives the same ones. `wall_us` is the input's, as in ProcessInput.
-v1::ProcessAdvanced Advance(const v1::ProcessState& process, const Reaction& reaction, const Cause& cause,
+v1::ProcessAdvanced Advance(const v1::ProcessState& process, const Effects& effects, const Cause& cause,
                             std::int64_t wall_us, const Context& context);
 
 // nullptr: it was answered, or never sent.

@@ -26,11 +26,12 @@ Timestamp RecordedAt(std::string_view value) {
 }  // namespace
 
 Agenda::Agenda(std::string category, projection::ReadModel list, std::shared_ptr<ListNews> news,
-               const OwnProcesses& own, const Clock& clock)
+               const OwnProcesses& own, const Clock& clock, Order order)
     : category_(std::move(category)),
       list_(std::move(list)),
       news_(std::move(news)),
       own_(own),
+      order_(order),
       timers_(clock),
       needed_(own.logs()) {}
 
@@ -233,6 +234,10 @@ bool Agenda::HasMoreInputs() {
 }
 
 void Agenda::FindWhatCanBeGiven() {
+  if (order_ == Order::kPerPartition) {
+    given_ = shown_;
+    return;
+  }
   while (true) {
     if (!needed_.has_begun()) {
       // What an event follows from was committed before it. So this instance has it once it has all that is committed

@@ -35,14 +35,19 @@ namespace daybook::process::internal {
 // Thread safety: one thread.
 class Agenda {
  public:
+  // The order in which it gives the events of several partitions.
+  enum class Order : bool { kCausal, kPerPartition };
+
   // `news` follows the list. `own` and `clock` outlive it.
   Agenda(std::string category, projection::ReadModel list, std::shared_ptr<ListNews> news, const OwnProcesses& own,
-         const Clock& clock);
+         const Clock& clock, Order order);
 
   // Takes the news. False: nothing can be given yet, because the list does not show what was done for these processes.
   bool Update();
   // Grows when it starts again, for example after a take-over. It then gives all rows again, even those under way.
   int begun() const { return begun_; }
+  // The stored list reflects the logs at least up to there.
+  const LogPlaces& stored() const { return stored_; }
   // The calls that were cancelled since the last time.
   std::vector<std::string> TakeCancelled() { return std::exchange(cancelled_, {}); }
 
@@ -95,6 +100,7 @@ class Agenda {
   const projection::ReadModel list_;
   const std::shared_ptr<ListNews> news_;
   const OwnProcesses& own_;
+  const Order order_;
 
   int begun_ = 0;
   std::optional<std::uint64_t> own_version_;  // what it has begun for

@@ -55,7 +55,7 @@ template <class P, From kFrom>
 class BankWith {
  public:
   BankWith(store::EventStore& events, store::KeyValue& models, const Clock& clock,
-           runtime::CommitPoint* commit_point = nullptr, const Clock* event_clock = nullptr) {
+           runtime::CommitPoint* commit_point = nullptr, const Clock* event_clock = nullptr, double inline_share = 1) {
     runtime::PartitionOptions options;
     options.clock = &clock;
     options.event_clock = event_clock;
@@ -67,9 +67,10 @@ class BankWith {
     EXPECT_EQ((runner_->template Add<TodoList<P, kFrom>, Account, ProcessAggregate<P>>()), absl::OkStatus());
     ProcessRunnerOptions process;
     process.clock = &clock;
+    process.inline_share = inline_share;
     process.tick = absl::Milliseconds(1);
     processes_ = std::make_unique<ProcessRunner>(*partition_, router_, *runner_, process);
-    EXPECT_EQ((processes_->template Add<P, kFrom>()), absl::OkStatus());
+    EXPECT_EQ((processes_->template Add<P, kFrom, Account>()), absl::OkStatus());
     runner_->Start();
     processes_->Start();
   }
@@ -90,6 +91,8 @@ class BankWith {
   typename runtime::Executor<ProcessAggregate<P>>::Loaded Process(const std::string& key) {
     return *runtime::Executor<ProcessAggregate<P>>(*partition_).Load(key);
   }
+  runtime::Partition& partition() { return *partition_; }
+  runtime::Executor<Account>& accounts() { return *accounts_; }
   ProcessRunner& processes() { return *processes_; }
   ProcessStatus Status() { return processes_->Status().front(); }
   // Nothing is left to do but to wait for deadlines and calls. Ask this last: what a deadline or an answer gives to do

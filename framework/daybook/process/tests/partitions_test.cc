@@ -66,7 +66,7 @@ class Branches {
     process.clock = &clock;
     process.tick = absl::Milliseconds(1);
     processes_ = std::make_unique<ProcessRunner>(*set_, router_, *runner_, process);
-    const absl::Status added = processes_->Add<Relay, From::kNow>();
+    const absl::Status added = processes_->Add<Relay, From::kNow, Account>();
     EXPECT_TRUE(added.ok() || is_dead()) << added;
     runner_->Start();
     if (added.ok()) processes_->Start();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
@@ -28,10 +29,17 @@ constexpr std::size_t kAnsweredByWriter = 64;
 // A commit takes milliseconds: after so long its disk hangs.
 constexpr absl::Duration kCommitHangs = absl::Seconds(30);
 
+// How long a commit that nothing depends on waits to share the fsync of another.
+constexpr absl::Duration kCommitDelayMax = absl::Milliseconds(10);
+
 constexpr absl::Duration kQueueFullRetryAfter = absl::Milliseconds(250);
 
 absl::Status Stopping() {
   return WithReason(absl::UnavailableError("the partition is stopping. The command was not decided"), "STOPPING");
+}
+
+void Increase(std::atomic<std::uint64_t>& counter, std::uint64_t amount) {
+  if (amount > 0) counter.fetch_add(amount, std::memory_order_relaxed);
 }
 
 }  // namespace
@@ -222,22 +230,19 @@ void Committer::FailAll(std::vector<std::unique_ptr<Request>>& requests, const a
 }
 
 void Committer::Count(const Request& answered) {
-  const auto add = [](std::atomic<std::uint64_t>& counter, std::uint64_t n) {
-    counter.fetch_add(n, std::memory_order_relaxed);
-  };
   if (answered.IsInputOnly()) return;
-  if (!answered.result.ok()) return add(counters_.failed, 1);
-  const CommandOutcome& outcome = *answered.result;
-  if (outcome.duplicate) return add(counters_.duplicate, 1);
-  switch (outcome.result) {
-    case CommandOutcome::Result::kCommitted:
-      add(counters_.events, outcome.event_count);
-      return add(counters_.committed, 1);
-    case CommandOutcome::Result::kUnchanged:
-      return add(counters_.unchanged, 1);
-    case CommandOutcome::Result::kRejected:
-      return add(counters_.rejected, 1);
-  }
+  if (!answered.result.ok()) return Increase(counters_.failed, 1);
+  if (answered.result->duplicate) return Increase(counters_.duplicate, 1);
+  OutcomeCounts counts;
+  counts.Add(*answered.result);
+  Count(counts);
+}
+
+void Committer::Count(const OutcomeCounts& counts) {
+  Increase(counters_.events, counts.events);
+  Increase(counters_.committed, counts.committed);
+  Increase(counters_.unchanged, counts.unchanged);
+  Increase(counters_.rejected, counts.rejected);
 }
 
 // ---- The decider's thread ----
@@ -321,7 +326,8 @@ bool Committer::HasRoomFor(const Work& work) const {
 // Two threads would help only if deciding took much longer than a commit: waking them, and moving the rows between
 // their caches, costs more than what they could do at the same time.
 bool Committer::TakesFromTheWriter(const Work& work) const {
-  if (!writer_waits_ || !mailbox_.answers.empty() || !queue_.empty() || !answerer_.idle()) return false;
+  if (work.can_wait || !writer_waits_ || !mailbox_.answers.empty() || !queue_.empty() || !answerer_.idle())
+    return false;
   return decide_time_ * static_cast<double>(work.answers.size()) <= 2 * commit_time_;
 }
 
@@ -377,12 +383,21 @@ bool Committer::Take(Work& work) {
   absl::MutexLock lock(&mu_);
   writer_waits_ = true;
   while (mailbox_.answers.empty() && !decider_done_) writer_wakeup_.Wait(&mu_);
+  AwaitUrgentWork();
   LetTheDeciderCatchUp();
   writer_waits_ = false;
   if (mailbox_.answers.empty()) return false;
   std::swap(work, mailbox_);
   if (decider_waits_) decider_wakeup_.Signal();
   return true;
+}
+
+void Committer::AwaitUrgentWork() {
+  if (!mailbox_.can_wait) return;
+  const absl::Duration until = MonotonicNow() + kCommitDelayMax;
+  while (mailbox_.can_wait && mailbox_.answers.size() < kCommandsPerChunk && !decider_blocked_ && !decider_done_) {
+    if (writer_wakeup_.WaitWithTimeout(&mu_, until - MonotonicNow())) return;
+  }
 }
 
 // A commit costs much the same for few and for many. Where deciding all that waits is much quicker than a commit, it is
@@ -420,6 +435,7 @@ void Committer::Finish(Work& work) {
     durable_chunk_.store(work.last_chunk, std::memory_order_release);
     if (decider_waits_) decider_wakeup_.Signal();
   }
+  Count(work.follow_ups);
   snapshot_writer_.Queue(work.snapshots);
   AnswerInOrder(work.answers);
   decider_.Reuse(work.batch);

@@ -81,6 +81,7 @@ class Committer final : public Partition {
   // The writer's thread. Finish and what it calls also run on the decider's, while the writer waits.
   void RunWriter();
   bool Take(Work& work);
+  void AwaitUrgentWork() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void LetTheDeciderCatchUp() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Finish(Work& work);
   // Answers after all that were committed before.
@@ -92,6 +93,7 @@ class Committer final : public Partition {
   void NoteCommitTime(absl::Duration taken);
   void Poison(const absl::Status& cause);
   void Count(const Request& answered);
+  void Count(const OutcomeCounts& counts);
 
   // Any thread.
   absl::Status refusal() const;

@@ -106,6 +106,7 @@ std::uint64_t Decider::MustWaitFor(const Request& request) {
 void Decider::Decide(std::unique_ptr<Request> request, Work& work) {
   if (request->IsInputOnly()) {
     request->result = CommandOutcome();
+    if (auto listener = ListenerOf(*request)) listeners_.emplace_back(std::move(listener))->Begin(log_end_);
   } else {
     request->result = DecideOne(*request, work);
   }
@@ -123,7 +124,7 @@ absl::StatusOr<CommandOutcome> Decider::DecideOne(Request& request, Work& work) 
     DAYBOOK_RETURN_IF_ERROR(request.AskGuard(*guarded->state));
   }
   if (options.id == CommandId()) {
-    options.id = CommandId(options_.ids->New(now_));  // new: nothing to look up
+    options.id = NewId();  // new: nothing to look up
   } else {
     DAYBOOK_ASSIGN_OR_RETURN(std::optional<CommandOutcome> earlier, FindEarlier(request));
     if (earlier.has_value()) return *std::move(earlier);
@@ -142,28 +143,46 @@ absl::StatusOr<CommandOutcome> Decider::DecideOne(Request& request, Work& work) 
                                         ", which does not meet the command's precondition")),
         "REVISION_MISMATCH");
   }
+  absl::StatusOr<CommandOutcome> outcome = DecideOn(request, *state, work);
+  if (outcome.ok()) StageOutcome(request, *outcome, work);
+  return outcome;
+}
+
+absl::StatusOr<CommandOutcome> Decider::DecideOn(Request& request, CachedState& state, Work& work) {
+  const CommandOptions& options = request.options;
   Context context;
   context.now = now_;
   context.command_id = options.id;
   context.actor = options.actor;
   context.stream = std::move(request.stream);  // lent for the call
-  context.revision = state->revision;
+  context.revision = state.revision;
   context.ids = &SystemNameBasedIds();
   context.tagged = &tags_;
   context.processes = &options_.processes;
   tags_.BeginCommand(*request.ops->registry);
   Decided decided;
   decided.events.swap(spare_.NextAppend().events);
-  absl::Status status = request.Decide(*state->state, context, decided);
+  absl::Status status = request.Decide(*state.state, context, decided);
   if (decided.kind != Decided::Kind::kEvents) decided.events.swap(spare_.NextAppend().events);
   if (status.ok()) status = CheckTags(decided);
   request.stream = std::move(context.stream);
   if (!status.ok()) {
-    state->broken = true;
+    state.broken = true;
     any_broken_ = true;
     return Annotate(status, absl::StrCat("command ", options.id.ToString(), " on stream ", request.stream.text()));
   }
-  return Stage(request, *state, std::move(decided), work);
+  return Stage(request, state, std::move(decided), work);
+}
+
+absl::StatusOr<CachedState*> Decider::FindUnbroken(const AggregateOps& ops, const StreamId& stream) {
+  if (CachedState* const cached = cache_.Find(stream)) {
+    if (cached->broken) return absl::UnavailableError("the state must be loaded again");
+    return cached;
+  }
+  InputRequest load;
+  load.ops = &ops;
+  load.stream = stream;
+  return FindState(load);
 }
 
 CommandOutcome Decider::LookedUp(const Request& request, const CachedState& state) const {
@@ -276,7 +295,6 @@ CommandOutcome Decider::Stage(Request& request, CachedState& state, Decided deci
   } else {
     outcome.stream = request.stream;
   }
-  StageOutcome(request, outcome, work);
   return outcome;
 }
 
@@ -361,6 +379,7 @@ void Decider::NoteInput(const Request& request) {
 }
 
 void Decider::EndChunk(Work& work) {
+  if (!listeners_.empty()) OpenChunk(*this, work).Run(listeners_);
   for (const std::shared_ptr<InputProgress>& input : inputs_) {
     work.batch.inputs.push_back(input->position());
     work.bytes += work.batch.inputs.back().source.size() + work.batch.inputs.back().value.size();

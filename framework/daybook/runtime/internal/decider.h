@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
+#include "daybook/runtime/internal/follow_ups.h"
 #include "daybook/runtime/internal/spare_rows.h"
 #include "daybook/runtime/internal/staged_tags.h"
 #include "daybook/runtime/internal/state_cache.h"
@@ -50,7 +51,7 @@ class Decider {
   // Decides, puts the answer into the request, and the rows and the request into `work`.
   void Decide(std::unique_ptr<Request> request, Work& work);
 
-  // Ends the chunk: adds the snapshots that are due.
+  // Ends the chunk: decides its follow-ups (follow_ups.h), and adds the snapshots that are due.
   void EndChunk(Work& work);
 
   // Takes rows of a committed batch, to reuse their memory.
@@ -64,6 +65,8 @@ class Decider {
   std::uint64_t snapshots_ignored() const { return snapshots_ignored_.load(std::memory_order_relaxed); }
 
  private:
+  friend class OpenChunk;
+
   // An outcome that is not durable yet. The stream is not kept: an equal fingerprint means an equal stream.
   struct StagedOutcome {
     std::uint64_t chunk = 0;
@@ -82,6 +85,11 @@ class Decider {
   // Whether what a command looked up, and the tags of its events, are good.
   absl::Status CheckTags(const Decided& decided) const;
   absl::StatusOr<CommandOutcome> DecideOne(Request& request, Work& work);
+  // Runs Decide and stages the events, but not the outcome.
+  absl::StatusOr<CommandOutcome> DecideOn(Request& request, CachedState& state, Work& work);
+  CommandId NewId() const { return CommandId(options_.ids->New(now_)); }
+  // Like FindState, for follow-ups. They cannot wait until a broken state can be loaded again.
+  absl::StatusOr<CachedState*> FindUnbroken(const AggregateOps& ops, const StreamId& stream);
   // The outcome of an earlier command with this id; nullopt if there is none.
   absl::StatusOr<std::optional<CommandOutcome>> FindEarlier(const Request& request);
   absl::StatusOr<std::optional<store::OutcomeRow>> FindStored(const Request& request) const;
@@ -118,6 +126,7 @@ class Decider {
   SpareRows spare_;
   std::vector<CachedState*> snapshots_due_;             // of this chunk
   std::vector<std::shared_ptr<InputProgress>> inputs_;  // of this chunk's commands, each once
+  std::vector<std::shared_ptr<EventListener>> listeners_;
 
   std::atomic<std::uint64_t> states_loaded_{0};
   std::atomic<std::uint64_t> snapshots_ignored_{0};

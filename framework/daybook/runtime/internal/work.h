@@ -36,6 +36,25 @@ inline void PrefetchRequest(const Request* request) {
                                                                  sizeof(Request) + daybook::internal::kCacheLineBytes);
 }
 
+struct OutcomeCounts {
+  std::uint64_t committed = 0;
+  std::uint64_t unchanged = 0;
+  std::uint64_t rejected = 0;
+  std::uint64_t events = 0;
+
+  void Add(const CommandOutcome& outcome) {
+    using Result = CommandOutcome::Result;
+    ++(outcome.result == Result::kCommitted ? committed : outcome.result == Result::kUnchanged ? unchanged : rejected);
+    events += outcome.event_count;
+  }
+  void Add(const OutcomeCounts& more) {
+    committed += more.committed;
+    unchanged += more.unchanged;
+    rejected += more.rejected;
+    events += more.events;
+  }
+};
+
 // What was decided and is not durable yet: the rows, and the commands to answer once they are.
 struct Work {
   store::Batch batch;
@@ -43,6 +62,8 @@ struct Work {
   std::vector<SnapshotJob> snapshots;
   std::size_t bytes = 0;         // of the rows
   std::uint64_t last_chunk = 0;  // the decider's number for what it staged at once
+  OutcomeCounts follow_ups;      // they have no entry in `answers`
+  bool can_wait = false;         // for a later commit, because nothing depends on this one
 
   bool HasRows() const { return !batch.appends.empty() || !batch.outcomes.empty() || !batch.inputs.empty(); }
 
@@ -56,10 +77,14 @@ struct Work {
     snapshots.clear();
     bytes = 0;
     last_chunk = 0;
+    follow_ups = {};
+    can_wait = false;
   }
 
   // Puts what was decided later behind this, and leaves `later` empty.
   void TakeFrom(Work& later) {
+    can_wait = later.can_wait && (can_wait || answers.empty());
+    follow_ups.Add(later.follow_ups);
     if (batch.first_position == Position()) batch.first_position = later.batch.first_position;
     MoveBehind(batch.appends, later.batch.appends);
     MoveBehind(batch.outcomes, later.batch.outcomes);

@@ -70,9 +70,11 @@ if(DAYBOOK_BUILD_TESTS)
   set_tests_properties(bench.live bench.reports PROPERTIES LABELS unit)
 endif()
 
-# For ./dev bench transfers: the load. The service is the real one.
+# For ./dev bench transfers: the load, the floor, and the service without HTTP. The service is the real one.
 if(TARGET transfers_banks)
   add_executable(transfer_load transfers/main.cc)
   target_link_libraries(transfer_load PRIVATE daybook_warnings transfers_banks absl::flags absl::flags_parse
     absl::flags_usage absl::str_format jemalloc)
+  add_executable(transfer_relay floors/transfer_relay_main.cc)
+  target_link_libraries(transfer_relay PRIVATE daybook_warnings transfers_service jemalloc)
 endif()

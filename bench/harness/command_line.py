@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import argparse
 import json
+import math
 import pathlib
 import signal
 import sys
@@ -10,6 +12,16 @@ from collections.abc import Callable
 from typing import Any
 
 from stack.base import Problem, say
+
+
+def positive(kind: type[int] | type[float]) -> Callable[[str], float]:
+    """An argparse type for finite numbers above zero."""
+    def number(text: str) -> float:
+        if not 0 < kind(text) < math.inf:
+            raise argparse.ArgumentTypeError(f"{text} is not a positive number")
+        return kind(text)
+
+    return number
 
 
 def write(build: pathlib.Path, name: str, result: dict[str, Any], text: str, page: str) -> None:

@@ -37,6 +37,17 @@ def as_time(us: float) -> str:
     return f"{number(us // 1000 if isinstance(us, int) else us / 1000)} ms"
 
 
+def verdict(is_met: bool, target: str) -> str:
+    return f"{'met' if is_met else 'MISSED'}: {target}"
+
+
+def text_table(head: Sequence[str], rows: Sequence[Sequence[str]], notes: Sequence[str]) -> str:
+    """For a terminal: right-aligned columns, and the notes below them."""
+    widths = [max(map(len, column)) for column in zip(head, *rows, strict=True)]
+    lines = ["  ".join(cell.rjust(width) for cell, width in zip(row, widths, strict=True)) for row in (head, *rows)]
+    return "\n".join([*lines, "", *notes])
+
+
 STYLE = """
 :root { color-scheme: light dark; --ink: #1c2128; --soft: #667; --line: #d5d9e0; --page: #fff; --bar: #9aa7b8;
   --ours: #0b7a5e; }

@@ -12,7 +12,7 @@ sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents
 from bench.cluster import report as cluster
 from bench.growth import cases, report as growth
 from bench.peers import report as peers, sides
-from bench.transfers import report as transfers, steps
+from bench.transfers import long_run, report as transfers, steps
 
 MACHINE = {"cpu": "<x>", "cores": 2, "memory_bytes": 1, "kernel": "6", "time": "t"}
 UNPAIRED = ("meta", "line", "circle", "rect", "polyline")
@@ -111,8 +111,8 @@ class TransfersTest(unittest.TestCase):
         done = min(rate, 3_000)
         return {"profile": "A", "instances": 1, "rate": rate, "per_second": done, "p50_us": 4_000, "p95_us": 9_000,
                 "p99_us": 20_000 if done == rate else 4e6, "slow": 0 if done == rate else 0.6, "told_p99_us": 30_000,
-                "committed": 2 * done, "aborted": 0, "open": 2 * (rate - done), "cores": 0.7, "load_cores": 0.3,
-                "others": 0.1 if rate < 5_000 else 1.4}
+                "committed": 2 * done, "aborted": 0, "open": 2 * (rate - done), "cpu_us": 700, "load_cpu_us": 300,
+                "relay_us": 200, "others": 0.1 if rate < 5_000 else 1.4}
 
     def test_the_highest_rate_is_found(self):
         rows = steps.steps_of(self.measure)
@@ -123,7 +123,7 @@ class TransfersTest(unittest.TestCase):
         self.assertIn("The highest sustained rate was 2,700 per second.", text)
         self.assertIn("Other programs used the CPU during the run", text)
         self.assertNotIn("Other programs", transfers.text_of({**result, "rows": result["rows"][:4]}))
-        self.assertRegex(text, r"A +5,000 +3,000 +4 ms +9 ms +4,000 ms +60.0 %")
+        self.assertRegex(text, r"A +5,000 +3,000 +4 ms +9 ms +4,000 ms +60.0 % +30 ms +700 +200 +3.50 +300")
         self.assertIn("Profile A", Page(transfers.page_of(result)).seen)
         json.dumps(result)
 
@@ -134,6 +134,37 @@ class TransfersTest(unittest.TestCase):
 
     def test_transfers_that_have_to_fail_do_not_count_as_missing(self):
         self.assertTrue(steps.passes({**self.measure(1_000), "per_second": 900, "committed": 1_800, "aborted": 200}))
+
+
+class LongRunTest(unittest.TestCase):
+    """Of two minutes at 100 per second, in which nothing goes wrong unless a test changes it."""
+
+    def result(self, last_cpu_us=220, positions=None, **changes):
+        intervals = [{"at_second": second, "per_second": 100, "open": 0, "told_slow": 0, "cpu_us": cpu_us,
+                      "load_cpu_us": 90, "others": 0} for second, cpu_us in ((60, 200), (120, last_cpu_us))]
+        whole = {"per_second": 100, "slow": 0, "told_slow": 0.001, "p50_us": 4_000, "p99_us": 9_000, "faults": 0,
+                 "committed": 12_000, "called_back": 12_000, "aborted": 0, "open": 0, "cpu_us": 210,
+                 "bank0.USD": 500.0, "bank1.USD": -500.0, **changes}
+        return {"machine": MACHINE, "profile": "A", "rate": 100, "seconds": 120, "intervals": intervals,
+                "whole": whole, "relay_us": [90, 110], "positions": positions or {"bank0.USD": 500, "bank1.USD": -500}}
+
+    def missed(self, **changes):
+        return [line for line in long_run.text_of(self.result(**changes)).splitlines() if line.startswith("MISSED")]
+
+    def test_a_good_run_meets_every_target(self):
+        self.assertEqual(self.missed(), [])
+        seen = Page(long_run.page_of(self.result())).seen
+        self.assertIn("2.10 times the relay", seen)
+        self.assertIn("1.10 times the CPU time", seen)
+
+    def test_each_failure_misses_its_own_target(self):
+        for changes, part in (({"last_cpu_us": 260}, "1.30 times"), ({"told_slow": 0.02}, "over 1 s"),
+                              ({"per_second": 90}, "per second"), ({"called_back": 11_999}, "both banks"),
+                              ({"faults": 1}, "both banks"),
+                              ({"positions": {"bank0.USD": 501, "bank1.USD": -500}}, "money"),
+                              ({"positions": {"bank0.USD": 400, "bank1.USD": -400}}, "money")):
+            with self.subTest(changes):
+                self.assertEqual([part in line for line in self.missed(**changes)], [True])
 
 
 if __name__ == "__main__":

@@ -10,16 +10,20 @@ import sys
 import tempfile
 
 from bench.harness import command_line, page
-from bench.transfers import report, steps
+from bench.harness.command_line import positive
+from bench.transfers import long_run, report, steps
 from stack.base import ROOT, say
 from stack.kafka_cluster import Cluster
 
 DESCRIPTION = """Sends transfers over HTTP to the `transfers` example, whose participants respond immediately.
+Each transfer has a random UUID and an incompressible packet, and the read models are on.
 Runs at 1,000 and 5,000 per second, and searches for the highest sustained rate. Reports commit
-latency and the service's CPU time. Keep the machine otherwise idle."""
+latency, and the service's CPU time per transfer next to that of a relay that stores nothing.
+Keep the machine otherwise idle."""
 
-OVERHEAD_SECONDS = 3.5  # of a measurement: to start the service, and to wait for the last transfers
-SHORTEST_SECONDS = 2.0
+MINUTES = 2.0
+OVERHEAD_SECONDS = 6.0  # of a measurement: to start the service, to wait for the last transfers, and for the relay
+SHORTEST_SECONDS = 2
 ROW_SECONDS = 10.0  # of the row on several instances
 SEVERAL_RATE = 100  # transfers a second on several instances, which share the processors with a broker here
 
@@ -28,34 +32,62 @@ def parser() -> argparse.ArgumentParser:
     made = argparse.ArgumentParser(prog="./dev bench transfers", description=DESCRIPTION,
                                    formatter_class=argparse.RawDescriptionHelpFormatter,
                                    epilog="\n".join(f"profile {one.name}: {one.about}" for one in steps.PROFILES))
-    made.add_argument("--minutes", type=float, default=1, help="approximate total duration (default: 1)")
+    made.add_argument("--minutes", type=positive(float),
+                      help=f"approximate total duration (default: {MINUTES:g}, or {long_run.MINUTES} with --long)")
     made.add_argument("--only", choices=[profile.name for profile in steps.PROFILES], help="run only this profile")
-    made.add_argument("--instances", type=int, default=1,
+    made.add_argument("--rate", type=positive(int), help="measure only this number of transfers per second")
+    made.add_argument("--packet-characters", type=positive(int), metavar="N",
+                      help="length of each transfer's ILP packet (default: 512)")
+    mode = made.add_mutually_exclusive_group()
+    mode.add_argument("--long", action="store_true",
+                      help=f"keep one rate (default: {long_run.RATE:,}) with one profile (default: A), report each "
+                           "minute, and check the callbacks and the money")
+    mode.add_argument("--instances", type=positive(int), default=1,
                       help=f"also measure profile A on this many instances with Kafka, at {SEVERAL_RATE} per second")
     made.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release", help=argparse.SUPPRESS)
     return made
 
 
-def on_several(build: pathlib.Path, instances: int, seconds: float) -> steps.Told:
+def on_several(alone: steps.Bench, instances: int) -> steps.Told:
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-transfers-kafka-", dir=ROOT / "build"))
         brokers = Cluster(folder, brokers=1, session_ms=30000, heap_mb=1024)
         stack.callback(brokers.end)
         say(f"starting a broker and {instances} instances")
         brokers.start()
-        return steps.Bench(build, seconds, instances, brokers).measure(steps.PROFILES[0], SEVERAL_RATE)
+        bench = steps.Bench(alone.build, max(alone.seconds, ROW_SECONDS), alone.load, instances, brokers)
+        return bench.measure(steps.PROFILES[0], SEVERAL_RATE)
+
+
+def run_steps(given: argparse.Namespace, chosen: list[steps.Profile], flags: tuple[str, ...]) -> None:
+    count = len(chosen) * (1 if given.rate else steps.MEASUREMENTS)
+    each = round(60 * (given.minutes or MINUTES) / count - OVERHEAD_SECONDS)  # whole seconds suit the bursts
+    bench = steps.Bench(given.build, max(each, SHORTEST_SECONDS), flags)
+    say(f"up to {count} measurements of {bench.seconds:.0f} s")
+    if given.rate:
+        rows = [bench.measure(profile, given.rate) for profile in chosen]
+    else:
+        rows = [told for profile in chosen for told in steps.steps_of(functools.partial(bench.measure, profile))]
+    if given.instances > 1:
+        rows.append(on_several(bench, given.instances))
+    result = {"machine": page.machine(), "seconds": bench.seconds, **report.make(rows)}
+    command_line.write(given.build, "bench-transfers", result, report.text_of(result), report.page_of(result))
+
+
+def run_long(given: argparse.Namespace, profile: steps.Profile, flags: tuple[str, ...]) -> None:
+    figures = long_run.measure(given.build, given.minutes or long_run.MINUTES, flags, profile,
+                               given.rate or long_run.RATE)
+    result = {"machine": page.machine(), **figures}
+    command_line.write(given.build, "bench-transfers-long", result, long_run.text_of(result), long_run.page_of(result))
 
 
 def run(given: argparse.Namespace) -> None:
     chosen = [profile for profile in steps.PROFILES if given.only in (None, profile.name)]
-    each = 60 * given.minutes / (len(chosen) * steps.MEASUREMENTS) - OVERHEAD_SECONDS
-    bench = steps.Bench(given.build, max(each, SHORTEST_SECONDS))
-    say(f"up to {len(chosen) * steps.MEASUREMENTS} measurements of {bench.seconds:.0f} s")
-    rows = [told for profile in chosen for told in steps.steps_of(functools.partial(bench.measure, profile))]
-    if given.instances > 1:
-        rows.append(on_several(given.build, given.instances, max(bench.seconds, ROW_SECONDS)))
-    result = {"machine": page.machine(), "seconds": bench.seconds, **report.make(rows)}
-    command_line.write(given.build, "bench-transfers", result, report.text_of(result), report.page_of(result))
+    flags = (f"--packet_characters={given.packet_characters}",) if given.packet_characters else ()
+    if given.long:
+        run_long(given, chosen[0], flags)
+    else:
+        run_steps(given, chosen, flags)
 
 
 if __name__ == "__main__":

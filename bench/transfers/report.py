@@ -5,15 +5,16 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from bench.harness.page import as_time, document, figure, items, number, plot, table
+from bench.harness.page import as_time, document, figure, items, number, plot, table, text_table, verdict
 from bench.transfers.steps import PROFILES, SLOW_MOST, passes
 
 GATE_RATE = 1_000
 
 HEAD = ("", "sent/s", "committed/s", "p50", "p95", "p99", "over 1 s", "payer notice p99",
-        "cores per 1,000/s", "load cores", "other cores")
-WIDTHS = (14, 15, 20, 11, 11, 11, 10, 18, 19, 14, 15)
+        "CPU us", "relay us", "x relay", "load us", "other cores")
 OTHERS_MOST = 0.2  # cores that other programs may use meanwhile
+CPU_NOTE = ("CPU us is the service's CPU time per transfer, and load us is that of the banks. The relay makes the same "
+            "four HTTP exchanges and parses the same JSON, but stores nothing.")
 
 
 def make(rows: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
@@ -32,8 +33,9 @@ def name_of(row: Mapping[str, Any]) -> str:
 
 def cells_of(row: Mapping[str, Any]) -> list[str]:
     return [name_of(row), f"{row['rate']:,}", number(row["per_second"]), as_time(row["p50_us"]), as_time(row["p95_us"]),
-            as_time(row["p99_us"]), f"{100 * row['slow']:.1f} %", as_time(row["told_p99_us"]), f"{row['cores']:.2f}",
-            f"{row['load_cores']:.2f}", f"{row['others']:.1f}"]
+            as_time(row["p99_us"]), f"{100 * row['slow']:.1f} %", as_time(row["told_p99_us"]), f"{row['cpu_us']:,.0f}",
+            f"{row['relay_us']:,.0f}", f"{row['cpu_us'] / row['relay_us']:.2f}", f"{row['load_cpu_us']:,.0f}",
+            f"{row['others']:.1f}"]
 
 
 def notes_of(result: Mapping[str, Any]) -> list[str]:
@@ -42,9 +44,11 @@ def notes_of(result: Mapping[str, Any]) -> list[str]:
         else "No rate was sustained.") for profile in PROFILES if profile.name in used(result)]
     others = (row["others"] for row in result["rows"] if row["instances"] == 1)  # beside several, there is a broker
     if max(others, default=0) > OTHERS_MOST:
-        notes.append("Other programs used the CPU during the run, so only cores per 1,000/s is comparable.")
-    return [*notes, f"{'met' if result['met'] else 'MISSED'}: at {GATE_RATE:,} per second, at most "
-                    f"{100 * SLOW_MOST:g} % of the transfers take over 1 s"]
+        notes.append("Other programs used the CPU during the run, so only the CPU times are comparable.")
+    if any(row["rate"] == GATE_RATE for row in result["rows"]):
+        notes.append(verdict(result["met"], f"at {GATE_RATE:,} per second, at most {100 * SLOW_MOST:g} % of the "
+                                            "transfers take over 1 s"))
+    return [CPU_NOTE, *notes]
 
 
 def used(result: Mapping[str, Any]) -> set[str]:
@@ -52,9 +56,7 @@ def used(result: Mapping[str, Any]) -> set[str]:
 
 
 def text_of(result: Mapping[str, Any]) -> str:
-    lines = [HEAD, *(cells_of(row) for row in result["rows"])]
-    return "\n".join(["".join(f"{cell:>{width}}" for cell, width in zip(line, WIDTHS, strict=True)) for line in lines]
-                     + ["", *notes_of(result)])
+    return text_table(HEAD, [cells_of(row) for row in result["rows"]], notes_of(result))
 
 
 def page_of(result: Mapping[str, Any]) -> str:

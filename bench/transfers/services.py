@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import pathlib
+import re
 from collections.abc import Sequence
 
 from bench.harness.worker import Worker
@@ -13,6 +15,7 @@ from stack.kafka_cluster import Cluster
 
 PARTITIONS = 12  # of several instances
 START_SECONDS = 120
+CATCH_UP_SECONDS = 60
 
 
 class Services:
@@ -46,6 +49,23 @@ class Services:
     @staticmethod
     def is_ready(port: int) -> bool:
         return web.ask(f"http://{HOST}:{port}/readyz").status == 200
+
+    def await_read_models(self) -> None:
+        """Waits until every read model shows the whole log, so that postponed work is measured too."""
+        def is_caught_up(port: int) -> bool:
+            answer = web.ask(f"http://{HOST}:{port}/metrics")
+            lags = re.findall(r"^\w*projection_lag_events\S* (\S+)$", answer.body.decode(), re.MULTILINE)
+            return answer.status == 200 and not any(map(float, lags))
+
+        if not wait_until(lambda: all(map(is_caught_up, self.admin)), CATCH_UP_SECONDS, step=0.2):
+            raise Problem(f"the read models did not catch up within {CATCH_UP_SECONDS} s")
+
+    def positions(self) -> dict[str, int]:
+        """What each account owes, in ten-thousandths."""
+        answer = web.ask(f"http://{self.addresses[0]}/accounts")
+        if answer.status != 200:
+            raise Problem(f"the service did not list its accounts: {answer}")
+        return {row["id"]: int(row["position"]) for row in json.loads(answer.body)["items"]}
 
     @property
     def pids(self) -> set[int]:

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import math
 import pathlib
 import tempfile
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 from bench.harness.processor import busy_seconds, cpu_seconds
-from bench.harness.worker import Worker
+from bench.harness.worker import ANSWER_SECONDS, Worker
 from bench.transfers.services import Services
 from stack.base import ROOT, say
 from stack.kafka_cluster import Cluster
@@ -21,6 +22,7 @@ TRIALS = 3  # to find the highest rate
 SLOW_MOST = 0.01  # the share that may take over a second
 KEPT_UP_LEAST = 0.97  # of the rate
 READY_SECONDS = 120
+RELAY_SECONDS_MAX = 4.0  # it stores nothing, so a longer run costs the same
 
 
 @dataclasses.dataclass(frozen=True)
@@ -28,49 +30,94 @@ class Profile:
     name: str
     about: str
     load: tuple[str, ...]  # flags
+    failures: tuple[str, ...] = ()  # more flags, but not for the relay, which refuses nothing
 
 
 PROFILES = (
     Profile("A", "8 banks in random pairs, with each second's transfers sent in one burst", ("--bursts",)),
     Profile("B", "one bank pays 70% of the transfers, which are evenly spaced", ("--from_first=0.7",)),
-    Profile("C", "like A, but 10% are refused, rejected or get no response", ("--bursts", "--unhappy=0.1")),
+    Profile("C", "like A, but 10% are refused, rejected or get no response", ("--bursts",), ("--unhappy=0.1",)),
 )
 MEASUREMENTS = len(STEPS) + TRIALS  # of one profile
 
 Told = dict[str, Any]
 
 
-@dataclasses.dataclass
+@dataclasses.dataclass(frozen=True)
+class Usage:
+    """CPU seconds so far, and the time of the reading."""
+
+    at: float
+    service: float
+    load: float
+    machine: float
+
+    def since(self, before: Usage, transfers: float) -> Told:
+        """CPU time per transfer of the service and of the load, and the cores that other programs used."""
+        service, load = self.service - before.service, self.load - before.load
+        others = (self.machine - before.machine - service - load) / (self.at - before.at)
+        return {"cpu_us": 1e6 * service / max(transfers, 1), "load_cpu_us": 1e6 * load / max(transfers, 1),
+                "others": max(others, 0)}
+
+
+@dataclasses.dataclass(frozen=True)
+class Trial:
+    """A new service, and a load that is ready to begin."""
+
+    services: Services
+    load: Worker
+
+    def usage(self) -> Usage:
+        return Usage(time.monotonic(), cpu_seconds(self.services.pids), cpu_seconds({self.load.pid}), busy_seconds())
+
+    def run(self, rate: int, seconds: float) -> Told:
+        before = self.usage()
+        self.load.begin("rate", rate, seconds)
+        return self.finish(before, self.load.result(seconds + ANSWER_SECONDS))
+
+    def finish(self, before: Usage, told: Told) -> Told:
+        """Adds the CPU time to the load's result."""
+        self.services.await_read_models()
+        return {**told, **self.usage().since(before, told["committed"] + told["aborted"])}
+
+
+@dataclasses.dataclass(frozen=True)
 class Bench:
     """Starts a new service for each measurement, so that no earlier one slows it down."""
 
     build: pathlib.Path
     seconds: float
+    load: tuple[str, ...] = ()  # flags for every load
     instances: int = 1
     brokers: Cluster | None = None
 
-    def measure(self, profile: Profile, rate: int) -> Told:
-        with tempfile.TemporaryDirectory(prefix="bench-transfers-", dir=ROOT / "build") as folder:
-            scratch = pathlib.Path(folder)
-            service = self.build / "examples" / "transfers" / "transfers"
-            with Services(service, scratch, self.brokers, self.instances) as services:
-                told = self.load(profile, rate, services, scratch)
-        say(f"{profile.name}: {told['per_second']:,.0f} of {rate:,} per second, p99 {told['p99_us'] / 1000:,.0f} ms")
-        return told
+    @property
+    def service(self) -> pathlib.Path:
+        return self.build / "examples" / "transfers" / "transfers"
 
-    def load(self, profile: Profile, rate: int, services: Services, scratch: pathlib.Path) -> Told:
-        argv = [self.build / "bench" / "transfer_load", f"--services={','.join(services.addresses)}", f"--rate={rate}",
-                f"--seconds={self.seconds}", *profile.load]
-        with Worker(argv, scratch / "load.log") as load:
-            load.reach("ready", READY_SECONDS)
-            began, busy = time.monotonic(), busy_seconds()
-            before, load_before = cpu_seconds(services.pids), cpu_seconds({load.pid})
-            told: Told = load.ask("rate", rate, self.seconds)
-            used, load_used = cpu_seconds(services.pids) - before, cpu_seconds({load.pid}) - load_before
-            others = (busy_seconds() - busy - used - load_used) / (time.monotonic() - began)
-            ended = max(told["committed"] + told["aborted"], 1)
-            return {"profile": profile.name, "instances": self.instances, "rate": rate, **told,
-                    "cores": 1000 * used / ended, "load_cores": 1000 * load_used / ended, "others": max(others, 0)}
+    @contextlib.contextmanager
+    def trial(self, program: pathlib.Path, rate: int, flags: Sequence[str]) -> Iterator[Trial]:
+        with (tempfile.TemporaryDirectory(prefix="bench-transfers-", dir=ROOT / "build") as folder,
+              Services(program, pathlib.Path(folder), self.brokers, self.instances) as services):
+            argv = [self.build / "bench" / "transfer_load", f"--services={','.join(services.addresses)}",
+                    f"--rate={rate}", f"--seconds={self.seconds}", *self.load, *flags]
+            with Worker(argv, services.scratch / "load.log") as load:
+                load.reach("ready", READY_SECONDS)
+                yield Trial(services, load)
+
+    def relay_us(self, profile: Profile, rate: int) -> float:
+        """CPU time per transfer of the relay, under the same load."""
+        bench = Bench(self.build, min(self.seconds, RELAY_SECONDS_MAX), self.load)
+        with bench.trial(self.build / "bench" / "transfer_relay", rate, profile.load) as trial:
+            return float(trial.run(rate, bench.seconds)["cpu_us"])
+
+    def measure(self, profile: Profile, rate: int) -> Told:
+        with self.trial(self.service, rate, profile.load + profile.failures) as trial:
+            told = trial.run(rate, self.seconds)
+        relay_us = self.relay_us(profile, rate)
+        say(f"{profile.name}: {told['per_second']:,.0f} of {rate:,} per second, p99 {told['p99_us'] / 1000:,.0f} ms, "
+            f"{told['cpu_us']:,.0f} us of CPU time per transfer")
+        return {"profile": profile.name, "instances": self.instances, "rate": rate, **told, "relay_us": relay_us}
 
 
 def passes(told: Told) -> bool:

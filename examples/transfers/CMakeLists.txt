@@ -23,9 +23,9 @@ if(DAYBOOK_JEMALLOC AND NOT DAYBOOK_SANITIZE)
 endif()
 
 # Banks that send each other transfers: for ./dev bench transfers, and for tests from outside.
-add_library(transfers_banks STATIC EXCLUDE_FROM_ALL tests/banks.cc tests/plan.cc)
+add_library(transfers_banks STATIC EXCLUDE_FROM_ALL tests/banks.cc tests/bodies.cc tests/plan.cc)
 target_include_directories(transfers_banks PUBLIC ${PROJECT_SOURCE_DIR}/examples)
-target_link_libraries(transfers_banks PUBLIC transfers_proto daybook::http PRIVATE daybook_warnings absl::str_format)
+target_link_libraries(transfers_banks PUBLIC transfers_proto daybook::http PRIVATE daybook_warnings)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(transfers_test SOURCES tests/clearing_test.cc tests/deciders_test.cc tests/service_test.cc

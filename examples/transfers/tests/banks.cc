@@ -1,17 +1,16 @@
 #include "transfers/tests/banks.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/synchronization/blocking_counter.h"
 #include "daybook/base/check.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/strings.h"
 #include "daybook/http/router.h"
-#include "transfers/tests/messages.h"
+#include "transfers/tests/bodies.h"
 
 namespace transfers::tests {
 
@@ -22,9 +21,10 @@ using http::StatusCode;
 
 namespace {
 
-constexpr std::string_view kId = R"({"transferId":")";  // how a request begins
-constexpr std::size_t kFaultsMax = 20;                  // that are told
-constexpr std::uint64_t kCallsPerFailure = 32;          // in a rough mix
+// A request holds its connection until it is durable, so too few connections would limit the rate.
+constexpr std::size_t kConnectionsMax = 256;
+constexpr std::size_t kFaultsMax = 20;          // that are told
+constexpr std::uint64_t kCallsPerFailure = 32;  // in a rough mix
 constexpr absl::Duration kPause = absl::Milliseconds(50);
 constexpr absl::Duration kSilence = absl::Seconds(2);      // until a transfer expires whose payee is silent
 constexpr absl::Duration kExpiration = absl::Minutes(30);  // of the others
@@ -32,7 +32,7 @@ constexpr absl::Duration kExpiration = absl::Minutes(30);  // of the others
 std::vector<std::unique_ptr<http::Client>> ClientsOf(const std::vector<std::string>& services) {
   std::vector<std::unique_ptr<http::Client>> clients;
   for (const std::string& service : services) {
-    http::ClientOptions options = {.address = service, .waiting_max = 1 << 22};
+    http::ClientOptions options = {.address = service, .connections_max = kConnectionsMax, .waiting_max = 1 << 22};
     options.request_timeout = absl::Minutes(2);
     auto client = http::Client::Start(std::move(options));
     DAYBOOK_CHECK(client.ok(), client.status().ToString());
@@ -41,11 +41,14 @@ std::vector<std::unique_ptr<http::Client>> ClientsOf(const std::vector<std::stri
   return clients;
 }
 
-http::ClientRequest RequestFrom(std::size_t bank, Method method, std::string target, std::string body) {
+std::string TimestampIn(absl::Duration later) {
+  return daybook::FormatTimestamp(daybook::FromAbslTime(daybook::ToAbslTime(daybook::Clock::System().Now()) + later));
+}
+
+http::ClientRequest RequestFrom(const Plan& plan, Method method, std::string target, std::string body) {
   return {.method = method,
           .target = std::move(target),
-          .headers = {{"Content-Type", "application/vnd.interoperability.transfers+json;version=1.1"},
-                      {"FSPIOP-Source", BankName(bank)}},
+          .headers = HeadersOf(plan, method == Method::kPost ? Party::kPayer : Party::kPayee),
           .body = std::move(body),
           .timeout = std::nullopt};
 }
@@ -85,9 +88,7 @@ void Banks::Serve() {
   router
       .Add(Method::kPost, "/transfers",
            [this](const http::Request& request, http::Responder responder) {
-             const std::string_view body = request.body();
-             const std::string_view id = body.substr(kId.size(), body.find('"', kId.size()) - kId.size());
-             Take(id, std::move(responder), [this](std::size_t number) {
+             Take(IdInRequest(request.body()), std::move(responder), [this](std::size_t number) {
                Note(number, [](Seen& seen) { seen.payee_was_asked = true; });
                AnswerAsPayee(number);
              });
@@ -155,7 +156,7 @@ void Banks::HearEnd(const http::Request& request, http::Responder responder, boo
       if (seen.ended == absl::ZeroDuration()) seen.ended = daybook::MonotonicNow() - seen.due;
     });
     if (!is_news || !options_.mix.is_rough || plan.answer != Plan::Payee::kIsSilent) return;
-    Fulfil(number, kFulfilment, [this, number](int status, const std::string& answer) {
+    Fulfil(number, FulfilmentOf(options_.mix, number), [this, number](int status, const std::string& answer) {
       Expect(status == 200, number, "a late fulfilment got", answer);
     });
   });
@@ -176,7 +177,7 @@ void Banks::AnswerAsPayee(std::size_t number) {
   for (int times = plan.is_repeated ? 2 : 1; times > 0; --times) {
     switch (plan.answer) {
       case Plan::Payee::kFulfils:
-        Fulfil(number, kFulfilment, [this, number](int status, const std::string& answer) {
+        Fulfil(number, FulfilmentOf(options_.mix, number), [this, number](int status, const std::string& answer) {
           Expect(status == 200, number, "its fulfilment was refused", answer);
           Note(number, [](Seen& seen) {
             if (seen.committed == absl::ZeroDuration()) seen.committed = daybook::MonotonicNow() - seen.due;
@@ -184,14 +185,14 @@ void Banks::AnswerAsPayee(std::size_t number) {
         });
         break;
       case Plan::Payee::kGuessesTheSecret:
-        Fulfil(number, kCondition, [this, number](int status, const std::string& answer) {
+        Fulfil(number, ConditionOf(options_.mix, number), [this, number](int status, const std::string& answer) {
           Expect(status == 200, number, "a wrong fulfilment got", answer);
         });
         break;
       case Plan::Payee::kRejects:
         Ask(number,
             RequestFrom(
-                plan.payee, Method::kPut, absl::StrCat("/transfers/", IdOf(number), "/error"),
+                plan, Method::kPut, absl::StrCat("/transfers/", IdOf(options_.mix, number), "/error"),
                 R"({"errorInformation":{"errorCode":"5104","errorDescription":"The payee does not want it."}})"),
             [this, number](int status, const std::string& answer) {
               Expect(status == 200, number, "its rejection was refused", answer);
@@ -203,22 +204,19 @@ void Banks::AnswerAsPayee(std::size_t number) {
   }
 }
 
-void Banks::Fulfil(std::size_t number, std::string_view secret, const Answered& done) {
+void Banks::Fulfil(std::size_t number, const std::string& secret, const Answered& done) {
   const Plan plan = PlanOf(options_.mix, number);
   Ask(number,
-      RequestFrom(plan.payee, Method::kPut, absl::StrCat("/transfers/", IdOf(number)),
-                  absl::StrCat(R"({"fulfilment":")", ToAbsl(secret), R"(","transferState":")",
-                               plan.is_reserving ? "RESERVED" : "COMMITTED", R"("})")),
+      RequestFrom(plan, Method::kPut, absl::StrCat("/transfers/", IdOf(options_.mix, number)),
+                  AnswerBody(plan, secret, TimestampIn(absl::ZeroDuration()))),
       done);
 }
 
 void Banks::Send(std::size_t number, absl::Duration due) {
   const Plan plan = PlanOf(options_.mix, number);
-  const absl::Duration open = plan.answer == Plan::Payee::kIsSilent ? kSilence : kExpiration;
-  const std::string expiration =
-      daybook::FormatTimestamp(daybook::FromAbslTime(daybook::ToAbslTime(daybook::Clock::System().Now()) + open));
+  const std::string expiration = TimestampIn(plan.answer == Plan::Payee::kIsSilent ? kSilence : kExpiration);
   Note(number, [due](Seen& seen) { seen.due = due; });
-  Ask(number, RequestFrom(plan.payer, Method::kPost, "/transfers", RequestOf(number, plan.amount, expiration)),
+  Ask(number, RequestOf(number, plan, expiration),
       [this, number, plan, expiration](int status, const std::string& answer) {
         // It may have expired before the service could take it.
         Expect(status == 202 || plan.answer == Plan::Payee::kIsSilent, number, "it was refused", answer);
@@ -229,24 +227,18 @@ void Banks::Send(std::size_t number, absl::Duration due) {
 }
 
 void Banks::SendRepeats(std::size_t number, const std::string& expiration) {
-  const Plan plan = PlanOf(options_.mix, number);
-  Ask(number, RequestFrom(plan.payer, Method::kPost, "/transfers", RequestOf(number, plan.amount, expiration)),
-      [this, number](int status, const std::string& answer) {
-        Expect(status == 202, number, "the same request again got", answer);
-      });
-  Ask(number, RequestFrom(plan.payer, Method::kPost, "/transfers", RequestOf(number, plan.amount - 1, expiration)),
-      [this, number](int status, const std::string& answer) {
-        Expect(status == 202 || status == 400, number, "another amount with the same id got", answer);
-      });
+  Plan plan = PlanOf(options_.mix, number);
+  Ask(number, RequestOf(number, plan, expiration), [this, number](int status, const std::string& answer) {
+    Expect(status == 202, number, "the same request again got", answer);
+  });
+  --plan.amount;
+  Ask(number, RequestOf(number, plan, expiration), [this, number](int status, const std::string& answer) {
+    Expect(status == 202 || status == 400, number, "another amount with the same id got", answer);
+  });
 }
 
-std::string Banks::RequestOf(std::size_t number, std::int64_t amount, const std::string& expiration) const {
-  const Plan plan = PlanOf(options_.mix, number);
-  return absl::StrCat(ToAbsl(kId), IdOf(number), R"(","payerFsp":")", BankName(plan.payer), R"(","payeeFsp":")",
-                      BankName(plan.payee), R"(","amount":{"currency":"USD","amount":")",
-                      absl::StrFormat("%d.%04d", amount / 10'000, amount % 10'000), R"("},"ilpPacket":")",
-                      std::string(200, 'A'), R"(","condition":")", kCondition, R"(","expiration":")", expiration,
-                      R"("})");
+http::ClientRequest Banks::RequestOf(std::size_t number, const Plan& plan, const std::string& expiration) const {
+  return RequestFrom(plan, Method::kPost, "/transfers", RequestBody(options_.mix, number, plan, expiration));
 }
 
 void Banks::Ask(std::size_t number, http::ClientRequest request, Answered done) {
@@ -288,7 +280,8 @@ bool Banks::IsOpen(std::size_t number, const Seen& seen) const {
 void Banks::Expect(bool holds, std::size_t number, std::string_view wrong, const std::string& answer) {
   if (holds) return;
   absl::MutexLock lock(&mu_);
-  if (faults_.size() < kFaultsMax) faults_.push_back(absl::StrCat(IdOf(number), ": ", ToAbsl(wrong), ": ", answer));
+  if (faults_.size() < kFaultsMax)
+    faults_.push_back(absl::StrCat(IdOf(options_.mix, number), ": ", ToAbsl(wrong), ": ", answer));
 }
 
 bool Banks::AwaitOpen(std::size_t most, absl::Duration limit) const {
@@ -297,9 +290,14 @@ bool Banks::AwaitOpen(std::size_t most, absl::Duration limit) const {
   return mu_.AwaitWithTimeout(absl::Condition(&is_reached), limit);
 }
 
-std::vector<Seen> Banks::transfers() const {
+std::size_t Banks::open() const {
   absl::MutexLock lock(&mu_);
-  return seen_;
+  return open_;
+}
+
+std::vector<Seen> Banks::transfers(std::size_t first, std::size_t end) const {
+  absl::MutexLock lock(&mu_);
+  return {seen_.data() + first, seen_.data() + std::min(end, seen_.size())};
 }
 
 std::vector<std::string> Banks::faults() const {
@@ -307,15 +305,9 @@ std::vector<std::string> Banks::faults() const {
   return faults_;
 }
 
-std::string Banks::IdOf(std::size_t number) const { return absl::StrCat("t", options_.mix.seed, "-", number); }
-
 std::optional<std::size_t> Banks::NumberOf(std::string_view id) const {
-  std::size_t number = 0;
-  const std::string_view digits = id.substr(id.find('-') + 1);
-  if (!absl::SimpleAtoi(ToAbsl(digits), &number) || number >= options_.transfers || IdOf(number) != id) {
-    return std::nullopt;
-  }
-  return number;
+  const std::optional<std::size_t> number = tests::NumberOf(options_.mix, id);
+  return number && *number < options_.transfers ? number : std::nullopt;
 }
 
 }  // namespace transfers::tests

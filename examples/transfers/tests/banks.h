@@ -59,11 +59,14 @@ class Banks {
   // after `limit`.
   bool AwaitOpen(std::size_t most, absl::Duration limit) const;
 
-  std::vector<Seen> transfers() const;
+  std::size_t open() const;
+
+  // The transfers from number `first` to before number `end`, or to the last one.
+  std::vector<Seen> transfers(std::size_t first = 0, std::size_t end = SIZE_MAX) const;
   // What the service should not have done, in sentences: the first ones.
   std::vector<std::string> faults() const;
 
-  std::string IdOf(std::size_t number) const;
+  // nullopt: no transfer has this id.
   std::optional<std::size_t> NumberOf(std::string_view id) const;
 
  private:
@@ -78,10 +81,10 @@ class Banks {
   void HearEnd(const daybook::http::Request& request, daybook::http::Responder responder, bool is_committed);
   void HearNotification(const daybook::http::Request& request, daybook::http::Responder responder);
   void AnswerAsPayee(std::size_t number);
-  void Fulfil(std::size_t number, std::string_view secret, const Answered& done);
+  void Fulfil(std::size_t number, const std::string& secret, const Answered& done);
   void SendRepeats(std::size_t number, const std::string& expiration);
 
-  std::string RequestOf(std::size_t number, std::int64_t amount, const std::string& expiration) const;
+  daybook::http::ClientRequest RequestOf(std::size_t number, const Plan& plan, const std::string& expiration) const;
   void Ask(std::size_t number, daybook::http::ClientRequest request, Answered done);
   void Run(const std::shared_ptr<Errand>& errand);
 

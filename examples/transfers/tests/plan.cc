@@ -9,7 +9,8 @@
 namespace transfers::tests {
 namespace {
 
-constexpr std::int64_t kUsualAmount = 11'100;
+constexpr std::int64_t kCent = 100;
+constexpr std::size_t kUsualCentsMax = 10'000;
 constexpr std::int64_t kRoughAmountMax = 500'000;
 constexpr std::int64_t kBeyondEachLimit = 99'999'999'999'999;
 
@@ -28,7 +29,8 @@ Plan PlanOf(const Mix& mix, std::size_t number) {
   Plan plan;
   plan.payer = happens(mix.from_first) ? 0 : below(mix.banks);
   plan.payee = (plan.payer + 1 + below(mix.banks - 1)) % mix.banks;
-  plan.amount = mix.is_rough ? 1 + static_cast<std::int64_t>(below(kRoughAmountMax)) : kUsualAmount;
+  plan.amount = mix.is_rough ? 1 + static_cast<std::int64_t>(below(kRoughAmountMax))
+                             : kCent * (1 + static_cast<std::int64_t>(below(kUsualCentsMax)));
   plan.is_repeated = mix.is_rough && happens(0.1);
   plan.is_reserving = mix.is_rough && happens(0.3);
   if (!happens(mix.unhappy)) return plan;
@@ -56,7 +58,7 @@ Plan PlanOf(const Mix& mix, std::size_t number) {
 
 std::string BankName(std::size_t bank) { return absl::StrCat("bank", bank); }
 
-std::string LimitOf(const Mix& mix, std::size_t bank) { return HasLowLimit(mix, bank) ? "500.00" : "10000000.00"; }
+std::string LimitOf(const Mix& mix, std::size_t bank) { return HasLowLimit(mix, bank) ? "500.00" : "9000000000.00"; }
 
 bool MayExceedLimit(const Mix& mix, const Plan& plan) {
   return plan.amount == kBeyondEachLimit || HasLowLimit(mix, plan.payer);

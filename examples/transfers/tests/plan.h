@@ -16,6 +16,7 @@ struct Mix {
   // Also: amounts of any size, banks that can owe little or have no account, wrong and late answers, repeated requests,
   // and banks that cannot always be reached.
   bool is_rough = false;
+  std::size_t packet_characters = 512;  // of each ILP packet
 };
 
 // What happens with one transfer.

@@ -1,0 +1,101 @@
+"""One rate for many minutes: whether the service keeps up, slows down, calls both banks and conserves money."""
+
+from __future__ import annotations
+
+import pathlib
+import statistics
+from collections.abc import Mapping
+from typing import Any
+
+from bench.harness.page import as_time, document, items, number, table, text_table, verdict
+from bench.harness.worker import ANSWER_SECONDS
+from bench.transfers.report import CPU_NOTE
+from bench.transfers.steps import KEPT_UP_LEAST, SLOW_MOST, Bench, Profile, Told, Trial, expected
+from stack.base import say
+
+MINUTES = 10
+RATE = 5_000
+SLOWDOWN_MOST = 1.2  # CPU time per transfer in the last interval, relative to the first
+SHORT_INTERVALS = 4  # of a run that is too short for two whole minutes
+
+HEAD = ("until", "ended/s", "open", "over 1 s", "CPU us", "load us", "other cores")
+
+
+def measure(build: pathlib.Path, minutes: float, flags: tuple[str, ...], profile: Profile, rate: int) -> dict[str, Any]:
+    interval = 60 if minutes >= 2 else max(round(60 * minutes / SHORT_INTERVALS), 1)
+    bench = Bench(build, interval * max(round(60 * minutes / interval), 2), flags)
+    say(f"profile {profile.name} at {rate:,} per second for {bench.seconds:.0f} s, with the relay before and after")
+    relay_before = bench.relay_us(profile, rate)
+    load = (*profile.load, *profile.failures, f"--progress_seconds={interval}")
+    with bench.trial(bench.service, rate, load) as trial:
+        intervals, whole = follow(trial, rate, bench.seconds, interval)
+        positions = trial.services.positions()
+        if whole["faults"]:
+            say(f"the banks reported:\n{trial.load.log.read_text('utf-8', 'replace').strip()}")
+    return {"profile": profile.name, "rate": rate, "seconds": bench.seconds, "intervals": intervals, "whole": whole,
+            "positions": positions, "relay_us": [relay_before, bench.relay_us(profile, rate)]}
+
+
+def follow(trial: Trial, rate: int, seconds: float, interval: int) -> tuple[list[Told], Told]:
+    """Runs the load. Returns the figures of each interval, and those of the whole run."""
+    intervals: list[Told] = []
+    start = before = trial.usage()
+    ended_before = 0.0
+    trial.load.begin("rate", rate, seconds)
+    while "at_second" in (told := trial.load.result(interval + ANSWER_SECONDS)):
+        now, ended = trial.usage(), told["sent"] - told["open"]
+        row = {**told, "per_second": (ended - ended_before) / interval, **now.since(before, ended - ended_before)}
+        say(", ".join(f"{name} {cell}" for name, cell in zip(HEAD, cells_of(row), strict=True)))
+        intervals.append(row)
+        before, ended_before = now, ended
+    return intervals, trial.finish(start, told)
+
+
+def cells_of(row: Mapping[str, Any]) -> list[str]:
+    minutes, seconds = divmod(int(row["at_second"]), 60)
+    return [f"{minutes}:{seconds:02}", number(row["per_second"]), f"{row['open']:,.0f}",
+            f"{100 * row['told_slow']:.2f} %", f"{row['cpu_us']:,.0f}", f"{row['load_cpu_us']:,.0f}",
+            f"{row['others']:.1f}"]
+
+
+def slowdown_note(result: Mapping[str, Any]) -> str:
+    intervals = result["intervals"]
+    if not intervals or intervals[-1]["at_second"] < result["seconds"]:
+        return verdict(False, "the load stopped early, because the service fell too far behind")
+    times = intervals[-1]["cpu_us"] / intervals[0]["cpu_us"]
+    return verdict(times <= SLOWDOWN_MOST, f"a transfer in the last interval took {times:.2f} times the CPU time of "
+                                           f"one in the first (at most {SLOWDOWN_MOST})")
+
+
+def notes_of(result: Mapping[str, Any]) -> list[str]:
+    whole, positions = result["whole"], result["positions"]
+    relay_before, relay_after = result["relay_us"]
+    slow = max(whole["slow"], whole["told_slow"])
+    is_conserved = sum(positions.values()) == 0 and positions == {
+        account: owed for account, owed in whole.items() if account.endswith(".USD")}
+    return [
+        CPU_NOTE,
+        f"Over the whole run, a transfer took {whole['cpu_us']:,.0f} us of CPU time, which is "
+        f"{whole['cpu_us'] / statistics.mean(result['relay_us']):.2f} times the relay ({relay_before:,.0f} us before "
+        f"the run, {relay_after:,.0f} us after). Commit latency was {as_time(whole['p50_us'])} at p50 and "
+        f"{as_time(whole['p99_us'])} at p99.",
+        verdict(whole["per_second"] >= KEPT_UP_LEAST * result["rate"] * expected(whole),
+                f"{whole['per_second']:,.0f} of {result['rate']:,} transfers per second were committed"),
+        verdict(slow <= SLOW_MOST, f"{100 * slow:.2f} % took over 1 s until they were committed and the payer was "
+                                   f"called (at most {100 * SLOW_MOST:g} %)"),
+        slowdown_note(result),
+        verdict(whole["called_back"] == whole["committed"] and not whole["open"] and not whole["faults"],
+                f"both banks were called for {whole['called_back']:,.0f} of {whole['committed']:,.0f} committed "
+                f"transfers, with {whole['open']:,.0f} left open and {whole['faults']:.0f} wrong responses"),
+        verdict(is_conserved, "money is conserved: the positions sum to zero, and each equals its bank's own total"),
+    ]
+
+
+def text_of(result: Mapping[str, Any]) -> str:
+    return text_table(HEAD, [cells_of(row) for row in result["intervals"]], notes_of(result))
+
+
+def page_of(result: Mapping[str, Any]) -> str:
+    about = f"Profile {result['profile']} at {result['rate']:,} transfers per second for {result['seconds']:,.0f} s."
+    parts = [table(HEAD, [cells_of(row) for row in result["intervals"]]), items(notes_of(result))]
+    return document("Money transfers: long run", result["machine"], about, parts)

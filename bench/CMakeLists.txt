@@ -77,4 +77,7 @@ if(TARGET transfers_banks)
     absl::flags_usage absl::str_format jemalloc)
   add_executable(transfer_relay floors/transfer_relay_main.cc)
   target_link_libraries(transfer_relay PRIVATE daybook_warnings transfers_service jemalloc)
+  add_executable(transfer_engine transfers/engine_main.cc)
+  target_link_libraries(transfer_engine PRIVATE daybook_warnings bench_harness transfers_banks transfers_service
+    absl::flags absl::flags_parse absl::flags_usage absl::str_format jemalloc)
 endif()

@@ -12,7 +12,7 @@ sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents
 from bench.cluster import report as cluster
 from bench.growth import cases, report as growth
 from bench.peers import report as peers, sides
-from bench.transfers import long_run, report as transfers, steps
+from bench.transfers import in_process, long_run, report as transfers, steps
 
 MACHINE = {"cpu": "<x>", "cores": 2, "memory_bytes": 1, "kernel": "6", "time": "t"}
 UNPAIRED = ("meta", "line", "circle", "rect", "polyline")
@@ -165,6 +165,21 @@ class LongRunTest(unittest.TestCase):
                               ({"positions": {"bank0.USD": 400, "bank1.USD": -400}}, "money")):
             with self.subTest(changes):
                 self.assertEqual([part in line for line in self.missed(**changes)], [True])
+
+
+class InProcessTest(unittest.TestCase):
+    def test_the_ratio_is_taken_round_by_round_and_syncs_over_all_transfers(self):
+        def rounds(*figures):
+            return [{"per_second": 1, "p50_us": 1, "events": 0, "cpu_us": cpu_us, "count": count, "syncs": syncs}
+                    for cpu_us, count, syncs in figures]
+
+        result = {"machine": MACHINE, "seconds": 1,
+                  "rounds": {"hot": rounds((10, 1, 0), (20, 1, 0), (5, 1, 0)),
+                             "loaded": rounds((200, 1, 0), (100, 1, 0), (55, 1, 0)),
+                             "lone": rounds((500, 10, 20), (500, 10, 20), (500, 20, 60))}}
+        for text in in_process.text_of(result), Page(in_process.page_of(result)).seen:
+            self.assertIn("met: a transfer takes the CPU time of 11.0 hot commands, 5.0 to 20.0", text)
+            self.assertIn("MISSED: a lone transfer takes 2.50 syncs", text)
 
 
 if __name__ == "__main__":

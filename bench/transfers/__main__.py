@@ -11,8 +11,8 @@ import tempfile
 
 from bench.harness import command_line, page
 from bench.harness.command_line import positive
-from bench.transfers import long_run, report, steps
-from stack.base import ROOT, say
+from bench.transfers import in_process, long_run, report, steps
+from stack.base import ROOT, Problem, say
 from stack.kafka_cluster import Cluster
 
 DESCRIPTION = """Sends transfers over HTTP to the `transfers` example, whose participants respond immediately.
@@ -42,6 +42,9 @@ def parser() -> argparse.ArgumentParser:
     mode.add_argument("--long", action="store_true",
                       help=f"keep one rate (default: {long_run.RATE:,}) with one profile (default: A), report each "
                            "minute, and check the callbacks and the money")
+    mode.add_argument("--in-process", action="store_true",
+                      help="measure without HTTP: CPU time per transfer relative to one command on a cached "
+                           "aggregate, and the syncs of a lone transfer; takes half a minute")
     mode.add_argument("--instances", type=positive(int), default=1,
                       help=f"also measure profile A on this many instances with Kafka, at {SEVERAL_RATE} per second")
     made.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release", help=argparse.SUPPRESS)
@@ -81,11 +84,22 @@ def run_long(given: argparse.Namespace, profile: steps.Profile, flags: tuple[str
     command_line.write(given.build, "bench-transfers-long", result, long_run.text_of(result), long_run.page_of(result))
 
 
+def run_in_process(given: argparse.Namespace, flags: tuple[str, ...]) -> None:
+    if given.only or given.rate:
+        raise Problem("--in-process takes neither --only nor --rate: it sends as fast as the transfers finish")
+    figures = in_process.measure(given.build, given.minutes or in_process.MINUTES, flags)
+    result = {"machine": page.machine(), **figures}
+    command_line.write(given.build, "bench-transfers-in-process", result, in_process.text_of(result),
+                       in_process.page_of(result))
+
+
 def run(given: argparse.Namespace) -> None:
     chosen = [profile for profile in steps.PROFILES if given.only in (None, profile.name)]
     flags = (f"--packet_characters={given.packet_characters}",) if given.packet_characters else ()
     if given.long:
         run_long(given, chosen[0], flags)
+    elif given.in_process:
+        run_in_process(given, flags)
     else:
         run_steps(given, chosen, flags)
 

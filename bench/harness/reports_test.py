@@ -12,7 +12,7 @@ sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents
 from bench.cluster import report as cluster
 from bench.growth import cases, report as growth
 from bench.peers import report as peers, sides
-from bench.transfers import in_process, long_run, report as transfers, steps
+from bench.transfers import cluster as transfer_cluster, in_process, long_run, report as transfers, steps
 
 MACHINE = {"cpu": "<x>", "cores": 2, "memory_bytes": 1, "kernel": "6", "time": "t"}
 UNPAIRED = ("meta", "line", "circle", "rect", "polyline")
@@ -131,6 +131,13 @@ class TransfersTest(unittest.TestCase):
         slow = {1_000: {**self.measure(1_000), "slow": 0.5}, 5_000: self.measure(5_000)}
         self.assertEqual(steps.next_rate(slow), 500)
         self.assertFalse(transfers.make(list(slow.values()))["met"])
+
+    def test_the_load_on_a_cluster_rises_until_it_is_not_sustained(self):
+        rows = transfer_cluster.rise(lambda rate: {**self.measure(rate), "instances": 3, "alone_us": 200})
+        self.assertEqual([row["rate"] for row in rows], [250, 500, 1_000, 2_000, 4_000])
+        text = transfers.text_of(transfers.make([self.measure(1_000), *rows]))
+        self.assertIn("met: 3 instances sustained 2,000 per second", text)
+        self.assertIn("met: at 1,000 per second, they took 3.50 times the CPU time of one instance", text)
 
     def test_transfers_that_have_to_fail_do_not_count_as_missing(self):
         self.assertTrue(steps.passes({**self.measure(1_000), "per_second": 900, "committed": 1_800, "aborted": 200}))

@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 import argparse
-import contextlib
 import functools
 import pathlib
 import sys
-import tempfile
 
 from bench.harness import command_line, page
 from bench.harness.command_line import positive
-from bench.transfers import in_process, long_run, report, steps
+from bench.transfers import cluster, in_process, long_run, report, steps
 from stack.base import ROOT, Problem, say
-from stack.kafka_cluster import Cluster
 
 DESCRIPTION = """Sends transfers over HTTP to the `transfers` example, whose participants respond immediately.
 Each transfer has a random UUID and an incompressible packet, and the read models are on.
@@ -24,8 +21,6 @@ Keep the machine otherwise idle."""
 MINUTES = 2.0
 OVERHEAD_SECONDS = 6.0  # of a measurement: to start the service, to wait for the last transfers, and for the relay
 SHORTEST_SECONDS = 2
-ROW_SECONDS = 10.0  # of the row on several instances
-SEVERAL_RATE = 100  # transfers a second on several instances, which share the processors with a broker here
 
 
 def parser() -> argparse.ArgumentParser:
@@ -46,20 +41,10 @@ def parser() -> argparse.ArgumentParser:
                       help="measure without HTTP: CPU time per transfer relative to one command on a cached "
                            "aggregate, and the syncs of a lone transfer; takes half a minute")
     mode.add_argument("--instances", type=positive(int), default=1,
-                      help=f"also measure profile A on this many instances with Kafka, at {SEVERAL_RATE} per second")
+                      help="also measure profile A on this many instances with Kafka and one partition each, doubling "
+                           f"the rate from {cluster.FIRST_RATE} per second until it is not sustained")
     made.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release", help=argparse.SUPPRESS)
     return made
-
-
-def on_several(alone: steps.Bench, instances: int) -> steps.Told:
-    with contextlib.ExitStack() as stack:
-        folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-transfers-kafka-", dir=ROOT / "build"))
-        brokers = Cluster(folder, brokers=1, session_ms=30000, heap_mb=1024)
-        stack.callback(brokers.end)
-        say(f"starting a broker and {instances} instances")
-        brokers.start()
-        bench = steps.Bench(alone.build, max(alone.seconds, ROW_SECONDS), alone.load, instances, brokers)
-        return bench.measure(steps.PROFILES[0], SEVERAL_RATE)
 
 
 def run_steps(given: argparse.Namespace, chosen: list[steps.Profile], flags: tuple[str, ...]) -> None:
@@ -72,7 +57,7 @@ def run_steps(given: argparse.Namespace, chosen: list[steps.Profile], flags: tup
     else:
         rows = [told for profile in chosen for told in steps.steps_of(functools.partial(bench.measure, profile))]
     if given.instances > 1:
-        rows.append(on_several(bench, given.instances))
+        rows += cluster.measure(bench, given.instances, given.rate)
     result = {"machine": page.machine(), "seconds": bench.seconds, **report.make(rows)}
     command_line.write(given.build, "bench-transfers", result, report.text_of(result), report.page_of(result))
 

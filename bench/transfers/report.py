@@ -9,6 +9,7 @@ from bench.harness.page import as_time, document, figure, items, number, plot, t
 from bench.transfers.steps import PROFILES, SLOW_MOST, passes
 
 GATE_RATE = 1_000
+CLUSTER_TIMES_MOST = 4  # CPU time per transfer, relative to one instance
 
 HEAD = ("", "sent/s", "committed/s", "p50", "p95", "p99", "over 1 s", "payer notice p99",
         "CPU us", "relay us", "x relay", "load us", "other cores")
@@ -38,6 +39,24 @@ def cells_of(row: Mapping[str, Any]) -> list[str]:
             f"{row['others']:.1f}"]
 
 
+def cluster_notes(result: Mapping[str, Any]) -> list[str]:
+    rows = [row for row in result["rows"] if row["instances"] > 1]
+    if not rows:
+        return []
+    instances = rows[0]["instances"]
+    highest = max((row["rate"] for row in rows if row["passed"]), default=0)
+    times = {row["rate"]: row["cpu_us"] / row["alone_us"] for row in rows}
+    judged = min(times, key=lambda rate: abs(rate - GATE_RATE))
+    listed = ", ".join(f"{ratio:.2f} at {rate:,}" for rate, ratio in times.items())
+    return [f"CPU time per transfer of all {instances} instances, without the broker, relative to one instance at the "
+            f"same rate: {listed} per second.",
+            verdict(highest >= GATE_RATE, f"{instances} instances sustained " + (
+                f"{highest:,} per second" if highest else "no rate") + f" (at least {GATE_RATE:,})"),
+            verdict(times[judged] <= CLUSTER_TIMES_MOST,
+                    f"at {judged:,} per second, they took {times[judged]:.2f} times the CPU time of one instance "
+                    f"(at most {CLUSTER_TIMES_MOST})")]
+
+
 def notes_of(result: Mapping[str, Any]) -> list[str]:
     notes = [f"{profile.name}: {profile.about}. " + (
         f"The highest sustained rate was {highest:,} per second." if (highest := result["highest"][profile.name])
@@ -45,10 +64,10 @@ def notes_of(result: Mapping[str, Any]) -> list[str]:
     others = (row["others"] for row in result["rows"] if row["instances"] == 1)  # beside several, there is a broker
     if max(others, default=0) > OTHERS_MOST:
         notes.append("Other programs used the CPU during the run, so only the CPU times are comparable.")
-    if any(row["rate"] == GATE_RATE for row in result["rows"]):
+    if any(row["rate"] == GATE_RATE and row["instances"] == 1 for row in result["rows"]):
         notes.append(verdict(result["met"], f"at {GATE_RATE:,} per second, at most {100 * SLOW_MOST:g} % of the "
                                             "transfers take over 1 s"))
-    return [CPU_NOTE, *notes]
+    return [CPU_NOTE, *notes, *cluster_notes(result)]
 
 
 def used(result: Mapping[str, Any]) -> set[str]:

@@ -13,9 +13,15 @@ from stack import web
 from stack.base import HOST, Problem, free_ports, wait_until
 from stack.kafka_cluster import Cluster
 
-PARTITIONS = 12  # of several instances
 START_SECONDS = 120
 CATCH_UP_SECONDS = 60
+
+
+def metric(port: int, name: str) -> float | None:
+    """The sum over all labels, or None if the service does not respond."""
+    answer = web.ask(f"http://{HOST}:{port}/metrics")
+    values = re.findall(rf"^\w*{name}(?:{{.*}})? (\S+)$", answer.body.decode(), re.MULTILINE)
+    return sum(map(float, values)) if answer.status == 200 else None
 
 
 class Services:
@@ -27,8 +33,8 @@ class Services:
         self.addresses = [f"{HOST}:{port}" for port in ports[:instances]]
         self.admin = ports[instances:]
         self.shared: Sequence[object] = [] if brokers is None else [
-            f"--cluster={scratch.name}.journal", f"--kafka_brokers={brokers.bootstrap}", f"--partitions={PARTITIONS}",
-            f"--cluster_replication={len(brokers.brokers)}"]
+            f"--cluster={scratch.name}.journal", f"--kafka_brokers={brokers.bootstrap}",
+            f"--cluster_partitions={instances}", f"--cluster_replication={len(brokers.brokers)}"]
         self.program = program
         self.stack = contextlib.ExitStack()
         self.running: list[Worker] = []
@@ -46,16 +52,15 @@ class Services:
     def __exit__(self, *_: object) -> None:
         self.stack.close()
 
-    @staticmethod
-    def is_ready(port: int) -> bool:
-        return web.ask(f"http://{HOST}:{port}/readyz").status == 200
+    def is_ready(self, port: int) -> bool:
+        """An instance of a cluster is also waited for until it leads exactly one partition."""
+        return (web.ask(f"http://{HOST}:{port}/readyz").status == 200
+                and (not self.shared or metric(port, "cluster_owned_partitions") == 1))
 
     def await_read_models(self) -> None:
         """Waits until every read model shows the whole log, so that postponed work is measured too."""
         def is_caught_up(port: int) -> bool:
-            answer = web.ask(f"http://{HOST}:{port}/metrics")
-            lags = re.findall(r"^\w*projection_lag_events\S* (\S+)$", answer.body.decode(), re.MULTILINE)
-            return answer.status == 200 and not any(map(float, lags))
+            return metric(port, "projection_lag_events") == 0
 
         if not wait_until(lambda: all(map(is_caught_up, self.admin)), CATCH_UP_SECONDS, step=0.2):
             raise Problem(f"the read models did not catch up within {CATCH_UP_SECONDS} s")

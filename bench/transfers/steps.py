@@ -111,11 +111,16 @@ class Bench:
         with bench.trial(self.build / "bench" / "transfer_relay", rate, profile.load) as trial:
             return float(trial.run(rate, bench.seconds)["cpu_us"])
 
-    def measure(self, profile: Profile, rate: int) -> Told:
+    def run(self, profile: Profile, rate: int) -> Told:
         with self.trial(self.service, rate, profile.load + profile.failures) as trial:
-            told = trial.run(rate, self.seconds)
+            return trial.run(rate, self.seconds)
+
+    def measure(self, profile: Profile, rate: int) -> Told:
+        """Runs the service, and then the relay."""
+        told = self.run(profile, rate)
         relay_us = self.relay_us(profile, rate)
-        say(f"{profile.name}: {told['per_second']:,.0f} of {rate:,} per second, p99 {told['p99_us'] / 1000:,.0f} ms, "
+        name = profile.name if self.instances == 1 else f"{profile.name} on {self.instances} instances"
+        say(f"{name}: {told['per_second']:,.0f} of {rate:,} per second, p99 {told['p99_us'] / 1000:,.0f} ms, "
             f"{told['cpu_us']:,.0f} us of CPU time per transfer")
         return {"profile": profile.name, "instances": self.instances, "rate": rate, **told, "relay_us": relay_us}
 

@@ -45,6 +45,14 @@ if(DAYBOOK_BUILD_EXAMPLES)
     daybook::subscriptions daybook_subscriptions_proto RocksDB::rocksdb-shared
     absl::flags absl::flags_parse absl::flags_usage jemalloc)
 
+  # For ./dev bench creates: the load, and the floor.
+  add_executable(create_load creates/load_main.cc)
+  target_link_libraries(create_load PRIVATE daybook_warnings bench_harness absl::flags absl::flags_parse
+    absl::flags_usage absl::str_format)
+  add_executable(bare_beneficiary floors/bare_beneficiary_main.cc)
+  target_link_libraries(bare_beneficiary PRIVATE daybook_warnings beneficiary::api beneficiary::domain
+    beneficiary::read_models daybook::app jemalloc)
+
   # A million recorded changes to catch up with; python3 -m bench.backlog runs it beside the real processes.
   add_library(bench_backlog STATIC backlog/recorded_backlog.cc)
   target_include_directories(bench_backlog PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})

@@ -32,6 +32,19 @@ def cpu_seconds(pids: Collection[int]) -> float:
     return sum(ticks for pid, ticks in used.items() if is_below(pid)) / TICKS
 
 
+class Meter:
+    """Charges processes for their background work too, including what they do between two measurements."""
+
+    def __init__(self, pids: Collection[int]) -> None:
+        self.pids = pids
+        self.used = cpu_seconds(pids)
+
+    def lap(self) -> float:
+        """CPU seconds since the last call."""
+        before, self.used = self.used, cpu_seconds(self.pids)
+        return self.used - before
+
+
 def busy_seconds() -> float:
     """Of all processes and the kernel, since the machine started."""
     user, nice, system, _, _, *interrupts = map(int, pathlib.Path("/proc/stat").read_text("ascii").split()[1:9])

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests of what ./dev bench peers, growth, cluster and transfers compute from their figures, on made-up ones."""
+"""Tests of what ./dev bench peers, growth, cluster, creates and transfers compute from made-up figures."""
 
 import html.parser
 import json
@@ -10,6 +10,7 @@ import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from bench.cluster import report as cluster
+from bench.creates import report as creates
 from bench.growth import cases, report as growth
 from bench.peers import report as peers, sides
 from bench.transfers import cluster as transfer_cluster, in_process, long_run, report as transfers, steps
@@ -102,6 +103,19 @@ class ClusterTest(unittest.TestCase):
         self.assertRegex(text, r"with 5,000,000 keys +52,000 ms +52,000 ms +2,000 ms, MISSED")
         self.assertIn("<Streams>", Page(cluster.page_of(result)).seen)
         json.dumps(result)
+
+
+class CreatesTest(unittest.TestCase):
+    def test_the_ratio_is_taken_round_by_round(self):
+        def rounds(*cpu_us):
+            return [{**told(1_000)[0], "cpu_us": one, "count": 100, "stored": 1_100 + 100 * done}
+                    for done, one in enumerate(cpu_us)]
+
+        result = {"machine": MACHINE, "in_flight": 64, "seconds": 1,
+                  "rounds": {creates.WITH: rounds(300, 200, 250), creates.WITHOUT: rounds(100, 125, 50)}}
+        for text in creates.text_of(result), Page(creates.page_of(result)).seen:
+            self.assertIn("MISSED: a create takes 3.00 times", text)
+            self.assertIn("1,000 - 1,300", text)
 
 
 class TransfersTest(unittest.TestCase):

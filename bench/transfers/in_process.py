@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from bench.harness.page import as_time, document, items, number, table, text_table, verdict
-from bench.harness.processor import cpu_seconds
+from bench.harness.processor import Meter
 from bench.harness.worker import Worker
 from bench.transfers.steps import READY_SECONDS, Told
 from stack.base import ROOT, say
@@ -27,17 +27,15 @@ WORKS = (("hot", "hot command", COMMANDS_IN_FLIGHT), ("loaded", "transfer", TRAN
 
 
 class Metered:
-    """A program that is charged for its background work too, including what it does between two measurements."""
+    """A program whose results include its CPU time per piece of work."""
 
     def __init__(self, worker: Worker, work: str) -> None:
         worker.reach("ready", READY_SECONDS)
-        self.worker, self.work = worker, work
-        self.used = cpu_seconds({worker.pid})
+        self.worker, self.work, self.meter = worker, work, Meter({worker.pid})
 
     def ask(self, in_flight: int, seconds: float) -> Told:
         told = self.worker.ask(self.work, in_flight, seconds)
-        before, self.used = self.used, cpu_seconds({self.worker.pid})
-        return {**told, "cpu_us": 1e6 * (self.used - before) / told["count"]}
+        return {**told, "cpu_us": 1e6 * self.meter.lap() / told["count"]}
 
 
 def measure(build: pathlib.Path, minutes: float, flags: tuple[str, ...]) -> dict[str, Any]:

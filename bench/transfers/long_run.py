@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import pathlib
 import statistics
 from collections.abc import Mapping
@@ -11,7 +12,8 @@ from bench.harness.page import as_time, document, items, number, table, text_tab
 from bench.harness.worker import ANSWER_SECONDS
 from bench.transfers.report import CPU_NOTE
 from bench.transfers.steps import KEPT_UP_LEAST, SLOW_MOST, Bench, Profile, Told, Trial, expected
-from stack.base import say
+from stack import web
+from stack.base import Problem, say
 
 MINUTES = 10
 RATE = 5_000
@@ -29,7 +31,7 @@ def measure(build: pathlib.Path, minutes: float, flags: tuple[str, ...], profile
     load = (*profile.load, *profile.failures, f"--progress_seconds={interval}")
     with bench.trial(bench.service, rate, load) as trial:
         intervals, whole = follow(trial, rate, bench.seconds, interval)
-        positions = trial.services.positions()
+        positions = positions_of(trial.services.addresses[0])
         if whole["faults"]:
             say(f"the banks reported:\n{trial.load.log.read_text('utf-8', 'replace').strip()}")
     return {"profile": profile.name, "rate": rate, "seconds": bench.seconds, "intervals": intervals, "whole": whole,
@@ -49,6 +51,14 @@ def follow(trial: Trial, rate: int, seconds: float, interval: int) -> tuple[list
         intervals.append(row)
         before, ended_before = now, ended
     return intervals, trial.finish(start, told)
+
+
+def positions_of(address: str) -> dict[str, int]:
+    """What each account owes, in ten-thousandths."""
+    answer = web.ask(f"http://{address}/accounts")
+    if answer.status != 200:
+        raise Problem(f"the service did not list its accounts: {answer}")
+    return {row["id"]: int(row["position"]) for row in json.loads(answer.body)["items"]}
 
 
 def cells_of(row: Mapping[str, Any]) -> list[str]:

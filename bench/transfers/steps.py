@@ -12,8 +12,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 from bench.harness.processor import busy_seconds, cpu_seconds
+from bench.harness.services import Services
 from bench.harness.worker import ANSWER_SECONDS, Worker
-from bench.transfers.services import Services
 from stack.base import ROOT, say
 from stack.kafka_cluster import Cluster
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import pathlib
 import re
 from collections.abc import Sequence
@@ -64,13 +63,6 @@ class Services:
 
         if not wait_until(lambda: all(map(is_caught_up, self.admin)), CATCH_UP_SECONDS, step=0.2):
             raise Problem(f"the read models did not catch up within {CATCH_UP_SECONDS} s")
-
-    def positions(self) -> dict[str, int]:
-        """What each account owes, in ten-thousandths."""
-        answer = web.ask(f"http://{self.addresses[0]}/accounts")
-        if answer.status != 200:
-            raise Problem(f"the service did not list its accounts: {answer}")
-        return {row["id"]: int(row["position"]) for row in json.loads(answer.body)["items"]}
 
     @property
     def pids(self) -> set[int]:

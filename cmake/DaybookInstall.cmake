@@ -95,7 +95,8 @@ configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/DaybookConfig.cmake.in
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/package/DaybookConfigVersion.cmake
   COMPATIBILITY AnyNewerVersion)
 install(FILES ${PROJECT_BINARY_DIR}/package/DaybookConfig.cmake ${PROJECT_BINARY_DIR}/package/DaybookConfigVersion.cmake
-              ${CMAKE_CURRENT_LIST_DIR}/DaybookProto.cmake ${CMAKE_CURRENT_LIST_DIR}/FindRdKafka.cmake
-              ${CMAKE_CURRENT_LIST_DIR}/Findre2.cmake ${CMAKE_CURRENT_LIST_DIR}/Findxxhash.cmake
+              ${CMAKE_CURRENT_LIST_DIR}/DaybookAllocator.cmake ${CMAKE_CURRENT_LIST_DIR}/DaybookProto.cmake
+              ${CMAKE_CURRENT_LIST_DIR}/FindRdKafka.cmake ${CMAKE_CURRENT_LIST_DIR}/Findre2.cmake
+              ${CMAKE_CURRENT_LIST_DIR}/Findxxhash.cmake
         DESTINATION ${daybook_cmake_dir})
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})

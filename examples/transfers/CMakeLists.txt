@@ -18,9 +18,7 @@ target_link_libraries(transfers_service PUBLIC transfers_proto daybook::app PRIV
 
 add_executable(transfers main.cc)
 target_link_libraries(transfers PRIVATE transfers_service daybook::topics daybook_warnings)
-if(DAYBOOK_JEMALLOC AND NOT DAYBOOK_SANITIZE)
-  target_link_libraries(transfers PRIVATE ${DAYBOOK_JEMALLOC})
-endif()
+daybook_use_jemalloc(transfers)
 
 # Banks that send each other transfers: for ./dev bench transfers, and for tests from outside.
 add_library(transfers_banks STATIC EXCLUDE_FROM_ALL tests/banks.cc tests/bodies.cc tests/plan.cc)

@@ -21,17 +21,13 @@ target_link_libraries(beneficiary_service
   PUBLIC beneficiary::api daybook::app
   PRIVATE beneficiary::domain beneficiary::read_models daybook_warnings)
 
-# The allocator that RocksDB fragments least; the sanitizers bring their own.
-find_library(DAYBOOK_JEMALLOC jemalloc)
 function(beneficiary_program name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;DEPS")
   add_executable(${name} ${arg_SOURCES})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/examples/beneficiary)
   target_compile_definitions(${name} PRIVATE BENEFICIARY_VERSION="${PROJECT_VERSION}")
   target_link_libraries(${name} PRIVATE ${arg_DEPS} daybook_warnings)
-  if(DAYBOOK_JEMALLOC AND NOT DAYBOOK_SANITIZE)
-    target_link_libraries(${name} PRIVATE ${DAYBOOK_JEMALLOC})
-  endif()
+  daybook_use_jemalloc(${name})
 endfunction()
 
 beneficiary_program(beneficiary SOURCES beneficiary.cc

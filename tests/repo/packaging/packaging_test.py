@@ -121,6 +121,7 @@ class PackagingTest(ProjectTest):
         self.assertIn('{"items":[{"id":"desk","name":"Desk","status":"STATUS_CLOSED","version":2}]', answers)
         self.assertTrue(answers.endswith("ok\n"), answers)
         self.assertTrue((project.folder / "order-desk-data").is_dir())
+        self.assertIn("libjemalloc", run("ldd", project.program).stdout)
         wrong = run(project.program, check=False, env={"ORDER_DESK_HTTP_THREADS": "many"}).stdout
         self.assertIn("environment variable ORDER_DESK_HTTP_THREADS", wrong)
 
@@ -182,6 +183,31 @@ class PackagingTest(ProjectTest):
                          f"-DCOMPONENT={component}", check=False)
             self.assertEqual(result.returncode, code, result.stdout)
         self.assertIn("-DDAYBOOK_ALLOW_UNTESTED_ROCKSDB=ON", result.stdout)
+
+    def test_jemalloc_is_linked_unless_it_is_missing_or_unwanted(self):
+        project = self.work / "allocator"
+        project.mkdir(exist_ok=True)
+        (project / "main.cc").write_text("int main() {}\n", "utf-8")
+        (project / "CMakeLists.txt").write_text(
+            "cmake_minimum_required(VERSION 3.25)\nproject(Allocator LANGUAGES CXX)\n"
+            "find_package(Daybook CONFIG REQUIRED COMPONENTS core)\n"
+            "add_executable(program main.cc)\ndaybook_use_jemalloc(program)\n"
+            "add_library(checks INTERFACE)\ntarget_link_options(checks INTERFACE ${CHECKS})\n"
+            "target_link_libraries(program PRIVATE checks)\n", "utf-8")
+
+        def configure(*options):
+            shutil.rmtree(project / "build", ignore_errors=True)
+            said = run("cmake", "-G", "Ninja", "-S", project, "-B", project / "build",
+                       f"-DDaybook_DIR={self.package}", *options).stdout
+            return "libjemalloc" in (project / "build/build.ninja").read_text("utf-8"), "libjemalloc-dev" in said
+
+        self.assertEqual(configure(), (True, False))
+        run("cmake", "--build", project / "build")
+        self.assertIn("libjemalloc", run("ldd", project / "build/program").stdout)
+        for option in ("DAYBOOK_USE_JEMALLOC=OFF", "CMAKE_CXX_FLAGS=-fsanitize=address", "CHECKS=-fsanitize=thread"):
+            self.assertEqual(configure(f"-D{option}"), (False, False), option)
+        self.assertEqual(configure(f"-DCMAKE_FIND_ROOT_PATH={project}", "-DCMAKE_FIND_ROOT_PATH_MODE_LIBRARY=ONLY"),
+                         (False, True))
 
     def test_an_unknown_component_is_refused_with_those_that_there_are(self):
         _, result = self.configure("core_only", "-DCOMPONENTS=core;sql", check=False)

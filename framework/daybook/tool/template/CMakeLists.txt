@@ -1,4 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
+set(CMAKE_BUILD_TYPE Release CACHE STRING "Build type")  # CMake's own default is not optimized
 project(my-service LANGUAGES CXX)
 
 # Daybook is installed. Or it is built with this project, from the git repository that -DDAYBOOK_GIT=URL names.
@@ -21,6 +22,7 @@ target_precompile_headers(my_service_parts PRIVATE <daybook/app/app.h>)
 
 add_executable(my-service main.cc)
 target_link_libraries(my-service PRIVATE my_service_parts)
+daybook_use_jemalloc(my-service)  # the allocator of Daybook's benchmarks; skipped with sanitizers
 
 enable_testing()
 add_executable(my_service_test tests/item_test.cc tests/service_test.cc)

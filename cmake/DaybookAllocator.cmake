@@ -1,0 +1,58 @@
+# daybook_use_jemalloc(PROGRAM)
+#
+# Links an executable with jemalloc, the allocator that Daybook's benchmarks use and that RocksDB fragments least. The
+# program keeps the system's allocator if jemalloc is missing, if it is built with a sanitizer, which brings its own, or
+# with -DDAYBOOK_USE_JEMALLOC=OFF.
+option(DAYBOOK_USE_JEMALLOC "Let daybook_use_jemalloc link programs with jemalloc" ON)
+
+function(daybook_use_jemalloc program)
+  # Deferred, to see the options that the program gets after this call.
+  cmake_language(EVAL CODE "cmake_language(DEFER CALL _daybook_link_jemalloc [[${program}]])")
+endfunction()
+
+# Whether the program, a target that it links, or the build as a whole has a -fsanitize option.
+function(_daybook_is_sanitized program out)
+  set(options "${CMAKE_CXX_FLAGS} ${CMAKE_EXE_LINKER_FLAGS}")
+  foreach(configuration IN LISTS CMAKE_BUILD_TYPE CMAKE_CONFIGURATION_TYPES)
+    string(TOUPPER ${configuration} configuration)
+    string(APPEND options " ${CMAKE_CXX_FLAGS_${configuration}} ${CMAKE_EXE_LINKER_FLAGS_${configuration}}")
+  endforeach()
+  set(open ${program})
+  set(seen)
+  while(open)
+    list(POP_FRONT open target)
+    if(NOT TARGET "${target}" OR target IN_LIST seen)
+      continue()
+    endif()
+    list(APPEND seen ${target})
+    foreach(property LINK_OPTIONS LINK_FLAGS INTERFACE_LINK_OPTIONS LINK_LIBRARIES INTERFACE_LINK_LIBRARIES)
+      get_property(values TARGET ${target} PROPERTY ${property})
+      string(APPEND options " ${values}")
+      if(property MATCHES "LIBRARIES")
+        list(APPEND open ${values})
+      endif()
+    endforeach()
+  endwhile()
+  if(options MATCHES "-fsanitize=")
+    set(${out} TRUE PARENT_SCOPE)
+  else()
+    set(${out} FALSE PARENT_SCOPE)
+  endif()
+endfunction()
+
+function(_daybook_link_jemalloc program)
+  _daybook_is_sanitized(${program} is_sanitized)
+  if(is_sanitized OR NOT DAYBOOK_USE_JEMALLOC)
+    return()
+  endif()
+  find_library(DAYBOOK_JEMALLOC jemalloc)
+  if(NOT DAYBOOK_JEMALLOC)
+    message(WARNING "jemalloc was not found, so ${program} uses the system's allocator and may be slower than "
+                    "Daybook's benchmarks. Install libjemalloc-dev, or pass -DDAYBOOK_USE_JEMALLOC=OFF.")
+    return()
+  endif()
+  # A program may call malloc only through other libraries, and the linker would then drop this one. The options are
+  # one item, because CMake reorders items that other libraries also have.
+  set_property(TARGET ${program} APPEND PROPERTY
+               LINK_LIBRARIES "-Wl,--push-state,--no-as-needed,${DAYBOOK_JEMALLOC},--pop-state")
+endfunction()

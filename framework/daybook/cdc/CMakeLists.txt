@@ -3,7 +3,7 @@ daybook_module(cdc
           table_schema.h value.h
   SOURCES change_record.cc command_sink.cc connector_settings.cc gateway.cc gateway_apply.cc gateway_emit.cc
           gateway_incomplete.cc gateway_order.cc gateway_resend.cc gateway_share.cc gateway_snapshot.cc
-          internal/column_reader.cc internal/column_text.cc
+          internal/column_reader.cc internal/column_text.cc internal/frontier.cc
           internal/dead_letters.cc internal/likely_cause.cc internal/outbox.cc internal/recent_keys.cc
           internal/record_text.cc internal/row_store.cc internal/transactions.cc record_file.cc table_schema.cc
   PUBLIC daybook::base daybook::store absl::status absl::statusor absl::time
@@ -16,7 +16,7 @@ if(DAYBOOK_BUILD_TESTS)
             tests/gateway_incomplete_test.cc tests/gateway_message_test.cc tests/gateway_resend_test.cc
             tests/gateway_order_test.cc tests/gateway_rules_test.cc tests/gateway_share_test.cc
             tests/gateway_snapshot_test.cc tests/recent_keys_test.cc tests/record_file_test.cc
-            tests/record_shape_test.cc tests/transactions_test.cc
+            tests/record_shape_test.cc tests/row_store_test.cc tests/transactions_test.cc
     DEPS daybook::cdc simdjson::simdjson ZLIB::ZLIB absl::strings)
   target_compile_definitions(cdc_test PRIVATE DAYBOOK_DOCS="${PROJECT_SOURCE_DIR}/docs")
 endif()

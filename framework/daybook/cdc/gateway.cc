@@ -55,6 +55,13 @@ bool ConsumeSaid(std::string_view& in, internal::SaidChange& said) {
   return true;
 }
 
+// The store takes a batch much faster if its keys are in order.
+std::vector<std::string> InOrder(const StringSet& ids) {
+  std::vector<std::string> sorted(ids.begin(), ids.end());
+  std::sort(sorted.begin(), sorted.end());
+  return sorted;
+}
+
 // Calls `use` with key (less its first byte) and value of every entry of a kind.
 template <class F>
 absl::Status ForEach(const store::KeyValueReader& reader, store::TableId table, char kind, F use) {
@@ -107,6 +114,7 @@ absl::Status Gateway::Impl::OpenTables() {
 
 absl::Status Gateway::Impl::Load(CommandSink* sink) {
   now = options.clock->Monotonic();
+  emitted_frontier = std::make_unique<internal::Frontier>(kv, aggregates_table);
   rows = std::make_unique<internal::RowStore>(&catalog, kv, rows_table, index_table);
   using Messages = internal::Transactions::Messages;
   transactions = std::make_unique<internal::Transactions>(&catalog, state_table,
@@ -253,7 +261,7 @@ void Gateway::Impl::AppendState(store::WriteBatch& batch) {
   AppendSnapshot(batch);
   AppendRestart(batch);
   AppendResend(batch);
-  for (const std::string& id : dirty_touched) {
+  for (const std::string& id : InOrder(dirty_touched)) {
     const auto found = dirty.find(std::string_view(id));
     if (found == dirty.end()) {
       if (dirty_stored.erase(std::string_view(id)) > 0) batch.Delete(state_table, StateKey(kDirtyEntry, id));
@@ -269,7 +277,7 @@ void Gateway::Impl::AppendState(store::WriteBatch& batch) {
     dirty_stored.insert(id);
   }
   dirty_touched.clear();
-  for (const std::string& id : parked_touched) {
+  for (const std::string& id : InOrder(parked_touched)) {
     const auto found = parked.find(std::string_view(id));
     if (found == parked.end()) {
       batch.Delete(state_table, StateKey(kParkedEntry, id));
@@ -282,6 +290,7 @@ void Gateway::Impl::AppendState(store::WriteBatch& batch) {
   }
   parked_touched.clear();
   AppendFanOuts(batch);
+  std::sort(emitted_changed.begin(), emitted_changed.end());
   for (const std::string& id : emitted_changed) {
     Emitted& state = emitted.find(std::string_view(id))->second;
     state.changed = false;
@@ -297,9 +306,9 @@ void Gateway::Impl::AppendState(store::WriteBatch& batch) {
 
 void Gateway::Impl::AppendFanOuts(store::WriteBatch& batch) {
   std::string value;
-  for (const std::string& id : fan_outs_done) batch.Delete(state_table, StateKey(kFanOutEntry, id));
+  for (const std::string& id : InOrder(fan_outs_done)) batch.Delete(state_table, StateKey(kFanOutEntry, id));
   fan_outs_done.clear();
-  for (const std::string& id : fan_outs_changed) {
+  for (const std::string& id : InOrder(fan_outs_changed)) {
     const auto found = fan_outs.find(std::string_view(id));
     if (found == fan_outs.end()) continue;
     FanOut& work = found->second;
@@ -333,7 +342,11 @@ absl::Status Gateway::Impl::Commit() {
   DAYBOOK_RETURN_IF_ERROR(kv->Write(batch, sync ? store::Durability::kSynced : store::Durability::kUnsynced));
   rows->Committed();
   outbox->Committed();
-  if (emitted.size() > kCachedAggregatesMax) emitted.clear();
+  emitted_frontier->NextBatch();
+  if (emitted.size() > kCachedAggregatesMax) {
+    emitted.clear();
+    emitted_frontier->Reset();
+  }
   return absl::OkStatus();
 }
 

@@ -348,9 +348,12 @@ absl::StatusOr<bool> Gateway::Impl::HasChildren(int aggregate, std::string_view 
 
 absl::StatusOr<Gateway::Impl::Emitted*> Gateway::Impl::EmittedOf(const std::string& id) {
   const auto [it, inserted] = emitted.try_emplace(id);
-  if (!inserted) return &it->second;
+  if (!inserted || emitted_frontier->Covers(id)) return &it->second;
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> stored, kv->Get(aggregates_table, id));
-  if (!stored) return &it->second;
+  if (!stored) {
+    DAYBOOK_RETURN_IF_ERROR(emitted_frontier->TryToCover(id));
+    return &it->second;
+  }
   std::string_view in = *stored;
   Emitted& state = it->second;
   if (!ConsumeVarint(in, state.count) || in.size() < 1 + state.hash.size()) {

@@ -18,6 +18,7 @@
 #include "daybook/cdc/change_record.h"
 #include "daybook/cdc/gateway.h"
 #include "daybook/cdc/internal/dead_letters.h"
+#include "daybook/cdc/internal/frontier.h"
 #include "daybook/cdc/internal/outbox.h"
 #include "daybook/cdc/internal/recent_keys.h"
 #include "daybook/cdc/internal/row_store.h"
@@ -290,6 +291,7 @@ struct Gateway::Impl {
   std::deque<std::string> ready;
   std::deque<std::pair<absl::Duration, std::string>> due;
   StringMap<Emitted> emitted;
+  std::unique_ptr<internal::Frontier> emitted_frontier;
   std::vector<std::string> emitted_changed;
   StringMap<Parked> parked;
   StringSet parked_touched;

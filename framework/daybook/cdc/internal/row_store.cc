@@ -12,6 +12,7 @@ constexpr char kRowFormat = 2;
 constexpr char kFirstRowFormat = 1;  // ends with the columns
 constexpr std::size_t kCachedRowsMax = 50'000;
 constexpr std::size_t kCachedParentsMax = 50'000;
+constexpr std::size_t kCachedIndexEntriesMax = 50'000;
 constexpr std::size_t kCachedChildrenMax = 64;  // of one of them
 
 constexpr std::uint64_t kExists = 1;
@@ -187,8 +188,11 @@ absl::StatusOr<RowStore::Entry*> RowStore::Load(int table, std::string_view key)
   std::string id = RowId(table, key);
   if (const auto found = cache_.find(std::string_view(id)); found != cache_.end()) return found->second.get();
   auto entry = std::make_unique<Entry>();
-  scratch_.clear();
-  DAYBOOK_ASSIGN_OR_RETURN(entry->known, kv_->AppendTo(rows_, id, scratch_));
+  if (!rows_frontier_.Covers(id)) {
+    scratch_.clear();
+    DAYBOOK_ASSIGN_OR_RETURN(entry->known, kv_->AppendTo(rows_, id, scratch_));
+    if (!entry->known) DAYBOOK_RETURN_IF_ERROR(rows_frontier_.TryToCover(id));
+  }
   const Table& schema = catalog_->tables()[static_cast<std::size_t>(table)];
   if (entry->known && (!DecodeRow(scratch_, entry->row) || !FillAdded(schema, entry->row.values))) {
     return absl::DataLossError(absl::StrCat("stored row ", KeyText(key), " of ",
@@ -207,33 +211,26 @@ absl::StatusOr<const StoredRow*> RowStore::Find(int table, std::string_view key)
   return entry->known ? &entry->row : nullptr;
 }
 
-void RowStore::IndexKeys(int table, std::string_view key, const StoredRow& row, std::vector<std::string>& out) const {
-  out.clear();
-  if (!row.Visible()) return;
-  for (const int index : catalog_->foreign_keys_of(table)) {
-    const Catalog::ForeignKey& foreign_key = catalog_->foreign_keys()[static_cast<std::size_t>(index)];
-    const Value& value = row.values[static_cast<std::size_t>(foreign_key.column)];
-    std::string entry;
-    AppendBigEndian16(entry, index);
-    if (!IsNull(value)) {
-      AppendKeyPart(value, entry);
-      entry.append(key);
-    } else {
-      entry.clear();  // keeps the places of the two lists that Put compares
-    }
-    out.push_back(std::move(entry));
-  }
+std::string RowStore::IndexKey(int foreign_key, const Value& target, std::string_view key) {
+  std::string entry;
+  AppendBigEndian16(entry, foreign_key);
+  AppendKeyPart(target, entry);
+  return entry.append(key);
 }
 
 absl::Status RowStore::Put(int table, std::string_view key, StoredRow row) {
   DAYBOOK_ASSIGN_OR_RETURN(Entry * entry, Load(table, key));
-  std::vector<std::string> before;
-  std::vector<std::string> after;
-  IndexKeys(table, key, entry->row, before);
-  IndexKeys(table, key, row, after);
-  if (before != after) {
-    for (std::string& index_key : before) ChangeIndex(std::move(index_key), key.size(), IndexChange::kRemoved);
-    for (std::string& index_key : after) ChangeIndex(std::move(index_key), key.size(), IndexChange::kAdded);
+  const Value none;
+  for (const int index : catalog_->foreign_keys_of(table)) {
+    const auto column = static_cast<std::size_t>(catalog_->foreign_keys()[static_cast<std::size_t>(index)].column);
+    const Value& before = entry->row.Visible() ? entry->row.values[column] : none;
+    const Value& after = row.Visible() ? row.values[column] : none;
+    if (before == after) continue;
+    if (!IsNull(before)) ChangeIndex(IndexKey(index, before, key), key.size(), IndexChange::kRemoved);
+    if (IsNull(after)) continue;
+    std::string added = IndexKey(index, after, key);
+    DAYBOOK_RETURN_IF_ERROR(index_frontier_.TryToCover(added));
+    ChangeIndex(std::move(added), key.size(), IndexChange::kAdded);
   }
   if (!entry->changed) {
     entry->changed = true;
@@ -245,7 +242,6 @@ absl::Status RowStore::Put(int table, std::string_view key, StoredRow row) {
 }
 
 void RowStore::ChangeIndex(std::string index_key, std::size_t key_size, IndexChange change) {
-  if (index_key.empty()) return;
   const std::string_view all(index_key);
   const std::string_view key = all.substr(all.size() - key_size);
   if (const auto found = children_.find(all.substr(0, all.size() - key_size)); found != children_.end()) {
@@ -262,6 +258,28 @@ void RowStore::ChangeIndex(std::string index_key, std::size_t key_size, IndexCha
   index_changes_[std::move(index_key)] = change == IndexChange::kAdded;
 }
 
+absl::Status RowStore::FindCommitted(const std::string& prefix, const std::string& begin, std::size_t limit,
+                                     std::vector<std::string>& keys) {
+  const auto take = [&](std::string_view entry) {
+    const auto change = index_changes_.find(ToAbsl(entry));
+    if (change == index_changes_.end() || change->second) keys.emplace_back(entry.substr(prefix.size()));
+  };
+  if (index_frontier_.Covers(begin)) {
+    for (auto it = newest_index_.lower_bound(begin);
+         it != newest_index_.end() && it->starts_with(prefix) && keys.size() < limit; ++it) {
+      take(*it);
+    }
+    return absl::OkStatus();
+  }
+  const std::unique_ptr<store::KeyValueCursor> cursor = kv_->Scan(index_, begin, store::PrefixEnd(prefix));
+  while (keys.size() < limit) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool more, cursor->Next());
+    if (!more) break;
+    take(cursor->key());
+  }
+  return keys.empty() ? index_frontier_.TryToCover(begin) : absl::OkStatus();
+}
+
 absl::Status RowStore::FindByForeignKey(int foreign_key, std::string_view target, std::string_view after,
                                         std::size_t limit, std::vector<std::string>& keys) {
   keys.clear();
@@ -275,20 +293,11 @@ absl::Status RowStore::FindByForeignKey(int foreign_key, std::string_view target
   }
   std::string begin = prefix;
   if (!after.empty()) begin.append(after).push_back('\0');
-  const std::string end = store::PrefixEnd(prefix);
-  const std::unique_ptr<store::KeyValueCursor> cursor = kv_->Scan(index_, begin, end);
-  while (keys.size() < limit) {
-    DAYBOOK_ASSIGN_OR_RETURN(const bool more, cursor->Next());
-    if (!more) break;
-    const std::string_view key = cursor->key();
-    const auto change = index_changes_.find(std::string(key));
-    if (change != index_changes_.end() && !change->second) continue;
-    keys.emplace_back(key.substr(prefix.size()));
-  }
+  DAYBOOK_RETURN_IF_ERROR(FindCommitted(prefix, begin, limit, keys));
   const std::size_t stored = keys.size();
   std::size_t added = 0;
   for (auto it = index_changes_.lower_bound(begin); it != index_changes_.end() && added < limit; ++it) {
-    if (!end.empty() && it->first >= end) break;
+    if (!it->first.starts_with(prefix)) break;
     if (!it->second) continue;
     keys.push_back(it->first.substr(prefix.size()));
     ++added;
@@ -303,6 +312,7 @@ absl::Status RowStore::FindByForeignKey(int foreign_key, std::string_view target
 }
 
 void RowStore::AppendTo(store::WriteBatch& batch) {
+  std::sort(changed_.begin(), changed_.end(), [](const Entry* a, const Entry* b) { return a->id < b->id; });
   for (Entry* entry : changed_) {
     const Table& schema = catalog_->tables()[static_cast<std::size_t>(TableOfRowId(entry->id))];
     scratch_.clear();
@@ -323,8 +333,25 @@ void RowStore::AppendTo(store::WriteBatch& batch) {
 void RowStore::Committed() {
   for (Entry* entry : changed_) entry->changed = false;
   changed_.clear();
+  for (const auto& [key, added] : index_changes_) {
+    if (!index_frontier_.Covers(key)) continue;
+    if (added) {
+      newest_index_.insert(key);
+    } else {
+      newest_index_.erase(key);
+    }
+  }
   index_changes_.clear();
-  if (cache_.size() > kCachedRowsMax) cache_.clear();
+  rows_frontier_.NextBatch();
+  index_frontier_.NextBatch();
+  if (cache_.size() > kCachedRowsMax) {
+    cache_.clear();
+    rows_frontier_.Reset();
+  }
+  if (newest_index_.size() > kCachedIndexEntriesMax) {
+    newest_index_.clear();
+    index_frontier_.Reset();
+  }
   if (children_.size() > kCachedParentsMax) children_.clear();
 }
 

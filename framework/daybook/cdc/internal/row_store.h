@@ -8,8 +8,10 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
 #include "absl/status/statusor.h"
 #include "daybook/base/strings.h"
+#include "daybook/cdc/internal/frontier.h"
 #include "daybook/cdc/table_schema.h"
 #include "daybook/cdc/value.h"
 #include "daybook/store/key_value.h"
@@ -63,7 +65,7 @@ bool DecodeRow(std::string_view in, StoredRow& row);
 class RowStore {
  public:
   RowStore(const Catalog* catalog, store::KeyValue* kv, store::TableId rows, store::TableId index)
-      : catalog_(catalog), kv_(kv), rows_(rows), index_(index) {}
+      : catalog_(catalog), kv_(kv), rows_(rows), index_(index), rows_frontier_(kv, rows), index_frontier_(kv, index) {}
 
   // nullptr: never seen. The pointer lives until Committed().
   absl::StatusOr<const StoredRow*> Find(int table, std::string_view key);
@@ -88,17 +90,24 @@ class RowStore {
   };
 
   absl::StatusOr<Entry*> Load(int table, std::string_view key);
-  void IndexKeys(int table, std::string_view key, const StoredRow& row, std::vector<std::string>& out) const;
+  // The row's entry in the index of a foreign key. Precondition: `target` is not null.
+  static std::string IndexKey(int foreign_key, const Value& target, std::string_view key);
   enum class IndexChange { kAdded, kRemoved };
   void ChangeIndex(std::string index_key, std::size_t key_size, IndexChange change);
+  // Appends the keys of committed index entries from `begin` on that have the prefix and that this batch has kept.
+  absl::Status FindCommitted(const std::string& prefix, const std::string& begin, std::size_t limit,
+                             std::vector<std::string>& keys);
 
   const Catalog* catalog_;
   store::KeyValue* kv_;
   store::TableId rows_;
   store::TableId index_;
   StringMap<std::unique_ptr<Entry>> cache_;  // by RowId
+  Frontier rows_frontier_;                   // of cache_
   std::vector<Entry*> changed_;
   absl::btree_map<std::string, bool> index_changes_;  // true = added
+  absl::btree_set<std::string> newest_index_;         // the committed entries that index_frontier_ covers
+  Frontier index_frontier_;
   // All keys below a value of a foreign key, with the current batch's: of few rows, that were asked for as a whole.
   StringMap<std::vector<std::string>> children_;
   std::string scratch_;

@@ -1,6 +1,7 @@
 #include "daybook/cdc/internal/transactions.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
@@ -180,8 +181,12 @@ Transactions::Closed Transactions::Close(std::uint64_t id) {
   if (found == open_.end()) return {};
   OpenOne& one = found->second;
   Closed closed = Release(id, one);
-  if (abandoned_.erase(id) > 0) abandoned_changed_ = true;
-  if (one.stored) stored_and_closed_.push_back(id);
+  if (abandoned_.erase(id) > 0) {
+    abandoned_changed_ = true;
+    closed_keys_.push_back(EntryKey(kAbandonedEntry, id));
+  }
+  if (one.stored) closed_keys_.push_back(EntryKey(kHeaderEntry, id));
+  std::move(one.stored_keys.begin(), one.stored_keys.end(), std::back_inserter(closed_keys_));
   changed_.erase(id);
   open_.erase(found);
   if (completed_set_.insert(id).second) completed_order_.push_back(id);
@@ -245,29 +250,30 @@ IncompleteTransaction Transactions::Describe(std::uint64_t abandoned_id) const {
 }
 
 void Transactions::AppendTo(store::WriteBatch& batch) {
-  for (const std::uint64_t id : stored_and_closed_) {
-    batch.Delete(state_, EntryKey(kHeaderEntry, id));
-    batch.Delete(state_, EntryKey(kAbandonedEntry, id));
-    for (const char kind : {kEventEntry, kRowEntry, kSaidEntry}) {
-      const std::string prefix = EntryKey(kind, id);
-      batch.DeleteRange(state_, prefix, store::PrefixEnd(prefix));
-    }
-  }
-  stored_and_closed_.clear();
+  std::sort(closed_keys_.begin(), closed_keys_.end());
+  for (const std::string& key : closed_keys_) batch.Delete(state_, key);
+  closed_keys_.clear();
+  std::vector<std::pair<std::string, std::string>> entries;
   for (const std::uint64_t id : changed_) {
     OpenOne& one = open_.at(id);
     if (!one.stored && !one.ended && one.unstored.empty()) continue;  // only its BEGIN has arrived
     if (one.header_changed) {
       std::string value(1, !one.ended ? kNoEnd : one.repeated ? kRepeatedEnd : kFirstEnd);
       for (const std::int64_t count : one.expected) AppendVarint(value, static_cast<std::uint64_t>(count));
-      batch.Put(state_, EntryKey(kHeaderEntry, id), value);
+      entries.emplace_back(EntryKey(kHeaderEntry, id), std::move(value));
       one.header_changed = false;
     }
-    for (const auto& [key, value] : one.unstored) batch.Put(state_, key, value);
+    for (auto& entry : one.unstored) {
+      if (entry.first.front() != kAbandonedEntry) one.stored_keys.push_back(entry.first);
+      entries.push_back(std::move(entry));
+    }
     one.unstored.clear();
     one.stored = true;
   }
   changed_.clear();
+  // Stable, because the later of two entries with one key must win.
+  std::stable_sort(entries.begin(), entries.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
+  for (auto& [key, value] : entries) batch.PutMoved(state_, std::move(key), std::move(value));
 }
 
 absl::Status Transactions::LoadAbandoned(const store::KeyValueReader& reader) {
@@ -312,6 +318,7 @@ absl::Status Transactions::Load(const store::KeyValueReader& reader, absl::Durat
       OpenOne& one = Get(id, now);
       one.stored = true;
       one.header_changed = false;
+      if (kind != kHeaderEntry) one.stored_keys.emplace_back(cursor->key());
       if (kind == kHeaderEntry) {
         std::string_view value = cursor->value();
         one.ended = !value.empty() && value.front() != kNoEnd;

@@ -123,6 +123,7 @@ class Transactions {
     std::vector<std::int64_t> arrived;   // likewise
     absl::flat_hash_set<std::pair<int, std::int64_t>> events;
     std::vector<std::pair<std::string, std::string>> unstored;  // key and value of event and row entries
+    std::vector<std::string> stored_keys;                       // of its events, rows and message
     std::vector<std::string> rows;
     StringSet waiters;
     SaidChange said;
@@ -146,7 +147,7 @@ class Transactions {
   std::deque<std::pair<absl::Duration, std::uint64_t>> opened_;  // by first_seen; some are closed by now
   StringMap<std::vector<std::uint64_t>> rows_;
   std::vector<std::uint64_t> complete_;
-  std::vector<std::uint64_t> stored_and_closed_;
+  std::vector<std::string> closed_keys_;  // of stored entries that are to be deleted
   absl::flat_hash_set<std::uint64_t> changed_;
   std::deque<std::uint64_t> completed_order_;
   absl::flat_hash_set<std::uint64_t> completed_set_;

@@ -27,5 +27,37 @@ TEST(TransactionsTest, AnOverdueOneIsToldOfOnceAndAClosedOneNever) {
   EXPECT_THAT(transactions.Overdue(now + absl::Seconds(40), absl::Seconds(30)), ElementsAre(3U));
 }
 
+TEST(TransactionsTest, AClosedOneLeavesNothingStored) {
+  const Catalog catalog = test::Garage();
+  const auto kv = store::NewMemoryKeyValue();
+  const store::TableId state = *kv->OpenTable("cdc.state");
+  const auto commit = [&kv](Transactions& transactions) {
+    store::WriteBatch batch;
+    transactions.AppendTo(batch);
+    EXPECT_EQ(kv->Write(batch, store::Durability::kUnsynced), absl::OkStatus());
+  };
+  const absl::Duration now = absl::Seconds(100);
+  Transactions before(&catalog, state, Transactions::Messages::kCounted);
+  for (const std::uint64_t id : {1, 2, 3, 4}) {
+    before.Arrived({id, 1}, kOwner, "row", now);
+    before.Said({id, 1}, {"said", 1}, now);
+    commit(before);
+    if (id % 2 == 0) before.Abandon(id, {});
+    before.Arrived({id, 2}, kOwner, "other row", now);
+    commit(before);
+  }
+  before.Close(1);
+  before.Close(2);
+  commit(before);
+  Transactions restarted(&catalog, state, Transactions::Messages::kCounted);
+  ASSERT_EQ(restarted.Load(*kv, now), absl::OkStatus());
+  EXPECT_THAT(restarted.Open(), ElementsAre(3U));
+  restarted.Arrived({3, 3}, kOwner, "not stored", now);
+  restarted.Close(3);
+  restarted.Close(4);
+  commit(restarted);
+  EXPECT_FALSE(*kv->Scan(state, "", "")->Next());
+}
+
 }  // namespace
 }  // namespace daybook::cdc::internal

@@ -11,7 +11,7 @@ from bench.transfers.steps import PROFILES, SLOW_MOST, passes
 GATE_RATE = 1_000
 CLUSTER_TIMES_MOST = 4  # CPU time per transfer, relative to one instance
 
-HEAD = ("", "sent/s", "committed/s", "p50", "p95", "p99", "over 1 s", "payer notice p99",
+HEAD = ("", "sent/s", "committed/s", "p50", "p95", "p99", "over 1 s", "payer p99",
         "CPU us", "relay us", "x relay", "load us", "other cores")
 OTHERS_MOST = 0.2  # cores that other programs may use meanwhile
 CPU_NOTE = ("CPU us is the service's CPU time per transfer, and load us is that of the banks. The relay makes the same "
@@ -80,7 +80,8 @@ def text_of(result: Mapping[str, Any]) -> str:
 
 def page_of(result: Mapping[str, Any]) -> str:
     about = (f"Each measurement lasts {result['seconds']:.0f} s and starts a new service. Latency runs from a "
-             "transfer's scheduled send time until it is stored as committed. The payee responds immediately.")
+             "transfer's scheduled send time until it is stored as committed, and payer p99 until the payer is "
+             "called. The payee responds immediately.")
     parts = [table(HEAD, [cells_of(row) for row in result["rows"]]), items(notes_of(result))]
     for profile in PROFILES:
         rows = [row for row in result["rows"] if row["profile"] == profile.name and row["instances"] == 1]

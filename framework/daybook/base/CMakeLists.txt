@@ -8,6 +8,8 @@ daybook_module(base
   PUBLIC daybook::core absl::status absl::statusor absl::strings absl::time absl::synchronization
          absl::flat_hash_map absl::flat_hash_set absl::hash absl::flags
   PRIVATE absl::flags_reflection Boost::headers Boost::json spdlog::spdlog OpenSSL::Crypto xxhash::xxhash)
+# The direct SHA functions skip the provider lookup, which costs more than hashing a short text.
+target_compile_definitions(daybook_base PRIVATE OPENSSL_SUPPRESS_DEPRECATED)
 
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   target_sources(daybook_base PRIVATE internal/hash_avx2.cc)

@@ -1,11 +1,11 @@
 #include "daybook/base/uuid_source.h"
 
+#include <openssl/sha.h>
 #include <pthread.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
-#include <boost/uuid/name_generator_sha1.hpp>
 
 #include "daybook/base/check.h"
 
@@ -68,11 +68,16 @@ UuidSource& UuidSource::System() {
 }
 
 Uuid NameBasedUuid(const Uuid& name_space, std::string_view name) {
-  boost::uuids::uuid ns;
-  std::copy(name_space.bytes().begin(), name_space.bytes().end(), ns.begin());
-  const boost::uuids::uuid made = boost::uuids::name_generator_sha1(ns)(name.data(), name.size());
+  std::array<std::uint8_t, SHA_DIGEST_LENGTH> digest;
+  SHA_CTX sha;
+  SHA1_Init(&sha);
+  SHA1_Update(&sha, name_space.bytes().data(), Uuid::kSize);
+  SHA1_Update(&sha, name.data(), name.size());
+  SHA1_Final(digest.data(), &sha);
   std::array<std::uint8_t, Uuid::kSize> bytes;
-  std::copy(made.begin(), made.end(), bytes.begin());
+  std::copy_n(digest.begin(), bytes.size(), bytes.begin());
+  bytes[6] = static_cast<std::uint8_t>((bytes[6] & 0x0f) | 0x50);  // version 5
+  bytes[8] = static_cast<std::uint8_t>((bytes[8] & 0x3f) | 0x80);
   return Uuid(bytes);
 }
 

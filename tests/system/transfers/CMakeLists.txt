@@ -6,7 +6,11 @@ if(TARGET transfers_banks)
   add_test(NAME TransfersTest.KillsUnderLoadLoseNoMoney
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/kill_test.py $<TARGET_FILE:transfers>
                    $<TARGET_FILE:transfers_witness> --transfers=1000 --kills=2)
-  set_tests_properties(TransfersTest.KillsUnderLoadLoseNoMoney PROPERTIES TIMEOUT 300 LABELS "system;slow" COST 100)
+  add_test(NAME TransfersTest.KillsLoseNoMoneyInSeveralPartitions
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/kill_test.py $<TARGET_FILE:transfers>
+                   $<TARGET_FILE:transfers_witness> --transfers=600 --kills=1 --partitions=3)
+  set_tests_properties(TransfersTest.KillsUnderLoadLoseNoMoney TransfersTest.KillsLoseNoMoneyInSeveralPartitions
+                       PROPERTIES TIMEOUT 300 LABELS "system;slow" COST 100)
 
   # The same service, called by Mojaloop's own client.
   add_test(NAME TransfersTest.MojaloopsClientIsServed

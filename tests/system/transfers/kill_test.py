@@ -9,6 +9,7 @@ transfer has one end, of which both sides were told.
 from __future__ import annotations
 
 import argparse
+import itertools
 import json
 import pathlib
 import random
@@ -41,8 +42,13 @@ def wait_for(service: Service, more: int, witness: subprocess.Popen[str]) -> Non
 def run(given: argparse.Namespace, directory: str) -> list[str]:
     rng = random.Random(given.seed)
     port = free_ports(1)[0]
-    flags = (f"--http_address=127.0.0.1:{port}",)
-    service = Service(given.service, f"{directory}/data", *flags)
+    flags = (f"--http_address=127.0.0.1:{port}", f"--partitions={given.partitions}")
+    shares = itertools.cycle(given.inline_shares.split(","))
+
+    def start() -> Service:
+        return Service(given.service, f"{directory}/data", *flags, f"--process_inline_share={next(shares)}")
+
+    service = start()
     argv = [given.witness, f"--port={port}", f"--seed={given.seed}", f"--transfers={given.transfers}"]
     witness = subprocess.Popen(argv, stdout=subprocess.PIPE, text=True)
     began = time.monotonic()
@@ -54,7 +60,7 @@ def run(given: argparse.Namespace, directory: str) -> list[str]:
                 break
             done = committed(service)
             service.kill()
-            service = Service(given.service, f"{directory}/data", *flags)
+            service = start()
             kills += 1
             if kills % max(given.kills // 10, 1) == 0:
                 print(f"kill {kills}, with {done:,} transfers committed, after {time.monotonic() - began:.0f} s",
@@ -77,6 +83,8 @@ def main() -> int:
     parser.add_argument("witness")
     parser.add_argument("--transfers", type=int, default=1_000_000)
     parser.add_argument("--kills", type=int, default=50)
+    parser.add_argument("--partitions", type=int, default=1)
+    parser.add_argument("--inline-shares", default="1,0.5,0", help="--process_inline_share of each start, in turn")
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 31))
     given = parser.parse_args()
     print(f"seed {given.seed}", flush=True)

@@ -38,8 +38,8 @@ if(DAYBOOK_BUILD_EXAMPLES)
 
   # The bare writer takes the families and rows of the event store: both sides write the same bytes.
   add_executable(daybook_bench main.cc
-    floors/bare_index.cc floors/bare_writer.cc scenarios/batches.cc scenarios/commands.cc scenarios/gateway.cc
-    scenarios/page.cc scenarios/replay.cc scenarios/subscriptions.cc)
+    floors/bare_index.cc floors/bare_writer.cc scenarios/batches.cc scenarios/cold.cc scenarios/commands.cc
+    scenarios/gateway.cc scenarios/page.cc scenarios/replay.cc scenarios/subscriptions.cc)
   target_link_libraries(daybook_bench PRIVATE daybook_warnings bench_commands bench_samples
     beneficiary::capture beneficiary::service daybook::app daybook::http daybook::runtime daybook::rocks
     daybook::subscriptions daybook_subscriptions_proto RocksDB::rocksdb-shared

@@ -37,6 +37,7 @@ struct Scenario {
 constexpr Scenario kScenarios[] = {
     {"append", "one synced append versus write and fdatasync", BenchAppend},
     {"commands", "commands/s versus a bare writer and a raw log", BenchCommands},
+    {"cold", "CPU time of commands on new and evicted aggregates versus cached ones", BenchCold},
     {"batches", "commands/s in batches over HTTP versus one command per request", BenchBatches},
     {"formats", "commands/s on format 2 of the event store versus format 1", BenchFormats},
     {"replay", "events/s replaying the whole log versus a raw scan", BenchReplay},

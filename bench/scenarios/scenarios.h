@@ -17,6 +17,7 @@ struct Settings {
 // Each adds its rows to the report and says on standard error what it does meanwhile.
 void BenchAppend(const Settings& settings, Report& report);    // one synced append beside write + fdatasync
 void BenchCommands(const Settings& settings, Report& report);  // commands/s beside the bare writer and the raw log
+void BenchCold(const Settings& settings, Report& report);      // new and evicted aggregates beside cached ones
 void BenchBatches(const Settings& settings, Report& report);   // commands/s in batches beside single requests
 void BenchFormats(const Settings& settings, Report& report);   // commands/s of both formats of the event store
 void BenchReplay(const Settings& settings, Report& report);    // events/s beside a scan of the same log

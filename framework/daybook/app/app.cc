@@ -32,6 +32,7 @@ app::EngineOptions EngineOptionsOf(const app::Settings& settings) {
   options.outcome_retention = settings.outcome_retention;
   options.partitions = settings.partitions;
   options.accept_schema_changes = settings.accept_schema_changes;
+  options.partition.state_cache_bytes_max = settings.state_cache_bytes_max;
   return options;
 }
 

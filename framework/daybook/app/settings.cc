@@ -19,6 +19,7 @@ DAYBOOK_FLAG(std::vector<std::string>, accept_schema_changes, "Data", {},
              "full names of fields, enum values or event types whose change may misread stored events; needed once");
 DAYBOOK_FLAG(int, partitions, "Data", 1,
              "number of partitions, each with its own log and command thread; cannot be changed once there is data");
+DAYBOOK_FLAG(int, state_cache_mib, "Caches", 256, "memory for the states of recently used aggregates, in MiB");
 DAYBOOK_FLAG(
     bool, verify, "Instead of serving", false,
     "check that the log in data_dir is complete, and that each read model equals a rebuild; the exit code is 0 or 1");
@@ -28,6 +29,17 @@ DAYBOOK_FLAG(std::string, show_state_at, "Instead of serving", "",
              "with show_state: its state after this revision, or at this time: 3, or 2026-03-01T12:00:00Z");
 
 namespace daybook::app {
+namespace {
+
+absl::StatusOr<std::size_t> BytesOfSetting(const absl::Flag<int>& flag, const char* name, int mib_min) {
+  constexpr int kMibMax = 1 << 20;
+  const int mib = FlagValue(flag);
+  if (mib >= mib_min && mib <= kMibMax) return static_cast<std::size_t>(mib) << 20;
+  return absl::InvalidArgumentError(
+      absl::StrCat("--", name, " is ", mib, ": set it to a size in MiB from ", mib_min, " to ", kMibMax));
+}
+
+}  // namespace
 
 absl::StatusOr<Settings> ReadSettings(const std::string& service) {
   Settings settings;
@@ -50,6 +62,7 @@ absl::StatusOr<Settings> ReadSettings(const std::string& service) {
   }
   settings.partitions = static_cast<std::size_t>(partitions);
   settings.accept_schema_changes = FlagValue(FLAGS_accept_schema_changes);
+  DAYBOOK_ASSIGN_OR_RETURN(settings.state_cache_bytes_max, BytesOfSetting(FLAGS_state_cache_mib, "state_cache_mib", 1));
   settings.verify = FlagValue(FLAGS_verify);
   settings.show_state = FlagValue(FLAGS_show_state);
   settings.show_state_at = FlagValue(FLAGS_show_state_at);

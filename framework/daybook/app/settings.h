@@ -28,6 +28,8 @@ struct Settings {
   bool queries_only = false;  // run as a query service; set by the extension that supplies the events
   std::vector<std::string> accept_schema_changes = {};  // see EngineOptions
   double process_inline_share = 1;                      // see ProcessRunnerOptions
+  // Limits for all partitions together.
+  std::size_t state_cache_bytes_max = std::size_t{256} << 20;
 
   // Returns settings for tests, with the given directory and free local ports.
   static Settings ForTests(std::string data_dir);

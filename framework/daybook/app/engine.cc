@@ -291,6 +291,7 @@ absl::Status Engine::OpenLogs(const EngineOptions& options, const std::vector<st
       log.partition = PartitionId(static_cast<std::uint32_t>(i));
       log.outcome_retention = options.outcome_retention;
       log.block_cache_bytes /= logs.size();
+      log.stream_directory_bytes_max = options.stream_directory_bytes_max / logs.size();
       if (is_shared()) log.durability = store::Durability::kUnsynced;
       to_open.push_back(std::move(log));
     }

@@ -75,6 +75,8 @@ struct EngineOptions {
   // The full names of fields, enum values and event types whose change may misread stored events.
   std::vector<std::string> accept_schema_changes = {};
   double process_inline_share = 1;  // see ProcessRunnerOptions
+  // Memory for the heads of streams (store/rocks/rocks_event_store.h). Several partitions divide it among them.
+  std::size_t stream_directory_bytes_max = std::size_t{256} << 20;
 
   // The remaining fields are internal to the framework.
   const internal::ServiceParts* parts = nullptr;  // set by App::Start, for the extensions

@@ -20,6 +20,8 @@ DAYBOOK_FLAG(std::vector<std::string>, accept_schema_changes, "Data", {},
 DAYBOOK_FLAG(int, partitions, "Data", 1,
              "number of partitions, each with its own log and command thread; cannot be changed once there is data");
 DAYBOOK_FLAG(int, state_cache_mib, "Caches", 256, "memory for the states of recently used aggregates, in MiB");
+DAYBOOK_FLAG(int, stream_directory_mib, "Caches", 256,
+             "memory for the latest revision of each stream, in MiB; 1 MiB holds about 24,000 streams");
 DAYBOOK_FLAG(
     bool, verify, "Instead of serving", false,
     "check that the log in data_dir is complete, and that each read model equals a rebuild; the exit code is 0 or 1");
@@ -63,6 +65,8 @@ absl::StatusOr<Settings> ReadSettings(const std::string& service) {
   settings.partitions = static_cast<std::size_t>(partitions);
   settings.accept_schema_changes = FlagValue(FLAGS_accept_schema_changes);
   DAYBOOK_ASSIGN_OR_RETURN(settings.state_cache_bytes_max, BytesOfSetting(FLAGS_state_cache_mib, "state_cache_mib", 1));
+  DAYBOOK_ASSIGN_OR_RETURN(settings.stream_directory_bytes_max,
+                           BytesOfSetting(FLAGS_stream_directory_mib, "stream_directory_mib", 1));
   settings.verify = FlagValue(FLAGS_verify);
   settings.show_state = FlagValue(FLAGS_show_state);
   settings.show_state_at = FlagValue(FLAGS_show_state_at);

@@ -30,6 +30,7 @@ struct Settings {
   double process_inline_share = 1;                      // see ProcessRunnerOptions
   // Limits for all partitions together.
   std::size_t state_cache_bytes_max = std::size_t{256} << 20;
+  std::size_t stream_directory_bytes_max = std::size_t{256} << 20;
 
   // Returns settings for tests, with the given directory and free local ports.
   static Settings ForTests(std::string data_dir);

@@ -22,6 +22,7 @@ daybook_module(rocks
           rocks/internal/rocks_event_store_open.cc rocks/internal/rocks_key_value_open.cc
           rocks/internal/rocks_status.cc rocks/internal/run_files.cc rocks/internal/spare_logs.cc
           rocks/internal/synced_marker.cc rocks/internal/tags.cc rocks/internal/verification.cc
+          rocks/internal/directory_loader.cc rocks/internal/stream_directory.cc
   HOT rocks/internal/format.cc
   PUBLIC daybook::store
   PRIVATE RocksDB::rocksdb-shared absl::cleanup absl::flat_hash_map absl::inlined_vector absl::synchronization)
@@ -37,7 +38,7 @@ if(DAYBOOK_BUILD_TESTS)
   # These run on both formats of the event store.
   daybook_shared_tests(rocks_event_store_tests
     SOURCES rocks/tests/checkpoint_test.cc rocks/tests/rocks_crash_test.cc rocks/tests/rocks_event_store_test.cc
-            rocks/tests/rocks_faults_test.cc rocks/tests/verification_test.cc
+            rocks/tests/rocks_faults_test.cc rocks/tests/stream_directory_test.cc rocks/tests/verification_test.cc
     DEPS ${rocks_store_deps})
   daybook_test(rocks_store_test
     SOURCES rocks/tests/crc32c_test.cc rocks/tests/fault_file_system_test.cc rocks/tests/format_test.cc

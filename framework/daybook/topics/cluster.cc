@@ -158,7 +158,8 @@ class ClusterExtension final : public app::Extension {
     if (has_all) {
       options_.make_folder = [folders = folders_] { return folders->Make(); };
     } else {
-      options_.folders = CopyFoldersOf({options.data_dir, partitions, options.outcome_retention});
+      options_.folders =
+          CopyFoldersOf({options.data_dir, partitions, options.outcome_retention, options.stream_directory_bytes_max});
     }
     auto log = std::make_shared<internal::ClusterLog>(bus, options_, partitions);
     log_ = log.get();

@@ -79,7 +79,8 @@ absl::StatusOr<std::optional<std::uint64_t>> FindFork(const std::string& from, c
 
 absl::StatusOr<std::vector<std::unique_ptr<store::EventStore>>> OpenCopies(const app::Settings& settings,
                                                                            std::size_t partitions) {
-  const CopyFoldersOptions options = {settings.data_dir, partitions, settings.outcome_retention};
+  const CopyFoldersOptions options = {settings.data_dir, partitions, settings.outcome_retention,
+                                      settings.stream_directory_bytes_max};
   std::vector<std::unique_ptr<store::EventStore>> copies;
   for (std::uint32_t i = 0; i < partitions; ++i) {
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<store::EventStore> copy, OpenCopy(options, PartitionId(i)));

@@ -96,6 +96,7 @@ absl::StatusOr<std::unique_ptr<store::EventStore>> OpenCopy(const CopyFoldersOpt
   log.partition = partition;
   log.outcome_retention = options.outcome_retention;
   log.block_cache_bytes /= options.partitions;
+  log.stream_directory_bytes_max = options.stream_directory_bytes_max / options.partitions;
   log.durability = store::Durability::kUnsynced;
   return store::OpenRocksEventStore(log);
 }

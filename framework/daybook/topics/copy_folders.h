@@ -17,6 +17,7 @@ struct CopyFoldersOptions {
   std::string data_dir;  // "" = in memory, for tests
   std::size_t partitions = 1;
   absl::Duration outcome_retention;
+  std::size_t stream_directory_bytes_max = std::size_t{256} << 20;  // of all partitions together
 };
 
 // Opens the copy of a partition in the data directory of an instance, and creates it if it is not there. Errors as

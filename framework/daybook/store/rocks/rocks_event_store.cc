@@ -6,6 +6,7 @@
 #include <limits>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/internal/prefetch.h"
@@ -20,7 +21,6 @@
 namespace daybook::store::internal {
 namespace {
 
-using daybook::internal::Access;
 using daybook::internal::Prefetch;
 using daybook::internal::SeededBug;
 
@@ -71,7 +71,7 @@ absl::StatusOr<Appended> RocksEventStore::Append(const Batch& batch) {
   absl::Status staged = StageAppends(batch, appended);
   if (staged.ok()) staged = StageRows(batch);
   if (!staged.ok()) {
-    RollBack();
+    page_.Clear();
     if (SeededBug("position_kept_on_abort")) log_end_ = appended.last;
     return staged;
   }
@@ -88,14 +88,14 @@ absl::StatusOr<Appended> RocksEventStore::Append(const Batch& batch) {
 }
 
 absl::Status RocksEventStore::BeginBatch() {
-  heads_.BeginBatch();
-  entries_.clear();
+  new_heads_.clear();
   rows_.Clear();
   return is_synced() ? marker_.Stage(rows_) : marker_.StageUnsynced(rows_);
 }
 
 absl::Status RocksEventStore::StageAppends(const Batch& batch, Appended& appended) {
-  DAYBOOK_RETURN_IF_ERROR(FindEntries(batch));
+  FindHeads(batch);
+  absl::flat_hash_map<Bits128, Revision> staged(batch.appends.size());
   Position next = log_end_.Next();
   if (!batch.appends.empty()) appended.first = next;
   appended.last_revisions.reserve(batch.appends.size());
@@ -103,13 +103,17 @@ absl::Status RocksEventStore::StageAppends(const Batch& batch, Appended& appende
   for (std::size_t i = 0; i < batch.appends.size(); ++i) {
     const StreamAppend& append = batch.appends[i];
     if (i + kLookUpsAhead < batch.appends.size()) PrefetchEvent(batch.appends[i + kLookUpsAhead].events.front());
-    HeadCache::Entry& entry = *entries_[i];
-    const Revision before = entry.current().revision;
+    Revision& revision = staged[keys_[i]];
+    if (revision == Revision() && !known_heads_[i]) {
+      DAYBOOK_ASSIGN_OR_RETURN(known_heads_[i], HeadOf(append.stream.text()));
+    }
+    const Revision before = revision == Revision() ? known_heads_[i]->revision : revision;
     DAYBOOK_RETURN_IF_ERROR(CheckExpected(append, before));
     DAYBOOK_RETURN_IF_ERROR(StageEvents(append, before, next));
     next = next.Plus(append.events.size());
     const StreamHead head = {before.Plus(append.events.size()), Position(next.value() - 1)};
-    entry.Stage(heads_.batch(), head);
+    revision = head.revision;
+    new_heads_.push_back({keys_[i], head});
     if (memory_ == nullptr) {
       SetIndexKey(append.stream.text(), Revision(), key_);
       SetHeadValue(key_, head, value_);
@@ -137,27 +141,10 @@ absl::Status RocksEventStore::StageEvents(const StreamAppend& append, Revision b
 }
 
 // All of them before anything else is done: the processor then waits for several at a time.
-absl::Status RocksEventStore::FindEntries(const Batch& batch) {
-  entries_.reserve(batch.appends.size());
-  for (const StreamAppend& append : batch.appends) heads_.ExpectPlace(append.stream.text());
-  for (const StreamAppend& append : batch.appends) {
-    DAYBOOK_ASSIGN_OR_RETURN(HeadCache::Entry* const entry, EntryOf(append.stream));
-    Prefetch<Access::kWrite>(entry, sizeof(*entry));
-    entries_.push_back(entry);
-  }
-  return absl::OkStatus();
-}
-
-absl::StatusOr<HeadCache::Entry*> RocksEventStore::EntryOf(const StreamId& stream) {
-  HeadCache::Entry* const entry = heads_.Find(stream.text());
-  if (entry != nullptr) return entry;
-  DAYBOOK_ASSIGN_OR_RETURN(const StreamHead head, HeadOf(stream.text()));
-  return heads_.Insert(stream.text(), head);
-}
-
-void RocksEventStore::RollBack() {
-  for (HeadCache::Entry* const entry : entries_) entry->Rollback(heads_.batch());
-  page_.Clear();
+void RocksEventStore::FindHeads(const Batch& batch) {
+  keys_.clear();
+  for (const StreamAppend& append : batch.appends) keys_.push_back(directory_.KeyOf(append.stream.text()));
+  directory_.FindAll(keys_, known_heads_);
 }
 
 absl::Status RocksEventStore::StagePage(Position last) {
@@ -222,9 +209,7 @@ absl::Status RocksEventStore::AddToMemory(const CommitRow& commit, const Batch& 
   if (memory_ == nullptr) return absl::OkStatus();
   const std::string_view sealed = recent_value_;
   const RecentRow row(commit, sealed.substr(0, sealed.size() - kSealSize).substr(8));
-  places_.clear();
-  for (HeadCache::Entry* const entry : entries_) places_.push_back(&entry->place);
-  const absl::Status added = memory_->Add(batch, appended, row, places_);
+  const absl::Status added = memory_->Add(batch, appended, row);
   if (!added.ok()) poison_.Set(added);
   return added;
 }
@@ -244,6 +229,7 @@ absl::Status RocksEventStore::Commit(const Batch& batch, const Appended& appende
   }
   marker_.Synced(rows_);
   DAYBOOK_RETURN_IF_ERROR(AddToMemory(commit, batch, appended));
+  directory_.Update(new_heads_);
   commit_ = commit;
   epoch_ = batch.epoch;
   log_end_ = appended.last;
@@ -382,9 +368,12 @@ absl::StatusOr<StreamHead> RocksEventStore::ReadHead(std::string_view stream) co
 
 absl::StatusOr<StreamHead> RocksEventStore::Head(const StreamId& stream) {
   if (!stream.IsValid()) return StreamHead{};
-  DAYBOOK_ASSIGN_OR_RETURN(const StreamHead head, HeadOf(stream.text()));
-  AwaitVisible(head);
-  return head;
+  std::optional<StreamHead> head = directory_.Find(directory_.KeyOf(stream.text()));
+  if (!head) {
+    DAYBOOK_ASSIGN_OR_RETURN(head, HeadOf(stream.text()));
+  }
+  AwaitVisible(*head);
+  return *head;
 }
 
 void RocksEventStore::AwaitVisible(const StreamHead& head) const {
@@ -398,13 +387,15 @@ std::unique_ptr<EventCursor> RocksEventStore::ReadStream(const StreamId& stream,
   const bool forwards = direction == Direction::kForwards;
   const Revision first = forwards ? std::max(from, Revision(1)) : Revision(1);
   const Revision last = forwards || from == Revision() ? kLastRevision : from;
+  // The directory is asked first: whatever `tail` then lacks of this head's stream is in the table.
+  const std::optional<StreamHead> known = directory_.Find(directory_.KeyOf(stream.text()));
   StreamTail tail;
   if (memory_ != nullptr) tail = memory_->Tail(stream.text(), first, last);
   if (tail.head.revision == Revision()) {
     // Not HeadOf, which might find in memory now what `tail` does not have.
-    const absl::StatusOr<StreamHead> head = StoredHead(stream.text());
+    const absl::StatusOr<StreamHead> head = known ? *known : StoredHead(stream.text());
     if (!head.ok()) return NewEmptyCursor(head.status());
-    tail.head = *head;
+    tail = {*head, head->revision, {head->position}};
   }
   AwaitVisible(tail.head);
   return NewStreamCursor(log_families(), stream, first, std::min(last, tail.head.revision), direction, std::move(tail));

@@ -27,6 +27,8 @@ struct RocksEventStoreOptions {
   // Append then returns, and readers see the batch, before it would survive a crash of the machine. After such a crash
   // the last batches may be gone, never one between others or half of one. An orderly close makes all of them durable.
   Durability durability = Durability::kSynced;
+  // Memory for the heads of streams: 43 bytes each when it is full. Heads that do not fit are read from files.
+  std::uint64_t stream_directory_bytes_max = std::uint64_t{256} << 20;
 };
 
 // Opens (or creates) a partition on disk: one directory, one RocksDB, one owner.

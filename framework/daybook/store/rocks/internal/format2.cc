@@ -108,6 +108,7 @@ absl::Status RocksEventStore::StartMemoryIndex() {
   const absl::Status rebuilt = Rebuild(tables, mark, commit_, *run);
   if (!rebuilt.ok() && !daybook::internal::SeededBug("log_damage_skipped")) return rebuilt;
   ingested_->store(mark.number, std::memory_order_release);
+  for (const auto& [stream, rows] : run->streams()) directory_.Update({{directory_.KeyOf(stream), rows.head()}});
   memory_ = std::make_unique<MemoryIndex>(std::move(run), LastStoredOutcome());
   const auto ingest = [this, files, ingested = ingested_](const MemoryRun& finished) {
     // The index must not know batches that a crash takes from the log.

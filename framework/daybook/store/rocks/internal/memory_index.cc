@@ -9,16 +9,16 @@
 
 namespace daybook::store::internal {
 
-absl::Status MemoryIndex::Add(const Batch& batch, const Appended& appended, const RecentRow& row,
-                              absl::Span<MemoryRun::Place* const> places) {
+absl::Status MemoryIndex::Add(const Batch& batch, const Appended& appended, const RecentRow& row) {
   absl::MutexLock lock(&mu_);
   Position next = appended.first;
   for (std::size_t i = 0; i < batch.appends.size(); ++i) {
     const StreamAppend& append = batch.appends[i];
-    if (i + kLookUpsAhead < places.size()) current_->Expect(*places[i + kLookUpsAhead]);
+    if (i + kLookUpsAhead < batch.appends.size())
+      current_->ExpectStream(batch.appends[i + kLookUpsAhead].stream.text());
     const std::uint64_t count = append.events.size();
     const Revision first(appended.last_revisions[i].value() - count + 1);
-    if (!current_->AddEvents(append.stream.text(), first, next, count, *places[i])) {
+    if (!current_->AddEvents(append.stream.text(), first, next, count)) {
       return absl::InternalError(absl::StrCat("stream ", append.stream.text(), " does not continue with revision ",
                                               first.value(), " in memory"));
     }

@@ -11,7 +11,6 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
-#include "absl/types/span.h"
 #include "daybook/core/uuid.h"
 #include "daybook/store/event_store.h"
 #include "daybook/store/rocks/internal/memory_run.h"
@@ -41,10 +40,8 @@ class MemoryIndex {
   explicit MemoryIndex(std::shared_ptr<MemoryRun> run, const Uuid& last_stored = kHighestUuid)
       : current_(std::move(run)), last_stored_(last_stored) {}
 
-  // Adds a batch. `row` is its row of `recent`. `places` has one for the stream of each append, as the last call for
-  // that stream left it.
-  absl::Status Add(const Batch& batch, const Appended& appended, const RecentRow& row,
-                   absl::Span<MemoryRun::Place* const> places);
+  // Adds a batch. `row` is its row of `recent`.
+  absl::Status Add(const Batch& batch, const Appended& appended, const RecentRow& row);
 
   StreamHead Head(std::string_view stream) const;
   // The head, and the positions of those revisions from `from` to `to` that are here. `to` may be beyond the end.

@@ -1,7 +1,6 @@
 #include "daybook/store/rocks/internal/memory_run.h"
 
 #include <algorithm>
-#include <atomic>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -13,11 +12,6 @@ namespace {
 
 constexpr std::size_t kBlockBytes = 64 * 1024;
 constexpr std::size_t kUsualBytes = 256;  // what an event and its outcome take at most, nearly always
-
-std::uint64_t NextNumber() {
-  static std::atomic<std::uint64_t> last{0};
-  return ++last;
-}
 
 }  // namespace
 
@@ -34,7 +28,7 @@ std::string_view TextArena::Copy(std::string_view text) {
   return copy;
 }
 
-MemoryRun::MemoryRun() : number_(NextNumber()), outcome_of_(0, ById{&outcomes_}, ById{&outcomes_}) {}
+MemoryRun::MemoryRun() : outcome_of_(0, ById{&outcomes_}, ById{&outcomes_}) {}
 
 void MemoryRun::ReserveAs(const MemoryRun& other) {
   streams_.reserve(other.streams_.size());
@@ -42,10 +36,8 @@ void MemoryRun::ReserveAs(const MemoryRun& other) {
   outcome_of_.reserve(other.outcome_of_.size());
 }
 
-bool MemoryRun::AddEvents(std::string_view stream, Revision revision, Position position, std::size_t count,
-                          Place& place) {
-  if (place.run != number_) place = {&FindOrAdd(stream, revision), number_};
-  Stream& rows = *place.stream;
+bool MemoryRun::AddEvents(std::string_view stream, Revision revision, Position position, std::size_t count) {
+  Stream& rows = FindOrAdd(stream, revision);
   if (Revision(rows.first.value() + rows.positions.size()) != revision) return false;
   for (std::size_t i = 0; i < count; ++i) rows.positions.push_back(position.Plus(i));
   events_ += count;

@@ -14,7 +14,6 @@
 #include "absl/container/node_hash_map.h"
 #include "absl/hash/hash.h"
 #include "absl/status/status.h"
-#include "daybook/base/internal/prefetch.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/uuid.h"
 #include "daybook/store/event_store.h"
@@ -54,11 +53,6 @@ class MemoryRun {
   };
   using Streams =
       absl::node_hash_map<std::string_view, Stream, daybook::internal::StringHash, daybook::internal::StringEq>;
-  // Where a run keeps a stream, so that nobody has to look for it again. Other runs ignore it.
-  struct Place {
-    Stream* stream = nullptr;
-    std::uint64_t run = 0;
-  };
   struct Outcome {
     Uuid id;
     std::string_view value;  // as in the table `outcomes`
@@ -75,21 +69,13 @@ class MemoryRun {
 
   // `count` events of one stream, with consecutive revisions and positions. False, and nothing is added, if they do not
   // follow the last one here.
-  [[nodiscard]] bool AddEvents(std::string_view stream, Revision revision, Position position, std::size_t count) {
-    Place place;
-    return AddEvents(stream, revision, position, count, place);
-  }
-  // The same if `place` comes from the last call for this stream. It is brought up to date.
-  [[nodiscard]] bool AddEvents(std::string_view stream, Revision revision, Position position, std::size_t count,
-                               Place& place);
+  [[nodiscard]] bool AddEvents(std::string_view stream, Revision revision, Position position, std::size_t count);
 
   // Adds the outcomes and tags of a batch, whose events are here already. Errors as RecentRow::NextOutcome.
   absl::Status EndBatch(RecentRow row);
 
   // Starts to fetch what a look-up will need from memory, which takes longer than the look-up itself.
-  void Expect(const Place& place) const {
-    if (place.run == number_) daybook::internal::Prefetch(place.stream, sizeof(Stream));
-  }
+  void ExpectStream(std::string_view stream) const { streams_.prefetch(stream); }
   void ExpectOutcome(const Uuid& id) const { outcome_of_.prefetch(id); }
 
   const Stream* FindStream(std::string_view stream) const;
@@ -125,7 +111,6 @@ class MemoryRun {
 
   Stream& FindOrAdd(std::string_view stream, Revision first);
 
-  const std::uint64_t number_;  // no other run in the process has it
   TextArena texts_;
   Streams streams_;
   std::vector<Outcome> outcomes_;  // in the order in which they came; the last one of an id counts

@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -21,7 +22,6 @@
 #include "daybook/store/rocks/internal/cursors.h"
 #include "daybook/store/rocks/internal/families.h"
 #include "daybook/store/rocks/internal/format.h"
-#include "daybook/store/rocks/internal/head_cache.h"
 #include "daybook/store/rocks/internal/index_damage.h"
 #include "daybook/store/rocks/internal/ingester.h"
 #include "daybook/store/rocks/internal/memory_index.h"
@@ -29,6 +29,7 @@
 #include "daybook/store/rocks/internal/rebuild.h"
 #include "daybook/store/rocks/internal/rocks_status.h"
 #include "daybook/store/rocks/internal/run_files.h"
+#include "daybook/store/rocks/internal/stream_directory.h"
 #include "daybook/store/rocks/internal/synced_marker.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 
@@ -71,6 +72,10 @@ class RocksEventStore : public EventStore {
   // For tests: writes everything in memory to files, and compacts every file.
   absl::Status FlushAll();
   absl::Status CompactAll();
+  // For tests: waits until the stream directory has read the index.
+  void AwaitDirectory() {
+    if (directory_loader_.joinable()) directory_loader_.join();
+  }
   // For tests that damage rows.
   rocksdb::DB& database() { return *opened_.db; }
   std::uint32_t format() const { return format_; }
@@ -128,7 +133,7 @@ class RocksEventStore : public EventStore {
                                                       Timestamp not_before) const;
   absl::Status ReadError(const rocksdb::Status& status, Family family, std::string_view key) const;
   absl::StatusOr<std::optional<std::uint64_t>> GetNumber(std::string_view key) const;
-  // The head of a stream, in memory or in the table; {0, 0} if it has no events.
+  // The head of a stream, in the memory index or in the table; {0, 0} if it has no events.
   absl::StatusOr<StreamHead> HeadOf(std::string_view stream) const;
   absl::StatusOr<StreamHead> StoredHead(std::string_view stream) const;
   absl::StatusOr<StreamHead> ReadHead(std::string_view stream) const;
@@ -141,13 +146,12 @@ class RocksEventStore : public EventStore {
 
   // Appending, under write_mu_.
   absl::Status BeginBatch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
-  absl::Status FindEntries(const Batch& batch) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
-  absl::StatusOr<HeadCache::Entry*> EntryOf(const StreamId& stream) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
+  // Fills keys_ and known_heads_.
+  void FindHeads(const Batch& batch) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   absl::Status StageAppends(const Batch& batch, Appended& appended) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   // The events of `append`, on a stream that is at `before`, from position `next`.
   absl::Status StageEvents(const StreamAppend& append, Revision before, Position next)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
-  void RollBack() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   absl::Status StageRows(const Batch& batch) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   absl::Status StageDeadlines(const Batch& batch) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   void LowerDeadlineFloor(const std::vector<DeadlineRow>& set) ABSL_LOCKS_EXCLUDED(deadline_mu_);
@@ -187,6 +191,10 @@ class RocksEventStore : public EventStore {
   std::unique_ptr<MemoryIndex> memory_;
   std::unique_ptr<Ingester> ingester_;
 
+  // Updated after memory_, and before the watermark.
+  StreamDirectory directory_;
+  std::jthread directory_loader_;
+
   absl::Mutex snapshot_mu_ ABSL_ACQUIRED_AFTER(write_mu_);
 
   // No deadline lies before the floor, so that a scan need not walk over all that were cleared.
@@ -201,10 +209,10 @@ class RocksEventStore : public EventStore {
   CommitRow commit_ ABSL_GUARDED_BY(write_mu_);
   WriterEpoch epoch_ ABSL_GUARDED_BY(write_mu_);
   Position log_end_ ABSL_GUARDED_BY(write_mu_);
-  HeadCache heads_ ABSL_GUARDED_BY(write_mu_);
-  // Of the batch's appends, in their order.
-  std::vector<HeadCache::Entry*> entries_ ABSL_GUARDED_BY(write_mu_);
-  std::vector<MemoryRun::Place*> places_ ABSL_GUARDED_BY(write_mu_);
+  // Of the batch's appends, in their order: the stream, its head before the batch, and its head after the append.
+  std::vector<Bits128> keys_ ABSL_GUARDED_BY(write_mu_);
+  std::vector<std::optional<StreamHead>> known_heads_ ABSL_GUARDED_BY(write_mu_);
+  std::vector<StreamDirectory::Entry> new_heads_ ABSL_GUARDED_BY(write_mu_);
   // Reused from batch to batch, so that staging an event allocates nothing.
   rocksdb::WriteBatch rows_ ABSL_GUARDED_BY(write_mu_);
   PageBuilder page_ ABSL_GUARDED_BY(write_mu_);

@@ -10,6 +10,7 @@
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/store/rocks/internal/directory_loader.h"
 #include "daybook/store/rocks/internal/index_repair.h"
 #include "daybook/store/rocks/internal/log_end.h"
 #include "daybook/store/rocks/internal/rocks_event_store_impl.h"
@@ -20,7 +21,6 @@ namespace daybook::store {
 namespace internal {
 namespace {
 
-constexpr std::size_t kHeadCacheEntries = 64 * 1024;
 // Tables that are hardly written to keep the log alive. This much of it is read when a store opens after a crash.
 constexpr std::uint64_t kLogBytesOfFormat2 = 32 * 1024 * 1024;
 
@@ -34,10 +34,11 @@ RocksEventStore::RocksEventStore(const RocksEventStoreOptions& options,
       format_(options.format),
       poison_(options.path),
       index_damage_(file_system_, options.path),
-      heads_(kHeadCacheEntries) {}
+      directory_(options.stream_directory_bytes_max) {}
 
 RocksEventStore::~RocksEventStore() {
   if (watermark_ != nullptr) watermark_->Close();
+  directory_loader_ = {};
   ingester_.reset();
   absl::MutexLock lock(&write_mu_);
   const bool has_unsynced = watermark_ != nullptr && !is_synced() && poison_.Check().ok();
@@ -138,6 +139,7 @@ absl::Status RocksEventStore::Recover() {
   DAYBOOK_RETURN_IF_ERROR(CheckLogEnd(stored));
   if (stored < format_) DAYBOOK_RETURN_IF_ERROR(ChangeFrom1());
   if (format_ > 1) DAYBOOK_RETURN_IF_ERROR(StartMemoryIndex());
+  directory_loader_ = LoadDirectory(*opened_.db, family(Family::kIndex), directory_);
   absl::MutexLock lock(&write_mu_);
   watermark_ = std::make_shared<internal::DurableWatermark>(log_end_);
   return absl::OkStatus();

@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "daybook/base/hash.h"
-#include "daybook/store/rocks/internal/head_cache.h"
 #include "daybook/store/rocks/internal/log_tail.h"
 
 // What is on disk stays as it is: these bytes are those of docs/internals/formats/event-store.md.
@@ -124,35 +123,6 @@ TEST(EventStoreFormatTest, ASealFitsOneKeyAndOneValue) {
     EXPECT_FALSE(OpenSeal("key", damaged)) << bit;
   }
   EXPECT_FALSE(OpenSeal("key", "abc"));
-}
-
-TEST(HeadCacheTest, ForgetsWhatIsNotUsedAndKeepsWhatIs) {
-  HeadCache cache(2);
-  cache.BeginBatch();
-  cache.Insert("a", {Revision(1), Position(1)});
-  cache.Insert("b", {Revision(1), Position(2)});
-  cache.BeginBatch();  // a new generation
-  ASSERT_NE(cache.Find("a"), nullptr);
-  cache.Insert("c", {Revision(1), Position(3)});
-  cache.BeginBatch();  // and another: b was not used in the last one
-  EXPECT_EQ(cache.Find("b"), nullptr);
-  ASSERT_NE(cache.Find("a"), nullptr);
-  EXPECT_EQ(cache.Find("a")->current().position, Position(1));
-}
-
-TEST(HeadCacheTest, RollsBackToWhatWasBeforeTheBatch) {
-  HeadCache cache(10);
-  cache.BeginBatch();
-  HeadCache::Entry* const entry = cache.Insert("a", {Revision(1), Position(1)});
-  entry->Stage(cache.batch(), {Revision(2), Position(2)});
-  entry->Stage(cache.batch(), {Revision(3), Position(3)});
-  EXPECT_EQ(entry->current().revision, Revision(3));
-  entry->Rollback(cache.batch());
-  EXPECT_EQ(entry->current().revision, Revision(1));
-  entry->Stage(cache.batch(), {Revision(2), Position(2)});
-  cache.BeginBatch();
-  entry->Rollback(cache.batch());  // this batch did not touch it
-  EXPECT_EQ(entry->current().revision, Revision(2));
 }
 
 }  // namespace

@@ -46,8 +46,7 @@ class Writer {
     SetRecentRow({++number_, last_}, batch.outcomes, {}, key, value);
     const absl::StatusOr<RecentRow> row = ParseRecentRow(key, value);
     ASSERT_TRUE(row.ok()) << row.status();
-    ASSERT_EQ(index_.Add(batch, appended, *row, std::vector(batch.appends.size(), &places_[stream == kA ? 0 : 1])),
-              absl::OkStatus());
+    ASSERT_EQ(index_.Add(batch, appended, *row), absl::OkStatus());
   }
 
  private:
@@ -55,7 +54,6 @@ class Writer {
   Position last_;
   std::uint64_t number_ = 0;
   std::uint64_t revisions_[2] = {0, 0};
-  MemoryRun::Place places_[2];
 };
 
 TEST(MemoryIndexTest, JoinsTheSealedRunAndTheNextOne) {

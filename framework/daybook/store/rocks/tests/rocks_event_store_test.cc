@@ -225,6 +225,7 @@ TEST_F(RocksEventStoreTest, AMisdirectedIndexIsDataLoss) {
   ASSERT_TRUE(Open().ok());
   Append(kA, 1);
   Append(StreamId("payee", "b"), 1);
+  Append(kA, 1);                         // the last event is found through the head
   ASSERT_TRUE(store_->FlushAll().ok());  // format 2 has the index in memory until then
   std::string key;
   internal::SetIndexKey(kA.text(), Revision(1), key);
@@ -254,6 +255,7 @@ TEST_F(RocksEventStoreTest, ADamagedRowIsDataLossAndADamagedSnapshotIsNone) {
   Overwrite(Family::kMeta, "input/topic/0", bad);
   Overwrite(Family::kDeadlines, internal::DeadlineKey(batch.deadlines_set[0]), bad);
   Overwrite(Family::kSnapshots, kA.text(), bad);
+  ASSERT_TRUE(Open().ok());  // the stream directory has the head until then
   EXPECT_EQ(store_->Head(kA).status().code(), absl::StatusCode::kDataLoss);
   EXPECT_EQ(store_->FindOutcome(CommandId(), Timestamp()).status().code(), absl::StatusCode::kDataLoss);
   EXPECT_EQ(store_->FindInputPosition("topic/0").status().code(), absl::StatusCode::kDataLoss);

@@ -46,6 +46,7 @@ class UuidNotes {
     auto store = store::OpenRocksEventStore({.path = path + "/events"});
     DAYBOOK_CHECK(store.ok(), store.status().ToString());
     store_ = *std::move(store);
+    options.spill_directory = path;
     auto partition = runtime::Partition::Start(options, *store_);
     DAYBOOK_CHECK(partition.ok(), partition.status().ToString());
     partition_ = *std::move(partition);

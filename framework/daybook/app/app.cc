@@ -33,6 +33,7 @@ app::EngineOptions EngineOptionsOf(const app::Settings& settings) {
   options.partitions = settings.partitions;
   options.accept_schema_changes = settings.accept_schema_changes;
   options.partition.state_cache_bytes_max = settings.state_cache_bytes_max;
+  options.partition.spill_bytes_max = settings.spill_bytes_max;
   options.stream_directory_bytes_max = settings.stream_directory_bytes_max;
   return options;
 }

@@ -112,6 +112,7 @@ runtime::PartitionOptions PartitionOptionsOf(const EngineOptions& options) {
   each.clock = options.clock;
   each.ids = options.ids;
   each.state_cache_bytes_max /= options.partitions;
+  each.spill_bytes_max /= options.partitions;
   return each;
 }
 
@@ -304,6 +305,7 @@ absl::Status Engine::OpenLogs(const EngineOptions& options, const std::vector<st
 
 absl::Status Engine::StartPartitions(const ServiceParts& parts, const EngineOptions& options) {
   runtime::PartitionOptions each = PartitionOptionsOf(options);
+  if (each.spill_directory.empty()) each.spill_directory = directory_.path;
   for (const internal::ModelPart& model : parts.models) {
     if (!model.process.empty() && (!model.is_wanted || model.is_wanted())) each.processes.push_back(model.process);
   }

@@ -69,7 +69,7 @@ struct EngineOptions {
   const Clock* clock = &Clock::System();
   UuidSource* ids = &UuidSource::System();
   // Limits for the queue, batches and cache. The fields above override its retention, clock and ids. Several partitions
-  // divide the cache size among them.
+  // divide the sizes of the cache and the spill file among them. The spill file is in data_dir by default.
   runtime::PartitionOptions partition;
   ExternalEvents external_events = {};
   // The full names of fields, enum values and event types whose change may misread stored events.

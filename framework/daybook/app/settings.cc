@@ -22,6 +22,8 @@ DAYBOOK_FLAG(int, partitions, "Data", 1,
 DAYBOOK_FLAG(int, state_cache_mib, "Caches", 256, "memory for the states of recently used aggregates, in MiB");
 DAYBOOK_FLAG(int, stream_directory_mib, "Caches", 256,
              "memory for the latest revision of each stream, in MiB; 1 MiB holds about 24,000 streams");
+DAYBOOK_FLAG(int, spill_file_mib, "Caches", 1024,
+             "disk space in data_dir for states that were evicted from memory, in MiB; 0 = always replay them");
 DAYBOOK_FLAG(
     bool, verify, "Instead of serving", false,
     "check that the log in data_dir is complete, and that each read model equals a rebuild; the exit code is 0 or 1");
@@ -67,6 +69,7 @@ absl::StatusOr<Settings> ReadSettings(const std::string& service) {
   DAYBOOK_ASSIGN_OR_RETURN(settings.state_cache_bytes_max, BytesOfSetting(FLAGS_state_cache_mib, "state_cache_mib", 1));
   DAYBOOK_ASSIGN_OR_RETURN(settings.stream_directory_bytes_max,
                            BytesOfSetting(FLAGS_stream_directory_mib, "stream_directory_mib", 1));
+  DAYBOOK_ASSIGN_OR_RETURN(settings.spill_bytes_max, BytesOfSetting(FLAGS_spill_file_mib, "spill_file_mib", 0));
   settings.verify = FlagValue(FLAGS_verify);
   settings.show_state = FlagValue(FLAGS_show_state);
   settings.show_state_at = FlagValue(FLAGS_show_state_at);

@@ -31,6 +31,7 @@ struct Settings {
   // Limits for all partitions together.
   std::size_t state_cache_bytes_max = std::size_t{256} << 20;
   std::size_t stream_directory_bytes_max = std::size_t{256} << 20;
+  std::size_t spill_bytes_max = std::size_t{1} << 30;
 
   // Returns settings for tests, with the given directory and free local ports.
   static Settings ForTests(std::string data_dir);

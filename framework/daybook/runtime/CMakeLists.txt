@@ -10,6 +10,7 @@ daybook_module(runtime
           internal/snapshot_writer.cc internal/staged_tags.cc internal/state_cache.cc internal/stream_reader.cc
           internal/spare_rows.cc internal/trace_request.cc command_source.cc remote_partition.cc internal/replayer.cc
           internal/trial_partition.cc internal/follow_ups.cc internal/request_without_tags.cc
+          internal/spill_file.cc
   PUBLIC daybook::store daybook::codec
   PRIVATE daybook::proto)
 
@@ -19,6 +20,7 @@ if(DAYBOOK_BUILD_TESTS)
     SOURCES tests/command_batch_test.cc tests/command_done_twice_test.cc tests/executor_test.cc
             tests/failed_commit_test.cc tests/guard_test.cc tests/input_test.cc tests/position_gaps_test.cc
             tests/random_test.cc tests/request_queue_test.cc tests/tags_test.cc tests/wrong_snapshot_test.cc
+            tests/spill_test.cc
     DEPS daybook::runtime daybook::testing daybook_test_proto)
   daybook_test(runtime_test
     SOURCES tests/answerer_test.cc tests/commit_point_test.cc tests/forwarding_partition_test.cc tests/golden_test.cc

@@ -45,6 +45,11 @@ struct PartitionOptions {
   // is Start's.
   std::function<absl::Status(store::EventStore&, CommitPoint&, WriterEpoch)> prepare_term = {};
   std::vector<std::string> processes = {};  // categories of the process managers that run, for Context::RunsProcess
+  // An existing directory on a local disk, for the states that leave the cache. Loading such a state takes one read
+  // instead of a replay. The files have no name, and disappear with the partition. "" = states are always replayed.
+  std::string spill_directory = {};
+  std::uint64_t spill_bytes_max = std::uint64_t{1}
+                                  << 30;  // on disk, plus 1/32 of it in memory; 0 = as without directory
 };
 
 // Figures since the start; for metrics.

@@ -36,7 +36,7 @@ store::ExpectedRevision Exactly(Revision revision) {
 }  // namespace
 
 Decider::Decider(const PartitionOptions& options, store::EventStore& store, Position log_end)
-    : options_(options), store_(store), cache_(options.state_cache_bytes_max), log_end_(log_end), tags_(store) {}
+    : options_(options), store_(store), cache_(options), log_end_(log_end), tags_(store) {}
 
 void Decider::BeginChunk(std::uint64_t chunk, std::uint64_t durable_chunk) {
   chunk_ = chunk;
@@ -255,7 +255,7 @@ absl::StatusOr<CachedState*> Decider::FindState(const Request& request) {
   CachedState* cached = FindCached(request);
   if (cached != nullptr && !cached->broken) return cached;
   if (cached != nullptr) cache_.Erase(*cached);  // MustWaitFor has seen to it that the log holds all of it
-  DAYBOOK_ASSIGN_OR_RETURN(LoadedState loaded, LoadState(store_, *request.ops, request.stream));
+  DAYBOOK_ASSIGN_OR_RETURN(LoadedState loaded, cache_.Load(store_, *request.ops, request.stream));
   states_loaded_.fetch_add(1, std::memory_order_relaxed);
   snapshots_ignored_.fetch_add(loaded.snapshots_ignored, std::memory_order_relaxed);
   CachedState state;

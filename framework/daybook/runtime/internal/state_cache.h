@@ -7,14 +7,20 @@
 #include <list>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/core/strong.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
+#include "daybook/runtime/internal/load_state.h"
+#include "daybook/runtime/internal/spill_file.h"
+#include "daybook/runtime/partition.h"
+#include "daybook/store/event_store.h"
 
 namespace daybook::runtime::internal {
 
@@ -39,17 +45,20 @@ struct CachedState {
 
 // The states of the streams used last, up to a limit in bytes: when it is passed, the oldest go that were not used
 // since they were last looked at (second chance; a hit then writes one flag and moves nothing). What holds staged
-// events stays, whatever the limit: the log does not have them yet.
+// events stays, whatever the limit: the log does not have them yet. Evicted states go to the spill file, if any.
 //
 // Thread safety: one thread; bytes() from any.
 class StateCache {
  public:
-  explicit StateCache(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+  explicit StateCache(const PartitionOptions& options);
 
   // Prefetches the table slot that Find will read.
   void ExpectPlace(const StreamId& stream) const { by_stream_.prefetch(std::string_view(stream.text())); }
   // Marks it as used. nullptr if it is not here. The pointer lives until Erase, Clear, or Shrink.
   CachedState* Find(const StreamId& stream);
+  // The durable state of a stream that is not here: from the spill file if that matches the stream's head, and
+  // otherwise as LoadState.
+  absl::StatusOr<LoadedState> Load(store::EventStore& store, const AggregateOps& ops, const StreamId& stream);
   // Precondition: the stream is not here.
   CachedState* Insert(CachedState state);
   // Counts its size again after events of `event_bytes`. That is an estimate most of the time: measuring after each
@@ -65,6 +74,7 @@ class StateCache {
  private:
   using List = std::list<CachedState>;
 
+  void Spill(const CachedState& state);
   std::size_t Measure(const CachedState& state) const;
   void Count(CachedState& state, std::size_t bytes);
 
@@ -73,6 +83,8 @@ class StateCache {
   absl::flat_hash_map<std::string_view, List::iterator, daybook::internal::StringHash, daybook::internal::StringEq>
       by_stream_;
   std::atomic<std::size_t> bytes_{0};
+  std::optional<SpillFile> spill_;
+  std::string spilled_;  // reused by Spill
 };
 
 }  // namespace daybook::runtime::internal

@@ -64,6 +64,8 @@ class ProcessTest(unittest.TestCase):
                                  ([brokers, "--consume_commands", "--switch_admin=x"], {}, "beneficiary-gateway"),
                                  ([brokers, "--cluster=j", "--cluster_partitions=-1"], {}, "--cluster_partitions"),
                                  (["left over"], {}, "left over"), (["--outcome_retention=-1s"], {}, "retention"),
+                                 (["--state_cache_mib=0"], {}, "--state_cache_mib"),
+                                 (["--spill_file_mib=-1"], {}, "--spill_file_mib"),
                                  ([f"--config={config}"], {}, "bad.conf:2")):
             done = run(f"--data_dir={self.data_dir}", *flags, env=env)
             self.assertEqual(done.returncode, 2, (flags, done.stderr))

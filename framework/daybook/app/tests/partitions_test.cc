@@ -119,6 +119,19 @@ TEST_F(PartitionsTest, AreShownToOperators) {
                     HasSubstr(R"(projection_partition_lag_events{partition="3",projection="parcels.v1"} 0)")));
 }
 
+TEST_F(PartitionsTest, DivideTheCacheAndTheSpillFile) {
+  EngineOptions options = {.data_dir = directory_.path(), .partitions = kPartitions};
+  options.partition.state_cache_bytes_max = kPartitions * 1000;
+  options.partition.spill_bytes_max = kPartitions * 2000;
+  const auto engine = MakeParcelApp().Open(options);
+  ASSERT_TRUE(engine.ok()) << engine.status();
+  for (const runtime::Partition* partition : (*engine)->partitions()) {
+    EXPECT_EQ(partition->options().state_cache_bytes_max, 1000u);
+    EXPECT_EQ(partition->options().spill_bytes_max, 2000u);
+    EXPECT_EQ(partition->options().spill_directory, directory_.path());
+  }
+}
+
 TEST_F(PartitionsTest, ABatchIsAnsweredWithOneTokenForAll) {
   Settings settings = Settings::ForTests(directory_.path());
   settings.partitions = kPartitions;

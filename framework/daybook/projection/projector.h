@@ -101,6 +101,11 @@ using ReachedHandler = absl::AnyInvocable<void(absl::Status)>;
 //   runner.Start();
 //   DAYBOOK_RETURN_IF_ERROR(runner.WaitUntil("directory.v1", outcome.position, absl::Seconds(2)));
 //
+// A projection that has caught up with a store pauses for 20 ms after each write, unless somebody waits for it
+// (WhenReached). One that has a follower does not pause. A projection can declare its own interval; zero = no pause:
+//
+//   static constexpr absl::Duration kWriteInterval = absl::Seconds(1);
+//
 // Thread safety: Add, Recognise and Start from one thread, in this order; everything else from any thread. Store or
 // source, and read models outlive it.
 // Invariants:

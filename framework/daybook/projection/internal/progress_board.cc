@@ -23,6 +23,7 @@ absl::StatusOr<std::size_t> ProgressBoard::AddName(std::string_view name) {
     row.name = name;
     row.log = log;
     by_position_.emplace_back();
+    pauses_.emplace_back();
   }
   return index;
 }
@@ -178,6 +179,7 @@ void ProgressBoard::WhenReached(const std::vector<std::string>& names, const Log
       (*waiter)->handler = std::move(done);
       for (const auto& [index, position] : pending) {
         (*waiter)->pending.emplace_back(index, by_position_[index].emplace(position, waiter));
+        pauses_[index].interrupted.Signal();
       }
       (*waiter)->deadline = by_deadline_.end();
       if (timeout != absl::InfiniteDuration()) {
@@ -192,6 +194,20 @@ void ProgressBoard::WhenReached(const std::vector<std::string>& names, const Log
 bool ProgressBoard::IsAwaited(std::size_t index, Position position) const {
   absl::MutexLock lock(&mu_);
   return !by_position_[index].empty() && by_position_[index].begin()->first <= position;
+}
+
+void ProgressBoard::Pause(std::size_t index, absl::Duration duration) {
+  const absl::Duration until = MonotonicNow() + duration;
+  absl::MutexLock lock(&mu_);
+  while (by_position_[index].empty() && !pauses_[index].have_ended) {
+    if (pauses_[index].interrupted.WaitWithTimeout(&mu_, until - MonotonicNow())) return;
+  }
+}
+
+void ProgressBoard::EndPauses(std::size_t index) {
+  absl::MutexLock lock(&mu_);
+  pauses_[index].have_ended = true;
+  pauses_[index].interrupted.Signal();
 }
 
 LogPlaces ProgressBoard::IfLevel(absl::FunctionRef<std::size_t()> from, std::size_t to,

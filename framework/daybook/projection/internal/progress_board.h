@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <list>
 #include <map>
 #include <memory>
@@ -84,6 +85,10 @@ class ProgressBoard {
                    Handler done);
   // Whether somebody waits for this position, or one before it, of the row `index`.
   bool IsAwaited(std::size_t index, Position position) const;
+  // Blocks for `duration` of real time, or until somebody waits for the row `index`.
+  void Pause(std::size_t index, absl::Duration duration);
+  // Ends the current and all later pauses of the row `index`.
+  void EndPauses(std::size_t index);
   std::vector<Row> Rows() const;
   // Those of `names` that do not show the commands at `places`.
   std::vector<std::string> Pending(const std::vector<std::string>& names, const LogPlaces& places) const;
@@ -99,6 +104,11 @@ class ProgressBoard {
   struct Due {
     Handler handler;
     absl::Status status;
+  };
+
+  struct Pauses {
+    absl::CondVar interrupted;
+    bool have_ended = false;
   };
 
   struct Waiter {
@@ -134,6 +144,7 @@ class ProgressBoard {
   StringMap<std::size_t> index_ ABSL_GUARDED_BY(mu_);
   WaiterList waiters_ ABSL_GUARDED_BY(mu_);
   std::vector<ByPosition> by_position_ ABSL_GUARDED_BY(mu_);  // by row
+  std::deque<Pauses> pauses_ ABSL_GUARDED_BY(mu_);            // by row
   ByDeadline by_deadline_ ABSL_GUARDED_BY(mu_);
 
   std::jthread timer_;

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_PROJECTION_INTERNAL_TYPED_BODY_H_
 #define DAYBOOK_PROJECTION_INTERNAL_TYPED_BODY_H_
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -14,6 +15,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/envelope.h"
@@ -77,6 +79,16 @@ std::string ParkingKeyOf(std::string_view stream) {
   }
 }
 
+// P::kWriteInterval, if P declares it.
+template <class P>
+std::optional<absl::Duration> WriteIntervalOf() {
+  if constexpr (requires { requires std::same_as<decltype(P::kWriteInterval), const absl::Duration>; }) {
+    return P::kWriteInterval;
+  } else {
+    return std::nullopt;
+  }
+}
+
 // What the loop knows of a projection. One thread at a time. User code may throw out of Apply: the loop guards it.
 class ProjectionBody {
  public:
@@ -84,6 +96,7 @@ class ProjectionBody {
 
   virtual std::string_view name() const = 0;
   virtual bool Knows(std::string_view type) const = 0;
+  virtual std::optional<absl::Duration> write_interval() const = 0;
 
   // Returns an error if the projection cannot take what an upcaster gives.
   virtual absl::Status CheckUpcasters() const { return absl::OkStatus(); }
@@ -121,6 +134,7 @@ class RecordedBody final : public ProjectionBody {
       : arms_(Arm<As>{Reader<As>(std::move(codecs))}...) {}
 
   std::string_view name() const override { return P::kName; }
+  std::optional<absl::Duration> write_interval() const override { return WriteIntervalOf<P>(); }
   bool Knows(std::string_view type) const override {
     return std::apply([&](const auto&... arm) { return (arm.reader.Knows(type) || ...); }, arms_);
   }
@@ -178,6 +192,7 @@ class FoldingBody final : public ProjectionBody {
       : arms_(Arm<As>{Reader<As>(std::move(codecs)), {}}...) {}
 
   std::string_view name() const override { return P::kName; }
+  std::optional<absl::Duration> write_interval() const override { return WriteIntervalOf<P>(); }
   bool Knows(std::string_view type) const override {
     return std::apply([&](const auto&... arm) { return (arm.reader.Knows(type) || ...); }, arms_);
   }

@@ -26,6 +26,8 @@ constexpr absl::Duration kBatchHangs = absl::Seconds(30);
 constexpr absl::Duration kBetweenAttempts = absl::Milliseconds(500);
 // How often it looks for requests about parked events, while there are any.
 constexpr absl::Duration kPatienceWhileParked = absl::Milliseconds(50);
+// For projections without a follower or an interval of their own.
+constexpr absl::Duration kDefaultWriteInterval = absl::Milliseconds(20);
 // What a follower has seen is stored after so long, when nothing came for a while, when it is so much, or when somebody
 // waits for it. After a crash, the events of that time are read again.
 constexpr absl::Duration kKeptFor = absl::Seconds(2);
@@ -62,6 +64,7 @@ Worker::Worker(std::size_t index, std::unique_ptr<ProjectionBody> body, const st
     log.number = logs_.size() - 1;
     log.partition = first.Plus(static_cast<std::uint32_t>(log.number));
     log.source = source;
+    log.is_store = dynamic_cast<StoreEventSource*>(source) != nullptr;
   }
 }
 
@@ -85,11 +88,14 @@ void Worker::Run(std::size_t number, const Settings& settings) {
 }
 
 void Worker::Cancel() {
-  absl::MutexLock lock(&mu_);
-  cancelled_ = true;
-  for (const auto& log : logs_) {
-    if (log->feed) log->feed->Cancel();
+  {
+    absl::MutexLock lock(&mu_);
+    cancelled_ = true;
+    for (const auto& log : logs_) {
+      if (log->feed && !log->is_paused) log->feed->Cancel();
+    }
   }
+  for (const auto& log : logs_) board_.EndPauses(index_ + log->number);
 }
 
 bool Worker::is_cancelled() const {
@@ -180,6 +186,7 @@ absl::Status Worker::Loop(PartitionLog& log, const Settings& settings) {
   while (true) {
     DAYBOOK_RETURN_IF_ERROR(AnswerRequests());
     const absl::Duration patience = parked_.empty() ? kPatience : kPatienceWhileParked;
+    const Position end = log.source->end();
     absl::StatusOr<std::vector<store::EventView>> events =
         log.open_feed->NextBatch(settings.limits, has_kept ? kPatienceWhileKept : patience);
     if (absl::IsCancelled(events.status())) {
@@ -187,23 +194,65 @@ absl::Status Worker::Loop(PartitionLog& log, const Settings& settings) {
       return cancelled_ ? absl::OkStatus() : absl::UnavailableError("the event store was closed");
     }
     if (!events.ok()) return events.status();
-    const absl::MutexLock turn(&turn_);
-    DAYBOOK_RETURN_IF_ERROR(lost_);
-    if (events->empty()) {
-      if (IsTimeToStore()) {
-        DAYBOOK_RETURN_IF_ERROR(StoreKept());
-      }
-      has_kept = log.staged.has_value();
-      continue;
+    // After a wait, `end` is out of date, but a backlog fills the batch.
+    const bool catches_up =
+        !events->empty() && events->back().position >= end && events->size() < settings.limits.events_max;
+    if (catches_up && WriteIntervalOf(log) > absl::ZeroDuration()) {
+      DAYBOOK_RETURN_IF_ERROR(TakeAndPause(log, *events, settings));
+      has_kept = false;
+    } else {
+      DAYBOOK_ASSIGN_OR_RETURN(has_kept, Take(log, *events, settings));
     }
-    // At least 1: a clock may begin at 0.
-    busy_since_ = std::max<std::int64_t>(1, absl::ToInt64Microseconds(settings.clock->Monotonic()));
-    const absl::Status projected = Project(log, *events, settings);
-    busy_since_ = 0;
-    if (!projected.ok()) Discard();
-    DAYBOOK_RETURN_IF_ERROR(projected);
-    has_kept = log.staged.has_value();
   }
+}
+
+absl::StatusOr<bool> Worker::Take(PartitionLog& log, std::span<const store::EventView> events,
+                                  const Settings& settings) {
+  const absl::MutexLock turn(&turn_);
+  DAYBOOK_RETURN_IF_ERROR(lost_);
+  if (events.empty()) {
+    if (IsTimeToStore()) {
+      DAYBOOK_RETURN_IF_ERROR(StoreKept());
+    }
+    return log.staged.has_value();
+  }
+  // At least 1: a clock may begin at 0.
+  busy_since_ = std::max<std::int64_t>(1, absl::ToInt64Microseconds(settings.clock->Monotonic()));
+  const absl::Status projected = Project(log, events, settings);
+  busy_since_ = 0;
+  if (!projected.ok()) Discard();
+  DAYBOOK_RETURN_IF_ERROR(projected);
+  return log.staged.has_value();
+}
+
+absl::Duration Worker::WriteIntervalOf(const PartitionLog& log) const {
+  // Other sources give events in the portions in which they arrive, so a pause would only make it fall behind.
+  if (!log.is_store) return absl::ZeroDuration();
+  return body_->write_interval().value_or(follower_ == nullptr ? kDefaultWriteInterval : absl::ZeroDuration());
+}
+
+absl::Status Worker::TakeAndPause(PartitionLog& log, std::span<const store::EventView> events,
+                                  const Settings& settings) {
+  {
+    absl::MutexLock lock(&mu_);
+    log.is_paused = true;
+  }
+  absl::Status status = Take(log, events, settings).status();
+  if (status.ok() && follower_ != nullptr) {
+    const absl::MutexLock turn(&turn_);
+    status = StoreKept();
+  }
+  const absl::Duration interval_max = parked_.empty() ? absl::InfiniteDuration() : kPatienceWhileParked;
+  if (status.ok()) board_.Pause(index_ + log.number, std::min(WriteIntervalOf(log), interval_max));
+  {
+    absl::MutexLock lock(&mu_);
+    log.is_paused = false;
+    if (!cancelled_ || !status.ok()) return status;
+  }
+  const auto last = log.open_feed->NextBatch(settings.limits, absl::ZeroDuration());
+  if (last.ok()) status = Take(log, *last, settings).status();
+  log.open_feed->Cancel();
+  return status;
 }
 
 bool Worker::IsTimeToStore() const {

@@ -37,6 +37,9 @@ namespace daybook::projection::internal {
 // publish the position. Compiled once for all projections. With several logs it runs once for each, and they take turns
 // at the table.
 //
+// Once it has caught up with a store, it pauses after each write, so that the next batch is larger and a row that
+// changes several times is written once. Anybody who waits for the projection ends the pause.
+//
 // Thread safety: Run on one thread for each log; Cancel from any.
 class Worker {
  public:
@@ -86,6 +89,7 @@ class Worker {
     std::size_t number = 0;
     PartitionId partition;
     EventSource* source = nullptr;
+    bool is_store = false;  // the source is a store of this process
     // Under turn_.
     Checkpoint checkpoint;             // as it is stored
     std::optional<Checkpoint> staged;  // as it will be once what the writer has is stored
@@ -95,6 +99,7 @@ class Worker {
     // Under mu_.
     std::unique_ptr<EventFeed> feed;
     absl::Status unreachable;  // while the feed cannot be opened
+    bool is_paused = false;    // Cancel leaves the feed open, for the events of the pause
   };
   // How far a batch could be applied.
   struct Applied {
@@ -115,6 +120,12 @@ class Worker {
   absl::StatusOr<Checkpoint> Load(const PartitionLog& log);
   absl::StatusOr<std::unique_ptr<EventFeed>> OpenFeed(PartitionLog& log, const Checkpoint& checkpoint);
   absl::Status Loop(PartitionLog& log, const Settings& settings);
+  // Applies a batch of the feed, which may be empty. Returns whether rows are kept for later.
+  absl::StatusOr<bool> Take(PartitionLog& log, std::span<const store::EventView> events, const Settings& settings);
+  // Zero: it does not pause.
+  absl::Duration WriteIntervalOf(const PartitionLog& log) const;
+  // Stores a batch, and then lets events collect. If it is cancelled meanwhile, it applies one more batch.
+  absl::Status TakeAndPause(PartitionLog& log, std::span<const store::EventView> events, const Settings& settings);
   // These and all below, except AnswerRequests, AwaitRoom and RefuseRequests, are called under turn_. After an error
   // Discard is called before it is released.
   // Whether what was kept for later should not wait any longer.

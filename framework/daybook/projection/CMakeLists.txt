@@ -14,7 +14,7 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(projection_test
     SOURCES tests/follower_test.cc tests/format_test.cc tests/large_values_test.cc tests/pacing_test.cc
             tests/parking_test.cc tests/power_loss_test.cc tests/projector_test.cc tests/read_model_faults_test.cc
-            tests/several_logs_test.cc tests/versions_test.cc
+            tests/several_logs_test.cc tests/staged_writer_test.cc tests/versions_test.cc
     DEPS daybook::projection daybook::rocks daybook::testing daybook::testing_faults daybook::testing_store
          daybook_test_proto absl::synchronization)
 endif()

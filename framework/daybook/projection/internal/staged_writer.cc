@@ -22,20 +22,28 @@ bool StagedWriter::Admits(std::string_view key) {
 }
 
 std::optional<std::string> StagedWriter::GetOwn(std::string_view key) {
-  if (const auto staged = staged_.find(key); staged != staged_.end()) return staged->second;
+  if (const auto staged = staged_.find(key); staged != staged_.end()) return staged->second.value;
   if (const auto kept = kept_.find(key); kept != kept_.end()) return kept->second.value;
   std::string value;
   const absl::StatusOr<bool> found = AppendWhole(models_, table_, key, value);
-  if (!found.ok()) Break(found.status());
-  if (!found.ok() || !*found) return std::nullopt;
-  return value;
+  if (!found.ok()) {
+    Break(found.status());
+    return std::nullopt;
+  }
+  if (*found) return value;
+  staged_.try_emplace(key).first->second.is_new = true;
+  return std::nullopt;
 }
 
-void StagedWriter::PutOwn(std::string_view key, std::string value) {
-  staged_.try_emplace(key).first->second = std::move(value);
+void StagedWriter::Change(std::string_view key, std::optional<std::string> value) {
+  Row& row = staged_.try_emplace(key).first->second;
+  if (!std::exchange(row.is_changed, true)) row.was_put_first = value.has_value();
+  row.value = std::move(value);
 }
 
-void StagedWriter::DeleteOwn(std::string_view key) { staged_.try_emplace(key).first->second.reset(); }
+void StagedWriter::PutOwn(std::string_view key, std::string value) { Change(key, std::move(value)); }
+
+void StagedWriter::DeleteOwn(std::string_view key) { Change(key, std::nullopt); }
 
 void StagedWriter::Break(absl::Status why) {
   if (!is_broken_) status_ = std::move(why);
@@ -56,7 +64,7 @@ void StagedWriter::Put(std::string_view key, std::string_view value) {
     }
     return;
   }
-  staged_.try_emplace(key).first->second.emplace(value);
+  Change(key, std::string(value));
 }
 
 void StagedWriter::Delete(std::string_view key) {
@@ -68,12 +76,14 @@ void StagedWriter::Fail(std::string_view why) {
 }
 
 void StagedWriter::Keep(RowFollower& follower) {
-  for (auto& [key, value] : staged_) {
+  for (auto& [key, row] : staged_) {
+    if (!row.is_changed) continue;
+    std::optional<std::string>& value = row.value;
     const bool is_own = key[0] == '\0';
     if (!is_own) follower.OnRow(key, value ? &*value : nullptr);
     const auto [kept, is_first] = kept_.try_emplace(key);
     if (is_first) {
-      kept->second.is_new = value.has_value() && !is_own && follower.IsPutOnce(key);
+      kept->second.is_new = row.is_new || (row.was_put_first && !is_own && follower.IsPutOnce(key));
     } else {
       kept_bytes_ -= BytesOf(*kept);
     }
@@ -91,18 +101,21 @@ absl::Status StagedWriter::ForEachChange(Visit visit) const {
   for (const auto& [key, kept] : kept_) {
     if (!staged_.contains(key)) DAYBOOK_RETURN_IF_ERROR(visit(key, kept.value));
   }
-  for (const auto& [key, value] : staged_) DAYBOOK_RETURN_IF_ERROR(visit(key, value));
+  for (const auto& [key, row] : staged_) {
+    if (row.NeedsWrite()) DAYBOOK_RETURN_IF_ERROR(visit(key, row.value));
+  }
   return absl::OkStatus();
 }
 
-template <class Changes, class ValueOf>
-absl::Status StagedWriter::MoveTo(store::WriteBatch& batch, Changes& changes, ValueOf value_of) {
-  std::vector<typename Changes::iterator> ordered;
+absl::Status StagedWriter::MoveTo(store::WriteBatch& batch, StringMap<Row>& changes) {
+  std::vector<StringMap<Row>::iterator> ordered;
   ordered.reserve(changes.size());
-  for (auto it = changes.begin(); it != changes.end(); ++it) ordered.push_back(it);
+  for (auto it = changes.begin(); it != changes.end(); ++it) {
+    if (it->second.NeedsWrite()) ordered.push_back(it);
+  }
   std::sort(ordered.begin(), ordered.end(), [](const auto& a, const auto& b) { return a->first < b->first; });
   for (const auto it : ordered) {
-    std::optional<std::string>& value = value_of(it->second);
+    std::optional<std::string>& value = it->second.value;
     DAYBOOK_RETURN_IF_ERROR(value ? rows_.Put(it->first, *std::move(value), batch) : rows_.Delete(it->first, batch));
   }
   changes.clear();
@@ -112,10 +125,8 @@ absl::Status StagedWriter::MoveTo(store::WriteBatch& batch, Changes& changes, Va
 absl::Status StagedWriter::MoveTo(store::WriteBatch& batch) {
   is_moved_ = true;
   kept_bytes_ = 0;
-  DAYBOOK_RETURN_IF_ERROR(MoveTo(
-      batch, kept_, [](Kept & kept) -> auto& { return kept.value; }));
-  return MoveTo(
-      batch, staged_, [](std::optional<std::string> & staged) -> auto& { return staged; });
+  DAYBOOK_RETURN_IF_ERROR(MoveTo(batch, kept_));
+  return MoveTo(batch, staged_);
 }
 
 void StagedWriter::Clear() {

@@ -20,7 +20,10 @@ namespace daybook::projection::internal {
 
 // The writer of one batch: what was put lies here until the batch is committed, and Get sees it.
 //
-// Thread safety: one thread at a time.
+// A row that is deleted leaves no tombstone if the table is known not to have it: because Get found nothing, or because
+// the follower says that it is put only once.
+//
+// Thread safety: one thread at a time. It is the only writer of these rows.
 // Invariant: after the first failure (the projection's, a bad key, or the store's) status() stays that one, and nothing
 // of the batch may be committed.
 class StagedWriter final : public ViewWriter {
@@ -67,27 +70,30 @@ class StagedWriter final : public ViewWriter {
   void Clear();
 
  private:
-  using Staged = StringMap<std::optional<std::string>>;  // nullopt = deleted
-  struct Kept {
-    std::optional<std::string> value;
-    bool is_new = false;  // the table has no such row
+  struct Row {
+    std::optional<std::string> value;  // nullopt = deleted
+    bool is_new = false;               // the table has no such row
+    bool is_changed = false;           // false: it was only looked for
+    bool was_put_first = false;        // its first change in the batch was not a deletion
+
+    bool NeedsWrite() const { return value.has_value() || !is_new; }
   };
 
-  static std::size_t BytesOf(const std::pair<const std::string, Kept>& row) {
+  static std::size_t BytesOf(const std::pair<const std::string, Row>& row) {
     return sizeof(row) + row.first.size() + (row.second.value ? row.second.value->size() : 0);
   }
 
   bool Admits(std::string_view key);
+  void Change(std::string_view key, std::optional<std::string> value);
   // Moves `changes` into `batch`, in key order, and leaves them empty.
-  template <class Changes, class ValueOf>
-  absl::Status MoveTo(store::WriteBatch& batch, Changes& changes, ValueOf value_of);
+  absl::Status MoveTo(store::WriteBatch& batch, StringMap<Row>& changes);
 
   const store::KeyValue& models_;
   const store::TableId table_;
   LargeValues rows_;
   bool is_moved_ = false;  // into a batch that is not committed yet
-  Staged staged_;
-  StringMap<Kept> kept_;  // of earlier batches
+  StringMap<Row> staged_;
+  StringMap<Row> kept_;  // of earlier batches
   std::size_t kept_bytes_ = 0;
   absl::Status status_;
   bool is_broken_ = false;

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <optional>
+#include <string>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -18,6 +20,8 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/log_place.h"
+#include "daybook/core/stream_id.h"
+#include "daybook/projection/internal/keys.h"
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/projection/read_model.h"
 #include "daybook/store/memory/memory_event_store.h"
@@ -97,6 +101,18 @@ std::string Named(std::string_view table, std::string_view key) {
   return absl::StrCat(ToAbsl(table), ": key ", absl::CHexEscape(ToAbsl(key)));
 }
 
+// Whether this is the folded state that an earlier release stored beside a row of projection::States, and agrees with
+// the rebuilt row. It stays until its stream changes.
+bool IsOldStateRow(std::string_view key, std::string_view value, const projection::ReadModel& rebuilt) {
+  if (!key.starts_with(projection::internal::kStatePrefix)) return false;
+  const std::optional<StreamId> stream = StreamId::Parse(key.substr(projection::internal::kStatePrefix.size()));
+  std::uint64_t revision = 0;
+  std::string_view memo;
+  if (!stream || !ConsumeVarint(value, revision) || !ConsumeLengthPrefixed(value, memo)) return false;
+  const std::optional<std::string> row = rebuilt.Get(stream->key()).value_or(std::nullopt);
+  return row && row->starts_with(value);
+}
+
 // Walks over both tables at once; entries come in the order of their keys.
 absl::Status CompareTable(const std::string& name, store::KeyValue& have, store::KeyValue& want, VerifyReport& report) {
   DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel have_model, projection::ReadModel::Open(have, name));
@@ -108,7 +124,9 @@ absl::Status CompareTable(const std::string& name, store::KeyValue& have, store:
   while (more_a || more_b) {
     ++report.rows;
     const int order = !more_a ? 1 : !more_b ? -1 : a->key().compare(b->key());
-    if (order < 0) Find(report, Named(name, a->key()) + " is there, but a rebuild does not have it");
+    if (order < 0 && !IsOldStateRow(a->key(), a->value(), want_model)) {
+      Find(report, Named(name, a->key()) + " is there, but a rebuild does not have it");
+    }
     if (order > 0) Find(report, Named(name, b->key()) + " is missing; a rebuild has it");
     if (order == 0 && a->value() != b->value()) Find(report, Named(name, a->key()) + " differs from a rebuild");
     if (order <= 0) {

@@ -11,10 +11,12 @@ daybook_module(projection
   PRIVATE absl::synchronization)
 
 if(DAYBOOK_BUILD_TESTS)
+  daybook_add_protos(daybook_projection_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
+    PROTOS daybook_test/v1/balance.proto)
   daybook_test(projection_test
     SOURCES tests/follower_test.cc tests/format_test.cc tests/large_values_test.cc tests/pacing_test.cc
             tests/parking_test.cc tests/power_loss_test.cc tests/projector_test.cc tests/read_model_faults_test.cc
-            tests/several_logs_test.cc tests/staged_writer_test.cc tests/versions_test.cc
+            tests/several_logs_test.cc tests/staged_writer_test.cc tests/states_test.cc tests/versions_test.cc
     DEPS daybook::projection daybook::rocks daybook::testing daybook::testing_faults daybook::testing_store
-         daybook_test_proto absl::synchronization)
+         daybook_projection_test_proto daybook_test_proto absl::synchronization)
 endif()

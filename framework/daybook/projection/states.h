@@ -18,7 +18,8 @@ namespace daybook::projection {
 //   app.Project<Accounts, Account>().View<Accounts, v1::AccountState>("/accounts/{id}");
 //
 // If the state has the fields `string id` and `uint64 version`, the rows have the key and the revision in them. The
-// aggregate itself does not set these fields.
+// aggregate itself does not set these fields. With `version`, the row is the only stored copy of the state, so the
+// model needs a new name or a rebuild if it later gets an On or a Trim of its own.
 template <class A>
 struct States {
   static void On(const Folded<typename A::State>& folded, ViewWriter& out) {

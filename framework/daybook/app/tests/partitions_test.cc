@@ -3,9 +3,11 @@
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
+#include <cstdint>
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
@@ -13,6 +15,7 @@
 #include "daybook/app/verify.h"
 #include "daybook/core/reaction.h"
 #include "daybook/http/testing/client.h"
+#include "daybook/projection/states.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"
 #include "daybook/testing/temporary_directory.h"
@@ -100,6 +103,29 @@ TEST_F(PartitionsTest, AreVerifiedTogether) {
   EXPECT_THAT(report->findings, ::testing::IsEmpty());
   EXPECT_EQ(report->events, 40u);
   EXPECT_EQ(report->streams, 40u);
+}
+
+struct CurrentParcels : projection::States<ParcelAggregate> {
+  static constexpr std::string_view kName = "current_parcels.v1";
+};
+
+// Stores the states beside the rows, as earlier releases did.
+struct CurrentParcelsWithStateRows : CurrentParcels {
+  static void On(const projection::Folded<pb::ParcelState>& parcel, ViewWriter& out) {
+    CurrentParcels::On(parcel, out);
+  }
+};
+
+TEST_F(PartitionsTest, StateRowsOfEarlierReleasesAreSound) {
+  Fill();
+  App earlier({.name = "parcels"});
+  earlier.Add<ParcelAggregate>().Project<CurrentParcelsWithStateRows, ParcelAggregate>();
+  const std::uint64_t rows = Verify(earlier, directory_.path()).value().rows;  // builds the model
+  App later({.name = "parcels"});
+  later.Add<ParcelAggregate>().Project<CurrentParcels, ParcelAggregate>();
+  const VerifyReport report = Verify(later, directory_.path()).value();
+  EXPECT_THAT(report.findings, ::testing::IsEmpty());
+  EXPECT_EQ(report.rows, rows);
 }
 
 TEST_F(PartitionsTest, AreShownToOperators) {

@@ -12,30 +12,33 @@ constexpr char kWithCursor = 2;
 constexpr char kWithParked = 3;
 // Releases that do not know values in pieces refuse this one. They would show what is stored in place of them.
 constexpr char kWithPieces = 4;
+// Releases that need a state row for each stream refuse this one.
+constexpr char kWithStatesInRows = 5;
 constexpr std::size_t kFixedSize = 1 + 8 + 8 + 16;
 }  // namespace
 
 std::string EncodeCheckpoint(const Checkpoint& checkpoint) {
-  const char format = checkpoint.large > 0         ? kWithPieces
-                      : checkpoint.parked > 0      ? kWithParked
-                      : !checkpoint.cursor.empty() ? kWithCursor
-                                                   : kWithoutCursor;
+  const char format = checkpoint.has_states_in_rows ? kWithStatesInRows
+                      : checkpoint.large > 0        ? kWithPieces
+                      : checkpoint.parked > 0       ? kWithParked
+                      : !checkpoint.cursor.empty()  ? kWithCursor
+                                                    : kWithoutCursor;
   std::string out(1, format);
   AppendBigEndian64(out, checkpoint.position.value());
   AppendBigEndian64(out, checkpoint.events);
   out.append(reinterpret_cast<const char*>(checkpoint.tip.data()), checkpoint.tip.size());
   AppendVarint(out, checkpoint.parked);
   if (format != kWithoutCursor) AppendLengthPrefixed(out, checkpoint.cursor);
-  if (format == kWithPieces) AppendVarint(out, checkpoint.large);
+  if (format >= kWithPieces) AppendVarint(out, checkpoint.large);
   return out;
 }
 
 absl::StatusOr<Checkpoint> DecodeCheckpoint(std::string_view bytes) {
   if (bytes.empty()) return absl::DataLossError("the checkpoint is empty");
   const char format = bytes[0];
-  if (format < kWithoutCursor || format > kWithPieces) {
+  if (format < kWithoutCursor || format > kWithStatesInRows) {
     return absl::FailedPreconditionError(
-        absl::StrCat("the checkpoint is of format ", static_cast<int>(format), ", this program knows 1 to 4",
+        absl::StrCat("the checkpoint is of format ", static_cast<int>(format), ", this program knows 1 to 5",
                      ": a newer program wrote it. Start that one, or build the read models again. ", kRebuildAdvice));
   }
   if (bytes.size() < kFixedSize) return absl::DataLossError("the checkpoint is truncated");
@@ -46,11 +49,12 @@ absl::StatusOr<Checkpoint> DecodeCheckpoint(std::string_view bytes) {
   std::string_view rest = bytes.substr(kFixedSize);
   std::string_view cursor;
   const bool whole =
-      ConsumeVarint(rest, out.parked) && (format == kWithPieces || (out.parked > 0) == (format == kWithParked)) &&
+      ConsumeVarint(rest, out.parked) && (format >= kWithPieces || (out.parked > 0) == (format == kWithParked)) &&
       (format == kWithoutCursor || ConsumeLengthPrefixed(rest, cursor)) && (format != kWithCursor || !cursor.empty()) &&
-      (format != kWithPieces || (ConsumeVarint(rest, out.large) && out.large > 0));
+      (format < kWithPieces || ConsumeVarint(rest, out.large)) && (format != kWithPieces || out.large > 0);
   if (!whole || !rest.empty()) return absl::DataLossError("the checkpoint is damaged");
   out.cursor = cursor;
+  out.has_states_in_rows = format == kWithStatesInRows;
   return out;
 }
 

@@ -18,12 +18,13 @@ inline constexpr char kRebuildAdvice[] =
 
 // How far a projection's table has come; committed with its rows.
 struct Checkpoint {
-  Position position;         // 0 = nothing folded yet
-  std::uint64_t events = 0;  // applied, of the types that the projection knows
-  LogTip tip = {};           // of the event at `position`
-  std::uint64_t parked = 0;  // how many events the table holds that are not applied yet
-  std::uint64_t large = 0;   // how many values of the table are stored in pieces
-  std::string cursor;        // where the source goes on; empty if the position says it all
+  Position position;                // 0 = nothing folded yet
+  std::uint64_t events = 0;         // applied, of the types that the projection knows
+  LogTip tip = {};                  // of the event at `position`
+  std::uint64_t parked = 0;         // how many events the table holds that are not applied yet
+  std::uint64_t large = 0;          // how many values of the table are stored in pieces
+  std::string cursor;               // where the source goes on; empty if the position says it all
+  bool has_states_in_rows = false;  // a stream may have no state row, because the projection's row holds its state
 };
 
 std::string EncodeCheckpoint(const Checkpoint& checkpoint);

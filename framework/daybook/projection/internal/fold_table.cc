@@ -32,13 +32,17 @@ absl::StatusOr<FoldTable::Entry> FoldTable::Load(const store::EventView& event, 
   if (event.revision == Revision(1)) return entry;  // spares the lookup of what cannot be there
 
   std::optional<std::string> row = out.GetOwn(StateKey(event.stream));
+  entry.has_state_row = row.has_value();
+  if (!row && to_state_ != nullptr) row = out.GetOwn(entry.stream.key());
   if (!row) return entry;
   std::string_view rest = *row;
   std::uint64_t revision = 0;
   std::string_view memo;
-  if (!ConsumeVarint(rest, revision) || !ConsumeLengthPrefixed(rest, memo)) return Damaged(event.stream);
+  if (entry.has_state_row && (!ConsumeVarint(rest, revision) || !ConsumeLengthPrefixed(rest, memo))) {
+    return Damaged(event.stream);
+  }
   if (!entry.state->ParseFromArray(rest.data(), static_cast<int>(rest.size()))) return Damaged(event.stream);
-  entry.revision = Revision(revision);
+  entry.revision = entry.has_state_row ? Revision(revision) : to_state_(*entry.state);
   entry.memo = memo;
   entry.bytes = kEntryOverheadBytes + row->size() * kParsedFactor;
   return entry;
@@ -64,6 +68,7 @@ absl::StatusOr<FoldTable::Entry*> FoldTable::Advance(const store::EventView& eve
                                             kRebuildAdvice));
   }
   entry.revision = event.revision;
+  entry.is_in_row = false;
   if (!entry.dirty) {
     entry.dirty = true;
     dirty_.push_back(&entry);
@@ -73,14 +78,20 @@ absl::StatusOr<FoldTable::Entry*> FoldTable::Advance(const store::EventView& eve
 
 absl::Status FoldTable::Flush(StagedWriter& out) {
   for (Entry* entry : dirty_) {
-    std::string row;
-    row.reserve(entry->bytes / kParsedFactor);
-    AppendVarint(row, entry->revision.value());
-    AppendLengthPrefixed(row, entry->memo);
-    codec::AppendDeterministically(*entry->state, row);
     bytes_ -= entry->bytes;
-    entry->bytes = kEntryOverheadBytes + row.size() * kParsedFactor;
-    out.PutOwn(StateKey(entry->stream.text()), std::move(row));
+    if (entry->is_in_row) {
+      entry->bytes = kEntryOverheadBytes + entry->state->ByteSizeLong() * kParsedFactor;
+      if (entry->has_state_row) out.DeleteOwn(StateKey(entry->stream.text()));
+    } else {
+      std::string row;
+      row.reserve(entry->bytes / kParsedFactor);
+      AppendVarint(row, entry->revision.value());
+      AppendLengthPrefixed(row, entry->memo);
+      codec::AppendDeterministically(*entry->state, row);
+      entry->bytes = kEntryOverheadBytes + row.size() * kParsedFactor;
+      out.PutOwn(StateKey(entry->stream.text()), std::move(row));
+    }
+    entry->has_state_row = !entry->is_in_row;
     bytes_ += entry->bytes;
     entry->dirty = false;
   }

@@ -23,7 +23,9 @@ namespace daybook::projection::internal {
 // and serialised once per batch, however many events it had.
 //
 // Thread safety: one thread at a time.
-// Invariant: after Flush, memory and staged rows agree; what was not flushed exists in memory only.
+// Invariants:
+//   1. After Flush, memory and staged rows agree; what was not flushed exists in memory only.
+//   2. A stream's state row is always current. Only if there is none does the projection's row hold the state.
 class FoldTable {
  public:
   struct Entry {
@@ -32,9 +34,16 @@ class FoldTable {
     std::unique_ptr<google::protobuf::Message> state;
     std::string memo;
     bool dirty = false;
+    bool is_in_row = false;  // the projection's row holds this revision, so no state row is needed
+    bool has_state_row = false;
     std::size_t bytes = 0;  // rough size in memory
   };
 
+  // Turns a parsed row into the state that it shows, and returns its revision.
+  using RowToState = Revision (*)(google::protobuf::Message& row);
+
+  // Reads the row under a stream's key if the stream has no state row.
+  void ReadStatesFromRows(RowToState to_state) { to_state_ = to_state; }
   void LimitMemory(std::size_t bytes_max) { bytes_max_ = bytes_max; }
 
   // The entry to fold `event` into, already counted as folded; `empty` is the state of a new stream. Valid until the
@@ -53,6 +62,7 @@ class FoldTable {
 
   absl::StatusOr<Entry> Load(const store::EventView& event, const google::protobuf::Message& empty, StagedWriter& out);
 
+  RowToState to_state_ = nullptr;
   std::size_t bytes_max_ = 32 * 1024 * 1024;
   std::size_t bytes_ = 0;
   Entries entries_;  // most recently used first

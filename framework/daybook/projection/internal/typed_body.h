@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -26,6 +27,7 @@
 #include "daybook/projection/folding.h"
 #include "daybook/projection/internal/fold_table.h"
 #include "daybook/projection/internal/staged_writer.h"
+#include "daybook/projection/states.h"
 #include "daybook/store/event_store.h"
 
 // The typed shells around the projection loop; the loop itself is compiled once (internal/worker.cc).
@@ -100,6 +102,9 @@ class ProjectionBody {
 
   // Returns an error if the projection cannot take what an upcaster gives.
   virtual absl::Status CheckUpcasters() const { return absl::OkStatus(); }
+
+  // Whether its rows take the place of the folded states.
+  virtual bool has_states_in_rows() const { return false; }
 
   // How much state to keep parsed between batches.
   virtual void LimitMemory(std::size_t bytes_max) = 0;
@@ -184,18 +189,60 @@ class RecordedBody final : public ProjectionBody {
   std::uint32_t partitions_ = 1;
 };
 
+template <auto>
+struct Constant {};
+
+// Whether a row of P holds the whole state of A and its revision: P is States<A> as it is, and the state has a version.
+// A field with presence may be part of a oneof, where setting it would replace another one.
+template <class P, class A>
+constexpr bool RowsAreStates() {
+  if constexpr (std::is_base_of_v<States<A>, P>) {
+    using State = typename A::State;
+    const bool is_plain = requires { requires std::same_as<Constant<&P::On>, Constant<&States<A>::On>>; };
+    const bool is_trimmed = requires(State state) { P::Trim(state); };
+    const bool has_version = requires(State state) { requires std::same_as<decltype(state.version()), std::uint64_t>; };
+    const bool id_has_presence = requires(State state) { state.has_id(); };
+    const bool version_has_presence = requires(State state) { state.has_version(); };
+    return is_plain && !is_trimmed && has_version && !id_has_presence && !version_has_presence;
+  } else {
+    return false;
+  }
+}
+
+// Whether States<A>::On overwrites nothing that the aggregate has set.
+template <class State>
+bool LacksIdAndVersion(const State& state) {
+  if constexpr (requires(State other) { other.set_id(std::string()); }) {
+    if (!state.id().empty()) return false;
+  }
+  return state.version() == 0;
+}
+
+// Undoes States<A>::On, and returns the revision.
+template <class State>
+Revision RowToState(google::protobuf::Message& row) {
+  auto& state = static_cast<State&>(row);
+  const Revision revision(state.version());
+  if constexpr (requires { state.set_id(std::string()); }) state.clear_id();
+  state.clear_version();
+  return revision;
+}
+
 // Folds every stream's events and shows the state to P::On(Folded<State>) at the end of each command.
 template <class P, class... As>
 class FoldingBody final : public ProjectionBody {
  public:
   explicit FoldingBody(codec::EventCodec<typename As::Event>... codecs)
-      : arms_(Arm<As>{Reader<As>(std::move(codecs)), {}}...) {}
+      : arms_(Arm<As>{Reader<As>(std::move(codecs)), {}}...) {
+    if constexpr (kRowsAreStates) (table_.ReadStatesFromRows(&RowToState<typename As::State>), ...);
+  }
 
   std::string_view name() const override { return P::kName; }
   std::optional<absl::Duration> write_interval() const override { return WriteIntervalOf<P>(); }
   bool Knows(std::string_view type) const override {
     return std::apply([&](const auto&... arm) { return (arm.reader.Knows(type) || ...); }, arms_);
   }
+  bool has_states_in_rows() const override { return kRowsAreStates; }
   void LimitMemory(std::size_t bytes_max) override { table_.LimitMemory(bytes_max); }
 
   absl::Status Apply(const store::EventView& event, PartitionId partition, StagedWriter& out) override {
@@ -221,6 +268,8 @@ class FoldingBody final : public ProjectionBody {
   void Reset() override { table_.Reset(); }
 
  private:
+  static constexpr bool kRowsAreStates = sizeof...(As) == 1 && (RowsAreStates<P, As>() && ...);
+
   template <class A>
   struct Arm {
     Reader<A> reader;
@@ -247,6 +296,7 @@ class FoldingBody final : public ProjectionBody {
     DAYBOOK_RETURN_IF_ERROR(codec::DecodeEnvelopeInto(event.envelope, metadata_));
     P::On(Folded<State>{state, entry->stream, event.revision, event.position, partition, metadata_, entry->memo}, out);
     if constexpr (requires { P::Trim(state); }) P::Trim(state);
+    if constexpr (kRowsAreStates) entry->is_in_row = LacksIdAndVersion(state);
     return absl::OkStatus();
   }
 

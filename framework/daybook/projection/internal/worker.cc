@@ -124,6 +124,12 @@ absl::StatusOr<Checkpoint> Worker::Load(const PartitionLog& log) {
     if (!row) continue;
     DAYBOOK_ASSIGN_OR_RETURN(each->checkpoint, DecodeCheckpoint(*row));
   }
+  if (logs_.front()->checkpoint.has_states_in_rows && !body_->has_states_in_rows()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("projection::States wrote it without separate states, which this projection needs. Give it a new "
+                     "name, or stop the service and run: daybook models DATA_DIR rebuild ",
+                     ToAbsl(name())));
+  }
   DAYBOOK_RETURN_IF_ERROR(writer_.Load(logs_.front()->checkpoint.large));
   DAYBOOK_RETURN_IF_ERROR(parked_.Load(models_, table_, logs_.front()->checkpoint.parked));
   std::string progress;
@@ -456,6 +462,7 @@ absl::Status Worker::TryToWriteStaged() {
   PartitionLog& first = *logs_.front();  // its checkpoint says what concerns the whole table
   if (!first.staged) first.staged = first.checkpoint;
   first.staged->parked = parked_.CountAfterCommit();
+  first.staged->has_states_in_rows = body_->has_states_in_rows();
   store::WriteBatch batch;
   std::string progress;
   for (const auto& log : logs_) AppendProgress(log->staged ? *log->staged : log->checkpoint, progress);

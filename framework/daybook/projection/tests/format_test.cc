@@ -94,6 +94,26 @@ TEST(ReadModelFormatTest, ACheckpointWithValuesInPiecesHasAFormatOfItsOwn) {
   }
 }
 
+// Releases before this format refuse it: they know 1 to 4.
+TEST(ReadModelFormatTest, ACheckpointWithStatesInRowsHasAFormatOfItsOwn) {
+  Checkpoint checkpoint;
+  checkpoint.position = Position(1);
+  checkpoint.has_states_in_rows = true;
+  const std::string bytes = internal::EncodeCheckpoint(checkpoint);
+  EXPECT_EQ(ToHex(bytes),
+            "05"
+            "0000000000000001"
+            "0000000000000000"
+            "00000000000000000000000000000000"
+            "00"
+            "00"
+            "00");
+  EXPECT_TRUE(internal::DecodeCheckpoint(bytes).value().has_states_in_rows);
+  for (std::size_t size = 0; size < bytes.size(); ++size) {
+    EXPECT_EQ(internal::DecodeCheckpoint(bytes.substr(0, size)).status().code(), absl::StatusCode::kDataLoss) << size;
+  }
+}
+
 TEST(ReadModelFormatTest, ALargeValueHasTheseRows) {
   const std::unique_ptr<store::KeyValue> models = store::NewMemoryKeyValue();
   const store::TableId table = *models->OpenTable("rows");
@@ -149,7 +169,7 @@ TEST(ReadModelFormatTest, ACheckpointCutAnywhereIsDamage) {
     EXPECT_EQ(internal::DecodeCheckpoint(bytes.substr(0, size)).status().code(), absl::StatusCode::kDataLoss) << size;
   }
   EXPECT_EQ(internal::DecodeCheckpoint(bytes + "x").status().code(), absl::StatusCode::kDataLoss);
-  EXPECT_EQ(internal::DecodeCheckpoint("\x05" + bytes.substr(1)).status().code(),
+  EXPECT_EQ(internal::DecodeCheckpoint("\x06" + bytes.substr(1)).status().code(),
             absl::StatusCode::kFailedPrecondition);
 }
 

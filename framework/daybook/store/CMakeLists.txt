@@ -22,6 +22,7 @@ daybook_module(rocks
           rocks/internal/rocks_event_store_open.cc rocks/internal/rocks_key_value_open.cc
           rocks/internal/rocks_status.cc rocks/internal/run_files.cc rocks/internal/spare_logs.cc
           rocks/internal/synced_marker.cc rocks/internal/tags.cc rocks/internal/verification.cc
+          rocks/internal/log_bypass.cc
           rocks/internal/directory_loader.cc rocks/internal/stream_directory.cc
   HOT rocks/internal/format.cc
   PUBLIC daybook::store
@@ -43,7 +44,7 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(rocks_store_test
     SOURCES rocks/tests/crc32c_test.cc rocks/tests/fault_file_system_test.cc rocks/tests/format_test.cc
             rocks/tests/log_file_test.cc rocks/tests/memory_index_test.cc rocks/tests/read_ahead_test.cc
-            rocks/tests/rocks_key_value_test.cc rocks/tests/tested_format_1.cc
+            rocks/tests/log_bypass_test.cc rocks/tests/rocks_key_value_test.cc rocks/tests/tested_format_1.cc
     SHARED rocks_event_store_tests SLOW ${rocks_store_slow})
   daybook_test(rocks_store_format2_test
     SOURCES rocks/tests/format2_test.cc rocks/tests/index_repair_test.cc rocks/tests/ingest_crash_test.cc

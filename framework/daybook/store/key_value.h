@@ -110,6 +110,8 @@ class KeyValueReader {
 enum class Durability {
   kUnsynced,  // survives the process; after a machine's crash some suffix of the batches may be gone, never half of one
   kSynced,    // survives everything
+  // For a KeyValue whose writer can repeat its work: a crash of the process, too, may lose a table's last seconds.
+  kReplayable,
 };
 
 // Ordered maps of bytes with atomic batches over them: read models, the gateway's rows and indexes.
@@ -121,7 +123,8 @@ enum class Durability {
 // Thread safety: every method from any thread; writers do not overlap (the implementation serialises them).
 // Invariants:
 //   1. A batch is applied whole or not at all, across any crash, over all its tables.
-//   2. Batches survive in the order in which they were written: after a crash a prefix of them is there.
+//   2. Batches survive in the order in which they were written: after a crash a prefix of them is there. Among
+//      consecutive batches of Durability::kReplayable, this holds for each table separately.
 //   3. Damaged bytes are kDataLoss, never served.
 class KeyValue : public KeyValueReader {
  public:

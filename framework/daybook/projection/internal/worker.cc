@@ -271,7 +271,7 @@ bool Worker::IsTimeToStore() const {
 }
 
 absl::Status Worker::StoreKept() {
-  const absl::Status stored = kept_since_ ? WriteStaged() : absl::OkStatus();
+  const absl::Status stored = kept_since_ ? WriteStaged(DurabilityOfRows()) : absl::OkStatus();
   if (!stored.ok()) Discard();
   return stored;
 }
@@ -422,7 +422,7 @@ absl::Status Worker::Commit(PartitionLog& log, std::span<const store::EventView>
     if (!kept_since_) kept_since_ = kept_last_;
     if (!IsTimeToStore()) return absl::OkStatus();
   }
-  return Annotate(WriteStaged(),
+  return Annotate(WriteStaged(DurabilityOfRows()),
                   absl::StrCat("read model ", ToAbsl(name()), " up to position ", last.position.value()));
 }
 
@@ -441,11 +441,17 @@ void Worker::TellShown(const PartitionLog& log, std::span<const store::EventView
 
 absl::Status Worker::Write(PartitionLog& log, Checkpoint next) {
   log.staged = std::move(next);
-  return WriteStaged();
+  return WriteStaged(store::Durability::kUnsynced);
 }
 
-absl::Status Worker::WriteStaged() {
-  const absl::Status written = TryToWriteStaged();
+store::Durability Worker::DurabilityOfRows() const {
+  // Other sources may have lost the events by the next start.
+  const bool can_replay = std::all_of(logs_.begin(), logs_.end(), [](const auto& log) { return log->is_store; });
+  return can_replay ? store::Durability::kReplayable : store::Durability::kUnsynced;
+}
+
+absl::Status Worker::WriteStaged(store::Durability durability) {
+  const absl::Status written = TryToWriteStaged(durability);
   kept_since_.reset();
   if (follower_ != nullptr) lost_ = written;
   for (const auto& log : logs_) {
@@ -458,7 +464,7 @@ absl::Status Worker::WriteStaged() {
   return written;
 }
 
-absl::Status Worker::TryToWriteStaged() {
+absl::Status Worker::TryToWriteStaged(store::Durability durability) {
   PartitionLog& first = *logs_.front();  // its checkpoint says what concerns the whole table
   if (!first.staged) first.staged = first.checkpoint;
   first.staged->parked = parked_.CountAfterCommit();
@@ -470,13 +476,13 @@ absl::Status Worker::TryToWriteStaged() {
   DAYBOOK_RETURN_IF_ERROR(writer_.MoveTo(batch));
   first.staged->large = writer_.large_values();
   if (daybook::internal::SeededBug("checkpoint_apart")) [[unlikely]] {
-    DAYBOOK_RETURN_IF_ERROR(models_.Write(batch, store::Durability::kUnsynced));
+    DAYBOOK_RETURN_IF_ERROR(models_.Write(batch, durability));
     batch.Clear();
   }
   for (const auto& log : logs_) {
     if (log->staged) batch.Put(table_, CheckpointKey(log->number), EncodeCheckpoint(*log->staged));
   }
-  DAYBOOK_RETURN_IF_ERROR(models_.Write(batch, store::Durability::kUnsynced));
+  DAYBOOK_RETURN_IF_ERROR(models_.Write(batch, durability));
   writer_.Commit();
   parked_.Commit();
   return absl::OkStatus();

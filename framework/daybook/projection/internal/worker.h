@@ -142,10 +142,13 @@ class Worker {
   // Commits what was applied, or keeps it for later: the first events of the feed's last batch.
   absl::Status Commit(PartitionLog& log, std::span<const store::EventView> events, std::uint64_t counted);
   void TellShown(const PartitionLog& log, std::span<const store::EventView> events, const Settings& settings);
+  // Stores what was done with parked events. No log can repeat that.
   absl::Status Write(PartitionLog& log, Checkpoint next);
   // Stores the writer's rows with the checkpoints that the logs have `staged`, and tells how far they are.
-  absl::Status WriteStaged();
-  absl::Status TryToWriteStaged();
+  absl::Status WriteStaged(store::Durability durability);
+  absl::Status TryToWriteStaged(store::Durability durability);
+  // For rows that come from applying the logs' events.
+  store::Durability DurabilityOfRows() const;
   void Discard();
 
   // Parked events: worker_parked.cc.

@@ -84,6 +84,11 @@ bool DeletesRanges(const WriteBatch& batch) {
   });
 }
 
+bool SpansTables(const WriteBatch& batch) {
+  return std::any_of(batch.changes().begin(), batch.changes().end(),
+                     [&](const WriteBatch::Change& change) { return change.table != batch.changes().front().table; });
+}
+
 }  // namespace
 
 // --- Tables ----------------------------------------------------------------------------------------------------------
@@ -190,11 +195,16 @@ absl::Status RocksKeyValue::Stage(const WriteBatch& batch, rocksdb::WriteBatch& 
 
 absl::Status RocksKeyValue::Write(const WriteBatch& batch, Durability durability) {
   DAYBOOK_RETURN_IF_ERROR(poison_.Check());
-  if (DeletesRanges(batch)) {
-    absl::MutexLock alone(&order_mu_);
-    return StageAndWrite(batch, durability);
+  // Tables are flushed one by one, so only the log keeps such a batch whole.
+  if (durability == Durability::kReplayable && SpansTables(batch)) durability = Durability::kUnsynced;
+  CountForBypass(batch, durability);
+  const bool needs_log = durability != Durability::kReplayable;
+  if (!DeletesRanges(batch)) {
+    absl::ReaderMutexLock with_others(&order_mu_);
+    if (!needs_log || !bypasses_log_) return StageAndWrite(batch, durability);
   }
-  absl::ReaderMutexLock with_others(&order_mu_);
+  absl::MutexLock alone(&order_mu_);
+  if (needs_log) DAYBOOK_RETURN_IF_ERROR(EndBypass());
   return StageAndWrite(batch, durability);
 }
 
@@ -203,9 +213,10 @@ absl::Status RocksKeyValue::StageAndWrite(const WriteBatch& batch, Durability du
   rocksdb::WriteBatch rows(batch.bytes() + batch.changes().size() * 16 + 48);
   if (durability == Durability::kSynced) DAYBOOK_RETURN_IF_ERROR(marker_.Stage(rows));
   DAYBOOK_RETURN_IF_ERROR(Stage(batch, rows));
-  if (durability == Durability::kUnsynced && rows.Count() == 0) return absl::OkStatus();
+  if (durability != Durability::kSynced && rows.Count() == 0) return absl::OkStatus();
   rocksdb::WriteOptions options;
   options.sync = durability == Durability::kSynced && !daybook::internal::SeededBug("sync_skipped");
+  options.disableWAL = bypasses_log_;
   const rocksdb::Status written = opened_.db->Write(options, &rows);
   if (written.ok()) {
     if (durability == Durability::kSynced) marker_.Synced(rows);

@@ -29,6 +29,7 @@ absl::Status RocksEventStore::BetweenBatches(absl::FunctionRef<absl::Status(cons
 
 absl::Status RocksKeyValue::BetweenBatches(absl::FunctionRef<absl::Status()> look) {
   absl::MutexLock alone(&order_mu_);
+  if (poison_.Check().ok()) DAYBOOK_RETURN_IF_ERROR(EndBypass());  // otherwise the tables are older, but consistent
   return look();
 }
 

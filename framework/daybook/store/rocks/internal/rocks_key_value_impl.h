@@ -5,6 +5,8 @@
 #include <rocksdb/file_system.h>
 #include <rocksdb/write_batch.h>
 
+#include <atomic>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -12,10 +14,12 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/base/call_once.h"
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/periodic_task.h"
 #include "daybook/store/key_value.h"
 #include "daybook/store/rocks/internal/families.h"
 #include "daybook/store/rocks/internal/open.h"
@@ -89,7 +93,11 @@ class RocksKeyValue : public KeyValue {
   std::unique_ptr<KeyValueCursor> ScanAt(TableId table, std::string_view begin, std::string_view end,
                                          std::shared_ptr<const Pinned> pinned) const;
 
-  // Calls `look` while nothing is written.
+  // Starts or ends the bypass of the write-ahead log, and flushes the tables while it lasts. `bytes_min` of replayable
+  // batches since the last call start it. Runs every few seconds by itself; public for tests.
+  absl::Status ReviewBypass(std::uint64_t bytes_min);
+
+  // Calls `look` while nothing is written, and the files hold every batch.
   absl::Status BetweenBatches(absl::FunctionRef<absl::Status()> look);
 
   // For tests that look at files.
@@ -110,6 +118,11 @@ class RocksKeyValue : public KeyValue {
   absl::Status StageAndWrite(const WriteBatch& batch, Durability durability) ABSL_SHARED_LOCKS_REQUIRED(order_mu_);
   absl::Status Stage(const WriteBatch& batch, rocksdb::WriteBatch& rows) const ABSL_SHARED_LOCKS_REQUIRED(mu_);
 
+  // The bypass of the write-ahead log: log_bypass.cc.
+  void CountForBypass(const WriteBatch& batch, Durability durability);
+  absl::Status EndBypass() ABSL_EXCLUSIVE_LOCKS_REQUIRED(order_mu_);
+  absl::Status FlushTables();
+
   const std::string path_;
   const std::shared_ptr<rocksdb::Cache> cache_;
   Poison poison_;
@@ -118,6 +131,13 @@ class RocksKeyValue : public KeyValue {
 
   // Held alone by a batch that deletes ranges: it must know every row in them when it is written.
   absl::Mutex order_mu_ ABSL_ACQUIRED_BEFORE(mu_);
+  bool bypasses_log_ ABSL_GUARDED_BY(order_mu_) = false;
+
+  // Since the last review.
+  std::atomic<std::uint64_t> replayable_bytes_ = 0;
+  std::atomic<bool> needed_log_ = false;
+  absl::once_flag reviews_started_;
+  std::optional<daybook::internal::PeriodicTask> reviews_;  // from the first replayable batch on
 
   // Held shared by a write, so that no table goes while a batch names it.
   mutable absl::Mutex mu_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/store/rocks/internal/range_deletes.h"
@@ -97,6 +98,14 @@ absl::Status RocksKeyValue::RemoveTombstones() {
 }
 
 RocksKeyValue::~RocksKeyValue() {
+  reviews_.reset();
+  {
+    absl::MutexLock alone(&order_mu_);
+    if (const absl::Status ended = EndBypass(); !ended.ok()) {
+      Log(LogLevel::kWarning, "the latest rows were not stored, and will be built again",
+          {{"error", ended.ToString()}});
+    }
+  }
   {
     absl::MutexLock lock(&mu_);
     tables_.clear();

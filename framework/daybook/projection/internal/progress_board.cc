@@ -169,9 +169,13 @@ std::optional<absl::Status> ProgressBoard::AnswerAtOnce(const std::vector<std::s
 
 void ProgressBoard::WhenReached(const std::vector<std::string>& names, const LogPlaces& places, absl::Duration timeout,
                                 Handler done) {
+  const absl::Duration now = MonotonicNow();
   std::optional<absl::Status> answer;
   {
     absl::MutexLock lock(&mu_);
+    for (const std::string& name : names) {
+      if (const auto found = index_.find(name); found != index_.end()) pauses_[found->second].awaited_at = now;
+    }
     std::vector<std::pair<std::size_t, Position>> pending;
     answer = AnswerAtOnce(names, places, pending);
     if (!answer) {
@@ -194,6 +198,12 @@ void ProgressBoard::WhenReached(const std::vector<std::string>& names, const Log
 bool ProgressBoard::IsAwaited(std::size_t index, Position position) const {
   absl::MutexLock lock(&mu_);
   return !by_position_[index].empty() && by_position_[index].begin()->first <= position;
+}
+
+absl::Duration ProgressBoard::TimeSinceAwaited(std::size_t index) const {
+  const absl::Duration now = MonotonicNow();
+  absl::MutexLock lock(&mu_);
+  return now - pauses_[index].awaited_at;
 }
 
 void ProgressBoard::Pause(std::size_t index, absl::Duration duration) {

@@ -85,6 +85,8 @@ class ProgressBoard {
                    Handler done);
   // Whether somebody waits for this position, or one before it, of the row `index`.
   bool IsAwaited(std::size_t index, Position position) const;
+  // The real time since WhenReached last named the projection `index`, whether or not it had to wait.
+  absl::Duration TimeSinceAwaited(std::size_t index) const;
   // Blocks for `duration` of real time, or until somebody waits for the row `index`.
   void Pause(std::size_t index, absl::Duration duration);
   // Ends the current and all later pauses of the row `index`.
@@ -109,6 +111,7 @@ class ProgressBoard {
   struct Pauses {
     absl::CondVar interrupted;
     bool have_ended = false;
+    absl::Duration awaited_at = -absl::InfiniteDuration();  // monotonic; in a projection's first row
   };
 
   struct Waiter {

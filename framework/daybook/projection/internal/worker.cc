@@ -28,6 +28,8 @@ constexpr absl::Duration kBetweenAttempts = absl::Milliseconds(500);
 constexpr absl::Duration kPatienceWhileParked = absl::Milliseconds(50);
 // For projections without a follower or an interval of their own.
 constexpr absl::Duration kDefaultWriteInterval = absl::Milliseconds(20);
+// They do not pause for so long after a wait, because the next waiter would wait for the collected events, too.
+constexpr absl::Duration kEagerAfterWait = absl::Seconds(1);
 // What a follower has seen is stored after so long, when nothing came for a while, when it is so much, or when somebody
 // waits for it. After a crash, the events of that time are read again.
 constexpr absl::Duration kKeptFor = absl::Seconds(2);
@@ -234,7 +236,9 @@ absl::StatusOr<bool> Worker::Take(PartitionLog& log, std::span<const store::Even
 absl::Duration Worker::WriteIntervalOf(const PartitionLog& log) const {
   // Other sources give events in the portions in which they arrive, so a pause would only make it fall behind.
   if (!log.is_store) return absl::ZeroDuration();
-  return body_->write_interval().value_or(follower_ == nullptr ? kDefaultWriteInterval : absl::ZeroDuration());
+  if (const std::optional<absl::Duration> own = body_->write_interval()) return *own;
+  const bool is_eager = follower_ != nullptr || board_.TimeSinceAwaited(index_) < kEagerAfterWait;
+  return is_eager ? absl::ZeroDuration() : kDefaultWriteInterval;
 }
 
 absl::Status Worker::TakeAndPause(PartitionLog& log, std::span<const store::EventView> events,

@@ -110,7 +110,6 @@ THIRD_PARTY = [
      ["framework/daybook/grpc/", "framework/daybook/forwarding/", "framework/daybook/subscriptions/", EXAMPLE + "api/",
       "bench/", TESTS]),
     (r"^boost/(?:beast|asio)(?:/|\.hpp)", "Boost.Beast and Asio", ["framework/daybook/http/", "bench/"]),
-    (r"^boost/uuid/", "Boost.UUID", ["framework/daybook/base/"]),
     (r"^boost/locale/encoding_utf\.hpp", "Boost.Locale's header-only UTF conversion", ["framework/daybook/base/"]),
     (r"^librdkafka/", "librdkafka", ["framework/daybook/bus/kafka/"]),
     (r"^boost/(?:json|url)(?:/|\.hpp)|^boost/system/", "Boost.JSON and URL",

@@ -98,34 +98,15 @@ class ProcessRunner {
   // Adds a process manager, whose TodoList must be among the projections. With From::kNow, the first call stores the
   // starting position, which precedes every event that is appended after the call. In a cluster, the first leader of a
   // partition that has this process manager stores the position before it executes any other command.
-  // `As` enables inline steps, and must be the aggregates whose events the TodoList reads.
   // kFailedPrecondition: the process manager has started with From::kNow, and is now added with From::kBeginning.
-  template <RunnableProcess P, From kFrom, Aggregate... As>
+  template <RunnableProcess P, From kFrom>
   absl::Status Add() {
-    auto executor = std::make_shared<runtime::Executor<ProcessAggregate<P>>>(partition_);
-    if (kFrom == From::kNow) {  // in each log
-      const absl::Status declared = partition_.AtEachTerm(&Declare<P>);
-      if (!declared.ok()) return declared;
-    }
-    for (runtime::Partition* const part : partition_.parts()) {
-      const auto begun = runtime::Executor<ProcessAggregate<P>>(*part).Load(kBeginning);
-      if (!begun.ok()) return begun.status();
-      if (kFrom == From::kBeginning && begun->revision != Revision()) return BegunOtherwise(P::kCategory);
-    }
-    return AddKind(
-        std::string(P::kCategory), std::string(TodoList<P, kFrom>::kName),
-        CallingProcess<P> ? Calls::kTaken : Calls::kNone, internal::StepCodeOf<P, As...>(),
-        [executor, upcasters = upcasters_, types = internal::InputTypesOf<P>()](
-            const std::string& key, Input input, runtime::CommandOptions options, runtime::OutcomeHandler done) {
-          if (auto* const event = std::get_if<v1::ProcessInput>(&input)) {
-            if (absl::Status upcast = internal::UpcastInput(upcasters, types, *event); !upcast.ok()) {
-              return done(std::move(upcast));
-            }
-          }
-          std::visit(
-              [&](auto& message) { executor->Execute(key, std::move(message), std::move(options), std::move(done)); },
-              input);
-        });
+    return AddWith<P, kFrom>(internal::StepCodeOf<P>());
+  }
+  // Like Add above, with inline steps. The aggregates must be exactly those whose events the TodoList reads.
+  template <RunnableProcess P, From kFrom, Aggregate A, Aggregate... As>
+  absl::Status Add() {
+    return AddWith<P, kFrom>(internal::StepCodeOf<P, A, As...>());
   }
 
   void Start();
@@ -174,6 +155,34 @@ class ProcessRunner {
   struct Impl;
 
   enum class Calls : bool { kNone, kTaken };
+
+  template <RunnableProcess P, From kFrom>
+  absl::Status AddWith(internal::StepCode code) {
+    auto executor = std::make_shared<runtime::Executor<ProcessAggregate<P>>>(partition_);
+    if (kFrom == From::kNow) {  // in each log
+      const absl::Status declared = partition_.AtEachTerm(&Declare<P>);
+      if (!declared.ok()) return declared;
+    }
+    for (runtime::Partition* const part : partition_.parts()) {
+      const auto begun = runtime::Executor<ProcessAggregate<P>>(*part).Load(kBeginning);
+      if (!begun.ok()) return begun.status();
+      if (kFrom == From::kBeginning && begun->revision != Revision()) return BegunOtherwise(P::kCategory);
+    }
+    return AddKind(
+        std::string(P::kCategory), std::string(TodoList<P, kFrom>::kName),
+        CallingProcess<P> ? Calls::kTaken : Calls::kNone, code,
+        [executor, upcasters = upcasters_, types = internal::InputTypesOf<P>()](
+            const std::string& key, Input input, runtime::CommandOptions options, runtime::OutcomeHandler done) {
+          if (auto* const event = std::get_if<v1::ProcessInput>(&input)) {
+            if (absl::Status upcast = internal::UpcastInput(upcasters, types, *event); !upcast.ok()) {
+              return done(std::move(upcast));
+            }
+          }
+          std::visit(
+              [&](auto& message) { executor->Execute(key, std::move(message), std::move(options), std::move(done)); },
+              input);
+        });
+  }
 
   // Stores P's starting position, unless the log already has it.
   template <RunnableProcess P>

@@ -97,6 +97,7 @@ def notes_of(result: Mapping[str, Any]) -> list[str]:
         verdict(whole["called_back"] == whole["committed"] and not whole["open"] and not whole["faults"],
                 f"both banks were called for {whole['called_back']:,.0f} of {whole['committed']:,.0f} committed "
                 f"transfers, with {whole['open']:,.0f} left open and {whole['faults']:.0f} wrong responses"),
+        "not checked: whether money is conserved, because open transfers still hold reservations" if whole["open"] else
         verdict(is_conserved, "money is conserved: the positions sum to zero, and each equals its bank's own total"),
     ]
 

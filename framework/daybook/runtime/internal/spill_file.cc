@@ -33,6 +33,7 @@ namespace daybook::runtime::internal {
 namespace {
 
 constexpr std::uint64_t kSpillSegments = 16;
+constexpr std::size_t kSpillBucketsMin = 1024;
 constexpr std::size_t kSpillBufferBytes = 64 * 1024;
 constexpr std::size_t kSpillRecordBytesMax = 16 * 1024 * 1024;
 constexpr std::size_t kSpillChecksumBytes = 8;
@@ -95,30 +96,43 @@ SpillFile::SpillFile(std::string directory, std::uint64_t bytes_max, const Clock
 
 SpillFile::~SpillFile() = default;
 
-SpillFile::Place& SpillFile::PlaceOf(std::uint64_t hash) {
-  Bucket& bucket = index_[(hash >> 32) * index_.size() >> 32];
+SpillFile::Place& SpillFile::PlaceOf(std::uint32_t tag) {
+  Bucket& bucket = index_[std::uint64_t{tag} * index_.size() >> 32];
   Place* oldest = &bucket.places.front();
   for (Place& place : bucket.places) {
-    if (place.size != 0 && place.tag == static_cast<std::uint32_t>(hash)) return place;
+    if (place.size != 0 && place.tag == tag) return place;
     if (place.offset + place.size < oldest->offset + oldest->size) oldest = &place;
   }
   return *oldest;
 }
 
+void SpillFile::GrowIndex() {
+  const std::size_t buckets_max = bytes_max_ / 32 / sizeof(Bucket) + 1;
+  if (index_.size() == buckets_max || 3 * places_used_ < index_.size() * kBucketPlaces) return;
+  std::vector<Bucket> old(std::min(buckets_max, std::max(kSpillBucketsMin, 2 * index_.size())));
+  old.swap(index_);
+  for (const Bucket& bucket : old) {
+    for (const Place& place : bucket.places) {
+      if (place.size != 0) PlaceOf(place.tag) = place;
+    }
+  }
+}
+
 void SpillFile::Put(std::string_view key, std::string_view value) {
   if (!trimmer_) trimmer_.emplace(kSpillTrimInterval, [this] { Trim(); });
   const absl::MutexLock lock(&mu_);
-  if (index_.empty()) index_.resize(bytes_max_ / 32 / sizeof(Bucket) + 1);
-  const std::uint64_t hash = Hash64(key);
-  Place& place = PlaceOf(hash);
-  place = {};
+  GrowIndex();
+  const auto tag = static_cast<std::uint32_t>(Hash64(key));
+  Place& place = PlaceOf(tag);
+  if (std::exchange(place, {}).size != 0) --places_used_;
   if (!MakeRoom(key.size() + value.size() + kSpillOverheadBytes)) return;
   std::string& buffer = segments_.back()->buffer();
   const std::size_t before = buffer.size();
   AppendLengthPrefixed(buffer, key);
   buffer.append(value);
   AppendBigEndian64(buffer, Hash64(std::string_view(buffer).substr(before)) ^ end_);
-  place = {end_, static_cast<std::uint32_t>(buffer.size() - before), static_cast<std::uint32_t>(hash)};
+  place = {end_, static_cast<std::uint32_t>(buffer.size() - before), tag};
+  ++places_used_;
   end_ += place.size;
   if (buffer.size() >= kSpillBufferBytes) Check(segments_.back()->Flush());
 }
@@ -126,10 +140,11 @@ void SpillFile::Put(std::string_view key, std::string_view value) {
 std::optional<std::string_view> SpillFile::Take(std::string_view key) {
   const absl::MutexLock lock(&mu_);
   if (segments_.empty()) return std::nullopt;
-  const std::uint64_t hash = Hash64(key);
-  Place& found = PlaceOf(hash);
-  if (found.size == 0 || found.tag != static_cast<std::uint32_t>(hash)) return std::nullopt;
+  const auto tag = static_cast<std::uint32_t>(Hash64(key));
+  Place& found = PlaceOf(tag);
+  if (found.size == 0 || found.tag != tag) return std::nullopt;
   const Place place = std::exchange(found, {});
+  --places_used_;
   const auto segment = std::find_if(segments_.rbegin(), segments_.rend(),
                                     [&](const std::unique_ptr<Segment>& one) { return one->begin() <= place.offset; });
   if (segment == segments_.rend() || !Check((*segment)->Read(place, record_))) return std::nullopt;

@@ -37,7 +37,7 @@ class SpillFile {
   static constexpr absl::Duration kAgeMax = absl::Hours(24);
   static constexpr absl::Duration kPauseAfterError = absl::Minutes(1);
 
-  // Uses no file and little memory until the first Put. From then on, its index takes 1/32 of `bytes_max` in memory.
+  // Uses no file until the first Put. Its index in memory grows with the number of keys, up to 1/32 of `bytes_max`.
   SpillFile(std::string directory, std::uint64_t bytes_max, const Clock& clock);
   ~SpillFile();
 
@@ -57,12 +57,15 @@ class SpillFile {
     std::uint32_t size = 0;  // 0 = free
     std::uint32_t tag = 0;   // of the key's hash
   };
+  static constexpr std::size_t kBucketPlaces = 8;
   struct alignas(64) Bucket {
-    std::array<Place, 8> places;
+    std::array<Place, kBucketPlaces> places;
   };
 
   // The key's place; otherwise the one that is least worth keeping.
-  Place& PlaceOf(std::uint64_t hash) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Place& PlaceOf(std::uint32_t tag) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Doubles the index if it is a third full and below its limit.
+  void GrowIndex() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Makes sure that the last segment can take `size` more bytes. False if it cannot.
   bool MakeRoom(std::size_t size) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status AddSegment() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -77,6 +80,7 @@ class SpillFile {
   absl::Mutex mu_;
   std::deque<std::unique_ptr<Segment>> segments_ ABSL_GUARDED_BY(mu_);  // oldest first
   std::vector<Bucket> index_ ABSL_GUARDED_BY(mu_);
+  std::size_t places_used_ ABSL_GUARDED_BY(mu_) = 0;
   std::uint64_t end_ ABSL_GUARDED_BY(mu_) = 0;  // the offset of the next record
   std::string record_ ABSL_GUARDED_BY(mu_);     // that Take has read
   std::optional<absl::Duration> failed_at_ ABSL_GUARDED_BY(mu_);

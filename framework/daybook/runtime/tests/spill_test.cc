@@ -1,6 +1,7 @@
 // States that leave the cache, and come back from the spill file or from the log.
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 #include <sys/types.h>
 #include <unistd.h>
 
@@ -111,6 +112,24 @@ TEST_F(SpillFileTest, ReturnsTheLastValueOrNoneAndKeepsItsLimit) {
   EXPECT_GT(bytes, kBytesMax / 2);
   EXPECT_LE(bytes, kBytesMax);
   EXPECT_TRUE(std::filesystem::is_empty(directory_.path()));
+}
+
+TEST_F(SpillFileTest, ItsIndexGrowsWithTheKeysAndNotWithTheLimit) {
+  const auto peak_kib = [] {
+    rusage usage = {};
+    getrusage(RUSAGE_SELF, &usage);
+    return usage.ru_maxrss;
+  };
+  const auto before = peak_kib();
+  SpillFile(directory_.path(), std::uint64_t{16} << 30U, clock_).Put("key", "value");
+  EXPECT_LT(peak_kib() - before, 64 * 1024);
+
+  constexpr int kKeys = 20'000;
+  SpillFile growing(directory_.path(), std::uint64_t{64} << 20U, clock_);
+  for (int n = 0; n < kKeys; ++n) growing.Put(absl::StrCat(n), absl::StrCat(-n));
+  int found = 0;
+  for (int n = 0; n < kKeys; ++n) found += growing.Take(absl::StrCat(n)) == absl::StrCat(-n) ? 1 : 0;
+  EXPECT_GT(found, kKeys * 98 / 100);
 }
 
 TEST_F(SpillFileTest, DropsOldSegmentsEvenIfNothingIsWritten) {

@@ -58,7 +58,7 @@ class InlineSteps::Listener final : public runtime::internal::EventListener {
 
   void Begin(Position log_end) override {
     const absl::MutexLock lock(&mu_);
-    RaiseBarrier(log_end);
+    if (log_end != Position()) RaiseBarrier(log_end);
   }
   void OnEvent(const StagedEvent& event, OpenChunk& chunk) override;
   bool CanWait(const runtime::internal::Request& request, OpenChunk& chunk) override;

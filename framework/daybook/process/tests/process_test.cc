@@ -87,8 +87,9 @@ TEST_F(ProcessTest, ADeadlineIsReachedOnceAndNotBeforeItsTime) {
   bank.Do("ada", Open());
   EXPECT_TRUE(Eventually([&] { return bank.Balance("ada") == 10 && bank.IsQuiet(); }));
   clock_.Advance(absl::Seconds(50));
+  const std::uint64_t deposit = events_->DurableWatermark().Next().value();
   bank.Do("ada", Deposit(1));  // restarts the minute
-  EXPECT_TRUE(Eventually([&] { return bank.Process("ada").state.position() == 5 && bank.IsQuiet(); }));
+  EXPECT_TRUE(Eventually([&] { return bank.Process("ada").state.position() == deposit && bank.IsQuiet(); }));
   clock_.Advance(absl::Seconds(50));
   bank.Do("bob", Open());
   EXPECT_TRUE(Eventually([&] { return bank.Balance("bob") == 10 && bank.IsQuiet(); }));

@@ -209,9 +209,11 @@ TEST_F(FollowTest, TheEventsOfProcessManagersAreLeftOut) {
   app.Process<Waiter, process::From::kBeginning, Tab>();
   Start(app);
   Order("a");
-  const v1::Page page = Follower(channel_, After("")).CatchUp(2);
-  ASSERT_EQ(RevisionsIn(page), "tab/a@1 tab/a@2 ");
-  EXPECT_GT(page.events(1).sequence(), 2);
+  ASSERT_EQ(RevisionsIn(Follower(channel_, After("")).CatchUp(2)), "tab/a@1 tab/a@2 ");
+  Order("b");
+  const v1::Page page = Follower(channel_, After("")).CatchUp(4);
+  ASSERT_EQ(RevisionsIn(page), "tab/a@1 tab/a@2 tab/b@1 tab/b@2 ");
+  EXPECT_GT(page.events(2).sequence(), 3);
   EXPECT_EQ(page.types_size(), 2);
 }
 

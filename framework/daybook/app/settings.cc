@@ -58,7 +58,8 @@ absl::StatusOr<Settings> ReadSettings(const std::string& service) {
   }
   settings.process_inline_share = FlagValue(FLAGS_process_inline_share);
   if (!(settings.process_inline_share >= 0 && settings.process_inline_share <= 1)) {
-    return absl::InvalidArgumentError("--process_inline_share must be from 0 to 1");
+    return absl::InvalidArgumentError(
+        absl::StrCat("--process_inline_share is ", settings.process_inline_share, ": set it to a number from 0 to 1"));
   }
   const int partitions = FlagValue(FLAGS_partitions);
   if (partitions < 1 || partitions > static_cast<int>(runtime::kPartitionsMax)) {

@@ -515,7 +515,10 @@ Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::Sy
     return Decide(s, again, context);
   }
   const bool has_skipped_rows = internal::SkippedRows(s).has_value();
-  if (s.has_bos_image() && SameBytes(s.bos_image(), image) && !has_skipped_rows) return daybook::Unchanged{};
+  const types::v1::Origin key = KeyAtBos(c);
+  const bool has_new_key = image.written_revision() > 0 && !SameBytes(s.has_at_bos() ? s.at_bos() : s.origin(), key);
+  if (s.has_bos_image() && SameBytes(s.bos_image(), image) && !has_skipped_rows && !has_new_key)
+    return daybook::Unchanged{};
   const bool row_touched = image.updated_at_us() != s.bos_image().updated_at_us();
   NewWrite write = NewWrite::kNone;
   std::optional<std::int64_t> told;
@@ -531,10 +534,7 @@ Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::Sy
   const ThreeWay w{base, image, s, updated_at_us, write, conflicts};
   std::vector<Event> out = Merge(w);
   events::v1::SyncedFromBos synced = Synced(image, w.updated_at_us);
-  const types::v1::Origin key = KeyAtBos(c);
-  if (image.written_revision() > 0 && !SameBytes(s.has_at_bos() ? s.at_bos() : s.origin(), key)) {
-    *synced.mutable_at_bos() = key;
-  }
+  if (has_new_key) *synced.mutable_at_bos() = key;
   if (write == NewWrite::kOfOtherLog && s.has_write_notes()) synced.set_differing_mark(DifferingMark(s, out, image));
   // With a mark, write-back may first undo what differs. The screening process then makes it pending.
   if (synced.differing_mark().empty() && !(s.removed() && image.deleted())) AddPending(s, &image, context, out);

@@ -583,6 +583,16 @@ TEST(SyncSpec, ABeneficiaryWithANewKeyIsNotForgottenWithTheOldOne) {
   spec.When(Make<ForgetFromBos>("instance: 'uk' legacy_id: '99'")).Then(BeneficiaryPurged());
 }
 
+TEST(SyncSpec, ANewKeyIsRecordedEvenIfNothingElseHasChanged) {
+  SyncFromBos sync = Sync(Image("written_revision: 20"));
+  auto spec = AfterFirstSync();
+  spec.When(sync);
+  sync.set_legacy_id("99");
+  spec.When(sync).ThenState([](const State& s) { return s.at_bos().id() == "99"; });
+  spec.When(sync).ThenNothing();
+  spec.When(Make<ForgetFromBos>("instance: 'uk' legacy_id: '1234'")).ThenNothing();
+}
+
 // BOS has deleted and inserted it under the same key, so that the new row knows nothing of what was written.
 TEST(SyncSpec, ARowThatWasMadeAnewIsNoReasonToWait) {
   auto spec = AfterFirstSync();

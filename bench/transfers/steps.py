@@ -87,7 +87,7 @@ class Bench:
 
     build: pathlib.Path
     seconds: float
-    load: tuple[str, ...] = ()  # flags for every load
+    load: tuple[str, ...] = ()  # flags for each run of the load generator
     instances: int = 1
     brokers: Cluster | None = None
 

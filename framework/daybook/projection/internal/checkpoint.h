@@ -23,7 +23,7 @@ struct Checkpoint {
   LogTip tip = {};                  // of the event at `position`
   std::uint64_t parked = 0;         // how many events the table holds that are not applied yet
   std::uint64_t large = 0;          // how many values of the table are stored in pieces
-  std::string cursor;               // where the source goes on; empty if the position says it all
+  std::string cursor;               // where the source resumes; empty if the position is sufficient
   bool has_states_in_rows = false;  // a stream may have no state row, because the projection's row holds its state
 };
 

@@ -25,7 +25,7 @@ namespace daybook::projection::internal {
 // Thread safety: one thread at a time.
 // Invariants:
 //   1. After Flush, memory and staged rows agree; what was not flushed exists in memory only.
-//   2. A stream's state row is always current. Only if there is none does the projection's row hold the state.
+//   2. A stream's state row is always current. A stream without one has its state in the projection's row.
 class FoldTable {
  public:
   struct Entry {

@@ -84,8 +84,8 @@ void AddListener(Partition& deciding, std::shared_ptr<EventListener> listener);
 // Returns the listener that the request adds; null for any other request.
 std::shared_ptr<EventListener> ListenerOf(const Request& request);
 
-// Runs `execute`, and returns the request that it passes to an executor instead of submitting it. Returns null if there
-// is none, or if the executor belongs to another partition. Defined in command_batch.cc.
+// Runs `execute`, and returns the request that it passes to an executor instead of submitting it. Returns null if no
+// request was made, or if the executor belongs to another partition. Defined in command_batch.cc.
 std::unique_ptr<Request> CaptureRequest(const Partition& partition, absl::FunctionRef<void()> execute);
 
 }  // namespace daybook::runtime::internal

@@ -52,7 +52,7 @@ class StreamDirectory {
 
   // Stores the latest heads. Of two for the same stream, the later one counts.
   void Update(absl::Span<const Entry> entries);
-  // Stores heads that an Update may have overtaken. Returns false if there is no room for any more.
+  // Adds heads from the index, unless Update has stored newer ones. Returns false if the directory is full.
   bool AddStored(absl::Span<const Entry> entries);
   // Declares that every stream was passed to Update or AddStored.
   void SetLoaded();

@@ -131,8 +131,9 @@ absl::Status Assembly::Start() {
   DAYBOOK_RETURN_IF_ERROR(parts.mistake);
   DAYBOOK_RETURN_IF_ERROR(app::internal::CheckAccess(parts, settings.edges));
   Extensions active = extensions;
-  std::erase_if(active, [](const auto& extension) { return !extension->RunsInQueryService(); });
-  if (active.empty()) active = extensions;
+  if (std::ranges::any_of(active, [](const auto& extension) { return extension->RunsInQueryService(); })) {
+    std::erase_if(active, [](const auto& other) { return !other->RunsInQueryService() && !other->RunsEverywhere(); });
+  }
   DAYBOOK_RETURN_IF_ERROR(StartEngine(active));
   for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Start(*engine, host));
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.edges.admin_address));

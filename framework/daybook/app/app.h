@@ -287,6 +287,7 @@ template <RunnableProcess P, process::From kFrom, Aggregate... As>
 App& App::Process() {
   app::internal::CheckProcessInputs<P, As...>(static_cast<const typename P::Input*>(nullptr), parts_.warnings);
   Add<process::ProcessAggregate<P>>();
+  parts_.aggregates.back().process_inputs = process::internal::StepCodeOf<P, As...>().new_slots;
   Project<process::TodoList<P, kFrom>, As..., process::ProcessAggregate<P>>();
   parts_.models.back().process = P::kCategory;
   parts_.processes.emplace_back([](process::ProcessRunner& runner) { return runner.Add<P, kFrom, As...>(); });
@@ -298,6 +299,7 @@ App& App::ProcessIf(std::function<std::optional<process::From>()> from) {
   using process::From;
   app::internal::CheckProcessInputs<P, As...>(static_cast<const typename P::Input*>(nullptr), parts_.warnings);
   Add<process::ProcessAggregate<P>>();  // even if it is disabled: its events may be in the log
+  parts_.aggregates.back().process_inputs = process::internal::StepCodeOf<P, As...>().new_slots;
   Project<process::TodoList<P, From::kNow>, As..., process::ProcessAggregate<P>>();
   parts_.models.back().is_wanted = [from] { return from() == From::kNow; };
   parts_.models.back().process = P::kCategory;

@@ -453,7 +453,16 @@ std::vector<std::string> Engine::categories() const {
   return all;
 }
 
+absl::Status Engine::CheckReads() const {
+  if (!reads_withheld_.load(std::memory_order_relaxed)) return absl::OkStatus();
+  return WithReason(
+      absl::UnavailableError("The service may hold personal data that was erased. It serves no data until "
+                             "an operator has repeated the erasures."),
+      "ERASURES_MISSING");
+}
+
 absl::Status Engine::CheckModel(std::string_view name) {
+  DAYBOOK_RETURN_IF_ERROR(CheckReads());
   const std::string served = models_->ServedVersion(name);
   const auto gate = std::find_if(gates_.begin(), gates_.end(), [&](const auto& one) { return one->model == served; });
   DAYBOOK_CHECK(gate != gates_.end(), "the service has such a read model");

@@ -165,6 +165,10 @@ class Engine {
   const internal::AccessRules& access() const { return *access_; }
   // Internal to the framework: returns the aggregates that were added.
   const std::vector<internal::AggregatePart>& aggregates() const { return aggregates_; }
+  // Internal to the framework: while this is set, the API serves no stored data, because a restore has undone erasures.
+  void WithholdReads(bool withheld) { reads_withheld_.store(withheld, std::memory_order_relaxed); }
+  // Internal to the framework: returns OK, or kUnavailable (reason ERASURES_MISSING) while reads are withheld.
+  absl::Status CheckReads() const;
   // Internal to the framework: null without EngineOptions::is_gated, if the log is shared, and after a conflict().
   internal::CommandGate* gate() const { return command_gate_.get(); }
 
@@ -202,6 +206,7 @@ class Engine {
   std::string cursor_secret_;                               // set together with sources_
   std::unique_ptr<store::KeyValue> read_models_;
   absl::Status conflict_;
+  std::atomic<bool> reads_withheld_ = false;
   History history_;
   std::unique_ptr<const Clock> clock_;  // shared by several partitions
   std::shared_ptr<SharedLog> shared_log_;

@@ -60,6 +60,8 @@ class Extension {
 
   // If an extension returns true, the service is a query service, and only such extensions get Configure and Start.
   virtual bool RunsInQueryService() const { return false; }
+  // If true, the extension gets Configure and Start in a query service too, but does not make the service one.
+  virtual bool RunsEverywhere() const { return false; }
 
   // Adjusts the options with which the engine is opened.
   virtual absl::Status Configure(EngineOptions& options, Host& host);

@@ -16,6 +16,7 @@
 #include "daybook/app/checkpoints.h"
 #include "daybook/app/data_wait.h"
 #include "daybook/app/health_watch.h"
+#include "daybook/app/internal/data_copy.h"
 #include "daybook/http/router.h"
 #include "daybook/observe/admin_endpoints.h"
 #include "daybook/observe/health.h"
@@ -89,6 +90,10 @@ class Host {
   void AddStatus(std::string_view path, std::function<std::string()> json);
   // Internal to the framework: returns the sections of /status.
   internal::StatusRegistry& status() { return *status_; }
+  // Internal to the framework: return the places that hold the program's data. They are complete at ServeAdmin.
+  const std::vector<store::OpenStore>& stores() const { return stores_; }
+  const std::vector<bus::DeadLetterBox*>& dead_letters() const { return dead_letters_; }
+  std::vector<internal::DataCopy>& copies() { return copies_; }
 
   // Returns the router for additional admin endpoints. Add them before ServeAdmin.
   http::Router& pages() { return pages_; }
@@ -120,6 +125,7 @@ class Host {
   std::string data_dir_;
   std::vector<store::OpenStore> stores_;
   std::vector<bus::DeadLetterBox*> dead_letters_;
+  std::vector<internal::DataCopy> copies_;
   std::unique_ptr<Checkpoints> checkpoints_;
   std::unique_ptr<AdminServer> admin_;
   std::unique_ptr<HealthWatch> watch_;

@@ -1,7 +1,7 @@
 daybook_module(codec
   HEADERS envelope.h event_codec.h message_codec.h schema_compatibility.h upcasters.h
   SOURCES envelope.cc event_codec.cc message_codec.cc schema_compatibility.cc upcasters.cc
-          internal/schema_changes.cc internal/stored_schemas.cc
+          internal/personal_data.cc internal/schema_changes.cc internal/stored_schemas.cc
   PUBLIC daybook::base protobuf::libprotobuf
   PRIVATE daybook::proto)
 

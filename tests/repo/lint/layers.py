@@ -57,6 +57,8 @@ SHARED_INTERNAL = {
     "daybook/bus/internal/log_recovery.h", "daybook/runtime/internal/trial_partition.h",
     "daybook/store/internal/model_mark.h", "daybook/store/rocks/internal/backup_guard.h",
     "daybook/store/rocks/internal/directory_check.h", "daybook/app/internal/service_parts.h",
+    "daybook/codec/internal/personal_data.h", "daybook/app/internal/data_copy.h",
+    "daybook/store/rocks/internal/log_rewrite.h",
 }
 
 # A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.

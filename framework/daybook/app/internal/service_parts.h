@@ -139,6 +139,7 @@ struct AggregatePart {
   runtime::Placement placement;
   std::function<std::unique_ptr<Commander>(runtime::Partition&)> open;
   std::function<void(projection::ProjectionRunner&)> recognise;
+  decltype(process::internal::StepCode::new_slots) process_inputs = nullptr;  // set if it is a process manager
 };
 
 struct CommandPart {

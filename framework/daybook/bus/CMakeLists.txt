@@ -5,7 +5,8 @@ daybook_module(bus
           memory/memory_bus.h new_topic.h producer.h record.h send_and_wait.h transaction.h
   SOURCES admin.cc command_record.cc dead_letter.cc dead_letter_mark.cc dead_letter_replay.cc dead_letter_topics.cc
           dead_letter_writer.cc event_record.cc internal/record_context.cc internal/sending.cc
-          internal/topic_setup.cc kept_topic.cc memory/internal/broker.cc memory/internal/groups.cc
+          internal/retention.cc internal/topic_setup.cc
+          kept_topic.cc memory/internal/broker.cc memory/internal/groups.cc
           memory/internal/memory_consumer.cc memory/internal/memory_producer.cc memory/internal/topics.cc
           memory/memory_bus.cc new_topic.cc record.cc send_and_wait.cc tail.cc transaction.cc
   PUBLIC daybook::base daybook::cloudevents daybook::store absl::any_invocable

@@ -9,8 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/dead_letter.h"
 #include "daybook/capture/first_snapshot.h"
 #include "daybook/capture/gateway_letters.h"
 #include "daybook/capture/gateway_status.h"
@@ -19,6 +21,7 @@
 #include "daybook/capture/source_watch.h"
 #include "daybook/observe/lag_watch.h"
 #include "daybook/topics/bus_figures.h"
+#include "daybook/topics/internal/topic_copies.h"
 
 namespace daybook::capture {
 
@@ -42,6 +45,23 @@ void AddFollowingChecks(const LiveGateway& live, SourceWatch& connectors, const 
                                "Time since the last change or heartbeat of the connector; NaN without heartbeats",
                                {{live.database().name, sources[i].instance}},
                                [&connectors, i] { return connectors.SilentSeconds(i); });
+  }
+}
+
+void AddCapturedCopies(bus::Admin& admin, const LiveGatewayOptions& gateway, app::Host& host) {
+  const auto add = [&](const std::string& place, std::vector<std::string> names, const char* remedy) {
+    host.copies().push_back(topics::internal::CopyOnTopics(admin, place, std::move(names), remedy));
+  };
+  for (const Source& source : gateway.sources) {
+    add(absl::StrCat("captured topics ", source.prefix, ".*"), TableTopics(*gateway.database, source),
+        "Compact the topics of the tables, and set max.compaction.lag.ms on them with kafka-configs.sh.");
+    add("replay topic " + ReplayTopic(source), {ReplayTopic(source)},
+        "Once every gateway has read the topic, empty it with kafka-delete-records.sh.");
+    if (gateway.sink != nullptr) continue;  // its dead letters are in files
+    std::vector<std::string> letters = CapturedTopics(*gateway.database, source);
+    for (std::string& topic : letters) topic = bus::DeadLetterTopic(topic);
+    add(absl::StrCat("dead-letter topics ", source.prefix, ".*.dlq"), std::move(letters),
+        "Set retention.ms and segment.ms on the topics with kafka-configs.sh.");
   }
 }
 
@@ -82,6 +102,7 @@ absl::Status StartLiveGateway(LivePartOptions options, app::Host& host) {
   bus::Bus& brokers = host.Keep(std::move(opened));
   const std::vector<Source> sources = options.gateway.sources;
   const std::string data_dir = options.gateway.data_dir;
+  AddCapturedCopies(brokers.admin(), options.gateway, host);
   GatewayLettersOptions letters;
   letters.database = options.gateway.database;
   letters.data_dir = data_dir;

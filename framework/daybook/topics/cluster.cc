@@ -28,6 +28,7 @@
 #include "daybook/topics/internal/cluster_log.h"
 #include "daybook/topics/internal/journal_start.h"
 #include "daybook/topics/internal/leave_cluster.h"
+#include "daybook/topics/internal/topic_copies.h"
 #include "daybook/topics/kafka_settings.h"
 #include "daybook/topics/store_folders.h"
 
@@ -161,6 +162,9 @@ class ClusterExtension final : public app::Extension {
       options_.folders =
           CopyFoldersOf({options.data_dir, partitions, options.outcome_retention, options.stream_directory_bytes_max});
     }
+    host.copies().push_back(internal::CopyOnTopics(
+        bus.admin(), "journal " + options_.journal, {options_.journal},
+        "Set --cluster_retention on every instance, and run the kafka-configs.sh command that they then log."));
     auto log = std::make_shared<internal::ClusterLog>(bus, options_, partitions);
     log_ = log.get();
     options.shared_log = std::move(log);

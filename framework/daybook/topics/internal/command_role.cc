@@ -13,6 +13,7 @@
 #include "daybook/topics/command_metrics.h"
 #include "daybook/topics/internal/cluster_log.h"
 #include "daybook/topics/internal/stage_status.h"
+#include "daybook/topics/internal/topic_copies.h"
 #include "daybook/topics/internal/writes_server.h"
 
 namespace daybook::topics::internal {
@@ -89,6 +90,14 @@ class CommandRole final : public app::Extension {
     host.AddSharedCheck("follows", check);
   }
 
+  void AddCopies(const TopicStages& stages, app::Host& host) const {
+    const CommandService& service = options_.stages.side.service;
+    if (options_.stages.consumes) AddCommandTopicCopies(bus_->admin(), service.command_topics, host.copies());
+    if (!options_.stages.publishes) return;
+    const auto has_passed = [&stages](LogPlace place) { return stages.publishing()->HasPublished(place); };
+    AddPublishedCopies(bus_->admin(), service.routes, has_passed, host.copies());
+  }
+
   absl::Status StartStages(app::Engine& engine, app::Host& host) {
     if (!engine.conflict().ok()) {  // this may be the wrong log, so the topics are left alone
       host.AddStatus("error", [&engine] { return app::ToJson(engine.conflict()); });
@@ -121,6 +130,7 @@ class CommandRole final : public app::Extension {
       AddConsumingChecks(*stages.consuming(), host.Keep(std::move(first_load_)), host);
     }
     if (options.publishes) AddPublishingChecks(*stages.publishing(), host);
+    AddCopies(stages, host);
     AddStageMetrics(stages, host.metrics());
     AddStageStatus(stages, letters, host.status());
     return absl::OkStatus();

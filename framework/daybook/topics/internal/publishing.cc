@@ -145,9 +145,12 @@ struct Publishing::Impl {
   };
   // The topics may be new, or recreated. A partition counts as unpublished until they are seen to have caught up.
   struct Backfill {
+    bool IsSettled() const { return is_done && published >= awaited; }
+
     Position target;
     Position published;
     bool is_done = false;
+    Position awaited = {};  // by HasPublished
   };
 
   Impl(PublishingOptions given, bus::Bus& bus, std::vector<runtime::Partition*> all)
@@ -294,13 +297,14 @@ void Publishing::Impl::CheckOtherLeaders() {
 
 void Publishing::Impl::CheckBackfills() {
   for (std::size_t number = 0; number < partitions.size() && !is_stopping; ++number) {
-    if (const absl::MutexLock lock(&mu); backfills[number].is_done) continue;
+    if (const absl::MutexLock lock(&mu); backfills[number].IsSettled()) continue;
     const Position durable = partitions[number]->store().DurableWatermark();
     const absl::StatusOr<Position> published =
         IsFollower(number) ? ReadPublished(number) : publishers[number]->stats().published;
     if (!published.ok()) return;
     const absl::MutexLock lock(&mu);
-    backfills[number] = {durable, *published, *published >= backfills[number].target};
+    Backfill& backfill = backfills[number];
+    backfill = {durable, *published, backfill.is_done || *published >= backfill.target, backfill.awaited};
   }
 }
 
@@ -374,6 +378,16 @@ bus::EventPublisherStats Publishing::stats(Backlog backlog) const {
     sum.durable = sum.durable.Plus(one.durable.value());
   }
   return sum;
+}
+
+bool Publishing::HasPublished(LogPlace place) const {
+  const std::size_t number = place.partition.value();
+  if (number >= impl_->publishers.size()) return false;
+  if (impl_->publishers[number]->stats().published >= place.position) return true;
+  const absl::MutexLock lock(&impl_->mu);
+  Impl::Backfill& backfill = impl_->backfills[number];
+  backfill.awaited = std::max(backfill.awaited, place.position);
+  return backfill.published >= place.position;
 }
 
 const bus::EventPublisher& Publishing::publisher(std::size_t partition) const { return *impl_->publishers[partition]; }

@@ -15,6 +15,7 @@
 #include "daybook/bus/admin.h"
 #include "daybook/bus/bus.h"
 #include "daybook/bus/event_publisher.h"
+#include "daybook/core/log_place.h"
 #include "daybook/runtime/partition.h"
 
 namespace daybook::topics::internal {
@@ -79,6 +80,9 @@ class Publishing {
   // up, and whenever it has stalled.
   enum class Backlog : std::uint8_t { kAll, kOwn };
   bus::EventPublisherStats stats(Backlog backlog = Backlog::kAll) const;
+  // Returns whether the topics are known to have all events up to this one. If another instance leads the partition,
+  // the call starts a look at the topics, so only a later call sees the result.
+  bool HasPublished(LogPlace place) const;
   const bus::EventPublisher& publisher(std::size_t partition) const;
 
  private:

@@ -10,6 +10,7 @@
 #include "daybook/bus/dead_letter_topics.h"
 #include "daybook/bus/dead_letter_writer.h"
 #include "daybook/bus/topic_event_source.h"
+#include "daybook/topics/internal/topic_copies.h"
 
 namespace daybook::topics::internal {
 namespace {
@@ -43,6 +44,9 @@ absl::Status ExposeTopics(const QueryRoleOptions& options, bus::Bus& bus, const 
       "the record is still on its topic, and was skipped because it is not an event: discard the dead letter";
   DAYBOOK_ASSIGN_OR_RETURN(auto followed, bus::DeadLetterTopics::Start(std::move(letters), bus));
   host.AddDeadLetters(host.Keep(std::move(followed)));
+  for (const std::string& topic : options.events_topics) {
+    AddPublishedCopies(bus.admin(), {{.events_topic = topic}}, nullptr, host.copies());
+  }
   return absl::OkStatus();
 }
 

@@ -10,6 +10,7 @@
 #include "daybook/bus/event_record.h"
 #include "daybook/bus/internal/log_recovery.h"
 #include "daybook/bus/internal/publisher_role.h"
+#include "daybook/bus/internal/retention.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/bus/topic_event_source.h"
 #include "daybook/cloudevents/binary_mode.h"
@@ -19,6 +20,7 @@
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/seeded_bug.h"
+#include "daybook/topics/internal/topic_copies.h"
 #include "daybook/topics/listen.h"
 #include "daybook/topics/tests/cluster_instance.h"
 #include "daybook_test/v1/tab_public.pb.h"
@@ -475,8 +477,35 @@ TEST_F(PublishingTest, AFollowerReportsTheBacklogOfNewTopics) {
   const auto first = Publish(*engines[0]);
   ASSERT_TRUE(Eventually([&] { return first->stats(Publishing::Backlog::kOwn).published == Position(orders_); }));
   EXPECT_LT(first->stats().published, first->stats().durable);
+  const auto has_published_all = [&] {
+    const LogPlaces ends = engines[0]->LogEnds();
+    return first->HasPublished(ends[0]) && first->HasPublished(ends[1]);
+  };
+  EXPECT_FALSE(has_published_all());
   const auto second = Publish(*engines[1]);
   EXPECT_TRUE(Eventually([&] { return first->stats().published == Position(orders_); }));
+  Order(*engines[0], 10);
+  ASSERT_TRUE(Eventually(has_every_event));
+  EXPECT_TRUE(Eventually(has_published_all));
+}
+
+TEST_F(PublishingTest, ACopyOnATopicHasTheLifetimeThatTheBrokersReport) {
+  const auto lifetime = [&](const bus::internal::TopicConfig& config) {
+    const std::string topic = absl::StrCat("topic-", orders_++);
+    EXPECT_EQ(bus_->admin().CreateTopic({.topic = topic, .config = config}, kLimit), absl::OkStatus());
+    return topics::internal::CopyOnTopics(bus_->admin(), "", {"missing", topic}, "").lifetime();
+  };
+  const absl::Duration day = absl::Hours(24);
+  EXPECT_EQ(lifetime(bus::internal::RetentionConfig(bus::internal::ParseRetention("", "21d").value())), 22 * day);
+  EXPECT_EQ(lifetime({{"retention.ms", "-1"}}), absl::InfiniteDuration());
+  EXPECT_EQ(lifetime({{"retention.ms", "5"}}), std::nullopt);
+  EXPECT_EQ(lifetime({{"cleanup.policy", "compact"}, {"max.compaction.lag.ms", "86400000"}, {"retention.ms", "5"}}),
+            day);
+  EXPECT_EQ(lifetime({{"cleanup.policy", "compact"}, {"max.compaction.lag.ms", "9223372036854775807"}}),
+            absl::InfiniteDuration());
+  for (const char* const wrong : {"21", "0d", "-1d", "d", "inf", "10ms"}) {
+    EXPECT_FALSE(bus::internal::ParseRetention("", wrong).ok()) << wrong;
+  }
 }
 
 TEST_F(PublishingTest, AClusterWarnsOfALeaderThatDoesNotPublish) {

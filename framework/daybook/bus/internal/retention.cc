@@ -1,0 +1,74 @@
+#include "daybook/bus/internal/retention.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "daybook/bus/internal/topic_setup.h"
+
+namespace daybook::bus::internal {
+namespace {
+
+constexpr absl::Duration kRetentionDay = absl::Hours(24);
+constexpr absl::Duration kRetentionMax = absl::Hours(24 * 36'500);  // Kafka writes "never" as -1, or as a huge number
+
+std::optional<absl::Duration> DurationSetting(const TopicSpec& topic, const std::string& name) {
+  std::int64_t ms = 0;
+  if (!absl::SimpleAtoi(ValueInEffect(topic, name), &ms)) return std::nullopt;
+  return ms < 0 || absl::Milliseconds(ms) > kRetentionMax ? absl::InfiniteDuration() : absl::Milliseconds(ms);
+}
+
+}  // namespace
+
+absl::StatusOr<absl::Duration> ParseRetention(const std::string& setting, const std::string& text) {
+  if (text.empty()) return absl::InfiniteDuration();
+  absl::Duration retention;
+  if (int days = 0; text.ends_with('d') && absl::SimpleAtoi(text.substr(0, text.size() - 1), &days)) {
+    retention = days * kRetentionDay;
+  } else if (!absl::ParseDuration(text, &retention)) {
+    retention = absl::ZeroDuration();
+  }
+  if (retention >= absl::Seconds(1) && retention <= kRetentionMax) return retention;
+  return absl::InvalidArgumentError(absl::StrCat("--", setting,
+                                                 " must be a time from 1s to 36500d, such as 21d, not \"", text,
+                                                 "\". Leave it empty to keep records for ever"));
+}
+
+TopicConfig RetentionConfig(absl::Duration retention) {
+  if (retention == absl::InfiniteDuration()) return {{"retention.ms", "-1"}};
+  return {{"retention.ms", absl::StrCat(absl::ToInt64Milliseconds(retention))},
+          {"segment.ms", absl::StrCat(absl::ToInt64Milliseconds(std::min(retention, kRetentionDay)))}};
+}
+
+std::optional<absl::Duration> RecordLifetime(const TopicSpec& topic) {
+  const std::string policy = ValueInEffect(topic, "cleanup.policy");
+  const bool compacts = absl::StrContains(policy, "compact");
+  std::optional<absl::Duration> deleted = absl::InfiniteDuration();
+  if (!compacts || absl::StrContains(policy, "delete")) deleted = DurationSetting(topic, "retention.ms");
+  if (deleted && *deleted != absl::InfiniteDuration()) {
+    const std::optional<absl::Duration> segment = DurationSetting(topic, "segment.ms");
+    deleted = segment ? std::optional(*deleted + *segment) : std::nullopt;
+  }
+  if (!compacts) return deleted;
+  const std::optional<absl::Duration> compacted = DurationSetting(topic, "max.compaction.lag.ms");
+  if (!deleted || !compacted) return std::nullopt;
+  return std::min(*deleted, *compacted);
+}
+
+std::string AlterCommand(const std::string& topic, const TopicConfig& config) {
+  return absl::StrCat("kafka-configs.sh --bootstrap-server BROKER --alter --entity-type topics --entity-name ", topic,
+                      " --add-config ", absl::StrJoin(config, ",", absl::PairFormatter("=")));
+}
+
+absl::Status CheckRecordsExpire(const TopicSpec& topic, const TopicConfig& wanted) {
+  const std::optional<absl::Duration> limit = RecordLifetime({.topic = topic.topic, .config = wanted});
+  if (!limit || RecordLifetime(topic).value_or(absl::InfiniteDuration()) <= *limit) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(topic.topic, " keeps records for longer than the configured retention. Once every instance runs ",
+                   "with this retention, apply it: ", AlterCommand(topic.topic, wanted)));
+}
+
+}  // namespace daybook::bus::internal

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
@@ -37,6 +38,14 @@ std::string_view NameOf(Code code);
 
 std::string Describe(const Reject& rejection);
 
+// These interpret the options of daybook/v1/options.proto.
+bool IsErasing(const google::protobuf::Message& event);
+void ErasePersonalFields(google::protobuf::Message& event);
+
+// Names the fields in which the two states after an erasing event differ, and the fix; "" if they are equal.
+std::string FindErasureMistake(const google::protobuf::Message& erasing, const google::protobuf::Message& state,
+                               const google::protobuf::Message& erased_state);
+
 }  // namespace internal
 
 // Given-when-then for a decider whose commands, events and state are protobuf messages.
@@ -50,7 +59,8 @@ std::string Describe(const Reject& rejection);
 // What every When checks besides the expectation:
 //   1. each given and each emitted event, and the state before and after, survives the wire unchanged;
 //   2. deciding twice gives the same decision, so nothing but the arguments was read;
-//   3. folding the decoded events gives the same state as folding the emitted ones.
+//   3. folding the decoded events gives the same state as folding the emitted ones;
+//   4. the state after an erasing event is the same with and without the personal fields of all earlier events.
 template <Aggregate A>
 class Spec {
  public:
@@ -115,7 +125,7 @@ class Spec {
   template <class C>
   requires(daybook::internal::IsAlternativeOf<C, typename A::Command>::value) Spec& When(const C& command) {
     if (decision_.has_value() && decision_->emits()) Given(std::vector<Event>(std::move(decision_->events())));
-    context_.revision = Revision(given_count_);
+    context_.revision = Revision(given_.size());
     context_.processes = &processes_;
     command_text_ = internal::Describe(command);
     C decoded;
@@ -207,12 +217,13 @@ class Spec {
     E decoded;
     CheckWire(event, decoded, "event");
     A::Evolve(state_, decoded);
-    ++given_count_;
+    given_.emplace_back(std::move(decoded));
     decision_.reset();
   }
 
   void FoldDecision() {
     State from_wire = state_;
+    std::size_t index = 0;
     for (const Event& event : decision_->events()) {
       std::visit(
           [&](const auto& e) {
@@ -220,14 +231,31 @@ class Spec {
             CheckWire(e, decoded, "event");
             A::Evolve(from_wire, decoded);
             A::Evolve(after_, e);
+            if (internal::IsErasing(e)) CheckErasure(e, index);
           },
           event);
+      ++index;
     }
     State decoded;
     CheckWire(after_, decoded, "state");
     if (internal::WireBytes(from_wire) != internal::WireBytes(after_)) {
       Fail("decoded events fold to another state", internal::Describe(after_), internal::Describe(from_wire));
     }
+  }
+
+  // `erasing` is the decision's event at `index`, and the last one in `after_`.
+  template <class E>
+  void CheckErasure(const E& erasing, std::size_t index) {
+    State erased;
+    const auto fold_erased = [&erased](auto copy) {
+      internal::ErasePersonalFields(copy);
+      A::Evolve(erased, std::as_const(copy));
+    };
+    for (const Event& event : given_) std::visit(fold_erased, event);
+    for (std::size_t i = 0; i < index; ++i) std::visit(fold_erased, decision_->events()[i]);
+    A::Evolve(erased, erasing);
+    const std::string mistake = internal::FindErasureMistake(erasing, after_, erased);
+    if (!mistake.empty()) Fail(mistake, internal::Describe(erased), internal::Describe(after_));
   }
 
   Context AdvancedContext() const {
@@ -306,7 +334,7 @@ class Spec {
   std::vector<std::string> processes_;
   State state_;
   State after_;
-  std::uint64_t given_count_ = 0;
+  std::vector<Event> given_;
   std::optional<Decision<Event>> decision_;
   std::optional<Decision<Event>> retry_;
   std::string command_text_ = "(nothing)";

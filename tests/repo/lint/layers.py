@@ -29,7 +29,7 @@ LAYERS = {
         "projection",
     },
     "capture": {"base", "store", "bus", "cdc", "http", "observe", "app", "topics"},
-    "testing": {"core", "base", "store", "bus"},
+    "testing": {"core", "base", "codec", "store", "bus"},
     "tool": {"core", "base", "codec", "store", "projection", "http"},
 }
 

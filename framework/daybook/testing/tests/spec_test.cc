@@ -4,6 +4,8 @@
 #include <gtest/gtest-spi.h>
 #include <gtest/gtest.h>
 
+#include "spec_test/v1/guest.pb.h"
+
 namespace daybook::testing {
 namespace {
 
@@ -101,6 +103,63 @@ TEST(SpecTest, TextThatIsNotUtf8DoesNotSurviveTheWire) {
 }
 
 TEST(SpecTest, ThenBeforeWhenFails) { EXPECT_NONFATAL_FAILURE(PageSpec().ThenNothing(), "Then before When"); }
+
+namespace guests = ::spec_test::v1;
+
+struct Guest {
+  static constexpr std::string_view kCategory = "guest";
+  using State = guests::Guest;
+  using Command = std::variant<guests::Visit>;
+  using Event = std::variant<guests::Arrived, guests::Forgotten>;
+
+  static Decision<Event> Decide(const State&, const guests::Visit& c, const Context&) {
+    std::vector<Event> events;
+    if (c.has_before()) events.emplace_back(c.before());
+    events.emplace_back(c.forgotten());
+    if (c.has_after()) events.emplace_back(c.after());
+    return Decision<Event>(std::move(events));
+  }
+  static void Evolve(State& s, const guests::Arrived& e) {
+    s.set_name(e.name());
+    s.set_room(e.room());
+  }
+  static void Evolve(State& s, const guests::Forgotten& e) {
+    if (!e.keeps_name()) s.set_name(e.pseudonym());
+  }
+};
+
+guests::Arrived AnnArrived() {
+  guests::Arrived arrived;
+  arrived.set_name("Ann");
+  arrived.set_room("7");
+  return arrived;
+}
+
+TEST(SpecTest, AnErasingEventAndLaterOnesKeepTheirPersonalFields) {
+  guests::Visit visit;
+  visit.mutable_forgotten()->set_pseudonym("Guest 1");
+  Spec<Guest>().Given(AnnArrived()).When(visit).Then(visit.forgotten());
+  *visit.mutable_after() = AnnArrived();
+  Spec<Guest>().Given(AnnArrived()).When(visit).Then(visit.forgotten(), AnnArrived());
+}
+
+TEST(SpecTest, AnErasingEventThatKeepsAPersonalValueFailsWithTheFieldAndTheFix) {
+  guests::Visit visit;
+  visit.mutable_forgotten()->set_keeps_name(true);
+  EXPECT_NONFATAL_FAILURE(Spec<Guest>().Given(AnnArrived()).When(visit),
+                          "deleted: name: \"Ann\"\nClear or replace these fields in Evolve(State&, const Forgotten&).");
+}
+
+TEST(SpecTest, AnErasureCoversEarlierCommandsAndEarlierEventsOfItsOwn) {
+  guests::Visit visit;
+  visit.mutable_forgotten()->set_keeps_name(true);
+  guests::Visit renaming;
+  renaming.mutable_forgotten()->set_pseudonym("Guest 1");
+  EXPECT_NONFATAL_FAILURE(Spec<Guest>().When(renaming).When(visit), "name: \"Guest 1\"");
+  *visit.mutable_before() = AnnArrived();
+  visit.mutable_after();  // a later event that replaces the value does not help
+  EXPECT_NONFATAL_FAILURE(Spec<Guest>().When(visit), "name: \"Ann\"");
+}
 
 }  // namespace
 }  // namespace daybook::testing

@@ -39,7 +39,7 @@ absl::Status Mismatch(const std::string& finding) {
 absl::Status RecordsMissing(bus::Offset from) {
   return absl::DataLossError(absl::StrCat("the records from offset ", from.value(),
                                           " on are missing: the journal was compacted, or its oldest records were "
-                                          "deleted, but it must keep them all"));
+                                          "deleted before this replica had read them"));
 }
 
 // A program that runs alone claims a new epoch first, and the store then refuses the epoch of its place.
@@ -284,6 +284,8 @@ absl::Status Follower::CompareWithSent(const bus::Record& record) {
 absl::Status Follower::Take(const JournalRecord& record, const bus::ReadMark& mark) {
   const Judgement judged = rules_.Judge(record);
   if (judged.kind == Judgement::Kind::kBatch) DAYBOOK_RETURN_IF_ERROR(Apply(judged, mark));
+  if (judged.kind != Judgement::Kind::kVoid) is_inside_batch_ = judged.kind == Judgement::Kind::kPiece;
+  if (judged.kind != Judgement::Kind::kBatch) DAYBOOK_RETURN_IF_ERROR(StorePlace(mark));
   next_ = mark.offset.Next();
   NoteIfAtEnd();
   const Term& term = rules_.term();
@@ -320,6 +322,16 @@ absl::Status Follower::Apply(const Judgement& judged, const bus::ReadMark& mark)
   }
   return absl::Status(appended.code(), absl::StrCat("this replica differs from the journal: ", appended.message(), ". ",
                                                     internal::AdviceOnMismatch()));
+}
+
+// A restart could not read the record again once it has expired, so it would lose the term that the record began.
+absl::Status Follower::StorePlace(const bus::ReadMark& mark) {
+  const Term& term = rules_.term();
+  if (!options_.journal_expires || is_inside_batch_ || term.epoch == WriterEpoch()) return absl::OkStatus();
+  store::Batch batch;
+  batch.epoch = term.epoch;
+  batch.inputs.push_back(EncodePlace({options_.journal, mark, term}));
+  return store_.Append(batch).status();
 }
 
 void Follower::SetClock(const store::Batch& batch) {

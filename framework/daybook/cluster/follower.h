@@ -34,6 +34,8 @@ struct FollowerOptions {
   std::size_t queue_bytes_max = 64 * 1024 * 1024;     // read ahead
   absl::Duration broker_timeout = absl::Seconds(30);  // for Open
   RisingClock* clock = nullptr;                       // is set forward to the time of each batch; nullptr: none is
+  // Set if the journal has a retention. The place is then also stored after records that belong to no batch.
+  bool journal_expires = false;
 };
 
 // Figures since the start; for metrics.
@@ -163,6 +165,7 @@ class Follower {
   // The record at next_.
   absl::Status Take(const JournalRecord& record, const bus::ReadMark& mark) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status Apply(const Judgement& judged, const bus::ReadMark& mark) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status StorePlace(const bus::ReadMark& mark) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void NoteIfAtEnd() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void SetClock(const store::Batch& batch) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool LiesNext(std::span<const Sent> sent) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -181,6 +184,7 @@ class Follower {
   bool is_reading_ ABSL_GUARDED_BY(mu_) = false;
   bus::Offset next_ ABSL_GUARDED_BY(mu_);
   JournalRules rules_ ABSL_GUARDED_BY(mu_);
+  bool is_inside_batch_ ABSL_GUARDED_BY(mu_) = false;
   Watched watched_ ABSL_GUARDED_BY(mu_);
   std::deque<Unread> unread_ ABSL_GUARDED_BY(mu_);
   int empty_reads_ ABSL_GUARDED_BY(mu_) = 0;  // since something was unread, or came

@@ -130,6 +130,7 @@ absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& 
 
 absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& options, bus::Bus& bus,
                                                          const std::vector<MovingStore*>& stores) {
+  if (options.retention != absl::InfiniteDuration()) return internal::CopiesNeedWholeJournal();
   std::unique_ptr<Instance> instance(new Instance(options));
   DAYBOOK_RETURN_IF_ERROR(instance->Connect(bus));
   DAYBOOK_RETURN_IF_ERROR(CheckComplete(bus, options.journal, stores.size()));
@@ -172,6 +173,7 @@ ReplicaOptions Instance::OptionsOf(PartitionId partition, std::size_t partitions
   ReplicaOptions options;
   options.partitions = partitions;
   options.follower.clock = &clock_;
+  options.follower.journal_expires = journal_expires();
   options.follower.journal = {options_.journal, bus::BusPartition(static_cast<std::int32_t>(partition.value()))};
   options.partition = options_.partition;
   options.partition.event_clock = &clock_;
@@ -276,6 +278,7 @@ absl::Status Instance::WatchJournal() {
   DAYBOOK_ASSIGN_OR_RETURN(watch_, internal::JournalWatch::Start({.topic = options_.journal,
                                                                   .interval = options_.journal_check_interval,
                                                                   .replication = options_.replication,
+                                                                  .retention = options_.retention,
                                                                   .replicas = [this] { return Partitions(); },
                                                                   .on_loss = [this](const auto& what) { Fence(what); }},
                                                                  *bus_));
@@ -329,6 +332,7 @@ absl::Status Instance::Start(const bus::CommandRouter& router) {
   };
   DAYBOOK_ASSIGN_OR_RETURN(server_, forwarding::CommandServer::Start(server, router, *partition_));
   address_ = WithPort(options_.address, server_->port());
+  if (journal_expires()) watch_->Announce(address_);
   std::vector<HostedPartition*> partitions;
   for (const auto& hosted : hosted_) {
     hosted->Announce(address_);
@@ -386,12 +390,21 @@ void Instance::Stop(absl::Duration grace) {
   // The member stays, since health() may be asked meanwhile.
 }
 
-absl::Status Instance::topic_health() const { return watch_->findings().topic; }
+absl::Status Instance::topic_health() const {
+  const internal::JournalWatch::Findings found = watch_->findings();
+  return found.topic.ok() ? found.retention : found.topic;
+}
 
 std::size_t Instance::unused_partitions() const { return watch_->findings().unused_partitions; }
 
 absl::Status Instance::health() const {
-  if (const std::string loss = watch_->findings().loss; !loss.empty()) return DescribeLoss(loss);
+  const internal::JournalWatch::Findings found = watch_->findings();
+  if (!found.loss.empty()) return DescribeLoss(found.loss);
+  if (found.is_replica_expired) {
+    return internal::ReplicaExpired(absl::StrCat("records of the journal ", options_.journal,
+                                                 " expired before this instance had read them. Restart it: it then "
+                                                 "copies the data of another instance"));
+  }
   for (const auto& hosted : hosted_) DAYBOOK_RETURN_IF_ERROR(hosted->health());
   DAYBOOK_RETURN_IF_ERROR(checks_->health());
   return member_ == nullptr ? absl::OkStatus() : member_->health();

@@ -67,6 +67,9 @@ struct InstanceOptions {
   // The instance leads a partition only after this has returned OK for it. kFailedPrecondition causes
   // Instance::RefuseCommands, and other errors are retried. May be empty.
   ReplicaCheck check_replica = {};
+  // The shortest retention that the journal's topic may have. If it is finite, the journal's oldest records may be
+  // gone, and each store must have read past them. It cannot be combined with `copies`.
+  absl::Duration retention = absl::InfiniteDuration();
 };
 
 // One process of a cluster. It has a copy of each partition, or of some, decides some, and takes commands for all.
@@ -109,6 +112,7 @@ class Instance {
   const std::string& address() const { return address_; }
   // OK, or why this instance decides nothing, or has a copy that has stopped.
   // Reason JOURNAL_LOST: the journal was deleted, recreated or has expired. All commands are refused until a restart.
+  // Reason REPLICA_EXPIRED: with a retention, records have expired before this instance read them.
   absl::Status health() const;
   // OK, or what an operator must correct about the journal's topic, such as a retention. Commands are still taken.
   absl::Status topic_health() const;
@@ -122,6 +126,7 @@ class Instance {
  private:
   explicit Instance(const InstanceOptions& options);
 
+  bool journal_expires() const { return options_.retention != absl::InfiniteDuration(); }
   absl::Status Connect(bus::Bus& bus);
   ReplicaOptions OptionsOf(PartitionId partition, std::size_t partitions);
   absl::Status OpenReplicas(const std::vector<store::EventStore*>& stores);

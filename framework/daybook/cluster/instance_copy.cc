@@ -20,6 +20,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/journal_owner.h"
 #include "daybook/forwarding/folder_copy.h"
 
@@ -30,6 +31,7 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr absl::Duration kFindTimeout = absl::Seconds(10);
+constexpr std::size_t kMarkerRecords = 256;
 constexpr char kUnfinished[] = "copy.unfinished";
 constexpr absl::Duration kTellEvery = absl::Seconds(5);
 
@@ -136,6 +138,31 @@ absl::Status SyncDisk(const fs::path& folder) {
   return is_synced ? absl::OkStatus() : ErrorAt(folder, error);
 }
 
+// The logs go last, so that an interrupted call leaves them without read models, which can be built again.
+absl::Status MoveOldData(const fs::path& data_dir, const fs::path& to) {
+  std::error_code error;
+  for (const char* const name : {"read-models", "events"}) {
+    if (!fs::exists(data_dir / name, error)) continue;
+    fs::create_directories(to, error);
+    if (!error) fs::rename(data_dir / name, to / name, error);
+    if (error) return ErrorAt(to / name, error);
+  }
+  return absl::OkStatus();
+}
+
+// The latest one comes first.
+absl::StatusOr<std::vector<std::string>> AnnouncedAddresses(bus::Bus& bus, const std::string& journal) {
+  const bus::TopicPartition marker = {internal::MarkerTopicOf(journal), bus::BusPartition(0)};
+  DAYBOOK_ASSIGN_OR_RETURN(const bus::RecordBatch tail, bus::ReadTail(bus, marker, kMarkerRecords, kFindTimeout));
+  std::vector<std::string> addresses;
+  for (const bus::Record& record : tail.records()) {
+    const std::string_view value = record.value.value_or("");
+    if (!value.starts_with(internal::kMarkerAddressPrefix)) continue;
+    addresses.emplace(addresses.begin(), value.substr(internal::kMarkerAddressPrefix.size()));
+  }
+  return addresses;
+}
+
 absl::Status CopyFrom(const std::string& address, const InstanceCopyOptions& options, const ArrivalFolder& arrival) {
   const absl::Duration begun = MonotonicNow();
   const fs::path data_dir = options.data_dir;
@@ -149,6 +176,7 @@ absl::Status CopyFrom(const std::string& address, const InstanceCopyOptions& opt
                              [&](const forwarding::FolderPiece& piece) { return files.Take(piece); }));
   DAYBOOK_RETURN_IF_ERROR(files.End());
   DAYBOOK_RETURN_IF_ERROR(SyncDisk(folder));
+  if (!options.old_data_to.empty()) DAYBOOK_RETURN_IF_ERROR(MoveOldData(data_dir, options.old_data_to));
   // Logs without read models are complete, since these can be built again. So the logs come first.
   for (const char* const name : {"events", "read-models"}) {
     if (!fs::exists(folder / name, error)) continue;
@@ -170,12 +198,22 @@ absl::Status CopyFromInstance(const InstanceCopyOptions& options, bus::Bus& bus)
   DAYBOOK_RETURN_IF_ERROR(arrival.Lock());
   std::set<std::string> asked = {""};
   absl::Status last = absl::NotFoundError("no other instance is available");
+  const auto copies_from = [&](const std::string& address) {
+    if (asked.insert(address).second) last = Annotate(CopyFrom(address, options, arrival), address);
+    return last.ok();
+  };
   for (std::size_t i = 0; i < options.partitions; ++i) {
     const bus::TopicPartition journal = {options.journal, bus::BusPartition(static_cast<std::int32_t>(i))};
-    DAYBOOK_ASSIGN_OR_RETURN(const std::string address, FindOwner(bus, journal, kFindTimeout));
-    if (!asked.insert(address).second) continue;
-    last = Annotate(CopyFrom(address, options, arrival), address);
-    if (last.ok()) break;
+    const absl::StatusOr<std::string> address = FindOwner(bus, journal, kFindTimeout);
+    if (!address.ok() && options.journal_expires) break;  // the record that began the term may have expired
+    DAYBOOK_RETURN_IF_ERROR(address.status());
+    if (copies_from(*address)) return last;
+  }
+  if (!options.journal_expires) return last;
+  const absl::StatusOr<std::vector<std::string>> announced = AnnouncedAddresses(bus, options.journal);
+  if (!announced.ok()) return Annotate(announced.status(), internal::MarkerTopicOf(options.journal));
+  for (const std::string& address : *announced) {
+    if (copies_from(address)) break;
   }
   return last;
 }

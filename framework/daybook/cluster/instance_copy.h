@@ -14,8 +14,11 @@ namespace daybook::cluster {
 struct InstanceCopyOptions {
   std::string journal;  // the topic
   std::size_t partitions = 1;
-  std::optional<TlsFiles> tls;  // between the instances
-  std::string data_dir;         // has no logs yet
+  std::optional<TlsFiles> tls;   // between the instances
+  std::string data_dir;          // has no logs yet, unless `old_data_to` is set
+  bool journal_expires = false;  // then the marker topic also says where the others are
+  // A new folder, to which the logs and read models in `data_dir` are moved once the copy has arrived.
+  std::string old_data_to = {};
 };
 
 // Fills the data directory of a new instance with the logs and read models of another one, so that it need not read the

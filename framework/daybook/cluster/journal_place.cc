@@ -36,14 +36,19 @@ store::InputPosition EncodePlace(const JournalPlace& place) {
 absl::StatusOr<std::optional<JournalPlace>> FindPlace(store::EventStore& store) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> value, store.FindInputPosition(kJournalInput));
   if (!value.has_value()) return std::optional<JournalPlace>();
-  if (*value == store::internal::kLeftCluster) {
+  DAYBOOK_ASSIGN_OR_RETURN(JournalPlace place, DecodePlace(*value));
+  return place;
+}
+
+absl::StatusOr<JournalPlace> DecodePlace(std::string_view value) {
+  if (value == store::internal::kLeftCluster) {
     return WithReason(absl::FailedPreconditionError(
                           "this data directory was taken out of its cluster with --leave_cluster, and cannot rejoin. "
                           "Keep it. Start the instance with a new --data_dir, or give this directory to "
                           "--cluster_import to begin a new cluster from it"),
                       "REPLICA_MISMATCH");
   }
-  internal::FieldReader fields(*value);
+  internal::FieldReader fields(value);
   if (const std::uint8_t version = fields.Byte(); version != kPlaceVersion) {
     return absl::FailedPreconditionError(absl::StrCat("the replica's position in its journal has version ", version,
                                                       ", and this release reads ", kPlaceVersion,

@@ -24,7 +24,7 @@ inline constexpr std::string_view kJournalInput = "daybook.journal";
 // Thread safety: a value type; free functions.
 struct JournalPlace {
   bus::TopicPartition journal;
-  bus::ReadMark last;  // the last record of the last applied batch
+  bus::ReadMark last;  // the last record of the last applied batch, or a later one that belongs to no batch
   Term term;           // behind that record
 };
 
@@ -33,6 +33,8 @@ store::InputPosition EncodePlace(const JournalPlace& place);
 // nullopt: the store is not a copy of a journal, or nothing has been applied to it yet. kDataLoss: the row is damaged.
 // kFailedPrecondition: a later release wrote it.
 absl::StatusOr<std::optional<JournalPlace>> FindPlace(store::EventStore& store);
+// Parses the value of the input. Errors as FindPlace.
+absl::StatusOr<JournalPlace> DecodePlace(std::string_view value);
 
 }  // namespace daybook::cluster
 

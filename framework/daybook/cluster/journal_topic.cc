@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "daybook/bus/internal/retention.h"
+
 namespace daybook::cluster {
 
 bus::TopicSpec JournalTopic(std::string topic, std::int32_t partitions, std::int16_t replication) {
@@ -13,6 +15,13 @@ bus::TopicSpec JournalTopic(std::string topic, std::int32_t partitions, std::int
                  {"retention.bytes", "-1"},
                  {"retention.ms", "-1"},
                  {"unclean.leader.election.enable", "false"}};
+  return spec;
+}
+
+bus::TopicSpec JournalTopic(std::string topic, std::int32_t partitions, std::int16_t replication,
+                            absl::Duration retention) {
+  bus::TopicSpec spec = JournalTopic(std::move(topic), partitions, replication);
+  for (const auto& [name, value] : bus::internal::RetentionConfig(retention)) spec.config[name] = value;
   return spec;
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/time/time.h"
 #include "daybook/bus/admin.h"
 
 namespace daybook::cluster {
@@ -17,6 +18,9 @@ namespace daybook::cluster {
 // The number of partitions cannot be changed later. With one replica, confirmed commands can be lost with a single
 // broker, and with two, writes wait while one is away: both are for tests and development only.
 bus::TopicSpec JournalTopic(std::string topic, std::int32_t partitions, std::int16_t replication);
+// The same for a journal whose records expire after `retention` (InstanceOptions::retention).
+bus::TopicSpec JournalTopic(std::string topic, std::int32_t partitions, std::int16_t replication,
+                            absl::Duration retention);
 
 }  // namespace daybook::cluster
 

@@ -10,7 +10,7 @@ daybook_module(topics
           internal/followed_history.cc listen.cc
           internal/query_checks.cc internal/query_role.cc internal/query_settings.cc internal/query_source_file.cc
           internal/query_topics.cc internal/remote_events.cc internal/writes_server.cc
-          internal/consuming.cc internal/topic_copies.cc
+          internal/consuming.cc internal/topic_copies.cc internal/expired_replica.cc
           kafka.cc internal/command_engine.cc internal/command_role.cc internal/forget_positions.cc
           internal/stage_status.cc internal/topic_settings.cc internal/topic_stages.cc
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store daybook::subscriptions
@@ -37,7 +37,7 @@ if(DAYBOOK_BUILD_TESTS)
                                    tests/recovery_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook::testing_bus
          daybook::topic_source daybook_test_proto
-    SLOW ClusterRecoveryTest.*)
+    SLOW ClusterRecoveryTest.*:JournalRetentionTest.*)
   daybook_test(topics_listen_test SOURCES tests/listen_test.cc tests/publishing_test.cc tests/consuming_test.cc
                                           tests/command_role_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook_subscriptions_test_proto

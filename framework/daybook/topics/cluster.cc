@@ -14,9 +14,11 @@
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/internal/retention.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/instance_copy.h"
+#include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/forwarding/command_links.h"
 #include "daybook/observe/lag_watch.h"
 #include "daybook/runtime/partition_set.h"
@@ -26,6 +28,7 @@
 #include "daybook/topics/cluster_watch.h"
 #include "daybook/topics/copy_folders.h"
 #include "daybook/topics/internal/cluster_log.h"
+#include "daybook/topics/internal/expired_replica.h"
 #include "daybook/topics/internal/journal_start.h"
 #include "daybook/topics/internal/leave_cluster.h"
 #include "daybook/topics/internal/topic_copies.h"
@@ -43,6 +46,9 @@ DAYBOOK_FLAG(int, cluster_partitions, "Cluster", 0,
 DAYBOOK_FLAG(int, cluster_replication, "Cluster", 3,
              "required replication factor of the journal topic; with 1, losing a broker can lose commands, and with 2, "
              "commands wait while a broker is down");
+DAYBOOK_FLAG(std::string, cluster_retention, "Cluster", "",
+             "how long the journal keeps its records, such as 21d; an older replica or backup is replaced with another "
+             "instance's data; empty = for ever");
 DAYBOOK_FLAG(std::string, cluster_certificate_file, "Cluster", "",
              "TLS between the instances: this instance's certificate (PEM); empty = no TLS");
 DAYBOOK_FLAG(std::string, cluster_key_file, "Cluster", "",
@@ -104,6 +110,9 @@ class ClusterExtension final : public app::Extension {
       if (FlagValue(FLAGS_cluster_partitions) != 0) {
         return absl::InvalidArgumentError("--cluster_partitions needs --cluster");
       }
+      if (!FlagValue(FLAGS_cluster_retention).empty()) {
+        return absl::InvalidArgumentError("--cluster_retention needs --cluster");
+      }
       if (import_from_.empty()) return absl::OkStatus();
       return absl::InvalidArgumentError("--cluster_import needs --cluster, the topic to copy to");
     }
@@ -124,6 +133,9 @@ class ClusterExtension final : public app::Extension {
           "not be negative");
     }
     options_.copies = static_cast<std::size_t>(copies);
+    DAYBOOK_ASSIGN_OR_RETURN(options_.retention,
+                             bus::internal::ParseRetention("cluster_retention", FlagValue(FLAGS_cluster_retention)));
+    if (copies != 0 && journal_expires()) return cluster::internal::CopiesNeedWholeJournal();
     const TlsFiles tls = {FlagValue(FLAGS_cluster_certificate_file), FlagValue(FLAGS_cluster_key_file),
                           FlagValue(FLAGS_cluster_ca_file)};
     const int given = !tls.certificate_chain.empty() + !tls.private_key.empty() + !tls.client_authority.empty();
@@ -149,8 +161,10 @@ class ClusterExtension final : public app::Extension {
     kafka_.figures = BusFigures(host.metrics());
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<bus::Bus> opened, bus::OpenKafkaBus(kafka_));
     bus::Bus& bus = host.Keep(std::move(opened));
-    internal::JournalRequest request = {
-        .topic = options_.journal, .data_dir = options.data_dir, .replication = replication_};
+    internal::JournalRequest request = {.topic = options_.journal,
+                                        .data_dir = options.data_dir,
+                                        .replication = replication_,
+                                        .retention = options_.retention};
     request.Require(partitions_);
     DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, bus));
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, bus));
@@ -168,8 +182,8 @@ class ClusterExtension final : public app::Extension {
     auto log = std::make_shared<internal::ClusterLog>(bus, options_, partitions);
     log_ = log.get();
     options.shared_log = std::move(log);
-    const bool is_new = !options.data_dir.empty() && app::PartitionsIn(options.data_dir) == 0;
-    if (is_new && has_all && !options.must_exist) CopyFromOthers(bus, options.data_dir, partitions);
+    if (has_all) DAYBOOK_RETURN_IF_ERROR(CopyFromOthers(bus, options, plan));
+    internal::AddExpiredReplicaCopies(options.data_dir, host.copies());
     return absl::OkStatus();
   }
 
@@ -201,13 +215,20 @@ class ClusterExtension final : public app::Extension {
                              *bus);
   }
 
-  // The journal has everything, too: without a copy, the start only takes longer.
-  void CopyFromOthers(bus::Bus& bus, const std::string& data_dir, std::size_t partitions) const {
-    const absl::Status copied = cluster::CopyFromInstance(
-        {.journal = options_.journal, .partitions = partitions, .tls = options_.tls, .data_dir = data_dir}, bus);
-    if (copied.ok()) return;
+  bool journal_expires() const { return options_.retention != absl::InfiniteDuration(); }
+
+  absl::Status CopyFromOthers(bus::Bus& bus, const app::EngineOptions& engine,
+                              const internal::JournalPlan& plan) const {
+    const bool is_new = !engine.data_dir.empty() && app::PartitionsIn(engine.data_dir) == 0;
+    if (is_new && engine.must_exist) return absl::OkStatus();  // the engine refuses the directory
+    const cluster::InstanceCopyOptions copy = {options_.journal, plan.partitions, options_.tls, engine.data_dir};
+    if (internal::HasExpiredRecords(plan)) return internal::RefillExpiredReplica(copy, plan, bus);
+    // The journal has everything, too: without a copy, the start only takes longer.
+    const absl::Status copied = is_new ? cluster::CopyFromInstance(copy, bus) : absl::OkStatus();
+    if (copied.ok()) return copied;
     Log(LogLevel::kInfo, "this new instance reads the whole journal, since no other instance sent it a replica",
         {{"journal", options_.journal}, {"reason", copied.ToString()}});
+    return absl::OkStatus();
   }
 
   std::string import_from_;

@@ -3,9 +3,11 @@
 #include <cstdint>
 #include <map>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/base/reason.h"
+#include "daybook/bus/internal/retention.h"
 #include "daybook/bus/internal/topic_setup.h"
 #include "daybook/cluster/journal_topic.h"
 
@@ -24,15 +26,32 @@ constexpr char kUncleanElection[] = "unclean.leader.election.enable";
 
 std::string MarkerTopicOf(const std::string& journal) { return journal + ".marker"; }
 
-absl::Status CheckJournalSettings(const bus::TopicSpec& topic) {
-  std::map<std::string, std::string> wanted = JournalTopic(topic.topic, topic.partitions, topic.replication).config;
-  wanted.erase(kInSync);
-  wanted.erase(kUncleanElection);
+absl::Status CheckJournalSettings(const bus::TopicSpec& topic, absl::Duration retention) {
+  std::map<std::string, std::string> wanted =
+      JournalTopic(topic.topic, topic.partitions, topic.replication, retention).config;
+  for (const char* const name : {kInSync, kUncleanElection, "segment.ms"}) wanted.erase(name);
   std::vector<std::string> differences;
   bus::internal::AppendDifferences(wanted, topic, differences);
   if (differences.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(absl::StrJoin(differences, "; "),
-                                                    ". Correct the topic's settings, or the journal can lose records"));
+  std::string text =
+      absl::StrCat(absl::StrJoin(differences, "; "), ". Correct the topic's settings, or the journal can lose records");
+  if (absl::StrContains(text, "retention.ms=")) {
+    absl::StrAppend(&text, ". If its retention is intended, set --cluster_retention to it. Otherwise run: ",
+                    bus::internal::AlterCommand(topic.topic, bus::internal::RetentionConfig(retention)));
+  }
+  return absl::FailedPreconditionError(text);
+}
+
+absl::Status CopiesNeedWholeJournal() {
+  return absl::InvalidArgumentError(
+      "--copies cannot be combined with --cluster_retention, because a replica that moves is rebuilt from the whole "
+      "journal. Remove one of them");
+}
+
+absl::Status ReplicaExpired(const std::string& cause_and_step) {
+  return WithReason(absl::FailedPreconditionError(absl::StrCat(
+                        cause_and_step, ". If every replica and backup is too old, keep them all, ", kImportSteps)),
+                    "REPLICA_EXPIRED");
 }
 
 absl::Status CheckJournalReplication(const bus::TopicSpec& topic, int replication) {
@@ -52,8 +71,10 @@ absl::Status CheckJournalReplication(const bus::TopicSpec& topic, int replicatio
 
 std::string FindExpiry(const bus::TopicPartition& journal, const bus::OffsetRange& range) {
   if (range.begin <= bus::Offset()) return "";
-  return absl::StrCat("has lost the first ", range.begin.value(), " of the ", range.end.value(),
-                      " records of partition ", journal.partition.value(), " to retention or deletion");
+  return absl::StrCat(
+      "has lost the first ", range.begin.value(), " of the ", range.end.value(), " records of partition ",
+      journal.partition.value(),
+      " to retention or deletion (if that is intended, start with --cluster_retention instead of recovering)");
 }
 
 std::string DescribeReplica(const std::vector<std::optional<Position>>& ends) {

@@ -3,9 +3,11 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "daybook/bus/admin.h"
 #include "daybook/bus/consumer.h"
 #include "daybook/core/strong.h"
@@ -20,8 +22,19 @@ namespace daybook::cluster::internal {
 // deleted journal from one that never existed. Without a record it means nothing: an administrator may create it.
 std::string MarkerTopicOf(const std::string& journal);
 
-// kFailedPrecondition, naming the settings of `topic` with which Kafka deletes, rejects or misdates records.
-absl::Status CheckJournalSettings(const bus::TopicSpec& topic);
+// Precedes an instance's address in a record of the marker topic. A retention deletes the records that open terms, so
+// this is where new instances find the others.
+inline constexpr std::string_view kMarkerAddressPrefix = "used by ";
+
+// kFailedPrecondition, naming the settings of `topic` with which Kafka rejects or misdates records, or deletes them
+// before `retention` has passed.
+absl::Status CheckJournalSettings(const bus::TopicSpec& topic, absl::Duration retention = absl::InfiniteDuration());
+
+// kInvalidArgument: --copies was combined with a retention.
+absl::Status CopiesNeedWholeJournal();
+
+// kFailedPrecondition, reason REPLICA_EXPIRED. It adds the steps for the case that no replica is recent enough.
+absl::Status ReplicaExpired(const std::string& cause_and_step);
 
 // kFailedPrecondition if `topic` has fewer than `replication` replicas, or settings with which the failure of one
 // broker can lose committed records.

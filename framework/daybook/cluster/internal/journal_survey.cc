@@ -104,18 +104,21 @@ bool BeginsJournal(const bus::Record& raw, const JournalRecord& record) {
 }  // namespace
 
 absl::StatusOr<JournalSurvey> SurveyJournal(bus::Bus& bus, const std::string& topic, std::size_t partitions,
-                                            absl::Duration timeout) {
+                                            absl::Duration retention, absl::Duration timeout) {
   JournalEnds ends(topic, timeout);
   DAYBOOK_RETURN_IF_ERROR(ends.Open(bus, partitions));
   JournalSurvey survey;
+  survey.ranges = ends.ranges();
   for (std::size_t i = 0; i < partitions; ++i) {
     if (ends.ranges()[i].end > bus::Offset()) survey.used_partitions = i + 1;
-    if (survey.loss.empty()) survey.loss = FindExpiry(ends.partition(i), ends.ranges()[i]);
+    if (survey.loss.empty() && retention == absl::InfiniteDuration())
+      survey.loss = FindExpiry(ends.partition(i), ends.ranges()[i]);
   }
   if (!survey.loss.empty()) return survey;
   DAYBOOK_RETURN_IF_ERROR(ends.Read(JournalEnds::From::kFirst, [&](const bus::Record& raw, const JournalRecord& first) {
     NoteRecordedPartitions(raw, survey);
-    if (!BeginsJournal(raw, first)) {
+    const bool has_expired = survey.ranges[static_cast<std::size_t>(raw.partition.value())].begin > bus::Offset();
+    if (!has_expired && !BeginsJournal(raw, first)) {
       survey.loss = absl::StrCat("was recreated or compacted: partition ", raw.partition.value(),
                                  " lacks the record that began it");
     }

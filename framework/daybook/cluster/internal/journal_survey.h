@@ -16,14 +16,15 @@
 namespace daybook::cluster::internal {
 
 struct JournalSurvey {
-  std::size_t used_partitions = 0;      // up to the last one that has had a record
-  std::size_t recorded_partitions = 0;  // the lowest number in the records' headers; 0 = only release 0.2.0 wrote them
-  std::string loss;                     // a finding for JournalLost; empty = every partition has its beginning
+  std::size_t used_partitions = 0;       // up to the last one that has had a record
+  std::size_t recorded_partitions = 0;   // the lowest number in the records' headers; 0 = only release 0.2.0 wrote them
+  std::string loss;                      // a finding for JournalLost; empty = none
+  std::vector<bus::OffsetRange> ranges;  // by partition
 };
 
-// `partitions` is the number that the topic has now.
+// `partitions` is the number that the topic has now. With a finite `retention`, expired records are no loss.
 absl::StatusOr<JournalSurvey> SurveyJournal(bus::Bus& bus, const std::string& topic, std::size_t partitions,
-                                            absl::Duration timeout);
+                                            absl::Duration retention, absl::Duration timeout);
 
 // By partition: the timelines and the identity that an import has written as the first batch. Without them,
 // it is the original timeline. Precondition: no import is under way.

@@ -9,6 +9,8 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/base/strings.h"
+#include "daybook/bus/internal/retention.h"
 #include "daybook/bus/kept_topic.h"
 #include "daybook/bus/send_and_wait.h"
 #include "daybook/cluster/internal/journal_checks.h"
@@ -18,6 +20,8 @@ namespace {
 
 constexpr absl::Duration kWatchTimeout = absl::Seconds(2);
 constexpr absl::Duration kUntilFirstRecord = absl::Milliseconds(100);
+// Keeps the addresses of running instances among the last records of the marker topic.
+constexpr absl::Duration kAnnounceInterval = absl::Hours(6);
 // A broker that has just started may not know the topic, or all its records, for a few seconds.
 constexpr int kChecksToConfirmLoss = 4;
 
@@ -25,6 +29,12 @@ constexpr int kChecksToConfirmLoss = 4;
 bool MissesItsRecord(const PartitionState& replica) {
   const std::string reason = ReasonOf(replica.health);
   return reason == "TOPIC_RECREATED" || reason == "OFFSET_OUT_OF_RANGE" || reason == "PARTITION_GONE";
+}
+
+// A leader applies its records before it reads them, so its reader can be out of range although its replica is not.
+bool IsOvertakenByExpiry(const PartitionState& replica, const bus::OffsetRange& range) {
+  if (replica.health.ok() || range.begin == bus::Offset()) return false;
+  return replica.copy.next < range.begin || ReasonOf(replica.health) == "OFFSET_OUT_OF_RANGE";
 }
 
 }  // namespace
@@ -46,6 +56,11 @@ JournalWatch::Findings JournalWatch::findings() const {
   return findings_;
 }
 
+void JournalWatch::Announce(std::string address) {
+  absl::MutexLock lock(&mu_);
+  new_address_ = std::move(address);
+}
+
 void JournalWatch::Run(const std::stop_token& stop) {
   const std::stop_callback wake(stop, [this] { absl::MutexLock lock(&mu_); });  // re-evaluates the condition
   const auto is_stopped = [&stop] { return stop.stop_requested(); };
@@ -61,6 +76,10 @@ void JournalWatch::Run(const std::stop_token& stop) {
       }
       if (found.ok()) Publish(*std::move(found));
       next_check = MonotonicNow() + options_.interval;
+    }
+    if (absl::MutexLock lock(&mu_); !new_address_.empty()) {
+      address_ = std::exchange(new_address_, "");
+      marker_at_ = MonotonicNow();
     }
     // Without a record, the marker would keep the other instances of a new cluster from starting.
     const bool is_empty = std::all_of(ends_.begin(), ends_.end(), [](bus::Offset end) { return end == bus::Offset(); });
@@ -86,17 +105,20 @@ absl::StatusOr<JournalWatch::Findings> JournalWatch::Check(const std::vector<Par
     found.loss = absl::StrCat("was recreated with ", partitions, " partitions instead of ", ends_.size());
     return found;
   }
-  found.topic = CheckJournalSettings(*topic);
+  found.topic = CheckJournalSettings(*topic, options_.retention);
+  found.retention = bus::internal::CheckRecordsExpire(*topic, bus::internal::RetentionConfig(options_.retention));
   found.topic.Update(CheckJournalReplication(*topic, options_.replication));
   found.unused_partitions = partitions - ends_.size();
-  DAYBOOK_RETURN_IF_ERROR(CheckOffsets(partitions, stop, found));
-  if (found.loss.empty() && std::any_of(replicas.begin(), replicas.end(), MissesItsRecord)) {
+  DAYBOOK_RETURN_IF_ERROR(CheckOffsets(partitions, replicas, stop, found));
+  if (found.loss.empty() && !found.is_replica_expired &&
+      std::any_of(replicas.begin(), replicas.end(), MissesItsRecord)) {
     found.loss = "was recreated, or its brokers have lost records: it lacks one that this instance has read";
   }
   return found;
 }
 
-absl::Status JournalWatch::CheckOffsets(std::size_t partitions, const std::stop_token& stop, Findings& found) {
+absl::Status JournalWatch::CheckOffsets(std::size_t partitions, const std::vector<PartitionState>& replicas,
+                                        const std::stop_token& stop, Findings& found) {
   for (std::size_t i = 0; i < partitions && found.loss.empty(); ++i) {
     if (stop.stop_requested()) return absl::CancelledError("the instance is stopping");
     const bus::TopicPartition journal = {options_.topic, bus::BusPartition(static_cast<std::int32_t>(i))};
@@ -109,6 +131,9 @@ absl::Status JournalWatch::CheckOffsets(std::size_t partitions, const std::stop_
     } else if (range.end < ends_[i]) {
       found.loss = absl::StrCat("was recreated, or its brokers have lost records: partition ", i, " has ",
                                 range.end.value(), " records, and had ", ends_[i].value());
+    } else if (options_.retention != absl::InfiniteDuration()) {
+      ends_[i] = range.end;
+      found.is_replica_expired = found.is_replica_expired || IsOvertakenByExpiry(replicas[i], range);
     } else {
       ends_[i] = range.end;
       found.loss = FindExpiry(journal, range);
@@ -126,6 +151,9 @@ void JournalWatch::Publish(Findings found) {
   const Findings before = findings();
   if (!found.topic.ok() && found.topic != before.topic) {
     Log(LogLevel::kWarning, "the journal is at risk", {{"journal", options_.topic}, {"error", found.topic.ToString()}});
+  }
+  if (!found.retention.ok() && found.retention != before.retention) {
+    Log(LogLevel::kWarning, "a retention is not applied yet", {{"advice", std::string(found.retention.message())}});
   }
   if (found.unused_partitions > before.unused_partitions) {
     Log(LogLevel::kWarning, "partitions were added to the journal's topic, and stay unused",
@@ -145,16 +173,18 @@ absl::Status JournalWatch::WriteMarker() {
   DAYBOOK_ASSIGN_OR_RETURN(const auto reader, bus_.NewConsumer({.name = "marker"}));
   DAYBOOK_ASSIGN_OR_RETURN(const bus::OffsetRange range,
                            reader->Offsets({marker, bus::BusPartition(0)}, kWatchTimeout));
-  if (range.end > bus::Offset()) return absl::OkStatus();
+  if (range.end > bus::Offset() && address_.empty()) return absl::OkStatus();
+  const std::string value = address_.empty() ? "used" : absl::StrCat(ToAbsl(kMarkerAddressPrefix), address_);
   const bus::OutgoingRecord record = {
-      .topic = marker, .partition = bus::BusPartition(0), .key = options_.topic, .value = "used"};
+      .topic = marker, .partition = bus::BusPartition(0), .key = options_.topic, .value = value};
   return bus::SendAndWait(bus_, "marker", {&record, 1}, 2 * kWatchTimeout);
 }
 
 void JournalWatch::TendMarker() {
   const absl::Status written = WriteMarker();
   const bool is_refused = absl::IsPermissionDenied(written) || absl::IsInvalidArgument(written);
-  marker_at_ = written.ok() ? absl::InfiniteDuration() : MonotonicNow() + options_.interval * (is_refused ? 5 : 0);
+  const absl::Duration renewal = address_.empty() ? absl::InfiniteDuration() : kAnnounceInterval;
+  marker_at_ = MonotonicNow() + (written.ok() ? renewal : options_.interval * (is_refused ? 5 : 0));
   if (written.ok()) marker_refusal_ = absl::OkStatus();
   if (!is_refused) return;
   const absl::Status refusal = Annotate(written, MarkerTopicOf(options_.topic) + " cannot be written");

@@ -28,7 +28,8 @@ class JournalWatch {
   struct Options {
     std::string topic;
     absl::Duration interval;
-    int replication = 0;  // the least that the topic should have
+    int replication = 0;                                  // the least that the topic should have
+    absl::Duration retention = absl::InfiniteDuration();  // likewise; if it is finite, an expiry is no loss
     // Both are called on the watch's thread, `on_loss` at most once. A loss is final.
     std::function<std::vector<PartitionState>()> replicas;
     std::function<void(const std::string& finding)> on_loss;
@@ -37,12 +38,16 @@ class JournalWatch {
     std::string loss;                   // for JournalLost; empty = none
     absl::Status topic;                 // OK, or what an operator must correct before it does harm
     std::size_t unused_partitions = 0;  // added to the topic after the journal began
+    absl::Status retention = {};        // OK, or how to apply the retention to the topic
+    bool is_replica_expired = false;    // a replica has stopped, because records expired before it had read them
   };
 
   // Errors as bus::Bus::NewConsumer.
   static absl::StatusOr<std::unique_ptr<JournalWatch>> Start(Options options, bus::Bus& bus);
 
   Findings findings() const ABSL_LOCKS_EXCLUDED(mu_);
+  // From now on, the marker topic tells new instances that this one is at `address`.
+  void Announce(std::string address) ABSL_LOCKS_EXCLUDED(mu_);
   // Does not wait for a check that is under way; the destructor does.
   void RequestStop() { thread_.request_stop(); }
 
@@ -52,7 +57,8 @@ class JournalWatch {
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   // An error means that the brokers did not answer, which proves nothing.
   absl::StatusOr<Findings> Check(const std::vector<PartitionState>& replicas, const std::stop_token& stop);
-  absl::Status CheckOffsets(std::size_t partitions, const std::stop_token& stop, Findings& found);
+  absl::Status CheckOffsets(std::size_t partitions, const std::vector<PartitionState>& replicas,
+                            const std::stop_token& stop, Findings& found);
   void Publish(Findings found) ABSL_LOCKS_EXCLUDED(mu_);
   void TendMarker();
   absl::Status WriteMarker();
@@ -65,11 +71,13 @@ class JournalWatch {
   std::vector<bus::Offset> ends_;  // by partition: how far the journal is known to have reached
   int suspicions_ = 0;             // consecutive checks that found a loss
   bool has_expired_ = false;       // no lagging broker reports that, so it needs no confirmation
-  absl::Duration marker_at_;       // when to write it next; infinite once it is written
+  absl::Duration marker_at_;       // when to write it next; infinite once it is written without an address
+  std::string address_;            // for the marker; empty = none
   absl::Status marker_refusal_;    // OK again once the marker is written
 
   mutable absl::Mutex mu_;
   Findings findings_ ABSL_GUARDED_BY(mu_);
+  std::string new_address_ ABSL_GUARDED_BY(mu_);  // until the thread takes it
   std::jthread thread_;
 };
 

@@ -49,5 +49,23 @@ TEST(JournalWatchTest, ReportsARefusedMarkerUntilItIsWritten) {
   EXPECT_TRUE(testing::Eventually([&] { return (*watch)->findings().topic.ok(); }));
 }
 
+TEST(JournalWatchTest, WithARetentionAReplicaThatIsOvertakenIsNoLossOfTheJournal) {
+  const auto memory = bus::NewMemoryBus();
+  ASSERT_EQ(memory->admin().CreateTopic(JournalTopic("journal", 1, 1), absl::Minutes(1)), absl::OkStatus());
+  const bus::OutgoingRecord record = {.topic = "journal", .value = "first"};
+  ASSERT_EQ(bus::SendAndWait(*memory, "test", {&record, 1}, absl::Minutes(1)), absl::OkStatus());
+  ASSERT_TRUE(memory->admin().DeleteRecords({"journal", bus::BusPartition(0)}, bus::Offset(1), absl::Minutes(1)).ok());
+  std::vector<PartitionState> replicas(1);
+  replicas[0].health = absl::DataLossError("records are missing");
+  const auto watch = internal::JournalWatch::Start({.topic = "journal",
+                                                    .interval = absl::Milliseconds(5),
+                                                    .retention = absl::Hours(1),
+                                                    .replicas = [&] { return replicas; },
+                                                    .on_loss = [](const std::string& loss) { ADD_FAILURE() << loss; }},
+                                                   *memory);
+  ASSERT_EQ(watch.status(), absl::OkStatus());
+  EXPECT_TRUE(testing::Eventually([&] { return (*watch)->findings().is_replica_expired; }));
+}
+
 }  // namespace
 }  // namespace daybook::cluster::journal_watch_test

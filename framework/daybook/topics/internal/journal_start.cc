@@ -51,12 +51,12 @@ absl::StatusOr<Marker> ReadMarker(const JournalRequest& request, bus::Bus& bus) 
 
 bus::TopicSpec WantedTopic(const JournalRequest& request, std::size_t partitions) {
   return cluster::JournalTopic(request.topic, static_cast<std::int32_t>(partitions),
-                               static_cast<std::int16_t>(request.replication));
+                               static_cast<std::int16_t>(request.replication), request.retention);
 }
 
 // For a journal without records. One that is in use only gets a warning, since a refusal would add an outage.
 absl::Status CheckNewTopic(const JournalRequest& request, const bus::TopicSpec& topic) {
-  DAYBOOK_RETURN_IF_ERROR(cluster::internal::CheckJournalSettings(topic));
+  DAYBOOK_RETURN_IF_ERROR(cluster::internal::CheckJournalSettings(topic, request.retention));
   int in_sync = 0;
   if (absl::SimpleAtoi(bus::internal::ValueInEffect(topic, "min.insync.replicas"), &in_sync) &&
       in_sync > topic.replication) {
@@ -159,15 +159,16 @@ absl::StatusOr<JournalPlan> PlanJournal(const JournalRequest& request, bus::Bus&
   DAYBOOK_RETURN_IF_ERROR(bus::internal::WithHowToCreate(topic.status(), WantedTopic(request, wanted)));
   const auto in_topic = static_cast<std::size_t>(topic->partitions);
   const absl::StatusOr<JournalSurvey> survey =
-      cluster::internal::SurveyJournal(bus, request.topic, in_topic, kJournalTimeout);
+      cluster::internal::SurveyJournal(bus, request.topic, in_topic, request.retention, kJournalTimeout);
   if (!survey.ok()) return Annotate(survey.status(), absl::StrCat("journal ", request.topic));
   if (!survey->loss.empty()) return RefuseLoss(request, survey->loss);
   if (survey->used_partitions == 0) DAYBOOK_RETURN_IF_ERROR(CheckIsNew(request, marker, "has no records"));
   DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partitions, CountPartitions(request, *survey, in_topic, in_directory));
   DAYBOOK_RETURN_IF_ERROR(CheckPartitionsFlag(request, partitions));
-  DAYBOOK_RETURN_IF_ERROR(survey->used_partitions == 0 ? CheckNewTopic(request, *topic)
-                                                       : cluster::internal::CheckJournalSettings(*topic));
-  return JournalPlan{partitions, false};
+  DAYBOOK_RETURN_IF_ERROR(survey->used_partitions == 0
+                              ? CheckNewTopic(request, *topic)
+                              : cluster::internal::CheckJournalSettings(*topic, request.retention));
+  return JournalPlan{partitions, false, survey->ranges};
 }
 
 absl::Status CreateJournal(const JournalRequest& request, const JournalPlan& plan, bus::Bus& bus) {

@@ -4,9 +4,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "daybook/bus/bus.h"
 
 // Compares a data directory with the journal's topic before an instance, or an import, opens either.
@@ -27,6 +29,7 @@ struct JournalRequest {
   std::size_t default_partitions = 16;  // of a new topic
   For purpose = For::kInstance;         // only an import may replace a journal that was deleted
   bool needs_one_partition = false;
+  absl::Duration retention = absl::InfiniteDuration();  // of a new topic, and the least of an existing one
 
   // Demands exactly so many partitions, unless `count` is 0.
   void Require(std::size_t count) {
@@ -39,6 +42,7 @@ struct JournalRequest {
 struct JournalPlan {
   std::size_t partitions = 0;  // of the journal. Its topic may have more, which stay unused
   bool creates_topic = false;
+  std::vector<bus::OffsetRange> ranges = {};  // by partition, if the topic exists
 };
 
 // Changes nothing. kFailedPrecondition, with a safe next step:

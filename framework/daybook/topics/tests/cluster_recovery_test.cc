@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -9,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +20,7 @@
 #include "daybook/app/app.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/send_and_wait.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/journal_record.h"
 #include "daybook/cluster/journal_topic.h"
@@ -29,8 +32,10 @@
 #include "daybook/topics/command_side.h"
 #include "daybook/topics/copy_folders.h"
 #include "daybook/topics/internal/cluster_log.h"
+#include "daybook/topics/internal/expired_replica.h"
 #include "daybook/topics/internal/journal_start.h"
 #include "daybook/topics/internal/leave_cluster.h"
+#include "daybook/topics/store_folders.h"
 
 namespace daybook::topics::cluster_recovery_test {
 namespace {
@@ -122,6 +127,7 @@ struct StartOptions {
   std::size_t partitions = kPartitions;  // --partitions
   std::size_t copies = 0;
   int replication = 1;
+  absl::Duration retention = absl::InfiniteDuration();
 };
 
 class ClusterRecoveryTest : public ::testing::Test {
@@ -132,10 +138,18 @@ class ClusterRecoveryTest : public ::testing::Test {
   }
 
   absl::StatusOr<Node> TryJoin(const std::string& name, const StartOptions& start = {}) {
-    const internal::JournalRequest request = {start.journal, Path(name), start.partitions, start.replication};
+    internal::JournalRequest request = {start.journal, Path(name), start.partitions, start.replication};
+    request.retention = start.retention;
     DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, *bus_));
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, *bus_));
+    if (internal::HasExpiredRecords(plan)) {
+      DAYBOOK_RETURN_IF_ERROR(
+          internal::RefillExpiredReplica({start.journal, plan.partitions, std::nullopt, Path(name)}, plan, *bus_));
+    }
     cluster::InstanceOptions options;
+    const auto folders = std::make_shared<StoreFolders>();
+    options.make_folder = [folders] { return folders->Make(); };
+    options.retention = start.retention;
     options.journal = start.journal;
     options.drain_timeout = absl::ZeroDuration();
     options.journal_check_interval = absl::Milliseconds(20);
@@ -144,6 +158,7 @@ class ClusterRecoveryTest : public ::testing::Test {
     if (start.copies != 0) options.folders = CopyFoldersOf({Path(name), plan.partitions, kRetention});
     const auto log = std::make_shared<internal::ClusterLog>(*bus_, options, plan.partitions);
     DAYBOOK_ASSIGN_OR_RETURN(auto engine, MakeApp(start.copies).Open({.data_dir = Path(name), .shared_log = log}));
+    if (start.copies == 0) folders->Open(Path(name), engine->stores(), [] { return absl::OkStatus(); });
     return Node{std::move(engine), log->instance()};
   }
   absl::StatusOr<Node> TryAlone(const std::string& name, std::size_t partitions = kPartitions) {
@@ -365,6 +380,104 @@ TEST(JournalSettingsTest, ThoseThatLoseRecordsAreNamed) {
   topic.config.erase("retention.ms");
   EXPECT_THAT(TextOf(cluster::internal::CheckJournalSettings(topic)),
               AllOf(HasSubstr("cleanup.policy=compact, not delete"), HasSubstr("retention.ms=(default), not -1")));
+}
+
+// --- A retention -----------------------------------------------------------------------------------------------------
+
+class JournalRetentionTest : public ClusterRecoveryTest {
+ protected:
+  void ExpireAll() {
+    for (std::int32_t i = 0; i < static_cast<std::int32_t>(kPartitions); ++i) {
+      ASSERT_EQ(bus_->admin().DeleteRecords({kJournal, bus::BusPartition(i)}, End(i), kLong), absl::OkStatus());
+    }
+  }
+  // Waits until the instance leads every partition, and the marker topic has its address.
+  void AwaitLeading(const Node& node) {
+    ASSERT_TRUE(testing::Eventually([&] {
+      const auto tail = bus::ReadTail(*bus_, {"journal.marker", bus::BusPartition(0)}, 1, kLong);
+      const auto all = node.instance->Partitions();
+      return tail.ok() && !tail->empty() && tail->records()[0].value == "used by " + node.instance->address() &&
+             std::all_of(all.begin(), all.end(), [](const auto& one) { return one.is_owner; });
+    }));
+  }
+
+  const StartOptions expiring_ = {.retention = absl::Hours(24 * 21)};
+};
+
+TEST_F(JournalRetentionTest, AnIdleClusterWhoseRecordsHaveAllExpiredStartsAndFailsOver) {
+  Join("a", expiring_).OpenAccounts();
+  AwaitLeading(Join("a", expiring_));  // its terms have no batches
+  CopyDirectory("a", "b");
+  ExpireAll();
+  std::optional<Node> first = Join("a", expiring_);
+  const Node second = Join("b", expiring_);
+  first->DepositToAll();
+  first.reset();
+  second.DepositToAll();
+  EXPECT_EQ(second.events(), 3U * kAccounts);
+  EXPECT_EQ(second.instance->health(), absl::OkStatus());
+  EXPECT_EQ(second.instance->topic_health(), absl::OkStatus());
+}
+
+TEST_F(JournalRetentionTest, AFormerLeaderStaysFencedAfterTheRecordOfItsSuccessorHasExpired) {
+  cluster::Term former;
+  {
+    const Node node = Join("a", expiring_);
+    node.OpenAccounts();
+    former = node.instance->Partitions()[0].term;
+  }
+  AwaitLeading(Join("a", expiring_));
+  ExpireAll();
+  const std::string late =
+      cluster::EncodeRecord(cluster::BatchRecord{former.epoch, former.writer, former.next, true, "damaged"});
+  const bus::OutgoingRecord record = {.topic = kJournal, .partition = bus::BusPartition(0), .value = late};
+  ASSERT_EQ(bus::SendAndWait(*bus_, "test", {&record, 1}, kLong), absl::OkStatus());
+  Join("a", expiring_).DepositToAll();
+}
+
+TEST_F(JournalRetentionTest, AnOldOrNewReplicaIsRefusedUntilAnotherInstanceRefillsIt) {
+  Join("a", expiring_).OpenAccounts();
+  CopyDirectory("a", "old");
+  Join("a", expiring_).DepositToAll();
+  ExpireAll();
+  const auto advice = AllOf(HasSubstr("REPLICA_EXPIRED"), HasSubstr("recent replica"), HasSubstr("--cluster_import"));
+  EXPECT_THAT(JoinRefusal("old", expiring_), AllOf(advice, HasSubstr("is too old")));
+  EXPECT_THAT(JoinRefusal("new", expiring_), AllOf(advice, HasSubstr("has no data")));
+  Alone("standalone").OpenAccounts();
+
+  const Node peer = Join("a", expiring_);
+  AwaitLeading(peer);
+  peer.DepositToAll();
+  for (std::int32_t i = 0; i < static_cast<std::int32_t>(kPartitions); ++i) {  // only the marker names the peer now
+    const cluster::Term term = peer.instance->Partitions()[static_cast<std::size_t>(i)].term;
+    const bus::Offset opened(End(i).value() - static_cast<std::int64_t>(term.next.value()));
+    ASSERT_TRUE(bus_->admin().DeleteRecords({kJournal, bus::BusPartition(i)}, opened.Next(), kLong).ok());
+  }
+  EXPECT_THAT(JoinRefusal("standalone", expiring_), HasSubstr("REPLICA_MISMATCH"));
+  for (const char* const name : {"old", "new"}) EXPECT_EQ(Join(name, expiring_).events(), 3U * kAccounts) << name;
+  internal::DataCopies copies;
+  for (const char* const name : {"old", "new", "standalone"}) internal::AddExpiredReplicaCopies(Path(name), copies);
+  ASSERT_EQ(copies.size(), 1U);
+  EXPECT_EQ(copies[0].lifetime(), absl::InfiniteDuration());
+  EXPECT_TRUE(fs::exists(Path("old/expired-replica-1/events")));
+  peer.DepositToAll();
+}
+
+TEST_F(JournalRetentionTest, AnInstanceNeitherChangesTheTopicNorAcceptsAShorterRetention) {
+  const StartOptions other = {.journal = "other", .retention = expiring_.retention};
+  Join("unlimited", {.journal = "other"}).OpenAccounts();
+  const Node node = Join("unlimited", other);
+  EXPECT_TRUE(testing::Eventually([&] { return !node.instance->topic_health().ok(); }));
+  EXPECT_THAT(TextOf(node.instance->topic_health()),
+              HasSubstr("other --add-config retention.ms=1814400000,segment.ms=86400000"));
+  node.DepositToAll();
+
+  Join("a", expiring_).OpenAccounts();
+  EXPECT_THAT(JoinRefusal("a"), HasSubstr("set --cluster_retention"));
+  EXPECT_THAT(JoinRefusal("a", {.retention = 2 * expiring_.retention}), HasSubstr("set --cluster_retention"));
+  EXPECT_THAT(JoinRefusal("b", {.copies = 2, .retention = expiring_.retention}), HasSubstr("--copies cannot"));
+  ExpireAll();
+  EXPECT_THAT(JoinRefusal("a"), HasSubstr("start with --cluster_retention"));
 }
 
 // --- Topics that an administrator has created ------------------------------------------------------------------------

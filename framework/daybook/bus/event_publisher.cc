@@ -19,11 +19,14 @@
 #include "daybook/base/trace.h"
 #include "daybook/bus/event_record.h"
 #include "daybook/bus/internal/deliveries.h"
+#include "daybook/bus/internal/erasing_types.h"
 #include "daybook/bus/internal/event_substitute.h"
 #include "daybook/bus/internal/fenced_writer.h"
 #include "daybook/bus/internal/publisher_checkpoint.h"
 #include "daybook/bus/internal/publisher_role.h"
+#include "daybook/bus/internal/route_checks.h"
 #include "daybook/bus/internal/state_record.h"
+#include "daybook/bus/internal/topic_receipt.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/bus/internal/topic_watch.h"
 #include "daybook/codec/envelope.h"
@@ -65,6 +68,7 @@ struct Lane {
   std::optional<std::size_t> states;  // likewise
   std::unique_ptr<StateFold> fold;    // set iff states is
   std::vector<std::string> types;     // of the command that is being read
+  internal::ErasingTypes erasing;
 };
 
 // The command's way through the log and onto the topic, as steps of its trace.
@@ -87,25 +91,6 @@ std::string TimelinesBefore(const store::internal::Timelines& all, Position posi
     if (start.after < position) before.Fork(start.timeline, start.after);
   }
   return before.ToString();
-}
-
-absl::Status CheckRoutes(const std::vector<EventRoute>& routes) {
-  if (routes.empty()) return absl::InvalidArgumentError("EventPublisherOptions: no routes");
-  StringMap<bool> seen;
-  for (const EventRoute& route : routes) {
-    if (route.category.empty() || route.events_topic.empty()) {
-      return absl::InvalidArgumentError("EventRoute: category and events_topic must be given");
-    }
-    if (route.state_topic.empty() != (route.state == nullptr)) {
-      return absl::InvalidArgumentError(absl::StrCat(route.category, ": state_topic and state must be set together"));
-    }
-    for (const std::string& name : {"category " + route.category, route.events_topic, route.state_topic}) {
-      if (!name.empty() && !seen.emplace(name, true).second) {
-        return absl::InvalidArgumentError(absl::StrCat("EventRoute: ", name, " is given twice"));
-      }
-    }
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace
@@ -134,6 +119,7 @@ struct EventPublisher::Impl {
     const BusPartition partition(static_cast<std::int32_t>(options.partition.value()));
     for (std::size_t i = 0; i < outputs.size(); ++i) {
       topics.push_back({{outputs[i].topic, partition}, outputs[i].kind, role.partitions, role.is_recoverable});
+      topics.back().may_expire = role.receipt_interval != absl::InfiniteDuration();
       all_outputs.push_back(i);
       if (outputs[i].kind == TopicKind::kEvents) events_outputs.push_back(i);
     }
@@ -159,6 +145,7 @@ struct EventPublisher::Impl {
   absl::Status Follow(store::Subscription& log);
   absl::Status CheckFencedTopics();
   void StoreCheckpointIfDue(const store::EventView& last);
+  absl::Status StoreReceiptsIfDue();
   absl::Status Publish(std::span<const store::EventView> events);
   absl::Status PrepareEvent(const store::EventView& event);
   absl::Status PrepareState(const store::EventView& event);
@@ -197,6 +184,7 @@ struct EventPublisher::Impl {
   std::optional<internal::FencedWriter> fenced;  // during an attempt, if it is
   std::uint64_t term = 0;                        // in which the attempt began
   absl::Duration watch_at;
+  absl::Duration receipts_at;
   Position checkpointed;
   std::vector<Output> outputs;
   std::vector<Lane> lanes;
@@ -428,6 +416,7 @@ absl::Status EventPublisher::Impl::Follow(store::Subscription& log) {
       limits.events_max = std::min(limits.events_max * 4, store::BatchLimits().events_max);
     }
     DAYBOOK_RETURN_IF_ERROR(deliveries->failure());
+    DAYBOOK_RETURN_IF_ERROR(StoreReceiptsIfDue());
     if (refused_up_to && deliveries->published() >= *refused_up_to) {
       refused_up_to.reset();
       SetReadiness(absl::OkStatus());
@@ -452,6 +441,18 @@ void EventPublisher::Impl::StoreCheckpointIfDue(const store::EventView& last) {
   for (const Output& output : outputs) checkpoint.last[output.checkpoint_key] = output.last;
   role.store_checkpoint({checkpoint_source, checkpoint.ToString()});
   checkpointed = last.position;
+}
+
+absl::Status EventPublisher::Impl::StoreReceiptsIfDue() {
+  if (!topics.front().may_expire || read_at < receipts_at) return absl::OkStatus();
+  receipts_at = read_at + role.receipt_interval;
+  for (const std::size_t& i : events_outputs) {
+    if (!deliveries->WaitUntilAnswered({&i, 1}, absl::ZeroDuration()) || !deliveries->failure().ok()) continue;
+    const Offset end = fenced ? fenced->EndOf(i) : watch->EndOf(i);
+    DAYBOOK_ASSIGN_OR_RETURN(auto receipt, internal::NewReceipt(store, topics[i], outputs[i].last, end));
+    if (receipt) role.store_checkpoint(*std::move(receipt));
+  }
+  return absl::OkStatus();
 }
 
 // Events first, before states are even made: they are waited for. If one cannot be published, all before it is.
@@ -551,7 +552,9 @@ absl::Status EventPublisher::Impl::PrepareEvent(const store::EventView& event) {
     DAYBOOK_ASSIGN_OR_RETURN(shown, next.substitute.PublicEvent(event, metadata, role));
   }
   if (lane == nullptr) shown = next.substitute.Placeholder(event, metadata);
-  const EventToSend outgoing = {&shown, options.partition, events.last, role.partitions, is_public};
+  const bool erases =
+      lane != nullptr && shown.type != kOmittedType && lane->erasing.Has(event.type, lane->route->upcasters);
+  const EventToSend outgoing = {&shown, options.partition, events.last, role.partitions, is_public, erases};
   DAYBOOK_ASSIGN_OR_RETURN(next.record, EncodeEvent(events.topic, outgoing, next.headers));
   if (timelines.At(event.position) != 0) {
     next.headers.Add(kTimelinesHeader, TimelinesBefore(timelines, event.position));
@@ -640,7 +643,7 @@ absl::StatusOr<std::unique_ptr<EventPublisher>> EventPublisher::Start(EventPubli
 absl::StatusOr<std::unique_ptr<EventPublisher>> EventPublisher::StartAs(internal::PublisherRole role,
                                                                         EventPublisherOptions options, Bus& bus,
                                                                         store::EventStore& store) {
-  DAYBOOK_RETURN_IF_ERROR(CheckRoutes(options.routes));
+  DAYBOOK_RETURN_IF_ERROR(internal::CheckRoutes(options.routes));
   if (role.offsets == nullptr) role.offsets = std::make_shared<internal::OffsetReader>(bus);
   auto impl = std::make_unique<Impl>(std::move(role), std::move(options), bus, store);
   {

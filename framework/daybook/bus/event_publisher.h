@@ -92,6 +92,7 @@ struct EventPublisherStats {
 //      (EVENTS_MISSING) or all of them (TOPIC_EXPIRED) to retention, or was made anew under a running publisher
 //      (TOPIC_RECREATED). So does an event whose category has no route (NO_ROUTE): nothing is skipped. After
 //      TOPIC_AHEAD_OF_LOG, TOPIC_OF_ANOTHER_LOG and TOPIC_RECREATED it stays stopped.
+//      With --events_retention, expired records that the log accounts for are no error.
 //   4. Everything else is tried again for ever.
 class EventPublisher {
  public:

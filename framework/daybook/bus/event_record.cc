@@ -91,6 +91,7 @@ absl::StatusOr<OutgoingRecord> EncodeEvent(std::string_view topic, const EventTo
   if (to_send.previous != Position()) {
     context.extensions.emplace_back(kPrevious, cloudevents::SequenceText(to_send.previous));
   }
+  if (to_send.erases) context.extensions.emplace_back(kErasesAttribute, "true");
   headers.Clear();
   DAYBOOK_RETURN_IF_ERROR(Annotate(cloudevents::EncodeBinary(context, headers), at()));
   OutgoingRecord record;

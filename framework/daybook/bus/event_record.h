@@ -58,6 +58,9 @@ inline constexpr std::string_view kOmittedType = "daybook.v1.Omitted";
 // do not have it. docs/internals/formats/cloudevents.md describes the value.
 inline constexpr std::string_view kTimelinesHeader = "daybook.timelines";
 
+// The CloudEvents extension attribute of an event that erases personal data from its stream. Its value is "true".
+inline constexpr std::string_view kErasesAttribute = "erases";
+
 // What is known of an event for writing it.
 struct EventToSend {
   const store::EventView* event = nullptr;
@@ -65,6 +68,7 @@ struct EventToSend {
   Position previous;
   std::uint32_t partitions = 1;
   bool is_public = false;
+  bool erases = false;  // adds the attribute `erases`
 };
 
 // The record refers to `topic`, `*to_send.event` and `headers`, whose content is replaced. kDataLoss: the stored

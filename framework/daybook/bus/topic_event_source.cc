@@ -40,8 +40,9 @@ absl::Status Explain(const absl::Status& status) {
     return Annotate(status, absl::StrCat("the topics are not those that it was built from (", kRebuildAdvice, ")"));
   }
   if (reason == "OFFSET_OUT_OF_RANGE") {
-    return Annotate(status, absl::StrCat("the topics do not hold what comes next, because they were recreated or have ",
-                                         "lost records (", kRebuildAdvice, ")"));
+    return Annotate(status,
+                    absl::StrCat("the topics do not hold what comes next, because they were recreated or have ",
+                                 "lost records. ", internal::kRefillAdvice, " (otherwise, ", kRebuildAdvice, ")"));
   }
   return status;
 }
@@ -61,20 +62,21 @@ bool IsForeign(const Record& record) {
   return !context.ok() || context->sequence == Position();
 }
 
-// A topic whose records have all expired looks like one that never had any, except for its offsets.
-absl::Status CheckNotExpired(Bus& bus, const TopicPartition& partition, absl::Duration timeout) {
+// For a topic without events. One whose records have all expired differs from a new one only by its offsets.
+absl::StatusOr<Position> LastExpiredPosition(Bus& bus, const LaneMark& mark, absl::Duration timeout) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Consumer> consumer, bus.NewConsumer({.name = "tail"}));
-  DAYBOOK_ASSIGN_OR_RETURN(const OffsetRange range, consumer->Offsets(partition, timeout));
-  if (range.begin == Offset(0)) return absl::OkStatus();
-  return internal::EventsMissing(
-      absl::StrCat(partition.ToString(), " has lost its first ", range.begin.value(), " records, and has no event"));
+  DAYBOOK_ASSIGN_OR_RETURN(const OffsetRange range, consumer->Offsets(mark.partition, timeout));
+  if (range.begin == Offset(0)) return Position();
+  if (range.begin <= mark.next()) return mark.position;
+  return internal::EventsMissing(absl::StrCat(mark.partition.ToString(), " has lost its first ", range.begin.value(),
+                                              " records, and has no event"));
 }
 
 // The position of the last event, whose record it gives to `use`; 0 = there is no event. Other records are skipped.
-absl::StatusOr<Position> LastPosition(Bus& bus, const TopicPartition& partition, absl::Duration timeout,
+absl::StatusOr<Position> LastPosition(Bus& bus, const LaneMark& mark, absl::Duration timeout,
                                       absl::FunctionRef<absl::Status(const Record&, const EventRecord&)> use) {
   for (std::size_t count = 1;; count *= kTailRecords) {
-    DAYBOOK_ASSIGN_OR_RETURN(const RecordBatch tail, ReadTail(bus, partition, count, timeout));
+    DAYBOOK_ASSIGN_OR_RETURN(const RecordBatch tail, ReadTail(bus, mark.partition, count, timeout));
     for (std::size_t i = tail.size(); i > 0; --i) {
       const absl::StatusOr<EventRecord> event = DecodeEvent(tail.records()[i - 1]);
       if (!event.ok()) continue;
@@ -83,8 +85,7 @@ absl::StatusOr<Position> LastPosition(Bus& bus, const TopicPartition& partition,
     }
     if (count > kTailRecordsMax) return Position();
     if (tail.size() == count) continue;
-    DAYBOOK_RETURN_IF_ERROR(CheckNotExpired(bus, partition, timeout));
-    return Position();
+    return LastExpiredPosition(bus, mark, timeout);
   }
 }
 
@@ -327,22 +328,21 @@ void TopicEventSource::PassOver(const Record& record, const absl::Status& why) {
   if (options_.on_foreign) options_.on_foreign(record, why);
 }
 
-absl::StatusOr<Position> TopicEventSource::ReadEnd() {
+absl::StatusOr<Position> TopicEventSource::ReadEnd(const std::vector<LaneMark>& marks) {
   Position end;
-  for (const std::string& topic : options_.topics) {
-    const TopicPartition partition{topic, BusPartition(static_cast<std::int32_t>(options_.partition.value()))};
+  for (const LaneMark& mark : marks) {
     const auto check = [this](const Record& record, const EventRecord& event) {
       DAYBOOK_RETURN_IF_ERROR(internal::CheckReadable(event, record.topic, options_.partitions));
       if (options_.on_read) options_.on_read(event.position, event.metadata.event_id);
       return NoteTimelines(record);
     };
-    const absl::StatusOr<Position> last = LastPosition(bus_, partition, options_.answer_timeout, check);
+    const absl::StatusOr<Position> last = LastPosition(bus_, mark, options_.answer_timeout, check);
     if (absl::IsNotFound(last.status()) || absl::IsDeadlineExceeded(last.status())) {
       return absl::UnavailableError(
-          absl::StrCat("the end of ", partition.ToString(), " cannot be read: ", last.status().message()));
+          absl::StrCat("the end of ", mark.partition.ToString(), " cannot be read: ", last.status().message()));
     }
     if (!last.ok()) return Explain(last.status());
-    end = std::max(end, *last);
+    end = std::max({end, *last, mark.is_bound() ? mark.position : Position()});  // the publisher may be behind a bound
   }
   return end;
 }
@@ -370,9 +370,9 @@ absl::StatusOr<std::unique_ptr<projection::EventFeed>> TopicEventSource::Open(co
     if (mark.position != Position()) continue;  // of those Assign says what is wrong
     DAYBOOK_RETURN_IF_ERROR(CheckExists(*consumer, mark.partition, options_.answer_timeout));
   }
-  MergedLog log(std::move(marks), start.after, start.tip, options_.partitions);
+  MergedLog log(marks, start.after, start.tip, options_.partitions);
   DAYBOOK_RETURN_IF_ERROR(Explain(consumer->Assign(log.Starts(MergedLog::Which::kAll), options_.answer_timeout)));
-  DAYBOOK_ASSIGN_OR_RETURN(const Position end, ReadEnd());
+  DAYBOOK_ASSIGN_OR_RETURN(const Position end, ReadEnd(marks));
   if (end < start.after) {
     return absl::FailedPreconditionError(absl::StrCat(
         "it is at position ", start.after.value(), ", but the topics end at ", end.value(), " (", kRebuildAdvice, ")"));

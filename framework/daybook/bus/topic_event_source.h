@@ -29,7 +29,8 @@ namespace daybook::bus {
 
 namespace internal {
 class SharedTail;
-}
+struct LaneMark;
+}  // namespace internal
 
 struct TopicEventSourceOptions {
   std::vector<std::string> topics;                   // all over which the log's events are spread
@@ -107,8 +108,8 @@ class TopicEventSource : public projection::EventSource {
   // end, this is what all share then. nullopt: it reads on alone.
   std::optional<Shared> Share(std::unique_ptr<Consumer>& consumer,
                               const std::map<std::string, Offset, std::less<>>& next);
-  // The last position that the topics hold.
-  absl::StatusOr<Position> ReadEnd();
+  // The last position that the topics hold, or have held before these marks.
+  absl::StatusOr<Position> ReadEnd(const std::vector<internal::LaneMark>& marks);
   void RaiseEnd(Position position);
   absl::Status NoteTimelines(const Record& event);
   void PassOver(const Record& record, const absl::Status& why);

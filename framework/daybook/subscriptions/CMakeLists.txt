@@ -30,7 +30,8 @@ set_source_files_properties(listen_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLU
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_subscriptions_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
-    PROTOS daybook_test/v1/tab.proto daybook_test/v1/tab_public.proto)
+    PROTOS daybook_test/v1/tab.proto daybook_test/v1/tab_forgotten.proto daybook_test/v1/tab_public.proto
+    DEPS daybook::proto)
   daybook_test(subscriptions_test
     SOURCES tests/cursor_test.cc tests/follow_test.cc tests/poll_test.cc tests/public_events_test.cc
     DEPS daybook::subscriptions daybook::http_testing daybook::testing daybook_subscriptions_proto

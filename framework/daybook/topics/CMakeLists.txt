@@ -10,7 +10,7 @@ daybook_module(topics
           internal/followed_history.cc listen.cc
           internal/query_checks.cc internal/query_role.cc internal/query_settings.cc internal/query_source_file.cc
           internal/query_topics.cc internal/remote_events.cc internal/writes_server.cc
-          internal/consuming.cc internal/topic_copies.cc internal/expired_replica.cc
+          internal/consuming.cc internal/topic_copies.cc internal/expired_replica.cc internal/refilled_events.cc
           kafka.cc internal/command_engine.cc internal/command_role.cc internal/forget_positions.cc
           internal/stage_status.cc internal/topic_settings.cc internal/topic_stages.cc
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store daybook::subscriptions

@@ -1,5 +1,6 @@
 // A listener's source over event topics. Its cursor is "TOPIC PARTITION OFFSET TIME" of the last record of each
-// partition, separated by semicolons.
+// partition, separated by semicolons. Before it, an entry with the time 0 names a later offset that was passed without
+// a record: the marker of a transaction, or the last record that had expired when the listener was resumed.
 #include "daybook/topics/listen.h"
 
 #include <algorithm>
@@ -31,7 +32,7 @@ using subscriptions::internal::ReceivedBatch;
 using subscriptions::internal::ReceivedEvent;
 using subscriptions::internal::SourceReader;
 using subscriptions::internal::ValuesForListener;
-using ReadMarks = std::map<bus::TopicPartition, bus::ReadMark>;
+using Places = std::map<bus::TopicPartition, bus::Start>;
 
 constexpr absl::Duration kAssignTimeout = absl::Seconds(10);
 
@@ -40,8 +41,8 @@ absl::Status AsLogReplaced(const absl::Status& error) {
   return absl::IsFailedPrecondition(error) ? WithReason(error, "LOG_REPLACED") : error;
 }
 
-absl::StatusOr<ReadMarks> ParseCursor(const std::string& cursor, const std::vector<std::string>& topics) {
-  ReadMarks marks;
+absl::StatusOr<Places> ParseCursor(const std::string& cursor, const std::vector<std::string>& topics) {
+  Places places;
   for (const absl::string_view entry : absl::StrSplit(cursor, ';', absl::SkipEmpty())) {
     const std::vector<std::string> fields = absl::StrSplit(entry, ' ');
     std::int32_t number = 0;
@@ -54,9 +55,44 @@ absl::StatusOr<ReadMarks> ParseCursor(const std::string& cursor, const std::vect
     if (std::find(topics.begin(), topics.end(), fields[0]) == topics.end()) {  // its successor would repeat its events
       return AsLogReplaced(absl::FailedPreconditionError(absl::StrCat("the listener used to read ", fields[0])));
     }
-    marks[{fields[0], bus::BusPartition(number)}] = {bus::Offset(offset), Timestamp::FromMicros(time_us)};
+    const bus::TopicPartition partition = {fields[0], bus::BusPartition(number)};
+    bus::Start& place = places[partition];
+    place.partition = partition;
+    place.next = std::max(place.next, bus::Offset(offset).Next());
+    if (time_us != 0) place.last = {bus::Offset(offset), Timestamp::FromMicros(time_us)};
   }
-  return marks;
+  return places;
+}
+
+std::string FormatCursor(const Places& places) {
+  std::string cursor;
+  for (const auto& [partition, place] : places) {
+    const std::string prefix = absl::StrCat(partition.topic, " ", partition.partition.value(), " ");
+    if (place.next > (place.last ? place.last->offset.Next() : bus::Offset())) {
+      absl::StrAppend(&cursor, prefix, place.next.value() - 1, " 0;");
+    }
+    if (place.last)
+      absl::StrAppend(&cursor, prefix, place.last->offset.value(), " ", place.last->timestamp.micros(), ";");
+  }
+  return cursor;
+}
+
+// The consumer would begin a partition that is not in the cursor with whatever is left of it. This adds it
+// if its first records have expired, and sets `expired`.
+absl::Status AddExpiredPartitions(bus::Consumer& consumer, const std::string& topic, Places& places,
+                                  absl::Status& expired) {
+  const absl::StatusOr<std::int32_t> count = consumer.PartitionCount(topic, kAssignTimeout);
+  if (!absl::IsNotFound(count.status())) DAYBOOK_RETURN_IF_ERROR(count.status());
+  for (std::int32_t number = 0; number < count.value_or(0); ++number) {
+    const bus::TopicPartition partition = {topic, bus::BusPartition(number)};
+    if (places.contains(partition)) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const bus::OffsetRange range, consumer.Offsets(partition, kAssignTimeout));
+    if (range.begin == bus::Offset()) continue;
+    places[partition] = {partition, range.begin, std::nullopt};
+    expired = AsLogReplaced(absl::FailedPreconditionError(absl::StrCat(
+        "the first ", range.begin.value(), " records of ", partition.ToString(), " expired before they were read")));
+  }
+  return absl::OkStatus();
 }
 
 ReceivedEvent ReceivedEventOf(const bus::Record& record, const bus::TopicPartition& partition,
@@ -80,8 +116,12 @@ ReceivedEvent ReceivedEventOf(const bus::Record& record, const bus::TopicPartiti
 
 class TopicReader final : public SourceReader {
  public:
-  TopicReader(std::unique_ptr<bus::Consumer> consumer, std::vector<std::string> topics, ReadMarks marks)
-      : consumer_(std::move(consumer)), topics_(std::move(topics)), marks_(std::move(marks)) {}
+  TopicReader(std::unique_ptr<bus::Consumer> consumer, std::vector<std::string> topics, Places places,
+              absl::Status expired)
+      : consumer_(std::move(consumer)),
+        topics_(std::move(topics)),
+        expired_(std::move(expired)),
+        places_(std::move(places)) {}
 
   absl::StatusOr<std::optional<ReceivedBatch>> Read() override {
     const absl::StatusOr<bus::RecordBatch> polled =
@@ -90,16 +130,18 @@ class TopicReader final : public SourceReader {
     ReceivedBatch batch;
     for (const bus::Record& record : polled->records()) {
       const bus::TopicPartition partition = {std::string(record.topic), record.partition};
-      marks_[partition] = {record.offset, record.timestamp};
+      places_[partition] = {partition, record.offset.Next(), bus::ReadMark{record.offset, record.timestamp}};
       absl::StatusOr<bus::EventRecord> decoded = bus::DecodeEvent(record);
       if (decoded.ok()) batch.partitions = decoded->partitions;
       if (decoded.ok() && decoded->type == bus::kOmittedType) continue;
       batch.events.push_back(ReceivedEventOf(record, partition, std::move(decoded)));
     }
-    for (const auto& [partition, mark] : marks_) {
-      absl::StrAppend(&batch.cursor, partition.topic, " ", partition.partition.value(), " ", mark.offset.value(), " ",
-                      mark.timestamp.micros(), ";");
+    for (const bus::PartitionProgress& one : consumer_->Progress()) {
+      const auto place = places_.find(one.partition);
+      if (place != places_.end()) place->second.next = std::max(place->second.next, one.next);
     }
+    batch.cursor = FormatCursor(places_);
+    batch.expired = expired_;
     batch.is_caught_up = polled->empty();
     batch.warning = Warning();
     return batch;
@@ -118,7 +160,8 @@ class TopicReader final : public SourceReader {
 
   const std::unique_ptr<bus::Consumer> consumer_;
   const std::vector<std::string> topics_;
-  ReadMarks marks_;
+  const absl::Status expired_;
+  Places places_;
 };
 
 absl::StatusOr<Connector> TopicConnector(const std::string& listener, bus::Bus& bus, std::vector<std::string> topics) {
@@ -127,12 +170,16 @@ absl::StatusOr<Connector> TopicConnector(const std::string& listener, bus::Bus& 
   topics.erase(std::unique(topics.begin(), topics.end()), topics.end());
   return Connector([listener, &bus, topics = std::move(topics)](
                        const std::string& cursor) -> absl::StatusOr<std::unique_ptr<SourceReader>> {
-    DAYBOOK_ASSIGN_OR_RETURN(ReadMarks marks, ParseCursor(cursor, topics));
-    std::vector<bus::Start> starts;
-    for (const auto& [partition, mark] : marks) starts.push_back({partition, mark.offset.Next(), mark});
+    DAYBOOK_ASSIGN_OR_RETURN(Places places, ParseCursor(cursor, topics));
     DAYBOOK_ASSIGN_OR_RETURN(auto consumer, bus.NewConsumer({.name = "listener-" + listener}));
+    absl::Status expired;
+    for (const std::string& topic : topics) {
+      DAYBOOK_RETURN_IF_ERROR(AddExpiredPartitions(*consumer, topic, places, expired));
+    }
+    std::vector<bus::Start> starts;
+    for (const auto& entry : places) starts.push_back(entry.second);
     DAYBOOK_RETURN_IF_ERROR(AsLogReplaced(consumer->AssignTopics(topics, starts, kAssignTimeout)));
-    return std::make_unique<TopicReader>(std::move(consumer), topics, std::move(marks));
+    return std::make_unique<TopicReader>(std::move(consumer), topics, std::move(places), std::move(expired));
   });
 }
 

@@ -51,6 +51,8 @@ SHARED_INTERNAL = {
     "daybook/store/internal/journal_input.h", "daybook/runtime/internal/aggregate_ops.h",
     "daybook/app/internal/assembly.h", "daybook/app/internal/command_gate.h", "daybook/app/internal/status_registry.h",
     "daybook/bus/internal/retention.h", "daybook/topics/internal/topic_copies.h",
+    "daybook/bus/internal/erasing_types.h", "daybook/bus/internal/event_substitute.h",
+    "daybook/bus/internal/merged_log.h", "daybook/bus/internal/topic_receipt.h",
     "daybook/topics/internal/forget_positions.h", "daybook/projection/internal/row_index.h",
     "daybook/projection/internal/keys.h",
     "daybook/app/internal/cluster_directory.h", "daybook/cluster/internal/journal_checks.h",

@@ -16,6 +16,7 @@ import uuid
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import python, records, topics
+from stack.base import free_ports
 from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault
 from tests.system.beneficiary.cluster_clients import CLIENT, names
@@ -60,9 +61,9 @@ class ClusterMistakesTest(unittest.TestCase):
         return subprocess.run([BINARY, f"--data_dir={self.path(name)}", *addresses, *flags], capture_output=True,
                               text=True, timeout=120, check=False)
 
-    def assert_refused(self, name: str, flags: list[str], *texts: str) -> None:
+    def assert_refused(self, name: str, flags: list[str], *texts: str, code: int = 1) -> None:
         done = self.run_once(name, *flags)
-        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertEqual(done.returncode, code, done.stderr)
         for text in texts:
             self.assertIn(text, done.stderr)
 
@@ -164,6 +165,46 @@ class ClusterMistakesTest(unittest.TestCase):
         self.assertIn("retention.ms=86400000", self.page(running[0]))
         self.set_retention(1)
         self.assert_recovers(running, "to retention or deletion")
+
+    def await_expiry(self, *wanted: str) -> None:
+        """Waits until no partition of these topics has a record."""
+        self.administer(f"""
+import time
+from confluent_kafka import TopicPartition
+found = client.list_topics(timeout=60).topics
+every = [TopicPartition(name, number) for name in {wanted!r} for number in found[name].partitions]
+def offsets(spec):
+    asked = client.list_offsets({{one: spec for one in every}})
+    return {{(one.topic, one.partition): answer.result().offset for one, answer in asked.items()}}
+while offsets(OffsetSpec.earliest()) != offsets(OffsetSpec.latest()):
+    time.sleep(0.2)""")
+
+    def test_an_intended_retention(self) -> None:
+        events = "beneficiary.beneficiary.events.v1"
+        writes = f"--writes_address={free_ports(1)[0]}"
+        flags = [*self.cluster(), "--partitions=2", "--cluster_retention=8s", "--publish_events",
+                 "--events_retention=8s", "--replication=1"]
+        query = ["--queries_only", f"--kafka_brokers={self.brokers.bootstrap}", writes]
+        first, old = self.start("a", *flags, writes), self.start("b", *flags)
+        self.write(old)
+        with self.start("query", *query) as reader:
+            self.assert_has_all(reader)
+        self.assertEqual(old.stop(60), 0)
+        self.write(first)
+        self.await_expiry(self.topic, events)
+        self.assertEqual(first.stop(60), 0)
+
+        self.assert_refused("b", flags, "is too old", "recent replica")
+        self.assert_refused("b", [*flags, "--copies=2"], "--copies cannot", code=2)
+        first = self.start("a", *flags, writes)
+        readers = [self.start(name, *query) for name in ("query", "new-query")]
+        self.await_expiry(self.topic)
+        refilled = self.start("b", *flags)
+        self.write(first)
+        self.assertEqual(first.stop(60), 0)
+        self.write(refilled)
+        for service in (refilled, *readers):
+            self.assert_has_all(service)
 
 
 if __name__ == "__main__":

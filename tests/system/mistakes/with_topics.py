@@ -7,7 +7,6 @@ from caller import Write, expect, readiness, wait
 from deployment import Deployment
 
 from stack.base import free_ports
-from tests.data_fault import data_fault
 from tests.system.service import Service
 
 EVENTS = "beneficiary.beneficiary.events.v1"
@@ -145,7 +144,7 @@ class WithTopics(Deployment):
         self.command = self.start_command(self.data, *self.flags)
         self.query = self.start_query()
         wait(lambda: readiness(self.command)[1], lambda: "TOPIC_EXPIRED" in readiness(self.command)[1])
-        wait(lambda: readiness(self.query)[1], lambda: "EVENTS_MISSING" in readiness(self.query)[1])
-        expect(not readiness(self.query)[0], data_fault("a query service is ready without the expired events"))
+        self.await_ready(self.query)  # it reads the expired events from the command service
+        self.caller.check(self.query, self.held)
         self.halt(self.command)
         self.republish()

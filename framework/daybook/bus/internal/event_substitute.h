@@ -8,6 +8,7 @@
 #include "daybook/bus/internal/publisher_role.h"
 #include "daybook/core/recorded.h"
 #include "daybook/store/event_store.h"
+#include "daybook/store/internal/history.h"
 
 namespace daybook::bus::internal {
 
@@ -29,6 +30,10 @@ class EventSubstitute {
   std::string envelope_;
   std::string data_;
 };
+
+// Returns whether a reader of the topics has `tip` after this stored event, or after its placeholder. It builds the
+// envelope anew, so its tip can differ from the log's.
+bool HasTipOnTopics(const store::EventView& event, const store::internal::LogTip& tip);
 
 }  // namespace daybook::bus::internal
 

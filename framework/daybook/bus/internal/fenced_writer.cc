@@ -86,7 +86,7 @@ absl::Status FencedWriter::CheckOffsets() {
                             "all instances, recreate the topic, and start them: they fill it again")),
                         "TOPIC_RECREATED");
     }
-    if (end < written.end_min || (has_events && range->begin != written.begin)) {
+    if (end < written.end_min || (has_events && !written.topic.may_expire && range->begin != written.begin)) {
       return absl::AbortedError(name + " has lost records");
     }
     if (end > written.end_max) return absl::AbortedError("another producer has written to " + name);

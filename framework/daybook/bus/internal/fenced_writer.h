@@ -36,6 +36,9 @@ class FencedWriter {
   // Precondition: a record was sent since the last commit.
   absl::Status Commit();
 
+  // Returns the offset after the last commit to the topic, and after its marker.
+  Offset EndOf(std::size_t topic) const { return Offset(written_[topic].end_max); }
+
   // Checks that the topics' offsets match what it has committed. TOPIC_RECREATED, or kAborted: the topics must be
   // compared with the log again. Returns OK if the brokers do not respond.
   absl::Status CheckOffsets();

@@ -34,7 +34,8 @@ absl::Status EventsMissing(const std::string& what) {
                         what,
                         ": events are missing from the topics. A read model cannot be built without them. Check "
                         "that --events_topics names every event topic. Then see /readyz?verbose of the command "
-                        "service, which checks whether its log can fill them again")),
+                        "service, which checks whether its log can fill them again. ",
+                        kRefillAdvice)),
                     "EVENTS_MISSING");
 }
 
@@ -110,6 +111,7 @@ absl::Status MergedLog::CheckRepeat(const EventRecord& event, const Lane& lane, 
 
 absl::Status MergedLog::CheckFollows(const EventRecord& event, const Lane& lane, Offset offset) const {
   if (event.previous == lane.added.position) return absl::OkStatus();
+  if (lane.added.is_bound() && event.previous < lane.added.position) return absl::OkStatus();
   const std::string at = absl::StrCat(At(lane.taken.partition, offset), ", position ", event.position.value());
   if (event.previous > lane.added.position) {
     return EventsMissing(absl::StrCat(at, " follows on position ", event.previous.value(),
@@ -129,6 +131,7 @@ absl::Status MergedLog::Add(const Record& record, Timestamp received, std::share
   if (!event.ok()) return event.status();
   DAYBOOK_RETURN_IF_ERROR(CheckReadable(*event, record.topic, partitions_));
   if (event->position <= lane->added.position) {
+    if (lane->added.is_bound()) return absl::OkStatus();
     ++repeats_;
     return CheckRepeat(*event, *lane, record.offset);
   }
@@ -264,9 +267,8 @@ std::vector<Start> MergedLog::Starts(Which which) const {
     if (which == Which::kNeeded && !needed) continue;
     Start& start = out.emplace_back();
     start.partition = lane.taken.partition;
-    if (lane.added.position == Position()) continue;
-    start.next = lane.added.record.offset.Next();
-    start.last = lane.added.record;
+    start.next = lane.added.next();
+    if (lane.added.position != Position() && !lane.added.is_bound()) start.last = lane.added.record;
   }
   return out;
 }

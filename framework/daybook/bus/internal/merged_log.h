@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
@@ -29,6 +30,10 @@ inline constexpr char kRebuildAdvice[] =
     "once the command service is ready and has published its log, move the read models aside and keep them: they are "
     "then built again from the topics";
 
+inline constexpr char kRefillAdvice[] =
+    "If the topics have a retention, set --writes_address: a query service then reads the expired events from the "
+    "command service";
+
 // kDataLoss with reason EVENTS_MISSING, and advice.
 absl::Status EventsMissing(const std::string& what);
 
@@ -37,6 +42,17 @@ absl::Status CheckReadable(const EventRecord& event, std::string_view topic, std
 
 // The last event that was taken from one topic.
 struct LaneMark {
+  // A bound is the mark of a reader that has its events from elsewhere. It says only that the records before `next`
+  // have no event after `position`, which is not 0.
+  static LaneMark Bound(TopicPartition partition, Offset next, Position position) {
+    return {std::move(partition), {next, Timestamp::FromMicros(kBoundTime)}, position};
+  }
+  bool is_bound() const { return record.timestamp.micros() == kBoundTime; }
+  // The first offset that the reader needs.
+  Offset next() const { return position == Position() ? Offset() : is_bound() ? record.offset : record.offset.Next(); }
+
+  static constexpr std::int64_t kBoundTime = std::numeric_limits<std::int64_t>::min();
+
   TopicPartition partition;
   ReadMark record;    // offset 0 and no event: `position` is 0
   Position position;  // 0 = none yet

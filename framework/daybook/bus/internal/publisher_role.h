@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "daybook/bus/internal/offset_reader.h"
 #include "daybook/store/event_store.h"
 
@@ -28,9 +29,11 @@ struct PublisherRole {
   std::vector<std::string> public_categories = {};
   std::function<absl::Status(const store::EventView& event, std::string& type, std::string& data)> to_public = {};
 
-  // Stores a checkpoint (publisher_checkpoint.h) in the log, without waiting. May be empty.
+  // Stores a checkpoint (publisher_checkpoint.h) or a receipt in the log, without waiting. May be empty.
   std::function<void(store::InputPosition)> store_checkpoint = {};
   std::uint64_t checkpoint_events = 0;
+  // If it is finite, the event topics may have a retention, and receipts (topic_receipt.h) are stored this often.
+  absl::Duration receipt_interval = absl::InfiniteDuration();
 
   // Set in a cluster. The functions are those of runtime::Partition.
   std::string transactional_id = {};

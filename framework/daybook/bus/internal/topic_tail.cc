@@ -12,6 +12,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/topic_receipt.h"
 #include "daybook/cloudevents/binary_mode.h"
 #include "daybook/codec/envelope.h"
 
@@ -74,15 +75,29 @@ absl::Status OtherPartitionCount(const LogTopic& topic, std::uint32_t partitions
       "TOPIC_OF_ANOTHER_LOG");
 }
 
-absl::Status CheckNeverWritten(Bus& bus, const TopicPartition& partition, absl::Duration timeout, TopicEnds& ends) {
+// For a topic without events.
+absl::Status CheckNeverWritten(Bus& bus, const LogTopic& topic, store::EventStore& log, absl::Duration timeout,
+                               TopicEnds& ends) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Consumer> consumer, bus.NewConsumer({.name = "tail"}));
-  DAYBOOK_ASSIGN_OR_RETURN(const OffsetRange range, consumer->Offsets(partition, timeout));
+  DAYBOOK_ASSIGN_OR_RETURN(const OffsetRange range, consumer->Offsets(topic.partition, timeout));
   if (range.begin == Offset(0)) return absl::OkStatus();  // it may hold aborted transactions
-  ends.gap = WithReason(
-      absl::FailedPreconditionError(absl::StrCat(
-          partition.ToString(), " had ", range.end.value(), " records and has lost all of them, so it is unknown what ",
-          "was published. The topic is empty. Recreate it with retention.ms=-1. The log is then published again")),
-      "TOPIC_EXPIRED");
+  if (topic.may_expire) {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::optional<Position> last, LastExpiredEvent(log, topic, range));
+    if (last) {
+      ends.tail = {*last, std::max(ends.tail.end, range.begin)};
+      return absl::OkStatus();
+    }
+  }
+  const char* const advice =
+      topic.may_expire
+          ? "This log has no record of the last ones. If it was restored, it may lack their events, so prefer a newer "
+            "backup. Otherwise stop all instances, and delete the topic"
+          : "The topic is empty. Recreate it with retention.ms=-1";
+  ends.gap =
+      WithReason(absl::FailedPreconditionError(absl::StrCat(
+                     topic.partition.ToString(), " had ", range.end.value(), " records and has lost all of them, ",
+                     "so it is unknown what was published. ", advice, ". The log is then published again")),
+                 "TOPIC_EXPIRED");
   return absl::OkStatus();
 }
 
@@ -103,12 +118,17 @@ absl::Status ReadBeginning(Bus& bus, const LogTopic& topic, absl::Duration timeo
       if (event->partitions != topic.partitions) return OtherPartitionCount(topic, event->partitions);
       ends.events.insert(ends.events.begin(), {event->position, event->metadata.event_id});
       if (event->previous == Position()) return absl::OkStatus();
+      if (topic.may_expire) {
+        DAYBOOK_ASSIGN_OR_RETURN(const OffsetRange range, consumer->Offsets(partition, left()));
+        if (range.begin > Offset(0)) return absl::OkStatus();
+      }
       ends.gap = WithReason(
           absl::DataLossError(absl::StrCat(
               partition.ToString(), " begins with position ", event->position.value(), ", which follows on position ",
               event->previous.value(), ": earlier events were deleted by retention, or the topic was recreated while ",
               "events were being published. The log has the events that are left on the topics. Stop this process, ",
-              "recreate the topic, and start the process: it fills the topic again from position 1")),
+              "recreate the topic, and start the process: it fills the topic again from position 1. If the topic has a "
+              "retention on purpose, set --events_retention instead")),
           "EVENTS_MISSING");
       return absl::OkStatus();
     }
@@ -116,7 +136,7 @@ absl::Status ReadBeginning(Bus& bus, const LogTopic& topic, absl::Duration timeo
   return absl::OkStatus();
 }
 
-absl::StatusOr<TopicEnds> ReadEnds(Bus& bus, const LogTopic& topic, absl::Duration timeout) {
+absl::StatusOr<TopicEnds> ReadEnds(Bus& bus, const LogTopic& topic, store::EventStore& log, absl::Duration timeout) {
   if (daybook::internal::SeededBug("tail_not_read_back")) [[unlikely]] {
     return TopicEnds();
   }
@@ -132,7 +152,8 @@ absl::StatusOr<TopicEnds> ReadEnds(Bus& bus, const LogTopic& topic, absl::Durati
     }
     if (ends.events.empty() && batch.size() == count) continue;  // none of all these is ours
     if (topic.kind == TopicKind::kEvents) {
-      DAYBOOK_RETURN_IF_ERROR(batch.empty() ? CheckNeverWritten(bus, topic.partition, timeout, ends)
+      const bool has_no_events = batch.empty() || (topic.may_expire && ends.events.empty());
+      DAYBOOK_RETURN_IF_ERROR(has_no_events ? CheckNeverWritten(bus, topic, log, timeout, ends)
                                             : ReadBeginning(bus, topic, timeout, ends));
     }
     return ends;
@@ -175,7 +196,7 @@ absl::StatusOr<std::vector<TopicTail>> CompareTopics(Bus& bus, const std::vector
   absl::Status gap;
   Position highest;
   for (const LogTopic& topic : topics) {
-    const absl::StatusOr<TopicEnds> ends = ReadEnds(bus, topic, timeout);
+    const absl::StatusOr<TopicEnds> ends = ReadEnds(bus, topic, log, timeout);
     if (IsTopicConflict(ends.status())) return ends.status();
     unknown.Update(Annotate(ends.status(), absl::StrCat("the end of ", topic.partition.ToString())));
     if (absl::IsNotFound(ends.status())) continue;

@@ -19,7 +19,7 @@
 namespace daybook::bus::internal {
 
 enum class TopicKind {
-  kEvents,  // keeps every record
+  kEvents,  // keeps every record, unless it has a retention
   kStates,  // compacted: may lose any record but each key's last
 };
 
@@ -29,6 +29,7 @@ struct LogTopic {
   TopicKind kind = TopicKind::kEvents;
   std::uint32_t partitions = 1;  // of the log
   bool is_recoverable = true;    // whether errors may advise --recover_from_topics
+  bool may_expire = false;       // the oldest records of an event topic may be gone (topic_receipt.h)
 };
 
 // The event that a record holds. For a state, it is the last event in that state.

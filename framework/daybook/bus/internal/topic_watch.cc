@@ -37,6 +37,11 @@ void TopicWatch::Delivered(std::size_t topic, Offset offset) {
   watched.end = offset.Next();
 }
 
+Offset TopicWatch::EndOf(std::size_t topic) {
+  const absl::MutexLock lock(&mu_);
+  return std::max(watched_[topic].end, watched_[topic].compared_to);
+}
+
 absl::Status TopicWatch::Check() {
   absl::Status found;
   for (std::size_t i = 0; i < count_ && found.ok(); ++i) found = CheckTopic(i);
@@ -52,7 +57,7 @@ absl::Status TopicWatch::CheckTopic(std::size_t topic) {
   if (seen.topic.kind != TopicKind::kEvents) return absl::OkStatus();
   const absl::StatusOr<OffsetRange> range = offsets_.Read(seen.topic.partition, kWatchOffsetsTimeout);
   if (!range.ok() && !absl::IsNotFound(range.status())) return range.status();
-  if (!range.ok() || range->end < seen.end || range->begin != seen.begin_at_check) {
+  if (!range.ok() || range->end < seen.end || (range->begin != seen.begin_at_check && !seen.topic.may_expire)) {
     const absl::MutexLock lock(&mu_);
     watched_[topic].begin_at_check = range.ok() ? range->begin : Offset();
     return absl::AbortedError(absl::StrCat(seen.topic.partition.ToString(), " was deleted, or has lost records"));

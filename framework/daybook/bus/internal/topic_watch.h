@@ -28,6 +28,9 @@ class TopicWatch {
   // The broker has acknowledged a record of the publisher at `offset`.
   void Delivered(std::size_t topic, Offset offset);
 
+  // Returns the offset before which every record is the publisher's, or has been compared with the log.
+  Offset EndOf(std::size_t topic);
+
   // Errors as LogComparer::Check, and kAborted: a topic has lost records. OK also if the brokers do not respond.
   absl::Status Check();
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "daybook/bus/internal/erasing_types.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/codec/schema_compatibility.h"
 #include "daybook/v1/process.pb.h"
@@ -44,6 +45,7 @@ void Catalog::AddStoredType(Aggregate& aggregate, const std::string& name) {
     stored.published = part.upcasters.CurrentTypes(name);
     stored.is_verbatim = !part.upcasters.Has(name) && part.upcasters.FindReshape(name) == nullptr;
   }
+  stored.erases = bus::internal::ErasingTypes().Has(name, part.upcasters);
   aggregate.stored[name] = stored.index;
   stored_types_.push_back(std::move(stored));
 }

@@ -30,6 +30,7 @@ class Catalog {
     const Aggregate* aggregate = nullptr;
     std::vector<std::string> published;  // the types that it can become
     bool is_verbatim = false;            // subscribers get the stored bytes
+    bool erases = false;
   };
 
   // Leaves out the aggregates of process managers.

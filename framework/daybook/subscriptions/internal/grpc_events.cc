@@ -68,6 +68,7 @@ void SetEvent(const PublishedEvent& event, v1::Event& out) {
   if (!metadata.source_change.empty()) out.set_source_change(metadata.source_change);
   out.set_event_index(metadata.event_index);
   out.set_event_count(metadata.event_count);
+  out.set_erases(event.erases);
 }
 
 // A call that fails before it has a subscriber.

@@ -19,6 +19,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/event_record.h"
 #include "daybook/cloudevents/binary_mode.h"
 #include "daybook/http/query.h"
 #include "daybook/v1/subscriptions.pb.h"
@@ -88,6 +89,7 @@ absl::Status AppendCloudEvent(const PublishedEvent& event, std::string& out) {
   context.sequence = event.stored.position;
   context.revision = event.stored.revision;
   context.metadata = event.metadata;
+  if (event.erases) context.extensions.emplace_back(bus::kErasesAttribute, "true");
   cloudevents::HeaderList headers;
   if (const absl::Status encoded = cloudevents::EncodeBinary(context, headers); !encoded.ok()) {
     return absl::DataLossError(absl::StrCat("position ", event.stored.position.value(), ": ", encoded.message()));

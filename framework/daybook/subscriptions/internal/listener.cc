@@ -18,7 +18,8 @@ using Checkpoint = v1::ListenerCheckpoint;
 
 constexpr absl::Duration kListenerStopGrace = absl::Seconds(2);
 constexpr absl::Duration kIdleWriteInterval = absl::Seconds(5);  // of a cursor that has passed only skipped events
-constexpr double kTrustedShareOfRetention = 0.9;                 // leaves time for the batch, and for clock skew
+constexpr char kResumedCursor[] = "resumed";      // until the first batch after an operator has resumed the listener
+constexpr double kTrustedShareOfRetention = 0.9;  // leaves time for the batch, and for clock skew
 
 observe::Counter EventCounter(observe::Metrics& metrics, const std::string& listener, const std::string& result) {
   return metrics.GetCounter("listener_events_total", "Events that a listener has handled, skipped or dead_lettered",
@@ -120,11 +121,14 @@ absl::Status Listener::Follow(Session& session) {
     DAYBOOK_ASSIGN_OR_RETURN(session.checkpoint, store_.Read<Checkpoint>(""));
   }
   session.stored_cursor = session.checkpoint.cursor();
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<SourceReader> reader, connector_(session.stored_cursor));
+  const bool is_resumed = session.stored_cursor == kResumedCursor;
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<SourceReader> reader,
+                           connector_(is_resumed ? "" : session.stored_cursor));
   while (!IsStopping()) {
     DAYBOOK_RETURN_IF_ERROR(store_.CheckTerm(session.term));
     DAYBOOK_ASSIGN_OR_RETURN(std::optional<ReceivedBatch> batch, reader->Read());
     if (!batch) continue;
+    if (!is_resumed) DAYBOOK_RETURN_IF_ERROR(batch->expired);
     absl::MutexLock lock(&store_.mutex());
     if (session.resumes != resumes_) break;
     DAYBOOK_RETURN_IF_ERROR(Handle(*std::move(batch), session));
@@ -217,7 +221,7 @@ absl::Status Listener::Resume(std::optional<Timestamp> after) {
   }
   absl::MutexLock lock(&store_.mutex());
   DAYBOOK_ASSIGN_OR_RETURN(Checkpoint checkpoint, store_.Read<Checkpoint>(""));
-  checkpoint.clear_cursor();
+  checkpoint.set_cursor(kResumedCursor);
   if (after) {
     checkpoint.clear_latest();
     checkpoint.clear_source_partitions();
@@ -236,7 +240,8 @@ void Listener::ReportFailure(const absl::Status& error, const Session& session) 
   for (const auto& entry : session.checkpoint.latest()) latest_us = std::max(latest_us, entry.second.recorded_us());
   SetProblem(absl::StrCat(
       "LOG_REPLACED: stopped, because the source cannot continue from the cursor (", error.message(),
-      "). If unread records of a topic have expired, republish it first, or they are lost. If it is the right "
+      "). If unread records of a topic have expired, republish it first or read them through a subscription "
+      "(--listen), or they are lost. If it is the right "
       "source, POST /listeners/",
       name_,
       ":resume on the admin address skips the events that were seen, and handles the rest. The latest event that was "

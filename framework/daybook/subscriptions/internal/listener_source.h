@@ -38,6 +38,9 @@ struct ReceivedBatch {
   bool is_caught_up = false;
   std::uint32_t partitions = 0;  // of the source's log; 0 = unknown
   std::string warning;           // for operators; "" = none
+  // An error if the source has lost events that this connection should have begun with. The batch is then refused,
+  // unless an operator has just resumed the listener.
+  absl::Status expired;
 };
 
 // One connection to a source. Thread safety: one thread at a time.

@@ -55,6 +55,7 @@ struct PageReader::Page {
   // The page ends with the command that an earlier page began. Otherwise every page could end without a cursor.
   bool continues_command = false;
   EventMetadata metadata = {};  // of the current event
+  bool erases = false;          // likewise
 };
 
 absl::StatusOr<PageReader::End> PageReader::Read(Commands commands, Sink sink) {
@@ -93,6 +94,7 @@ absl::Status PageReader::Deliver(const store::EventView& event, Page& page) {
   const Catalog::StoredType* const stored = catalog_.Find(event);
   if (!filter_.MayMatch(stored, event.stream)) return absl::OkStatus();
   if (stored == nullptr) return UnknownEventType(event);
+  page.erases = stored->erases;
   if (stored->is_verbatim) {
     return page.Takes(BytesOf(event, event.type, event.data)) ? Send(event, 0, event.type, event.data, page)
                                                               : absl::OkStatus();
@@ -119,7 +121,8 @@ absl::Status PageReader::Send(const store::EventView& event, std::uint32_t part,
   page.metadata.event_count = event.count;
   if (type != event.type) page.metadata.schema = 1;
   ++page.events;
-  return page.sink({event, PartitionId(static_cast<std::uint32_t>(partition_)), page.metadata, type, data});
+  return page.sink(
+      {event, PartitionId(static_cast<std::uint32_t>(partition_)), page.metadata, type, data, page.erases});
 }
 
 absl::StatusOr<std::string> PageReader::FormatCursor() {

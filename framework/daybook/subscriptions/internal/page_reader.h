@@ -26,6 +26,7 @@ struct PublishedEvent {
   const EventMetadata& metadata;
   std::string_view type;
   std::string_view data;
+  bool erases = false;  // true if the stored event does
 };
 
 // The sum of a named subscriber's positions, for its lag.

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 #include <string>
 
+#include "daybook/subscriptions/tests/forgetful_tab.h"
 #include "daybook/subscriptions/tests/tabs.h"
 #include "daybook/testing/eventually.h"
 
@@ -47,6 +48,23 @@ TEST_F(PollTest, APageHasCloudEventsWithJsonData) {
   const boost::json::object next = Poll("wait=0&after=" + CursorOf(page));
   EXPECT_TRUE(next.at("events").as_array().empty());
   EXPECT_EQ(CursorOf(next), CursorOf(page));
+}
+
+TEST_F(PollTest, OnlyAnErasingEventHasTheAttributeErases) {
+  settings_.data_dir += "-forgetful";
+  Start(TabApp<pb::ForgetfulTab>());
+  Order("a");
+  Settle("a");
+  for (const char* const type : {"daybook_test.v1.TabForgotten", "daybook_test.v1.TabClosed"}) {
+    const boost::json::array events = Poll("").at("events").as_array();
+    EXPECT_FALSE(events.at(0).as_object().contains("erases"));
+    EXPECT_EQ(events.at(1).at("type"), type);
+    EXPECT_EQ(events.at(1).at("erases"), "true");
+    const v1::Page page = Follower(channel_, After("")).CatchUp();
+    EXPECT_FALSE(page.events(0).erases());
+    EXPECT_TRUE(page.events(1).erases());
+    Start(TabApp<pb::PublicForgetfulTab>());
+  }
 }
 
 TEST_F(PollTest, ARequestWaitsForAMatchingEvent) {

@@ -7,10 +7,12 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter.h"
+#include "daybook/bus/internal/retention.h"
 
 namespace daybook::topics::internal {
 
-std::vector<bus::TopicSpec> ConsumedTopics(const std::vector<std::string>& command_topics, int replication) {
+std::vector<bus::TopicSpec> ConsumedTopics(const std::vector<std::string>& command_topics, int replication,
+                                           const TopicRetention& retention) {
   const auto replicas = static_cast<std::int16_t>(replication);
   std::vector<bus::TopicSpec> topics;
   for (const std::string& topic : command_topics) {
@@ -18,7 +20,7 @@ std::vector<bus::TopicSpec> ConsumedTopics(const std::vector<std::string>& comma
     topics.push_back({.topic = bus::DeadLetterTopic(topic),
                       .partitions = 1,
                       .replication = replicas,
-                      .config = {{"retention.ms", "-1"}}});
+                      .config = bus::internal::RetentionConfig(retention.dead_letters)});
   }
   return topics;
 }

@@ -16,6 +16,7 @@
 #include "daybook/bus/command_router.h"
 #include "daybook/observe/lag_watch.h"
 #include "daybook/runtime/partition.h"
+#include "daybook/topics/internal/topic_retention.h"
 
 namespace daybook::topics::internal {
 
@@ -23,7 +24,8 @@ namespace daybook::topics::internal {
 inline constexpr bus::Isolation kCommandTopicIsolation = bus::Isolation::kReadUncommitted;
 
 // Returns the command topics and their dead-letter topics. They do not depend on the partitions of the log.
-std::vector<bus::TopicSpec> ConsumedTopics(const std::vector<std::string>& command_topics, int replication);
+std::vector<bus::TopicSpec> ConsumedTopics(const std::vector<std::string>& command_topics, int replication,
+                                           const TopicRetention& retention = {});
 
 // Executes the command topics. In a cluster, it executes the commands of the partitions that this instance leads, and
 // its checks cover all partitions that it replicates.

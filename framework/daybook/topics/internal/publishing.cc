@@ -19,7 +19,9 @@
 #include "daybook/bus/event_record.h"
 #include "daybook/bus/internal/fixed_input.h"
 #include "daybook/bus/internal/publisher_role.h"
+#include "daybook/bus/internal/retention.h"
 #include "daybook/bus/internal/stored_events.h"
+#include "daybook/bus/internal/topic_receipt.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/subscriptions/internal/conversion.h"
 
@@ -74,17 +76,20 @@ absl::Status CompleteRoutes(PublishingOptions& options) {
 }  // namespace
 
 std::vector<bus::TopicSpec> PublishedTopics(const std::vector<bus::EventRoute>& routes, std::size_t partitions,
-                                            int replication) {
+                                            int replication, const TopicRetention& retention) {
   const auto count = static_cast<std::int32_t>(partitions);
   const auto replicas = static_cast<std::int16_t>(replication);
   std::vector<bus::TopicSpec> topics;
   for (const bus::EventRoute& route : routes) {
-    topics.push_back({route.events_topic, count, replicas, {{"retention.ms", "-1"}}});
-    topics.push_back({bus::DeadLetterTopic(route.events_topic), 1, replicas, {{"retention.ms", "-1"}}});
+    topics.push_back({route.events_topic, count, replicas, bus::internal::RetentionConfig(retention.events)});
+    topics.push_back({bus::DeadLetterTopic(route.events_topic), 1, replicas,
+                      bus::internal::RetentionConfig(retention.dead_letters)});
   }
   for (const bus::EventRoute& route : routes) {
     if (route.state_topic.empty()) continue;
     topics.push_back({route.state_topic, count, replicas, {{"cleanup.policy", "compact"}}});
+    if (retention.events == absl::InfiniteDuration()) continue;
+    topics.back().config["max.compaction.lag.ms"] = absl::StrCat(absl::ToInt64Milliseconds(retention.events));
   }
   return topics;
 }
@@ -221,6 +226,7 @@ bus::internal::PublisherRole Publishing::Impl::RoleOf(std::size_t number) {
     return absl::OkStatus();
   };
   role.checkpoint_events = options.checkpoint_events;
+  if (options.topics_expire) role.receipt_interval = options.watch_interval;
   role.store_checkpoint = [partition](store::InputPosition input) {
     // If this write fails, the next start only rereads more of the log.
     bus::internal::StoreInputLater(*partition, std::move(input));
@@ -268,6 +274,13 @@ absl::StatusOr<Position> Publishing::Impl::ReadPublished(std::size_t number) con
     for (const bus::Record& record : tail.records()) {
       if (const auto event = bus::DecodeEvent(record); event.ok()) published = std::max(published, event->position);
     }
+    if (!options.topics_expire || !tail.empty()) continue;
+    const bus::internal::LogTopic topic = {.partition = partition,
+                                           .partitions = static_cast<std::uint32_t>(partitions.size())};
+    DAYBOOK_ASSIGN_OR_RETURN(const bus::OffsetRange range, offsets->Read(partition, kStallReadTimeout));
+    DAYBOOK_ASSIGN_OR_RETURN(const auto last,
+                             bus::internal::LastExpiredEvent(partitions[number]->store(), topic, range));
+    if (range.begin > bus::Offset()) published = std::max(published, last.value_or(Position()));
   }
   return published;
 }

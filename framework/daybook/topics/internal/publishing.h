@@ -17,6 +17,7 @@
 #include "daybook/bus/event_publisher.h"
 #include "daybook/core/log_place.h"
 #include "daybook/runtime/partition.h"
+#include "daybook/topics/internal/topic_retention.h"
 
 namespace daybook::topics::internal {
 
@@ -34,11 +35,12 @@ struct PublishingOptions {
   absl::Duration watch_interval = absl::Seconds(1);  // up to five times as long with several partitions
   absl::Duration stall_timeout = absl::Seconds(30);  // see Publishing::OtherLeaders
   std::uint64_t checkpoint_events = 10'000;          // a restart or failover rereads about this many events at most
+  bool topics_expire = false;                        // the event topics may have a retention
 };
 
 // Returns the event topics, their dead-letter topics and the state topics of a log with so many partitions.
 std::vector<bus::TopicSpec> PublishedTopics(const std::vector<bus::EventRoute>& routes, std::size_t partitions,
-                                            int replication);
+                                            int replication, const TopicRetention& retention = {});
 
 // kInvalidArgument: an aggregate has no route, or a route names a process manager.
 absl::Status CheckEveryAggregateHasRoute(const std::vector<bus::EventRoute>& routes,

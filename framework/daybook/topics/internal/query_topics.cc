@@ -10,6 +10,7 @@
 #include "daybook/bus/dead_letter_topics.h"
 #include "daybook/bus/dead_letter_writer.h"
 #include "daybook/bus/topic_event_source.h"
+#include "daybook/topics/internal/refilled_events.h"
 #include "daybook/topics/internal/topic_copies.h"
 
 namespace daybook::topics::internal {
@@ -78,6 +79,9 @@ absl::StatusOr<std::vector<projection::EventSource*>> OpenTopicSources(const Que
       };
     }
     sources.push_back(&input.sources.emplace_back(bus, std::move(source)));
+    if (watch == nullptr) continue;
+    sources.back() =
+        &host.Keep(NewRefilledEventSource(*sources.back(), bus, options.events_topics, PartitionId(i), *watch));
   }
   DAYBOOK_RETURN_IF_ERROR(ExposeTopics(options, bus, input, host));
   return sources;

@@ -6,6 +6,7 @@
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter_replay.h"
+#include "daybook/bus/internal/retention.h"
 #include "daybook/topics/internal/forget_positions.h"
 #include "daybook/topics/kafka_settings.h"
 
@@ -17,6 +18,11 @@ DAYBOOK_FLAG(bool, create_topics, "Topics", true, "create the topics that do not
 DAYBOOK_FLAG(
     int, replication, "Topics", 0,
     "replication factor of the topics that it creates; 0 = three, or the number of brokers if there are fewer");
+DAYBOOK_FLAG(std::string, events_retention, "Topics", "",
+             "how long the event topics keep their records, such as 21d, and the state topics their replaced states; "
+             "query services then need writes_address; empty = for ever");
+DAYBOOK_FLAG(std::string, dead_letter_retention, "Topics", "",
+             "how long the dead-letter topics keep their records, handled or not, such as 21d; empty = for ever");
 
 DAYBOOK_FLAG(
     std::string, replay_dead_letters, "Instead of serving", "",
@@ -67,6 +73,12 @@ absl::StatusOr<TopicSettings> ReadTopicSettings(const CommandService& service) {
   if (!FlagValue(FLAGS_create_topics)) side.topics = CommandSideOptions::Topics::kExpect;
   side.replication = FlagValue(FLAGS_replication);
   if (side.replication < 0 || side.replication > 32) return absl::InvalidArgumentError("--replication must be 0 to 32");
+  TopicRetention& retention = settings.role.stages.retention;
+  DAYBOOK_ASSIGN_OR_RETURN(retention.events,
+                           bus::internal::ParseRetention("events_retention", FlagValue(FLAGS_events_retention)));
+  DAYBOOK_ASSIGN_OR_RETURN(
+      retention.dead_letters,
+      bus::internal::ParseRetention("dead_letter_retention", FlagValue(FLAGS_dead_letter_retention)));
   const int in_flight_max = FlagValue(FLAGS_in_flight_max);
   if (in_flight_max < 1 || in_flight_max > 1'000'000) {
     return absl::InvalidArgumentError("--in_flight_max must be 1 to 1000000");

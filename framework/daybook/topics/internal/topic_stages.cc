@@ -2,10 +2,14 @@
 
 #include <utility>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "daybook/app/internal/command_gate.h"
 #include "daybook/base/internal/backoff.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/internal/retention.h"
+#include "daybook/bus/internal/topic_setup.h"
 
 namespace daybook::topics::internal {
 namespace {
@@ -13,6 +17,33 @@ namespace {
 constexpr absl::Duration kCreateTopicsTimeout = absl::Seconds(5);
 constexpr absl::Duration kCreateTopicsRetryMin = absl::Milliseconds(500);
 constexpr absl::Duration kCreateTopicsRetryMax = absl::Seconds(3);
+
+// An existing topic may keep its records for longer than `specs` say. It is not changed, because instances that do not
+// have the retention yet would stop publishing.
+absl::Status EnsureServiceTopics(bus::Admin& admin, const std::vector<bus::TopicSpec>& specs) {
+  std::vector<bus::TopicSpec> required = specs;
+  std::vector<bus::TopicSpec> expiring;
+  for (std::size_t i = 0; i < specs.size(); ++i) {
+    auto& config = required[i].config;
+    if (config.erase("segment.ms") + config.erase("max.compaction.lag.ms") > 0) expiring.push_back(specs[i]);
+  }
+  if (!expiring.empty()) {
+    DAYBOOK_RETURN_IF_ERROR(bus::internal::CreateMissingTopics(admin, specs, kCreateTopicsTimeout));
+  }
+  const absl::Status ensured = bus::EnsureTopics(admin, required, kCreateTopicsTimeout);
+  if (absl::IsFailedPrecondition(ensured) && absl::StrContains(ensured.message(), "retention.ms=")) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(ensured.message(), ". If that is intended, set --events_retention or --dead_letter_retention"));
+  }
+  DAYBOOK_RETURN_IF_ERROR(ensured);
+  for (const bus::TopicSpec& spec : expiring) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bus::TopicSpec present, admin.DescribeTopic(spec.topic, kCreateTopicsTimeout));
+    const absl::Status expires = bus::internal::CheckRecordsExpire(present, spec.config);
+    if (expires.ok()) continue;
+    Log(LogLevel::kWarning, "a retention is not applied yet", {{"advice", std::string(expires.message())}});
+  }
+  return absl::OkStatus();
+}
 
 }  // namespace
 
@@ -23,11 +54,12 @@ absl::StatusOr<std::unique_ptr<TopicStages>> TopicStages::Start(const TopicStage
   std::vector<bus::TopicSpec> specs;
   if (options.consumes) {
     DAYBOOK_RETURN_IF_ERROR(stages->StartConsuming(side, bus));
-    specs = ConsumedTopics(side.service.command_topics, side.replication);
+    specs = ConsumedTopics(side.service.command_topics, side.replication, options.retention);
   }
   if (options.publishes) {
     DAYBOOK_RETURN_IF_ERROR(stages->StartPublishing(options, bus));
-    const auto published = PublishedTopics(side.service.routes, engine.partitions().size(), side.replication);
+    const auto published =
+        PublishedTopics(side.service.routes, engine.partitions().size(), side.replication, options.retention);
     specs.insert(specs.end(), published.begin(), published.end());
   }
   if (side.topics == CommandSideOptions::Topics::kCreate) {
@@ -57,6 +89,7 @@ absl::Status TopicStages::StartPublishing(const TopicStagesOptions& options, bus
     publishing.journal = options.journal;
     publishing.on_compared = options.on_conflict;
   }
+  publishing.topics_expire = options.retention.events != absl::InfiniteDuration();
   publishing.on_published = options.side.on_published;
   if (auto* const gate = engine_.gate()) {
     publishing.on_compared = [gate](const absl::Status& result) { gate->OnCompared(result); };
@@ -82,7 +115,7 @@ absl::Status TopicStages::StartConsuming(const CommandSideOptions& side, bus::Bu
 void TopicStages::CreateTopics(bus::Admin& admin, const std::vector<bus::TopicSpec>& specs) {
   daybook::internal::Backoff backoff(kCreateTopicsRetryMin, kCreateTopicsRetryMax);
   while (true) {
-    const absl::Status result = bus::EnsureTopics(admin, specs, kCreateTopicsTimeout);
+    const absl::Status result = EnsureServiceTopics(admin, specs);
     const absl::MutexLock lock(&mu_);
     if (is_stopping_) return;
     if (result != topics_) {

@@ -27,6 +27,7 @@ struct TopicStagesOptions {
   std::string journal = {};  // see PublishingOptions
   // In a cluster, it is called when a publisher finds events on its topics that the log lacks. May be empty.
   std::function<void(const absl::Status&)> on_conflict = {};
+  TopicRetention retention = {};
 };
 
 // Connects an engine to its topics. It creates them, consumes commands, publishes events and drives the engine's gate.

@@ -125,6 +125,23 @@ TEST_P(CommandRoleTest, PublishesAnExistingLogAndTheLastEventsBeforeShutdown) {
   EXPECT_EQ(Published(), 2003U);
 }
 
+TEST_P(CommandRoleTest, ARetentionAppliesToNewTopicsAndLeavesExistingOnesAlone) {
+  const auto config = [&](const char* topic) { return bus_->admin().DescribeTopic(topic, absl::Minutes(1))->config; };
+  const bus::TopicSpec kept = {"account.events", static_cast<std::int32_t>(GetParam()), 1, {{"retention.ms", "-1"}}};
+  ASSERT_EQ(bus_->admin().CreateTopic(kept, absl::Minutes(1)), absl::OkStatus());
+  options_.stages.retention = {.events = absl::Hours(48), .dead_letters = absl::Hours(1)};
+  Start();
+  service_.Await("/readyz?verbose", "[+]topics ok");
+  service_.Await("/status", R"("error":null)");
+  EXPECT_EQ(config("account.events"), kept.config);
+  EXPECT_EQ(config("tab.events")["retention.ms"], "172800000");
+  EXPECT_EQ(config("tab.events")["segment.ms"], "86400000");
+  EXPECT_EQ(config("commands.dlq")["retention.ms"], "3600000");
+  options_.stages.retention = {};
+  Start();
+  service_.Await("/readyz?verbose", "set --events_retention");
+}
+
 TEST_P(CommandRoleTest, NothingIsExecutedWhileTheTopicsAreAheadOfAnyPartition) {
   PublishAndRollBack();
   Service source;

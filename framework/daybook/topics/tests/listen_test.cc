@@ -5,6 +5,7 @@
 #include "absl/flags/reflection.h"
 #include "daybook/base/config.h"
 #include "daybook/bus/event_publisher.h"
+#include "daybook/bus/internal/publisher_role.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/bus/send_and_wait.h"
 #include "daybook/subscriptions/tests/listening.h"
@@ -117,6 +118,34 @@ TEST_F(TopicListenTest, StopsWhenRetentionHasRemovedUnreadRecords) {
   accounts_.Await("/readyz?verbose", "LOG_REPLACED");
   EXPECT_EQ(accounts_.Send("POST", "/listeners/tabs:resume").status, 200);
   accounts_.AwaitDeposits("a", "1 3");
+}
+
+TEST_F(TopicListenTest, ANewListenerStopsIfTheFirstRecordsHaveExpired) {
+  Publish();
+  for (const int cents : {1, 2}) tabs_.Order("a", cents);
+  publisher_->Stop(kBusTimeout);
+  ASSERT_TRUE(bus_->admin().DeleteRecords({kTabsTopic, bus::BusPartition(0)}, bus::Offset(1), kBusTimeout).ok());
+  accounts_.Start(FromTopic());
+  accounts_.Await("/readyz?verbose", "expired before they were read");
+  EXPECT_EQ(accounts_.Send("POST", "/listeners/tabs:resume").status, 200);
+  accounts_.AwaitDeposits("a", "2");
+}
+
+TEST_F(TopicListenTest, AnExpiredTransactionMarkerIsNoLoss) {
+  ASSERT_EQ(bus_->admin().CreateTopic({.topic = kTabsTopic}, kBusTimeout), absl::OkStatus());
+  bus::EventPublisherOptions options;
+  options.routes.push_back({.category = "tab", .events_topic = kTabsTopic});
+  publisher_ =
+      bus::EventPublisher::StartAs({.transactional_id = "leader"}, options, *bus_, tabs_.engine->store()).value();
+  tabs_.Order("a", 1);
+  ASSERT_TRUE(Eventually([&] { return publisher_->stats().published == Position(1); }));
+  accounts_.Start(FromTopic());
+  accounts_.AwaitCount("events", "handled", 1);
+  accounts_.Stop();
+  ASSERT_TRUE(bus_->admin().DeleteRecords({kTabsTopic, bus::BusPartition(0)}, bus::Offset(2), kBusTimeout).ok());
+  tabs_.Order("a", 2);
+  accounts_.Start(FromTopic());
+  accounts_.AwaitDeposits("a", "1 2");
 }
 
 TEST_F(TopicListenTest, MovesBetweenASubscriptionAndATopicWithoutRepeats) {

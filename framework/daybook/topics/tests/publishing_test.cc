@@ -11,12 +11,15 @@
 #include "daybook/bus/internal/log_recovery.h"
 #include "daybook/bus/internal/publisher_role.h"
 #include "daybook/bus/internal/retention.h"
+#include "daybook/bus/internal/topic_receipt.h"
 #include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/send_and_wait.h"
 #include "daybook/bus/topic_event_source.h"
 #include "daybook/cloudevents/binary_mode.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
+#include "daybook/subscriptions/tests/forgetful_tab.h"
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/seeded_bug.h"
@@ -354,6 +357,90 @@ TEST_F(PublishingTest, TopicsRevealOnlyPublicEvents) {
   for (const absl::Status& refusal : {feed->NextBatch({}, kLimit).status(), source.Open({}).status(),
                                       topics::internal::CheckTopicsHaveStoredEvents(app_.aggregates())}) {
     EXPECT_THAT(refusal.ToString(), HasSubstr("--events_from=command_side"));
+  }
+}
+
+TEST_F(PublishingTest, OnlyAnErasingEventHasTheAttributeErases) {
+  app_.Add<pb::PublicForgetfulTab>();
+  options_.routes = {{"tab", kEvents, "", nullptr}};
+  const auto engine = Open();
+  Order<pb::PublicForgetfulTab>(*engine, 1);
+  ASSERT_TRUE(engine->executor<pb::PublicForgetfulTab>().ExecuteAndWait("0", pb::Settle(), {}).ok());
+  Publish(*engine)->Stop(kLimit);
+  const bus::RecordBatch batch = Committed(kEvents);
+  ASSERT_EQ(batch.size(), 2U);
+  EXPECT_EQ(cloudevents::FindHeader(batch.records()[0].headers, "ce_erases"), std::nullopt);
+  EXPECT_EQ(cloudevents::FindHeader(batch.records()[1].headers, "ce_erases"), "true");
+}
+
+// The parameter is the journal.
+class ExpiringTopicsTest : public PublishingTest, public ::testing::WithParamInterface<const char*> {
+ protected:
+  ExpiringTopicsTest() {
+    app_.Add<Tab>();
+    options_.journal = GetParam();
+    options_.topics_expire = true;
+    options_.watch_interval = absl::Milliseconds(5);
+  }
+  bus::Offset End() { return bus_->NewConsumer({}).value()->Offsets(events_.partition, kLimit).value().end; }
+  void Expire(bus::Offset before) { ASSERT_TRUE(bus_->admin().DeleteRecords(events_.partition, before, kLimit).ok()); }
+  void AwaitReceipt(app::Engine& engine) {
+    ASSERT_TRUE(Eventually([&] {
+      store::EventStore& log = engine.partitions()[0]->store();
+      return bus::internal::LastExpiredEvent(log, events_, {End(), End()}).value() == Position(orders_);
+    }));
+  }
+
+  const bus::internal::LogTopic events_ = {.partition = {kEvents, bus::BusPartition(0)}};
+};
+INSTANTIATE_TEST_SUITE_P(AloneAndFenced, ExpiringTopicsTest, ::testing::Values("", "journal"));
+
+TEST_P(ExpiringTopicsTest, ThePublisherContinuesAfterExpiredRecords) {
+  const auto engine = Open();
+  auto publishing = Publish(*engine);
+  Order(*engine, 5);
+  AwaitReceipt(*engine);
+  Expire(bus::Offset(2));
+  for (int round = 0; round < 2; ++round) {  // first some records are left, then none
+    publishing.reset();
+    publishing = Publish(*engine);
+    Order(*engine, 1);
+    AwaitReceipt(*engine);
+    if (round == 0) Expire(End());
+  }
+  const bus::RecordBatch batch = Committed(kEvents);
+  ASSERT_EQ(batch.size(), 1U) << testing::DataFault("events were published again");
+  EXPECT_EQ(bus::DecodeEvent(batch.records()[0])->position, Position(7));
+  EXPECT_EQ(bus::DecodeEvent(batch.records()[0])->previous, Position(6));
+  Expire(End());
+  Order(*engine, 1);
+  AwaitReceipt(*engine);
+  EXPECT_EQ(publishing->stats().restarts, 0U);
+}
+
+TEST_P(ExpiringTopicsTest, ExpiredRecordsThatTheLogCannotAccountForStopThePublisher) {
+  const auto engine = Open();
+  auto publishing = Publish(*engine);
+  Order(*engine, 2);
+  AwaitReceipt(*engine);
+  publishing.reset();
+  const bus::OutgoingRecord later = {.topic = kEvents, .value = "an event that a restore has lost"};
+  ASSERT_EQ(bus::SendAndWait(*bus_, "test", {&later, 1}, kLimit), absl::OkStatus());
+  Expire(End());
+  publishing = Publish(*engine);
+  EXPECT_TRUE(Eventually([&] { return ReasonOf(publishing->Readiness()) == "TOPIC_EXPIRED"; }));
+  EXPECT_TRUE(Committed(kEvents).empty());
+}
+
+TEST_P(ExpiringTopicsTest, AFollowerKnowsThatExpiredEventsWerePublished) {
+  const std::array engines = {OpenInstance(), OpenInstance()};
+  const std::array roles = {Publish(*engines[0]), Publish(*engines[1])};
+  Order(*engines[0], 3);
+  for (const auto& engine : engines) AwaitReceipt(*engine);
+  Expire(End());
+  for (const auto& engine : engines) {
+    const auto restarted = engine->partitions()[0]->term() == 0 ? Publish(*engine) : nullptr;
+    EXPECT_TRUE(!restarted || Eventually([&] { return restarted->HasPublished({PartitionId(), Position(3)}); }));
   }
 }
 

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <future>
@@ -16,6 +17,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
+#include "daybook/bus/event_record.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/forwarding_bus.h"
@@ -46,6 +48,14 @@ struct Scales {
   }
   static void React(State& /*state*/, const DeadlineReached& /*deadline*/, Reaction& /*out*/) {}
   static void React(State& /*state*/, const CommandRefused& /*refusal*/, Reaction& /*out*/) {}
+};
+
+// Its events are not followed by a command.
+struct Ledger : Scales {
+  using Scales::React;
+  static void React(State& /*state*/, const Recorded<pb::Sent>& /*sent*/, Reaction& out) {
+    out.SetDeadline("lost", std::chrono::days(365));
+  }
 };
 
 struct Weighings {
@@ -120,7 +130,9 @@ class SideRoles final : public app::Extension {
     DAYBOOK_ASSIGN_OR_RETURN(options_.address, internal::ServeWrites({{options_.address, {}}}, engine, host));
     if (options_.topics == nullptr) return absl::OkStatus();
     const internal::PublishingOptions publishing = {
-        .routes = {{.category = "parcel", .events_topic = "parcels.events"}}, .aggregates = engine.aggregates()};
+        .routes = {{.category = "parcel", .events_topic = "parcels.events"}},
+        .aggregates = engine.aggregates(),
+        .topics_expire = true};
     for (const bus::TopicSpec& topic : internal::PublishedTopics(publishing.routes, options_.partitions, 1)) {
       DAYBOOK_RETURN_IF_ERROR(options_.topics->admin().CreateTopic(topic, absl::Minutes(1)));
     }
@@ -196,6 +208,14 @@ class QueryRoleTest : public ::testing::Test {
     const std::vector<std::string> actual = PlayAll(query);
     ASSERT_EQ(actual.size(), expected.size());
     for (std::size_t i = 0; i < expected.size(); ++i) EXPECT_EQ(actual[i], expected[i]);
+  }
+
+  // Waits until the side has published so many events, and deletes them from the topic.
+  void ExpireEvents(std::int64_t count) {
+    const bus::TopicPartition topic = {"parcels.events", bus::BusPartition(0)};
+    const auto reader = bus_->NewConsumer({}).value();
+    ASSERT_TRUE(testing::Eventually([&] { return reader->Offsets(topic, absl::Minutes(1))->end.value() >= count; }));
+    ASSERT_EQ(bus_->admin().DeleteRecords(topic, bus::Offset(count), absl::Minutes(1)), absl::OkStatus());
   }
 
   testing::TemporaryDirectory directory_;
@@ -474,6 +494,57 @@ TEST_F(QueryRoleTest, OnTopicsItRefusesAnUnrelatedLongerLogAndItsTokens) {
     query.reset();
     query = std::make_unique<Node>(QueryApp(unrelated.address, EventsFrom::kTopics), Path("query"));
   }
+}
+
+TEST_F(QueryRoleTest, ExpiredEventsComeFromTheCommandSideAndLaterOnesFromTheTopics) {
+  SideOptions options = {.topics = bus_.get()};
+  const auto side = StartSide(options);
+  ASSERT_TRUE(side->BecomesReady());
+  const auto start = [&](const std::string& address, const std::string& name = "query") {
+    return std::make_unique<Node>(QueryApp(address, EventsFrom::kTopics), Path(name));
+  };
+  const Reply first = Create(*side, "a");
+  ExpireEvents(1);
+  EXPECT_TRUE(start("", "alone")->Reports("set --writes_address"));
+  EXPECT_TRUE(Shows(*start(options.address), first));
+  const Reply second = Create(*side, "b");
+  EXPECT_TRUE(Shows(*start(""), second));  // it needs only the topics again
+  ExpireEvents(2);
+  EXPECT_TRUE(start("")->BecomesReady());  // it has read all that has expired
+
+  const Reply missed = Create(*side, "c");
+  ExpireEvents(3);
+  EXPECT_TRUE(start("")->Reports("set --writes_address"));
+  SideOptions unrelated = {.name = "unrelated"};
+  const auto other = StartSide(unrelated);
+  ASSERT_TRUE(other->BecomesReady());
+  for (const char* const key : {"x", "y", "z"}) Create(*other, key);
+  EXPECT_TRUE(start(unrelated.address)->Reports("has another event at position 2"));
+  const auto query = start(options.address);
+  EXPECT_TRUE(Shows(*query, missed));
+  EXPECT_TRUE(Shows(*query, Create(*side, "d")));
+}
+
+TEST_F(QueryRoleTest, ARefillContinuesAfterThePlaceholderOfAProcessEvent) {
+  const auto declare = [] {
+    App declared = MakeParcelApp();
+    declared.Process<Ledger, process::From::kBeginning, ParcelAggregate>();
+    return declared;
+  };
+  SideOptions options = {.topics = bus_.get()};
+  const auto side = StartSide(options, declare());
+  ASSERT_TRUE(side->BecomesReady());
+  const auto start = [&] { return Node(QueryApp(options.address, EventsFrom::kTopics, declare()), Path("query")); };
+  const bus::TopicPartition topic = {"parcels.events", bus::BusPartition(0)};
+  Create(*side, "a");
+  ASSERT_TRUE(testing::Eventually([&] {
+    const bus::RecordBatch tail = bus::ReadTail(*bus_, topic, 100, absl::Minutes(1)).value();
+    return tail.size() >= 2 && bus::DecodeEvent(tail.records().back())->type == bus::kOmittedType;
+  }));
+  ASSERT_TRUE(start().BecomesReady());
+  const Reply missed = Create(*side, "b");
+  ExpireEvents(static_cast<std::int64_t>(side->engine().LogEnds()[0].position.value()));
+  EXPECT_TRUE(Shows(start(), missed));
 }
 
 TEST_F(QueryRoleTest, ProcessManagersRunOnlyOnTheCommandSide) {

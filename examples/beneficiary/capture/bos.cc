@@ -15,6 +15,9 @@
 DAYBOOK_FLAG(std::string, switch_admin, "BOS", "",
              "admin address of the beneficiary-switch, HOST:PORT: in a write conflict between BOS and Daybook, the "
              "side that receives the client's writes wins; empty = BOS wins");
+DAYBOOK_FLAG(bool, erase_masked, "BOS", false,
+             "emit BeneficiaryMasked when BOS masks a beneficiary, so that the sweep erases its earlier values; all "
+             "readers of the events must know this type first");
 
 namespace beneficiary {
 
@@ -49,8 +52,10 @@ const Database& Bos() {
       .catalog = BosCatalog(),
       .mappings =
           [](const std::string& instance) {
+            using Masked = BeneficiaryMapping::Masked;
+            const Masked masked = daybook::FlagValue(FLAGS_erase_masked) ? Masked::kErase : Masked::kKeepHistory;
             Database::Mappings mappings;  // in the order of kBeneficiaryAggregate, kClientAggregate
-            mappings.push_back(std::make_unique<BeneficiaryMapping>(instance));
+            mappings.push_back(std::make_unique<BeneficiaryMapping>(instance, masked));
             mappings.push_back(std::make_unique<ClientMapping>(instance));
             return mappings;
           },

@@ -196,6 +196,7 @@ absl::StatusOr<MappedCommand> BeneficiaryMapping::Sync(std::string_view key, con
   command.set_instance(instance_);
   command.set_legacy_id(std::string(key));
   *command.mutable_image() = ImageOf(instance_, root);
+  command.set_erase_masked(masked_ == Masked::kErase);
   MappedCommand mapped = ToCommand(command);
   if (!root.row.IsNull(kDaybookId)) mapped.stream = StreamId("beneficiary", root.row.Text(kDaybookId));
   return mapped;

@@ -28,7 +28,10 @@ std::string ChangeSaidBy(std::string_view prefix, std::string_view content);
 // beneficiaries_beneficiary and what hangs on it -> SyncFromBos, ForgetFromBos.
 class BeneficiaryMapping final : public daybook::cdc::AggregateMapping {
  public:
-  explicit BeneficiaryMapping(std::string instance) : instance_(std::move(instance)) {}
+  enum class Masked : std::uint8_t { kKeepHistory, kErase };  // see SyncFromBos.erase_masked
+
+  explicit BeneficiaryMapping(std::string instance, Masked masked = Masked::kKeepHistory)
+      : instance_(std::move(instance)), masked_(masked) {}
 
   daybook::StreamId Stream(std::string_view key) const override;
   absl::StatusOr<daybook::cdc::MappedCommand> Sync(std::string_view key,
@@ -37,6 +40,7 @@ class BeneficiaryMapping final : public daybook::cdc::AggregateMapping {
 
  private:
   const std::string instance_;
+  const Masked masked_;
 };
 
 // clients_client -> SyncClient, ForgetClient.

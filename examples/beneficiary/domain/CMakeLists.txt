@@ -14,7 +14,8 @@ add_custom_command(
 add_library(beneficiary_domain STATIC
   bos_image.cc bos_sync.cc checks.cc client.cc decide.cc evolve.cc identity.cc screening_rules.cc typed_text.cc
   validation.cc internal/account_rules.cc internal/agreed.cc internal/changes_here.cc internal/conflicts.cc
-  internal/explain.cc internal/fields.cc internal/losses.cc internal/normalise.cc internal/write_notes.cc ${rules})
+  internal/explain.cc internal/fields.cc internal/losses.cc internal/masking.cc internal/normalise.cc
+  internal/write_notes.cc ${rules})
 add_library(beneficiary::domain ALIAS beneficiary_domain)
 target_compile_features(beneficiary_domain PUBLIC cxx_std_20)
 target_include_directories(beneficiary_domain PUBLIC ${PROJECT_SOURCE_DIR}/examples)
@@ -27,7 +28,7 @@ if(DAYBOOK_BUILD_TESTS)
       tests/beneficiary_test.cc tests/bos_sync_property_test.cc tests/bos_sync_test.cc tests/checks_test.cc
       tests/client_test.cc tests/conflicts_test.cc tests/identity_test.cc tests/normalise_test.cc tests/totality_test.cc
       tests/other_log_test.cc tests/screening_rules_test.cc tests/two_writers_test.cc tests/typed_text_test.cc
-      tests/validation_test.cc
+      tests/masking_test.cc tests/validation_test.cc
     DEPS beneficiary::domain daybook::testing
     SLOW BosSyncPropertyTest.*:SoundnessTest.*)
   daybook_test(beneficiary_long_lists_test SOURCES tests/long_lists_test.cc DEPS beneficiary::domain)

@@ -45,7 +45,8 @@ struct Beneficiary {
                    events::v1::BankAccountAmended, events::v1::BankAccountRemoved, events::v1::BankAccountMadeDefault,
                    events::v1::BeneficiaryActivated, events::v1::BeneficiaryDeactivated,
                    events::v1::ScreeningResultRecorded, events::v1::BeneficiaryRemoved, events::v1::BeneficiaryRestored,
-                   events::v1::SyncedFromBos, events::v1::BeneficiaryPurged, events::v1::ConflictResolved>;
+                   events::v1::SyncedFromBos, events::v1::BeneficiaryPurged, events::v1::ConflictResolved,
+                   events::v1::BeneficiaryMasked>;
 
   using State = state::v1::BeneficiaryState;
 
@@ -70,6 +71,7 @@ struct Beneficiary {
   static void Evolve(State& s, const events::v1::SyncedFromBos& e);
   static void Evolve(State& s, const events::v1::BeneficiaryPurged& e);
   static void Evolve(State& s, const events::v1::ConflictResolved& e);
+  static void Evolve(State& s, const events::v1::BeneficiaryMasked& e);
 
   using Command =
       std::variant<commands::v1::RegisterBeneficiary, commands::v1::AmendBeneficiary, commands::v1::AddAlias,
@@ -129,6 +131,8 @@ struct Beneficiary {
   // beneficiary was created here, it also brings the key that BOS has given it. What another log has written back, such
   // as this service before a restore, is a change of BOS. Rows that an earlier release left out of this log are added,
   // also if the images are equal.
+  // With `erase_masked`, masking wins over changes made here, and BeneficiaryMasked comes before SyncedFromBos, also
+  // if the images are equal.
   // ForgetFromBos always wins: what was changed here and never came to BOS is in ConflictResolved events, too.
   static Decision Decide(const State& s, const commands::v1::SyncFromBos& c, const Context& context);
   static Decision Decide(const State& s, const commands::v1::ForgetFromBos& c, const Context& context);

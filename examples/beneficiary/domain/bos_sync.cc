@@ -20,6 +20,7 @@
 #include "beneficiary/domain/internal/conflicts.h"
 #include "beneficiary/domain/internal/fields.h"
 #include "beneficiary/domain/internal/lists.h"
+#include "beneficiary/domain/internal/masking.h"
 #include "beneficiary/domain/internal/write_notes.h"
 #include "beneficiary/domain/screening_rules.h"
 
@@ -505,8 +506,12 @@ events::v1::BeneficiaryRegistered RegisteredFrom(const commands::v1::SyncFromBos
 
 Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::SyncFromBos& c, const Context& context) {
   const BosImage& image = c.image();
+  const bool masks = c.erase_masked() && internal::IsNewlyMasked(s, image);
   if (s.lifecycle() != State::LIFECYCLE_REGISTERED) {
-    return Decision({RegisteredFrom(c, context.stream.key()), Synced(image, image.updated_at_us())});
+    std::vector<Event> out = {RegisteredFrom(c, context.stream.key())};
+    if (masks) out.emplace_back(internal::MaskedAfter(s, out));
+    out.emplace_back(Synced(image, image.updated_at_us()));
+    return Decision(std::move(out));
   }
   if (image.written_revision() < s.bos_image().written_revision()) {
     // BOS has recreated the row. What was written to the old one has come back all the same.
@@ -517,7 +522,7 @@ Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::Sy
   const bool has_skipped_rows = internal::SkippedRows(s).has_value();
   const types::v1::Origin key = KeyAtBos(c);
   const bool has_new_key = image.written_revision() > 0 && !SameBytes(s.has_at_bos() ? s.at_bos() : s.origin(), key);
-  if (s.has_bos_image() && SameBytes(s.bos_image(), image) && !has_skipped_rows && !has_new_key)
+  if (s.has_bos_image() && SameBytes(s.bos_image(), image) && !has_skipped_rows && !has_new_key && !masks)
     return daybook::Unchanged{};
   const bool row_touched = image.updated_at_us() != s.bos_image().updated_at_us();
   NewWrite write = NewWrite::kNone;
@@ -528,16 +533,18 @@ Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::Sy
   }
   std::optional<BosImage> agreed;
   if (write != NewWrite::kNone || has_skipped_rows) agreed = internal::AgreedOn(s, image, told);
+  if (masks) agreed = internal::BaseForMasking(s, agreed.value_or(s.bos_image()));
   const BosImage& base = agreed ? *agreed : s.bos_image();
   const std::int64_t updated_at_us = row_touched ? image.updated_at_us() : s.updated_at_us();
   internal::Conflicts conflicts(c.source(), s);
-  const ThreeWay w{base, image, s, updated_at_us, write, conflicts};
+  const ThreeWay w{base, image, s, updated_at_us, masks ? NewWrite::kNone : write, conflicts};
   std::vector<Event> out = Merge(w);
   events::v1::SyncedFromBos synced = Synced(image, w.updated_at_us);
   if (has_new_key) *synced.mutable_at_bos() = key;
   if (write == NewWrite::kOfOtherLog && s.has_write_notes()) synced.set_differing_mark(DifferingMark(s, out, image));
   // With a mark, write-back may first undo what differs. The screening process then makes it pending.
   if (synced.differing_mark().empty() && !(s.removed() && image.deleted())) AddPending(s, &image, context, out);
+  if (masks) out.emplace_back(internal::MaskedAfter(s, out));
   out.emplace_back(std::move(synced));
   return Decision(std::move(out));
 }

@@ -5,6 +5,7 @@
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/domain/internal/changes_here.h"
 #include "beneficiary/domain/internal/lists.h"
+#include "beneficiary/domain/internal/masking.h"
 #include "beneficiary/domain/internal/write_notes.h"
 
 namespace beneficiary {
@@ -167,7 +168,10 @@ void Beneficiary::Evolve(State& s, const events::v1::SyncedFromBos& e) {
   s.set_created_at_us(e.image().created_at_us());
   s.set_updated_at_us(e.updated_at_us());
   if (e.has_at_bos()) *s.mutable_at_bos() = e.at_bos();
+  if (e.image().details().name() != internal::kMask) s.clear_masked();
 }
+
+void Beneficiary::Evolve(State& s, const events::v1::BeneficiaryMasked& e) { s = e.state(); }
 
 // What has become of it is in the events beside it.
 void Beneficiary::Evolve(State&, const events::v1::ConflictResolved&) {}

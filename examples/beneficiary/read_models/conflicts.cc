@@ -132,6 +132,11 @@ void ConflictProjection::On(const Recorded<events::v1::BeneficiaryPurged>& recor
   Erase(recorded.stream.key(), out);
 }
 
+void ConflictProjection::On(const Recorded<events::v1::BeneficiaryMasked>& recorded, ViewWriter& out) {
+  Erase(recorded.stream.key(), out);
+}
+
+// Without --erase_masked, only the label of BOS's transaction tells of a masking.
 void ConflictProjection::On(const Recorded<events::v1::SyncedFromBos>& recorded, ViewWriter& out) {
   if (recorded.metadata.source_change == kMasked) Erase(recorded.stream.key(), out);
 }

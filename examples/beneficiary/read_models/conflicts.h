@@ -22,11 +22,12 @@ namespace beneficiary {
 //
 //   runner.Add<ConflictProjection, Beneficiary>();
 //
-// Once BOS has masked or deleted a beneficiary, its values are gone here, too. The log still has them.
+// Once BOS has masked or deleted a beneficiary, its values are gone here, too.
 struct ConflictProjection {
   static constexpr std::string_view kName = "conflicts.v1";
   static void On(const daybook::Recorded<events::v1::ConflictResolved>& recorded, daybook::ViewWriter& out);
   static void On(const daybook::Recorded<events::v1::BeneficiaryPurged>& recorded, daybook::ViewWriter& out);
+  static void On(const daybook::Recorded<events::v1::BeneficiaryMasked>& recorded, daybook::ViewWriter& out);
   static void On(const daybook::Recorded<events::v1::SyncedFromBos>& recorded, daybook::ViewWriter& out);
   template <class Event>
   static void On(const daybook::Recorded<Event>&, daybook::ViewWriter&) {}

@@ -132,6 +132,9 @@ Route Screening::RouteOf(const Recorded<events::v1::BeneficiaryRemoved>& recorde
 Route Screening::RouteOf(const Recorded<events::v1::BeneficiaryPurged>& recorded) {
   return Route::Continue(recorded.stream.key());
 }
+Route Screening::RouteOf(const Recorded<events::v1::BeneficiaryMasked>& recorded) {
+  return Route::Continue(recorded.stream.key());
+}
 
 // The change has usually made the screening pending itself, but not if it was made while screening was off.
 void Screening::ScreenAgain(daybook::Revision changed, State& state, Reaction& out) {
@@ -155,6 +158,11 @@ void Screening::React(State& state, const Recorded<events::v1::BeneficiaryRemove
 }
 void Screening::React(State& state, const Recorded<events::v1::BeneficiaryPurged>&, Reaction& out) {
   StopAsking(state, out);
+}
+
+// The response to a call in flight would store a digest of the earlier values again.
+void Screening::React(State& state, const Recorded<events::v1::BeneficiaryMasked>&, Reaction& out) {
+  if (state.asking()) AskSoon(state, out);
 }
 
 void Screening::React(State& state, const DeadlineReached&, Reaction& out) {

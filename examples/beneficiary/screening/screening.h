@@ -25,10 +25,11 @@ struct Screening {
   static constexpr std::string_view kProvider = "provider";  // who is called
 
   using State = screening::v1::State;
-  using Input = std::variant<events::v1::BeneficiaryRegistered, events::v1::DetailsAmended, events::v1::AddressChanged,
-                             events::v1::AliasAdded, events::v1::BankAccountAdded, events::v1::BankAccountAmended,
-                             events::v1::BeneficiaryRestored, events::v1::ScreeningResultRecorded,
-                             events::v1::BeneficiaryRemoved, events::v1::BeneficiaryPurged>;
+  using Input =
+      std::variant<events::v1::BeneficiaryRegistered, events::v1::DetailsAmended, events::v1::AddressChanged,
+                   events::v1::AliasAdded, events::v1::BankAccountAdded, events::v1::BankAccountAmended,
+                   events::v1::BeneficiaryRestored, events::v1::ScreeningResultRecorded, events::v1::BeneficiaryRemoved,
+                   events::v1::BeneficiaryPurged, events::v1::BeneficiaryMasked>;
 
   // One process for each beneficiary. It never ends: between two screenings it has nothing to do.
   static daybook::Route RouteOf(const daybook::Recorded<events::v1::BeneficiaryRegistered>& recorded);
@@ -41,6 +42,7 @@ struct Screening {
   static daybook::Route RouteOf(const daybook::Recorded<events::v1::ScreeningResultRecorded>& recorded);
   static daybook::Route RouteOf(const daybook::Recorded<events::v1::BeneficiaryRemoved>& recorded);
   static daybook::Route RouteOf(const daybook::Recorded<events::v1::BeneficiaryPurged>& recorded);
+  static daybook::Route RouteOf(const daybook::Recorded<events::v1::BeneficiaryMasked>& recorded);
 
   // Of the events without a function of their own, RouteOf lets only changes through that matter.
   template <class Change>
@@ -52,6 +54,7 @@ struct Screening {
                     daybook::Reaction& out);
   static void React(State& state, const daybook::Recorded<events::v1::BeneficiaryRemoved>&, daybook::Reaction& out);
   static void React(State& state, const daybook::Recorded<events::v1::BeneficiaryPurged>&, daybook::Reaction& out);
+  static void React(State& state, const daybook::Recorded<events::v1::BeneficiaryMasked>&, daybook::Reaction& out);
   static void React(State& state, const daybook::DeadlineReached& deadline, daybook::Reaction& out);
   static void React(State& state, const daybook::CallAnswered& answered, daybook::Reaction& out);
   static void React(State& state, const daybook::CommandRefused& refused, daybook::Reaction& out);

@@ -129,6 +129,10 @@ Route WriteBack::RouteOf(const Recorded<events::v1::BeneficiaryPurged>& recorded
   return Route::Continue(recorded.stream.key());
 }
 
+Route WriteBack::RouteOf(const Recorded<events::v1::BeneficiaryMasked>& recorded) {
+  return Route::Continue(recorded.stream.key());
+}
+
 Route WriteBack::RouteOf(const Recorded<events::v1::ConflictResolved>& recorded) {
   if (recorded.event.winner() != types::v1::SIDE_DAYBOOK) return Route::Ignore();
   return Route::StartOrContinue(recorded.stream.key());
@@ -174,6 +178,22 @@ void WriteBack::React(State& state, const Recorded<events::v1::BeneficiaryPurged
   out.CancelDeadline(kAsk);
   out.CancelCall(kPerson);
   if (was_writing) Begin(since_us, state, out);  // nothing is left to write: do not count it as waiting
+}
+
+// The marks of refused values are hashes of personal data. They go, with every call that has them or may return them.
+// BOS is asked again about what still differs.
+void WriteBack::React(State& state, const Recorded<events::v1::BeneficiaryMasked>&, Reaction& out) {
+  const bool is_open = state.writing() || state.has_refused() || !state.set_aside().empty();
+  if (state.writing()) state.set_follows_unanswered(true);
+  if (state.parked()) out.CancelCall(kOperator);
+  if (state.has_refused()) out.CancelCall(kPerson);
+  state.clear_refused();
+  state.clear_set_aside();
+  state.clear_accepted();
+  state.clear_last();
+  if (!is_open) return;
+  out.CancelDeadline(kAsk);
+  Begin(state.since_us(), state, out);
 }
 
 void WriteBack::React(State& state, const DeadlineReached&, Reaction& out) { Ask(state, out); }

@@ -32,7 +32,8 @@ struct WriteBack {
                    events::v1::BankAccountAmended, events::v1::BankAccountRemoved, events::v1::BankAccountMadeDefault,
                    events::v1::BeneficiaryActivated, events::v1::BeneficiaryDeactivated,
                    events::v1::ScreeningResultRecorded, events::v1::BeneficiaryRemoved, events::v1::BeneficiaryRestored,
-                   events::v1::BeneficiaryPurged, events::v1::ConflictResolved, events::v1::SyncedFromBos>;
+                   events::v1::BeneficiaryPurged, events::v1::ConflictResolved, events::v1::SyncedFromBos,
+                   events::v1::BeneficiaryMasked>;
 
   // One process for each beneficiary. It never ends: between two changes it has nothing to do.
   template <class Change>
@@ -40,6 +41,7 @@ struct WriteBack {
     return RouteOfChange(recorded.stream, recorded.metadata);
   }
   static daybook::Route RouteOf(const daybook::Recorded<events::v1::BeneficiaryPurged>& recorded);
+  static daybook::Route RouteOf(const daybook::Recorded<events::v1::BeneficiaryMasked>& recorded);
   // A value from here that has won against one from BOS goes there, although the event comes from BOS.
   static daybook::Route RouteOf(const daybook::Recorded<events::v1::ConflictResolved>& recorded);
   // So does the `pending` that a change from BOS causes here.
@@ -52,6 +54,7 @@ struct WriteBack {
     Take(state, recorded.metadata.recorded_at, out);
   }
   static void React(State& state, const daybook::Recorded<events::v1::BeneficiaryPurged>&, daybook::Reaction& out);
+  static void React(State& state, const daybook::Recorded<events::v1::BeneficiaryMasked>&, daybook::Reaction& out);
   static void React(State& state, const daybook::Recorded<events::v1::SyncedFromBos>& recorded, daybook::Reaction& out);
   static void React(State& state, const daybook::DeadlineReached&, daybook::Reaction& out);
   static void React(State& state, const daybook::CallAnswered& answered, daybook::Reaction& out);

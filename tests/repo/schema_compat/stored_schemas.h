@@ -1,6 +1,8 @@
 #ifndef DAYBOOK_TESTS_REPO_SCHEMA_COMPAT_STORED_SCHEMAS_H_
 #define DAYBOOK_TESTS_REPO_SCHEMA_COMPAT_STORED_SCHEMAS_H_
 
+#include <algorithm>
+
 #include "beneficiary/commands/v1/commands.pb.h"
 #include "beneficiary/events/v1/events.pb.h"
 #include "beneficiary/screening/v1/screening.pb.h"
@@ -18,7 +20,7 @@ namespace daybook {
 
 // Every message that reaches the disk, as it is today.
 inline google::protobuf::FileDescriptorSet StoredSchemas() {
-  return codec::DescribeSchemas({
+  google::protobuf::FileDescriptorSet schemas = codec::DescribeSchemas({
       v1::Envelope::descriptor()->file(),
       v1::Outcome::descriptor()->file(),
       v1::ProcessState::descriptor()->file(),
@@ -30,6 +32,11 @@ inline google::protobuf::FileDescriptorSet StoredSchemas() {
       beneficiary::screening::v1::State::descriptor()->file(),
       beneficiary::write_back::v1::State::descriptor()->file(),
   });
+  // options.proto imports this file, which is not stored and changes with protobuf's version.
+  auto& files = *schemas.mutable_file();
+  const auto is_protobufs = [](const auto& file) { return file.name() == "google/protobuf/descriptor.proto"; };
+  files.erase(std::remove_if(files.begin(), files.end(), is_protobufs), files.end());
+  return schemas;
 }
 
 }  // namespace daybook

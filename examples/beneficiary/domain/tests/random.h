@@ -76,7 +76,8 @@ class Random {
         r->SetBool(&m, field, OneIn(2));
         break;
       case Field::CPPTYPE_INT64:
-        r->SetInt64(
+        (r->*(field->is_repeated() ? &google::protobuf::Reflection::AddInt64
+                                   : &google::protobuf::Reflection::SetInt64))(
             &m, field,
             Of(std::vector<std::int64_t>{0, 1, -1, 1'700'000'000'000'000, std::numeric_limits<std::int64_t>::min(),
                                          std::numeric_limits<std::int64_t>::max()}));

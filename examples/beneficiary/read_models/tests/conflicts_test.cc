@@ -93,6 +93,13 @@ TEST_F(ConflictsTest, WhatBosHasMaskedOrDeletedIsShownWithoutItsValues) {
   EXPECT_EQ(page.items[1].event.field(), "/name");
 }
 
+TEST_F(ConflictsTest, AMaskingWithoutALabelTakesTheValuesToo) {
+  log_.Append("a", {Named("C1", "1")});
+  log_.Append("a", {events::v1::BeneficiaryMasked(), events::v1::SyncedFromBos()});
+  log_.WaitUntilShown();
+  EXPECT_EQ(ValuesOf(Page("C1")), Values{""});
+}
+
 TEST_F(ConflictsTest, TextsAreWrittenAsJson) {
   ConflictResolved conflict = Named("C1", "a \"b\"");
   conflict.clear_value_here();

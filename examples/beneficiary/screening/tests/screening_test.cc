@@ -195,6 +195,13 @@ TEST(ScreeningSpec, ARemovedOneIsScreenedWhenItIsRestored) {
   spec.Given(kOne, BeneficiaryPurged()).When(kOne, Registered()).ThenWaits("ask", seconds(1));
 }
 
+TEST(ScreeningSpec, MaskingReplacesAQuestionInFlightAndStartsNone) {
+  Spec spec = Spec::Asked();
+  spec.When(kOne, events::v1::BeneficiaryMasked()).ThenWaits("ask", seconds(1));
+  spec.WhenDeadline("ask").WhenAnswered(kProvider, Says("NOT_ASKED"));
+  spec.When(kOne, events::v1::BeneficiaryMasked()).ThenNothing();
+}
+
 TEST(ScreeningSpec, TheProviderLearnsNamesAndCountriesOnly) {
   const auto state = Make<state::v1::BeneficiaryState>(
       R"(id: "1" client_id: "EBPCLI000042" details { name: "Acme" type: ENTITY_TYPE_PERSONAL purpose_code: "X" }

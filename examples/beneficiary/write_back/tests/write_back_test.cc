@@ -256,6 +256,18 @@ TEST(WriteBackSpec, AfterAHardDeleteItForgetsWhatBosHad) {
   spec.When(kOne, DetailsAmended()).ThenCalls(kBos, Asks());
 }
 
+TEST(WriteBackSpec, MaskingDropsTheMarksOfRefusedValuesAndAsksAgain) {
+  Spec spec = Asked();
+  const auto refused = Make<Answer>("result: RESULT_REFUSED set_aside: 'name=6f1c'");
+  spec.WhenAnswered(kBos, refused).WhenAnswered(kBos, refused);
+  ASSERT_TRUE(spec.state().has_refused());
+  spec.When(kOne, events::v1::BeneficiaryMasked()).ThenCalls(kBos, Asks());
+  EXPECT_EQ(spec.state().ShortDebugString(), "writing: true since_us: 1");
+  spec.When(kOne, events::v1::BeneficiaryMasked()).ThenCalls(kBos, Asks("follows_unanswered: true"));
+  spec.WhenAnswered(kBos, Make<Answer>("result: RESULT_NOTHING"));
+  spec.When(kOne, events::v1::BeneficiaryMasked()).ThenCalls();
+}
+
 TEST(WriteBackSpec, WhatComesFromBosDoesNotGoBack) {
   const DetailsAmended event;
   const daybook::StreamId stream("beneficiary", "1");

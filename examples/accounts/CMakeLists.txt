@@ -1,5 +1,5 @@
 # The Account Details service: validation, sagas, and events for other applications.
-daybook_add_protos(accounts_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto
+daybook_add_protos(accounts_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto DEPS daybook::proto
   PROTOS accounts/v1/accounts.proto accounts/v1/events.proto accounts/v1/partners.proto)
 
 add_library(accounts_domain STATIC account.cc)

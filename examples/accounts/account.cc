@@ -82,6 +82,13 @@ Account::Decision Account::Decide(const State& state, const v1::DeactivateAccoun
   return Emit(Released(state.email()), v1::AccountDeactivated());
 }
 
+Account::Decision Account::Decide(const State& state, const v1::ForgetHolder&, const Context&) {
+  if (state.status() != v1::STATUS_DEACTIVATED)
+    return WrongStatus(state, "It needs its holder until it is deactivated.");
+  if (state.holder().empty()) return Unchanged{};
+  return Emit(v1::HolderForgotten());
+}
+
 Account::Decision Account::Decide(const State& state, const v1::RecordValidation& command, const Context&) {
   if (state.status() != v1::STATUS_CREATED) return Unchanged{};
   if (command.valid()) return Emit(v1::AccountValidated());

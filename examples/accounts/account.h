@@ -17,11 +17,12 @@ namespace accounts {
 struct Account {
   static constexpr std::string_view kCategory = "account";
   using State = v1::AccountDetails;
-  using Command = std::variant<v1::CreateAccount, v1::ChangeEmail, v1::EnableAccount, v1::DisableAccount,
-                               v1::DeactivateAccount, v1::RecordValidation, v1::CompleteEnabling, v1::AbortEnabling>;
+  using Command =
+      std::variant<v1::CreateAccount, v1::ChangeEmail, v1::EnableAccount, v1::DisableAccount, v1::DeactivateAccount,
+                   v1::ForgetHolder, v1::RecordValidation, v1::CompleteEnabling, v1::AbortEnabling>;
   using Event = std::variant<v1::AccountCreated, v1::AccountValidated, v1::AccountRejected, v1::AccountEnabled,
                              v1::AccountProvisioned, v1::AccountDisabled, v1::AccountDeactivated, v1::EmailReleased,
-                             v1::EmailChanged>;
+                             v1::EmailChanged, v1::HolderForgotten>;
   using Decision = daybook::Decision<Event>;
   using Context = daybook::Context;
 
@@ -30,6 +31,7 @@ struct Account {
   static Decision Decide(const State& state, const v1::EnableAccount&, const Context&);
   static Decision Decide(const State& state, const v1::DisableAccount& command, const Context&);
   static Decision Decide(const State& state, const v1::DeactivateAccount&, const Context&);
+  static Decision Decide(const State& state, const v1::ForgetHolder&, const Context&);
   // The sagas' commands can arrive after the account has moved on. They then change nothing.
   static Decision Decide(const State& state, const v1::RecordValidation& command, const Context&);
   static Decision Decide(const State& state, const v1::CompleteEnabling& command, const Context&);
@@ -44,13 +46,18 @@ struct Account {
   static void Evolve(State& state, const v1::AccountDeactivated&) { Become(state, v1::STATUS_DEACTIVATED); }
   static void Evolve(State& state, const v1::EmailReleased&) { state.clear_email(); }
   static void Evolve(State& state, const v1::EmailChanged& event) { state.set_email(event.email()); }
+  // Deactivation has cleared the other personal fields.
+  static void Evolve(State& state, const v1::HolderForgotten&) { state.clear_holder(); }
   static void Become(State& state, v1::Status status, const std::string& reason = "");
 
   // The last event with an address's tag says whether the address is taken.
   static std::string TagOf(const std::string& email) { return "email:" + email; }
-  static std::vector<std::string> TagsOf(const v1::AccountCreated& event) { return {TagOf(event.email())}; }
-  static std::vector<std::string> TagsOf(const v1::EmailChanged& event) { return {TagOf(event.email())}; }
-  static std::vector<std::string> TagsOf(const v1::EmailReleased& event) { return {TagOf(event.email())}; }
+  static std::vector<std::string> TagsFor(const std::string& email) {
+    return email.empty() ? std::vector<std::string>() : std::vector{TagOf(email)};  // empty once it is erased
+  }
+  static std::vector<std::string> TagsOf(const v1::AccountCreated& event) { return TagsFor(event.email()); }
+  static std::vector<std::string> TagsOf(const v1::EmailChanged& event) { return TagsFor(event.email()); }
+  static std::vector<std::string> TagsOf(const v1::EmailReleased& event) { return TagsFor(event.email()); }
   // A decision sees only the tags of its partition, so all accounts share one.
   static std::string PlacementOf(std::string_view) { return "accounts"; }
 };

@@ -37,6 +37,7 @@ static daybook::App MakeService() {
   app.Command<Account, v1::EnableAccount>(Method::kPost, "/accounts/{id}:enable").Needs("support");
   app.Command<Account, v1::DisableAccount>(Method::kPost, "/accounts/{id}:disable");
   app.Command<Account, v1::DeactivateAccount>(Method::kPost, "/accounts/{id}:deactivate");
+  app.Command<Account, v1::ForgetHolder>(Method::kPost, "/accounts/{id}:forget");
   app.View<Accounts, v1::AccountDetails>("/accounts/{id}");
   app.List<Accounts, v1::AccountDetails>("/accounts").IndexedBy("client_id", "status");
   app.History<Account>("/accounts/{id}/history").Needs("support");
@@ -49,7 +50,7 @@ static daybook::App MakeService() {
   app.With(JsonCalls<v1::Order, v1::Card>("issue card", Bank, "/cards/issue", {.retry = retry, .required = {"id"}}));
   app.With(JsonCalls<v1::Order, Empty>("cancel card", Bank, "/cards/cancel", {.retry = retry}));
   // [register]
-  app.Process<Saga<Validation>, From::kBeginning, Account>();
+  app.Process<ErasableValidation, From::kBeginning, Account>();
   const daybook::app::JsonCallOptions options = {.retry = retry, .required = {"valid"}};
   app.With(JsonCalls<v1::Applicant, v1::Verdict>("validate", Validator, "/validations", options));
 

@@ -102,7 +102,8 @@ class Deployment(contextlib.ExitStack):
         if not binary.is_file():
             raise Problem(f"{binary} does not exist.", "Build it with ./dev build accounts.")
         self.schemas = folder / "schemas.binpb"
-        subprocess.run(["protoc", f"-I{HERE.parent / 'proto'}", f"--descriptor_set_out={self.schemas}",
+        subprocess.run(["protoc", f"-I{HERE.parent / 'proto'}", f"-I{HERE.parents[2] / 'proto'}", "--include_imports",
+                        f"--descriptor_set_out={self.schemas}",
                         "accounts/v1/accounts.proto", "accounts/v1/events.proto"], check=True)
         self.partner = self.enter_context(contextlib.closing(Partner(seed=seed)))
         brokers = self._start_kafka(folder) if kafka or instances > 1 else ""

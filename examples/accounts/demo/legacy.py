@@ -20,6 +20,7 @@ TOPIC = "accounts.account.events.v1"
 SCHEMA = """
     PRAGMA journal_mode = WAL;
     PRAGMA synchronous = NORMAL;
+    PRAGMA secure_delete = ON;
     CREATE TABLE IF NOT EXISTS accounts (
         id TEXT PRIMARY KEY, client_id TEXT, holder TEXT, email TEXT, status TEXT, reason TEXT, card_id TEXT,
         enablement INTEGER DEFAULT 0, version INTEGER DEFAULT 0);
@@ -51,6 +52,8 @@ def changes_of(kind: str, event: Any) -> dict[str, Any]:
             return become("DISABLED", event.reason)
         case "AccountDeactivated":
             return become("DEACTIVATED")
+        case "HolderForgotten":
+            return {"holder": ""}
         case "EmailReleased":
             return {"email": ""}
         case "EmailChanged":
@@ -121,7 +124,8 @@ def main() -> None:
     parser.add_argument("--schemas", type=pathlib.Path, help="for --kafka: events.proto as a descriptor set")
     arguments = parser.parse_args()
     if arguments.kafka and not (arguments.schemas and arguments.schemas.is_file()):
-        parser.error("--kafka needs --schemas=FILE: create the file from events.proto with protoc --descriptor_set_out")
+        parser.error("--kafka needs --schemas=FILE: compile events.proto with "
+                     "protoc --include_imports --descriptor_set_out")
     db = sqlite3.connect(arguments.database, timeout=60)
     db.executescript(SCHEMA)
     positions = dict(db.execute("SELECT source, position FROM positions"))

@@ -120,6 +120,16 @@ TEST(AccountDetailsSpec, DeactivationIsFinalAndReleasesTheAddress) {
   spec.When(Create("a@b")).ThenRejected(Code::kFailedPrecondition, "WRONG_STATUS");
 }
 
+TEST(AccountDetailsSpec, AHolderIsForgottenOnlyAfterDeactivation) {
+  Spec().When(v1::ForgetHolder()).ThenRejected(Code::kNotFound, "ACCOUNT_NOT_FOUND");
+  Spec spec;
+  spec.Given(Created(), v1::AccountValidated(), Enabled(1), Make<v1::AccountDisabled>("reason: 'moved abroad'"));
+  spec.When(v1::ForgetHolder()).ThenRejected(Code::kFailedPrecondition, "WRONG_STATUS");
+  spec.When(v1::DeactivateAccount()).When(v1::ForgetHolder()).Then(v1::HolderForgotten()).ThenRetryIsUnchanged();
+  spec.ThenState(Make<v1::AccountDetails>("client_id: 'acme' status: STATUS_DEACTIVATED enablement: 1"));
+  EXPECT_TRUE(Account::TagsOf(Created("")).empty());
+}
+
 TEST(AccountDetailsSpec, ARetiredEventIsReadAsItsParts) {
   const auto old = Make<v1::EmailReplaced>("old_email: 'pay@acme.example' new_email: 'bills@acme.example'");
   const auto parts = daybook::codec::EventCodec<Account::Event>(AccountUpcasters())

@@ -119,6 +119,7 @@ class ApiTest(unittest.TestCase):
         self.assertEqual([row["id"] for row in self.grpc(self.owner, "List", status="STATUS_DISABLED")["items"]], [key])
         self.assertEqual(self.grpc(self.owner, "List", status="STATUS_ENABLED"), {})
         self.assertEqual(self.grpc(self.owner, "Deactivate", id=key)["status"], "STATUS_DEACTIVATED")
+        self.assertNotIn("holder", self.grpc(self.owner, "Forget", id=key))
 
 
 if __name__ == "__main__":

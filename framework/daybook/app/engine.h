@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -165,8 +166,13 @@ class Engine {
   const internal::AccessRules& access() const { return *access_; }
   // Internal to the framework: returns the aggregates that were added.
   const std::vector<internal::AggregatePart>& aggregates() const { return aggregates_; }
-  // Internal to the framework: while this is set, the API serves no stored data, because a restore has undone erasures.
-  void WithholdReads(bool withheld) { reads_withheld_.store(withheld, std::memory_order_relaxed); }
+  // Internal to the framework: returns whether this is a query service.
+  bool has_external_events() const { return !sources_.empty(); }
+  // Internal to the framework: between these calls, the API serves no stored data, because a restore undid erasures.
+  void WithholdReads() { reads_withheld_.store(true, std::memory_order_relaxed); }
+  void ResumeReads() { reads_withheld_.store(false, std::memory_order_relaxed); }
+  // Internal to the framework: counts the rewrites of stored events. Caches of past states are keyed by it.
+  std::atomic<std::uint64_t>& rewrites() { return rewrites_; }
   // Internal to the framework: returns OK, or kUnavailable (reason ERASURES_MISSING) while reads are withheld.
   absl::Status CheckReads() const;
   // Internal to the framework: null without EngineOptions::is_gated, if the log is shared, and after a conflict().
@@ -207,6 +213,7 @@ class Engine {
   std::unique_ptr<store::KeyValue> read_models_;
   absl::Status conflict_;
   std::atomic<bool> reads_withheld_ = false;
+  std::atomic<std::uint64_t> rewrites_ = 0;
   History history_;
   std::unique_ptr<const Clock> clock_;  // shared by several partitions
   std::shared_ptr<SharedLog> shared_log_;

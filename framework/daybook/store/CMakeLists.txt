@@ -22,7 +22,8 @@ daybook_module(rocks
           rocks/internal/rocks_event_store_open.cc rocks/internal/rocks_key_value_open.cc
           rocks/internal/rocks_status.cc rocks/internal/run_files.cc rocks/internal/spare_logs.cc
           rocks/internal/synced_marker.cc rocks/internal/tags.cc rocks/internal/verification.cc
-          rocks/internal/log_bypass.cc
+          rocks/internal/log_bypass.cc rocks/internal/log_rewrite.cc rocks/internal/page_rewrites.cc
+          rocks/internal/purge.cc
           rocks/internal/directory_loader.cc rocks/internal/stream_directory.cc
   HOT rocks/internal/format.cc
   PUBLIC daybook::store
@@ -35,7 +36,7 @@ if(DAYBOOK_BUILD_TESTS)
       RocksDB::rocksdb-shared)
   string(CONCAT rocks_store_slow "Format2Test.ACrash*:IndexRepairTest.*:IngestCrashTest.*:KeptDirectoryTest.*:"
                                  "RocksCrashTest.*:RocksFaultsTest.*:SmallFilesTest.*:*.ExpectedRevisionsHold*:"
-                                 "*.APowerCut*:SpareLogsTest.AnEventStore*")
+                                 "LogRewrite*:*.APowerCut*:SpareLogsTest.AnEventStore*")
   # These run on both formats of the event store.
   daybook_shared_tests(rocks_event_store_tests
     SOURCES rocks/tests/checkpoint_test.cc rocks/tests/rocks_crash_test.cc rocks/tests/rocks_event_store_test.cc
@@ -49,11 +50,15 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(rocks_store_format2_test
     SOURCES rocks/tests/format2_test.cc rocks/tests/index_repair_test.cc rocks/tests/ingest_crash_test.cc
             rocks/tests/kept_directory_test.cc rocks/tests/spare_logs_test.cc rocks/tests/tested_format_2.cc
+            rocks/tests/log_rewrite_test.cc
     PREFIX format2.
     SHARED rocks_event_store_tests SLOW ${rocks_store_slow})
-  target_compile_definitions(rocks_store_format2_test PRIVATE
-    DAYBOOK_KEPT_DIR="${PROJECT_SOURCE_DIR}/tests/repo/promise/kept")
+  set(kept_dir DAYBOOK_KEPT_DIR="${PROJECT_SOURCE_DIR}/tests/repo/promise/kept")
+  target_compile_definitions(rocks_store_format2_test PRIVATE ${kept_dir})
   # Takes minutes, so that CTest does not know it: ./dev test --long store.
-  add_executable(rocks_store_big_test EXCLUDE_FROM_ALL rocks/tests/big_directory_test.cc rocks/tests/tested_format_2.cc)
-  target_link_libraries(rocks_store_big_test PRIVATE daybook_warnings ${rocks_store_deps} GTest::gtest_main)
+  add_executable(rocks_store_big_test EXCLUDE_FROM_ALL rocks/tests/big_directory_test.cc rocks/tests/tested_format_2.cc
+    rocks/tests/log_rewrite_test.cc)
+  target_compile_definitions(rocks_store_big_test PRIVATE ${kept_dir} DAYBOOK_EVERY_CRASH)
+  target_link_libraries(rocks_store_big_test PRIVATE daybook_warnings ${rocks_store_deps} GTest::gmock
+    GTest::gtest_main)
 endif()

@@ -279,6 +279,8 @@ absl::Status RocksEventStore::StageSnapshots(const std::vector<SnapshotRow>& sna
                                              rocksdb::WriteBatch& rows) {
   std::string value;
   for (const SnapshotRow& row : snapshots) {
+    const auto floor = snapshot_floors_.find(row.stream.text());
+    if (floor != snapshot_floors_.end() && row.revision < floor->second) continue;
     DAYBOOK_ASSIGN_OR_RETURN(const std::optional<SnapshotRow> stored, FindSnapshot(row.stream));
     if (!TakesSnapshot(row, stored ? stored->revision : Revision(), watermark)) continue;
     SetSnapshotValue(row, value);

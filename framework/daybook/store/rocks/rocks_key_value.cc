@@ -214,6 +214,10 @@ absl::Status RocksKeyValue::StageAndWrite(const WriteBatch& batch, Durability du
   if (durability == Durability::kSynced) DAYBOOK_RETURN_IF_ERROR(marker_.Stage(rows));
   DAYBOOK_RETURN_IF_ERROR(Stage(batch, rows));
   if (durability != Durability::kSynced && rows.Count() == 0) return absl::OkStatus();
+  return WriteStaged(rows, durability);
+}
+
+absl::Status RocksKeyValue::WriteStaged(rocksdb::WriteBatch& rows, Durability durability) {
   rocksdb::WriteOptions options;
   options.sync = durability == Durability::kSynced && !daybook::internal::SeededBug("sync_skipped");
   options.disableWAL = bypasses_log_;

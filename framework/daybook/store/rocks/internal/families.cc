@@ -151,6 +151,7 @@ rocksdb::ColumnFamilyOptions EventsFamily(const FamilySettings& settings) {
   options.compaction_options_universal.max_size_amplification_percent = 0;  // always all files, to the last level
   options.ttl = 0;                                                          // or it rewrites the whole log every month
   options.periodic_compaction_seconds = 0;
+  options.compaction_filter_factory = settings.page_rewrites;
   return options;
 }
 
@@ -193,6 +194,7 @@ rocksdb::DBOptions CommonOptions() {
   options.max_background_jobs = 2;
   options.bytes_per_sync = 512 * 1024;  // commits would wait behind a whole file that goes to the disk at once
   options.max_open_files = 512;
+  options.max_manifest_file_size = kManifestBytesMax;
   options.stats_dump_period_sec = 0;  // nobody reads them, and they cost a thread
   options.stats_persist_period_sec = 0;
   options.enable_pipelined_write = false;

@@ -25,6 +25,9 @@ inline constexpr std::size_t kFamilyCountOfFormat1 = 6;
 inline constexpr std::array<const char*, kFamilyCount> kFamilyNames = {
     "default", "events", "index", "outcomes", "snapshots", "deadlines", "recent", "processes", "tags"};
 
+// RocksDB starts a new MANIFEST at this length, which a purge relies on. It is enough for about 20,000 files.
+inline constexpr std::size_t kManifestBytesMax = std::size_t{2} << 20;
+
 // What both stores on disk ask of RocksDB; docs/internals/design/store.md says why.
 rocksdb::DBOptions CommonOptions();
 
@@ -43,6 +46,7 @@ struct FamilySettings {
   std::uint32_t format = kOldestFormat;
   // Format 2: the last batch whose rows are in `index` and `outcomes`. The rows of `recent` before it may go.
   std::shared_ptr<const std::atomic<std::uint64_t>> ingested = nullptr;
+  std::shared_ptr<rocksdb::CompactionFilterFactory> page_rewrites = nullptr;  // format 2
 };
 std::vector<rocksdb::ColumnFamilyDescriptor> EventStoreFamilies(const FamilySettings& settings);
 

@@ -16,9 +16,18 @@ Ingester::~Ingester() {
 }
 
 void Ingester::AwaitRoom() {
-  if (index_.size() < limits_.writers_wait) return;
+  if (index_.size() >= limits_.writers_wait) AwaitIdle();
+}
+
+void Ingester::AwaitIdle() {
   absl::MutexLock lock(&mu_);
   mu_.Await(absl::Condition(this, &Ingester::Idle));
+}
+
+void Ingester::Seal() {
+  absl::MutexLock lock(&mu_);
+  mu_.Await(absl::Condition(this, &Ingester::Idle));
+  if (!failed_) run_ = index_.Seal();
 }
 
 void Ingester::AfterBatch() {

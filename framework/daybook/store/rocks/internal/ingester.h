@@ -26,7 +26,7 @@ struct RunLimits {
 //   ingester.AwaitRoom();    // the writer, before a batch
 //   ingester.AfterBatch();   // and after it
 //
-// Thread safety: AwaitRoom, AfterBatch and IngestAll from one thread at a time.
+// Thread safety: AwaitRoom, AfterBatch, Seal and IngestAll from one thread at a time.
 class Ingester {
  public:
   using Ingest = std::function<absl::Status(const MemoryRun& run)>;
@@ -41,6 +41,11 @@ class Ingester {
 
   // Returns when nothing is in memory any more, or with what poisons the store.
   absl::Status IngestAll();
+
+  // Starts to ingest the current run, however small. Precondition: it has a batch.
+  void Seal();
+  // Waits until no run is being ingested. From any thread.
+  void AwaitIdle();
 
  private:
   void Run();

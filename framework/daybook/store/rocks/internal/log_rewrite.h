@@ -15,7 +15,7 @@
 // Removes data from the files of open stores, for erasure. None of it is replicated: each replica does its own.
 //
 // Every function is durable when it returns, and can be repeated after an error or a crash. kUnimplemented: the store
-// is not on disk, or is in format 1. kCancelled: `stop` was requested.
+// is not on disk, or is in format 1. kCancelled: `stop` was requested. kResourceExhausted: the disk is too full.
 // Thread safety: for each store, one thread at a time. Appends, reads and backups continue meanwhile.
 namespace daybook::store::internal {
 
@@ -23,17 +23,20 @@ struct EventReplacement {
   std::string type;
   std::string data;
 };
+using EventReplacements = std::map<Position, EventReplacement>;
+using StreamRevisions = std::map<std::string, Revision>;
+using NoteChanges = std::map<std::string, std::optional<std::string>>;  // nullopt deletes a note
 
 // Removes each tag, unless its last event is after the given position.
 absl::Status DeleteTags(EventStore& log, const TagPositions& tags);
 
-// Removes each stream's snapshot if its revision is below the given one. Such snapshots are not stored from then on.
-absl::Status DeleteSnapshots(EventStore& log, const std::map<std::string, Revision>& streams);
+// Removes each stream's snapshot if its revision is below the given one. Until the next call, such snapshots are not
+// stored either, because one may still be queued.
+absl::Status DeleteSnapshots(EventStore& log, const StreamRevisions& streams);
 
 // Replaces the type and data of these events. Everything else stays as it is, byte for byte. Only the files that hold
 // these events are rewritten. Cursors that are opened afterwards see the replacements.
-absl::Status ReplaceEvents(EventStore& log, const std::map<Position, EventReplacement>& events,
-                           const std::stop_token& stop);
+absl::Status ReplaceEvents(EventStore& log, EventReplacements events, const std::stop_token& stop);
 
 // Removes all traces of what was deleted, overwritten or replaced before the call: in write-ahead logs, tables and the
 // MANIFEST, and also of keys. Expired outcomes are left to their own compaction.
@@ -42,11 +45,10 @@ absl::Status Purge(EventStore& log, const std::stop_token& stop);
 absl::Status Purge(KeyValue& rows, const std::stop_token& stop);
 
 // Notes are rows about a log's files. They are in its backups, and in replicas that were copied from it.
-// Writes them atomically; nullopt deletes a note. Thread safety of both: any thread.
-absl::Status WriteNotes(EventStore& log, const std::map<std::string, std::optional<std::string>>& notes);
-// Visits the notes with this prefix in key order, starting at the key `from`, until `visit` returns false.
-absl::Status ReadNotes(EventStore& log, std::string_view prefix, std::string_view from,
-                       absl::FunctionRef<bool(std::string_view key, std::string_view value)> visit);
+// Writes them atomically. Thread safety of both: any thread.
+absl::Status WriteNotes(EventStore& log, const NoteChanges& notes);
+// Visits the notes whose keys have this prefix, in key order, until `visit` returns false.
+absl::Status ReadNotes(EventStore& log, std::string_view prefix, absl::FunctionRef<bool(std::string_view)> visit);
 
 }  // namespace daybook::store::internal
 

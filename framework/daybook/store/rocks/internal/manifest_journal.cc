@@ -119,7 +119,7 @@ class JournaledManifest : public rocksdb::FSWritableFileOwnerWrapper {
     in_use_ = true;
     const std::string bytes = std::exchange(held_back_, {});
     IOStatus status;
-    if (!bytes.empty()) status = WriteInPlace(*file_system_, journal_, 0, Encode({name_, written_, bytes}));
+    if (!bytes.empty()) status = Journal(Encode({name_, written_, bytes}));
     if (status.ok() && !bytes.empty()) status = FSWritableFileOwnerWrapper::Append(bytes, options, debug);
     if (!status.ok()) return Noted(status);
     written_ += bytes.size();
@@ -129,6 +129,14 @@ class JournaledManifest : public rocksdb::FSWritableFileOwnerWrapper {
   std::uint64_t GetFileSize(const IOOptions&, IODebugContext*) override { return written_ + held_back_.size(); }
 
  private:
+  // Overwrites the rest of the previous change with zeros, because its keys may be personal data.
+  IOStatus Journal(std::string change) {
+    if (journaled_ == 0) file_system_->GetFileSize(journal_, IOOptions(), &journaled_, nullptr).PermitUncheckedError();
+    const std::uint64_t previous = std::exchange(journaled_, change.size());
+    change.resize(std::max(previous, journaled_));
+    return WriteInPlace(*file_system_, journal_, 0, change);
+  }
+
   IOStatus Noted(IOStatus status) {
     if (!status.ok()) failed_->store(true, std::memory_order_release);
     return status;
@@ -140,7 +148,8 @@ class JournaledManifest : public rocksdb::FSWritableFileOwnerWrapper {
   const std::shared_ptr<std::atomic<bool>> failed_;
   bool in_use_ = false;
   std::uint64_t written_ = 0;
-  std::string held_back_;  // dropped if it is never synced: RocksDB syncs whatever it relies on
+  std::uint64_t journaled_ = 0;  // the length of the last change in the journal
+  std::string held_back_;        // dropped if it is never synced: RocksDB syncs whatever it relies on
 };
 
 struct TornManifest {

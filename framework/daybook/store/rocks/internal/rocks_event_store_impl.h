@@ -26,6 +26,7 @@
 #include "daybook/store/rocks/internal/ingester.h"
 #include "daybook/store/rocks/internal/memory_index.h"
 #include "daybook/store/rocks/internal/open.h"
+#include "daybook/store/rocks/internal/page_rewrites.h"
 #include "daybook/store/rocks/internal/rebuild.h"
 #include "daybook/store/rocks/internal/rocks_status.h"
 #include "daybook/store/rocks/internal/run_files.h"
@@ -66,6 +67,15 @@ class RocksEventStore : public EventStore {
 
   // Calls `look` with the last batch while nothing is written. kUnavailable, without a call, if the store is poisoned.
   absl::Status BetweenBatches(absl::FunctionRef<absl::Status(const CommitRow& last)> look);
+
+  // For log_rewrite.h. Precondition: format 2.
+  absl::Status DeleteTags(const TagPositions& tags);
+  absl::Status DeleteSnapshots(StreamRevisions streams);
+  // Durably commits the rows that `stage` adds, as a batch without events.
+  absl::Status WriteRows(absl::FunctionRef<absl::Status(rocksdb::WriteBatch&)> stage);
+  // Like IngestAll, but writers continue meanwhile.
+  absl::Status IngestEarlierBatches();
+  PageRewrites& page_rewrites() { return *page_rewrites_; }
 
   // Moves the rows of `index` and `outcomes` that are in memory to files. Format 1 has none.
   absl::Status IngestAll();
@@ -160,6 +170,8 @@ class RocksEventStore : public EventStore {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   // Makes what is staged durable, with the row that counts batches and the epoch.
   absl::Status Commit(const Batch& batch, const Appended& appended) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
+  absl::Status CommitWithoutEvents(absl::FunctionRef<absl::Status(rocksdb::WriteBatch&)> stage)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   absl::Status StageCommit(const CommitRow& commit, const Batch& batch) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   bool is_synced() const { return options_.durability == Durability::kSynced; }
   // Makes durable what was written without a sync.
@@ -190,12 +202,14 @@ class RocksEventStore : public EventStore {
   const std::shared_ptr<std::atomic<std::uint64_t>> ingested_ = std::make_shared<std::atomic<std::uint64_t>>(0);
   std::unique_ptr<MemoryIndex> memory_;
   std::unique_ptr<Ingester> ingester_;
+  const std::shared_ptr<PageRewrites> page_rewrites_ = std::make_shared<PageRewrites>();
 
   // Updated after memory_, and before the watermark.
   StreamDirectory directory_;
   std::jthread directory_loader_;
 
   absl::Mutex snapshot_mu_ ABSL_ACQUIRED_AFTER(write_mu_);
+  StreamRevisions snapshot_floors_ ABSL_GUARDED_BY(snapshot_mu_);  // from the last DeleteSnapshots
 
   // No deadline lies before the floor, so that a scan need not walk over all that were cleared.
   absl::Mutex deadline_mu_ ABSL_ACQUIRED_AFTER(write_mu_);

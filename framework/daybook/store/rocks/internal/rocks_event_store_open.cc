@@ -81,8 +81,12 @@ absl::Status RocksEventStore::OpenDatabaseFiles() {
   options.create_missing_column_families = true;
   options.listeners.push_back(std::make_shared<PoisonListener>(poison_));
   if (format_ > 1) options.listeners.push_back(std::make_shared<IndexDamageListener>(index_damage_));
-  const FamilySettings settings = {rocksdb::NewLRUCache(options_.block_cache_bytes), options_.outcome_retention,
-                                   options_.clock, format_, ingested_};
+  const FamilySettings settings = {rocksdb::NewLRUCache(options_.block_cache_bytes),
+                                   options_.outcome_retention,
+                                   options_.clock,
+                                   format_,
+                                   ingested_,
+                                   page_rewrites_};
   const std::vector<rocksdb::ColumnFamilyDescriptor> families = EventStoreFamilies(settings);
   if (format_ > 1) {
     std::shared_ptr<rocksdb::FileSystem> files = file_system_;

@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -100,6 +101,9 @@ class RocksKeyValue : public KeyValue {
   // Calls `look` while nothing is written, and the files hold every batch.
   absl::Status BetweenBatches(absl::FunctionRef<absl::Status()> look);
 
+  // As in log_rewrite.h.
+  absl::Status Purge(const std::stop_token& stop);
+
   // For tests that look at files.
   rocksdb::DB& database() { return *opened_.db; }
   absl::StatusOr<std::shared_ptr<const KeyValueTable>> Find(TableId table) const;
@@ -116,6 +120,7 @@ class RocksKeyValue : public KeyValue {
   TableId Add(std::string_view name, rocksdb::ColumnFamilyHandle* family) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status RemoveTombstones();
   absl::Status StageAndWrite(const WriteBatch& batch, Durability durability) ABSL_SHARED_LOCKS_REQUIRED(order_mu_);
+  absl::Status WriteStaged(rocksdb::WriteBatch& rows, Durability durability) ABSL_SHARED_LOCKS_REQUIRED(order_mu_);
   absl::Status Stage(const WriteBatch& batch, rocksdb::WriteBatch& rows) const ABSL_SHARED_LOCKS_REQUIRED(mu_);
 
   // The bypass of the write-ahead log: log_bypass.cc.

@@ -32,6 +32,7 @@ class SortedFile {
     const rocksdb::Status put = writer_.Put(ToSlice(key), ToSlice(value));
     return put.ok() ? absl::OkStatus() : FromRocks(put, name_);
   }
+  absl::Status Delete(std::string_view key) { return FromRocks(writer_.Delete(ToSlice(key)), name_); }
   // Syncs it, too.
   absl::Status Finish() { return FromRocks(writer_.Finish(), name_); }
 
@@ -101,9 +102,11 @@ absl::Status RunFiles::IngestTags(const TagPositions& tags, std::string_view nam
   SortedFile file(db_, tags_, path);
   DAYBOOK_RETURN_IF_ERROR(file.Open());
   for (const auto& [tag, position] : tags) {
-    DAYBOOK_RETURN_IF_ERROR(file.Put(tag, NumberValue(tag, position.value())));
+    const bool is_deleted = position == Position();
+    DAYBOOK_RETURN_IF_ERROR(is_deleted ? file.Delete(tag) : file.Put(tag, NumberValue(tag, position.value())));
   }
   DAYBOOK_RETURN_IF_ERROR(file.Finish());
+  const rocksdb::ManagedSnapshot newest(&db_);  // as in Ingest
   return FromRocks(db_.IngestExternalFiles({Argument(tags_, path)}), absl::StrCat(path, ": ingest"));
 }
 

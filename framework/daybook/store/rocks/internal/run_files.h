@@ -36,6 +36,7 @@ class RunFiles {
   absl::Status Ingest(const MemoryRun& run);
 
   // The same for tags alone, whose file has this name until it is taken in. No name is used twice.
+  // Position 0 deletes a tag.
   absl::Status IngestTags(const TagPositions& tags, std::string_view name);
 
   // Removes what a crash has left of files that were not taken in.

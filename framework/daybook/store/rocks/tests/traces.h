@@ -1,0 +1,46 @@
+#ifndef DAYBOOK_STORE_ROCKS_TESTS_TRACES_H_
+#define DAYBOOK_STORE_ROCKS_TESTS_TRACES_H_
+
+#include <rocksdb/sst_file_reader.h>
+
+#include <filesystem>
+#include <fstream>
+#include <memory>
+#include <sstream>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <vector>
+
+namespace daybook::store {
+
+// Returns whether a row of this table file contains the text. Unlike a search of its bytes, this sees compressed blocks.
+inline bool TableContains(const std::string& file, std::string_view text) {
+  rocksdb::SstFileReader table((rocksdb::Options()));
+  if (!table.Open(file).ok()) return false;
+  const std::unique_ptr<rocksdb::Iterator> rows(table.NewIterator(rocksdb::ReadOptions()));
+  for (rows->SeekToFirst(); rows->Valid(); rows->Next()) {
+    if ((rows->key().ToString() + rows->value().ToString()).find(text) != std::string::npos) return true;
+  }
+  return false;
+}
+
+// Returns the files below a directory that contain the text, in their bytes or in their rows.
+inline std::vector<std::string> FilesWith(std::string_view text, const std::string& directory) {
+  std::vector<std::string> files;
+  std::error_code vanished;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(directory)) {
+    if (!entry.is_regular_file(vanished)) continue;
+    std::ostringstream bytes;
+    bytes << std::ifstream(entry.path(), std::ios::binary).rdbuf();
+    const bool is_table = entry.path().extension() == ".sst";
+    if (bytes.view().find(text) != std::string::npos || (is_table && TableContains(entry.path(), text))) {
+      files.push_back(entry.path());
+    }
+  }
+  return files;
+}
+
+}  // namespace daybook::store
+
+#endif  // DAYBOOK_STORE_ROCKS_TESTS_TRACES_H_

@@ -7,7 +7,7 @@ daybook_module(app
           json_fields.h json_text.h lag_board.h local_only.h long_reads.h masked_json.h message_json.h model_pages.h
           operation.h parked_letters.h partition_metrics.h process_metrics.h process_watch.h read_model_status.h
           schemas.h settings.h shared_log.h state_page.h status_json.h tracing.h verify.h write_head.h
-          internal/declaration_checks.h
+          internal/declaration_checks.h internal/data_copy.h
   SOURCES admin_server.cc admission.cc answer_metrics.cc answers.cc app.cc app_main.cc batch.cc build_id.cc caller.cc
           canonical_json.cc checkpoints.cc conditions.cc data_directory.cc data_wait.cc dead_letter_pages.cc
           edge_settings.cc edges.cc engine.cc event_page.cc extension.cc first_load.cc health_watch.cc host.cc

@@ -51,6 +51,7 @@ class Decoder:
                 source_change=event.source_change,
                 event_index=event.event_index,
                 event_count=event.event_count,
+                erases=event.erases,
                 cursor=cursor,
             )
         except (message.DecodeError, KeyError, OverflowError, UnicodeDecodeError) as error:

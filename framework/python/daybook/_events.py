@@ -33,6 +33,7 @@ class Event:
     source_change: str
     event_index: int  # within its command, from 0
     event_count: int  # of its command, including events that are filtered out or not public
+    erases: bool = False  # remove the personal data in earlier events of the subject from your own copies
     cursor: str
 
     def data_dict(self) -> dict[str, Any]:

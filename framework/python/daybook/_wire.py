@@ -62,6 +62,7 @@ Event = _define(
     "string source_change = 16",
     "uint32 event_index = 17",
     "uint32 event_count = 18",
+    "bool erases = 19",
 )
 Page = _define(
     "daybook.v1.Page",

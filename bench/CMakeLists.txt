@@ -39,9 +39,10 @@ if(DAYBOOK_BUILD_EXAMPLES)
   # The bare writer takes the families and rows of the event store: both sides write the same bytes.
   add_executable(daybook_bench main.cc
     floors/bare_index.cc floors/bare_writer.cc scenarios/batches.cc scenarios/cold.cc scenarios/commands.cc
-    scenarios/gateway.cc scenarios/page.cc scenarios/replay.cc scenarios/subscriptions.cc)
-  target_link_libraries(daybook_bench PRIVATE daybook_warnings bench_commands bench_samples
-    beneficiary::capture beneficiary::service daybook::app daybook::http daybook::runtime daybook::rocks
+    scenarios/gateway.cc scenarios/page.cc scenarios/replay.cc scenarios/subscriptions.cc scenarios/erasure.cc)
+  daybook_add_protos(bench_person_proto ROOT proto PROTOS daybook_bench/v1/person.proto DEPS daybook::proto)
+  target_link_libraries(daybook_bench PRIVATE daybook_warnings bench_commands bench_person_proto bench_samples
+    beneficiary::capture beneficiary::service daybook::app daybook::erasure daybook::http daybook::runtime daybook::rocks
     daybook::subscriptions daybook_subscriptions_proto RocksDB::rocksdb-shared
     absl::flags absl::flags_parse absl::flags_usage jemalloc)
 

@@ -44,6 +44,7 @@ constexpr Scenario kScenarios[] = {
     {"page", "client/beneficiaries of 50 over HTTP versus bare Beast", BenchPage},
     {"gateway", "records/s through the gateway versus parsing only", BenchGateway},
     {"subscriptions", "catch-up versus Replay, delivery latency, and the cost of idle subscribers", BenchSubscriptions},
+    {"erasure", "a sweep of a large log versus a copy, and the latency of commands meanwhile", BenchErasure},
 };
 
 int Run() {

@@ -1,4 +1,4 @@
-"""Creating and deleting topics. Runs in the environment of stack/requirements.txt; others call change()."""
+"""Creating, altering and deleting topics. Runs in the environment of stack/requirements.txt; others call change()."""
 
 import json
 import pathlib
@@ -13,11 +13,12 @@ if __package__:
 ANSWER_SECONDS = 60  # a busy machine may be slow
 
 
-def change(bootstrap, create=None, delete=(), configuration=None, replication=1):
-    """create: {name: partitions}, kept if it exists. delete: names; returns when they are gone."""
+def change(bootstrap, create=None, delete=(), configuration=None, replication=1, alter=()):
+    """create: {name: partitions}, kept if it exists. delete: names; returns when they are gone. alter: the names of
+    existing topics that get the configuration."""
     interpreter = python.environment("records", pathlib.Path(__file__).with_name("requirements.txt")) / "bin" / "python"
     order = json.dumps({"create": create or {}, "delete": list(delete), "configuration": configuration or {},
-                        "replication": replication})
+                        "replication": replication, "alter": list(alter)})
     done = subprocess.run([interpreter, __file__, bootstrap], input=order, capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise Problem(f"topics could not be changed: {done.stderr.strip()}", f"Is the broker at {bootstrap} up?")
@@ -25,7 +26,7 @@ def change(bootstrap, create=None, delete=(), configuration=None, replication=1)
 
 def main(bootstrap):
     from confluent_kafka import KafkaError, KafkaException
-    from confluent_kafka.admin import AdminClient, NewTopic
+    from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewTopic
 
     order = json.load(sys.stdin)
     client = AdminClient({"bootstrap.servers": bootstrap, "broker.address.family": "v4"})
@@ -43,6 +44,11 @@ def main(bootstrap):
     for name, future in (client.create_topics(list(new.values())) if new else {}).items():
         finish(future, lambda name=name: client.create_topics([new[name]])[name],
                done=KafkaError.TOPIC_ALREADY_EXISTS)
+    entries = [ConfigEntry(key, value, incremental_operation=AlterConfigOpType.SET)
+               for key, value in order["configuration"].items()]
+    for name in order["alter"]:
+        topic = ConfigResource(ConfigResource.Type.TOPIC, name, incremental_configs=entries)
+        client.incremental_alter_configs([topic])[topic].result()
 
 
 def finish(future, again, done):

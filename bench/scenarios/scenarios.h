@@ -25,6 +25,8 @@ void BenchPage(const Settings& settings, Report& report);      // client/benefic
 void BenchGateway(const Settings& settings, Report& report);   // records/s beside parsing them
 // Catch-up beside Replay, delivery latency, and commands/s with idle subscribers.
 void BenchSubscriptions(const Settings& settings, Report& report);
+// The duration of a sweep beside a copy of the log, and the latency of commands meanwhile. It needs 8 GB of disk.
+void BenchErasure(const Settings& settings, Report& report);
 
 // A new directory below settings.directory.
 std::string NewDirectory(const Settings& settings);

@@ -26,6 +26,7 @@
 #include "harness/idle.h"
 #include "harness/open_loop.h"
 #include "micro/samples.h"
+#include "scenarios/engine_access.h"
 #include "scenarios/notes.h"
 #include "scenarios/scenarios.h"
 
@@ -61,18 +62,6 @@ void FillWithBeneficiaries(const std::string& directory) {
     DAYBOOK_CHECK(appended.ok(), appended.status().ToString());
   }
 }
-
-class EngineAccess final : public app::Extension {
- public:
-  explicit EngineAccess(app::Engine*& engine) : engine_(engine) {}
-  absl::Status Start(app::Engine& engine, app::Host& /*host*/) override {
-    engine_ = &engine;
-    return absl::OkStatus();
-  }
-
- private:
-  app::Engine*& engine_;
-};
 
 // A gRPC subscriber on its own connection.
 class SubscriberClient {

@@ -4,6 +4,7 @@
 #include "accounts/sagas.h"
 #include "daybook/app/app.h"
 #include "daybook/app/json_calls.h"
+#include "daybook/erasure/sweep.h"
 #include "daybook/projection/states.h"
 #include "daybook/subscriptions/serve.h"
 #include "daybook/topics/cluster.h"
@@ -54,7 +55,8 @@ static daybook::App MakeService() {
   const daybook::app::JsonCallOptions options = {.retry = retry, .required = {"valid"}};
   app.With(JsonCalls<v1::Applicant, v1::Verdict>("validate", Validator, "/validations", options));
 
-  // Settings decide whether the service publishes to Kafka, and whether it runs as a cluster.
+  // Settings decide whether the service sweeps erased data, publishes to Kafka, and runs as a cluster.
+  app.With(daybook::erasure::Sweep());
   app.With(daybook::subscriptions::Serve()).With(daybook::topics::Cluster()).With(daybook::topics::Kafka());
   return app;
 }

@@ -257,3 +257,30 @@ groups:
           summary: "{{ $value }} settings of the connector of {{ $labels.bos }} are not as the gateway needs them"
           do: "The gateway's log names each setting and its value, or the version of Debezium to upgrade to."
           runbook_url: examples/beneficiary/docs/alerts.md#connectorsettings
+
+      - alert: ErasureOverdue
+        expr: erasure_oldest_pending_seconds > 3 * 86400
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} still stores personal data that was erased {{ $value | humanizeDuration }} ago"
+          do: "Run daybook erasures on that machine. It says whether the sweep is off, or what the erasure is waiting for."
+          runbook_url: examples/beneficiary/docs/alerts.md#erasureoverdue
+
+      - alert: ErasureFails
+        expr: erasures_blocked > 0 or erasure_failing == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot remove erased personal data from its files"
+          do: "Run daybook erasures on that machine. It shows the error, or why each erasure is blocked."
+          runbook_url: examples/beneficiary/docs/alerts.md#erasurefails
+
+      - alert: ErasuresMissing
+        expr: erasures_missing > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} serves no data, because a restore has undone {{ $value }} erasures"
+          do: "Run daybook erasures on that machine, and repeat the erasure of each stream that it lists."
+          runbook_url: examples/beneficiary/docs/alerts.md#erasuresmissing

@@ -10,6 +10,7 @@
 #include "beneficiary/write_back/refusal_reader.h"
 #include "daybook/base/config.h"
 #include "daybook/capture/capture.h"
+#include "daybook/erasure/sweep.h"
 #include "daybook/subscriptions/serve.h"
 #include "daybook/topics/cluster.h"
 #include "daybook/topics/kafka.h"
@@ -34,6 +35,7 @@ int main(int argc, char** argv) {
   app.With(daybook::topics::Kafka({.command_topics = topics.command_topics, .routes = topics.routes}));
   app.With(daybook::capture::Capture(beneficiary::Bos()));
   app.With(daybook::subscriptions::ServeIf([] { return daybook::FlagValue(FLAGS_subscriptions); }));
+  app.With(daybook::erasure::Sweep());
   beneficiary::AddScreening(app);
   beneficiary::AddWriteBack(app);
   return app.Main(argc, argv);

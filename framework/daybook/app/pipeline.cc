@@ -264,6 +264,7 @@ void Pipeline::WhenFresh(std::string_view model, const LogPlaces& places, absl::
 }
 
 absl::Status Pipeline::CheckModel(std::string_view model) const {
+  if (impl_->engine != nullptr) DAYBOOK_RETURN_IF_ERROR(impl_->engine->CheckReads());
   const auto flag = impl_->caught_up.find(model);
   const bool has_flag = flag != impl_->caught_up.end();  // a version that was removed has none
   if (has_flag && flag->second.load(std::memory_order_relaxed) && !impl_->models.AnyStopped()) return absl::OkStatus();

@@ -11,7 +11,7 @@ daybook_module(capture
           internal/incomplete_page.cc internal/live_inputs.cc internal/log_lineage.cc
   PUBLIC daybook::app daybook::bus daybook::bus_runtime daybook::cdc daybook::kafka daybook::observe daybook::store
          daybook::topics
-  PRIVATE daybook::http daybook::rocks Boost::json absl::synchronization protobuf::libprotobuf)
+  PRIVATE daybook::erasure daybook::http daybook::rocks Boost::json absl::synchronization protobuf::libprotobuf)
 # A program has the settings of the objects that it links. Each of these is an object of its own, so that a program can
 # have other settings under the same names.
 set_source_files_properties(capture.cc gateway_program.cc live_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

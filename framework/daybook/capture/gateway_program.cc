@@ -19,6 +19,7 @@
 #include "daybook/capture/live_settings.h"
 #include "daybook/capture/replay.h"
 #include "daybook/capture/running_missing_rows.h"
+#include "daybook/erasure/internal/start.h"
 #include "daybook/observe/program.h"
 #include "daybook/topics/kafka_settings.h"
 
@@ -56,6 +57,7 @@ struct GatewaySettings {
   bool wait_for_data = false;
   std::string admin_address;
   absl::Duration drain_timeout;
+  absl::Duration sweep_interval;
   std::string replay_dead_letters;                            // a topic: send its dead letters back and end
   MissingRowsAction missing_rows = MissingRowsAction::kNone;  // instead of serving
 };
@@ -96,6 +98,7 @@ absl::StatusOr<GatewaySettings> ReadGatewaySettings(const std::string& program, 
   settings.drain_timeout = FlagValue(FLAGS_drain_timeout);
   settings.replay_dead_letters = FlagValue(FLAGS_replay_dead_letters);
   DAYBOOK_ASSIGN_OR_RETURN(settings.missing_rows, ReadMissingRowsAction());
+  DAYBOOK_ASSIGN_OR_RETURN(settings.sweep_interval, erasure::internal::ReadSweepInterval());
   DAYBOOK_RETURN_IF_ERROR(CheckSettings(settings));
   return settings;
 }
@@ -138,6 +141,7 @@ absl::Status Start(const GatewaySettings& settings, app::Host& host, absl::Statu
   part.drain_timeout = settings.drain_timeout;
   part.directory = directory;
   DAYBOOK_RETURN_IF_ERROR(StartLiveGateway(std::move(part), host));
+  erasure::internal::StartCompaction(settings.sweep_interval, host);
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.admin_address));
   const auto with_prefix = [](std::string* out, const Source& source) {
     absl::StrAppend(out, source.instance, ":", source.prefix);

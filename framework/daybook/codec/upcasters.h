@@ -21,7 +21,7 @@ class MessageLite;
 
 namespace daybook::codec {
 
-// Turns events as they were written into events as they are understood today. The log is never rewritten: every read
+// Turns events as they were written into events as they are understood today. The log is not migrated: every read
 // goes through these. Chained: an upcaster's result may itself be the source of the next one.
 //
 //   Upcasters upcasters;

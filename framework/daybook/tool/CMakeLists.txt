@@ -28,7 +28,7 @@ add_library(daybook_tool_parts STATIC
   models_command.cc models_command.h new_command.cc new_command.h new_project.cc new_project.h owner.cc owner.h
   pause.cc pause.h plain_text.cc plain_text.h progress.cc progress.h project_names.cc project_names.h
   backup_history.cc backup_history.h promote_command.cc promote_command.h source_check.cc source_check.h
-  resync_command.cc resync_command.h current_events.cc current_events.h
+  resync_command.cc resync_command.h current_events.cc current_events.h erasures_command.cc erasures_command.h
   prune_missing_command.cc prune_missing_command.h state_command.cc state_command.h stored_models.cc stored_models.h
   subcommand.cc subcommand.h template_files.h text_table.cc text_table.h verify_command.cc verify_command.h)
 target_link_libraries(daybook_tool_parts PUBLIC daybook::base daybook::http daybook::proto daybook::rocks

@@ -5,6 +5,7 @@
 #include "daybook/tool/backup_command.h"
 #include "daybook/tool/dead_letters_command.h"
 #include "daybook/tool/downgrade_command.h"
+#include "daybook/tool/erasures_command.h"
 #include "daybook/tool/events_command.h"
 #include "daybook/tool/inspect_command.h"
 #include "daybook/tool/models_command.h"
@@ -22,7 +23,7 @@ int main(int argc, char** argv) {
       daybook::tool::StateCommand(),        daybook::tool::ModelsCommand(),  daybook::tool::DeadLettersCommand(),
       daybook::tool::PruneMissingCommand(), daybook::tool::BackupCommand(),  daybook::tool::RestoreCommand(),
       daybook::tool::PromoteCommand(),      daybook::tool::VerifyCommand(),  daybook::tool::DowngradeCommand(),
-      daybook::tool::ResyncCommand()};
+      daybook::tool::ResyncCommand(),       daybook::tool::ErasuresCommand()};
   daybook::SetLogLevel(daybook::LogLevel::kError);  // each command reports what it has found
   return daybook::tool::RunSubcommand(subcommands, {argv + 1, argv + argc}, std::cout, std::cerr);
 }

@@ -14,6 +14,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/kafka/kafka_bus.h"
+#include "daybook/erasure/internal/start.h"
 #include "daybook/observe/program.h"
 #include "daybook/topics/bus_figures.h"
 #include "daybook/topics/internal/command_engine.h"
@@ -44,6 +45,7 @@ struct CommandSettings {
   bool must_exist = false;
   app::DataWait wait;
   std::string admin_address;
+  erasure::SweepOptions sweep;
 };
 
 absl::StatusOr<CommandSettings> ReadCommandSettings(const std::string& program, const CommandService& service,
@@ -70,6 +72,12 @@ absl::StatusOr<CommandSettings> ReadCommandSettings(const std::string& program, 
   if (side.outcome_retention <= absl::ZeroDuration()) {
     return absl::InvalidArgumentError("--outcome_retention must be positive");
   }
+  DAYBOOK_ASSIGN_OR_RETURN(settings.sweep, erasure::internal::ReadSweepOptions());
+  const bool erases = settings.sweep.interval != absl::InfiniteDuration() || !settings.sweep.register_file.empty();
+  if (erases && service.aggregates.parts.empty()) {
+    return absl::InvalidArgumentError(
+        "--erasure_sweep and --erasure_register need a program that declares its aggregates with AggregatesOf(app)");
+  }
   return settings;
 }
 
@@ -91,6 +99,8 @@ absl::Status Start(const CommandSettings& settings, app::Host& host) {
   host.health().AddCheck("partition", [&engine] { return engine.CommandsReadiness(); });
   DAYBOOK_RETURN_IF_ERROR(role.Start(engine, host));
   app::internal::ExposeStorage(engine, host);
+  DAYBOOK_RETURN_IF_ERROR(erasure::internal::StartSweep(settings.sweep, engine, side.service.aggregates.parts,
+                                                        side.outcome_retention, host));
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.admin_address));
   Log(LogLevel::kInfo, "serving",
       {{"admin", host.admin_address()}, {"brokers", kafka.brokers}, {"data_dir", side.data_dir}});

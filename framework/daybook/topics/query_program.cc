@@ -9,6 +9,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/kafka/kafka_bus.h"
+#include "daybook/erasure/internal/start.h"
 #include "daybook/observe/program.h"
 #include "daybook/topics/bus_figures.h"
 #include "daybook/topics/internal/query_settings.h"
@@ -32,6 +33,7 @@ namespace {
 struct QuerySettings : app::Settings {
   internal::QueryRoleOptions role;
   bus::KafkaOptions kafka;
+  erasure::SweepOptions sweep;
 };
 
 // The routes of an app's extensions, without their other parts.
@@ -63,6 +65,7 @@ absl::StatusOr<QuerySettings> ReadQuerySettings(const std::string& program, cons
     if (settings.kafka.brokers.empty()) return absl::InvalidArgumentError("--kafka_brokers is missing");
     settings.role.assumed_partitions = 1;  // these programs start without their brokers and topics
   }
+  DAYBOOK_ASSIGN_OR_RETURN(settings.sweep.interval, erasure::internal::ReadSweepInterval());
   DAYBOOK_RETURN_IF_ERROR(app.ReadExtensionSettings(settings));
   return settings;
 }
@@ -80,9 +83,10 @@ absl::Status Start(const QuerySettings& settings, const App& app, const QuerySer
   if (!settings.role.writes.address.empty()) internal::LogWrites(settings.role.writes, service.writes_note);
   AppInfo info = app.info();
   info.captures = service.captured;
-  return app::internal::StartService(
-             app.CopyAs(std::move(info)), settings,
-             {internal::NewQueryRole(settings.role, topics), std::make_shared<ExtensionRoutes>(app)}, host)
+  return app::internal::StartService(app.CopyAs(std::move(info)), settings,
+                                     {internal::NewQueryRole(settings.role, topics),
+                                      std::make_shared<ExtensionRoutes>(app), erasure::Sweep(settings.sweep)},
+                                     host)
       .status();
 }
 

@@ -79,6 +79,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests/system/stack/migration_test.py",
         [BINARIES],
     ),
+    "erasure": (
+        "BOS masks and deletes beneficiaries, until no file and no topic has their values: 4 minutes",
+        "tests/system/stack/erasure_test.py",
+        [BINARIES, TOOL],
+    ),
     "network": (
         "30 cut networks, frozen instances and dead brokers while a cluster takes writes: 15 minutes",
         "tests/system/cluster/faults_test.py",
@@ -135,7 +140,7 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
 
 # The options that only some of them take.
 OPTIONS = {"transfers": ("transfers",), "minutes": ("two-writers", "soak"), "partitions": ("failover",),
-           "instances": ("accounts",)}
+           "instances": ("accounts", "erasure")}
 
 
 def run(name: str, seed: int, options: dict[str, object]) -> bool:
@@ -164,7 +169,7 @@ def main(given: Sequence[str]) -> int:
     parser.add_argument("--transfers", type=int, default=1_000_000, help="of that run (default: a million)")
     parser.add_argument("--minutes", type=float, help="of two-writers and soak (default: 60)")
     parser.add_argument("--partitions", type=int, help="of the log in failover (default: 6)")
-    parser.add_argument("--instances", type=int, choices=(1, 3), help="of accounts; 3 runs a cluster with Kafka")
+    parser.add_argument("--instances", type=int, choices=(1, 3), help="of accounts and erasure; 3 runs a cluster with Kafka")
     parser.add_argument("--list", action="store_true", help="print the names of the chosen runs, and run none")
     arguments = parser.parse_args(given)
     unknown = [name for name in arguments.name if name not in RUNS]

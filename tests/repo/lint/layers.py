@@ -24,11 +24,14 @@ LAYERS = {
     "subscriptions": {
         "core", "base", "codec", "store", "cloudevents", "runtime", "bus", "grpc", "http", "observe", "app",
     },
+    "erasure": {
+        "core", "base", "codec", "store", "runtime", "projection", "bus", "process", "http", "observe", "app",
+    },
     "topics": {
         "core", "base", "store", "runtime", "bus", "forwarding", "cluster", "http", "observe", "app", "subscriptions",
-        "projection",
+        "projection", "erasure",
     },
-    "capture": {"base", "store", "bus", "cdc", "http", "observe", "app", "topics"},
+    "capture": {"base", "store", "bus", "cdc", "http", "observe", "app", "erasure", "topics"},
     "testing": {"core", "base", "codec", "store", "bus"},
     "tool": {"core", "base", "codec", "store", "projection", "http"},
 }
@@ -61,7 +64,8 @@ SHARED_INTERNAL = {
     "daybook/store/internal/model_mark.h", "daybook/store/rocks/internal/backup_guard.h",
     "daybook/store/rocks/internal/directory_check.h", "daybook/app/internal/service_parts.h",
     "daybook/codec/internal/personal_data.h", "daybook/app/internal/data_copy.h",
-    "daybook/store/rocks/internal/log_rewrite.h",
+    "daybook/store/rocks/internal/log_rewrite.h", "daybook/erasure/internal/start.h",
+    "daybook/process/internal/todo.h",
 }
 
 # A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.
@@ -79,7 +83,7 @@ EXAMPLE_LAYERS = {
     },
     "processes": {
         "domain", "read_models", "api", "capture", "screening", "write_back",
-        *(f"daybook:{m}" for m in ("base", "app", "subscriptions", "topics", "capture")),
+        *(f"daybook:{m}" for m in ("base", "app", "subscriptions", "erasure", "topics", "capture")),
     },
     # Stands in front of two services and knows the inside of neither.
     "switch": {f"daybook:{m}" for m in ("core", "base", "http", "observe", "app")},

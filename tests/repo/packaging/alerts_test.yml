@@ -210,3 +210,29 @@ tests:
         eval_time: 3m
         exp_samples:
           - {labels: '{instance="lost:1"}', value: 1}
+
+  - name: an erasure is overdue only after three days, and a failed sweep may be retried first
+    interval: 1m
+    input_series:
+      - series: 'erasure_oldest_pending_seconds{instance="overdue:1"}'
+        values: '260000+60x90'
+      - series: 'erasure_oldest_pending_seconds{instance="recent:1"}'
+        values: '80000+60x90'
+      - series: 'erasures_blocked{instance="blocked:1"}'
+        values: '1x90'
+      - series: 'erasures_blocked{instance="failing:1"}'
+        values: '0x90'
+      - series: 'erasure_failing{instance="failing:1"}'
+        values: '1x90'
+      - series: 'erasure_failing{instance="retried:1"}'
+        values: '0x60 1x10 0x20'
+      - series: 'erasures_missing{instance="restored:1"}'
+        values: '2x90'
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertname=~"Erasure.*", alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="ErasureOverdue", instance="overdue:1"}', value: 1}
+          - {labels: '{alertname="ErasureFails", instance="blocked:1"}', value: 1}
+          - {labels: '{alertname="ErasureFails", instance="failing:1"}', value: 1}
+          - {labels: '{alertname="ErasuresMissing", instance="restored:1"}', value: 1}

@@ -4,11 +4,12 @@ if(DAYBOOK_SANITIZE OR NOT TARGET daybook_tool OR NOT TARGET subscriptions_test 
   return()
 endif()
 
-daybook_add_protos(club_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto PROTOS club/v1/club.proto)
+daybook_add_protos(club_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto PROTOS club/v1/club.proto DEPS daybook::proto)
 foreach(release 1 2)
   add_executable(club_${release} club.cc)
   target_compile_definitions(club_${release} PRIVATE CLUB_RELEASE=${release})
-  target_link_libraries(club_${release} PRIVATE daybook_warnings daybook::subscriptions daybook::topics club_proto)
+  target_link_libraries(club_${release} PRIVATE daybook_warnings daybook::erasure daybook::subscriptions
+                        daybook::topics club_proto)
   daybook_test_code(club_${release})
 endforeach()
 

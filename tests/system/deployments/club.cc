@@ -15,6 +15,7 @@
 #include "daybook/app/app.h"
 #include "daybook/base/config.h"
 #include "daybook/core/projection.h"
+#include "daybook/erasure/sweep.h"
 #include "daybook/http/clients.h"
 #include "daybook/subscriptions/serve.h"
 #include "daybook/topics/cluster.h"
@@ -51,8 +52,8 @@ struct Email {
 struct Member {
   static constexpr std::string_view kCategory = "member";
   using State = v1::MemberState;
-  using Command = std::variant<v1::SignUp, v1::PayFee, v1::OrderCard, v1::RecordCard>;
-  using Event = std::variant<FirstEvent, v1::FeePaid, v1::CardOrdered, v1::CardIssued>;
+  using Command = std::variant<v1::SignUp, v1::PayFee, v1::OrderCard, v1::RecordCard, v1::Forget>;
+  using Event = std::variant<FirstEvent, v1::FeePaid, v1::CardOrdered, v1::CardIssued, v1::Forgotten>;
   using Decision = daybook::Decision<Event>;
 
   static std::string PlacementOf(std::string_view key) { return std::string(key.substr(0, key.find('-'))); }
@@ -64,6 +65,7 @@ struct Member {
   static void Evolve(State&, const v1::FeePaid&) {}
   static void Evolve(State&, const v1::CardOrdered&) {}
   static void Evolve(State&, const v1::CardIssued&) {}
+  static void Evolve(State&, const v1::Forgotten&) {}
 
   static Decision Decide(const State& state, const v1::SignUp& command, const Context& context) {
     if (!state.client_id().empty()) return daybook::Unchanged{};
@@ -86,6 +88,7 @@ struct Member {
     event.set_number(command.number());
     return Emit(event);
   }
+  static Decision Decide(const State&, const v1::Forget&, const Context&) { return Emit(v1::Forgotten()); }
 };
 
 template <std::uint32_t kVersion>
@@ -117,6 +120,9 @@ struct Members {
   }
   static void On(const Recorded<v1::CardIssued>& recorded, ViewWriter& out) {
     Update(recorded, out, [&](v1::MemberRow& row) { row.add_cards(recorded.event.number()); });
+  }
+  static void On(const Recorded<v1::Forgotten>& recorded, ViewWriter& out) {
+    Update(recorded, out, [](v1::MemberRow& row) { row.clear_email(); });
   }
 };
 
@@ -187,10 +193,12 @@ daybook::App MakeClub() {
   app.Command<Member, v1::SignUp>(Method::kPut, "/members/{id}");
   app.Command<Member, v1::PayFee>(Method::kPost, "/members/{id}:pay");
   app.Command<Member, v1::OrderCard>(Method::kPost, "/members/{id}:orderCard");
+  app.Command<Member, v1::Forget>(Method::kPost, "/members/{id}:forget");
   app.View<Members<1>, v1::MemberRow>("/members/{id}");
   app.List<Members<1>, v1::MemberRow>("/members");
   app.With(std::make_unique<Partner>());
   app.With(daybook::subscriptions::Serve());
+  app.With(daybook::erasure::Sweep());
   app.With(daybook::topics::Cluster());
   app.With(daybook::topics::Kafka());
   return app;

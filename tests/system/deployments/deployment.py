@@ -3,7 +3,7 @@
 import os
 import pathlib
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from stack.base import HOST, free_ports
 from tests.system.deployments.partner import Partner
@@ -24,7 +24,8 @@ class Process:
         self.data_dir = data_dir
         self.http, self.grpc, self.admin, self.writes, self.cluster = (f"{HOST}:{ports.pop()}" for _ in range(5))
         self.flags = [f"--http_address={self.http}", f"--grpc_address={self.grpc}", f"--admin_address={self.admin}",
-                      "--read_clients_header=X-Read-Clients", "--write_clients_header=X-Write-Clients"]
+                      "--read_clients_header=X-Read-Clients", "--write_clients_header=X-Write-Clients",
+                      "--erasure_sweep=24h", f"--erasure_register={data_dir}.erasures"]
         self.runs: list[Service] = []
 
     @property
@@ -39,7 +40,12 @@ class Process:
         assert code == 0, f"{self.data_dir.name} exited with code {code}"
 
     def move_data_aside(self) -> None:
-        self.data_dir.rename(f"{self.data_dir}.old")
+        self.data_dir.rename(f"{self.data_dir}.old{len(self.runs)}")
+
+    def sweep(self) -> bool:
+        """Removes erased data from the files. Returns False if an erasure is still waiting."""
+        return subprocess.run([TOOL, "erasures", self.admin, "sweep"], stdout=subprocess.DEVNULL, timeout=120,
+                              check=False).returncode == 0
 
     def serve_model(self, name: str) -> bool:
         """Switches to a version of the read model. Returns False while that version is being built."""
@@ -96,10 +102,10 @@ class Deployment:
         self.wait_until_ready()
 
     def back_up(self) -> None:
-        self.backups.mkdir(mode=0o700)
+        self.backups.mkdir(mode=0o700, exist_ok=True)
         run_tool("backup", self.instances[0].admin, self.backups)
 
-    def restore(self) -> None:
+    def restore(self, repeat_erasures: Callable[[], None] = lambda: None) -> None:
         """Restores the first instance, as docs/operate/backup.md says."""
         instance = self.instances[0]
         instance.stop()
@@ -109,6 +115,8 @@ class Deployment:
         if len(self.instances) == 1:
             if self.topics:
                 self.republish(self.topics)
+            repeat_erasures()
+            instance.service.wait_ready(90)
             for query in self.processes[1:]:
                 query.stop()
                 query.move_data_aside()
@@ -122,7 +130,6 @@ class Deployment:
         instance.stop()
         topics.delete(EVENTS)
         instance.start(SECOND_RELEASE)
-        instance.service.wait_ready(90)
 
     def wait_until_ready(self) -> None:
         for process in self.processes:

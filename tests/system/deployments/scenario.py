@@ -15,12 +15,15 @@ import grpc
 from stack import web
 from tests.data_fault import data_fault
 from tests.system.deployments.deployment import Deployment, Process
+from tests.system.traces import files_with
 
 CLIENTS = [f"c{number}" for number in range(12)]
 OLD_MEMBERS = [f"{client}-ann" for client in CLIENTS]  # sign up before the upgrade
 NEW_MEMBERS = [f"{client}-bob" for client in CLIENTS]
 MEMBERS = sorted(OLD_MEMBERS + NEW_MEMBERS)
 LAST_MONTH = 20
+# They sign up before the upgrade. The second one is forgotten after a backup that is then restored.
+FORGOTTEN = {"c3-ann": "Qx7vZk2WpL9e", "c4-ann": "Hj5tRb8NcY3m"}
 check = unittest.TestCase()
 
 
@@ -41,7 +44,7 @@ def token_of(response: web.Answer) -> dict[str, str]:
 
 def application(member: str) -> dict[str, str]:
     client, name = member.split("-")
-    return {"client_id": client, "email": f"{name}@example.org"}
+    return {"client_id": client, "email": f"{FORGOTTEN.get(member, name)}@example.org"}
 
 
 def pay_fee(member: str, month: int) -> bytes:
@@ -85,6 +88,7 @@ class Scenario:
             self.check_rows(process)
         self.sign_up(OLD_MEMBERS)  # changes nothing, and the logs now end in events of the process manager
         self.check_events()
+        self.erase(*FORGOTTEN)
         self.deployment.stop()
 
     def request(self, expected: int, line: str, body: Any = None, headers: dict[str, str] | None = None,
@@ -257,3 +261,29 @@ class Scenario:
             others.append(grouped(topics.read_events()))
         for events in others:
             check.assertEqual(events, expected, data_fault("a replica or the topic differs from the log"))
+
+    def forget(self, member: str, at: Process | None = None) -> web.Answer:
+        return self.request(202, f"POST /members/{member}:forget", {}, {"Idempotency-Key": "forget"}, at)
+
+    def erase(self, first: str, second: str) -> None:
+        def repeat_erasure() -> None:
+            instance = self.deployment.instances[0]
+            instance.service.wait_unready("Send their erasing commands again")
+            refusal = web.ask(f"http://{instance.http}/members/{second}", "GET", None, 60, rights())
+            check.assertEqual(refusal.status, 503, data_fault("a restore has brought an erased member back"))
+            self.forget(second, instance)
+
+        for process in self.deployment.processes:
+            check.assertTrue(files_with(FORGOTTEN[first], process.data_dir))
+        self.read_everywhere(f"/members/{first}", self.forget(first))
+        self.deployment.back_up()
+        self.read_everywhere(f"/members/{second}", self.forget(second))
+        self.deployment.restore(repeat_erasure)
+        for process in self.deployment.processes:
+            wait_until(lambda at: {row["id"] for row in self.rows(at) if not row["email"]} == {first, second},
+                       "the addresses are no longer served", process)
+            wait_until(process.sweep, "the sweep skips nothing")
+            for name in FORGOTTEN.values():
+                check.assertEqual(files_with(name, process.data_dir), [], data_fault("erased data is left in files"))
+        self.request(202, f"PUT /members/{first}2", application(first))  # the address is free again
+        self.request(409, "PUT /members/c5-ann2", application("c5-ann"))

@@ -24,15 +24,18 @@ double LagOf(const Progress& progress, const std::vector<runtime::Partition*>& p
 }  // namespace
 
 Hub::Hub(app::Engine& engine, observe::Metrics& metrics)
-    : partitions_(engine.partitions()),
+    : engine_(engine),
+      partitions_(engine.partitions()),
       metrics_(metrics),
       catalog_(engine.aggregates()),
+      states_(&engine.rewrites()),
       scheduler_(catalog_, partitions_) {
   metrics.AddCallback("subscribers", "Open subscriptions: gRPC streams and waiting HTTP requests", {},
                       [this] { return static_cast<double>(scheduler_.size()); });
 }
 
 absl::StatusOr<PageReader> Hub::NewReader(const v1::FollowRequest& request) {
+  DAYBOOK_RETURN_IF_ERROR(engine_.CheckReads());
   if (!request.name().empty() && !IsSubscriberName(request.name())) {
     return BadParameter("name", absl::StrCat("expected ", kNameRule, "."));
   }

@@ -28,7 +28,7 @@ class Hub {
  public:
   Hub(app::Engine& engine, observe::Metrics& metrics);
 
-  // Validates a request. Errors: BAD_PARAMETER and LOG_REPLACED.
+  // Validates a request. Errors: BAD_PARAMETER, LOG_REPLACED and ERASURES_MISSING.
   absl::StatusOr<PageReader> NewReader(const v1::FollowRequest& request);
   Scheduler& scheduler() { return scheduler_; }
   void Stop() { scheduler_.Stop(); }
@@ -44,6 +44,7 @@ class Hub {
   // The metric stays after the subscriber has gone, so that its lag grows, until the name is evicted.
   std::shared_ptr<Progress> Track(const Name& name) ABSL_LOCKS_EXCLUDED(mu_);
 
+  const app::Engine& engine_;
   const std::vector<runtime::Partition*> partitions_;
   observe::Metrics& metrics_;
   const Catalog catalog_;

@@ -40,27 +40,33 @@ absl::StatusOr<StateCache::State> StateCache::Before(const store::EventView& eve
 absl::StatusOr<StateCache::State> StateCache::At(Revision revision, const store::EventView& event,
                                                  const app::internal::StateFold& fold, store::EventStore& log) {
   const Key key(event.stream, revision);
-  const auto [cached, earlier] = Nearest(key);
+  const std::uint64_t generation = rewrites_ == nullptr ? 0 : rewrites_->load();
+  const auto [cached, earlier] = Nearest(key, generation);
   if (cached == revision) return earlier;
   const std::shared_ptr<google::protobuf::Message> state(fold.empty->New());
   if (earlier != nullptr) state->CopyFrom(*earlier);
   DAYBOOK_RETURN_IF_ERROR(FoldBetween(event, cached, fold, log, *state));
   if (revision == event.revision) DAYBOOK_RETURN_IF_ERROR(fold.add(event.type, event.data, *state));
-  Insert(key, state, cached);
+  Insert(key, state, cached, generation);
   return state;
 }
 
-std::pair<Revision, StateCache::State> StateCache::Nearest(const Key& key) {
+std::pair<Revision, StateCache::State> StateCache::Nearest(const Key& key, std::uint64_t generation) {
   const absl::MutexLock lock(&mu_);
+  if (generation > generation_) {
+    generation_ = generation;
+    entries_.clear();
+    for (Queue* const queue : {&latest_, &superseded_}) *queue = {queue->bytes_max, 0, {}};
+  }
   auto found = entries_.upper_bound(key);
   if (found == entries_.begin() || (--found)->first.first != key.first) return {};
   return {found->first.second, found->second.state};
 }
 
-void StateCache::Insert(const Key& key, State state, Revision supersedes) {
+void StateCache::Insert(const Key& key, State state, Revision supersedes, std::uint64_t generation) {
   const std::size_t bytes = state->SpaceUsedLong() + 2 * key.first.size() + kEntryOverheadBytes;
   const absl::MutexLock lock(&mu_);
-  if (entries_.contains(key)) return;
+  if (generation != generation_ || entries_.contains(key)) return;
   entries_[key] = {std::move(state), bytes, &latest_, latest_.keys.insert(latest_.keys.end(), key)};
   latest_.bytes += bytes;
   if (const auto old = entries_.find({key.first, supersedes}); old != entries_.end()) {

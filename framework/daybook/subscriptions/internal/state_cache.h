@@ -1,7 +1,9 @@
 #ifndef DAYBOOK_SUBSCRIPTIONS_INTERNAL_STATE_CACHE_H_
 #define DAYBOOK_SUBSCRIPTIONS_INTERNAL_STATE_CACHE_H_
 
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <list>
 #include <map>
 #include <memory>
@@ -24,6 +26,9 @@ namespace daybook::subscriptions::internal {
 class StateCache {
  public:
   using State = std::shared_ptr<const google::protobuf::Message>;
+
+  // The cache is emptied whenever `rewrites` (Engine::rewrites) changes. Null: the log is never rewritten.
+  explicit StateCache(const std::atomic<std::uint64_t>* rewrites) : rewrites_(rewrites) {}
 
   // Returns the state after `event`, which is in `log`. The aggregate's Evolve and upcasters may throw.
   absl::StatusOr<State> After(const store::EventView& event, const app::internal::StateFold& fold,
@@ -50,10 +55,12 @@ class StateCache {
   absl::StatusOr<State> At(Revision revision, const store::EventView& event, const app::internal::StateFold& fold,
                            store::EventStore& log) ABSL_LOCKS_EXCLUDED(mu_);
   // Returns the latest cached state of the stream up to the key's revision; {0, null} if there is none.
-  std::pair<Revision, State> Nearest(const Key& key) ABSL_LOCKS_EXCLUDED(mu_);
-  void Insert(const Key& key, State state, Revision supersedes) ABSL_LOCKS_EXCLUDED(mu_);
+  std::pair<Revision, State> Nearest(const Key& key, std::uint64_t generation) ABSL_LOCKS_EXCLUDED(mu_);
+  void Insert(const Key& key, State state, Revision supersedes, std::uint64_t generation) ABSL_LOCKS_EXCLUDED(mu_);
 
+  const std::atomic<std::uint64_t>* const rewrites_;
   absl::Mutex mu_;
+  std::uint64_t generation_ ABSL_GUARDED_BY(mu_) = 0;  // the value of *rewrites_ that the entries belong to
   std::map<Key, Entry> entries_ ABSL_GUARDED_BY(mu_);
   Queue latest_ ABSL_GUARDED_BY(mu_) = {.bytes_max = 64 << 20};
   Queue superseded_ ABSL_GUARDED_BY(mu_) = {.bytes_max = 16 << 20};

@@ -185,7 +185,7 @@ struct Publishing::Impl {
   const std::vector<runtime::Partition*> partitions;
   const EventCatalog catalog;
   const std::shared_ptr<bus::internal::OffsetReader> offsets;
-  subscriptions::internal::StateCache states;
+  subscriptions::internal::StateCache states{options.rewrites};
   std::atomic<bool> is_stopping = false;
 
   absl::Mutex comparisons_mu;

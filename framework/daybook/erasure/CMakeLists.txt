@@ -1,0 +1,32 @@
+if(NOT TARGET protobuf::protoc)
+  daybook_missing_module(erasure protobuf::protoc)
+  return()
+endif()
+
+daybook_add_protos(daybook_erasure_proto ROOT ${PROJECT_SOURCE_DIR}/proto PROTOS daybook/v1/erasure.proto)
+
+# Removes erased personal data from a service's files, and reports where copies may remain.
+daybook_module(erasure
+  HEADERS sweep.h
+  SOURCES sweep.cc interval_setting.cc sweep_settings.cc internal/admin_pages.cc internal/erasure_list.cc
+          internal/log_sweep.cc internal/process_rewrite.cc internal/register_file.cc internal/report.cc
+          internal/restore_guard.cc internal/rules.cc internal/stream_rewrite.cc internal/sweeper.cc
+          internal/tracked_log.cc $<TARGET_OBJECTS:daybook_erasure_proto>
+  PUBLIC daybook::app
+  PRIVATE daybook::proto protobuf::libprotobuf absl::cleanup absl::synchronization)
+get_target_property(missing daybook_erasure DAYBOOK_MISSING)
+if(missing)
+  return()
+endif()
+target_include_directories(daybook_erasure SYSTEM PRIVATE
+  $<BUILD_INTERFACE:$<TARGET_PROPERTY:daybook_erasure_proto,INTERFACE_INCLUDE_DIRECTORIES>>)
+add_dependencies(daybook_erasure daybook_erasure_proto)
+set_source_files_properties(interval_setting.cc sweep_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
+if(DAYBOOK_BUILD_TESTS)
+  daybook_add_protos(daybook_erasure_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
+    PROTOS daybook_test/v1/patient.proto DEPS daybook::proto)
+  daybook_test(erasure_test SOURCES tests/restore_test.cc tests/sweep_test.cc
+    DEPS daybook::erasure daybook::http_testing daybook::subscriptions daybook::testing daybook_erasure_proto
+         daybook_erasure_test_proto RocksDB::rocksdb-shared)
+endif()

@@ -1,0 +1,36 @@
+#ifndef DAYBOOK_ERASURE_INTERNAL_LOG_SWEEP_H_
+#define DAYBOOK_ERASURE_INTERNAL_LOG_SWEEP_H_
+
+#include <functional>
+#include <stop_token>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "daybook/app/engine.h"
+#include "daybook/app/host.h"
+#include "daybook/erasure/internal/erasure_list.h"
+#include "daybook/erasure/internal/rules.h"
+
+// The steps of one sweep. Thread safety: one sweep at a time, after the host has started.
+namespace daybook::erasure::internal {
+
+struct SweepContext {
+  app::Host& host;
+  std::stop_token stop;
+  std::function<void(std::string)> set_activity;  // for the report
+};
+
+enum class SweepEnd { kDone, kErasuresWait };
+
+// Rewrites the streams of the pending erasures, and purges the host's stores. It skips an erasure that is waiting or
+// blocked, and records the reason in the list.
+absl::StatusOr<SweepEnd> SweepLog(app::Engine& engine, const Rules& rules, ErasureList& list,
+                                  const SweepContext& context);
+
+// Removes deleted, overwritten and replaced data from the files of the host's stores.
+absl::Status PurgeStores(const SweepContext& context);
+
+}  // namespace daybook::erasure::internal
+
+#endif  // DAYBOOK_ERASURE_INTERNAL_LOG_SWEEP_H_

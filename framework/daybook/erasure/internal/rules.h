@@ -1,0 +1,52 @@
+#ifndef DAYBOOK_ERASURE_INTERNAL_RULES_H_
+#define DAYBOOK_ERASURE_INTERNAL_RULES_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "daybook/app/internal/service_parts.h"
+#include "daybook/base/strings.h"
+#include "daybook/store/event_store.h"
+#include "daybook/store/rocks/internal/log_rewrite.h"
+
+namespace daybook::erasure::internal {
+
+using app::internal::AggregatePart;
+using google::protobuf::Message;
+using store::internal::EventReplacement;
+
+// Knows which stored events erase, and which fields they erase. Thread safety: const.
+class Rules {
+ public:
+  // The aggregates outlive it.
+  explicit Rules(const std::vector<AggregatePart>& aggregates);
+
+  // Returns whether the event's type, or a type that it is upcast to, has the option `erases`.
+  bool Erases(const store::EventView& event) const;
+  bool has_erasing_types() const { return !categories_.empty(); }
+  // Changes whenever a sweep may remove something that earlier sweeps have left.
+  std::uint64_t hash() const { return hash_; }
+  const std::vector<AggregatePart>& aggregates() const { return aggregates_; }
+
+ private:
+  const std::vector<AggregatePart>& aggregates_;
+  StringMap<std::vector<std::string>> categories_;  // by erasing type
+  std::uint64_t hash_ = 0;
+};
+
+// Returns the events that a stored event is read as today.
+absl::StatusOr<std::vector<std::unique_ptr<Message>>> Decode(const AggregatePart& aggregate, std::string_view type,
+                                                             std::string_view data);
+
+// Returns a stored event without its personal fields. An event of an old type is upcast first, because the upcaster
+// may drop personal fields that were never marked. A type that is split stays one event, and needs its own marks:
+// kFailedPrecondition if its parts would still have personal values.
+absl::StatusOr<EventReplacement> WithoutPersonalData(const AggregatePart& aggregate, const store::EventView& event);
+
+}  // namespace daybook::erasure::internal
+
+#endif  // DAYBOOK_ERASURE_INTERNAL_RULES_H_

@@ -1,0 +1,35 @@
+#ifndef DAYBOOK_ERASURE_INTERNAL_START_H_
+#define DAYBOOK_ERASURE_INTERNAL_START_H_
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "daybook/app/engine.h"
+#include "daybook/app/host.h"
+#include "daybook/erasure/sweep.h"
+
+// Adds the sweep to a program. Call the Start functions before Host::ServeAdmin. Thread safety: as app::Host.
+namespace daybook::erasure::internal {
+
+// Reads --erasure_sweep. A program that calls it has this setting.
+absl::StatusOr<absl::Duration> ReadSweepInterval();
+// Reads --erasure_sweep and --erasure_register.
+absl::StatusOr<SweepOptions> ReadSweepOptions();
+
+// For a program with a log. The engine and the aggregates outlive the host's parts.
+absl::Status StartSweep(const SweepOptions& options, app::Engine& engine,
+                        const std::vector<app::internal::AggregatePart>& aggregates, absl::Duration outcome_retention,
+                        app::Host& host);
+
+// For a program without a log: each sweep removes deleted and overwritten rows from the files of the host's stores.
+void StartCompaction(absl::Duration interval, app::Host& host);
+
+std::unique_ptr<app::Extension> NewSweepExtension(std::function<absl::StatusOr<SweepOptions>()> read_options);
+
+}  // namespace daybook::erasure::internal
+
+#endif  // DAYBOOK_ERASURE_INTERNAL_START_H_

@@ -1,0 +1,41 @@
+#ifndef DAYBOOK_ERASURE_SWEEP_H_
+#define DAYBOOK_ERASURE_SWEEP_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/time/time.h"
+#include "daybook/app/extension.h"
+
+namespace daybook::erasure {
+
+// Thread safety: a value type.
+struct SweepOptions {
+  // The time between sweeps. If it is infinite, erasures are listed, but no stored data is rewritten.
+  absl::Duration interval = absl::InfiniteDuration();
+  // A file outside the data directory that records each erasure, so that a restore cannot undo it unnoticed; "" = none.
+  std::string register_file = {};
+};
+
+// Removes personal data from the service's files, in the background, once an event has erased it.
+//
+//   message Registered { string name = 1 [(daybook.v1.personal) = true]; }
+//   message Forgotten { option (daybook.v1.erases) = true; }
+//
+//   app.With(daybook::erasure::Sweep());   // --erasure_sweep=24h --erasure_register=FILE
+//
+// `daybook erasures` shows each erasure, and the places that may still hold a copy. In a query service, which has no
+// log, a sweep only compacts the read models. docs/guides/personal-data.md describes the rest.
+//
+// Thread safety: see app::Extension. Invariants:
+//   1. A stream is rewritten only if its state after the erasing event is the same without the personal fields.
+//   2. Positions, revisions, ids and envelopes never change, and neither do the erasing event and later events.
+//   3. An erasure counts as swept only when the files that held its data are gone. A crash repeats the sweep.
+std::unique_ptr<app::Extension> Sweep();
+
+// Like Sweep(), but with the given options instead of settings.
+std::unique_ptr<app::Extension> Sweep(SweepOptions options);
+
+}  // namespace daybook::erasure
+
+#endif  // DAYBOOK_ERASURE_SWEEP_H_

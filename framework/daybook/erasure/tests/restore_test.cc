@@ -1,0 +1,116 @@
+#include <filesystem>
+#include <fstream>
+#include <string>
+#include <vector>
+
+#include "daybook/erasure/internal/register_file.h"
+#include "daybook/erasure/tests/patients.h"
+#include "daybook/subscriptions/serve.h"
+
+namespace daybook::erasure {
+namespace {
+
+using internal::RegisterEntry;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+class RestoreTest : public PatientsTest {
+ protected:
+  void BackUp() {
+    Stop();
+    std::filesystem::copy(PathOf("data"), PathOf("backup"), std::filesystem::copy_options::recursive);
+    Start();
+  }
+  void Restore() {
+    Stop();
+    std::filesystem::remove_all(PathOf("data"));
+    std::filesystem::rename(PathOf("backup"), PathOf("data"));
+  }
+};
+
+TEST_F(RestoreTest, NoDataIsServedUntilALostErasureIsRepeated) {
+  Start();
+  ASSERT_TRUE(Admit("a", kName));
+  BackUp();
+  Forget("a");
+  Restore();
+  App app = PatientApp();
+  app.With(subscriptions::Serve());
+  ASSERT_EQ(TryStart(std::move(app)), absl::OkStatus());
+  for (const char* const target : {"/patients/a", "/patients/a/history", "/events"}) {
+    EXPECT_THAT(Api("GET", target).body, HasSubstr("erasures-missing")) << target;
+  }
+  EXPECT_THAT(Api("DELETE", "/patients/a/stay").body, ::testing::Not(HasSubstr(kName)));
+  EXPECT_THAT(Admin("GET", "/readyz").body, HasSubstr("Send their erasing commands again"));
+  EXPECT_THAT(Report().missing_streams(), ElementsAre("patient/a"));
+
+  Forget("a");
+  EXPECT_TRUE(testing::Eventually([&] { return Admin("GET", "/readyz").status == 200; }));
+  EXPECT_THAT(Api("GET", "/patients/a").body, HasSubstr(R"("name":"")"));
+  Start();
+  EXPECT_EQ(Report().missing(), 0U);
+}
+
+TEST_F(RestoreTest, AnErasureIsNotMissingIfTheBackupLacksItsData) {
+  Start();
+  ASSERT_TRUE(Admit("twice", "Tom"));
+  Forget("twice");
+  BackUp();
+  for (const std::string id : {"twice", "new"}) {
+    ASSERT_TRUE(Admit(id, kName + id));
+    Forget(id);
+  }
+  Restore();
+  Start();
+  ASSERT_TRUE(Admit("new", "Another"));
+  Start();
+  EXPECT_EQ(Report().missing(), 0U);
+}
+
+TEST_F(RestoreTest, ANewRegisterMustBeCreatedByTheOperatorAndIsFilledFromTheLog) {
+  options().register_file = "";
+  Start();
+  Forget("a");
+  options().register_file = PathOf("data/../data/register");
+  EXPECT_THAT(TryStart(PatientApp()).ToString(), HasSubstr("inside the data directory"));
+  options().register_file = PathOf("data.register");
+  EXPECT_THAT(TryStart(PatientApp()).ToString(), HasSubstr("create an empty file"));
+  std::ofstream(options().register_file).close();
+  Start();
+  Start();
+  EXPECT_THAT(internal::ReadRegister(options().register_file).value(),
+              ElementsAre(::testing::Field(&RegisterEntry::stream, "patient/a")));
+}
+
+TEST_F(RestoreTest, AnErasureIsRegisteredOnceTheRegisterIsWritableAgain) {
+  Start();
+  std::filesystem::rename(PathOf("register"), PathOf("away"));
+  Forget("a");
+  EXPECT_THAT(Report().error(), HasSubstr("cannot write to the erasure register"));
+  EXPECT_TRUE(testing::Eventually(
+      [&] { return Admin("GET", "/metrics").body.find("\nerasure_failing 1") != std::string::npos; }));
+  std::filesystem::rename(PathOf("away"), PathOf("register"));
+  EXPECT_EQ(Report().pending(), 1U);
+  EXPECT_EQ(internal::ReadRegister(PathOf("register")).value().size(), 1U);
+}
+
+TEST(RegisterFileTest, SurvivesEditorsAndCutLinesButRefusesOtherDamage) {
+  const testing::TemporaryDirectory directory;
+  const std::string path = directory.path() + "/register";
+  const std::string edited = "\xEF\xBB\xBF# erasures\r\n\r\npatient/a b\t1970-01-01T01:00:01+01:00 \r\n";
+  const RegisterEntry first = {"patient/a b", 1'000'000};
+  const RegisterEntry added = {"patient/c", 2};
+  std::ofstream(path) << edited << "patient/c\t1970-01";
+  EXPECT_THAT(internal::ReadRegister(path).value(), ElementsAre(first));
+  ASSERT_EQ(internal::AppendToRegister(path, {added}), absl::OkStatus());
+  EXPECT_THAT(internal::ReadRegister(path).value(), ElementsAre(first, added));
+  std::ofstream(path) << "patient/a b\t1970-01-01T00:00:01Z";
+  ASSERT_EQ(internal::AppendToRegister(path, {added}), absl::OkStatus());
+  EXPECT_THAT(internal::ReadRegister(path).value(), ElementsAre(first, added));
+  std::ofstream(path) << edited << "patient/c\n";
+  EXPECT_THAT(internal::ReadRegister(path).status().ToString(), HasSubstr("register:4: "));
+  EXPECT_FALSE(internal::ReadRegister(directory.path()).ok());
+}
+
+}  // namespace
+}  // namespace daybook::erasure

@@ -1,0 +1,298 @@
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "daybook/app/verify.h"
+#include "daybook/erasure/tests/patients.h"
+#include "daybook/subscriptions/serve.h"
+#include "daybook/testing/seeded_bug.h"
+
+namespace daybook::erasure {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::Not;
+
+using SweepTest = PatientsTest;
+
+TEST_F(SweepTest, RemovesOnlyTheEarlierValuesOfTheErasedStream) {
+  settings().partitions = 3;
+  Start();
+  ASSERT_TRUE(Admit("a", kName));
+  ASSERT_TRUE(Admit("b", "Bea"));
+  Forget("a");
+  ASSERT_TRUE(Admit("a", "Later"));
+  const std::string other = History("b");
+  EXPECT_THAT(History("a"), HasSubstr(kName));
+  EXPECT_EQ(Report().erasures(0).state(), "pending");
+  EXPECT_THAT(Admin("GET", "/metrics").body, HasSubstr("\nerasures_pending 1\n"));
+  ASSERT_THAT(Traces(), Not(IsEmpty()));
+
+  const v1::ErasureReport report = SweepNow();
+  EXPECT_THAT(Traces(), IsEmpty());
+  EXPECT_EQ(report.pending(), 0U);
+  EXPECT_EQ(report.erasures(0).state(), "swept");
+  EXPECT_THAT(History("a"), ::testing::AllOf(Not(HasSubstr(kName)), HasSubstr("east"), HasSubstr("Later")));
+  EXPECT_EQ(History("b"), other);
+  Start();
+  EXPECT_EQ(Report().erasures(0).swept_at(), report.erasures(0).swept_at());
+  EXPECT_FALSE(Admit("a", "Later"));
+  EXPECT_TRUE(Admit("a", kName));  // its tag is gone
+  Stop();
+  EXPECT_THAT(app::Verify(PatientApp(), settings().data_dir).value().findings, IsEmpty());
+}
+
+TEST_F(SweepTest, RewritesNothingUntilItIsTurnedOn) {
+  options().interval = absl::InfiniteDuration();
+  Start();
+  ASSERT_TRUE(Admit("a", kName));
+  Forget("a");
+  EXPECT_THAT(Admin("POST", "/erasures/sweep").body, HasSubstr("--erasure_sweep"));
+  EXPECT_EQ(Report().erasures(0).copies(0).until(), "indefinitely");
+  EXPECT_THAT(History("a"), HasSubstr(kName));
+  options().interval = absl::Milliseconds(1);
+  Start();
+  EXPECT_TRUE(testing::Eventually([&] { return Report().pending() == 0; }));
+  EXPECT_THAT(Traces(), IsEmpty());
+}
+
+TEST_F(SweepTest, TheReportCanBeFilteredAndLimited) {
+  Start();
+  for (const std::string id : {"a", "b"}) Forget(id);
+  SweepNow();
+  Forget("c");
+  const v1::ErasureReport two = Report("?limit=2");
+  ASSERT_EQ(two.erasures_size(), 2);
+  EXPECT_EQ(two.erasures(0).stream() + two.erasures(1).stream(), "patient/cpatient/b");
+  EXPECT_TRUE(two.has_more());
+  EXPECT_FALSE(Report("?limit=3").has_more());
+  EXPECT_EQ(Report("?stream=patient/a").erasures(0).stream(), "patient/a");
+  EXPECT_EQ(Admin("GET", "/erasures?stream=a").status, 400);
+  EXPECT_EQ(Admin("GET", "/erasures?limit=0").status, 400);
+}
+
+struct CarelessPatient : Patient {
+  using Patient::Evolve;
+  static void Evolve(State& /*state*/, const pb::Forgotten& /*event*/) {}
+};
+
+TEST_F(SweepTest, AnErasureThatWouldChangeTheStateIsBlockedUntilTheDomainIsCorrected) {
+  Start(PatientApp<CarelessPatient>());
+  ASSERT_TRUE(Admit("a", kName));
+  Forget("a");
+  Forget("b");
+  const v1::ErasureReport report = SweepNow();
+  EXPECT_EQ(report.erasures(0).state(), "blocked");
+  EXPECT_THAT(report.erasures(0).reason(), HasSubstr("name in daybook_test.v1.PatientState"));
+  EXPECT_EQ(report.erasures(1).state(), "swept");
+  EXPECT_THAT(Admin("GET", "/metrics").body, HasSubstr("\nerasures_blocked 1\n"));
+  EXPECT_THAT(History("a"), HasSubstr(kName));
+  Start();
+  EXPECT_EQ(SweepNow().pending(), 0U);
+  EXPECT_THAT(Traces(), IsEmpty());  // also in the snapshot that the faulty Evolve made
+}
+
+TEST_F(SweepTest, GoesRedIfTheStateIsNotChecked) {
+  const testing::SeededBug bug("sweep_ignores_state");
+  Start(PatientApp<CarelessPatient>());
+  ASSERT_TRUE(Admit("a", kName));
+  Forget("a");
+  EXPECT_EQ(SweepNow().erasures(0).state(), "swept");
+}
+
+struct FailingPatients : Patients {
+  using Patients::On;
+  static void On(const Recorded<pb::Forgotten>& /*recorded*/, ViewWriter& out) { out.Fail("not now"); }
+};
+
+TEST_F(SweepTest, AnErasureWaitsWhileAReadModelHasParkedIt) {
+  Start(PatientApp<Patient, FailingPatients>());
+  ASSERT_TRUE(Admit("a", kName));
+  Forget("a");
+  const v1::ErasureReport report = SweepNow();
+  EXPECT_EQ(report.erasures(0).state(), "waiting");
+  EXPECT_THAT(report.erasures(0).reason(), HasSubstr("patients.v1"));
+  Start();
+  EXPECT_EQ(SweepNow().pending(), 0U);
+  EXPECT_THAT(Traces(), IsEmpty());
+}
+
+struct PublicPatient : Patient {
+  using PublicEvent = std::variant<pb::PatientChanged>;
+  template <class E>
+  static std::optional<PublicEvent> PublicEventOf(const State& after, const E& /*event*/) {
+    pb::PatientChanged changed;
+    changed.set_name(after.name());
+    return changed;
+  }
+};
+
+TEST_F(SweepTest, SubscribersDoNotGetErasedValuesFromCachedStates) {
+  App app = PatientApp<PublicPatient>();
+  app.With(subscriptions::Serve());
+  Start(std::move(app));
+  ASSERT_TRUE(Admit("a", kName));
+  Forget("a");
+  ASSERT_THAT(Api("GET", "/events").body, HasSubstr(kName));
+  SweepNow();
+  EXPECT_THAT(Api("GET", "/events").body, ::testing::AllOf(HasSubstr("PatientChanged"), Not(HasSubstr(kName))));
+}
+
+// An earlier release, which stores a name in the event Old.
+template <class Old>
+struct EarlierPatient {
+  static constexpr std::string_view kCategory = Patient::kCategory;
+  using State = Patient::State;
+  using Command = std::variant<pb::Admit>;
+  using Event = std::variant<Old>;
+
+  static void Evolve(State& /*state*/, const Old& /*event*/) {}
+  static Decision<Event> Decide(const State& /*state*/, const pb::Admit& command, const Context& /*context*/) {
+    Old event;
+    if constexpr (requires { event.next_of_kin(); }) {
+      event.set_next_of_kin(command.name());
+    } else {
+      event.set_name(command.name());
+    }
+    return Emit(event);
+  }
+};
+
+template <class Old>
+App EarlierApp() {
+  App app({.name = "patients", .about = "Patients.", .version = "0"});
+  app.Add<EarlierPatient<Old>>();
+  app.Command<EarlierPatient<Old>, pb::Admit>(http::Method::kPut, "/patients/{id}");
+  return app;
+}
+
+template <class Old>
+pb::Admitted AdmittedOf(const Old& old) {
+  pb::Admitted admitted;
+  admitted.set_name(old.name());
+  admitted.set_ward("west");
+  return admitted;
+}
+
+class OldEventsTest : public PatientsTest {
+ protected:
+  v1::ErasureReport::Erasure SweepAfterUpgrade(App earlier, codec::Upcasters upcasters) {
+    Start(std::move(earlier));
+    EXPECT_TRUE(Admit("a", kName));
+    Start(PatientApp(std::move(upcasters)));
+    Forget("a");
+    EXPECT_THAT(Traces(), Not(IsEmpty()));
+    return SweepNow().erasures(0);
+  }
+};
+
+TEST_F(OldEventsTest, AnUpcastEventLosesTheFieldsThatItsUpcasterDrops) {
+  SweepAfterUpgrade(EarlierApp<pb::CheckedIn>(),
+                    codec::Upcasters().Add<pb::CheckedIn, pb::Admitted>(AdmittedOf<pb::CheckedIn>));
+  EXPECT_THAT(Traces(), IsEmpty());
+  EXPECT_THAT(History("a"), HasSubstr("west"));
+}
+
+TEST_F(OldEventsTest, ADroppedEventIsEmptied) {
+  SweepAfterUpgrade(EarlierApp<pb::Viewed>(), codec::Upcasters().Drop<pb::Viewed>());
+  EXPECT_THAT(Traces(), IsEmpty());
+}
+
+template <class Old>
+codec::Upcasters SplitVisit() {
+  return codec::Upcasters().Split<Old>([](const Old& old) { return Emit(AdmittedOf(old), pb::Discharged()); });
+}
+
+TEST_F(OldEventsTest, ASplitEventIsErasedByItsOwnMarks) {
+  SweepAfterUpgrade(EarlierApp<pb::Visited>(), SplitVisit<pb::Visited>());
+  EXPECT_THAT(Traces(), IsEmpty());
+  EXPECT_THAT(History("a"), ::testing::AllOf(HasSubstr("west"), HasSubstr("Discharged")));
+}
+
+TEST_F(OldEventsTest, ASplitEventWithoutMarksBlocksTheErasure) {
+  const auto erasure = SweepAfterUpgrade(EarlierApp<pb::VisitedUnmarked>(), SplitVisit<pb::VisitedUnmarked>());
+  EXPECT_EQ(erasure.state(), "blocked");
+  EXPECT_THAT(erasure.reason(), HasSubstr("Mark the personal fields of daybook_test.v1.VisitedUnmarked"));
+}
+
+// Keeps the patient's name, and sends it to the post office.
+struct Mailing {
+  static constexpr std::string_view kCategory = "mailing";
+  using State = pb::Letter;
+  using Input = std::variant<pb::Admitted, pb::Forgotten, pb::Discharged>;
+
+  static Route RouteOf(const Recorded<pb::Admitted>& recorded) { return Route::Start(recorded.stream.key()); }
+  static Route RouteOf(const Recorded<pb::Forgotten>& recorded) { return Route::Continue(recorded.stream.key()); }
+  static Route RouteOf(const Recorded<pb::Discharged>& recorded) { return Route::Stop(recorded.stream.key()); }
+
+  static void React(State& state, const Recorded<pb::Admitted>& recorded, Reaction& out) {
+    state.set_name(recorded.event.name());
+    out.Call("post", state);
+  }
+  static void React(State& state, const Recorded<pb::Forgotten>& /*recorded*/, Reaction& /*out*/) { state.Clear(); }
+  static void React(State& /*state*/, const auto& /*other*/, Reaction& /*out*/) {}
+};
+
+// An earlier release, which does not listen to the erasing event.
+struct DeafMailing : Mailing {
+  using Input = std::variant<pb::Admitted, pb::Discharged>;
+};
+
+class PostOffice final : public app::Extension {
+ public:
+  absl::Status Start(app::Engine& engine, app::Host& /*host*/) override {
+    engine.processes().AnswerCalls<pb::Letter, pb::Discharge>(
+        "post", {}, [](const auto& /*call*/, const pb::Letter& letter, process::AnswerOf<pb::Discharge> done) {
+          EXPECT_EQ(letter.name(), kName);
+          done(pb::Discharge());
+        });
+    return absl::OkStatus();
+  }
+};
+
+template <class P>
+App MailingApp(std::unique_ptr<PostOffice> post = std::make_unique<PostOffice>()) {
+  App app = PatientApp();
+  app.Process<P, process::From::kBeginning, Patient>();
+  if (post != nullptr) app.With(std::move(post));
+  return app;
+}
+
+using ProcessErasureTest = PatientsTest;
+
+TEST_F(ProcessErasureTest, APayloadIsRemovedOnlyAfterItsResponse) {
+  Start(MailingApp<Mailing>(nullptr));
+  ASSERT_TRUE(Admit("a", kName));
+  Forget("a");
+  EXPECT_THAT(SweepNow().erasures(0).reason(), HasSubstr("waiting for the response to daybook_test.v1.Letter"));
+  Start(MailingApp<Mailing>());
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  EXPECT_THAT(Traces(), IsEmpty());
+}
+
+TEST_F(ProcessErasureTest, AnInstanceThatHasEndedLosesItsLastState) {
+  settings().partitions = 3;
+  Start(MailingApp<Mailing>());
+  ASSERT_TRUE(Admit("a", kName));
+  ASSERT_EQ(Api("DELETE", "/patients/a/stay").status / 100, 2);
+  Forget("a");
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  EXPECT_THAT(Traces(), IsEmpty());
+}
+
+TEST_F(ProcessErasureTest, ANewRouteRepeatsTheSweepAndWaitsForTheEndOfInstancesThatMissedTheEvent) {
+  Start(MailingApp<DeafMailing>());
+  ASSERT_TRUE(Admit("a", kName));
+  Forget("a");
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  EXPECT_THAT(Traces(), Not(IsEmpty()));
+  Start(MailingApp<Mailing>());
+  EXPECT_THAT(SweepNow().erasures(0).reason(), HasSubstr("mailing/a has personal data in its state"));
+  ASSERT_EQ(Api("DELETE", "/patients/a/stay").status / 100, 2);
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  EXPECT_THAT(Traces(), IsEmpty());
+}
+
+}  // namespace
+}  // namespace daybook::erasure

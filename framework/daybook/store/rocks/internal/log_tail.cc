@@ -115,6 +115,10 @@ void LogDamageFinder::Add(std::string_view file, std::string_view bytes) {
     if (end == bytes.size()) return;
     file_ = file;
     offset_ = end;
+    if (next_ == 0) {  // a long batch may be damaged after its own head, which is no sign of an acknowledgement
+      const std::vector<BatchHead> heads = SyncedBatchesFrom(bytes, end);
+      if (heads.size() > SyncedBatchesFrom(bytes, end + 1).size()) next_ = heads.front().sequence;
+    }
   }
   for (const BatchHead& synced : SyncedBatchesFrom(bytes, end)) Weigh(synced);
 }

@@ -137,6 +137,18 @@ TEST(LogDamageFinderTest, OnlyWhatWasDurableCountsAsAcknowledged) {
   }
 }
 
+TEST(LogDamageFinderTest, ATornFirstBatchOfSeveralBlocksIsAcknowledgedOnlyIfAnotherFollows) {
+  LogWriter first;
+  first.WriteSynced(3 * kBlock);
+  for (const bool is_followed : {false, true}) {
+    if (is_followed) first.WriteSynced();
+    std::string bytes = first.bytes();
+    bytes[kBlock + 100] ^= 1;
+    EXPECT_TRUE(Find(bytes).found());
+    EXPECT_EQ(Find(bytes).acknowledged(), is_followed);
+  }
+}
+
 TEST(LogDamageFinderTest, LogsOfRelease010NeedTwoSyncedBatchesBehindTheDamage) {
   LogWriter log;
   log.Write(100);

@@ -42,8 +42,8 @@ if(DAYBOOK_BUILD_EXAMPLES)
     scenarios/gateway.cc scenarios/page.cc scenarios/replay.cc scenarios/subscriptions.cc scenarios/erasure.cc)
   daybook_add_protos(bench_person_proto ROOT proto PROTOS daybook_bench/v1/person.proto DEPS daybook::proto)
   target_link_libraries(daybook_bench PRIVATE daybook_warnings bench_commands bench_person_proto bench_samples
-    beneficiary::capture beneficiary::service daybook::app daybook::erasure daybook::http daybook::runtime daybook::rocks
-    daybook::subscriptions daybook_subscriptions_proto RocksDB::rocksdb-shared
+    beneficiary::capture beneficiary::service daybook::app daybook::erasure daybook::http daybook::runtime
+    daybook::rocks daybook::subscriptions daybook_subscriptions_proto RocksDB::rocksdb-shared
     absl::flags absl::flags_parse absl::flags_usage jemalloc)
 
   # For ./dev bench creates: the load, and the floor.

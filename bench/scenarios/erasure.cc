@@ -21,7 +21,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/synchronization/mutex.h"
-#include "absl/time/clock.h"
+#include "absl/synchronization/notification.h"
 #include "daybook/app/app.h"
 #include "daybook/base/check.h"
 #include "daybook/base/clock.h"
@@ -106,7 +106,7 @@ void SweepAndWait(std::uint16_t port, int number) {
   AskAdmin(port, http::Method::kPost, "/erasures/sweep");
   const std::string ended = absl::StrCat("\"sweeps\":", number, ",");
   while (!absl::StrContains(AskAdmin(port, http::Method::kGet, "/erasures/sweep"), ended)) {
-    absl::SleepFor(absl::Milliseconds(200));
+    absl::Notification().WaitForNotificationWithTimeout(absl::Milliseconds(200));
   }
   const std::string report = AskAdmin(port, http::Method::kGet, "/erasures?limit=1");
   DAYBOOK_CHECK(absl::StrContains(report, "\"pending\":0,"), report);
@@ -176,7 +176,8 @@ void BenchErasure(const Settings& settings, Report& report) {
                                          [&](const auto& outcome) { is_executed.set_value(outcome.ok()); });
       DAYBOOK_CHECK(is_executed.get_future().get(), "a command failed");
     }
-    WriteDuring([&] { absl::SleepFor(5 * settings.duration); }, *engine, without_sweep);
+    WriteDuring([&] { absl::Notification().WaitForNotificationWithTimeout(5 * settings.duration); }, *engine,
+                without_sweep);
     double seconds = 0;
     const auto timed = [&] { seconds = SecondsOf([&] { SweepAndWait((*running)->admin_port(), sweeps); }); };
     WriteDuring(timed, *engine, during_sweep);

@@ -169,7 +169,7 @@ def main(given: Sequence[str]) -> int:
     parser.add_argument("--transfers", type=int, default=1_000_000, help="of that run (default: a million)")
     parser.add_argument("--minutes", type=float, help="of two-writers and soak (default: 60)")
     parser.add_argument("--partitions", type=int, help="of the log in failover (default: 6)")
-    parser.add_argument("--instances", type=int, choices=(1, 3), help="of accounts and erasure; 3 runs a cluster with Kafka")
+    parser.add_argument("--instances", type=int, choices=(1, 3), help="of accounts and erasure; 3 runs a cluster")
     parser.add_argument("--list", action="store_true", help="print the names of the chosen runs, and run none")
     arguments = parser.parse_args(given)
     unknown = [name for name in arguments.name if name not in RUNS]

@@ -25,7 +25,8 @@ from tests.system.traces import files_with
 
 ARGUMENTS = argparse.Namespace()
 RETENTION_S = 60
-EAGER_BROKER = {"log.retention.check.interval.ms": "1000", "log.cleaner.backoff.ms": "1000", "log.cleaner.enable": "true"}
+EAGER_BROKER = {"log.retention.check.interval.ms": "1000", "log.cleaner.backoff.ms": "1000",
+                "log.cleaner.enable": "true"}
 COMPACTED = {"cleanup.policy": "compact", "max.compaction.lag.ms": "1000", "delete.retention.ms": "600000"}
 
 CREATE = """

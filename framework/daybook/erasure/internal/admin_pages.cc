@@ -99,7 +99,7 @@ void AddErasurePages(Sweeper& sweeper, TrackedLog* log, app::Host& host) {
   };
   const auto request_sweep = [&sweeper](const http::Request& /*request*/) -> absl::StatusOr<http::Response> {
     DAYBOOK_ASSIGN_OR_RETURN(const std::uint64_t sweeps, sweeper.Request());
-    return http::Response(http::StatusCode::kAccepted, http::kJson, absl::StrCat("{\"sweeps\":", sweeps, "}\n"));
+    return http::Response(http::StatusCode::kOk, http::kJson, absl::StrCat("{\"sweeps\":", sweeps, "}\n"));
   };
   host.pages().Add(http::Method::kGet, "/erasures", app::LocalOnly(serve_report));
   host.pages().Add(http::Method::kGet, "/erasures/sweep", app::LocalOnly(http::Answering(show_sweep)));

@@ -27,8 +27,8 @@ inline LogPlace PlaceOf(const ErasureNote& note) { return {PartitionId(note.part
 
 // Finds the erasing events in the logs, and records which of them have been swept.
 //
-// It is stored as notes in each log, not as a read model, so that a backup or a copied replica says exactly what its own
-// files still hold. Thread safety: Load first; everything else from any thread.
+// It is stored as notes in each log, not as a read model, so that a backup or a copied replica says exactly what its
+// own files still hold. Thread safety: Load first; everything else from any thread.
 class ErasureList {
  public:
   // Gets new erasures before they are noted. After an error or a crash, it gets them again.

@@ -1,5 +1,5 @@
-// The order of the steps makes a sweep repeatable: tags can be computed only from the original events, so they go first,
-// and an erasure is marked as swept last.
+// The order of the steps makes a sweep repeatable: tags can be computed only from the original events, so they go
+// first, and an erasure is marked as swept last.
 #include "daybook/erasure/internal/log_sweep.h"
 
 #include <algorithm>

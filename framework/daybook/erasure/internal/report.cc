@@ -32,7 +32,7 @@ std::string LifetimeText(const Lifetime& lifetime) {
   return *lifetime == absl::InfiniteDuration() ? "infinite" : absl::FormatDuration(*lifetime);
 }
 
-// Until the sweep, the original events can be copied again, for example to a recreated topic. So lifetimes count from it.
+// Lifetimes count from the sweep, because until then the original events can be copied again, as to a recreated topic.
 void AddErasure(const ErasureNote& note, const absl::Status& obstacle, const std::vector<Lifetime>& lifetimes,
                 v1::ErasureReport& report) {
   v1::ErasureReport::Erasure& erasure = *report.add_erasures();

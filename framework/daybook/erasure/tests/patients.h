@@ -128,7 +128,7 @@ class PatientsTest : public ::testing::Test {
   }
   v1::ErasureReport SweepNow() const {
     const std::uint64_t sweeps = Report().sweeps();
-    EXPECT_EQ(Admin("POST", "/erasures/sweep").status, 202);
+    EXPECT_EQ(Admin("POST", "/erasures/sweep").status, 200);
     EXPECT_TRUE(testing::Eventually([&] { return Report().sweeps() > sweeps; }));
     v1::ErasureReport report = Report();
     EXPECT_EQ(report.error(), "");

@@ -279,6 +279,7 @@ TEST_F(ProcessErasureTest, AnInstanceThatHasEndedLosesItsLastState) {
   Forget("a");
   EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
   EXPECT_THAT(Traces(), IsEmpty());
+  EXPECT_THAT(Admin("GET", "/metrics").body, ::testing::ContainsRegex("\nprocess_events_not_taken[^ ]* 0\n"));
 }
 
 TEST_F(ProcessErasureTest, ANewRouteRepeatsTheSweepAndWaitsForTheEndOfInstancesThatMissedTheEvent) {

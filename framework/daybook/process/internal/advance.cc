@@ -9,6 +9,7 @@
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/personal_data.h"
 #include "daybook/core/log_place.h"
 
 namespace daybook::process::internal {
@@ -125,7 +126,10 @@ bool IsTaken(const ProcessState& process, std::uint64_t position) {
 
 bool ConcernsNone(const ProcessState& process, const ProcessInput& input) {
   const bool starts = input.verb() == ProcessInput::VERB_START || input.verb() == ProcessInput::VERB_START_OR_CONTINUE;
-  return input.may_concern_none() && !starts && process.status() == ProcessState::STATUS_UNSPECIFIED;
+  if (starts || process.status() == ProcessState::STATUS_RUNNING) return false;
+  if (process.status() == ProcessState::STATUS_UNSPECIFIED) return input.may_concern_none();
+  const auto* const type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(input.type());
+  return type != nullptr && codec::internal::IsErasing(*type);
 }
 
 v1::ProcessAdvanced Ignored(const ProcessInput& input) {

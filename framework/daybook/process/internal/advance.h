@@ -27,7 +27,7 @@ std::string ReadContext(const v1::ProcessInput& input, EventContext& context);
 
 // Whether the process has taken the event at this position, as in ProcessInput, or a later one of its partition.
 bool IsTaken(const v1::ProcessState& process, std::uint64_t position);
-// Whether the event goes to a process that was never started. With one partition it does not come that far.
+// Whether the event goes to a process that was never started, or is an erasing event for one that has ended.
 bool ConcernsNone(const v1::ProcessState& process, const v1::ProcessInput& input);
 v1::ProcessAdvanced Ignored(const v1::ProcessInput& input);
 

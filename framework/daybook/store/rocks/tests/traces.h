@@ -14,7 +14,7 @@
 
 namespace daybook::store {
 
-// Returns whether a row of this table file contains the text. Unlike a search of its bytes, this sees compressed blocks.
+// Returns whether a row of this table file contains the text. Unlike a byte search, this sees compressed blocks.
 inline bool TableContains(const std::string& file, std::string_view text) {
   rocksdb::SstFileReader table((rocksdb::Options()));
   if (!table.Open(file).ok()) return false;

@@ -47,8 +47,7 @@ absl::StatusOr<std::vector<RegisterEntry>> RestoreGuard::ReadOrCreate() const {
   }
   absl::StatusOr<std::vector<RegisterEntry>> entries = ReadRegister(path_);
   if (!absl::IsNotFound(entries.status())) return entries;
-  const bool is_new = std::ranges::all_of(engine_.LogEnds(), [](LogPlace end) { return end.position == Position(); });
-  if (!is_new && !engine_.is_shared()) {  // a replica gets the later erasures from the journal
+  if (!engine_.directory().is_new && !engine_.is_shared()) {  // a replica gets the later erasures from the journal
     return absl::FailedPreconditionError(absl::StrCat(
         "the erasure register ", path_, " does not exist, so erasures that a restore has undone would go unnoticed. ",
         "Put the service's register there. If it has never had one, create an empty file"));

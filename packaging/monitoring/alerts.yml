@@ -268,7 +268,7 @@ groups:
           runbook_url: examples/beneficiary/docs/alerts.md#erasureoverdue
 
       - alert: ErasureFails
-        expr: erasures_blocked > 0 or erasure_failing == 1
+        expr: erasures_blocked > 0 or erasures_recreated > 0 or erasure_failing == 1
         for: 15m
         labels: {severity: ticket}
         annotations:

@@ -53,7 +53,8 @@ void AddCapturedCopies(bus::Admin& admin, const LiveGatewayOptions& gateway, app
     host.copies().push_back(topics::internal::CopyOnTopics(admin, place, std::move(names), remedy));
   };
   for (const Source& source : gateway.sources) {
-    add(absl::StrCat("captured topics ", source.prefix, ".*"), TableTopics(*gateway.database, source),
+    add(absl::StrCat("captured topics ", source.prefix, ".* (longer if they are idle)"),
+        TableTopics(*gateway.database, source),
         "Compact the topics of the tables, and set max.compaction.lag.ms on them with kafka-configs.sh.");
     add("replay topic " + ReplayTopic(source), {ReplayTopic(source)},
         "Once every gateway has read the topic, empty it with kafka-delete-records.sh.");

@@ -17,7 +17,7 @@ absl::StatusOr<absl::Duration> ReadSweepInterval() {
   absl::StatusOr<absl::Duration> interval = bus::internal::ParseRetention("erasure_sweep", text);
   if (interval.ok()) return interval;
   return absl::InvalidArgumentError(
-      absl::StrCat("--erasure_sweep must be an interval of at least 1s, such as 24h, not \"", text,
+      absl::StrCat("--erasure_sweep must be whole days such as 7d, or a time from 1s such as 36h, not \"", text,
                    "\". Leave it empty to turn the sweep off"));
 }
 

@@ -22,6 +22,7 @@ void StartSweeper(absl::Duration interval, Sweeper::Sweep sweep, TrackedLog* log
                              [error] { return error().ok() ? 0.0 : 1.0; });
   host.health().AddNote("erasures", [error] { return std::string(error().message()); });
   AddErasurePages(sweeper, log, host);
+  if (log != nullptr) log->Start(sweeper, host);
 }
 
 class SweepExtension final : public app::Extension {
@@ -43,6 +44,9 @@ class SweepExtension final : public app::Extension {
     if (engine.stores().empty()) return absl::OkStatus();  // in memory
     if (!engine.has_external_events())
       return StartSweep(options, engine, engine.aggregates(), outcome_retention_, host);
+    if (!options.register_file.empty()) {
+      Log(LogLevel::kWarning, "--erasure_register has no effect, because a query service has no log");
+    }
     StartCompaction(options.interval, host);
     return absl::OkStatus();
   }
@@ -68,7 +72,6 @@ absl::Status StartSweep(const SweepOptions& options, app::Engine& engine,
   TrackedLog& log =
       host.Keep(std::make_unique<TrackedLog>(engine, aggregates, options.register_file, outcome_retention));
   DAYBOOK_RETURN_IF_ERROR(log.Open());
-  log.Start(host);
   if (sweeps && !log.has_erasing_types()) {
     Log(LogLevel::kWarning, "the sweep has nothing to do, because no event type has the option (daybook.v1.erases)");
   } else if (sweeps && options.register_file.empty()) {

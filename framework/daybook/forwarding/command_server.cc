@@ -218,12 +218,17 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
 
   ::grpc::Status Fetch(::grpc::ServerContext*, const v1::FetchRequest* request, v1::FetchResponse* response) override {
     absl::Status fetched = ReplicaFor(*request).status();
+    if (fetched.ok()) fetched = CheckReads();
     if (fetched.ok()) fetched = FetchEvents(*served_.partition.parts()[request->partition()], *request, *response);
     // The caller is a query service, whose operator needs the cause of every error.
     return {static_cast<::grpc::StatusCode>(fetched.code()), std::string(fetched.message())};
   }
 
  private:
+  absl::Status CheckReads() const {
+    return served_.options.check_reads ? served_.options.check_reads() : absl::OkStatus();
+  }
+
   template <class Request>
   absl::StatusOr<std::shared_ptr<store::EventStore>> ReplicaFor(const Request& request) const {
     DAYBOOK_RETURN_IF_ERROR(served_.CheckSession(request.session()));
@@ -236,6 +241,7 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
 
   absl::Status ReadReplica(const v1::ReadRequest& question, v1::ReadAnswer& answer) const {
     DAYBOOK_ASSIGN_OR_RETURN(const auto copy, ReplicaFor(question));
+    if (question.has_events()) DAYBOOK_RETURN_IF_ERROR(CheckReads());
     DAYBOOK_RETURN_IF_ERROR(ReadCopy(*copy, question, answer));
     if (!served_.options.relays || !question.has_outcome() || answer.has_outcome()) return absl::OkStatus();
     DAYBOOK_RETURN_IF_ERROR(AwaitReplication(*served_.partition.parts()[question.partition()]));

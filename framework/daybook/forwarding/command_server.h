@@ -46,6 +46,8 @@ struct CommandServerOptions {
   // For callers that do not know the leaders: commands are forwarded to them, and an outcome is reported as missing
   // only after this replica has caught up.
   bool relays = false;
+  // Unless it returns OK, no events are served. Called from any thread. May be empty.
+  std::function<absl::Status()> check_reads = nullptr;
 };
 
 // Takes commands that other instances pass on (command_links.h), and gives new ones a copy (folder_copy.h).

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
+#include "daybook/core/stream_id.h"
 #include "daybook/http/query.h"
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/arguments.h"
@@ -42,6 +43,7 @@ sweeps only its own data directory.
 )";
 
 constexpr std::uint64_t kErasuresShown = 20;
+constexpr std::uint64_t kErasuresShownMax = 10'000;
 
 absl::StatusOr<json::value> AskAboutErasures(const std::string& service, http::Method method,
                                              const std::string& target) {
@@ -55,7 +57,9 @@ absl::StatusOr<json::value> AskAboutErasures(const std::string& service, http::M
 absl::Status AwaitSweep(const std::string& service) {
   DAYBOOK_ASSIGN_OR_RETURN(const json::value ticket, AskAboutErasures(service, http::Method::kPost, "/erasures/sweep"));
   for (json::value shown;;) {
-    DAYBOOK_ASSIGN_OR_RETURN(const json::value sweep, AskAboutErasures(service, http::Method::kGet, "/erasures/sweep"));
+    const absl::StatusOr<json::value> response = AskAboutErasures(service, http::Method::kGet, "/erasures/sweep");
+    if (!response.ok()) return Annotate(response.status(), "the sweep may be unfinished, and is safe to repeat");
+    const json::value& sweep = *response;
     if (sweep.at("sweeps").to_number<std::uint64_t>() >= ticket.at("sweeps").to_number<std::uint64_t>()) break;
     const json::value& activity = sweep.at("activity");
     if (activity != shown && !activity.is_null()) std::cerr << PlainText(activity) << "\n";
@@ -69,6 +73,11 @@ absl::Status AwaitSweep(const std::string& service) {
 std::string ShortTime(const json::value& time) {
   const std::string text = PlainText(time);
   return text.ends_with('Z') ? text.substr(0, text.rfind('.')) + "Z" : text;
+}
+
+void PrintStreams(const json::value& streams, const char* heading, std::ostream& out) {
+  if (!streams.as_array().empty()) out << "\n" << heading << "\n";
+  for (const json::value& stream : streams.as_array()) out << "  " << PlainText(stream) << "\n";
 }
 
 void PrintSweepState(const json::value& report, std::ostream& out) {
@@ -89,10 +98,12 @@ void PrintSweepState(const json::value& report, std::ostream& out) {
     return;
   }
   out << "Pending: " << PlainText(report.at("pending")) << ". Blocked: " << PlainText(report.at("blocked")) << ".\n";
-  if (report.at("missing") == 0) return;
-  out << "\nNO DATA IS SERVED, because a restore has undone erasures. Missing: " << PlainText(report.at("missing"))
-      << ". Send the erasing command again for:\n";
-  for (const json::value& stream : report.at("missing_streams").as_array()) out << "  " << PlainText(stream) << "\n";
+  PrintStreams(report.at("missing_streams"),
+               "NO DATA IS SERVED, because a restore has undone these erasures. Send their commands again:", out);
+  PrintStreams(report.at("recreated_streams"),
+               "A restore lost these erased streams, and they have been written again. Erase each again. If it now "
+               "belongs to\nsomebody else, stop the service, and delete its lines from the register:",
+               out);
 }
 
 void PrintErasure(const json::value& erasure, std::ostream& out) {
@@ -123,10 +134,10 @@ void PrintErasures(const json::value& report, const std::string& stream, std::os
   const json::array& erasures = report.at("erasures").as_array();
   if (erasures.empty() && report.at("has_log").as_bool()) {
     out << "\nThe log has no erasing events" << (stream.empty() ? "" : " of " + stream) << ".\n";
-    return;
   }
   for (const json::value& erasure : erasures) PrintErasure(erasure, out);
   if (report.at("has_more").as_bool()) out << "\nThere are more: use --limit or --stream.\n";
+  if (erasures.empty() && report.at("has_log").as_bool()) return;
   PrintPlaces(report, "infinite", "\nCopies in these places do not expire:\n", out);
   PrintPlaces(report, "unknown", "\nIt is unknown whether these places hold copies:\n", out);
 }
@@ -135,7 +146,10 @@ absl::Status CheckSwept(const std::string& service) {
   DAYBOOK_ASSIGN_OR_RETURN(const json::value report,
                            AskAboutErasures(service, http::Method::kGet, "/erasures?limit=1"));
   if (!report.at("error").is_null()) {
-    return absl::FailedPreconditionError(absl::StrCat("the sweep failed: ", PlainText(report.at("error"))));
+    return absl::FailedPreconditionError(PlainText(report.at("error")));
+  }
+  if (report.at("missing") != 0 || report.at("recreated") != 0) {
+    return absl::FailedPreconditionError("a restore has undone erasures, which must be repeated");
   }
   const json::array& oldest = report.at("erasures").as_array();  // a skipped erasure is older than any new one
   if (oldest.empty() || oldest[0].at("reason").is_null()) return absl::OkStatus();
@@ -160,7 +174,11 @@ absl::Status RunErasures(const std::vector<std::string>& arguments, std::ostream
     return absl::InvalidArgumentError("a sweep covers all pending erasures, so it does not take --stream");
   }
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::uint64_t> limit, given.Number("limit", 1));
+  if (limit > kErasuresShownMax) return absl::InvalidArgumentError("--limit must be at most 10000");
   const std::string stream = given.Value("stream").value_or("");
+  if (given.Has("stream") && !StreamId::Parse(stream)) {
+    return absl::InvalidArgumentError("--stream must be CATEGORY/KEY, as in account/7");
+  }
   const std::string target =
       absl::StrCat("/erasures?limit=", limit.value_or(kErasuresShown), "&stream=", http::PercentEncode(stream));
   DAYBOOK_ASSIGN_OR_RETURN(json::value report, AskAboutErasures(service, http::Method::kGet, target));

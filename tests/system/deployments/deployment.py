@@ -115,12 +115,11 @@ class Deployment:
         if len(self.instances) == 1:
             if self.topics:
                 self.republish(self.topics)
-            repeat_erasures()
-            instance.service.wait_ready(90)
             for query in self.processes[1:]:
                 query.stop()
                 query.move_data_aside()
                 query.start(SECOND_RELEASE)
+            repeat_erasures()
         self.wait_until_ready()
 
     def republish(self, topics: Topics) -> None:

@@ -269,8 +269,13 @@ class Scenario:
         def repeat_erasure() -> None:
             instance = self.deployment.instances[0]
             instance.service.wait_unready("Send their erasing commands again")
-            refusal = web.ask(f"http://{instance.http}/members/{second}", "GET", None, 60, rights())
-            check.assertEqual(refusal.status, 503, data_fault("a restore has brought an erased member back"))
+            for process in self.deployment.processes:
+                if "--events_from=topics" in process.flags:
+                    continue  # recreated topics have the restored events
+                if process is not instance:
+                    process.service.wait_unready("repeated the erasures")
+                refusal = web.ask(f"http://{process.http}/members/{second}", "GET", None, 60, rights())
+                check.assertEqual(refusal.status, 503, data_fault("a restore has brought an erased member back"))
             self.forget(second, instance)
 
         for process in self.deployment.processes:

@@ -112,7 +112,7 @@ class ErasureTest(unittest.TestCase):
 
         def have_expired():
             self.stack.connect.snapshot_again(self.stack.sources[0])
-            self.in_bos(f"services.change_beneficiary(Beneficiary.objects.first(), name='{self.rng.random()}')")
+            self.in_bos(f"Beneficiary.objects.update(reason_for_trade='{self.rng.random()}')")  # in every partition
             remaining = self.topics_with(*values)
             print(f"still in {remaining}", file=sys.stderr)
             return not remaining

@@ -110,7 +110,7 @@ absl::Status ErasureList::ScanBatch(std::size_t partition) {
     if (!rules_.Erases(events->event())) continue;
     DAYBOOK_ASSIGN_OR_RETURN(found.emplace_back(), NoteOf(events->event(), partition));
   }
-  if (!found.empty()) DAYBOOK_RETURN_IF_ERROR(on_found_(found));
+  if (!found.empty()) on_found_(found);
   if (!found.empty() || position.value() - scan.noted.value() >= kScanEventsMax) {
     NoteChanges changes = {{kScanKey, ScanNote(position, rules_)}};
     for (const ErasureNote& note : found) {

@@ -31,8 +31,8 @@ inline LogPlace PlaceOf(const ErasureNote& note) { return {PartitionId(note.part
 // own files still hold. Thread safety: Load first; everything else from any thread.
 class ErasureList {
  public:
-  // Gets new erasures before they are noted. After an error or a crash, it gets them again.
-  using FoundHandler = std::function<absl::Status(const std::vector<ErasureNote>&)>;
+  // Gets new erasures before they are noted. After an error or a crash, it may get them again.
+  using FoundHandler = std::function<void(const std::vector<ErasureNote>&)>;
   // Gets an erasure, and the reason why the last sweep skipped it. Returns whether to continue.
   using Visitor = absl::FunctionRef<bool(const ErasureNote&, const absl::Status& obstacle)>;
 

@@ -125,7 +125,7 @@ class LogSweep {
 
   // Leaves the streams that are waiting.
   absl::Status PlanAll(std::map<std::string, StreamErasures>& streams) {
-    context_.set_activity(absl::StrCat("checking ", streams.size(), " streams"));
+    context_.set_activity(absl::StrCat("checking streams: ", streams.size(), " left"));
     DAYBOOK_RETURN_IF_ERROR(readers_.Refresh());
     for (auto next = streams.begin(); next != streams.end();) {
       if (context_.stop.stop_requested()) return absl::CancelledError("the sweep was stopped");
@@ -190,7 +190,7 @@ class LogSweep {
       store::EventStore& log = *list_.logs()[partition];
       Rewrite rewrite = std::exchange(planned_[partition], {});
       if (rewrite.snapshots.empty()) continue;
-      context_.set_activity(absl::StrCat("rewriting ", rewrite.events.size(), " events in partition ", partition));
+      context_.set_activity(absl::StrCat("rewriting events in partition ", partition, ": ", rewrite.events.size()));
       events_ += static_cast<std::int64_t>(rewrite.events.size());
       DAYBOOK_RETURN_IF_ERROR(store::internal::DeleteTags(log, rewrite.tags));
       DAYBOOK_RETURN_IF_ERROR(store::internal::DeleteSnapshots(log, rewrite.snapshots));

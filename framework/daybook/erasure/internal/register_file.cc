@@ -16,18 +16,20 @@
 #include "absl/strings/strip.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/text_file.h"
+#include "daybook/base/log.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/stream_id.h"
 
 namespace daybook::erasure::internal {
 namespace {
 
-// Ends a line that a crash or a full disk may have cut. Its entry is appended again, because it was not noted yet.
+// Ends a line that a crash or a full disk may have cut. Its entry is then appended again.
 constexpr const char* kAfterCutLine = " #incomplete";
 
 absl::Status RegisterError(const std::string& path, std::string_view action) {
-  return absl::FailedPreconditionError(absl::StrCat("cannot ", ToAbsl(action), " the erasure register ", path, ": ",
-                                                    std::generic_category().message(errno)));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "cannot ", ToAbsl(action), " the erasure register ", path, ": ", std::generic_category().message(errno),
+      ". It must be a regular file that the service's user may read and write"));
 }
 
 std::optional<RegisterEntry> ParseEntry(std::string_view line) {
@@ -58,7 +60,12 @@ absl::StatusOr<std::vector<RegisterEntry>> ReadRegister(const std::string& path)
     const std::string_view content = daybook::internal::StripLeadingBlanks(ToStd(line));
     if (std::optional<RegisterEntry> entry = ParseEntry(content)) {
       entries.push_back(*std::move(entry));
-    } else if (!content.empty() && !content.starts_with('#') && !may_be_cut) {
+    } else if (content.empty() || content.starts_with('#')) {
+      continue;
+    } else if (may_be_cut) {
+      Log(LogLevel::kWarning, "an incomplete line of the erasure register is ignored",
+          {{"file", path}, {"line", static_cast<std::int64_t>(number)}});
+    } else {
       return absl::FailedPreconditionError(
           absl::StrCat(path, ":", number,
                        ": a line of the erasure register must be a stream, a tab and a time, in UTF-8. "

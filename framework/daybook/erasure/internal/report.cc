@@ -1,9 +1,11 @@
 #include "daybook/erasure/internal/report.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <functional>
 #include <optional>
 #include <set>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -78,6 +80,10 @@ absl::StatusOr<std::vector<DataCopy>> CopiesOfEngine(app::Engine& engine, absl::
                 "Each sweeps its own data directory. Run `daybook erasures` on each."),
       FixedCopy("subscribers, partners and source databases", std::nullopt,
                 "Their owners must erase their copies. The erasing event has the attribute `erases`.")};
+  const std::string superseded = engine.directory().path + "/superseded";  // from `daybook promote`
+  if (std::error_code ignored; std::filesystem::exists(superseded, ignored)) {
+    copies.push_back(FixedCopy(superseded, absl::InfiniteDuration(), "Delete it once you need none of its changes."));
+  }
   DAYBOOK_ASSIGN_OR_RETURN(const auto marks, projection::internal::ReadModelMarks(engine.read_models()));
   std::set<std::string> unused;
   for (const store::internal::ModelMark& mark : marks) unused.insert(mark.model);

@@ -3,17 +3,18 @@
 #include <algorithm>
 #include <filesystem>
 #include <iterator>
+#include <limits>
 #include <memory>
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/log.h"
-#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
 
 namespace daybook::erasure::internal {
 namespace {
+
+constexpr std::size_t kWatchedPerUpdate = 200;
 
 RegisterEntry EntryOf(const ErasureNote& note) { return {note.stream(), note.recorded_at_us()}; }
 
@@ -56,90 +57,91 @@ absl::StatusOr<std::vector<RegisterEntry>> RestoreGuard::ReadOrCreate() const {
   return std::vector<RegisterEntry>();
 }
 
-// An erasure is missing if the stream has an older event that no erasing event follows. So a repeated erasure counts,
-// and a stream that was started afterwards is not affected.
-absl::StatusOr<bool> RestoreGuard::IsMissing(const RegisterEntry& entry) const {
+absl::StatusOr<Presence> RestoreGuard::PresenceOf(const RegisterEntry& entry) const {
   const StreamId stream = StreamId::Parse(entry.stream).value_or(StreamId());
   const auto events = engine_.store().ReadStream(stream, Revision(), store::Direction::kBackwards);
-  while (true) {
+  for (Presence so_far = Presence::kAbsent;; so_far = Presence::kRecreated) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool has_event, events->Next());
-    if (!has_event || rules_.Erases(events->event())) return false;
+    if (!has_event) return so_far;
     DAYBOOK_ASSIGN_OR_RETURN(const EventMetadata metadata, codec::DecodeEnvelope(events->event().envelope));
-    if (metadata.recorded_at.micros() < entry.recorded_at_us) return true;
+    const bool is_earlier = metadata.recorded_at.micros() < entry.recorded_at_us;
+    if (rules_.Erases(events->event())) return is_earlier ? so_far : Presence::kPresent;
+    if (is_earlier) return Presence::kMissing;
   }
+}
+
+absl::Status RestoreGuard::Watch(const RegisterEntry& entry) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Presence presence, PresenceOf(entry));
+  const absl::MutexLock lock(&mu_);
+  for (auto& [other, streams] : streams_) streams.erase(entry.stream);
+  watched_.erase(entry.stream);
+  if (presence == Presence::kPresent) return absl::OkStatus();
+  streams_[presence].insert(entry.stream);
+  watched_[entry.stream] = entry.recorded_at_us;
+  return absl::OkStatus();
 }
 
 absl::Status RestoreGuard::Open(const ErasureList& list) {
   if (path_.empty()) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<RegisterEntry> lines, ReadOrCreate());
-  registered_.insert(lines.begin(), lines.end());
   DAYBOOK_ASSIGN_OR_RETURN(const std::set<RegisterEntry> noted, NotedEntries(list));
-  std::vector<RegisterEntry> unregistered;
-  std::ranges::set_difference(noted, registered_, std::back_inserter(unregistered));
-  DAYBOOK_RETURN_IF_ERROR(AppendToRegister(path_, unregistered));
-  registered_.insert(unregistered.begin(), unregistered.end());
-  for (const RegisterEntry& entry : registered_) {
-    if (noted.contains(entry)) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_missing, IsMissing(entry));
-    const absl::MutexLock lock(&mu_);
-    if (is_missing) missing_[entry.stream] = entry.recorded_at_us;
+  const absl::MutexLock lock(&update_mu_);
+  entries_.insert(lines.begin(), lines.end());
+  for (const RegisterEntry& entry : entries_) {  // in order, so that a stream's last erasure counts
+    if (!noted.contains(entry) || watched_.contains(entry.stream)) DAYBOOK_RETURN_IF_ERROR(Watch(entry));
   }
-  if (missing() == 0) return absl::OkStatus();
-  engine_.WithholdReads();
-  Log(LogLevel::kError, "no data is served", {{"why", std::string(Readiness().message())}});
-  return absl::OkStatus();
+  std::ranges::set_difference(noted, entries_, std::back_inserter(unwritten_));
+  entries_.insert(noted.begin(), noted.end());
+  DAYBOOK_RETURN_IF_ERROR(AppendToRegister(path_, {}));
+  return WriteRegister();
 }
 
-absl::Status RestoreGuard::Register(const std::vector<ErasureNote>& notes) {
+void RestoreGuard::Add(const std::vector<ErasureNote>& notes) {
+  if (path_.empty()) return;
+  const absl::MutexLock lock(&update_mu_);
+  for (const ErasureNote& note : notes) {
+    if (entries_.insert(EntryOf(note)).second) unwritten_.push_back(EntryOf(note));
+  }
+}
+
+absl::Status RestoreGuard::Update() {
   if (path_.empty()) return absl::OkStatus();
-  std::vector<RegisterEntry> entries;
-  for (const ErasureNote& note : notes) {
-    if (!registered_.contains(EntryOf(note))) entries.push_back(EntryOf(note));
+  const absl::MutexLock lock(&update_mu_);
+  for (std::size_t left = std::min(watched_.size(), kWatchedPerUpdate); left > 0; --left) {
+    auto next = watched_.upper_bound(last_watched_);
+    if (next == watched_.end()) next = watched_.begin();
+    last_watched_ = next->first;
+    DAYBOOK_RETURN_IF_ERROR(Watch({last_watched_, next->second}));
   }
-  DAYBOOK_RETURN_IF_ERROR(AppendToRegister(path_, entries));
-  registered_.insert(entries.begin(), entries.end());
-  const absl::MutexLock lock(&mu_);
-  for (const ErasureNote& note : notes) {
-    const auto found = missing_.find(note.stream());
-    if (found == missing_.end()) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_missing, IsMissing({found->first, found->second}));
-    if (is_missing) continue;
-    missing_.erase(found);
-    if (missing_.empty()) repeated_by_ = engine_.LogEnds();
+  return WriteRegister();
+}
+
+absl::Status RestoreGuard::WriteRegister() {
+  std::error_code error;
+  const std::uintmax_t bytes = std::filesystem::file_size(path_, error);
+  if (error || bytes < register_bytes_) {
+    register_bytes_ = std::numeric_limits<std::uintmax_t>::max();  // so that it is compared until it is complete
+    DAYBOOK_RETURN_IF_ERROR(AppendToRegister(path_, {}));
+    DAYBOOK_ASSIGN_OR_RETURN(std::vector<RegisterEntry> lines, ReadRegister(path_));
+    std::ranges::sort(lines);
+    unwritten_.clear();
+    std::ranges::set_difference(entries_, lines, std::back_inserter(unwritten_));
   }
+  if (!unwritten_.empty()) DAYBOOK_RETURN_IF_ERROR(AppendToRegister(path_, unwritten_));
+  register_bytes_ = unwritten_.empty() ? bytes : std::filesystem::file_size(path_, error);
+  unwritten_ = {};
   return absl::OkStatus();
 }
 
-void RestoreGuard::ResumeReadsIfSafe() {
+std::size_t RestoreGuard::Count(Presence presence) const {
   const absl::MutexLock lock(&mu_);
-  if (!repeated_by_ || !engine_.models().Pending(engine_.models().ServedNames(), *repeated_by_).empty()) return;
-  repeated_by_.reset();
-  engine_.ResumeReads();
-  Log(LogLevel::kInfo, "the log has every erasure in the register, and data is served again");
+  return streams_[presence].size();
 }
 
-absl::Status RestoreGuard::Readiness() const {
+std::vector<std::string> RestoreGuard::Streams(Presence presence, std::size_t limit) const {
   const absl::MutexLock lock(&mu_);
-  if (repeated_by_) return absl::UnavailableError("the read models do not show the repeated erasures yet");
-  if (missing_.empty()) return absl::OkStatus();
-  return WithReason(absl::FailedPreconditionError(absl::StrCat(
-                        "the log lacks the erasures of ", missing_.size(), " streams that the erasure register names. ",
-                        "`daybook erasures` lists them. Send their erasing commands again")),
-                    "ERASURES_MISSING");
-}
-
-std::size_t RestoreGuard::missing() const {
-  const absl::MutexLock lock(&mu_);
-  return missing_.size();
-}
-
-std::vector<std::string> RestoreGuard::MissingStreams(std::size_t limit) const {
-  const absl::MutexLock lock(&mu_);
-  std::vector<std::string> streams;
-  for (auto next = missing_.begin(); next != missing_.end() && streams.size() < limit; ++next) {
-    streams.push_back(next->first);
-  }
-  return streams;
+  const std::set<std::string>& all = streams_[presence];
+  return {all.begin(), std::next(all.begin(), static_cast<std::ptrdiff_t>(std::min(limit, all.size())))};
 }
 
 }  // namespace daybook::erasure::internal

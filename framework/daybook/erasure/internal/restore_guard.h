@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -21,8 +20,16 @@
 
 namespace daybook::erasure::internal {
 
-// Keeps the erasure register, and withholds reads while the log lacks an erasure that the register names.
-// Thread safety: Open first; Register from one thread at a time; everything else from any thread.
+// What the log has of a registered erasure.
+enum class Presence {
+  kPresent,    // the erasing event, or a later one
+  kAbsent,     // neither the erasure nor data that it erased
+  kMissing,    // data that it erased
+  kRecreated,  // only data from after the erasure, which may be a resent write or another person
+};
+
+// Keeps the erasure register complete, and watches the registered erasures that the log lacks.
+// Thread safety: Open first; everything else from any thread.
 class RestoreGuard {
  public:
   // With an empty path, it does nothing. The engine and the rules outlive it.
@@ -30,29 +37,34 @@ class RestoreGuard {
       : path_(std::move(path)), engine_(engine), rules_(rules) {}
 
   // Compares the register with the log, and adds the erasures that only the log has.
-  absl::Status Open(const ErasureList& list) ABSL_LOCKS_EXCLUDED(mu_);
-  // Registers new erasures. They may replace missing ones.
-  absl::Status Register(const std::vector<ErasureNote>& notes) ABSL_LOCKS_EXCLUDED(mu_);
-  // Resumes reads once no erasure is missing, and the served read models show the repeated ones.
-  void ResumeReadsIfSafe() ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status Open(const ErasureList& list) ABSL_LOCKS_EXCLUDED(update_mu_, mu_);
+  // Queues new erasures for the register.
+  void Add(const std::vector<ErasureNote>& notes) ABSL_LOCKS_EXCLUDED(update_mu_);
+  // Looks at some of the watched streams again, and writes what the register lacks, also if it has been cut.
+  absl::Status Update() ABSL_LOCKS_EXCLUDED(update_mu_, mu_);
 
-  absl::Status Readiness() const ABSL_LOCKS_EXCLUDED(mu_);
-  std::size_t missing() const ABSL_LOCKS_EXCLUDED(mu_);
-  std::vector<std::string> MissingStreams(std::size_t limit) const ABSL_LOCKS_EXCLUDED(mu_);
+  std::size_t Count(Presence presence) const ABSL_LOCKS_EXCLUDED(mu_);
+  std::vector<std::string> Streams(Presence presence, std::size_t limit) const ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
   absl::StatusOr<std::vector<RegisterEntry>> ReadOrCreate() const;
-  absl::StatusOr<bool> IsMissing(const RegisterEntry& entry) const;
+  absl::StatusOr<Presence> PresenceOf(const RegisterEntry& entry) const;
+  absl::Status Watch(const RegisterEntry& entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(update_mu_) ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status WriteRegister() ABSL_EXCLUSIVE_LOCKS_REQUIRED(update_mu_);
 
   const std::string path_;
   app::Engine& engine_;
   const Rules& rules_;
 
-  std::set<RegisterEntry> registered_;  // only Open and Register use it
+  absl::Mutex update_mu_;
+  std::set<RegisterEntry> entries_ ABSL_GUARDED_BY(update_mu_);  // all that the register must have
+  std::vector<RegisterEntry> unwritten_ ABSL_GUARDED_BY(update_mu_);
+  std::uintmax_t register_bytes_ ABSL_GUARDED_BY(update_mu_) = 0;
+  std::map<std::string, std::int64_t> watched_ ABSL_GUARDED_BY(update_mu_);  // the time of each stream's last erasure
+  std::string last_watched_ ABSL_GUARDED_BY(update_mu_);
 
-  mutable absl::Mutex mu_;
-  std::map<std::string, std::int64_t> missing_ ABSL_GUARDED_BY(mu_);  // the time of each stream's last erasure
-  std::optional<LogPlaces> repeated_by_ ABSL_GUARDED_BY(mu_);         // set until the read models have reached it
+  mutable absl::Mutex mu_ ABSL_ACQUIRED_AFTER(update_mu_);
+  mutable std::map<Presence, std::set<std::string>> streams_ ABSL_GUARDED_BY(mu_);  // the watched ones
 };
 
 }  // namespace daybook::erasure::internal

@@ -42,9 +42,10 @@ absl::Status CheckSameState(const Message& original, const Message& erased) {
     google::protobuf::util::MessageDifferencer differencer;
     if (!differencer.CompareWithFields(original, erased, {field}, {field})) names.push_back(field->name());
   }
-  return absl::FailedPreconditionError(
-      absl::StrCat("erasing would change the state (", absl::StrJoin(names, ", "), " in ", original.GetTypeName(),
-                   "). Make the erasing event's Evolve clear or replace everything that comes from personal fields"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "erasing would change the state (", absl::StrJoin(names, ", "), " in ", original.GetTypeName(),
+      "). Make the erasing event's Evolve clear or replace everything that comes from personal fields, and "
+      "rebuild the read models that store this state"));
 }
 
 }  // namespace

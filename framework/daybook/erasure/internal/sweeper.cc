@@ -75,6 +75,11 @@ void Sweeper::SetActivity(std::string activity) {
   activity_ = std::move(activity);
 }
 
+std::uint64_t Sweeper::ended() const {
+  const absl::MutexLock lock(&mu_);
+  return ended_;
+}
+
 absl::Status Sweeper::error() const {
   const absl::MutexLock lock(&mu_);
   return error_;

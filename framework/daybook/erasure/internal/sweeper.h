@@ -30,12 +30,13 @@ class Sweeper {
   // With an infinite interval, it never sweeps.
   Sweeper(absl::Duration interval, Sweep sweep, app::Host& host);
 
-  // Returns the value that ErasureReport::sweeps has when the requested sweep has ended. kFailedPrecondition: the sweep
+  // Returns the value that ended() has when the requested sweep has ended. kFailedPrecondition: the sweep
   // is off.
   absl::StatusOr<std::uint64_t> Request() ABSL_LOCKS_EXCLUDED(mu_);
   // Cancels a running sweep, and waits for it.
   void Stop();
 
+  std::uint64_t ended() const ABSL_LOCKS_EXCLUDED(mu_);
   // Returns the error of the last sweep.
   absl::Status error() const ABSL_LOCKS_EXCLUDED(mu_);
   void Describe(v1::ErasureReport& report) const ABSL_LOCKS_EXCLUDED(mu_);

@@ -47,11 +47,12 @@ TEST_F(RestoreTest, NoDataIsServedUntilALostErasureIsRepeated) {
   Forget("a");
   EXPECT_TRUE(testing::Eventually([&] { return Admin("GET", "/readyz").status == 200; }));
   EXPECT_THAT(Api("GET", "/patients/a").body, HasSubstr(R"("name":"")"));
+  EXPECT_THAT(History("a"), ::testing::AllOf(HasSubstr("Admitted"), ::testing::Not(HasSubstr(kName))));
   Start();
   EXPECT_EQ(Report().missing(), 0U);
 }
 
-TEST_F(RestoreTest, AnErasureIsNotMissingIfTheBackupLacksItsData) {
+TEST_F(RestoreTest, AnErasedStreamThatTheBackupLacksIsReportedIfItIsWrittenAgain) {
   Start();
   ASSERT_TRUE(Admit("twice", "Tom"));
   Forget("twice");
@@ -62,8 +63,12 @@ TEST_F(RestoreTest, AnErasureIsNotMissingIfTheBackupLacksItsData) {
   }
   Restore();
   Start();
-  ASSERT_TRUE(Admit("new", "Another"));
+  EXPECT_EQ(Report().recreated(), 0U);
+  for (const std::string id : {"twice", "new"}) ASSERT_TRUE(Admit(id, kName + id));
+  EXPECT_THAT(Report().recreated_streams(), ElementsAre("patient/new", "patient/twice"));
+  Forget("twice");
   Start();
+  EXPECT_THAT(Report().recreated_streams(), ElementsAre("patient/new"));
   EXPECT_EQ(Report().missing(), 0U);
 }
 
@@ -82,16 +87,20 @@ TEST_F(RestoreTest, ANewRegisterMustBeCreatedByTheOperatorAndIsFilledFromTheLog)
               ElementsAre(::testing::Field(&RegisterEntry::stream, "patient/a")));
 }
 
-TEST_F(RestoreTest, AnErasureIsRegisteredOnceTheRegisterIsWritableAgain) {
+TEST_F(RestoreTest, ARegisterThatIsLostOrCutWhileTheServiceRunsIsFilledAgain) {
   Start();
-  std::filesystem::rename(PathOf("register"), PathOf("away"));
   Forget("a");
+  EXPECT_EQ(Report().error(), "");
+  std::filesystem::remove(PathOf("register"));
+  Forget("b");
   EXPECT_THAT(Report().error(), HasSubstr("cannot write to the erasure register"));
-  EXPECT_TRUE(testing::Eventually(
-      [&] { return Admin("GET", "/metrics").body.find("\nerasure_failing 1") != std::string::npos; }));
-  std::filesystem::rename(PathOf("away"), PathOf("register"));
-  EXPECT_EQ(Report().pending(), 1U);
-  EXPECT_EQ(internal::ReadRegister(PathOf("register")).value().size(), 1U);
+  EXPECT_EQ(Report().pending(), 2U);
+  EXPECT_THAT(Admin("GET", "/metrics").body, HasSubstr("\nerasure_failing 1\n"));
+  for (int cut = 0; cut < 2; ++cut) {
+    std::ofstream(PathOf("register")).close();
+    EXPECT_EQ(Report().error(), "");
+    EXPECT_EQ(internal::ReadRegister(PathOf("register")).value().size(), 2U);
+  }
 }
 
 TEST(RegisterFileTest, SurvivesEditorsAndCutLinesButRefusesOtherDamage) {

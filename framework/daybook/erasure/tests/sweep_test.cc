@@ -69,6 +69,7 @@ TEST_F(SweepTest, TheReportCanBeFilteredAndLimited) {
   EXPECT_FALSE(Report("?limit=3").has_more());
   EXPECT_EQ(Report("?stream=patient/a").erasures(0).stream(), "patient/a");
   EXPECT_EQ(Admin("GET", "/erasures?stream=a").status, 400);
+  EXPECT_EQ(Admin("GET", "/erasures?stream=patinet/a").status, 400);
   EXPECT_EQ(Admin("GET", "/erasures?limit=0").status, 400);
 }
 

@@ -58,7 +58,8 @@ void AddPublishedCopies(bus::Admin& admin, const std::vector<bus::EventRoute>& r
     copies.back().has_passed = has_passed;
     copies.push_back(CopyInDeadLetters(admin, route.events_topic));
     if (route.state_topic.empty()) continue;
-    copies.push_back(CopyOnTopics(admin, "state topic " + route.state_topic, {route.state_topic},
+    copies.push_back(CopyOnTopics(admin, "state topic " + route.state_topic + " (longer if it is idle)",
+                                  {route.state_topic},
                                   "Set max.compaction.lag.ms on the topic with kafka-configs.sh."));
     copies.back().has_passed = has_passed;
   }

@@ -133,6 +133,7 @@ absl::StatusOr<std::string> ServeWrites(const WritesServerOptions& options, app:
   serving.timelines = [&log] { return log.Timelines(); };
   serving.describe = [&log](v1::CommandSide& side) { log.Describe(side); };
   serving.relays = engine.is_shared();
+  serving.check_reads = [&engine] { return engine.CheckReads(); };
   auto server = forwarding::CommandServer::Start(serving, engine.router(), engine.partition());
   if (!server.ok()) return Annotate(server.status(), "--writes_address");
   WritesSettings bound = options.writes;

@@ -83,7 +83,9 @@ absl::Status AwaitOlderSnapshots(rocksdb::DB& db, const std::stop_token& stop) {
 absl::Status ReplaceManifest(rocksdb::DB& db, const PurgePlan& plan, const std::stop_token& stop) {
   DAYBOOK_RETURN_IF_ERROR(plan.delete_key(std::string(kManifestBytesMax, '\xff')));
   DAYBOOK_RETURN_IF_ERROR(FlushFamily(db, db.DefaultColumnFamily()));
-  return RewriteFamily(db, db.DefaultColumnFamily(), stop);
+  DAYBOOK_RETURN_IF_ERROR(RewriteFamily(db, db.DefaultColumnFamily(), stop));
+  DAYBOOK_RETURN_IF_ERROR(plan.delete_key("\xff"));  // that MANIFEST still has the long key, so it is replaced too
+  return FlushFamily(db, db.DefaultColumnFamily());
 }
 
 // Waits until each of the files is deleted, or is a live table.

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <stop_token>
@@ -182,6 +183,10 @@ TEST(LogRewriteTest, APurgeRemovesDeletedKeysAndOverwrittenRows) {
     ASSERT_EQ(rows->Write(batch, durability), absl::OkStatus());
     ASSERT_EQ(internal::Purge(*rows, {}), absl::OkStatus());
     EXPECT_THAT(FilesWith(kSecret, directory.path()), IsEmpty());
+    for (const auto& file : std::filesystem::directory_iterator(directory.path())) {
+      const bool is_manifest = file.path().filename().string().starts_with("MANIFEST-");
+      EXPECT_TRUE(!is_manifest || file.file_size() < 100'000) << file.path();
+    }
     rows.reset();
     rows = OpenRocksKeyValue({.path = directory.path()}).value();
     EXPECT_EQ(rows->Get(rows->OpenTable("by_name").value(), "row").value(), "masked");

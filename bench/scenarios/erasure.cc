@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <filesystem>
+#include <fstream>
 #include <functional>
 #include <future>
 #include <memory>
@@ -162,6 +163,7 @@ void BenchErasure(const Settings& settings, Report& report) {
   app::Engine* engine = nullptr;
   App app({.name = "erasure", .about = "Erasure.", .version = "1"});
   app.Add<Person>().Add<Notes>().With(std::make_unique<EngineAccess>(engine));
+  std::ofstream(directory + ".register").close();
   app.With(erasure::Sweep({absl::Hours(24), directory + ".register"}));
   const auto running = app.Start(app::Settings::ForTests(directory));
   DAYBOOK_CHECK(running.ok(), running.status().ToString());

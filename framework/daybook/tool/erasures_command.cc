@@ -167,7 +167,7 @@ absl::Status RunErasures(const std::vector<std::string>& arguments, std::ostream
     return absl::InvalidArgumentError("invalid combination of arguments; see daybook erasures --help");
   const std::string service = words.empty() ? "127.0.0.1:9091" : words[0];
   if (!IsAdminAddress(service)) {
-    return absl::InvalidArgumentError(
+    return absl::FailedPreconditionError(
         absl::StrCat(service, " is not an address: start the service, and give its --admin_address"));
   }
   if (sweeps && given.Has("stream")) {

@@ -25,7 +25,7 @@ LAYERS = {
         "core", "base", "codec", "store", "cloudevents", "runtime", "bus", "grpc", "http", "observe", "app",
     },
     "erasure": {
-        "core", "base", "codec", "store", "runtime", "projection", "bus", "process", "http", "observe", "app",
+        "core", "base", "codec", "store", "runtime", "projection", "bus", "process", "http", "app",
     },
     "topics": {
         "core", "base", "store", "runtime", "bus", "forwarding", "cluster", "http", "observe", "app", "subscriptions",

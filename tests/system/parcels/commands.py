@@ -58,6 +58,8 @@ ROWS = [
         refuses("--missing_rows=list"), refuses("--admin_address of the gateway")),
     Row("resync {data}", refuses("Start the gateway"), refuses("--admin_address of the gateway"),
         refuses("Start the gateway"), refuses("--admin_address of the gateway")),
+    Row("erasures {data}", refuses("start the service"), refuses("erasure::Sweep()"), refuses("start the service"),
+        works("The sweep is off")),
     Row("backup {data} {out}/backups", works("everything acknowledged before"),
         works("everything acknowledged before"), LOST, works("everything acknowledged before")),
     Row("restore {data} {new}", *[refuses("daybook backup")] * 4),

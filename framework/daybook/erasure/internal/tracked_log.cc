@@ -44,7 +44,7 @@ absl::Status TrackedLog::Open() {
 absl::Status TrackedLog::Readiness() const {
   if (engine_.CheckReads().ok()) return absl::OkStatus();
   const std::size_t missing = guard_.Count(Presence::kMissing);
-  if (missing == 0) return absl::UnavailableError("the repeated erasures are being swept");
+  if (missing == 0) return absl::UnavailableError("the repeated erasures are not swept yet; see `daybook erasures`");
   return WithReason(absl::FailedPreconditionError(
                         absl::StrCat("the log lacks erasures that the erasure register names (", missing,
                                      "). `daybook erasures` lists their streams. Send their erasing commands again")),
@@ -57,7 +57,7 @@ void TrackedLog::ResumeReadsIfSafe(Sweeper& sweeper) {
   if (!repeated_by_) repeated_by_ = engine_.LogEnds();
   if (!engine_.models().Pending(engine_.models().ServedNames(), *repeated_by_).empty()) return;
   if (awaited_sweeps_ == 0) awaited_sweeps_ = sweeper.Request().value_or(0);
-  if (sweeper.ended() < awaited_sweeps_) return;
+  if (sweeper.ended() < awaited_sweeps_ || !sweeper.error().ok()) return;
   engine_.ResumeReads();
   Log(LogLevel::kInfo, "the log has every erasure in the register, and data is served again");
 }

@@ -62,7 +62,7 @@ absl::Status RocksEventStore::IngestEarlierBatches() {
 }
 
 absl::Status RocksEventStore::DeleteTags(const TagPositions& tags) {
-  DAYBOOK_RETURN_IF_ERROR(IngestEarlierBatches());  // so that only tags of later events are in memory
+  DAYBOOK_RETURN_IF_ERROR(IngestEarlierBatches());  // moves the erased events' tags from memory to files
   const absl::MutexLock lock(&write_mu_);
   TagPositions deleted;
   for (const auto& [tag, position] : tags) {

@@ -115,7 +115,7 @@ void LogDamageFinder::Add(std::string_view file, std::string_view bytes) {
     if (end == bytes.size()) return;
     file_ = file;
     offset_ = end;
-    if (next_ == 0) {  // a long batch may be damaged after its own head, which is no sign of an acknowledgement
+    if (next_ == 0) {  // the torn batch's own head may be intact, but does not prove that it was acknowledged
       const std::vector<BatchHead> heads = SyncedBatchesFrom(bytes, end);
       if (heads.size() > SyncedBatchesFrom(bytes, end + 1).size()) next_ = heads.front().sequence;
     }

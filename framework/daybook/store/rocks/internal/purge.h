@@ -19,7 +19,7 @@
 namespace daybook::store::internal {
 
 struct PurgePlan {
-  std::vector<rocksdb::ColumnFamilyHandle*> families;   // all of them, so that no write-ahead log is needed any more
+  std::vector<rocksdb::ColumnFamilyHandle*> families;   // all are flushed, which releases the write-ahead logs
   std::vector<rocksdb::ColumnFamilyHandle*> compacted;  // the ones that may hold such rows
   // Durably deletes a key of the default family, in the way in which the store writes.
   std::function<absl::Status(const std::string& key)> delete_key;

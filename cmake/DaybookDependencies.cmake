@@ -29,6 +29,7 @@ else()
 endif()
 if(DAYBOOK_BUILD_EXAMPLES)
   find_package(ICU REQUIRED COMPONENTS uc i18n)
+  find_package(mongoc-1.0 1.23 CONFIG QUIET)  # only for daybook-mongo, which is skipped without it
 endif()
 if(DAYBOOK_BUILD_BENCH)
   find_package(benchmark CONFIG REQUIRED)

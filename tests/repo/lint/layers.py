@@ -121,6 +121,7 @@ THIRD_PARTY = [
     (r"^boost/(?:beast|asio)(?:/|\.hpp)", "Boost.Beast and Asio", ["framework/daybook/http/", "bench/"]),
     (r"^boost/locale/encoding_utf\.hpp", "Boost.Locale's header-only UTF conversion", ["framework/daybook/base/"]),
     (r"^librdkafka/", "librdkafka", ["framework/daybook/bus/kafka/"]),
+    (r"^(?:mongoc|bson)/", "libmongoc", ["examples/mongo_outbox/"]),
     (r"^boost/(?:json|url)(?:/|\.hpp)|^boost/system/", "Boost.JSON and URL",
      ["framework/daybook/base/log.cc", "framework/daybook/http/", "framework/daybook/observe/",
       "framework/daybook/app/", "framework/daybook/capture/", "framework/daybook/cdc/", "framework/daybook/bus/kafka/",

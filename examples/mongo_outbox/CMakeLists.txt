@@ -1,0 +1,22 @@
+# A sidecar that publishes the changes of a MongoDB collection as CloudEvents.
+if(NOT TARGET mongo::mongoc_shared)
+  message(STATUS "Skipping daybook-mongo: install libmongoc-dev 1.23 or later to build it")
+  return()
+endif()
+
+add_library(mongo_outbox_events STATIC document.cc event.cc)
+target_include_directories(mongo_outbox_events PUBLIC ${PROJECT_SOURCE_DIR}/examples)
+target_link_libraries(mongo_outbox_events PUBLIC daybook::base mongo::bson_shared
+                      PRIVATE absl::str_format daybook_warnings)
+
+add_executable(daybook-mongo capture.cc client.cc main.cc outbox.cc publisher.cc settings.cc sidecar.cc)
+target_compile_definitions(daybook-mongo PRIVATE MONGO_OUTBOX_VERSION="${PROJECT_VERSION}")
+target_link_libraries(daybook-mongo PRIVATE mongo_outbox_events daybook::app daybook::topics mongo::mongoc_shared
+                      absl::str_format absl::synchronization daybook_warnings)
+daybook_use_jemalloc(daybook-mongo)
+
+if(DAYBOOK_BUILD_TESTS)
+  daybook_test(mongo_outbox_test SOURCES tests/event_test.cc DEPS mongo_outbox_events)
+  set_source_files_properties(tests/event_test.cc PROPERTIES
+                              COMPILE_DEFINITIONS RECORDING="${CMAKE_CURRENT_SOURCE_DIR}/tests/changes.ndjson")
+endif()

@@ -1,0 +1,116 @@
+#include "mongo_outbox/client.h"
+
+#include <utility>
+
+#include "daybook/base/log.h"
+#include "daybook/base/status.h"
+
+namespace mongo_outbox {
+namespace {
+
+absl::Status ServerError(std::int64_t code, std::string_view message) {
+  const std::string text = "MongoDB: " + std::string(message);
+  switch (code) {
+    case 13:                               // Unauthorized
+      return absl::PermissionDeniedError(  // the server's message repeats the command, with its documents
+          "MongoDB denied access. Log in as a user with the roles read on the collection's database, and readWrite on "
+          "--outbox_database");
+    case 280:    // ChangeStreamFatalError
+    case 286:    // ChangeStreamHistoryLost
+    case 10334:  // BSONObjectTooLarge
+      return absl::DataLossError(text);
+    case 11000:  // DuplicateKey
+      return absl::AlreadyExistsError("another process has appended to the outbox");
+    default:
+      return absl::UnavailableError(text);
+  }
+}
+
+absl::Status DriverError(const bson_error_t& error) {
+  if (error.domain == MONGOC_ERROR_CLIENT && error.code == MONGOC_ERROR_CLIENT_AUTHENTICATE) {
+    return absl::PermissionDeniedError(std::string("the login to MongoDB failed; check --uri and --password_file: ") +
+                                       error.message);
+  }
+  return ServerError(error.domain == MONGOC_ERROR_SERVER ? error.code : 0, error.message);
+}
+
+void LogDriverMessage(mongoc_log_level_t level, const char*, const char* message, void*) noexcept {
+  if (level <= MONGOC_LOG_LEVEL_WARNING) daybook::Log(daybook::LogLevel::kWarning, message);
+}
+
+}  // namespace
+
+absl::StatusOr<Uri> ParseUri(const std::string& text, const std::string& password) {
+  mongoc_init();
+  // The parser's messages quote the URI. It only warns of an unknown option, which could be a misspelled "tls".
+  bool has_warned = false;
+  mongoc_log_set_handler(
+      [](mongoc_log_level_t, const char*, const char*, void* flag) { *static_cast<bool*>(flag) = true; }, &has_warned);
+  Uri uri(mongoc_uri_new(text.c_str()), mongoc_uri_destroy);
+  mongoc_log_set_handler(LogDriverMessage, nullptr);
+  if (!uri || has_warned || (!password.empty() && !mongoc_uri_set_password(uri.get(), password.c_str()))) {
+    return absl::InvalidArgumentError(
+        "--uri must have the form mongodb://USER@HOST:PORT/?replicaSet=NAME, with only options that libmongoc knows. "
+        "Percent-encode a password, or use --password_file");
+  }
+  if (mongoc_uri_get_option_as_int32(uri.get(), MONGOC_URI_SOCKETTIMEOUTMS, 0) == 0) {
+    mongoc_uri_set_option_as_int32(uri.get(), MONGOC_URI_SOCKETTIMEOUTMS, 60'000);
+  }
+  return uri;
+}
+
+Client::Client(Uri uri) : uri_(std::move(uri)) {}
+
+absl::StatusOr<Document> Client::Execute(const std::string& database, const Document& command) {
+  bson_error_t error{};
+  if (!client_) {
+    client_.reset(mongoc_client_new_from_uri_with_error(uri_.get(), &error));
+    if (!client_) return DriverError(error);
+    mongoc_client_set_error_api(client_.get(), MONGOC_ERROR_API_VERSION_2);
+  }
+  if (!session_) session_.reset(mongoc_client_start_session(client_.get(), nullptr, &error));
+  const Document options;
+  if (!session_ || !mongoc_client_session_append(session_.get(), options.get(), &error)) return DriverError(error);
+  bson_t reply;
+  const bool ok = mongoc_client_command_with_opts(client_.get(), database.c_str(), command.get(), nullptr,
+                                                  options.get(), &reply, &error);
+  Document response;
+  bson_concat(response.get(), &reply);
+  bson_destroy(&reply);
+  if (!ok) return DriverError(error);
+  return response;
+}
+
+absl::StatusOr<Document> Client::Write(const std::string& database, Document command) {
+  command.Add("writeConcern", Document("w", "majority", "wtimeout", 30'000));
+  DAYBOOK_ASSIGN_OR_RETURN(Document response, Execute(database, command));
+  for (const Value error : {response["writeErrors.0"], response["writeConcernError"]}) {
+    if (error.exists()) return ServerError(error["code"].number(), error["errmsg"].text());
+  }
+  return response;
+}
+
+Cursor::Cursor(Client& client, Collection collection, Document command)
+    : client_(client), collection_(std::move(collection)), command_(std::move(command)) {}
+
+Cursor::~Cursor() {
+  if (id_ != 0 &&
+      !client_.Execute(collection_.database, Document("killCursors", collection_.name, "cursors", Document::Array(id_)))
+           .ok()) {
+    daybook::Log(daybook::LogLevel::kDebug, "a cursor stays open until the server times it out");
+  }
+}
+
+absl::StatusOr<std::vector<Value>> Cursor::Next() {
+  const bool is_first = id_ == 0;
+  Document more("getMore", std::exchange(id_, 0), "collection", collection_.name, "batchSize", kBatchSize);
+  if (command_["aggregate"].exists()) more.Add("maxTimeMS", 500);
+  DAYBOOK_ASSIGN_OR_RETURN(response_, client_.Execute(collection_.database, is_first ? command_ : more));
+  id_ = response_["cursor.id"].number();
+  std::vector<Value> values;
+  for (const auto& [index, value] : response_[is_first ? "cursor.firstBatch" : "cursor.nextBatch"].fields())
+    values.push_back(value);
+  return values;
+}
+
+}  // namespace mongo_outbox

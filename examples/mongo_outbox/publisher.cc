@@ -1,0 +1,90 @@
+#include "mongo_outbox/publisher.h"
+
+#include "absl/strings/str_cat.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/log.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+#include "daybook/bus/dead_letter.h"
+
+namespace mongo_outbox {
+namespace {
+
+namespace bus = daybook::bus;
+
+constexpr absl::Duration kKafkaTimeout = absl::Seconds(10);
+constexpr std::size_t kFramingBytes = 200;  // an upper bound of what Kafka adds to a record in a batch of its own
+
+}  // namespace
+
+absl::Status PrepareTopic(const Settings& settings, bus::Bus& bus, const std::string& topic) {
+  const absl::StatusOr<bus::TopicSpec> found = bus.admin().DescribeTopic(topic, kKafkaTimeout);
+  if (!found.ok() && !absl::IsNotFound(found.status())) return found.status();
+  const bus::TopicSpec wanted{
+      topic, found.ok() ? found->partitions : 1, 0, {{"max.message.bytes", absl::StrCat(settings.event_bytes_max)}}};
+  const absl::Status status = bus::EnsureTopics(bus.admin(), {&wanted, 1}, kKafkaTimeout);
+  return absl::IsFailedPrecondition(status)
+             ? daybook::Annotate(status, "lower --event_bytes_max, or raise the topic's limit")
+             : status;
+}
+
+absl::Status Publisher::Init(const std::string& id) {
+  DAYBOOK_ASSIGN_OR_RETURN(producer_, bus_.NewTransactionalProducer({.id = id, .topics = {settings_.topic}}));
+  return producer_->Init(kKafkaTimeout);
+}
+
+absl::StatusOr<Publisher::Counts> Publisher::Publish(const Document& batches) {
+  Counts counts;
+  DAYBOOK_RETURN_IF_ERROR(producer_->Begin());
+  for (const auto& [number, batch] : batches.view().fields()) {
+    const std::string topic(batch["topic"].text());
+    if (prepared_topics_.insert(topic).second) DAYBOOK_RETURN_IF_ERROR(PrepareTopic(settings_, bus_, topic));
+    const std::string_view source = batch["source"].text();
+    const daybook::Timestamp from = batch["send_from"].time();
+    for (const auto& [index, event] : batch["events"].fields()) {
+      if (event["time"].time() >= from) DAYBOOK_RETURN_IF_ERROR(Send(topic, source, event, counts));
+    }
+  }
+  DAYBOOK_RETURN_IF_ERROR(producer_->Commit(3 * kKafkaTimeout));
+  return counts;
+}
+
+absl::Status Publisher::Send(std::string_view topic, std::string_view source, Value event, Counts& counts) {
+  const std::string_view subject = event["subject"].text();
+  const std::string_view data = event["data"].text();
+  headers_.Clear();
+  headers_.Add("content-type", "application/json");
+  headers_.Add("ce_specversion", "1.0");
+  headers_.Add("ce_id", event["id"].text());
+  headers_.Add("ce_source", source);
+  headers_.Add("ce_type", event["type"].text());
+  headers_.Add("ce_subject", subject);
+  headers_.Add("ce_time", daybook::FormatTimestamp(event["time"].time()));
+  headers_.Add("ce_sequence", event["sequence"].text());
+  std::size_t bytes = kFramingBytes + subject.size() + data.size();
+  for (const auto& [name, value] : headers_.view()) bytes += name.size() + value->size();
+  if (!data.empty() && bytes <= static_cast<std::size_t>(settings_.event_bytes_max)) {
+    ++counts.events;
+    return producer_->Send({.topic = topic, .key = subject, .value = data, .headers = headers_.view()});
+  }
+
+  ++counts.dead_letters;
+  const std::string message =
+      data.empty()
+          ? std::string(event["error"].text())
+          : absl::StrCat("The event has ", bytes,
+                         " bytes. Raise --event_bytes_max and the topic's max.message.bytes, and republish it.");
+  daybook::Log(daybook::LogLevel::kWarning, "dead-lettering an event",
+               {{"id", std::string(event["id"].text())}, {"error", message}});
+  const absl::Status cause = daybook::WithReason(absl::InvalidArgumentError(message),
+                                                 data.empty() ? event["reason"].text() : "EVENT_TOO_LARGE");
+  // Dead letters without an offset are told apart by their value.
+  const std::string value = absl::StrCat(R"({"id":")", std::string(event["id"].text()), R"("})");
+  const bus::Record record{
+      .topic = topic, .offset = bus::Offset(-1), .key = subject, .value = value, .headers = headers_.view()};
+  bus::HeaderList letter_headers;
+  return producer_->Send(bus::MakeDeadLetter(record, {kProgram, "VALUE_CONVERTER", cause},
+                                             bus::DeadLetterTopic(settings_.dead_letter_prefix()), letter_headers));
+}
+
+}  // namespace mongo_outbox

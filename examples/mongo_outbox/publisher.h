@@ -1,0 +1,45 @@
+#ifndef DAYBOOK_MONGO_OUTBOX_PUBLISHER_H_
+#define DAYBOOK_MONGO_OUTBOX_PUBLISHER_H_
+
+#include <memory>
+#include <set>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "daybook/bus/bus.h"
+#include "mongo_outbox/document.h"
+#include "mongo_outbox/settings.h"
+
+namespace mongo_outbox {
+
+// Creates a missing topic with one partition, and checks that the topic accepts records of --event_bytes_max.
+absl::Status PrepareTopic(const Settings& settings, daybook::bus::Bus& bus, const std::string& topic);
+
+// Sends outbox batches to Kafka as CloudEvents in binary mode. Use it from one thread, and replace it after an error.
+class Publisher {
+ public:
+  struct Counts {
+    int events = 0;
+    int dead_letters = 0;
+  };
+
+  Publisher(const Settings& settings, daybook::bus::Bus& bus) : settings_(settings), bus_(bus) {}
+
+  // Fences the previous publisher with this id, and aborts its open transaction.
+  absl::Status Init(const std::string& id);
+  // Sends the pending events of the batches in one transaction.
+  absl::StatusOr<Counts> Publish(const Document& batches);
+
+ private:
+  absl::Status Send(std::string_view topic, std::string_view source, Value event, Counts& counts);
+
+  const Settings& settings_;
+  daybook::bus::Bus& bus_;
+  std::unique_ptr<daybook::bus::TransactionalProducer> producer_;
+  std::set<std::string> prepared_topics_;
+  daybook::bus::HeaderList headers_;
+};
+
+}  // namespace mongo_outbox
+
+#endif  // DAYBOOK_MONGO_OUTBOX_PUBLISHER_H_

@@ -1,0 +1,143 @@
+#include "mongo_outbox/settings.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/config.h"
+#include "daybook/base/secret_file.h"
+#include "daybook/base/status.h"
+#include "daybook/topics/kafka_settings.h"
+
+DAYBOOK_FLAG(std::string, uri, "MongoDB", "", "the connection string of the replica set");
+DAYBOOK_FLAG(std::string, password_file, "MongoDB", "", "a file with the password of the user in --uri");
+DAYBOOK_FLAG(std::string, collection, "MongoDB", "", "the collection to watch, as DATABASE.COLLECTION");
+DAYBOOK_FLAG(std::string, outbox_database, "MongoDB", "daybook_outbox", "the database that holds the outbox");
+DAYBOOK_FLAG(absl::Duration, keep, "MongoDB", absl::Hours(168), "how long sent events can be republished");
+DAYBOOK_FLAG(std::string, entity, "Events", "", "the prefix of types and subjects, such as quote");
+DAYBOOK_FLAG(std::string, source, "Events", "", "the CloudEvents source; empty = /mongodb/DATABASE/COLLECTION");
+DAYBOOK_FLAG(std::string, type_field, "Events", "", "a field whose new value becomes the event's type");
+DAYBOOK_FLAG(std::vector<std::string>, omit, "Events", {}, "fields to leave out, such as notes,drivers.score");
+DAYBOOK_FLAG(std::string, json, "Events", "relaxed", "relaxed, or canonical to keep the type of every number");
+DAYBOOK_FLAG(std::string, topic, "Kafka", "", "the topic for the events; a backfill needs a separate one");
+DAYBOOK_FLAG(int, event_bytes_max, "Kafka", 1'000'000, "a larger record becomes a dead letter");
+DAYBOOK_FLAG(absl::Duration, session_timeout, "Kafka", absl::Seconds(6), "when a standby replaces a silent leader");
+DAYBOOK_FLAG(std::string, admin_address, "Edges", "127.0.0.1:9096", "listen address for health, metrics and /status");
+DAYBOOK_FLAG(std::string, name, "Commands", "",
+             "backfill: its name, by default initial; republish: a backfill to send instead of live events");
+DAYBOOK_FLAG(std::string, since, "Commands", "", "republish: the earliest event time; UTC unless it has an offset");
+DAYBOOK_FLAG(std::string, reason, "Commands", "", "republish: the reason to record");
+
+namespace mongo_outbox {
+namespace {
+
+using daybook::FlagValue;
+
+std::string Trimmed(const absl::Flag<std::string>& flag) {
+  return std::string(absl::StripAsciiWhitespace(FlagValue(flag)));
+}
+
+absl::Status Require(bool holds, const char* message) {
+  return holds ? absl::OkStatus() : absl::InvalidArgumentError(message);
+}
+
+bool IsNameCharacter(char c) { return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-'; }
+
+bool IsName(const std::string& text) {
+  return !text.empty() && text.size() <= 200 && std::all_of(text.begin(), text.end(), IsNameCharacter);
+}
+
+// Refuses array indexes and wildcards, which would match nothing.
+bool IsPath(const std::string& path) {
+  const std::vector<std::string> names = absl::StrSplit(path, '.');
+  return std::none_of(names.begin(), names.end(), [](const std::string& name) {
+    return name.find_first_not_of("0123456789") == name.npos || name[0] == '$' || name.find_first_of("*[") != name.npos;
+  });
+}
+
+std::string PercentEncoded(const std::string& text) {
+  std::string encoded;
+  for (const char c : text) encoded += IsNameCharacter(c) ? std::string(1, c) : absl::StrFormat("%%%02X", c & 0xff);
+  return encoded;
+}
+
+absl::StatusOr<EventFormat> ReadFormat(const Collection& collection) {
+  const std::string json = absl::AsciiStrToLower(Trimmed(FLAGS_json));
+  EventFormat format{Trimmed(FLAGS_source), Trimmed(FLAGS_entity), Trimmed(FLAGS_type_field), FlagValue(FLAGS_omit),
+                     json == "canonical"};
+  if (format.source.empty())
+    format.source = "/mongodb/" + PercentEncoded(collection.database) + "/" + PercentEncoded(collection.name);
+  std::erase(format.omit, "");
+  std::sort(format.omit.begin(), format.omit.end());
+  absl::Status valid = Require(format.is_canonical || json == "relaxed", "--json must be relaxed or canonical");
+  valid.Update(Require(IsName(format.entity), "--entity must be 1 to 200 letters, digits or ._-, such as quote"));
+  valid.Update(Require(
+      format.source.size() <= 1000 && std::all_of(format.source.begin(), format.source.end(), absl::ascii_isgraph),
+      "--source must be a URI reference of at most 1,000 characters"));
+  valid.Update(Require(format.type_field.empty() || IsPath(format.type_field),
+                       "--type_field must be a field, such as meta.eventType"));
+  valid.Update(Require(std::all_of(format.omit.begin(), format.omit.end(), IsPath),
+                       "--omit must list fields, such as drivers.score, without indexes or wildcards"));
+  if (!valid.ok()) return valid;
+  return format;
+}
+
+absl::StatusOr<daybook::Timestamp> ReadSince() {
+  std::string text = absl::AsciiStrToUpper(Trimmed(FLAGS_since));
+  if (text.size() > 10 && text[10] == 'T') text[10] = ' ';
+  for (const char* form : {"", " %H:%M", " %H:%M %Ez", " %H:%M:%E*S", " %H:%M:%E*S %Ez"}) {
+    absl::Time time;
+    if (absl::ParseTime(absl::StrCat("%E4Y-%m-%d", form), text, &time, nullptr)) return daybook::FromAbslTime(time);
+  }
+  return absl::InvalidArgumentError("--since must be a date or a time, such as 2026-03-01 or 2026-03-01T09:30:00Z");
+}
+
+}  // namespace
+
+absl::StatusOr<Settings> ReadSettings(Command command) {
+  const std::pair<std::string, std::string> names = absl::StrSplit(Trimmed(FLAGS_collection), absl::MaxSplits('.', 1));
+  Settings s{.collection = {names.first, names.second},
+             .outbox = {Trimmed(FLAGS_outbox_database), Trimmed(FLAGS_collection)},
+             .keep = FlagValue(FLAGS_keep),
+             .topic = Trimmed(FLAGS_topic),
+             .event_bytes_max = FlagValue(FLAGS_event_bytes_max),
+             .session_timeout = FlagValue(FLAGS_session_timeout),
+             .admin_address = FlagValue(FLAGS_admin_address),
+             .name = Trimmed(FLAGS_name),
+             .reason = Trimmed(FLAGS_reason)};
+  std::string password;
+  if (const std::string file = FlagValue(FLAGS_password_file); !file.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(password, daybook::ReadSecretFile(file));
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(s.uri, ParseUri(Trimmed(FLAGS_uri), password));
+  absl::Status valid =
+      Require(!names.first.empty() && !names.second.empty(), "--collection must be DATABASE.COLLECTION");
+  valid.Update(Require(IsName(s.outbox.database) && s.outbox.database != names.first,
+                       "--outbox_database must name a database other than the collection's"));
+  valid.Update(Require(s.name.empty() || IsName(s.name), "--name must be 1 to 200 letters, digits or ._-"));
+  valid.Update(Require(s.name.empty() || command != Command::kServe, "--name needs the command backfill or republish"));
+  if (command == Command::kRepublish) {
+    DAYBOOK_ASSIGN_OR_RETURN(s.since, ReadSince());
+    valid.Update(Require(!s.reason.empty(), "--reason must say why the events are republished"));
+  } else {
+    DAYBOOK_ASSIGN_OR_RETURN(s.format, ReadFormat(s.collection));
+    DAYBOOK_ASSIGN_OR_RETURN(s.kafka, daybook::topics::ReadKafkaSettings(kProgram));
+    s.kafka.properties["producer.message.max.bytes"] = absl::StrCat(s.event_bytes_max);
+    valid.Update(Require(Trimmed(FLAGS_since).empty(), "--since needs the command republish"));
+    valid.Update(Require(!s.kafka.brokers.empty(), "--kafka_brokers must list the brokers"));
+    valid.Update(Require(IsName(s.topic), "--topic must be 1 to 200 letters, digits or ._-"));
+    valid.Update(Require(s.event_bytes_max >= 10'000 && s.event_bytes_max <= kDataBytesMax,
+                         "--event_bytes_max must be between 10000 and 12000000"));
+    valid.Update(Require(s.keep >= absl::Seconds(1), "--keep must be at least 1s"));
+    valid.Update(Require(s.session_timeout >= absl::Seconds(1) && s.session_timeout <= absl::Minutes(1),
+                         "--session_timeout must be between 1s and 1m"));
+  }
+  if (!valid.ok()) return valid;
+  return s;
+}
+
+}  // namespace mongo_outbox

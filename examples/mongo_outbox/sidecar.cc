@@ -1,0 +1,210 @@
+#include "mongo_outbox/sidecar.h"
+
+#include <algorithm>
+#include <atomic>
+#include <optional>
+#include <thread>
+
+#include "absl/strings/str_format.h"
+#include "absl/synchronization/mutex.h"
+#include "daybook/app/host.h"
+#include "daybook/app/json_text.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/log.h"
+#include "daybook/base/status.h"
+#include "daybook/bus/dead_letter.h"
+#include "daybook/bus/dead_letter_topics.h"
+#include "daybook/observe/shutdown_signal.h"
+#include "mongo_outbox/capture.h"
+#include "mongo_outbox/publisher.h"
+
+namespace mongo_outbox {
+namespace {
+
+namespace bus = daybook::bus;
+using daybook::MonotonicNow;
+
+constexpr absl::Duration kRetryDelay = absl::Milliseconds(500);
+constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
+// After a short read, capture waits for more changes, so that a busy writer does not cause one batch per write.
+constexpr absl::Duration kLinger = absl::Milliseconds(20);
+constexpr std::size_t kShortRead = 500;
+
+double SecondsSince(daybook::Timestamp time) {
+  return std::max(0.0, static_cast<double>(daybook::Clock::System().Now().micros() - time.micros()) / 1e6);
+}
+
+// The calling thread follows the election and publishes. A second thread captures. That one continues until another
+// instance fences it, so the outbox keeps filling while Kafka is down and nobody leads.
+class Sidecar {
+ public:
+  Sidecar(const Settings& settings, bus::Bus& bus, daybook::app::Host& host, daybook::observe::ShutdownSignal& shutdown)
+      : settings_(settings), bus_(bus), health_(host.health()), shutdown_(shutdown), outbox_(settings) {
+    const auto expose = [&host](const std::string& name, const char* help, const auto& value) {
+      host.metrics().AddCallback("mongo_" + name, help, {}, [&value] { return static_cast<double>(value); });
+      host.AddStatus(name, [&value] { return absl::StrFormat("%.15g", static_cast<double>(value)); });
+    };
+    expose("leader", "1 if this instance is the leader", is_leader_);
+    expose("captured_events_total", "Changes stored in the outbox", captured_);
+    expose("published_events_total", "Events committed to Kafka", published_);
+    expose("dead_letters_total", "Dead letters committed to Kafka", dead_letters_);
+    expose("capture_lag_seconds", "Age of the last change when it was stored; 0 when idle", capture_lag_);
+    expose("publish_lag_seconds", "Age of the oldest pending live batch; 0 when idle", publish_lag_);
+    host.AddStatus("collection", [&settings] { return daybook::app::QuotedJson(settings.collection.ToString()); });
+    health_.Set("publish", absl::UnavailableError("connecting to Kafka and MongoDB"));
+  }
+
+  absl::Status Run() {
+    for (absl::Status joined = Join(); !joined.ok(); joined = Join()) {
+      if (!absl::IsUnavailable(joined) && !absl::IsAlreadyExists(joined)) return joined;
+      health_.Set("publish", joined);
+      if (shutdown_.WaitFor(kRetryDelay)) return absl::OkStatus();
+    }
+    const std::jthread capture([this](const std::stop_token& stop) { Capture(stop); });
+    bool is_drained = false;
+    while (!shutdown_.raised()) {
+      const absl::Status ended = AwaitCapture(is_drained ? kPollInterval : absl::ZeroDuration());
+      const absl::StatusOr<bool> drained = PublishIfLeader();
+      health_.Set("publish", drained.status());
+      is_drained = drained.value_or(false);
+      if (is_drained && !ended.ok()) return ended;
+      if (drained.ok()) continue;
+      publisher_.reset();
+      shutdown_.WaitFor(kRetryDelay);
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  absl::Status Join() {
+    // The dead-letter topic doubles as the election's topic: the owner of its first partition leads.
+    const bus::TopicSpec letters{.topic = bus::DeadLetterTopic(settings_.dead_letter_prefix()), .replication = 0};
+    DAYBOOK_RETURN_IF_ERROR(PrepareTopic(settings_, bus_, settings_.topic));
+    DAYBOOK_RETURN_IF_ERROR(bus::EnsureTopics(bus_.admin(), {&letters, 1}, absl::Seconds(10)));
+    DAYBOOK_ASSIGN_OR_RETURN(const Feed live, OpenLiveFeed(settings_, outbox_));
+    group_ = std::string(kProgram) + "." + live.id;
+    DAYBOOK_ASSIGN_OR_RETURN(membership_, bus_.Join({.group = group_,
+                                                     .topics = {letters.topic},
+                                                     .session_timeout = settings_.session_timeout,
+                                                     .heartbeat_interval = settings_.session_timeout / 6}));
+    return absl::OkStatus();
+  }
+
+  // Returns whether there was nothing to publish.
+  absl::StatusOr<bool> PublishIfLeader() {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto change, membership_->Poll(absl::ZeroDuration()));
+    if (change) {
+      publisher_.reset();
+      publish_lag_ = 0;
+      is_leader_ = !membership_->owned().empty();
+      daybook::Log(daybook::LogLevel::kInfo, is_leader_ ? "leading" : "standing by");
+    }
+    if (MonotonicNow() >= next_refresh_) DAYBOOK_RETURN_IF_ERROR(Refresh());
+    if (!is_leader_) return true;
+    if (!publisher_) DAYBOOK_RETURN_IF_ERROR(publisher_.emplace(settings_, bus_).Init(group_));
+    bool is_drained = true;
+    for (const std::string& feed : feeds_) {
+      DAYBOOK_ASSIGN_OR_RETURN(const Document batches, outbox_.ReadPending(feed));
+      if (feed == kLiveFeed) publish_lag_ = batches.count() == 0 ? 0 : SecondsSince(batches["0.until"].time());
+      if (batches.count() == 0) continue;
+      is_drained = false;
+      DAYBOOK_ASSIGN_OR_RETURN(const Publisher::Counts sent, publisher_->Publish(batches));
+      published_ += sent.events;
+      dead_letters_ += sent.dead_letters;
+      DAYBOOK_RETURN_IF_ERROR(outbox_.MarkSent(batches));
+    }
+    return is_drained;
+  }
+
+  // Finds new backfills, and expires batches. A standby only checks that it can reach both servers.
+  absl::Status Refresh() {
+    DAYBOOK_ASSIGN_OR_RETURN(feeds_, outbox_.ListFeeds());
+    if (is_leader_) {
+      for (const std::string& feed : feeds_) DAYBOOK_RETURN_IF_ERROR(outbox_.Expire(feed));
+    } else {
+      DAYBOOK_RETURN_IF_ERROR(bus_.admin().DescribeTopic(settings_.topic, absl::Seconds(3)).status());
+    }
+    next_refresh_ = MonotonicNow() + absl::Seconds(1);
+    return absl::OkStatus();
+  }
+
+  void Capture(const std::stop_token& stop) {
+    Outbox outbox(settings_);
+    const auto proceed = [&](std::size_t events, daybook::Timestamp until) {
+      health_.Set("capture", absl::OkStatus());
+      captured_ += events;
+      capture_lag_ = events == 0 ? 0 : SecondsSince(until);
+      if (events > 0) WakePublisher(absl::OkStatus());
+      return !shutdown_.WaitFor(events < kShortRead ? kLinger : absl::ZeroDuration()) && !stop.stop_requested();
+    };
+    for (absl::Duration delay; !shutdown_.WaitFor(delay) && !stop.stop_requested();) {
+      absl::Status status = is_leader_ ? CaptureChanges(settings_, outbox, proceed) : absl::OkStatus();
+      if (absl::IsAlreadyExists(status)) status = absl::OkStatus();
+      if (status.ok()) capture_lag_ = 0;
+      health_.Set("capture", status);
+      if (absl::IsDataLoss(status)) return WakePublisher(status);
+      delay = status.ok() ? kPollInterval : kRetryDelay;
+    }
+  }
+
+  void WakePublisher(const absl::Status& ended) {
+    const absl::MutexLock lock(&mu_);
+    has_captured_ = true;
+    ended_ = ended;
+  }
+
+  // Waits for new events, and returns why the stream has ended, if it has.
+  absl::Status AwaitCapture(absl::Duration timeout) {
+    const absl::MutexLock lock(&mu_);
+    mu_.AwaitWithTimeout(absl::Condition(&has_captured_), timeout);
+    has_captured_ = false;
+    return ended_;
+  }
+
+  const Settings& settings_;
+  bus::Bus& bus_;
+  daybook::observe::Health& health_;
+  daybook::observe::ShutdownSignal& shutdown_;
+
+  // Only the publishing thread uses these.
+  Outbox outbox_;
+  std::string group_;
+  std::unique_ptr<bus::Membership> membership_;
+  std::optional<Publisher> publisher_;
+  std::vector<std::string> feeds_;
+  absl::Duration next_refresh_ = -absl::InfiniteDuration();
+
+  std::atomic<bool> is_leader_ = false;
+  std::atomic<std::size_t> captured_ = 0;
+  std::atomic<std::int64_t> published_ = 0;
+  std::atomic<std::int64_t> dead_letters_ = 0;
+  std::atomic<double> capture_lag_ = 0;
+  std::atomic<double> publish_lag_ = 0;
+
+  absl::Mutex mu_;
+  bool has_captured_ ABSL_GUARDED_BY(mu_) = false;
+  absl::Status ended_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace
+
+absl::Status Serve(const Settings& settings) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto shutdown, daybook::observe::ShutdownSignal::Install());
+  DAYBOOK_ASSIGN_OR_RETURN(const auto kafka, bus::OpenKafkaBus(settings.kafka));
+  daybook::app::Host host({kProgram, MONGO_OUTBOX_VERSION, ""});
+  const bus::DeadLetterTopicsOptions options{
+      .name = kProgram,
+      .topics = {settings.dead_letter_prefix()},
+      .stays_because = "the dead letter has no document. Follow the advice in its message, and discard it"};
+  DAYBOOK_ASSIGN_OR_RETURN(auto letters, bus::DeadLetterTopics::Start(options, *kafka));
+  host.AddDeadLetters(host.Keep(std::move(letters)));
+  Sidecar& sidecar = host.Keep(std::make_unique<Sidecar>(settings, *kafka, host, *shutdown));
+  DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.admin_address));
+  host.NoteStarted();
+  daybook::Log(
+      daybook::LogLevel::kInfo, "serving",
+      {{"admin", host.admin_address()}, {"collection", settings.collection.ToString()}, {"topic", settings.topic}});
+  return sidecar.Run();
+}
+
+}  // namespace mongo_outbox

@@ -1,0 +1,10 @@
+# daybook-mongo between a real MongoDB and a real Kafka. The tests are skipped if no mongod can be installed.
+if(NOT TARGET daybook-mongo)
+  return()
+endif()
+foreach(name sidecar faults)
+  add_test(NAME mongo_outbox.${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run.py
+                                             --program=$<TARGET_FILE:daybook-mongo> ${name}_test)
+  set_tests_properties(mongo_outbox.${name} PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000
+                       SKIP_RETURN_CODE 77)
+endforeach()

@@ -1,0 +1,154 @@
+"""Events, commands, dead letters and settings of one instance."""
+
+import datetime
+import getpass
+import json
+import secrets
+import uuid
+
+import bson
+import pymongo
+from cloudevents.core.bindings import kafka as cloudevents_kafka
+from cloudevents.core.formats.json import JSONFormat
+
+from stack import web
+from stack.mongo import Mongo
+from tests.data_fault import data_fault
+from tests.system.mongo_outbox.case import Case
+
+
+class SidecarTest(Case):
+    def test_the_cloudevents_sdk_reads_each_version_without_omitted_fields(self):
+        sidecar = self.sidecar(type_field="meta.kind", omit="meta, cars.score").start()
+        self.quotes.insert_one({"_id": 1, "cars": [{"seats": 2, "score": 5}]})
+        self.quotes.update_one({}, {"$set": {"meta.kind": "quote.priced", "cars": []}})
+        self.quotes.update_one({}, {"$set": {"cover": 0.1}})
+        self.quotes.delete_one({})
+        events = [cloudevents_kafka.from_binary(cloudevents_kafka.KafkaMessage(e.headers, e.key, e.value), JSONFormat())
+                  for e in self.reader().wait_for(4)]
+        last = {"_id": 1, "cars": [], "cover": 0.1}
+        self.assertEqual([(event.get_type(), event.get_data()) for event in events], [
+            ("quote.created", {"_id": 1, "cars": [{"seats": 2}]}), ("quote.priced", {"_id": 1, "cars": []}),
+            ("quote.updated", last), ("quote.deleted", last)])
+        self.assertEqual({(event.get_source(), event.get_subject()) for event in events},
+                         {(f"/mongodb/insurance/{self.topic}", "quote/1")})
+        self.eventually(lambda: b"\nmongo_published_events_total 4\n" in web.ask(f"{sidecar.admin_url}/metrics").body)
+
+    def test_canonical_json_restores_the_same_bson(self):
+        self.sidecar(json=" Canonical").start()
+        document = {"_id": bson.ObjectId(), "long": bson.Int64(1), "double": 1.0, "price": bson.Decimal128("1.50"),
+                    "born": datetime.datetime(1950, 1, 2), "bytes": b"\xff\0", "text": "é\0\"😀", "": [[], {}, None],
+                    "regex": bson.Regex("^a", "i"), "deep": json.loads('{"a":' * 175 + "1" + "}" * 175)}
+        self.quotes.insert_one(document)
+        self.assertEqual(bson.encode(self.reader().wait_for(1)[0].data), bson.encode(document))
+
+    def test_republish_repeats_identical_events_from_the_given_time(self):
+        sidecar, reader = self.sidecar().start(), self.reader()
+        for key in range(30):
+            self.quotes.insert_one({"_id": key, "cover": key})
+        events = reader.wait_for(30)
+        sidecar.stop()
+        since = events[15]["time"]
+        local = datetime.datetime.fromisoformat(since).astimezone(datetime.timezone(datetime.timedelta(hours=2)))
+        sidecar.run("republish", since=local, reason="a consumer was restored")
+        self.sidecar(omit="cover", source="/elsewhere").start()  # new settings do not alter stored events
+        self.quotes.insert_one({"_id": "last"})
+        reader.wait_for(31)
+        self.assertEqual(reader.repeats, [event for event in events[:30] if event["time"] >= since])
+        request = self.client.daybook_outbox.republish_requests.find_one({"collection": self.quotes.full_name})
+        self.assertEqual((request["user"], request["reason"]), (getpass.getuser(), "a consumer was restored"))
+        with self.refused("no events since then"):
+            sidecar.run("republish", since="2999-01-01", reason="a typo")
+
+    def test_sent_events_expire_but_a_finished_backfill_is_remembered(self):
+        sidecar = self.sidecar(keep="1s").start()
+        self.quotes.insert_one({"_id": 1})
+        self.assertIn("stored 1 documents", self.backfill(sidecar))
+        self.reader().wait_for(1)
+        sidecar.stop()
+        sidecar.start()
+        self.eventually(lambda: not self.outbox.find_one({"events": {"$exists": True}}))
+        self.assertIn("nothing was added", self.backfill(sidecar))
+        with self.refused("have expired"):
+            sidecar.run("republish", since="2020-01-01", reason="too late")
+
+    def test_an_interrupted_backfill_resumes_across_key_types(self):
+        keys = [None, *range(200), 200.5, "1", "a", {"a": 1}, bson.Binary.from_uuid(uuid.uuid4()), bson.ObjectId()]
+        self.quotes.insert_many([{"_id": key} for key in keys])
+        sidecar = self.sidecar().start()
+        # The outbox refuses the second batch of documents.
+        self.outbox.database.command("collMod", self.outbox.name, validator={"position.documents": {"$ne": len(keys)}})
+        with self.refused("validation"):
+            self.backfill(sidecar)
+        self.assertIn(self.newest_batch("backfill:initial")["position"]["key"], range(200))
+        self.outbox.database.command("collMod", self.outbox.name, validator={})
+        self.assertIn(f"stored {len(keys)} documents", self.backfill(sidecar))
+        reader = self.reader(".backfill")
+        self.assertEqual([event.data["_id"] for event in reader.wait_for(len(keys))], keys, data_fault("wrong keys"))
+        sidecar.run("republish", name="initial", since="2020-01-01 10:00", reason="a new archive")
+        self.eventually(lambda: len(reader.poll().repeats) >= len(keys))
+
+    def test_oversized_documents_become_dead_letters_and_the_stream_continues(self):
+        self.broker.ensure_topics({self.topic: 1}, {"max.message.bytes": "12000000"})
+        sidecar, reader = self.sidecar().start(), self.reader()
+        largest = 16 * 2**20 - len(bson.encode({"_id": 2, "scan": ""}))
+        self.quotes.insert_one({"_id": 1, "scan": "x" * 9_000_000})
+        self.quotes.update_one({"_id": 1}, {"$set": {"scan": "y" * 9_000_000}})
+        self.quotes.insert_one({"_id": 2, "scan": "x" * largest})
+        self.quotes.insert_one({"_id": 3, "scan": "x" * 999_500})
+        self.assertEqual([event["subject"] for event in reader.wait_for(1)], ["quote/3"])
+        letters = self.reader(".mongo.dlq").wait_for(3)
+        self.assertEqual([(e.key, e.headers["__connect.errors.exception.class.name"].split(b":")[1]) for e in letters],
+                         [(b"quote/1", b"EVENT_TOO_LARGE")] * 2 + [(b"quote/2", b"DOCUMENT_TOO_LARGE")])
+        self.eventually(lambda: web.ask(f"{sidecar.admin_url}/dead-letters").body.count(b"_TOO_LARGE") == 3)
+
+        sidecar.stop()
+        self.sidecar(event_bytes_max=12_000_000).start().run("republish", since=letters[0]["time"], reason="it fits")
+        self.assertEqual([event["id"] for event in reader.wait_for(3)[1:]], [letter["id"] for letter in letters[:2]])
+        self.assertTrue(reader.events[2].data["scan"] == "y" * 9_000_000)
+
+    def test_mistakes_are_refused_with_a_next_step(self):
+        sidecar = self.sidecar(omit="score")
+        for name, value in {"collection": "quotes", "entity": "", "json": "strict", "omit": "cars.0.score",
+                            "topic": "a b", "outbox_database": "insurance", "uri": f"{self.uri}&tsl=true"}.items():
+            with self.refused(f"code 2.*--{name}"):
+                sidecar.run(**{name: value})
+        self.client.insurance.create_collection("plain")
+        with self.refused("collMod"):
+            sidecar.run(collection="insurance.plain")
+        with self.refused("does not exist"):
+            sidecar.run(collection="insurance.typo")
+        with self.refused("raise the topic's limit"):
+            sidecar.run(event_bytes_max=5_000_000)
+        with self.refused("Start it first"):
+            self.backfill(sidecar)
+        sidecar.start()
+        with self.refused("another --topic"):
+            sidecar.run("backfill")
+        with self.refused("same settings.*--omit=score"):
+            self.backfill(sidecar, omit="")
+        with self.refused("another --outbox_database"):
+            self.sidecar(topic="other").run()
+
+    def test_the_documented_roles_suffice_and_the_password_stays_secret(self):
+        password, file = secrets.token_hex(12), self.directory / "secret"
+        file.touch(0o600)
+        file.write_text(password)
+        server = self.enterContext(Mongo(self.directory / "secured", [f"--keyFile={file}"]))
+        with pymongo.MongoClient(server.uri) as first:
+            first.admin.command("createUser", "root", pwd=password, roles=["root"])
+        self.new_collection(server.uri.replace("//", f"//root:{password}@"))
+        self.client.admin.command("createUser", "sidecar", pwd=password, roles=[
+            {"role": "read", "db": "insurance"}, {"role": "readWrite", "db": "daybook_outbox"}])
+        sidecar = self.sidecar(uri=server.uri.replace("//", f"//sidecar:{password}@"), log_level="debug").start()
+        self.quotes.insert_one({"_id": 1})
+        self.quotes.delete_one({})
+        self.reader().wait_for(2)
+        shown = self.backfill(sidecar, uri=server.uri.replace("//", "//sidecar@"), password_file=file)
+        for login, error in {f"sidecar:{password}x@": "login", f"sidecar:{password}%@": "--uri", "": "roles"}.items():
+            with self.refused(error) as refusal:
+                self.sidecar(uri=server.uri.replace("//", f"//{login}")).run()
+            shown += str(refusal.exception)
+        for page in ("status", "metrics", "readyz?verbose"):
+            shown += web.ask(f"{sidecar.admin_url}/{page}").body.decode()
+        self.assertNotIn(password, shown + sidecar.said())

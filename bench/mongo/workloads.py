@@ -51,7 +51,7 @@ def consume(brokers: str, topic: str, writing: concurrent.futures.Future[tuple[i
     settings = {"bootstrap.servers": brokers, "group.id": "bench", "enable.metrics.push": False}
     lags, count, progressed = [], 0, time.time()
     with contextlib.closing(confluent_kafka.Consumer(settings)) as consumer:
-        consumer.assign([confluent_kafka.TopicPartition(topic, 0, 0)])
+        consumer.assign([confluent_kafka.TopicPartition(topic, 0, 1)])  # skips the warm-up event
         while not writing.done() or count < writing.result()[0]:
             if records := consumer.consume(10_000, 0.01):
                 progressed = time.time()
@@ -78,8 +78,10 @@ def measure(mongo: Mongo, broker: Broker, program: pathlib.Path, workload: str, 
     sidecar = Sidecar(mongo.directory.with_name(workload), program, uri=mongo.uri, kafka_brokers=broker.bootstrap,
                       collection=f"bench.{workload}", entity="quote", topic=workload)
     with sidecar, concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as pool:
-        if not wait_until(lambda: sidecar.status().get("leader"), 60):
-            raise Problem(f"the sidecar did not become the leader:\n{sidecar.last_words()}")
+        with pymongo.MongoClient(mongo.uri) as client:  # a first event, so that the election is not measured
+            client.bench[workload].update_one({"_id": 0}, {"$inc": {"version": 1}})
+        if not wait_until(lambda: sidecar.status().get("published_events_total"), 60):
+            raise Problem(f"the sidecar publishes nothing:\n{sidecar.last_words()}")
         assert sidecar.pid
         meter = Meter([sidecar.pid])
         writing = pool.submit(write, mongo.uri, workload, workload, seconds)

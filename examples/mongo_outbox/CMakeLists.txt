@@ -4,7 +4,7 @@ if(NOT TARGET mongo::mongoc_shared)
   return()
 endif()
 
-add_library(mongo_outbox_events STATIC document.cc event.cc)
+add_library(mongo_outbox_events STATIC document.cc event.cc json.cc)
 target_include_directories(mongo_outbox_events PUBLIC ${PROJECT_SOURCE_DIR}/examples)
 target_link_libraries(mongo_outbox_events PUBLIC daybook::base mongo::bson_shared
                       PRIVATE absl::str_format daybook_warnings)

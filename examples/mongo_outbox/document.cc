@@ -34,6 +34,7 @@ std::vector<std::pair<std::string_view, Value>> Value::fields() const {
   std::vector<std::pair<std::string_view, Value>> fields;
   bson_iter_t field;
   if (!Iterate(field)) return fields;
+  fields.reserve(16);
   while (bson_iter_next(&field)) fields.emplace_back(bson_iter_key(&field), Value(*bson_iter_value(&field)));
   return fields;
 }

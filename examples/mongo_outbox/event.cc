@@ -1,7 +1,6 @@
 #include "mongo_outbox/event.h"
 
 #include <algorithm>
-#include <optional>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -15,32 +14,6 @@ namespace mongo_outbox {
 namespace {
 
 constexpr std::size_t kAttributeBytesMax = 256;
-constexpr std::int64_t kYear10000Ms = 253'402'300'800'000;
-
-// Returns nullopt if a name or a string is not UTF-8.
-std::optional<std::string> ToJson(const Document& document, decltype(&bson_as_json) convert) {
-  const std::unique_ptr<char, decltype(&bson_free)> json(convert(document.get(), nullptr), bson_free);
-  return json ? std::optional<std::string>(json.get()) : std::nullopt;
-}
-
-// Copies a document without the omitted paths. A path applies to every element of an array.
-Document PublicPart(Value parent, const std::string& prefix, const std::vector<std::string>& omit) {
-  const bool is_array = parent.is(BSON_TYPE_ARRAY);
-  Document copy = is_array ? Document::Array() : Document();
-  for (const auto& [name, value] : parent.fields()) {
-    const std::string path = is_array || omit.empty() ? "" : prefix + std::string(name);
-    if (std::binary_search(omit.begin(), omit.end(), path)) continue;
-    if (value.is(BSON_TYPE_DOCUMENT) || value.is(BSON_TYPE_ARRAY)) {
-      copy.Add(name, PublicPart(value, is_array ? prefix : path + ".", omit));
-    } else if (value.is(BSON_TYPE_DATE_TIME) && value.raw().value.v_datetime >= kYear10000Ms) {
-      // libbson 1.23 would write a five-digit year, which Extended JSON does not allow.
-      copy.Add(name, Document("$date", Document("$numberLong", absl::StrCat(value.raw().value.v_datetime))));
-    } else {
-      copy.Add(name, value);
-    }
-  }
-  return copy;
-}
 
 bool IsAttribute(std::string_view text) {
   return !text.empty() && text.size() <= kAttributeBytesMax && daybook::IsValidUtf8(text) &&
@@ -58,11 +31,8 @@ std::string KeyText(Value key) {
   if (key.is(BSON_TYPE_OID)) return daybook::ToHex({reinterpret_cast<const char*>(key.raw().value.v_oid.bytes), 12});
   if (key.is(BSON_TYPE_INT32) || key.is(BSON_TYPE_INT64)) return absl::StrCat(key.number());
   if (!NeedsQuotes(key.text())) return std::string(key.text());
+  if (const auto json = ToJson(key, JsonMode::kCanonical); json && IsAttribute(*json)) return *json;
   const Document wrapped("", key);
-  if (const auto json = ToJson(wrapped, bson_as_canonical_extended_json)) {
-    std::string text = json->substr(7, json->size() - 9);  // { "" : KEY }
-    if (IsAttribute(text)) return text;
-  }
   return "#" + daybook::ToHex(
                    daybook::Sha256({reinterpret_cast<const char*>(bson_get_data(wrapped.get())), wrapped.get()->len}));
 }
@@ -73,9 +43,8 @@ std::string IdOf(const std::string& name) {
 }
 
 void AddData(const EventFormat& format, Value document, Document& event) {
-  const auto json = ToJson(PublicPart(document, "", format.omit),
-                           format.is_canonical ? bson_as_canonical_extended_json : bson_as_relaxed_extended_json);
-  if (!json || !daybook::IsValidUtf8(*json)) {
+  const auto json = ToJson(document, format.json, format.omit);
+  if (!json) {
     event.Add("reason", "INVALID_DOCUMENT", "error", "The document has text that is not UTF-8. Correct the document.");
   } else if (json->size() > kDataBytesMax) {
     event.Add("reason", "DOCUMENT_TOO_LARGE", "error",
@@ -96,7 +65,7 @@ Document Nested(std::string_view path, const std::string& value) {
 
 std::string EventFormat::ToString() const {
   return absl::StrCat("--source=", source, " --entity=", entity, " --omit=", absl::StrJoin(omit, ","),
-                      " --json=", is_canonical ? "canonical" : "relaxed");
+                      " --json=", json == JsonMode::kCanonical ? "canonical" : "relaxed");
 }
 
 std::string SubjectOf(const EventFormat& format, Value key) { return format.entity + "/" + KeyText(key); }

@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "mongo_outbox/document.h"
+#include "mongo_outbox/json.h"
 
 namespace mongo_outbox {
 
@@ -19,7 +20,7 @@ struct EventFormat {
   std::string entity;
   std::string type_field;         // a dotted path; "" = none
   std::vector<std::string> omit;  // dotted paths, sorted
-  bool is_canonical = false;
+  JsonMode json = JsonMode::kRelaxed;
 
   // Returns the flags in which a backfill must agree with the sidecar.
   std::string ToString() const;

@@ -122,12 +122,16 @@ absl::StatusOr<std::int64_t> Outbox::Republish(const std::string& feed, const st
     return absl::NotFoundError("the feed " + feed + " of " + collection_.ToString() +
                                " has no events since then. Check --since, --collection and --name");
   }
-  DAYBOOK_ASSIGN_OR_RETURN(const Document oldest, Find(AllBatches(feed), Document("_id", 1), 1));
-  if (const Timestamp expired = oldest["0.previous_until"].time();
-      expired != Timestamp() && since.millis() <= expired.millis()) {
-    return absl::OutOfRangeError("the events up to " + daybook::FormatTimestamp(expired) +
-                                 " have expired. Choose a later --since, or run a backfill with a new --name");
-  }
+  const auto check_kept = [&]() -> absl::Status {
+    DAYBOOK_ASSIGN_OR_RETURN(const Document oldest, Find(AllBatches(feed), Document("_id", 1), 1));
+    if (const Timestamp expired = oldest["0.previous_until"].time();
+        expired != Timestamp() && since.millis() <= expired.millis()) {
+      return absl::OutOfRangeError("the events up to " + daybook::FormatTimestamp(expired) +
+                                   " have expired. Choose a later --since, or run a backfill with a new --name");
+    }
+    return absl::OkStatus();
+  };
+  DAYBOOK_RETURN_IF_ERROR(check_kept());
   const Document request("collection", collection_.name, "feed", feed, "since", since, "reason", settings_.reason,
                          "user", user, "requested_at", Now());
   Document record("insert", "republish_requests", "documents", Document::Array(request));
@@ -143,6 +147,7 @@ absl::StatusOr<std::int64_t> Outbox::Republish(const std::string& feed, const st
   DAYBOOK_ASSIGN_OR_RETURN(
       const Document response,
       client_.Write(collection_.database, Document("update", collection_.name, "updates", updates)));
+  DAYBOOK_RETURN_IF_ERROR(check_kept());  // the oldest batches may have expired meanwhile
   return response["n"].number();
 }
 

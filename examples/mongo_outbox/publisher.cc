@@ -52,20 +52,22 @@ absl::StatusOr<Publisher::Counts> Publisher::Publish(const Document& batches) {
 absl::Status Publisher::Send(std::string_view topic, std::string_view source, Value event, Counts& counts) {
   const std::string_view subject = event["subject"].text();
   const std::string_view data = event["data"].text();
-  headers_.Clear();
-  headers_.Add("content-type", "application/json");
-  headers_.Add("ce_specversion", "1.0");
-  headers_.Add("ce_id", event["id"].text());
-  headers_.Add("ce_source", source);
-  headers_.Add("ce_type", event["type"].text());
-  headers_.Add("ce_subject", subject);
-  headers_.Add("ce_time", daybook::FormatTimestamp(event["time"].time()));
-  headers_.Add("ce_sequence", event["sequence"].text());
+  const std::string time = daybook::FormatTimestamp(event["time"].time());
+  const bus::Header headers[] = {
+      {"content-type", "application/json"},
+      {"ce_specversion", "1.0"},
+      {"ce_id", event["id"].text()},
+      {"ce_source", source},
+      {"ce_type", event["type"].text()},
+      {"ce_subject", subject},
+      {"ce_time", time},
+      {"ce_sequence", event["sequence"].text()},
+  };
   std::size_t bytes = kFramingBytes + subject.size() + data.size();
-  for (const auto& [name, value] : headers_.view()) bytes += name.size() + value->size();
+  for (const auto& [name, value] : headers) bytes += name.size() + value->size();
   if (!data.empty() && bytes <= static_cast<std::size_t>(settings_.event_bytes_max)) {
     ++counts.events;
-    return producer_->Send({.topic = topic, .key = subject, .value = data, .headers = headers_.view()});
+    return producer_->Send({.topic = topic, .key = subject, .value = data, .headers = headers});
   }
 
   ++counts.dead_letters;
@@ -81,7 +83,7 @@ absl::Status Publisher::Send(std::string_view topic, std::string_view source, Va
   // Dead letters without an offset are told apart by their value.
   const std::string value = absl::StrCat(R"({"id":")", std::string(event["id"].text()), R"("})");
   const bus::Record record{
-      .topic = topic, .offset = bus::Offset(-1), .key = subject, .value = value, .headers = headers_.view()};
+      .topic = topic, .offset = bus::Offset(-1), .key = subject, .value = value, .headers = headers};
   bus::HeaderList letter_headers;
   return producer_->Send(bus::MakeDeadLetter(record, {kProgram, "VALUE_CONVERTER", cause},
                                              bus::DeadLetterTopic(settings_.dead_letter_prefix()), letter_headers));

@@ -37,7 +37,6 @@ class Publisher {
   daybook::bus::Bus& bus_;
   std::unique_ptr<daybook::bus::TransactionalProducer> producer_;
   std::set<std::string> prepared_topics_;
-  daybook::bus::HeaderList headers_;
 };
 
 }  // namespace mongo_outbox

@@ -68,12 +68,12 @@ std::string PercentEncoded(const std::string& text) {
 absl::StatusOr<EventFormat> ReadFormat(const Collection& collection) {
   const std::string json = absl::AsciiStrToLower(Trimmed(FLAGS_json));
   EventFormat format{Trimmed(FLAGS_source), Trimmed(FLAGS_entity), Trimmed(FLAGS_type_field), FlagValue(FLAGS_omit),
-                     json == "canonical"};
+                     json == "canonical" ? JsonMode::kCanonical : JsonMode::kRelaxed};
   if (format.source.empty())
     format.source = "/mongodb/" + PercentEncoded(collection.database) + "/" + PercentEncoded(collection.name);
   std::erase(format.omit, "");
   std::sort(format.omit.begin(), format.omit.end());
-  absl::Status valid = Require(format.is_canonical || json == "relaxed", "--json must be relaxed or canonical");
+  absl::Status valid = Require(json == "canonical" || json == "relaxed", "--json must be relaxed or canonical");
   valid.Update(Require(IsName(format.entity), "--entity must be 1 to 200 letters, digits or ._-, such as quote"));
   valid.Update(Require(
       format.source.size() <= 1000 && std::all_of(format.source.begin(), format.source.end(), absl::ascii_isgraph),

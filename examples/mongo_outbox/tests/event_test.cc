@@ -60,30 +60,35 @@ TEST_F(MongoEventTest, AnOldOrUnusableTypeFieldGivesTheGenericType) {
 
 TEST_F(MongoEventTest, ADeleteCarriesTheLastState) {
   EXPECT_EQ(Field("delete", "type"), "quote.deleted");
-  EXPECT_EQ(Field("delete", "data"), R"({ "_id" : 7, "kind" : "quote.bound" })");
+  EXPECT_EQ(Field("delete", "data"), R"({"_id":7,"kind":"quote.bound"})");
 }
 
 TEST_F(MongoEventTest, OmitsExactlyTheNamedPathsAlsoInsideArrays) {
   format_.omit = {"cars.score", "cov"};
-  EXPECT_EQ(Field("insert", "data"), R"({ "_id" : 7, "cover" : 1, "score" : 9, "cars" : [ { "seats" : 2 } ] })");
+  EXPECT_EQ(Field("insert", "data"), R"({"_id":7,"cover":1,"score":9,"cars":[{"seats":2}]})");
   format_.omit = {"cover", "score"};
-  EXPECT_EQ(Field("insert", "data"), R"({ "_id" : 7, "cars" : [ { "seats" : 2, "score" : 5 } ] })");
+  EXPECT_EQ(Field("insert", "data"), R"({"_id":7,"cars":[{"seats":2,"score":5}]})");
 }
 
 TEST_F(MongoEventTest, AnOmittedTypeFieldStillSetsTheType) {
   format_.omit = {"kind"};
   EXPECT_EQ(Field("insert with type", "type"), "quote.requested");
-  EXPECT_EQ(Field("insert with type", "data"), R"({ "_id" : 7 })");
+  EXPECT_EQ(Field("insert with type", "data"), R"({"_id":7})");
 }
 
 TEST_F(MongoEventTest, WritesRelaxedOrCanonicalExtendedJson) {
   for (const char* part :
-       {R"("big" : 9007199254740993)", R"({ "$numberDouble" : "NaN" })", R"("a\u0000b")",
+       {R"("big":9007199254740993)", R"({ "$numberDouble" : "NaN" })", R"("a\u0000b")",
         R"({ "$numberDecimal" : "0.10" })", R"({ "$date" : { "$numberLong" : "253402300800000" } })"}) {
     EXPECT_THAT(Field("values", "data"), HasSubstr(part));
   }
-  format_.is_canonical = true;
-  EXPECT_THAT(Field("values", "data"), HasSubstr(R"("big" : { "$numberLong" : "9007199254740993" })"));
+  format_.json = JsonMode::kCanonical;
+  EXPECT_THAT(Field("values", "data"), HasSubstr(R"("big":{ "$numberLong" : "9007199254740993" })"));
+}
+
+TEST_F(MongoEventTest, PlainJsonIsWrittenAsItWasRead) {
+  const std::string json = R"({"a\"\\":[0.1,1.0,-0.0,1e+300,-5,true,false,null,[],{}],"":"é\u001f"})";
+  EXPECT_EQ(ToJson(Parse(json).view(), JsonMode::kRelaxed), json);
 }
 
 TEST_F(MongoEventTest, SequencesSortAsText) {
@@ -110,7 +115,7 @@ TEST_F(MongoEventTest, DifferentKeysHaveDifferentShortSubjects) {
   std::set<std::string> subjects;
   for (const std::string& key : std::vector<std::string>{
            "-1", R"("-1")", R"("\"-1\"")", "1.5", R"("1.5")", "true", R"("true")", "null", R"("null")", R"("")", "{}",
-           R"("{ }")", hex, R"({"$oid":)" + hex + "}", long_text + "a\"", long_text + "b\""}) {
+           R"("{}")", hex, R"({"$oid":)" + hex + "}", long_text + "a\"", long_text + "b\""}) {
     EXPECT_TRUE(subjects.insert(Subject(key)).second) << key;
     EXPECT_LT(Subject(key).size(), 100U);
   }

@@ -65,8 +65,6 @@ class SidecarTest(Case):
         self.quotes.insert_one({"_id": 1})
         self.assertIn("stored 1 documents", self.backfill(sidecar))
         self.reader().wait_for(1)
-        sidecar.stop()
-        sidecar.start()
         self.eventually(lambda: not self.outbox.find_one({"events": {"$exists": True}}))
         self.assertIn("nothing was added", self.backfill(sidecar))
         with self.refused("have expired"):

@@ -7,7 +7,7 @@ daybook_module(app
           json_fields.h json_text.h lag_board.h local_only.h long_reads.h masked_json.h message_json.h model_pages.h
           operation.h parked_letters.h partition_metrics.h process_metrics.h process_watch.h read_model_status.h
           schemas.h settings.h shared_log.h state_page.h status_json.h tracing.h verify.h write_head.h
-          internal/declaration_checks.h internal/data_copy.h
+          internal/declaration_checks.h internal/data_copy.h schedule.h ticks.h
   SOURCES admin_server.cc admission.cc answer_metrics.cc answers.cc app.cc app_main.cc batch.cc build_id.cc caller.cc
           canonical_json.cc checkpoints.cc conditions.cc data_directory.cc data_wait.cc dead_letter_pages.cc
           edge_settings.cc edges.cc engine.cc event_page.cc extension.cc first_load.cc health_watch.cc host.cc
@@ -24,6 +24,7 @@ daybook_module(app
           key_reuse.cc internal/assembly.cc
           internal/schema_check.cc internal/schema_version.cc internal/upcast_page.cc
           internal/command_gate.cc internal/status_registry.cc
+          app_every.cc schedule.cc ticks.cc internal/ticker.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe
          daybook::process daybook::projection daybook::rocks daybook::runtime protobuf::libprotobuf
   PRIVATE daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json)
@@ -60,8 +61,8 @@ if(DAYBOOK_BUILD_TESTS)
     $<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>)
   add_dependencies(access_test daybook_rpc_proto)
   daybook_add_protos(daybook_saga_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
-    PROTOS saga_test/v1/accounts.proto)
-  daybook_test(saga_test SOURCES tests/saga_service_test.cc tests/saga_test.cc
+    PROTOS saga_test/v1/accounts.proto ticks_test/v1/ledger.proto)
+  daybook_test(saga_test SOURCES tests/saga_service_test.cc tests/saga_test.cc tests/ticks_test.cc
     DEPS daybook::app daybook::http_testing daybook::process_testing daybook::testing daybook_saga_test_proto)
   daybook_add_protos(daybook_versioning_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS versioning_test/v1/contacts.proto)

@@ -21,6 +21,7 @@
 #include "daybook/app/extension.h"
 #include "daybook/app/internal/declaration_checks.h"
 #include "daybook/app/internal/service_parts.h"
+#include "daybook/app/schedule.h"
 #include "daybook/app/settings.h"
 #include "daybook/codec/upcasters.h"
 #include "daybook/core/aggregate.h"
@@ -136,6 +137,11 @@ class App {
   // when it is enabled again.
   template <RunnableProcess P, Aggregate... As>
   App& ProcessIf(std::function<std::optional<process::From>()> from);
+
+  // Stores one daybook.v1.TimePassed in the stream clock/NAME for each due time, also in a cluster. Process managers
+  // and read models take it from the aggregate Ticks (ticks.h). A new name starts with the service, and a known one
+  // continues after its last tick. Schedules run under Main and Start, but not under Open.
+  App& Every(std::string_view name, Schedule schedule, Missed missed = Missed::kAll);
 
   // Adds a route that sends its request body to the aggregate as a command C.
   template <Aggregate A, class C>

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
+#include "daybook/app/ticks.h"
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -49,7 +50,9 @@ CommandService CommandServiceOf(const App& app, const KafkaTopics& topics) {
     const auto is_its_todo_list = [&](const auto& model) { return model.process == aggregate.category; };
     if (std::any_of(models.begin(), models.end(), is_its_todo_list)) continue;
     const std::string prefix = absl::StrCat(service.name, ".", aggregate.category);
-    if (topics.command_topics.empty()) service.command_topics.push_back(prefix + ".commands.v1");
+    if (topics.command_topics.empty() && !app::internal::StoresTicks(aggregate)) {
+      service.command_topics.push_back(prefix + ".commands.v1");
+    }
     if (topics.routes.empty()) service.routes.push_back({aggregate.category, prefix + ".events.v1", "", nullptr});
   }
   return service;

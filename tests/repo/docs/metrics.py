@@ -25,7 +25,7 @@ HEAD = ("Metric", "Type", "Labels", "Meaning")
 # The section of the metrics in each file. The first match counts.
 SECTIONS = {
     FRAMEWORK: {"app/answer": "HTTP and gRPC", "app/partition": "Commands", "app/(read_model|lag)": "Read models",
-                "app/process_metrics": "Process managers", "app/|observe/": "General",
+                "app/process_metrics": "Process managers", "app/app_every": "Ticks", "app/|observe/": "General",
                 "topics/cluster|cluster/": "Cluster", "topics/command": "Command service",
                 "topics/internal/(query|remote)": "Query service", "capture/": "Change data capture",
                 "bus/|topics/": "Kafka clients", "subscriptions/": "Subscriptions", "erasure/": "Erasure"},

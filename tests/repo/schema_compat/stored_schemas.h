@@ -14,6 +14,7 @@
 #include "daybook/v1/outcome.pb.h"
 #include "daybook/v1/process.pb.h"
 #include "daybook/v1/saga.pb.h"
+#include "daybook/v1/ticks.pb.h"
 #include "google/protobuf/descriptor.pb.h"
 
 namespace daybook {
@@ -25,6 +26,7 @@ inline google::protobuf::FileDescriptorSet StoredSchemas() {
       v1::Outcome::descriptor()->file(),
       v1::ProcessState::descriptor()->file(),
       v1::SagaState::descriptor()->file(),
+      v1::TimePassed::descriptor()->file(),
       beneficiary::types::v1::Details::descriptor()->file(),
       beneficiary::events::v1::BeneficiaryRegistered::descriptor()->file(),
       beneficiary::state::v1::BeneficiaryState::descriptor()->file(),

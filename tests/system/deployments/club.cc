@@ -1,5 +1,6 @@
 // A service with every feature. Nothing in it depends on the deployment. It is compiled as two releases: the second
 // one replaces an event type and a read model.
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -13,6 +14,7 @@
 
 #include "club/v1/club.pb.h"
 #include "daybook/app/app.h"
+#include "daybook/app/ticks.h"
 #include "daybook/base/config.h"
 #include "daybook/core/projection.h"
 #include "daybook/erasure/sweep.h"
@@ -22,6 +24,7 @@
 #include "daybook/topics/kafka.h"
 
 DAYBOOK_FLAG(std::string, partner_address, "Cards", "", "host:port of the partner that issues cards");
+DAYBOOK_FLAG(bool, ticks, "Ticks", false, "store a tick every second, from the second release on");
 
 namespace club {
 namespace {
@@ -126,6 +129,16 @@ struct Members {
   }
 };
 
+struct LastTicks {
+  static constexpr std::string_view kName = "last_ticks.v1";
+  using RowMessage = daybook::v1::TimePassed;
+
+  static void On(const Recorded<daybook::v1::ScheduleStarted>&, ViewWriter&) {}
+  static void On(const Recorded<RowMessage>& tick, ViewWriter& out) {
+    out.Put(tick.event.name(), tick.event.SerializeAsString());
+  }
+};
+
 // Calls the partner until it issues the card.
 struct Issuing {
   static constexpr std::string_view kCategory = "issuing";
@@ -204,7 +217,19 @@ daybook::App MakeClub() {
   return app;
 }
 
+void AddTicks(daybook::App& app) {
+  app.Add<daybook::Ticks>();
+  if (kIsUpgraded) app.Every("second", std::chrono::seconds(1));
+  app.Project<LastTicks, daybook::Ticks>();
+  app.View<LastTicks, daybook::v1::TimePassed>("/ticks/{name}");
+}
+
 }  // namespace
 }  // namespace club
 
-int main(int argc, char** argv) { return club::MakeClub().Main(argc, argv); }
+int main(int argc, char** argv) {
+  daybook::App app = club::MakeClub();
+  // Declarations come before the settings are parsed.
+  if (std::count(argv, argv + argc, std::string_view("--ticks")) > 0) club::AddTicks(app);
+  return app.Main(argc, argv);
+}

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 
 from stack.base import HOST, free_ports
 from tests.system.deployments.partner import Partner
-from tests.system.deployments.topics import EVENTS, Topics
+from tests.system.deployments.topics import EVENTS, TICKS, Topics
 from tests.system.service import Service
 
 FIRST_RELEASE, SECOND_RELEASE, TOOL = os.environ["DEPLOYMENTS_PROGRAMS"].split(os.pathsep)
@@ -60,6 +60,7 @@ class Deployment:
                  topics: Topics | None = None) -> None:
         self.backups = folder / "backups"
         self.partitions = partitions
+        self.has_ticks = partitions > 1  # some log must stay idle, because new events can hide a stall
         self.topics = topics
         self.partner = Partner()
         ports = list(free_ports(5 * (instances + len(queries))))
@@ -80,6 +81,9 @@ class Deployment:
             query.flags += ["--queries_only", f"--events_from={source}", *(kafka if source == "topics" else []),
                             f"--writes_address={','.join(instance.writes for instance in self.instances)}"]
             self.processes.append(query)
+        if self.has_ticks:
+            for process in self.processes:
+                process.flags.append("--ticks")
 
     def start(self) -> None:
         for process in self.processes:
@@ -93,11 +97,12 @@ class Deployment:
             process.start(SECOND_RELEASE)
         self.wait_until_ready()
 
-    def crash(self) -> None:
+    def crash(self, while_down: Callable[[], None]) -> None:
         """Kills and restarts each process."""
         for process in self.processes:
             assert process.service.process.poll() is None, f"{process.data_dir.name} has exited"
             process.service.kill()
+            while_down()
             process.start(SECOND_RELEASE)
         self.wait_until_ready()
 
@@ -127,7 +132,7 @@ class Deployment:
         instance = self.instances[0]
         instance.service.wait_unready("recreate the topics")
         instance.stop()
-        topics.delete(EVENTS)
+        topics.delete((EVENTS, TICKS))
         instance.start(SECOND_RELEASE)
 
     def wait_until_ready(self) -> None:

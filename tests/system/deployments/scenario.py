@@ -15,6 +15,7 @@ import grpc
 from stack import web
 from tests.data_fault import data_fault
 from tests.system.deployments.deployment import Deployment, Process
+from tests.system.deployments.topics import TICKS
 from tests.system.traces import files_with
 
 CLIENTS = [f"c{number}" for number in range(12)]
@@ -81,7 +82,7 @@ class Scenario:
         self.order_cards()
         self.restore(5)
         self.import_payments(range(7, 12))
-        self.deployment.crash()
+        self.crash()
         self.import_payments(range(10, LAST_MONTH + 1))  # the first two months are duplicates
         self.deployment.partner.is_up = True
         for process in self.deployment.processes:
@@ -220,6 +221,48 @@ class Scenario:
             check.assertEqual({row["months"][-1] for row in self.rows(self.deployment.instances[0])}, {month})
         self.pay_in_batch(range(month + 1, month + 2))  # callers resend their writes with the original keys
 
+    def crash(self) -> None:
+        """Kills each process in turn, while a subscriber follows the ticks."""
+        if not self.deployment.has_ticks:
+            self.deployment.crash(lambda: None)
+            return
+        if topics := self.deployment.topics:  # if this forged tick were accepted, no other would follow
+            far_future = bytes([2 << 3, *[0x80] * 7, 8])
+            topics.send([(str(uuid.uuid4()), "second", "daybook.v1.Tick", far_future)], "clock")
+        addresses = [instance.grpc for instance in self.deployment.instances]
+        ticks: list[daybook.Event] = []
+        with daybook.follow(addresses, types="daybook.v1.TimePassed", metadata=rights(), retry_for=90) as subscription:
+            pages = subscription.pages()
+
+            def has_tick_after(seconds: float) -> bool:
+                ticks.extend(next(pages).events)
+                return bool(ticks) and ticks[-1].data.due_us > seconds * 1e6
+
+            def await_tick() -> None:
+                wait_until(has_tick_after, "a new tick arrives", time.time())
+
+            await_tick()
+            self.deployment.crash(await_tick if len(addresses) > 1 else lambda: None)
+            await_tick()
+        self.check_ticks(ticks)
+
+    def check_ticks(self, ticks: list[daybook.Event]) -> None:
+        due = [tick.data.due_us for tick in ticks]
+        first = (ticks[0].data.previous_us // 10**6 + 1) * 10**6
+        check.assertEqual(due, list(range(first, due[-1] + 1, 10**6)), data_fault("a tick was lost or repeated"))
+
+        def shows_last(process: Process) -> bool:
+            response = web.ask(f"http://{process.http}/ticks/second", "GET", None, 60, rights())
+            return response.status == 200 and int(json.loads(response.body)["due_us"]) >= due[-1]
+
+        for process in self.deployment.processes:
+            wait_until(shows_last, "the read model has the last tick", process)
+        if topics := self.deployment.topics:
+            wait_until(lambda: len(topics.read_events(TICKS)) > len(ticks), "the ticks are published")
+            check.assertEqual(topics.read_events(TICKS)[1:len(ticks) + 1], [(tick.subject, tick.id) for tick in ticks],
+                              data_fault("the ticks on the topic differ from the log"))
+            check.assertNotIn("club.clock.commands.v1", topics.names())
+
     def wait_for_month(self, month: int) -> None:
         instance = self.deployment.instances[0]
         wait_until(lambda: all(month in row["months"] for row in self.rows(instance)), f"month {month} is paid")
@@ -242,7 +285,8 @@ class Scenario:
     def subscribe(self, instance: Process) -> dict[str, list[str]]:
         """Checks an instance's events, and returns their ids by subject."""
         events = []
-        with daybook.follow(instance.grpc, metadata=rights()) as subscription:
+        with daybook.follow(instance.grpc, types="club.*" if self.deployment.has_ticks else None,
+                            metadata=rights()) as subscription:
             for page in subscription.pages():
                 events += page.events
                 if page.caught_up:

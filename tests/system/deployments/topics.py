@@ -7,6 +7,7 @@ from confluent_kafka.admin import AdminClient
 
 COMMANDS = "club.member.commands.v1"
 EVENTS = "club.member.events.v1"
+TICKS = "club.clock.events.v1"
 TIMEOUT_S = 60
 
 
@@ -15,21 +16,21 @@ class Topics:
         self.bootstrap = bootstrap
         self._settings = {"bootstrap.servers": bootstrap, "broker.address.family": "v4", "enable.metrics.push": False}
 
-    def send(self, commands: list[tuple[str, str, str, bytes]]) -> None:
-        """Sends commands, each given as its id, member, type and payload."""
+    def send(self, commands: list[tuple[str, str, str, bytes]], category: str = "member") -> None:
+        """Sends commands, each given as its id, key, type and payload."""
         producer = Producer(self._settings | {"enable.idempotence": True})
-        for command_id, member, kind, payload in commands:
-            producer.produce(COMMANDS, key=member, value=payload, headers={
+        for command_id, key, kind, payload in commands:
+            producer.produce(COMMANDS, key=key, value=payload, headers={
                 "ce_specversion": "1.0", "ce_id": command_id, "ce_source": "/test", "ce_type": kind,
-                "ce_subject": f"member/{member}", "content-type": "application/protobuf"})
+                "ce_subject": f"{category}/{key}", "content-type": "application/protobuf"})
         assert producer.flush(TIMEOUT_S) == 0, "the broker did not accept all commands"
 
-    def read_events(self) -> list[tuple[str, str]]:
+    def read_events(self, topic: str = EVENTS) -> list[tuple[str, str]]:
         """Returns the subject and id of each committed event, without the placeholders of private ones."""
         consumer = Consumer(self._settings | {"group.id": "test", "enable.auto.commit": False, "fetch.wait.max.ms": 20,
                                               "isolation.level": "read_committed", "enable.partition.eof": True})
-        unread = set(consumer.list_topics(timeout=TIMEOUT_S).topics[EVENTS].partitions)
-        consumer.assign([TopicPartition(EVENTS, partition, 0) for partition in unread])
+        unread = set(consumer.list_topics(timeout=TIMEOUT_S).topics[topic].partitions)
+        consumer.assign([TopicPartition(topic, partition, 0) for partition in unread])
         events = []
         while unread:
             record = consumer.poll(TIMEOUT_S)
@@ -44,7 +45,11 @@ class Topics:
         consumer.close()
         return events
 
-    def delete(self, prefix: str = "club.") -> None:
+    def names(self) -> set[str]:
+        admin = AdminClient(self._settings)
+        return set(admin.list_topics(timeout=TIMEOUT_S).topics)
+
+    def delete(self, prefix: str | tuple[str, ...] = "club.") -> None:
         admin = AdminClient(self._settings)
         deadline = time.monotonic() + TIMEOUT_S
         while names := [name for name in admin.list_topics(timeout=TIMEOUT_S).topics if name.startswith(prefix)]:

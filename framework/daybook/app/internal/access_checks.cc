@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/access_rules.h"
 #include "daybook/app/local_only.h"
+#include "daybook/app/ticks.h"
 #include "daybook/base/status.h"
 
 namespace daybook::app::internal {
@@ -28,7 +29,8 @@ absl::Status CheckOwnerFields(const ServiceParts& parts) {
   };
   for (const AggregatePart& aggregate : parts.aggregates) {
     const bool is_process = aggregate.fold.empty->GetTypeName() == "daybook.v1.ProcessState";
-    if (is_process || std::ranges::count(parts.shared_categories, aggregate.category) > 0) continue;
+    if (is_process || StoresTicks(aggregate)) continue;
+    if (std::ranges::count(parts.shared_categories, aggregate.category) > 0) continue;
     DAYBOOK_RETURN_IF_ERROR(check(*aggregate.fold.empty, "the state of the aggregate " + aggregate.category,
                                   "call App::Shared<Aggregate>() instead"));
   }

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/app/internal/schema_version.h"
+#include "daybook/app/ticks.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -57,6 +58,10 @@ std::vector<SchemaChange> ChangesOf(const v1::StoredType& type, const std::vecto
   const v1::StoredType* const now = versions.back().Find(type);
   if (now == nullptr) {
     if (previous == nullptr || !type.path().empty()) return {};  // a process manager may be removed
+    if (type.type() == codec::TypeName<v1::ScheduleStarted>() || type.type() == codec::TypeName<v1::TimePassed>()) {
+      return {
+          {type.type(), "can no longer be read. Replace the last App::Every with App::Add<daybook::Ticks>()", true}};
+    }
     const std::string owner = type.category().empty() ? "its aggregate" : "the aggregate " + type.category();
     return {{type.type(), absl::StrCat("can no longer be read. Keep it in ", owner, ", or add an upcaster"), true}};
   }

@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/app/ticks.h"
 #include "daybook/base/status.h"
 #include "daybook/runtime/noted_processes.h"
 
@@ -70,9 +71,7 @@ absl::Status CheckNoProcessesRan(store::EventStore& log, const CommandSideOption
       "), which this program does not have: start the one that has them, or choose another directory for this one"));
 }
 
-}  // namespace
-
-absl::StatusOr<std::unique_ptr<app::Engine>> OpenCommandEngine(const CommandSideOptions& side,
+absl::StatusOr<std::unique_ptr<app::Engine>> OpenLogOnlyEngine(const CommandSideOptions& side,
                                                                app::EngineOptions options) {
   options.data_dir = side.data_dir;
   options.outcome_retention = side.outcome_retention;
@@ -87,9 +86,20 @@ absl::StatusOr<std::unique_ptr<app::Engine>> OpenCommandEngine(const CommandSide
   return app::Engine::Open(ServicePartsOf(side.service), std::move(options));
 }
 
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<app::Engine>> OpenCommandEngine(const CommandSideOptions& side,
+                                                               app::EngineOptions options) {
+  if (std::ranges::any_of(side.service.aggregates.parts, app::internal::StoresTicks)) {
+    return absl::InvalidArgumentError(
+        "RunCommands and CommandSide do not run the schedules of App::Every. Use App::Main with topics::Kafka()");
+  }
+  return OpenLogOnlyEngine(side, std::move(options));
+}
+
 absl::StatusOr<std::unique_ptr<app::Engine>> OpenEngineForRecovery(CommandSideOptions side) {
   for (const auto& part : side.service.aggregates.parts) side.service.routes.emplace_back().category = part.category;
-  return OpenCommandEngine(side);
+  return OpenLogOnlyEngine(side, {});
 }
 
 }  // namespace daybook::topics::internal

@@ -12,6 +12,7 @@
 #include "absl/synchronization/notification.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/first_load.h"
+#include "daybook/app/ticks.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/backoff.h"
 #include "daybook/base/internal/periodic_task.h"
@@ -161,6 +162,7 @@ absl::Status QueryRole::Configure(app::EngineOptions& engine, app::Host& host) {
   expected_.addresses = options_.writes.addresses();
   expected_.supplies_events = is_direct();
   for (const app::internal::AggregatePart& aggregate : parts.aggregates) {
+    if (app::internal::StoresTicks(aggregate)) continue;  // unrelated services have it too
     if (!StoresProcesses(aggregate)) expected_.categories.push_back(aggregate.category);
   }
   if (is_direct() || !expected_.addresses.empty()) {

@@ -11,6 +11,7 @@
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/forwarding_bus.h"
+#include "daybook/topics/internal/command_engine.h"
 #include "daybook/topics/internal/query_source_file.h"
 #include "daybook/topics/kafka.h"
 #include "daybook/topics/tests/cluster_instance.h"
@@ -252,7 +253,8 @@ TEST_P(CommandRoleTest, ABrokerOutageDoesNotTakeTheApiOutOfService) {
 
 INSTANTIATE_TEST_SUITE_P(Partitions, CommandRoleTest, ::testing::Values(1, 3));
 
-std::string KafkaSettingsError(const std::string& flags, std::size_t partitions = 1, topics::KafkaTopics names = {}) {
+std::string KafkaSettingsError(const std::string& flags, std::size_t partitions = 1, topics::KafkaTopics names = {},
+                               App app = TabsAndAccounts()) {
   const absl::FlagSaver saved;
   for (const absl::string_view flag : absl::StrSplit(flags, ' ', absl::SkipEmpty())) {
     const std::pair<std::string, std::string> parts = absl::StrSplit(flag, '=');
@@ -260,7 +262,6 @@ std::string KafkaSettingsError(const std::string& flags, std::size_t partitions 
     EXPECT_TRUE(
         absl::FindCommandLineFlag(parts.first)->ParseFrom(parts.second.empty() ? "true" : parts.second, &error));
   }
-  App app = TabsAndAccounts();
   app.With(topics::Kafka(std::move(names))).Process<Waiter, process::From::kBeginning, Tab>();
   app::Settings settings;
   settings.partitions = partitions;
@@ -283,6 +284,24 @@ TEST(KafkaSettingsTest, CombinationsThatCannotWorkAreRefused) {
   EXPECT_THAT(KafkaSettingsError("recover_from_topics" + brokers, 2), HasSubstr("one partition"));
   EXPECT_THAT(KafkaSettingsError("publish_events" + brokers, 1, {.routes = {{"tab", "events", "", nullptr}}}),
               HasSubstr("account has no event topic"));
+}
+
+TEST(KafkaSettingsTest, ExplicitRoutesMustIncludeTheTicks) {
+  topics::KafkaTopics names = {.routes = {{"tab", "tabs", "", nullptr}, {"account", "accounts", "", nullptr}}};
+  const auto error = [&] {
+    return KafkaSettingsError("publish_events kafka_brokers=127.0.0.1:1", 1, names,  // never contacted
+                              std::move(TabsAndAccounts().Every("hour", absl::Hours(1))));
+  };
+  EXPECT_THAT(error(), HasSubstr("clock has no event topic"));
+  names.routes.push_back({"clock", "ticks", "", nullptr});
+  EXPECT_EQ(error(), "");
+}
+
+TEST(CommandEngineTest, RefusesSchedulesThatItWouldNotRun) {
+  topics::CommandSideOptions side;
+  side.service.aggregates = topics::AggregatesOf(TabsAndAccounts().Every("hour", absl::Hours(1)));
+  EXPECT_THAT(topics::internal::OpenCommandEngine(side).status().ToString(), HasSubstr("do not run the schedules"));
+  EXPECT_EQ(topics::internal::OpenEngineForRecovery(side).status(), absl::OkStatus());
 }
 
 TEST(KafkaSettingsTest, TheDirectoryOfAQueryServiceNeedsItsFlag) {

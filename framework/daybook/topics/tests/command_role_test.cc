@@ -7,6 +7,7 @@
 #include "absl/flags/reflection.h"
 #include "absl/strings/str_split.h"
 #include "daybook/app/status_json.h"
+#include "daybook/app/ticks.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/subscriptions/tests/listening.h"
@@ -189,6 +190,32 @@ TEST_P(CommandRoleTest, AClusterComparesAReplicaThatArrivesLaterBeforeItLeads) {
   ASSERT_TRUE(ClusterReports("TOPIC_AHEAD_OF_LOG"));
   ExpectEveryPartitionRefuses();
   service_.Stop();
+}
+
+TEST_P(CommandRoleTest, AnInstanceWithSomeReplicasStoresTheTicksThatItLeads) {
+  struct Joining final : app::Extension {
+    absl::Status Configure(app::EngineOptions& options, app::Host&) override {
+      options.shared_log = std::move(log);
+      return absl::OkStatus();
+    }
+    absl::Status Start(app::Engine& engine, app::Host&) override {
+      ticks = &engine.executor<Ticks>();
+      return absl::OkStatus();
+    }
+    std::shared_ptr<app::SharedLog> log;
+    runtime::Executor<Ticks>* ticks = nullptr;
+  };
+  auto extension = std::make_unique<Joining>();
+  Joining& joining = *extension;
+  joining.log = topics::ClusterInstanceOptions(*bus_, GetParam(), 2).shared_log;
+  service_.settings.edges.drain_timeout = absl::ZeroDuration();  // no other instance takes over
+  App app = TabsAndAccounts();
+  const auto running = app.Every("second", absl::Seconds(1)).With(std::move(extension)).Start(service_.settings);
+  ASSERT_EQ(running.status(), absl::OkStatus());
+  EXPECT_TRUE(Eventually([&] {
+    const auto loaded = joining.ticks->Load("second");
+    return loaded.ok() && loaded->revision > Revision(1);
+  }));
 }
 
 TEST_P(CommandRoleTest, AClusterStopsWhenAnotherLogPublishesToItsTopics) {

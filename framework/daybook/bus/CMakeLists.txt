@@ -26,7 +26,8 @@ daybook_module(bus_runtime
           internal/decided_commands.cc internal/log_recovery.cc internal/partition_reader.cc internal/state_record.cc
           internal/topic_tail.cc internal/topic_watch.cc source_owner.cc
           internal/event_substitute.cc internal/fenced_writer.cc internal/offset_reader.cc
-          internal/publisher_checkpoint.cc internal/command_positions.cc internal/direct_capture.cc
+          internal/publisher_checkpoint.cc internal/command_positions.cc
+          internal/offset_gaps.cc internal/direct_capture.cc
           internal/erasing_types.cc internal/route_checks.cc internal/topic_receipt.cc
   PUBLIC daybook::bus daybook::codec daybook::runtime absl::flat_hash_map
   PRIVATE daybook::proto absl::flat_hash_set absl::synchronization)

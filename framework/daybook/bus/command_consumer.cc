@@ -19,6 +19,7 @@
 #include "daybook/bus/internal/answered_offsets.h"
 #include "daybook/bus/internal/command_positions.h"
 #include "daybook/bus/internal/direct_capture.h"
+#include "daybook/bus/internal/offset_gaps.h"
 
 namespace daybook::bus {
 namespace {
@@ -137,6 +138,8 @@ struct CommandConsumer::Impl {
   std::size_t WaitForRoom();
   void WaitUntilAnswered();
   void StoreMovedPositions();
+  void StoreGaps();
+  void StoreInputs(const internal::CommandPositions::Inputs& inputs);
   void NoteLag(const Consumer& consumer);
   void Wait(absl::Duration delay);
 
@@ -162,6 +165,8 @@ struct CommandConsumer::Impl {
 
   // The reader's thread only.
   std::optional<internal::CommandPositions> positions;
+  std::optional<internal::OffsetGaps> gaps;
+  absl::Duration gaps_stored_at;  // monotonic
   internal::DirectCapture direct_capture;
   absl::Duration stored_at;                   // monotonic
   std::optional<std::uint64_t> catch_up_end;  // the ends of the topics when they were first reached
@@ -248,7 +253,9 @@ absl::Status CommandConsumer::Impl::ReadFromStoredPositions() {
   DAYBOOK_RETURN_IF_ERROR(LoadPositions(*consumer));
   if (!has_forgotten) DAYBOOK_RETURN_IF_ERROR(ForgetPositions(*consumer));
   has_forgotten = has_forgotten || (!options.log_is_shared && std::count(terms.begin(), terms.end(), 0U) == 0);
-  DAYBOOK_RETURN_IF_ERROR(consumer->AssignTopics(options.topics, positions->Begin(), options.assign_timeout));
+  std::vector<bus::Start> starts = positions->Begin();
+  gaps.emplace(logs, terms, starts);
+  DAYBOOK_RETURN_IF_ERROR(consumer->AssignTopics(options.topics, starts, options.assign_timeout));
   {
     absl::MutexLock lock(&mu);
     assignment = absl::OkStatus();
@@ -325,7 +332,9 @@ absl::Status CommandConsumer::Impl::Take(Consumer& consumer) {
   poll.timeout = kPatience;
   DAYBOOK_ASSIGN_OR_RETURN(RecordBatch polled, consumer.Poll(poll));
   const auto batch = std::make_shared<const RecordBatch>(std::move(polled));
-  DAYBOOK_RETURN_IF_ERROR(positions->Verify(*batch, consumer.Progress()));
+  const std::vector<PartitionProgress> progress = consumer.Progress();
+  DAYBOOK_RETURN_IF_ERROR(positions->Verify(*batch, progress));
+  gaps->Observe(*batch, progress);
   for (std::size_t i = 0; i < batch->size(); ++i) {
     Execute({.batch = batch, .index = i, .offsets = nullptr, .source_time = std::nullopt});
     absl::MutexLock lock(&mu);
@@ -334,12 +343,13 @@ absl::Status CommandConsumer::Impl::Take(Consumer& consumer) {
   positions->Pass(*batch);
   // With several logs, every record moves every position, and storing each at once would multiply the commits.
   if (logs.size() == 1 ? batch->empty() : MonotonicNow() - stored_at >= kStoreInterval) StoreMovedPositions();
+  if (MonotonicNow() - gaps_stored_at >= kStoreInterval) StoreGaps();
   NoteLag(consumer);
   return absl::OkStatus();
 }
 
 void CommandConsumer::Impl::Execute(Place place) {
-  absl::StatusOr<BusCommand> command = DecodeCommand(place.record());
+  absl::StatusOr<BusCommand> command = options.decode(place.record());
   absl::StatusOr<PartitionId> log = PartitionId(0);
   const bool is_known = command.ok() && router.HasCategory(command->stream.category());
   if (logs.size() > 1 && is_known) log = partition.PartitionOf(command->stream);
@@ -414,7 +424,16 @@ void CommandConsumer::Impl::WaitUntilAnswered() {
 void CommandConsumer::Impl::StoreMovedPositions() {
   if (!positions) return;
   stored_at = MonotonicNow();
-  for (const std::shared_ptr<AnsweredOffsets>& input : positions->Moved()) {
+  StoreInputs(positions->Moved());
+}
+
+void CommandConsumer::Impl::StoreGaps() {
+  gaps_stored_at = MonotonicNow();
+  if (gaps) StoreInputs(gaps->Unstored());
+}
+
+void CommandConsumer::Impl::StoreInputs(const internal::CommandPositions::Inputs& inputs) {
+  for (const std::shared_ptr<AnsweredOffsets>& input : inputs) {
     {
       absl::MutexLock lock(&mu);
       ++awaiting;
@@ -451,6 +470,7 @@ void CommandConsumer::Impl::OnOutcome(const Place& place, absl::StatusOr<runtime
   if (outcome.ok() && options.on_answered) {
     AnsweredCommand answered;
     answered.topic = place.record().topic;
+    answered.record = &place.record();
     answered.result = outcome->result;
     answered.duplicate = outcome->duplicate;
     const absl::Time now = ToAbslTime(options.clock->Now());
@@ -591,11 +611,6 @@ void CommandConsumer::Impl::SendOne(Producer& producer, const Letter& letter, co
 
 // ---- Callers' threads ----
 
-std::string AwaitedPartition::Explain() const {
-  return absl::StrCat(", the oldest for the leader of partition ", partition.value(),
-                      ", which must run with --consume_commands");
-}
-
 CommandConsumer::CommandConsumer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 CommandConsumer::~CommandConsumer() { Stop(absl::ZeroDuration()); }
@@ -643,6 +658,7 @@ void CommandConsumer::Stop(absl::Duration grace) {
   }
   impl.letter_writer.join();
   impl.StoreMovedPositions();
+  impl.StoreGaps();
   absl::MutexLock lock(&impl.mu);
   const auto answered = [&impl] {
     impl.mu.AssertReaderHeld();

@@ -27,6 +27,7 @@ struct AnsweredCommand {
   bool duplicate = false;
   absl::Duration since_sent;                   // from the record's time-stamp
   std::optional<absl::Duration> since_source;  // from the commit at the source system
+  const Record* record = nullptr;              // valid during the call
 };
 
 struct CommandConsumerOptions {
@@ -52,6 +53,9 @@ struct CommandConsumerOptions {
   // Whether other instances share the log. `forget_positions` then applies after every failover, and therefore resets
   // only the positions that no longer match their topic.
   bool log_is_shared = false;
+  // Turns a record into a command, for topics in another format. An error dead-letters the record. A command with a nil
+  // id can be executed again after a crash, so its aggregate must detect duplicates. It must not throw.
+  std::function<absl::StatusOr<BusCommand>(const Record&)> decode = DecodeCommand;
 };
 
 // The partition with the oldest command that another instance has yet to execute.

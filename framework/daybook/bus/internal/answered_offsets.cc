@@ -29,6 +29,12 @@ absl::StatusOr<std::vector<ReadMark>> DecodeReadMarks(std::string_view text) {
 
 }  // namespace
 
+bool EndsPartitionRun(const RecordBatch& batch, std::size_t index) {
+  const auto records = batch.records();
+  return index + 1 == records.size() || records[index + 1].partition != records[index].partition ||
+         records[index + 1].topic != records[index].topic;
+}
+
 std::string InputSourceOf(const TopicPartition& partition) { return partition.ToString(); }
 
 std::string EncodeMark(const ReadMark& mark) { return absl::StrCat(mark.offset.value(), " ", mark.timestamp.millis()); }

@@ -15,6 +15,9 @@
 
 namespace daybook::bus::internal {
 
+// Returns whether the record at `index` is the batch's last, or is followed by a record of another partition.
+bool EndsPartitionRun(const RecordBatch& batch, std::size_t index);
+
 // The name under which the position of a topic's partition is stored, and its text: "<offset> <time-stamp, ms>" of the
 // last record before which, and with which, all are answered.
 std::string InputSourceOf(const TopicPartition& partition);

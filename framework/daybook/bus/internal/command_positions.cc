@@ -9,6 +9,11 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 
+std::string daybook::bus::AwaitedPartition::Explain() const {
+  return absl::StrCat(", the oldest for the leader of partition ", partition.value(),
+                      ", which must run with --consume_commands");
+}
+
 namespace daybook::bus::internal {
 namespace {
 
@@ -164,9 +169,7 @@ void CommandPositions::Pass(const RecordBatch& batch) {
   const auto records = batch.records();
   for (std::size_t i = 0; i < records.size(); ++i) {
     const Record& record = records[i];
-    const bool run_continues =
-        i + 1 < records.size() && records[i + 1].partition == record.partition && records[i + 1].topic == record.topic;
-    if (run_continues) continue;
+    if (!EndsPartitionRun(batch, i)) continue;
     for (const Track& track : TracksOf(SourceOfRecord(record))) {
       if (track.input != nullptr) track.input->SkipTo({record.offset, record.timestamp});
     }

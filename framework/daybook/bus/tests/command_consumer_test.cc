@@ -135,6 +135,38 @@ class CommandConsumerTest : public ::testing::Test {
   std::unique_ptr<CommandConsumer> consumer_;
 };
 
+TEST_F(CommandConsumerTest, AnExpiredTransactionMarkerIsNotALostRecord) {
+  const auto producer = *bus_->NewTransactionalProducer({.id = "test", .topics = {kCommands}});
+  ASSERT_TRUE(producer->Init(kLimit).ok());
+  const auto commit = [&](std::string_view key) {
+    return producer->Begin().ok() && producer->Send({.topic = kCommands, .key = key, .value = ""}).ok() &&
+           producer->Commit(kLimit).ok();
+  };
+  CommandConsumerOptions options = Consuming();
+  options.decode = [](const Record& record) {
+    return BusCommand{.stream = StreamId("account", *record.key),
+                      .type = runtime::Open().GetTypeName(),
+                      .payload = Bytes(runtime::Open())};
+  };
+  const auto expire_and_start = [&] {
+    ASSERT_TRUE(bus_->admin().DeleteRecords({kCommands, BusPartition(0)}, Offset(EndOfTopic()), kLimit).ok());
+    Up(options, {}, *bus_);
+    EXPECT_TRUE(Eventually([&] { return !absl::IsUnavailable(consumer_->Readiness()); }));
+  };
+  ASSERT_TRUE(commit("read"));
+  ASSERT_EQ(EndOfTopic(), 2);
+  Up(options, {}, *bus_);
+  EXPECT_TRUE(Eventually([&] { return consumer_->Readiness().ok() && Events() == 1; }));
+  Down();
+  expire_and_start();
+  EXPECT_EQ(consumer_->Readiness(), absl::OkStatus());
+
+  Down();
+  ASSERT_TRUE(commit("lost"));
+  expire_and_start();
+  EXPECT_EQ(ReasonOf(consumer_->Readiness()), "OFFSET_OUT_OF_RANGE");
+}
+
 TEST_F(CommandConsumerTest, CommandsOfATopicAreExecutedInOrder) {
   Write("1", runtime::Open(), 1);
   Write("1", runtime::Deposit(5), 2);

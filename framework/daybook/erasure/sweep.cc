@@ -72,6 +72,7 @@ absl::Status StartSweep(const SweepOptions& options, app::Engine& engine,
   TrackedLog& log =
       host.Keep(std::make_unique<TrackedLog>(engine, aggregates, options.register_file, outcome_retention));
   DAYBOOK_RETURN_IF_ERROR(log.Open());
+  if (options.repeat && !engine.is_shared()) DAYBOOK_RETURN_IF_ERROR(log.RepeatLost(options.repeat));
   if (sweeps && !log.has_erasing_types()) {
     Log(LogLevel::kWarning, "the sweep has nothing to do, because no event type has the option (daybook.v1.erases)");
   } else if (sweeps && options.register_file.empty()) {

@@ -1,13 +1,20 @@
 #ifndef DAYBOOK_ERASURE_SWEEP_H_
 #define DAYBOOK_ERASURE_SWEEP_H_
 
+#include <functional>
 #include <memory>
 #include <string>
 
 #include "absl/time/time.h"
 #include "daybook/app/extension.h"
+#include "daybook/core/stream_id.h"
+#include "daybook/core/timestamp.h"
 
 namespace daybook::erasure {
+
+// Executes a stream's erasing command again, and waits for its outcome. The stream need not exist. `erased_at` is the
+// time of the original erasure.
+using RepeatErasure = std::function<absl::Status(app::Engine& engine, const StreamId& stream, Timestamp erased_at)>;
 
 // Thread safety: a value type.
 struct SweepOptions {
@@ -15,6 +22,7 @@ struct SweepOptions {
   absl::Duration interval = absl::InfiniteDuration();
   // A file outside the data directory that records each erasure, so that a restore cannot undo it unnoticed; "" = none.
   std::string register_file = {};
+  RepeatErasure repeat = {};  // see SweepAndRepeat; may be empty
 };
 
 // Removes personal data from the service's files, in the background, once an event has erased it.
@@ -32,6 +40,10 @@ struct SweepOptions {
 //   2. Positions, revisions, ids and envelopes never change, and neither do the erasing event and later events.
 //   3. An erasure counts as swept only when the files that held its data are gone. A crash repeats the sweep.
 std::unique_ptr<app::Extension> Sweep();
+
+// Like Sweep(), but after a restore it calls `repeat` for each registered erasure that the log lacks, before later
+// extensions start. An error prevents the start. A cluster's journal repeats erasures, so it is not called there.
+std::unique_ptr<app::Extension> SweepAndRepeat(RepeatErasure repeat);
 
 // Like Sweep(), but with the given options instead of settings.
 std::unique_ptr<app::Extension> Sweep(SweepOptions options);

@@ -1,6 +1,7 @@
 // A separate object, so that only programs that can hold a log have this setting.
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
@@ -19,5 +20,13 @@ absl::StatusOr<SweepOptions> internal::ReadSweepOptions() {
 }
 
 std::unique_ptr<app::Extension> Sweep() { return internal::NewSweepExtension(&internal::ReadSweepOptions); }
+
+std::unique_ptr<app::Extension> SweepAndRepeat(RepeatErasure repeat) {
+  return internal::NewSweepExtension([repeat = std::move(repeat)] {
+    absl::StatusOr<SweepOptions> options = internal::ReadSweepOptions();
+    if (options.ok()) options->repeat = repeat;
+    return options;
+  });
+}
 
 }  // namespace daybook::erasure

@@ -133,6 +133,11 @@ absl::Status RestoreGuard::WriteRegister() {
   return absl::OkStatus();
 }
 
+std::map<std::string, std::int64_t> RestoreGuard::Lost() {
+  const absl::MutexLock lock(&update_mu_);
+  return watched_;
+}
+
 std::size_t RestoreGuard::Count(Presence presence) const {
   const absl::MutexLock lock(&mu_);
   return streams_[presence].size();

@@ -43,6 +43,8 @@ class RestoreGuard {
   // Looks at some of the watched streams again, and writes what the register lacks, also if it has been cut.
   absl::Status Update() ABSL_LOCKS_EXCLUDED(update_mu_, mu_);
 
+  // Returns the streams whose last registered erasure is not in the log, each with the time of that erasure.
+  std::map<std::string, std::int64_t> Lost() ABSL_LOCKS_EXCLUDED(update_mu_);
   std::size_t Count(Presence presence) const ABSL_LOCKS_EXCLUDED(mu_);
   std::vector<std::string> Streams(Presence presence, std::size_t limit) const ABSL_LOCKS_EXCLUDED(mu_);
 

@@ -41,6 +41,16 @@ absl::Status TrackedLog::Open() {
   return absl::OkStatus();
 }
 
+absl::Status TrackedLog::RepeatLost(const RepeatErasure& repeat) {
+  for (const auto& [stream, erased_at_us] : guard_.Lost()) {
+    Log(LogLevel::kWarning, "repeating an erasure from the register", {{"stream", stream}});
+    const absl::Status repeated =
+        repeat(engine_, StreamId::Parse(stream).value_or(StreamId()), Timestamp::FromMicros(erased_at_us));
+    DAYBOOK_RETURN_IF_ERROR(Annotate(repeated, "the erasure of " + stream + " cannot be repeated"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status TrackedLog::Readiness() const {
   if (engine_.CheckReads().ok()) return absl::OkStatus();
   const std::size_t missing = guard_.Count(Presence::kMissing);

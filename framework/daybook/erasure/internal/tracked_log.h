@@ -21,6 +21,7 @@
 #include "daybook/erasure/internal/restore_guard.h"
 #include "daybook/erasure/internal/rules.h"
 #include "daybook/erasure/internal/sweeper.h"
+#include "daybook/erasure/sweep.h"
 
 namespace daybook::erasure::internal {
 
@@ -33,6 +34,8 @@ class TrackedLog {
              absl::Duration outcome_retention);
 
   absl::Status Open();
+  // Call it between Open and Start.
+  absl::Status RepeatLost(const RepeatErasure& repeat);
   // The sweeper is a part of the host.
   void Start(Sweeper& sweeper, app::Host& host);
 

@@ -52,6 +52,23 @@ TEST_F(RestoreTest, NoDataIsServedUntilALostErasureIsRepeated) {
   EXPECT_EQ(Report().missing(), 0U);
 }
 
+TEST_F(RestoreTest, AServiceCanRepeatLostErasuresItself) {
+  std::vector<std::string> repeated;
+  options().repeat = [&](app::Engine& engine, const StreamId& stream, Timestamp /*erased_at*/) {
+    repeated.push_back(stream.text());
+    return engine.executor<Patient>().ExecuteAndWait(stream.key(), pb::Forget(), {}).status();
+  };
+  Start();
+  ASSERT_TRUE(Admit("a", kName));
+  BackUp();
+  Forget("a");
+  Restore();
+  Start();
+  EXPECT_THAT(History("a"), ::testing::AllOf(HasSubstr("Admitted"), ::testing::Not(HasSubstr(kName))));
+  Start();
+  EXPECT_THAT(repeated, ElementsAre("patient/a"));
+}
+
 TEST_F(RestoreTest, AnErasedStreamThatTheBackupLacksIsReportedIfItIsWrittenAgain) {
   Start();
   ASSERT_TRUE(Admit("twice", "Tom"));

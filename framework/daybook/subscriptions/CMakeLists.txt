@@ -13,7 +13,7 @@ daybook_module(subscriptions
   SOURCES serve.cc internal/catalog.cc internal/cursor.cc internal/filter.cc internal/grpc_events.cc
           internal/http_events.cc internal/hub.cc internal/page_reader.cc internal/scheduler.cc internal/state_cache.cc
           listen.cc listen_settings.cc internal/dispatcher.cc internal/listener.cc internal/listener_letters.cc
-          internal/listener_store.cc internal/subscription_reader.cc internal/conversion.cc
+          internal/listener_store.cc internal/subscription_reader.cc internal/conversion.cc presented_event.cc
           $<TARGET_OBJECTS:daybook_subscriptions_proto> $<TARGET_OBJECTS:daybook_listener_proto>
   PUBLIC daybook::app
   PRIVATE daybook::cloudevents daybook::proto gRPC::grpc++ protobuf::libprotobuf absl::flat_hash_set
@@ -33,7 +33,8 @@ if(DAYBOOK_BUILD_TESTS)
     PROTOS daybook_test/v1/tab.proto daybook_test/v1/tab_forgotten.proto daybook_test/v1/tab_public.proto
     DEPS daybook::proto)
   daybook_test(subscriptions_test
-    SOURCES tests/cursor_test.cc tests/follow_test.cc tests/poll_test.cc tests/public_events_test.cc
+    SOURCES tests/cursor_test.cc tests/follow_test.cc tests/poll_test.cc tests/presenter_test.cc
+            tests/public_events_test.cc
     DEPS daybook::subscriptions daybook::http_testing daybook::testing daybook_subscriptions_proto
          daybook_subscriptions_test_proto Boost::json)
   daybook_test(listen_test SOURCES tests/listen_test.cc

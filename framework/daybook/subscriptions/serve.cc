@@ -27,7 +27,8 @@ absl::Status LogInConflict() {
 
 class ServeExtension final : public app::Extension {
  public:
-  explicit ServeExtension(std::function<bool()> is_enabled) : is_enabled_(std::move(is_enabled)) {}
+  ServeExtension(std::function<bool()> is_enabled, Presenter present)
+      : is_enabled_(std::move(is_enabled)), present_(std::move(present)) {}
 
   absl::Status Start(app::Engine& engine, app::Host& host) override {
     if (!is_enabled_() || !engine.has_whole_log()) return absl::OkStatus();
@@ -35,7 +36,7 @@ class ServeExtension final : public app::Extension {
       hub_ = LogInConflict();
       return absl::OkStatus();
     }
-    internal::Hub& hub = host.Keep(std::make_unique<internal::Hub>(engine, host.metrics()));
+    internal::Hub& hub = host.Keep(std::make_unique<internal::Hub>(engine, host.metrics(), present_));
     host.BeforeStop([&hub] { hub.Stop(); });  // the listeners would wait for open subscriptions
     hub_ = &hub;
     return absl::OkStatus();
@@ -52,18 +53,21 @@ class ServeExtension final : public app::Extension {
 
  private:
   const std::function<bool()> is_enabled_;
+  const Presenter present_;
   absl::StatusOr<internal::Hub*> hub_ = LogNotHere();        // from Start to Serve; a query service skips Start
   std::vector<std::unique_ptr<internal::GrpcEvents>> grpc_;  // one per start: gRPC binds a service to one server
 };
 
 }  // namespace
 
-std::unique_ptr<app::Extension> Serve() {
-  return ServeIf([] { return true; });
+std::unique_ptr<app::Extension> Serve() { return Serve(nullptr); }
+
+std::unique_ptr<app::Extension> Serve(Presenter present) {
+  return std::make_unique<ServeExtension>([] { return true; }, std::move(present));
 }
 
 std::unique_ptr<app::Extension> ServeIf(std::function<bool()> is_enabled) {
-  return std::make_unique<ServeExtension>(std::move(is_enabled));
+  return std::make_unique<ServeExtension>(std::move(is_enabled), nullptr);
 }
 
 }  // namespace daybook::subscriptions

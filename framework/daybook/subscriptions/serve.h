@@ -2,9 +2,16 @@
 #define DAYBOOK_SUBSCRIPTIONS_SERVE_H_
 
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
 
+#include "absl/status/statusor.h"
 #include "daybook/app/extension.h"
+#include "daybook/core/timestamp.h"
+#include "daybook/store/event_store.h"
 
 namespace daybook::subscriptions {
 
@@ -23,6 +30,28 @@ std::unique_ptr<app::Extension> Serve();
 
 // Like Serve, but only if `is_enabled` returns true. It is called at startup, after the settings have been read.
 std::unique_ptr<app::Extension> ServeIf(std::function<bool()> is_enabled);
+
+// A CloudEvent whose type and data the service has no schema for. Thread safety: a value type.
+struct PresentedEvent {
+  // Returns "" if the event lacks the attribute.
+  std::string_view Attribute(std::string_view name) const;
+  // Appends the event in the CloudEvents JSON format, on one line.
+  void AppendJson(std::string& out) const;
+
+  // All attributes, in UTF-8. They must include specversion, id, source and type.
+  std::map<std::string, std::string, std::less<>> attributes = {};
+  Timestamp time = {};  // for gRPC, where every event has one
+  std::string data = {};
+  bool is_json = false;  // `data` is valid JSON, so the JSON format embeds it
+};
+
+// Returns what subscribers get for a stored event, which is not upcast, or nullopt to leave it out. An error ends the
+// subscription. It is called from several threads, and must not throw.
+using Presenter = std::function<absl::StatusOr<std::optional<PresentedEvent>>(const store::EventView&)>;
+
+// Like Serve(), for a service that stores other producers' events. Filters apply to the presented type and subject,
+// and slices to the stored stream. An erasing event passes every filter, because it may be unable to name its subject.
+std::unique_ptr<app::Extension> Serve(Presenter present);
 
 }  // namespace daybook::subscriptions
 

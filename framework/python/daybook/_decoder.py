@@ -38,7 +38,7 @@ class Decoder:
                 type=event.type,
                 subject=event.subject,
                 time=_to_datetime(event.time),
-                data=self._class_of(event.type).FromString(event.data),
+                data=event.data if event.attributes else self._class_of(event.type).FromString(event.data),
                 partition=event.partition,
                 sequence=event.sequence,
                 revision=event.revision,
@@ -52,6 +52,7 @@ class Decoder:
                 event_index=event.event_index,
                 event_count=event.event_count,
                 erases=event.erases,
+                attributes={attribute.name: attribute.value for attribute in event.attributes},
                 cursor=cursor,
             )
         except (message.DecodeError, KeyError, OverflowError, UnicodeDecodeError) as error:

@@ -1,6 +1,8 @@
 """Events and pages as programs see them."""
 
+import base64
 import dataclasses
+import json
 from datetime import datetime
 from typing import Any
 
@@ -20,7 +22,7 @@ class Event:
     type: str  # the full name of the message in `data`
     subject: str  # the stream: "CATEGORY/KEY"
     time: datetime  # the commit time in a captured database, or else recorded_time
-    data: Any  # a protobuf message, whose class is built from the served schemas
+    data: Any  # a protobuf message, whose class is built from the served schemas; bytes if there are `attributes`
     partition: int
     sequence: int  # the position in the partition's log
     revision: int  # the position in the stream, from 1
@@ -34,19 +36,29 @@ class Event:
     event_index: int  # within its command, from 0
     event_count: int  # of its command, including events that are filtered out or not public
     erases: bool = False  # remove the personal data in earlier events of the subject from your own copies
+    attributes: dict[str, str] = dataclasses.field(default_factory=dict)  # of the original event, from an archive
     cursor: str
 
     def data_dict(self) -> dict[str, Any]:
-        """Returns `data` as the HTTP API shows it: every field under its .proto name, and None for an absent one."""
-        return message_to_dict(self.data)
+        """Returns `data` as the HTTP API shows it: every field under its .proto name, and None for an absent one.
+
+        The data of an archived event is parsed as JSON. Raises ValueError if it is not JSON.
+        """
+        return json.loads(self.data) if self.attributes else message_to_dict(self.data)
 
     def to_dict(self) -> dict[str, Any]:
         """Returns all attributes in a form that `json.dumps` accepts."""
-        return {field.name: getattr(self, field.name) for field in dataclasses.fields(self)} | {
+        fields = {field.name: getattr(self, field.name) for field in dataclasses.fields(self)} | {
             "time": _format_time(self.time),
             "recorded_time": _format_time(self.recorded_time),
-            "data": self.data_dict(),
         }
+        if not self.attributes:
+            del fields["attributes"]
+            return fields | {"data": self.data_dict()}
+        try:
+            return fields | {"data": self.data_dict()}
+        except (RecursionError, ValueError):
+            return fields | {"data": None, "data_base64": base64.b64encode(self.data).decode()}
 
 
 @dataclasses.dataclass(frozen=True, slots=True)

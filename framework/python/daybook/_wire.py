@@ -42,6 +42,7 @@ FollowRequest = _define(
     "string slice = 4",
     "string name = 5",
 )
+EventAttribute = _define("daybook.v1.EventAttribute", "string name = 1", "string value = 2")
 Event = _define(
     "daybook.v1.Event",
     "string id = 1",
@@ -63,6 +64,7 @@ Event = _define(
     "uint32 event_index = 17",
     "uint32 event_count = 18",
     "bool erases = 19",
+    "repeated daybook.v1.EventAttribute attributes = 20",
 )
 Page = _define(
     "daybook.v1.Page",

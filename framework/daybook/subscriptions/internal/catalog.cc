@@ -13,7 +13,8 @@
 
 namespace daybook::subscriptions::internal {
 
-Catalog::Catalog(const std::vector<app::internal::AggregatePart>& parts) {
+Catalog::Catalog(const std::vector<app::internal::AggregatePart>& parts, Presenter presenter)
+    : presenter_(std::move(presenter)) {
   for (const app::internal::AggregatePart& part : parts) {
     std::vector<std::string> names;
     for (const app::internal::EventPart& event : part.events) names.push_back(event.type->GetTypeName());
@@ -22,6 +23,7 @@ Catalog::Catalog(const std::vector<app::internal::AggregatePart>& parts) {
     for (const std::string& name : names) AddStoredType(aggregate, name);
     for (const std::string& name : part.upcasters.OldTypes()) AddStoredType(aggregate, name);
   }
+  if (presenter_) return;
   std::map<std::string, const google::protobuf::FileDescriptor*> published;
   const auto publish = [&](const auto* type) { published[type->GetTypeName()] = type->GetDescriptor()->file(); };
   for (const Aggregate& aggregate : aggregates_) {

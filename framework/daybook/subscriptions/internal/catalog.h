@@ -11,6 +11,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/store/event_store.h"
+#include "daybook/subscriptions/serve.h"
 
 namespace daybook::subscriptions::internal {
 
@@ -33,8 +34,8 @@ class Catalog {
     bool erases = false;
   };
 
-  // Leaves out the aggregates of process managers.
-  explicit Catalog(const std::vector<app::internal::AggregatePart>& parts);
+  // Leaves out the aggregates of process managers. With a presenter, the published types are unknown.
+  explicit Catalog(const std::vector<app::internal::AggregatePart>& parts, Presenter presenter = nullptr);
   Catalog(const Catalog&) = delete;
   Catalog& operator=(const Catalog&) = delete;
 
@@ -43,6 +44,7 @@ class Catalog {
   // Returns null if the program does not know the event's aggregate or type.
   const StoredType* Find(const store::EventView& event) const;
 
+  const Presenter& presenter() const { return presenter_; }
   const std::deque<Aggregate>& aggregates() const { return aggregates_; }
   const std::vector<StoredType>& stored_types() const { return stored_types_; }
   // The published types in alphabetical order, and a serialized FileDescriptorSet that defines them.
@@ -52,6 +54,7 @@ class Catalog {
  private:
   void AddStoredType(Aggregate& aggregate, const std::string& name);
 
+  Presenter presenter_;
   std::deque<Aggregate> aggregates_;
   std::vector<StoredType> stored_types_;
   std::vector<std::string> types_;

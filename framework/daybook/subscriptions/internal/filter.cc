@@ -83,13 +83,14 @@ absl::StatusOr<Filter> Filter::Parse(const v1::FollowRequest& request, const Cat
   DAYBOOK_ASSIGN_OR_RETURN(filter.subjects_, ParsePatterns("subject", request.subjects()));
   for (std::string& pattern : filter.types_) {
     absl::StripAsciiWhitespace(&pattern);
-    DAYBOOK_RETURN_IF_ERROR(CheckTypePattern(pattern, catalog.types()));
+    if (!catalog.presenter()) DAYBOOK_RETURN_IF_ERROR(CheckTypePattern(pattern, catalog.types()));
   }
+  if (catalog.presenter()) filter.presented_subjects_.swap(filter.subjects_);
   for (const std::string& pattern : filter.subjects_) DAYBOOK_RETURN_IF_ERROR(CheckSubjectPattern(pattern, catalog));
   if (!request.slice().empty()) DAYBOOK_RETURN_IF_ERROR(filter.ParseSlice(request.slice()));
   const auto matches = [&filter](const std::string& type) { return filter.MatchesType(type); };
   for (const Catalog::StoredType& stored : catalog.stored_types()) {
-    filter.wanted_.push_back(std::any_of(stored.published.begin(), stored.published.end(), matches) ? 1 : 0);
+    filter.wanted_.push_back(catalog.presenter() || std::ranges::any_of(stored.published, matches) ? 1 : 0);
   }
   return filter;
 }
@@ -123,6 +124,10 @@ bool Filter::MayMatchAny(const std::vector<Candidate>& events, Position after) c
 }
 
 bool Filter::MatchesType(std::string_view type) const { return MatchesAny(types_, type); }
+
+bool Filter::MatchesPresented(const PresentedEvent& event) const {
+  return MatchesType(event.Attribute("type")) && MatchesAny(presented_subjects_, event.Attribute("subject"));
+}
 
 std::string Filter::SliceText() const { return absl::StrCat(slice_ + 1, "/", slices_); }
 

@@ -45,6 +45,7 @@ class Filter {
   // Returns whether an event after `after` may match. The events are sorted by stream, so a subject costs one search.
   bool MayMatchAny(const std::vector<Candidate>& events, Position after) const;
   bool MatchesType(std::string_view type) const;
+  bool MatchesPresented(const PresentedEvent& event) const;
   // Returns "2/8", or "1/1" if there is no slice.
   std::string SliceText() const;
 
@@ -54,8 +55,9 @@ class Filter {
 
   std::vector<std::string> types_;
   std::vector<std::string> subjects_;
-  std::vector<std::uint8_t> wanted_;  // indexed like Catalog::stored_types()
-  std::uint32_t slice_ = 0;           // from 0
+  std::vector<std::string> presented_subjects_;  // instead of subjects_, if the catalog has a presenter
+  std::vector<std::uint8_t> wanted_;             // indexed like Catalog::stored_types()
+  std::uint32_t slice_ = 0;                      // from 0
   std::uint32_t slices_ = 1;
 };
 

@@ -47,6 +47,19 @@ void SetUuid(const Uuid& id, std::string& out) {
   }
 }
 
+void SetPresented(const PresentedEvent& event, v1::Event& out) {
+  out.mutable_id()->assign(event.Attribute("id"));
+  out.mutable_source()->assign(event.Attribute("source"));
+  out.mutable_subject()->assign(event.Attribute("subject"));
+  SetTime(event.time, *out.mutable_time());
+  if (event.Attribute("erases") == "true") out.set_erases(true);
+  for (const auto& [name, value] : event.attributes) {
+    v1::EventAttribute& attribute = *out.add_attributes();
+    attribute.set_name(name);
+    attribute.set_value(value);
+  }
+}
+
 void SetEvent(const PublishedEvent& event, v1::Event& out) {
   const EventMetadata& metadata = event.metadata;
   const std::string_view stream = event.stored.stream;
@@ -69,6 +82,7 @@ void SetEvent(const PublishedEvent& event, v1::Event& out) {
   out.set_event_index(metadata.event_index);
   out.set_event_count(metadata.event_count);
   out.set_erases(event.erases);
+  if (event.presented != nullptr) SetPresented(*event.presented, out);
 }
 
 // A call that fails before it has a subscriber.

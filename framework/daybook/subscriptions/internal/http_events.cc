@@ -79,6 +79,10 @@ absl::StatusOr<PollRequest> ParsePoll(const http::Request& request) {
 
 // Appends a CloudEvent in the JSON format. Its attributes are those of the event's record on a topic.
 absl::Status AppendCloudEvent(const PublishedEvent& event, std::string& out) {
+  if (event.presented != nullptr) {
+    event.presented->AppendJson(out);
+    return absl::OkStatus();
+  }
   const std::optional<std::string> data = app::JsonOfMessage(event.type, event.data);
   if (!data) return absl::DataLossError(absl::StrCat("position ", event.stored.position.value(), " does not parse"));
   const std::string_view stream = event.stored.stream;

@@ -23,11 +23,11 @@ double LagOf(const Progress& progress, const std::vector<runtime::Partition*>& p
 
 }  // namespace
 
-Hub::Hub(app::Engine& engine, observe::Metrics& metrics)
+Hub::Hub(app::Engine& engine, observe::Metrics& metrics, const Presenter& present)
     : engine_(engine),
       partitions_(engine.partitions()),
       metrics_(metrics),
-      catalog_(engine.aggregates()),
+      catalog_(engine.aggregates(), present),
       states_(&engine.rewrites()),
       scheduler_(catalog_, partitions_) {
   metrics.AddCallback("subscribers", "Open subscriptions: gRPC streams and waiting HTTP requests", {},

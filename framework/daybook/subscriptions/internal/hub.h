@@ -26,7 +26,7 @@ namespace daybook::subscriptions::internal {
 // Thread safety: every method from any thread. The engine and the metrics outlive it.
 class Hub {
  public:
-  Hub(app::Engine& engine, observe::Metrics& metrics);
+  Hub(app::Engine& engine, observe::Metrics& metrics, const Presenter& present);
 
   // Validates a request. Errors: BAD_PARAMETER, LOG_REPLACED and ERASURES_MISSING.
   absl::StatusOr<PageReader> NewReader(const v1::FollowRequest& request);

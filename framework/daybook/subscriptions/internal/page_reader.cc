@@ -95,6 +95,7 @@ absl::Status PageReader::Deliver(const store::EventView& event, Page& page) {
   if (!filter_.MayMatch(stored, event.stream)) return absl::OkStatus();
   if (stored == nullptr) return UnknownEventType(event);
   page.erases = stored->erases;
+  if (catalog_.presenter()) return Present(event, page);
   if (stored->is_verbatim) {
     return page.Takes(BytesOf(event, event.type, event.data)) ? Send(event, 0, event.type, event.data, page)
                                                               : absl::OkStatus();
@@ -113,8 +114,17 @@ absl::Status PageReader::Deliver(const store::EventView& event, Page& page) {
   return absl::OkStatus();
 }
 
+absl::Status PageReader::Present(const store::EventView& event, Page& page) const {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<PresentedEvent> presented, catalog_.presenter()(event));
+  if (!presented || !(page.erases || filter_.MatchesPresented(*presented))) return absl::OkStatus();
+  std::size_t bytes = BytesOf(event, "", presented->data);
+  for (const auto& [name, value] : presented->attributes) bytes += 2 * (name.size() + value.size());
+  if (!page.Takes(bytes)) return absl::OkStatus();
+  return Send(event, 0, presented->Attribute("type"), presented->data, page, &*presented);
+}
+
 absl::Status PageReader::Send(const store::EventView& event, std::uint32_t part, std::string_view type,
-                              std::string_view data, Page& page) const {
+                              std::string_view data, Page& page, const PresentedEvent* presented) const {
   DAYBOOK_RETURN_IF_ERROR(codec::DecodeEnvelopeInto(event.envelope, page.metadata));
   if (part > 0) page.metadata.event_id = codec::internal::PartIdOf(page.metadata.event_id, part);
   page.metadata.event_index = event.index;
@@ -122,7 +132,7 @@ absl::Status PageReader::Send(const store::EventView& event, std::uint32_t part,
   if (type != event.type) page.metadata.schema = 1;
   ++page.events;
   return page.sink(
-      {event, PartitionId(static_cast<std::uint32_t>(partition_)), page.metadata, type, data, page.erases});
+      {event, PartitionId(static_cast<std::uint32_t>(partition_)), page.metadata, type, data, page.erases, presented});
 }
 
 absl::StatusOr<std::string> PageReader::FormatCursor() {

@@ -26,7 +26,8 @@ struct PublishedEvent {
   const EventMetadata& metadata;
   std::string_view type;
   std::string_view data;
-  bool erases = false;  // true if the stored event does
+  bool erases = false;                        // true if the stored event does
+  const PresentedEvent* presented = nullptr;  // if set, its attributes replace the stored ones
 };
 
 // The sum of a named subscriber's positions, for its lag.
@@ -75,8 +76,9 @@ class PageReader {
 
   absl::Status ReadPartition(Page& page);
   absl::Status Deliver(const store::EventView& event, Page& page);
+  absl::Status Present(const store::EventView& event, Page& page) const;
   absl::Status Send(const store::EventView& event, std::uint32_t part, std::string_view type, std::string_view data,
-                    Page& page) const;
+                    Page& page, const PresentedEvent* presented = nullptr) const;
 
   const Catalog& catalog_;
   StateCache& states_;

@@ -13,6 +13,11 @@ target_link_libraries(http_load PRIVATE daybook_warnings bench_harness absl::fla
 add_executable(bare_beast floors/bare_beast_main.cc)
 target_link_libraries(bare_beast PRIVATE daybook_warnings bench_harness)
 
+# For ./dev bench archive: the producer, and the bare consumer.
+add_executable(archive_topic archive/topic_main.cc)
+target_link_libraries(archive_topic PRIVATE daybook_warnings daybook::kafka absl::flags absl::flags_parse
+  absl::flags_usage absl::str_format jemalloc)
+
 daybook_add_protos(bench_proto ROOT proto PROTOS daybook_bench/v1/note.proto)
 
 if(DAYBOOK_BUILD_EXAMPLES)

@@ -1,5 +1,6 @@
 add_subdirectory(payee)
 add_subdirectory(beneficiary)
+add_subdirectory(archive)
 add_subdirectory(transfers)
 add_subdirectory(accounts)
 add_subdirectory(mongo_outbox)

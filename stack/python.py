@@ -1,12 +1,13 @@
 """Virtual environments from pinned requirements, made once in the cache."""
 
 import hashlib
+import os
 import shutil
 import subprocess
 import sys
 
 from stack import process
-from stack.base import CACHE, Problem, locked, say
+from stack.base import CACHE, HOST, ROOT, Problem, locked, say
 
 
 def environment(name, requirements):
@@ -31,3 +32,12 @@ def environment(name, requirements):
         done.touch()
         log.unlink()
     return folder
+
+
+def enter(name, requirements):
+    """Restarts this program in that environment, with Daybook's Python client, unless it already runs there."""
+    folder = environment(name, requirements)
+    if not folder.samefile(sys.prefix):
+        settings = {"PYTHONPATH": f"{ROOT}:{ROOT / 'framework/python'}", "no_grpc_proxy": HOST,
+                    "GRPC_ENABLE_FORK_SUPPORT": "0"}  # child processes only exec
+        os.execve(folder / "bin/python", [str(folder / "bin/python"), *sys.orig_argv[1:]], os.environ | settings)

@@ -2,7 +2,6 @@
 
 import contextlib
 import http.client
-import os
 import pathlib
 import signal
 import sqlite3
@@ -23,11 +22,7 @@ TIMEOUT_S = 120
 
 def enter_environment() -> None:
     """Restarts this program in a virtual environment with requirements.txt, unless it runs there."""
-    folder = python.environment("accounts", HERE / "requirements.txt")
-    if pathlib.Path(sys.prefix) != folder:
-        settings = {"PYTHONPATH": f"{ROOT}:{ROOT / 'framework/python'}", "no_grpc_proxy": HOST,
-                    "GRPC_ENABLE_FORK_SUPPORT": "0"}  # child processes only exec
-        os.execve(folder / "bin/python", [str(folder / "bin/python"), *sys.orig_argv[1:]], os.environ | settings)
+    python.enter("accounts", HERE / "requirements.txt")
 
 
 class Program:

@@ -110,6 +110,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests/system/accounts/kill_test.py",
         [ACCOUNTS, "--accounts", 1000, "--kills", 50],
     ),
+    "archive": (
+        "20 kills of the archive while 100,000 events arrive, and the rate of a replay: 2 minutes",
+        "tests/system/archive/run.py",
+        [BINARIES.parent / "archive" / "daybook-archive", TOOL, "--long"],
+    ),
     "health": (
         "every fault of every part, and what alerts, /readyz and the switch say of it: 15 minutes",
         "tests/system/stack/health_test.py",

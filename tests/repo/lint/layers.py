@@ -125,7 +125,7 @@ THIRD_PARTY = [
     (r"^boost/(?:json|url)(?:/|\.hpp)|^boost/system/", "Boost.JSON and URL",
      ["framework/daybook/base/log.cc", "framework/daybook/http/", "framework/daybook/observe/",
       "framework/daybook/app/", "framework/daybook/capture/", "framework/daybook/cdc/", "framework/daybook/bus/kafka/",
-      "framework/daybook/tool/", "framework/daybook/topics/",
+      "framework/daybook/tool/", "framework/daybook/topics/", "examples/archive/",
       EXAMPLE + "capture/", EXAMPLE + "read_models/", EXAMPLE + "api/", EXAMPLE + "screening/",
       EXAMPLE + "switch/", EXAMPLE + "write_back/", "examples/transfers/", "bench/", TESTS]),
     (r"^boost/", "Boost", []),

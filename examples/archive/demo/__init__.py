@@ -1,0 +1,1 @@
+"""A demo of the archive with MongoDB, its outbox sidecar and Kafka."""

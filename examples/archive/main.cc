@@ -1,0 +1,106 @@
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "archive/api.h"
+#include "archive/index.h"
+#include "archive/intake.h"
+#include "archive/replay.h"
+#include "archive/replayer.h"
+#include "archive/subject.h"
+#include "daybook/app/app.h"
+#include "daybook/base/config.h"
+#include "daybook/base/status.h"
+#include "daybook/erasure/sweep.h"
+#include "daybook/projection/states.h"
+#include "daybook/subscriptions/serve.h"
+#include "daybook/topics/bus_figures.h"
+#include "daybook/topics/kafka_settings.h"
+
+DAYBOOK_FLAG(std::vector<std::string>, topics, "Archive", {}, "the topics to archive, separated by commas");
+DAYBOOK_FLAG(std::vector<std::string>, forget_positions, "Archive", {},
+             "topics to read from their first record again, because they were recreated or have lost unread records");
+
+namespace archive {
+namespace {
+
+namespace app = daybook::app;
+using daybook::http::Method;
+
+constexpr char kProgram[] = "daybook-archive";
+
+struct Replays : daybook::projection::States<Replay> {
+  static constexpr std::string_view kName = "replays.v1";
+};
+
+// Connects the archive to Kafka.
+class Topics final : public app::Extension {
+ public:
+  absl::Status ReadSettings(const app::Settings& settings) override {
+    if (settings.verify || !settings.show_state.empty()) return absl::OkStatus();
+    if (settings.partitions != 1) {
+      return absl::InvalidArgumentError("--partitions must be 1, because duplicates are detected within one partition");
+    }
+    intake_ = {kProgram, daybook::FlagValue(FLAGS_topics), daybook::FlagValue(FLAGS_forget_positions)};
+    DAYBOOK_ASSIGN_OR_RETURN(kafka_, daybook::topics::ReadKafkaSettings(kProgram));
+    if (!kafka_.properties.contains("message.max.bytes"))
+      kafka_.properties.try_emplace("producer.message.max.bytes", kRecordBytesMax);
+    if (intake_.topics.empty() || kafka_.brokers.empty()) {
+      return absl::InvalidArgumentError("--topics and --kafka_brokers are required");
+    }
+    for (const std::string& topic : intake_.topics) {
+      if (!IsTopicName(topic) || std::ranges::count(intake_.topics, topic) > 1) {
+        return absl::InvalidArgumentError("--topics must name each topic once, without patterns: \"" + topic + "\"");
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Start(app::Engine& engine, app::Host& host) override {
+    if (!engine.conflict().ok()) return absl::OkStatus();  // /readyz reports it, and no command would be executed
+    kafka_.figures = daybook::topics::BusFigures(host.metrics());
+    DAYBOOK_ASSIGN_OR_RETURN(auto opened, daybook::bus::OpenKafkaBus(kafka_));
+    daybook::bus::Bus& bus = host.Keep(std::move(opened));
+    StartReplayer(engine, bus, host);
+    return StartIntake(intake_, engine, bus, host);
+  }
+
+ private:
+  IntakeOptions intake_;
+  daybook::bus::KafkaOptions kafka_;
+};
+
+absl::Status RepeatErasure(app::Engine& engine, const daybook::StreamId& stream, daybook::Timestamp erased_at) {
+  if (stream.category() != Subject::kCategory) {
+    return absl::FailedPreconditionError("--erasure_register belongs to another service. Give the archive its own");
+  }
+  v1::Erase erase;
+  erase.set_original_time_us(erased_at.micros());
+  return engine.executor<Subject>().ExecuteAndWait(stream.key(), erase, {.actor = "erasure-register"}).status();
+}
+
+daybook::App MakeArchive() {
+  daybook::App app({.name = kProgram,
+                    .about = "Stores the CloudEvents of Kafka topics, for searches, replays and late subscribers.",
+                    .version = ARCHIVE_VERSION,
+                    .default_settings = {{"state_cache_mib", "64"}, {"outcome_retention", "24h"}}});
+  app.Add<Subject>().Add<Replay>();
+  app.Project<Index, Subject, Replay>().Project<Replays, Replay>();
+
+  app.Command<Replay, v1::StartReplay>(Method::kPut, "/replays/{id}");
+  app.Command<Replay, v1::CancelReplay>(Method::kPost, "/replays/{id}:cancel");
+  app.Command<Replay, v1::ResumeReplay>(Method::kPost, "/replays/{id}:resume");
+  app.View<Replays, v1::ReplayState>("/replays/{id}").List<Replays, v1::ReplayState>("/replays");
+  app.With(Api(kProgram)).With(daybook::subscriptions::Serve(Present));
+
+  // A restored archive reads its topics again, so lost erasures must be repeated before the intake starts.
+  app.With(daybook::erasure::SweepAndRepeat(RepeatErasure)).With(std::make_unique<Topics>());
+  return app;
+}
+
+}  // namespace
+}  // namespace archive
+
+int main(int argc, char** argv) { return archive::MakeArchive().Main(argc, argv); }

@@ -1,0 +1,16 @@
+# The archive with a real Kafka, and its demo with MongoDB.
+if(NOT TARGET daybook-archive)
+  return()
+endif()
+add_test(NAME archive.system COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/run.py
+                                     $<TARGET_FILE:daybook-archive> $<TARGET_FILE:daybook_tool>)
+set(tests archive.system)
+if(TARGET daybook-mongo)
+  add_test(NAME archive.demo
+           COMMAND Python3::Interpreter -m examples.archive.demo --archive=$<TARGET_FILE:daybook-archive>
+                   --sidecar=$<TARGET_FILE:daybook-mongo>
+           WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  list(APPEND tests archive.demo)
+endif()
+set_tests_properties(${tests} PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000
+                     SKIP_RETURN_CODE 77)

@@ -1,0 +1,1 @@
+"""Tests of the archive with a real broker and third-party clients."""

@@ -1,0 +1,131 @@
+"""Storing events once, finding them, and following them."""
+
+import json
+from datetime import timedelta
+
+import daybook
+from cloudevents.core.formats.json import JSONFormat
+from confluent_kafka import Producer
+
+from stack import web
+from tests.data_fault import data_fault
+from tests.system.archive.case import START, ArchiveCase
+
+
+class IntakeTest(ArchiveCase):
+    partitions = 3
+
+    def test_each_event_is_stored_once_through_kills(self):
+        count, kills = (100_000, 20) if self.given.long else (9_000, 3)
+        events = [self.event() for _ in range(count)]
+        sent = events + self.random.sample(events, count // 10)
+        self.random.shuffle(sent)
+        for part in range(kills):
+            self.send(sent[part::kills])
+            self.archive.launch()
+            self.until(self.archive.records)
+            self.archive.stop(clean=False)
+        self.archive.start()
+        self.until(lambda: len(self.ids()) >= count)
+        found = list(self.archive.search())
+        self.assertTrue(sorted((event["id"], event["data"]["amount"]) for event in found) ==
+                        sorted((event.get_id(), event.get_data()["amount"]) for event in events),
+                        data_fault("the archive differs from what was sent"))
+        self.assertTrue([event["time"] for event in found] == sorted(event["time"] for event in found))
+        self.assertEqual(self.archive.records("conflict"), 0)
+        self.check_searches(events)
+        self.verify()
+
+    def check_searches(self, events):
+        since, until = START + timedelta(minutes=10), START + timedelta(minutes=25)
+        for filters, matches in (
+            ({}, lambda event: True),
+            ({"type": "order.paid"}, lambda event: event.get_type() == "order.paid"),
+            ({"type": ["quote.*", "none"]}, lambda event: event.get_type() != "order.paid"),
+            ({"subject": "client 7/é", "limit": 2}, lambda event: event.get_subject() == "client 7/é"),
+            ({"subject": "client 7*"}, lambda event: event.get_subject().startswith("client 7")),
+            ({"source": "/other"}, lambda event: False),
+        ):
+            expected = [event.get_id() for event in events if matches(event) and since <= event.get_time() < until]
+            self.assertCountEqual(self.ids(since=since, until=until, **filters), expected, filters)
+
+    def test_a_late_subscriber_misses_nothing_after_the_topic_has_expired(self):
+        events = [self.event() for _ in range(6000)]
+        self.send(events[:4000])
+        self.archive.start()
+        self.until(lambda: self.archive.records() == 4000)
+        self.expire()
+        seen, unsent = [], events[4000:]
+        with daybook.follow(self.archive.grpc, retry_for=60) as subscription:
+            for page in subscription.pages():
+                seen += page.events
+                self.send(unsent[:200])
+                del unsent[:200]
+                if len(seen) >= len(events):
+                    break
+        self.assertTrue([(event.id, event.data_dict()) for event in sorted(seen, key=lambda one: one.subject)] ==
+                        [(event.get_id(), event.get_data()) for event in sorted(events, key=lambda e: e.get_subject())],
+                        data_fault("the subscriber did not get each subject's events in order"))
+        offsets = [int(event.attributes["kafkaoffset"]) for event in seen if event.attributes["kafkapartition"] == "1"]
+        self.assertEqual(offsets, list(range(max(offsets) + 1)))
+        polled = self.archive.call("/events?type=order.*")["events"]
+        self.assertEqual({JSONFormat().read(None, json.dumps(event)).get_type() for event in polled}, {"order.paid"})
+
+    def test_bad_records_are_dead_lettered_and_reused_ids_are_counted(self):
+        self.producer.produce(self.topic, b"not an event")
+        first = self.event({"n": 1}, id="a", subject="s", type="t")
+        self.send([first, first, self.event({"n": 2}, id="a", subject="s", type="t"),
+                   self.event({"n": 3}, id="a", source="/other")])
+        self.archive.start()
+        self.until(lambda: "NOT_A_CLOUD_EVENT" in self.archive.admin_page("/dead-letters") and len(self.ids()) == 2)
+        self.until(lambda: self.archive.records("duplicate") == self.archive.records("conflict") == 1)
+        self.assertCountEqual([event["data"]["n"] for event in self.archive.search()], [1, 3])
+        for query in ("typ=a", "since=soon", "limit=0", "page_token=x", "type=*.paid", "subject="):
+            self.assertEqual(web.ask(f"http://{self.archive.http}/archive?{query}").status, 400, query)
+
+    def test_only_records_that_expired_unread_stop_the_intake(self):
+        self.producer = Producer(self.client | {"transactional.id": self.topic})
+        self.producer.init_transactions(120)
+
+        def publish(name, end=self.producer.commit_transaction):
+            self.producer.begin_transaction()
+            self.send([self.event(id=name, subject="s")])
+            end(120)
+
+        def await_markers():  # Kafka writes them after the commit has returned, but before the next transaction
+            self.producer.begin_transaction()
+            self.producer.produce(self.target, b"")
+            self.producer.commit_transaction(120)
+
+        publish("read")
+        publish("aborted", self.producer.abort_transaction)
+        await_markers()
+        self.archive.start().stop()
+        self.expire()
+        self.archive.launch()
+        self.until(self.archive.is_ready)
+        self.archive.stop()
+
+        publish("lost")
+        await_markers()
+        self.expire()
+        publish("later")
+        self.archive.launch()
+        self.until(lambda: "--forget_positions" in self.archive.admin_page("/readyz?exclude=follows"))
+        self.assertEqual(self.archive.records(), 0)
+        self.archive.stop()
+        self.archive.settings["forget_positions"] = self.topic
+        self.archive.start()
+        self.until(lambda: sorted(self.ids()) == ["later", "read"])
+
+    def test_a_caller_needs_the_rights_to_all_clients(self):
+        self.archive.settings |= {"read_clients_header": "X-Read", "write_clients_header": "X-Write"}
+        self.send([self.event(subject="s")])
+        self.archive.start()
+        for method, path, body in (("GET", "/archive", None), ("GET", "/events", None),
+                                   ("PUT", "/replays/a", {"topic": self.target, "per_second": 1}),
+                                   ("POST", "/erasures", {"source": "/shop", "subject": "s"})):
+            for clients, statuses in (("acme", [403]), ("*", [200, 202])):
+                headers = {"X-Caller-Identity": "ops", "X-Read": clients, "X-Write": clients, "Idempotency-Key": "k"}
+                response = web.ask(f"http://{self.archive.http}{path}", method, body, headers=headers)
+                self.assertIn(response.status, statuses, f"{path}: {response}")

@@ -1,11 +1,19 @@
-# The programs of the Beneficiary service, for `cmake --install` and for Debian packages, which cpack makes. They are a
+# The programs of the examples, for `cmake --install` and for Debian packages, which cpack makes. They are a
 # component of their own, so that the framework can be installed without them.
 set(daybook_services beneficiary beneficiary-command beneficiary-gateway beneficiary-query beneficiary-switch)
 install(TARGETS ${daybook_services} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT services)
+# Each of these is a component and a package of its own.
+set(daybook_integrations daybook-archive)
+if(TARGET daybook-mongo)
+  list(APPEND daybook_integrations daybook-mongo)
+endif()
+foreach(program IN LISTS daybook_integrations)
+  install(TARGETS ${program} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT ${program})
+endforeach()
 if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
-add_dependencies(daybook_installable ${daybook_services})
+add_dependencies(daybook_installable ${daybook_services} ${daybook_integrations})
 
 # What only the packages have: units, settings, and what Debian requires. `cmake --install` leaves it out.
 set(packaging ${PROJECT_SOURCE_DIR}/packaging)
@@ -15,20 +23,13 @@ set(about_beneficiary-command "Executes the beneficiary commands that arrive on 
 set(about_beneficiary-gateway "Turns the changes in BOS's tables into commands")
 set(about_beneficiary-query "Queries over beneficiaries, from the events topics")
 set(about_beneficiary-switch "Serves client/beneficiaries from BOS or from Daybook")
-set(conffiles "")
-foreach(program IN LISTS daybook_services)
-  set(about ${about_${program}})
-  configure_file(${packaging}/service.in ${generated}/${program}.service @ONLY)
-  install(FILES ${generated}/${program}.service DESTINATION lib/systemd/system COMPONENT units EXCLUDE_FROM_ALL)
-  install(FILES ${packaging}/etc/${program}.conf DESTINATION /etc/beneficiary COMPONENT units EXCLUDE_FROM_ALL)
-  string(APPEND conffiles "/etc/beneficiary/${program}.conf\n")
-endforeach()
+set(about_daybook-archive "Stores, searches and replays the CloudEvents of Kafka topics")
+set(about_daybook-mongo "Publishes the changes of a MongoDB collection as CloudEvents")
 install(DIRECTORY ${packaging}/connector ${packaging}/monitoring DESTINATION share/beneficiary
         COMPONENT units EXCLUDE_FROM_ALL
         PATTERN *.sh PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 install(FILES ${PROJECT_SOURCE_DIR}/examples/beneficiary/docs/alerts.md DESTINATION share/doc/beneficiary
         COMPONENT units EXCLUDE_FROM_ALL)
-file(CONFIGURE OUTPUT ${generated}/conffiles CONTENT "${conffiles}")
 set(DAYBOOK_PACKAGE_MAINTAINER "Daybook <packages@daybook.invalid>" CACHE STRING "Maintainer of the Debian packages")
 set(about_daybook_tool "Shows, checks and backs up what a service has stored")
 function(daybook_install_documents package component)
@@ -41,7 +42,37 @@ function(daybook_install_documents package component)
   endforeach()
   install(CODE "${code}" COMPONENT ${component} EXCLUDE_FROM_ALL)
 endfunction()
-daybook_install_documents(beneficiary units ${daybook_services})
+
+# daybook_service_package(PACKAGE COMPONENT SUMMARY PROGRAM…): the programs' units and settings, and their user.
+function(daybook_service_package package component summary)
+  set(control ${generated}/${package})
+  set(conffiles "")
+  foreach(program IN LISTS ARGN)
+    set(about ${about_${program}})
+    configure_file(${packaging}/service.in ${generated}/${program}.service @ONLY)
+    install(FILES ${generated}/${program}.service DESTINATION lib/systemd/system
+            COMPONENT ${component} EXCLUDE_FROM_ALL)
+    install(FILES ${packaging}/etc/${program}.conf DESTINATION /etc/${package} COMPONENT ${component} EXCLUDE_FROM_ALL)
+    string(APPEND conffiles "/etc/${package}/${program}.conf\n")
+  endforeach()
+  file(CONFIGURE OUTPUT ${control}/conffiles CONTENT "${conffiles}")
+  list(JOIN ARGN " " programs)
+  foreach(script postinst prerm postrm)
+    configure_file(${packaging}/debian/${script} ${control}/${script} @ONLY)
+  endforeach()
+  daybook_install_documents(${package} ${component} ${ARGN})
+  string(TOUPPER ${package} group)
+  set(CPACK_DEBIAN_${group}_PACKAGE_NAME ${package} PARENT_SCOPE)
+  set(CPACK_DEBIAN_${group}_PACKAGE_SECTION net PARENT_SCOPE)
+  # No library depends on ca-certificates, but every TLS client without a CA file of its own needs them.
+  set(CPACK_DEBIAN_${group}_PACKAGE_DEPENDS "adduser, ca-certificates" PARENT_SCOPE)
+  set(CPACK_DEBIAN_${group}_PACKAGE_SUGGESTS daybook PARENT_SCOPE)
+  set(CPACK_DEBIAN_${group}_PACKAGE_CONTROL_EXTRA
+      ${control}/postinst ${control}/prerm ${control}/postrm ${control}/conffiles PARENT_SCOPE)
+  set(CPACK_COMPONENT_${group}_DESCRIPTION
+      "${summary}\n Each program has a systemd unit, which does not start by itself." PARENT_SCOPE)
+endfunction()
+daybook_service_package(beneficiary units "Services for the beneficiaries of clients" ${daybook_services})
 daybook_install_documents(daybook tool-copyright daybook_tool)
 
 set(CPACK_GENERATOR DEB)
@@ -54,19 +85,14 @@ set(CPACK_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
 set(CPACK_SET_DESTDIR ON)  # for /etc
 set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_COMPONENTS_ALL services units tool tool-copyright)
+foreach(program IN LISTS daybook_integrations)
+  daybook_service_package(${program} ${program}-units ${about_${program}} ${program})
+  list(APPEND CPACK_COMPONENTS_ALL ${program} ${program}-units)
+endforeach()
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
-set(CPACK_DEBIAN_BENEFICIARY_PACKAGE_NAME beneficiary)
-set(CPACK_DEBIAN_BENEFICIARY_PACKAGE_SECTION net)
-# No library depends on ca-certificates, but every TLS client without a CA file of its own needs them.
-set(CPACK_DEBIAN_BENEFICIARY_PACKAGE_DEPENDS "adduser, ca-certificates")
-set(CPACK_DEBIAN_BENEFICIARY_PACKAGE_SUGGESTS daybook)
-set(CPACK_DEBIAN_BENEFICIARY_PACKAGE_CONTROL_EXTRA
-    ${packaging}/debian/postinst ${packaging}/debian/prerm ${packaging}/debian/postrm ${generated}/conffiles)
-set(CPACK_COMPONENT_BENEFICIARY_DESCRIPTION
-    "Services for the beneficiaries of clients\n Each is a systemd unit, which does not start by itself.")
 set(CPACK_DEBIAN_DAYBOOK_PACKAGE_NAME daybook)
 set(CPACK_DEBIAN_DAYBOOK_PACKAGE_SECTION utils)
 set(CPACK_DEBIAN_DAYBOOK_PACKAGE_DEPENDS ca-certificates)
@@ -75,6 +101,11 @@ set(CPACK_COMPONENT_DAYBOOK_DESCRIPTION
 include(CPack)
 cpack_add_component_group(beneficiary)
 cpack_add_component_group(daybook)
+foreach(program IN LISTS daybook_integrations)
+  cpack_add_component_group(${program})
+  cpack_add_component(${program} GROUP ${program})
+  cpack_add_component(${program}-units GROUP ${program})
+endforeach()
 foreach(component services units)
   cpack_add_component(${component} GROUP beneficiary)
 endforeach()

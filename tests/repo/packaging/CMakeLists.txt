@@ -24,7 +24,7 @@ endif()
 add_test(NAME packaging.debian_packages
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/packages_test.py
                  --config=${PROJECT_BINARY_DIR}/CPackConfig.cmake --packed=$<TARGET_FILE:daybook_tool>
-                 --packed=${PROJECT_BINARY_DIR}/examples/beneficiary)
+                 --packed=${PROJECT_BINARY_DIR})
 add_test(NAME packaging.container_files
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/container_test.py
                  ${PROJECT_BINARY_DIR}/examples/beneficiary)

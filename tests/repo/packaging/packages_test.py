@@ -66,7 +66,7 @@ class PackagesTest(unittest.TestCase):
         return [f"{self.root}{program}", config.replace("=", f"={self.root}", 1)]
 
     def test_there_is_a_package_for_the_services_and_one_for_the_tool(self) -> None:
-        self.assertEqual(set(self.packages), {"beneficiary", "daybook"})
+        self.assertEqual(set(self.packages) - {"daybook-mongo"}, {"beneficiary", "daybook", "daybook-archive"})
         for name, programs in (("beneficiary", SERVICES), ("daybook", ["daybook"])):
             needed = run("dpkg-deb", "-f", self.packages[name], "Depends")
             self.assertIn("librocksdb", needed)
@@ -140,6 +140,19 @@ class PackagesTest(unittest.TestCase):
                         process.send_signal(signal.SIGTERM)
                     process.stderr.read()
                 self.assertEqual(process.returncode, 0)
+
+    def test_each_integration_has_its_own_package_user_and_settings(self) -> None:
+        for name in self.packages.keys() - {"beneficiary", "daybook"}:
+            with self.subTest(name):
+                config = f"/etc/{name}/{name}.conf"
+                self.assertEqual(self.unit(name)["User"], name)
+                self.assertIn(f"/var/lib/{name} {name}\n", run("dpkg-deb", "-I", self.packages[name], "postinst"))
+                self.assertEqual(run("dpkg-deb", "-I", self.packages[name], "conffiles").split(), [config])
+                described = run(self.command(name)[0], "--help")
+                for setting, _ in SETTING.findall((self.root / config[1:]).read_text("utf-8")):
+                    self.assertIn(f"  --{setting} ", described)
+                done = subprocess.run(self.command(name), capture_output=True, text=True, timeout=60, check=False)
+                self.assertEqual(str(done.returncode), self.unit(name)["RestartPreventExitStatus"], done.stderr)
 
     def test_what_needs_brokers_says_so_and_is_not_restarted(self) -> None:
         for service in ("beneficiary-command", "beneficiary-gateway", "beneficiary-query"):

@@ -86,7 +86,8 @@ daybook::App MakeArchive() {
                     .about = "Stores the CloudEvents of Kafka topics, for searches, replays and late subscribers.",
                     .version = ARCHIVE_VERSION,
                     .default_settings = {{"state_cache_mib", "64"}, {"outcome_retention", "24h"}}});
-  app.Add<Subject>().Add<Replay>();
+  // A subject's events are large and far apart, and its state is tiny, so frequent snapshots make a restart cheaper.
+  app.Add<Subject>({.snapshots = daybook::runtime::SnapshotPolicy::EveryEvents(16)}).Add<Replay>();
   app.Project<Index, Subject, Replay>().Project<Replays, Replay>();
 
   app.Command<Replay, v1::StartReplay>(Method::kPut, "/replays/{id}");

@@ -73,7 +73,13 @@ void Agenda::Begin(const LogPlaces& told) {
 
 void Agenda::Add(ListNews::Batch batch) {
   RaiseTo(batch.shown, shown_);
-  if (!own_version_) return;  // all of it will be read
+  if (!own_version_) {  // all of it will be read, but reading starts no timers
+    for (const TodoRow& row : batch.added) {
+      if (own_.has_any() && row.key.starts_with(kDeadlines)) timers_.Add(row.key);
+    }
+    for (const std::string& key : batch.removed) timers_.Remove(key);
+    return;
+  }
   const auto is_its = [&](const auto& front) { return front.first == batch.shown.partition; };
   const auto inputs = std::find_if(inputs_.begin(), inputs_.end(),
                                    [&](const Inputs& one) { return one.partition == batch.shown.partition; });

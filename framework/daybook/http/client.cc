@@ -82,8 +82,11 @@ std::string RenderHead(const ClientRequest& request, const std::string& address)
     const std::string state = daybook::internal::TraceStateOf(traceparent);
     if (!state.empty()) lines.AddHeader("tracestate", state);
   }
-  std::string head =
-      absl::StrCat(ToAbsl(MethodName(request.method)), " ", CleanTarget(request.target), " HTTP/1.1\r\n", lines.head());
+  constexpr std::size_t kFramingBytesMax = 64;  // the method, the version and Content-Length
+  std::string head;
+  head.reserve(request.target.size() + lines.head().size() + kFramingBytesMax);
+  absl::StrAppend(&head, ToAbsl(MethodName(request.method)), " ", CleanTarget(request.target), " HTTP/1.1\r\n",
+                  lines.head());
   const bool sends_body = request.method == Method::kPost || request.method == Method::kPut ||
                           request.method == Method::kPatch || !request.body.empty();
   if (sends_body) absl::StrAppend(&head, "Content-Length: ", request.body.size(), "\r\n");

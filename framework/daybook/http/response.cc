@@ -1,5 +1,7 @@
 #include "daybook/http/response.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <utility>
 
 namespace daybook::http {
@@ -31,10 +33,14 @@ std::string& Response::mutable_body() {
 }
 
 Response& Response::AddHeader(std::string_view name, std::string_view value) {
-  for (const char c : name) head_.push_back(IsTokenChar(c) ? c : '-');
-  head_.append(": ");
-  for (const char c : value) head_.push_back(IsControl(c) ? ' ' : c);
-  head_.append("\r\n");
+  const std::size_t begin = head_.size();
+  head_.append(name).append(": ").append(value).append("\r\n");
+  char* const name_at = head_.data() + begin;
+  char* const value_at = name_at + name.size() + 2;
+  std::replace_if(
+      name_at, name_at + name.size(), [](char c) { return !IsTokenChar(c); }, '-');
+  std::replace_if(
+      value_at, value_at + value.size(), [](char c) { return IsControl(c); }, ' ');
   return *this;
 }
 

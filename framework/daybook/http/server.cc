@@ -14,6 +14,7 @@
 #include "daybook/base/check.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
+#include "daybook/base/quick_mutexes.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/http/internal/exchange.h"
@@ -159,6 +160,7 @@ Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(Router router, ServerOptions options) {
   DAYBOOK_RETURN_IF_ERROR(router.status());
   DAYBOOK_RETURN_IF_ERROR(CheckOptions(options));
+  UseQuickMutexes();  // each request has a mutex
   auto impl = std::make_unique<Impl>();
   DAYBOOK_ASSIGN_OR_RETURN(impl->endpoint, ParseAddress(options.address));
   if (options.tls) {

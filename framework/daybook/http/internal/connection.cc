@@ -287,6 +287,8 @@ Connection::Next Connection::ExpectBody() {
   if (expectation == Expectation::kContinue && buffer_.size() == 0) TellToGoOn();
   if (state_ == State::kClosed) return Next::kWait;
   parser.eager(true);
+  // Most bodies arrive with their head. They need neither a timeout nor an entry among the arrivals.
+  if (const auto length = parser.content_length(); length && *length <= buffer_.size()) return ParseBody();
   Enter(State::kBody, shard_.options().body_timeout);
   return Next::kContinue;
 }

@@ -29,6 +29,8 @@ namespace {
 // RFC 8259 §8.1: a reader of JSON may ignore one. Some platforms write it before every text.
 constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
+constexpr std::size_t kUsualHeaders = 16;
+
 // JSON by its media type, or of no type at all.
 template <class Fields>
 bool MayBeJson(const Fields& fields) {
@@ -96,6 +98,7 @@ std::vector<std::string_view> Exchange::HeaderValues(std::string_view name) cons
 
 std::vector<std::pair<std::string_view, std::string_view>> Exchange::Headers() const {
   std::vector<std::pair<std::string_view, std::string_view>> all;
+  all.reserve(kUsualHeaders);
   for (const auto& field : parser.get()) all.emplace_back(ToStdView(field.name_string()), ToStdView(field.value()));
   if (around == nullptr) return all;
   for (const auto& [name, value] : around->Headers()) {

@@ -18,7 +18,6 @@
 namespace daybook::store::internal {
 namespace {
 
-constexpr std::size_t kWriteBufferBytes = 16 * 1024 * 1024;
 constexpr std::size_t kHashBuckets = 64 * 1024;
 
 // The prefix of an index key: the stream, without the revision.
@@ -217,7 +216,7 @@ rocksdb::ColumnFamilyOptions OrderedFamily(const std::shared_ptr<rocksdb::Cache>
   rocksdb::ColumnFamilyOptions options;
   options.compression = rocksdb::kLZ4Compression;
   options.write_buffer_size = kWriteBufferBytes;
-  options.max_write_buffer_number = 4;
+  options.max_write_buffer_number = kWriteBuffersMax;
   options.level_compaction_dynamic_level_bytes = false;  // the default differs between RocksDB 7.8 and 9.10
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(TableOptions(cache, block_bytes)));
   return options;

@@ -28,6 +28,10 @@ inline constexpr std::array<const char*, kFamilyCount> kFamilyNames = {
 // RocksDB starts a new MANIFEST at this length, which a purge relies on. It is enough for about 20,000 files.
 inline constexpr std::size_t kManifestBytesMax = std::size_t{2} << 20;
 
+// The size and number of a table's memtables.
+inline constexpr std::size_t kWriteBufferBytes = std::size_t{16} << 20;
+inline constexpr int kWriteBuffersMax = 4;
+
 // What both stores on disk ask of RocksDB; docs/internals/design/store.md says why.
 rocksdb::DBOptions CommonOptions();
 

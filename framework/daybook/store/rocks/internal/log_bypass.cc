@@ -12,6 +12,7 @@
 #include <rocksdb/transaction_log.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <vector>
@@ -31,6 +32,10 @@ namespace {
 
 constexpr absl::Duration kReviewInterval = absl::Seconds(5);
 constexpr std::uint64_t kBypassBytesMin = std::uint64_t{16} << 20U;  // one memtable in each interval
+
+// With random keys, each compaction of level 0 rewrites all of level 1. Larger memtables make that rarer.
+constexpr std::size_t kBypassBufferBytes = 4 * kWriteBufferBytes;
+constexpr int kBypassBuffersMax = 2;
 
 // False if it cannot be told.
 bool HasEmptyLog(rocksdb::DB& db) {
@@ -64,6 +69,7 @@ absl::Status RocksKeyValue::ReviewBypass(std::uint64_t bytes_min) {
     is_active = bypasses_log_;
   }
   const bool is_wanted = !needed_log && bytes >= (is_active ? bytes_min / 2 : bytes_min);
+  ResizeMemtables(is_wanted ? kBypassBufferBytes : kWriteBufferBytes, is_wanted ? kBypassBuffersMax : kWriteBuffersMax);
   if (!is_active && !is_wanted) return absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(FlushTables());  // writers go on meanwhile, so little is left for the flush that stops them
   if (is_active && is_wanted) return absl::OkStatus();
@@ -80,21 +86,36 @@ absl::Status RocksKeyValue::EndBypass() {
   return absl::OkStatus();
 }
 
+// Slow work on the tables must not hold the lock: readers would queue behind an OpenTable.
+std::vector<TableId> RocksKeyValue::TableIds() const {
+  std::vector<TableId> ids;
+  const absl::ReaderMutexLock lock(&mu_);
+  for (const auto& [name, id] : names_) ids.emplace_back(id);
+  return ids;
+}
+
+void RocksKeyValue::ResizeMemtables(std::size_t bytes, int count) {
+  for (const TableId id : TableIds()) {
+    const auto table = Find(id);
+    if (!table.ok() || !poison_.Check().ok()) continue;
+    if (opened_.db->GetOptions((*table)->family).write_buffer_size == bytes) continue;
+    const rocksdb::Status resized = opened_.db->SetOptions(
+        (*table)->family,
+        {{"write_buffer_size", absl::StrCat(bytes)}, {"max_write_buffer_number", absl::StrCat(count)}});
+    if (!resized.ok() && Find(id).ok()) poison_.Set(FromRocks(resized, absl::StrCat(path_, ": resizing memtables")));
+  }
+}
+
 absl::Status RocksKeyValue::FlushTables() {
   DAYBOOK_RETURN_IF_ERROR(poison_.Check());
-  std::vector<std::uint32_t> ids;
-  {
-    const absl::ReaderMutexLock lock(&mu_);  // not during the flushes: readers would queue behind an OpenTable
-    for (const auto& [name, id] : names_) ids.push_back(id);
-  }
   rocksdb::FlushOptions options;
   options.allow_write_stall = true;  // or it waits for compactions
   rocksdb::Status flushed = opened_.db->Flush(options);
-  for (const std::uint32_t id : ids) {
-    const auto table = Find(TableId(id));
+  for (const TableId id : TableIds()) {
+    const auto table = Find(id);
     if (!flushed.ok() || !table.ok()) continue;
     const rocksdb::Status status = opened_.db->Flush(options, (*table)->family);
-    if (Find(TableId(id)).ok()) flushed = status;  // otherwise it was dropped meanwhile
+    if (Find(id).ok()) flushed = status;  // otherwise it was dropped meanwhile
   }
   if (!flushed.ok()) poison_.Set(FromRocks(flushed, absl::StrCat(path_, ": flushing the tables")));
   return poison_.Check();

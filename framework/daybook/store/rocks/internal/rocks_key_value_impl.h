@@ -6,6 +6,7 @@
 #include <rocksdb/write_batch.h>
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -127,6 +128,8 @@ class RocksKeyValue : public KeyValue {
   void CountForBypass(const WriteBatch& batch, Durability durability);
   absl::Status EndBypass() ABSL_EXCLUSIVE_LOCKS_REQUIRED(order_mu_);
   absl::Status FlushTables();
+  void ResizeMemtables(std::size_t bytes, int count);
+  std::vector<TableId> TableIds() const;
 
   const std::string path_;
   const std::shared_ptr<rocksdb::Cache> cache_;

@@ -123,6 +123,19 @@ TEST_F(LogBypassTest, OnlyHeavyLoadBypassesTheLog) {
   }
 }
 
+TEST_F(LogBypassTest, MemtablesAreLargerOnlyUnderHeavyLoad) {
+  ASSERT_EQ(Open(), absl::OkStatus());
+  const auto bytes = [&] {
+    return kv_->database().GetOptions(kv_->Find(tables_[0]).value()->family).write_buffer_size;
+  };
+  const std::size_t usual = bytes();
+  ASSERT_EQ(Bypass(), absl::OkStatus());
+  EXPECT_GT(bytes(), usual);
+  ASSERT_EQ(Write(0, Durability::kSynced), absl::OkStatus());  // ends the bypass without a review
+  ASSERT_EQ(kv_->ReviewBypass(kHugeLoad), absl::OkStatus());
+  EXPECT_EQ(bytes(), usual);
+}
+
 TEST_F(LogBypassTest, ABackupAndAStopStoreEverything) {
   ASSERT_EQ(Open(), absl::OkStatus());
   ASSERT_EQ(Bypass(), absl::OkStatus());

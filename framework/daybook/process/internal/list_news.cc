@@ -16,9 +16,10 @@ ListNews::News ListNews::Take() {
   return taken;
 }
 
-// Their keys have a place in the log, or an id that is made from one.
+// Their keys have a place in the log, or an id that is made from one. A step that sets a deadline again deletes its
+// row first.
 bool ListNews::IsPutOnce(std::string_view key) const {
-  return std::string_view("ecqix").find(key.front()) != std::string_view::npos;
+  return std::string_view("ecqixd").find(key.front()) != std::string_view::npos;
 }
 
 void ListNews::OnRow(std::string_view key, const std::string* value) {

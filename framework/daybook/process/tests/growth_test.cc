@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/process/tests/bank.h"
+#include "daybook/runtime/command_batch.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
@@ -37,11 +38,15 @@ class CountingKeyValue final : public store::KeyValue {
   explicit CountingKeyValue(std::unique_ptr<store::KeyValue> real) : real_(std::move(real)) {}
 
   std::uint64_t rows_read() const { return *rows_; }
+  int deadlines_deleted() const { return deadlines_deleted_; }
 
   absl::StatusOr<store::TableId> OpenTable(std::string_view name) override { return real_->OpenTable(name); }
   absl::Status DropTable(std::string_view name) override { return real_->DropTable(name); }
   std::vector<std::string> TableNames() const override { return real_->TableNames(); }
   absl::Status Write(const store::WriteBatch& batch, store::Durability durability) override {
+    for (const store::WriteBatch::Change& change : batch.changes()) {
+      if (change.kind == store::WriteBatch::Change::Kind::kDelete && change.key.starts_with('d')) ++deadlines_deleted_;
+    }
     return real_->Write(batch, durability);
   }
   std::unique_ptr<store::KeyValueReader> Snapshot() const override {
@@ -98,6 +103,7 @@ class CountingKeyValue final : public store::KeyValue {
 
   const std::unique_ptr<store::KeyValue> real_;
   const Count rows_ = std::make_shared<std::atomic<std::uint64_t>>(0);
+  std::atomic<int> deadlines_deleted_ = 0;
 };
 
 // Each account has a process, which calls a bureau that nobody has opened, and sets a deadline far away. That of "ill"
@@ -114,7 +120,9 @@ struct Patient {
     out.Call("bureau", StringValue());
     out.SetDeadline("check-up", std::chrono::hours(1));
   }
-  static void React(State& state, const Recorded<pb::Deposited>& r, Reaction&) {
+  static void React(State& state, const Recorded<pb::Deposited>& r, Reaction& out) {
+    if (r.event.note() == "set") out.SetDeadline("check-up", std::chrono::hours(1));
+    if (r.event.note() == "cancel") out.CancelDeadline("check-up");
     if (r.stream.key() == "ill") throw std::runtime_error("ill");
     state.set_balance(state.balance() + r.event.amount());
   }
@@ -149,6 +157,26 @@ TEST(ProcessGrowthTest, WhatWaitsIsNotReadAgain) {
   }
   EXPECT_LT(models.rows_read() - before, kWaiting);  // 1 row for each of them would be `kDone` times as many
   EXPECT_EQ(BalanceOf(bank, "ill"), 0);
+}
+
+// The clock stands still, so the deadline always has the same row.
+TEST(ProcessGrowthTest, OnlyAStoredDeadlineLeavesATombstone) {
+  const auto events = store::NewMemoryEventStore();
+  CountingKeyValue models(store::NewMemoryKeyValue());
+  const testing::FakeClock clock(Timestamp::FromMillis(1'700'000'000'000));
+  PatientBank bank(*events, models, clock);
+  bank.Do("a", Open());
+  ASSERT_TRUE(Eventually([&] { return bank.Status().deadlines == 1; }));
+  for (int round = 0; round < 2; ++round) {
+    {
+      runtime::CommandBatch together(bank.partition());
+      bank.accounts().Execute("a", Deposit(1, "set"), {}, [](const auto& outcome) { EXPECT_TRUE(outcome.ok()); });
+      bank.Do("a", Deposit(1, "cancel"));
+    }
+    ASSERT_TRUE(Eventually([&] { return bank.IsQuiet(); }));
+    EXPECT_EQ(bank.Status().deadlines, 0);
+    EXPECT_EQ(models.deadlines_deleted(), 1);
+  }
 }
 
 // More than fits in memory.

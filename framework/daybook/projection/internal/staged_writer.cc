@@ -9,6 +9,18 @@
 #include "daybook/projection/internal/keys.h"
 
 namespace daybook::projection::internal {
+namespace {
+
+// A large map frees its slots when it is cleared, and would grow again step by step.
+template <class Map>
+void ClearForNextBatch(Map& rows) {
+  constexpr std::size_t kReservedRowsMax = 4096;
+  const std::size_t size = rows.size();
+  rows.clear();
+  rows.reserve(std::min(size, kReservedRowsMax));
+}
+
+}  // namespace
 
 bool StagedWriter::Admits(std::string_view key) {
   if (!key.empty() && key.size() <= kKeyBytesMax && key[0] != '\0') [[likely]]
@@ -81,9 +93,11 @@ void StagedWriter::Keep(RowFollower& follower) {
     std::optional<std::string>& value = row.value;
     const bool is_own = key[0] == '\0';
     if (!is_own) follower.OnRow(key, value ? &*value : nullptr);
+    const bool is_new = row.is_new || (row.was_put_first && !is_own && follower.IsPutOnce(key));
+    if (is_new && !value && !kept_.contains(key)) continue;
     const auto [kept, is_first] = kept_.try_emplace(key);
     if (is_first) {
-      kept->second.is_new = row.is_new || (row.was_put_first && !is_own && follower.IsPutOnce(key));
+      kept->second.is_new = is_new;
     } else {
       kept_bytes_ -= BytesOf(*kept);
     }
@@ -94,7 +108,7 @@ void StagedWriter::Keep(RowFollower& follower) {
     kept->second.value = std::move(value);
     kept_bytes_ += BytesOf(*kept);
   }
-  staged_.clear();
+  ClearForNextBatch(staged_);
 }
 
 absl::Status StagedWriter::ForEachChange(Visit visit) const {
@@ -118,7 +132,7 @@ absl::Status StagedWriter::MoveTo(store::WriteBatch& batch, StringMap<Row>& chan
     std::optional<std::string>& value = it->second.value;
     DAYBOOK_RETURN_IF_ERROR(value ? rows_.Put(it->first, *std::move(value), batch) : rows_.Delete(it->first, batch));
   }
-  changes.clear();
+  ClearForNextBatch(changes);
   return absl::OkStatus();
 }
 

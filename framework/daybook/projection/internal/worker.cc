@@ -34,6 +34,9 @@ constexpr absl::Duration kEagerAfterWait = absl::Seconds(1);
 // waits for it. After a crash, the events of that time are read again.
 constexpr absl::Duration kKeptFor = absl::Seconds(2);
 constexpr absl::Duration kQuietFor = absl::Milliseconds(20);
+// While much work is pending, a short silence is only a delay. Most of its rows would be stored and then deleted.
+constexpr std::size_t kPendingRowsMin = 64;
+constexpr absl::Duration kQuietWhilePendingFor = absl::Milliseconds(500);
 constexpr std::size_t kKeptBytesMax = 16 * 1024 * 1024;
 constexpr absl::Duration kPatienceWhileKept = absl::Milliseconds(3);
 
@@ -265,10 +268,24 @@ absl::Status Worker::TakeAndPause(PartitionLog& log, std::span<const store::Even
   return status;
 }
 
-bool Worker::IsTimeToStore() const {
+bool Worker::IsQuiet(absl::Duration silence) {
+  if (silence < kQuietFor) return false;
+  if (!pending_rows_) {
+    std::size_t count = 0;
+    const absl::Status counted =
+        writer_.ForEachChange([&](std::string_view key, const std::optional<std::string>& value) {
+          if (value && key.front() != '\0' && follower_->IsPutOnce(key)) ++count;
+          return count < kPendingRowsMin ? absl::OkStatus() : absl::CancelledError();
+        });
+    pending_rows_ = counted.ok() ? count : kPendingRowsMin;
+  }
+  return *pending_rows_ < kPendingRowsMin || silence >= kQuietWhilePendingFor;
+}
+
+bool Worker::IsTimeToStore() {
   if (!kept_since_) return false;
   const absl::Duration now = MonotonicNow();
-  return writer_.kept_bytes() >= kKeptBytesMax || now - *kept_since_ >= kKeptFor || now - kept_last_ >= kQuietFor ||
+  return writer_.kept_bytes() >= kKeptBytesMax || now - *kept_since_ >= kKeptFor || IsQuiet(now - kept_last_) ||
          follower_->IsWaiting() || std::any_of(logs_.begin(), logs_.end(), [&](const auto& log) {
            return log->staged && board_.IsAwaited(index_ + log->number, log->staged->position);
          });
@@ -423,6 +440,7 @@ absl::Status Worker::Commit(PartitionLog& log, std::span<const store::EventView>
     writer_.Keep(*follower_);
     follower_->OnShown({log.partition, last.position});
     kept_last_ = MonotonicNow();
+    pending_rows_.reset();
     if (!kept_since_) kept_since_ = kept_last_;
     if (!IsTimeToStore()) return absl::OkStatus();
   }

@@ -129,7 +129,9 @@ class Worker {
   // These and all below, except AnswerRequests, AwaitRoom and RefuseRequests, are called under turn_. After an error
   // Discard is called before it is released.
   // Whether what was kept for later should not wait any longer.
-  bool IsTimeToStore() const;
+  bool IsTimeToStore();
+  // Whether no event has come for so long that the kept rows are unlikely to change soon.
+  bool IsQuiet(absl::Duration silence);
   absl::Status StoreKept();
   absl::Status Project(PartitionLog& log, std::span<const store::EventView> events, const Settings& settings);
   // Stages a command whose event failed. An error: it cannot be parked, so the projection stops.
@@ -182,6 +184,7 @@ class Worker {
   ParkedEvents parked_;                       // read from any thread
   std::optional<absl::Duration> kept_since_;  // monotonic; nullopt: nothing is kept
   absl::Duration kept_last_;                  // when the last of it came
+  std::optional<std::size_t> pending_rows_;   // kept rows that are put once, up to a limit; nullopt: not counted
   absl::Status lost_;                         // why what was kept could not be stored: nobody can go on from there
 
   std::atomic<std::int64_t> busy_since_ = 0;  // microseconds of the monotonic clock; 0 = no batch is under way

@@ -36,6 +36,7 @@
 #include "daybook/process/internal/waker.h"
 #include "daybook/runtime/command_batch.h"
 #include "daybook/runtime/internal/follow_ups.h"
+#include "daybook/runtime/internal/state_copies.h"
 #include "daybook/runtime/noted_processes.h"
 
 namespace daybook::process {
@@ -94,6 +95,7 @@ struct ProcessRunner::Impl {
     std::optional<projection::ReadModel> model;
     std::optional<Agenda> agenda;
     std::shared_ptr<internal::InlineSteps> inline_steps;  // null: they are off
+    runtime::internal::StateCopies copies;                // for call handlers
     internal::FailureReport report;
     // The runner's thread only.
     int begun = 0;  // as the agenda
@@ -204,7 +206,7 @@ absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Call
   const auto probe = runtime::internal::CaptureRequest(partition_, [&] { take("probe", {}, {}, nullptr); });
   kind->inline_steps = internal::InlineSteps::New(
       {category, code, probe->ops, &partition_, static_cast<std::uint32_t>(partition_.parts().size()), &impl_->router,
-       impl_->options.clock},
+       impl_->options.clock, &kind->copies},
       impl_->options.inline_share, upcasters_);
   kind->category = std::move(category);
   kind->calls = calls;
@@ -537,8 +539,8 @@ void ProcessRunner::Impl::Give(Kind& kind, Side side, const std::string& name, T
   std::visit([this](auto& message) { message.set_wall_us(options.clock->Now().micros()); }, input);
   Launch();
   kind.take(ProcessOf(side, name, turn), std::move(input), std::move(command),
-            [this, &kind, side, name](const absl::StatusOr<CommandOutcome>& outcome) {
-              Finish({&kind, side, name, outcome.status(), std::nullopt});
+            [this, &kind, side, name = name](const absl::StatusOr<CommandOutcome>& outcome) mutable {
+              Finish({&kind, side, std::move(name), outcome.status(), std::nullopt});
             });
 }
 
@@ -622,20 +624,21 @@ void ProcessRunner::Impl::SendCommand(Kind& kind, const std::string& name, const
 void ProcessRunner::Impl::MakeCall(Kind& kind, const std::string& name, Turn& turn) {
   v1::TodoCall todo;
   todo.ParseFromString(turn.row.value);
-  const std::string& to = todo.call().to();
+  const std::string to = todo.call().to();
   if (!desk.HasRoom(to)) {  // it was made before: others have its place now
     turn.is_busy = false;
     kind.retries.emplace(options.clock->Monotonic() + options.retry_delay_min, std::pair(Side::kCalls, name));
     return;
   }
-  const OutsideCall call = internal::OutsideCallOf(todo.process_key(), todo.call());
+  OutsideCall call = internal::OutsideCallOf(todo.process_key(), todo.call());
   todo.mutable_call()->clear_payload();
-  const StreamId process(kind.category, todo.process_key());
+  StreamId process(kind.category, todo.process_key());
   const std::string cause = internal::TraceOfCall(turn.row.key, process, partition);
   std::optional<Span> span = NextSpan(cause, SpanKind::kClient, "call " + to, Clock::System().Now());
   const daybook::internal::CurrentTrace trace(span ? span->context : cause);
-  desk.Start(to, call, options.clock->Monotonic(),
-             [this, span, process, made = todo.call(),
+  const runtime::internal::StateCopies::Scope copies(&kind.copies);
+  desk.Start(to, std::move(call), options.clock->Monotonic(),
+             [this, span, process = std::move(process), made = std::move(*todo.mutable_call()),
               result = Result{&kind, Side::kCalls, name, absl::OkStatus(), std::nullopt}](
                  absl::StatusOr<OutsideAnswer> answer) mutable {
                if (span) {

@@ -47,7 +47,7 @@ SHARED_INTERNAL = {
     "daybook/codec/internal/schema_changes.h", "daybook/codec/internal/stored_schemas.h",
     "daybook/base/internal/periodic_task.h", "daybook/subscriptions/internal/catalog.h",
     "daybook/runtime/internal/follow_ups.h", "daybook/runtime/internal/request_without_tags.h",
-    "daybook/runtime/internal/trace_request.h",
+    "daybook/runtime/internal/trace_request.h", "daybook/runtime/internal/state_copies.h",
     "daybook/runtime/internal/leader_input.h", "daybook/bus/internal/answered_offsets.h",
     "daybook/store/internal/batch_checks.h", "daybook/store/internal/history.h",
     "daybook/store/internal/history_file.h", "daybook/projection/internal/model_marks.h",

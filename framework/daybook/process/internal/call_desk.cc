@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/strings.h"
 
 namespace daybook::process::internal {
 
@@ -47,7 +48,7 @@ struct CallDesk::State {
 
   mutable absl::Mutex mu;
   std::map<std::string, Callee, std::less<>> callees ABSL_GUARDED_BY(mu);
-  std::map<std::string, Open> open ABSL_GUARDED_BY(mu);                    // by the call's id
+  StringMap<Open> open ABSL_GUARDED_BY(mu);                                // by the call's id
   absl::Duration next_end ABSL_GUARDED_BY(mu) = absl::InfiniteDuration();  // no call ends before
   std::size_t answering ABSL_GUARDED_BY(mu) = 0;
   bool stopped ABSL_GUARDED_BY(mu) = false;
@@ -123,7 +124,7 @@ void CallDesk::EndLate(absl::Duration now) {
 }
 
 void CallDesk::Stop() {
-  std::map<std::string, State::Open> forgotten;  // destroyed without the lock: a handler may hold anything
+  StringMap<State::Open> forgotten;  // destroyed without the lock: a handler may hold anything
   absl::MutexLock lock(&state_->mu);
   state_->stopped = true;
   forgotten.swap(state_->open);

@@ -246,6 +246,7 @@ absl::Status Chain::Decide(runtime::internal::StateBox& box, const Context& cont
 void Chain::Store() {
   absl::StatusOr<runtime::CommandOutcome> stored = chunk_.Decide(*this);
   DAYBOOK_CHECK(stored.ok(), "a chain's commands are never committed without its event");
+  if (!calls_.empty()) chunk_.CopyState(input_.origin.stream, *setup_.copies);
   done(std::move(stored));
 }
 

@@ -33,6 +33,7 @@ struct ChainSetup {
   std::uint32_t partitions = 1;
   const bus::CommandRouter* router = nullptr;
   const Clock* clock = nullptr;
+  runtime::internal::StateCopies* copies = nullptr;  // of the aggregates whose events have caused calls
 };
 
 struct ChainInput {

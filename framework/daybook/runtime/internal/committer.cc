@@ -430,6 +430,7 @@ void Committer::Finish(Work& work) {
     AnswerInOrder(work.answers);
     return;
   }
+  for (const auto& is_durable : work.durable_flags) is_durable->store(true);
   {
     absl::MutexLock lock(&mu_);
     durable_chunk_.store(work.last_chunk, std::memory_order_release);

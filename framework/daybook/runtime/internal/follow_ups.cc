@@ -1,6 +1,7 @@
 #include "daybook/runtime/internal/follow_ups.h"
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -8,6 +9,7 @@
 #include "daybook/base/status.h"
 #include "daybook/runtime/internal/committer.h"
 #include "daybook/runtime/internal/decider.h"
+#include "daybook/runtime/internal/state_copies.h"
 #include "daybook/runtime/internal/work.h"
 
 namespace daybook::runtime::internal {
@@ -80,6 +82,15 @@ absl::StatusOr<CommandOutcome> OpenChunk::Decide(Request& request) {
 
 void OpenChunk::StoreOutcome(const Request& request, const CommandOutcome& outcome) {
   decider_.StageOutcome(request, outcome, work_);
+}
+
+void OpenChunk::CopyState(const StreamId& stream, StateCopies& copies) {
+  const CachedState* const cached = decider_.cache_.Find(stream);
+  if (cached == nullptr || cached->broken || !copies.Wants(cached->bytes)) return;
+  if (work_.durable_flags.empty()) work_.durable_flags.push_back(std::make_shared<std::atomic<bool>>(false));
+  LoadedState state = {cached->ops->CloneState(*cached->state), cached->revision, cached->position,
+                       cached->snapshot_revision};
+  copies.Put(stream, {cached->ops, std::move(state), cached->bytes, work_.durable_flags.back()});
 }
 
 }  // namespace daybook::runtime::internal

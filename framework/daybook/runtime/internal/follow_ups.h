@@ -27,6 +27,7 @@ namespace daybook::runtime::internal {
 
 class Decider;
 class OpenChunk;
+class StateCopies;
 struct Work;
 
 struct StagedEvent {
@@ -71,6 +72,8 @@ class OpenChunk {
   absl::StatusOr<CommandOutcome> Decide(Request& request);
   // Stores the outcome of a decided request, for a command that will be sent again.
   void StoreOutcome(const Request& request, const CommandOutcome& outcome);
+  // Copies the stream's state, including what is staged, if it is cached and `copies` wants it.
+  void CopyState(const StreamId& stream, StateCopies& copies);
 
  private:
   Decider& decider_;

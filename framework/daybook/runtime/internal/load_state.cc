@@ -9,6 +9,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/runtime/internal/state_copies.h"
 
 namespace daybook::runtime::internal {
 namespace {
@@ -94,6 +95,7 @@ absl::StatusOr<LoadedState> LoadOnce(store::EventStore& store, const AggregateOp
   LoadedState loaded;
   DAYBOOK_ASSIGN_OR_RETURN(store::StreamHead head, store.Head(stream));
   if (head.revision != Revision()) {
+    if (std::optional<LoadedState> copy = StateCopies::Take(ops, stream, head)) return *std::move(copy);
     const absl::StatusOr<std::optional<store::SnapshotRow>> row = store.FindSnapshot(stream);
     if (!row.ok()) {
       loaded.snapshots_ignored = 1;  // the events themselves will show whether the store can be read

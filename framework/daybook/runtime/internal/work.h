@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_RUNTIME_INTERNAL_WORK_H_
 #define DAYBOOK_RUNTIME_INTERNAL_WORK_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
@@ -64,6 +65,8 @@ struct Work {
   std::uint64_t last_chunk = 0;  // the decider's number for what it staged at once
   OutcomeCounts follow_ups;      // they have no entry in `answers`
   bool can_wait = false;         // for a later commit, because nothing depends on this one
+  // Set when the commit has succeeded.
+  std::vector<std::shared_ptr<std::atomic<bool>>> durable_flags;
 
   bool HasRows() const { return !batch.appends.empty() || !batch.outcomes.empty() || !batch.inputs.empty(); }
 
@@ -75,6 +78,7 @@ struct Work {
     batch.inputs.clear();
     answers.clear();
     snapshots.clear();
+    durable_flags.clear();
     bytes = 0;
     last_chunk = 0;
     follow_ups = {};
@@ -91,6 +95,7 @@ struct Work {
     MoveBehind(batch.inputs, later.batch.inputs);  // of the same input the later one counts
     MoveBehind(answers, later.answers);
     MoveBehind(snapshots, later.snapshots);
+    MoveBehind(durable_flags, later.durable_flags);
     bytes += later.bytes;
     last_chunk = later.last_chunk;
     later.Clear();

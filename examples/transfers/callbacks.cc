@@ -49,17 +49,18 @@ Callbacks::Callbacks(daybook::app::Engine& engine)
 }
 
 void Callbacks::Carry(std::string_view whom, const std::string& id, bool is_request, Done done) {
-  const auto transfer =
-      Find<Transfers, Transfer>(engine_, id, [&](const TransferState& shown) { return is_request || HasEnded(shown); });
-  if (!transfer.ok()) return done(transfer.status());
-  if (is_request && HasEnded(*transfer)) return done(v1::Told());  // the process is about to cancel this call
+  // The ledger rarely shows a transfer yet, and a call handler can usually load its trigger from memory.
+  const auto loaded = engine_.executor<Transfer>().Load(id);
+  if (!loaded.ok()) return done(loaded.status());
+  const TransferState& transfer = loaded->state;
+  if (is_request && HasEnded(transfer)) return done(v1::Told());  // the process is about to cancel this call
   const bool is_payer = whom == Clearing::kPayer;
-  const Participant to = is_payer ? Participant{transfer->terms().payer(), transfer->fspiop_version()}
-                                  : Participant{transfer->terms().payee(), ""};
-  const absl::StatusOr<std::string> endpoint = EndpointOf(AccountOf(to.name, *transfer));
-  if (is_request) return Send(endpoint, RequestMessage(*transfer), std::move(done));
-  const bool is_patch = !is_payer && transfer->is_notification_requested();
-  Send(endpoint, is_patch ? NotificationMessage(id, *transfer) : ResultMessage(to, id, *transfer), std::move(done));
+  const Participant to = is_payer ? Participant{transfer.terms().payer(), transfer.fspiop_version()}
+                                  : Participant{transfer.terms().payee(), ""};
+  const absl::StatusOr<std::string> endpoint = EndpointOf(AccountOf(to.name, transfer));
+  if (is_request) return Send(endpoint, RequestMessage(transfer), std::move(done));
+  const bool is_patch = !is_payer && transfer.is_notification_requested();
+  Send(endpoint, is_patch ? NotificationMessage(id, transfer) : ResultMessage(to, id, transfer), std::move(done));
 }
 
 void Callbacks::SendState(const Participant& to, const std::string& id, const TransferState& transfer) {
@@ -99,9 +100,20 @@ absl::StatusOr<std::string> Callbacks::AnyEndpointOf(const std::string& particip
 
 absl::StatusOr<std::string> Callbacks::EndpointOf(const std::string& account) {
   if (!daybook::StreamId(Account::kCategory, account).IsValid()) return std::string();
+  DAYBOOK_ASSIGN_OR_RETURN(const auto accounts, engine_.models().Model(Accounts::kName));
+  const std::uint64_t change = accounts.ChangeNumber();
+  {
+    const absl::MutexLock lock(&mu_);
+    const auto cached = endpoints_.find(account);
+    if (cached != endpoints_.end() && endpoints_change_ == change) return cached->second;
+  }
   const auto is_open = [](const v1::AccountState& shown) { return !shown.opened().suspended(); };
   DAYBOOK_ASSIGN_OR_RETURN(const auto found, (Find<Accounts, Account>(engine_, account, is_open)));
-  return is_open(found) ? found.opened().endpoint() : std::string();
+  if (!is_open(found)) return std::string();
+  if (found.version() == 0) return found.opened().endpoint();  // from the log, which the change number does not cover
+  const absl::MutexLock lock(&mu_);
+  if (std::exchange(endpoints_change_, change) != change) endpoints_.clear();
+  return endpoints_[account] = found.opened().endpoint();
 }
 
 void Callbacks::Send(const absl::StatusOr<std::string>& endpoint, http::ClientRequest request, Done done) {

@@ -1,11 +1,15 @@
 #ifndef DAYBOOK_TRANSFERS_CALLBACKS_H_
 #define DAYBOOK_TRANSFERS_CALLBACKS_H_
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
 #include "daybook/app/engine.h"
+#include "daybook/base/strings.h"
 #include "daybook/http/clients.h"
 #include "daybook/process/call.h"
 #include "transfers/fspiop.h"
@@ -44,6 +48,10 @@ class Callbacks {
   void Send(const absl::StatusOr<std::string>& endpoint, daybook::http::ClientRequest request, Done done);
 
   daybook::app::Engine& engine_;
+  absl::Mutex mu_;
+  // The endpoints of open accounts, valid while the read model has this change number.
+  daybook::StringMap<std::string> endpoints_ ABSL_GUARDED_BY(mu_);
+  std::uint64_t endpoints_change_ ABSL_GUARDED_BY(mu_) = 0;
   daybook::http::Clients clients_;
 };
 

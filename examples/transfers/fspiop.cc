@@ -23,6 +23,7 @@ using v1::TransferState;
 namespace {
 
 constexpr std::size_t kDescriptionBytesMax = 128;
+constexpr std::size_t kMandatoryHeaders = 5;
 
 std::string PathOf(std::string_view id) { return absl::StrCat("/transfers/", ToAbsl(id)); }
 
@@ -33,6 +34,7 @@ http::ClientRequest MessageTo(const Participant& to, http::Method method, std::s
   request.method = method;
   request.target = std::move(target);
   request.body = std::move(body);
+  request.headers.reserve(kMandatoryHeaders);
   for (const absl::string_view line : absl::StrSplit(forwarded, '\n', absl::SkipEmpty())) {
     std::pair<std::string, std::string> header = absl::StrSplit(line, absl::MaxSplits(": ", 1));
     request.headers.push_back(std::move(header));
@@ -40,9 +42,11 @@ http::ClientRequest MessageTo(const Participant& to, http::Method method, std::s
   const auto add = [&request](const char* name, std::string value) {
     if (!http::FindHeader(request.headers, name)) request.headers.emplace_back(name, std::move(value));
   };
-  const absl::Time now = daybook::ToAbslTime(daybook::Clock::System().Now());
   add("Content-Type", absl::StrCat(kMediaType, ";version=", to.version.empty() ? kLatestVersion : to.version));
-  add("Date", absl::FormatTime("%a, %d %b %Y %H:%M:%S GMT", now, absl::UTCTimeZone()));
+  if (!http::FindHeader(request.headers, "Date")) {
+    const absl::Time now = daybook::ToAbslTime(daybook::Clock::System().Now());
+    request.headers.emplace_back("Date", absl::FormatTime("%a, %d %b %Y %H:%M:%S GMT", now, absl::UTCTimeZone()));
+  }
   add("FSPIOP-Source", "switch");
   if (method != http::Method::kPut) add("Accept", absl::StrCat(kMediaType, ";version=1"));
   // A destination that the signature does not cover would make it invalid.

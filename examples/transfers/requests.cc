@@ -21,6 +21,7 @@
 namespace transfers {
 
 namespace http = daybook::http;
+using daybook::ToAbsl;
 using daybook::Violation;
 using daybook::app::ReadJson;
 using v1::Error;
@@ -32,11 +33,6 @@ constexpr char kFspiopTypes[] = "application/vnd.interoperability.";
 constexpr char kNotAnId[] = "must have letters, digits and hyphens only, as a UUID has";
 constexpr char kNotATime[] = "is not a time like 2030-01-31T12:00:00.000Z";
 constexpr char kNotBytes32[] = "is not 32 bytes in base64url";
-
-// A repeated header is read as one list, so that the switch validates exactly what it forwards.
-std::string HeaderOf(const http::Request& request, std::string_view name) {
-  return absl::StrJoin(request.HeaderAll(name), ", ", [](std::string* out, std::string_view one) { *out += one; });
-}
 
 bool HasOnly(std::string_view text, std::string_view punctuation) {
   return std::all_of(text.begin(), text.end(), [punctuation](char c) {
@@ -65,6 +61,10 @@ bool ReadBody(std::string_view json, google::protobuf::Message& body, std::vecto
 // The supported version that a list of media ranges prefers; "" if it accepts none.
 std::string NegotiateVersion(const std::string& accept) {
   if (accept.empty()) return kLatestVersion;
+  if (absl::string_view rest = accept;
+      absl::ConsumePrefix(&rest, kMediaType) && absl::ConsumePrefix(&rest, ";version=")) {
+    if (rest == "1" || rest == kLatestVersion) return kLatestVersion;  // as nearly all requests have it
+  }
   std::string best;
   double best_weight = 0;
   const std::string ranges = absl::AsciiStrToLower(absl::StrReplaceAll(accept, {{" ", ""}, {"\t", ""}, {"\"", ""}}));
@@ -88,14 +88,14 @@ std::string NegotiateVersion(const std::string& accept) {
 
 }  // namespace
 
-RequestReader::RequestReader(const http::Request& request) : request_(request) {
+RequestReader::RequestReader(const http::Request& request) : request_(request), headers_(request.headers()) {
   // A body that has no FSPIOP media type is read as the latest version. A callback (PUT) has no Accept.
-  const std::string type = HeaderOf(request, "Content-Type");
+  const std::string type = HeaderOf("Content-Type");
   sender_.version = NegotiateVersion(absl::StartsWithIgnoreCase(type, kFspiopTypes) ? type : "");
   if (!sender_.version.empty() && request.method() != http::Method::kPut) {
-    sender_.version = NegotiateVersion(HeaderOf(request, "Accept"));
+    sender_.version = NegotiateVersion(HeaderOf("Accept"));
   }
-  sender_.name = HeaderOf(request, "FSPIOP-Source");
+  sender_.name = HeaderOf("FSPIOP-Source");
   Require(sender_.name, "FSPIOP-Source");
   if (request.method() == http::Method::kPost) return;
   id_ = request.PathParam("id");
@@ -189,7 +189,18 @@ std::optional<http::Response> RequestReader::Refusal() const {
 }
 
 std::string RequestReader::SignedDestination() const {
-  return request_.Header("FSPIOP-Signature") ? HeaderOf(request_, "FSPIOP-Destination") : "";
+  return request_.Header("FSPIOP-Signature") ? HeaderOf("FSPIOP-Destination") : "";
+}
+
+// A repeated header is read as one list, so that the switch validates exactly what it forwards.
+std::string RequestReader::HeaderOf(std::string_view name) const {
+  std::string list;
+  const char* separator = "";
+  for (const auto& [header, value] : headers_) {
+    if (header.size() != name.size() || !absl::EqualsIgnoreCase(ToAbsl(header), ToAbsl(name))) continue;
+    list.append(std::exchange(separator, ", ")).append(value);
+  }
+  return list;
 }
 
 void RequestReader::Check(bool is_valid, const char* element, const char* detail) {
@@ -212,8 +223,9 @@ void RequestReader::CheckExtensions(const v1::Extensions& extensions) {
 std::string RequestReader::ForwardedHeaders() {
   std::string lines;
   const auto forward = [&](const char* name, const char* if_contains = "") {
-    const std::string value = HeaderOf(request_, name);
-    if (!value.empty() && absl::StrContains(value, if_contains)) absl::StrAppend(&lines, name, ": ", value, "\n");
+    const std::string value = HeaderOf(name);
+    if (value.empty()) return;
+    if (absl::StrContains(value, if_contains)) absl::StrAppend(&lines, name, ": ", value, "\n");
     Check(daybook::IsValidUtf8(value), name, "is not UTF-8");
   };
   for (const char* const name : {"FSPIOP-Source", "Date", "FSPIOP-Signature", "FSPIOP-URI", "FSPIOP-HTTP-Method",

@@ -3,6 +3,8 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "daybook/core/decision.h"
@@ -38,12 +40,14 @@ class RequestReader {
   std::string SignedDestination() const;
 
  private:
+  std::string HeaderOf(std::string_view name) const;
   void Check(bool is_valid, const char* element, const char* detail);
   void Require(const std::string& value, const char* element, bool is_valid = true, const char* detail = "");
   void CheckExtensions(const v1::Extensions& extensions);
   std::string ForwardedHeaders();
 
   const daybook::http::Request& request_;
+  const std::vector<std::pair<std::string_view, std::string_view>> headers_;
   std::string id_;
   Participant sender_;  // without a version if the negotiation failed
   std::vector<daybook::Violation> violations_;

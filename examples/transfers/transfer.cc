@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "daybook/app/message_json.h"
@@ -73,7 +74,7 @@ Transfer::Decision Transfer::Decide(const State& state, const v1::Prepare& comma
   prepared.set_request(command.request());
   prepared.set_headers(command.headers());
   prepared.set_fspiop_version(command.fspiop_version());
-  return Emit(prepared);
+  return Emit(std::move(prepared));
 }
 
 Transfer::Decision Transfer::Decide(const State& state, const v1::ConfirmReservation&, const Context&) {
@@ -110,7 +111,7 @@ Transfer::Decision Transfer::Decide(const State& state, const v1::Fulfil& comman
   committed.set_headers(command.headers());
   committed.set_is_notification_requested(wants_result);
   committed.set_committed_at_us(context.now.micros());
-  return Emit(committed);
+  return Emit(std::move(committed));
 }
 
 Transfer::Decision Transfer::Decide(const State& state, const v1::Abort& command, const Context& context) {

@@ -187,6 +187,18 @@ TEST_F(TransfersTest, ARestrictedCallerActsOnlyForItsParticipants) {
   EXPECT_EQ(Post(RequestOf("t1"), {{"X-Caller-Identity", "alpha"}, {"X-Write", "alpha"}}), 202) << last_;
 }
 
+TEST_F(TransfersTest, AChangedAccountAppliesToTheNextCall) {
+  Begin("t1");
+  Bank moved;
+  Open("beta.USD", moved);
+  ASSERT_EQ(Post(RequestOf("t2")), 202) << last_;
+  moved.Take(RequestOf("t2"));
+  Put("/accounts/beta.USD",
+      absl::StrCat(R"({"net_debit_cap":"10.00","suspended":true,"endpoint":")", moved.endpoint(), R"("})"));
+  ASSERT_EQ(Post(RequestOf("t3")), 202) << last_;
+  EXPECT_THAT(alpha_.Take("PUT /transfers/t3/error"), HasSubstr(R"("errorCode":"3203")"));
+}
+
 TEST_F(TransfersTest, ThePayersLimitHolds) {
   ASSERT_EQ(Prepare("t1", "10.01"), 202) << last_;
   EXPECT_TRUE(

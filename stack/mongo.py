@@ -10,11 +10,9 @@ This module needs only the standard library. interpreter() returns a Python with
 """
 
 import json
-import os
 import pathlib
 import shutil
 import subprocess
-import sys
 from collections.abc import Sequence
 from typing import Any, Self
 
@@ -46,9 +44,7 @@ def interpreter() -> pathlib.Path:
 
 def restart_with_clients() -> None:
     """Restarts this program under interpreter(), unless it already runs there."""
-    wanted = interpreter()
-    if not wanted.parents[1].samefile(sys.prefix):
-        os.execv(wanted, [str(wanted), *sys.orig_argv[1:]])
+    python.enter("mongo", REQUIREMENTS)
 
 
 def mongod() -> pathlib.Path:

@@ -13,7 +13,7 @@ from stack import mongo
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="python3 -m bench.mongo", description=__doc__)
+    parser = argparse.ArgumentParser(prog="./dev bench mongo", description=__doc__)
     parser.add_argument("--program", type=pathlib.Path, default=mongo.PROGRAM, help="the program daybook-mongo")
     parser.add_argument("--seconds", type=command_line.positive(float), default=8, help="the length of each workload")
     arguments = parser.parse_args()

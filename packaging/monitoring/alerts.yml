@@ -4,7 +4,7 @@ groups:
   - name: beneficiary
     rules:
       - alert: ProcessDown
-        expr: up{job=~"beneficiary(-.*)?"} == 0
+        expr: up{job=~"beneficiary(-.*)?|daybook-.*"} == 0
         for: 1m
         labels: {severity: page}
         annotations:

@@ -115,6 +115,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests/system/archive/run.py",
         [BINARIES.parent / "archive" / "daybook-archive", TOOL, "--long"],
     ),
+    "mongo": (
+        "40 killed and frozen sidecars and servers while documents change in MongoDB: 4 minutes",
+        "tests/system/mongo_outbox/run.py",
+        ["--long"],
+    ),
     "health": (
         "every fault of every part, and what alerts, /readyz and the switch say of it: 15 minutes",
         "tests/system/stack/health_test.py",

@@ -71,14 +71,42 @@ absl::StatusOr<Feed> OpenBackfill(const Settings& settings, const std::string& n
   return feed;
 }
 
+// Returns whether the end of the topic has events of this source.
+absl::StatusOr<bool> HasPublished(const Settings& settings, daybook::bus::Bus& bus) {
+  constexpr absl::Duration kTimeout = absl::Seconds(30);
+  DAYBOOK_ASSIGN_OR_RETURN(const auto topic, bus.admin().DescribeTopic(settings.topic, kTimeout));
+  for (daybook::bus::BusPartition number; number.value() < topic.partitions; number = number.Next()) {
+    const auto tail = daybook::bus::ReadTail(bus, {settings.topic, number}, 100, kTimeout);
+    if (absl::IsPermissionDenied(tail.status())) return tail.status();
+    if (!tail.ok()) return absl::UnavailableError(tail.status().message());
+    for (const daybook::bus::Record& record : tail->records()) {
+      if (daybook::cloudevents::FindHeader(record.headers, "ce_source") == settings.format.source) return true;
+    }
+  }
+  return false;
+}
+
+absl::Status StartLiveFeed(const Settings& settings, Outbox& outbox, daybook::bus::Bus& bus, Feed& live) {
+  DAYBOOK_ASSIGN_OR_RETURN(const bool has_published, HasPublished(settings, bus));
+  if (has_published)
+    return outbox.Append(live, Document("stopped", std::string("the topic has events of an outbox that is missing")));
+  DAYBOOK_RETURN_IF_ERROR(StartNow(settings.collection, outbox, live));
+  daybook::Log(daybook::LogLevel::kWarning, "the outbox is new, so events start now: earlier changes need a backfill");
+  return absl::OkStatus();
+}
+
 }  // namespace
 
-absl::StatusOr<Feed> OpenLiveFeed(const Settings& settings, Outbox& outbox) {
+absl::StatusOr<Feed> OpenLiveFeed(const Settings& settings, Outbox& outbox, daybook::bus::Bus& bus) {
   DAYBOOK_ASSIGN_OR_RETURN(Feed live, outbox.ReadFeed(kLiveFeed));
-  if (live.number == 0) DAYBOOK_RETURN_IF_ERROR(StartNow(settings.collection, outbox, live));
+  if (live.number == 0) DAYBOOK_RETURN_IF_ERROR(StartLiveFeed(settings, outbox, bus, live));
   if (live.topic != settings.topic)
     return absl::FailedPreconditionError("this outbox publishes to --topic=" + live.topic +
                                          ". Another topic needs another --outbox_database");
+  if (live.format != settings.format.ToString() && !settings.change_format)
+    return absl::FailedPreconditionError(
+        "this outbox captures with " + live.format +
+        ". Use these settings, or stop all instances and start once with --change_format");
   DAYBOOK_RETURN_IF_ERROR(outbox.CreateIndex());
   return live;
 }
@@ -93,6 +121,7 @@ absl::Status CaptureChanges(const Settings& settings, Outbox& outbox,
 
   Document events = Document::Array();
   absl::Duration stored_at = MonotonicNow();
+  absl::Duration checked_at = stored_at;
   const auto store = [&](Document position) {
     stored_at = MonotonicNow();
     return outbox.Append(live, std::move(position), std::exchange(events, Document::Array()));
@@ -114,6 +143,10 @@ absl::Status CaptureChanges(const Settings& settings, Outbox& outbox,
     }
     if (events.count() > 0 || MonotonicNow() - stored_at >= kIdleInterval) {
       DAYBOOK_RETURN_IF_ERROR(store(Document("token", stream.resume_token())));
+    }
+    if (stored_at - checked_at >= kIdleInterval) {
+      checked_at = stored_at;
+      DAYBOOK_RETURN_IF_ERROR(fail(outbox.CheckNotDropped()));
     }
     if (!proceed(changes->size(), live.until)) return absl::OkStatus();
   } while (stream.has_more());

@@ -11,8 +11,9 @@
 
 namespace mongo_outbox {
 
-// Returns the live feed. The first call for an outbox starts it at the current cluster time.
-absl::StatusOr<Feed> OpenLiveFeed(const Settings& settings, Outbox& outbox);
+// Returns the live feed. The first call for an outbox starts it at the current cluster time, unless the
+// topic shows that an earlier outbox was lost.
+absl::StatusOr<Feed> OpenLiveFeed(const Settings& settings, Outbox& outbox, daybook::bus::Bus& bus);
 
 // Fences the previous writer, and copies the change stream to the outbox. After each read, `proceed` gets the number
 // of stored events and the latest event time, and returns whether to continue.

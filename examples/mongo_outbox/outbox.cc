@@ -41,6 +41,15 @@ absl::Status Outbox::CreateIndex() {
   return client_.Write(collection_.database, Document("createIndexes", collection_.name, "indexes", indexes)).status();
 }
 
+absl::Status Outbox::CheckNotDropped() {
+  DAYBOOK_ASSIGN_OR_RETURN(const Document listed,
+                           client_.Execute(collection_.database, Document("listIndexes", collection_.name)));
+  for (const auto& [number, index] : listed["cursor.firstBatch"].fields()) {
+    if (index["name"].text() == "sent") return absl::OkStatus();
+  }
+  return absl::DataLossError("the outbox or its index was dropped");
+}
+
 absl::StatusOr<std::vector<std::string>> Outbox::ListFeeds() {
   const Document distinct("distinct", collection_.name, "key", "feed");
   DAYBOOK_ASSIGN_OR_RETURN(const Document response, client_.Execute(collection_.database, distinct));
@@ -115,6 +124,24 @@ absl::Status Outbox::Expire(const std::string& feed) {
   return client_.Write(collection_.database, Document("delete", collection_.name, "deletes", deletes)).status();
 }
 
+// Republished events keep their topic and their content, including fields that --omit has gained since.
+absl::Status Outbox::CheckSameSettings(const Feed& feed) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Feed live, ReadFeed(kLiveFeed));
+  if (!settings_.topic.empty() && settings_.topic != feed.topic && settings_.topic != live.topic) {
+    return absl::FailedPreconditionError("these events can only go to --topic=" + feed.topic +
+                                         ". For another topic, run a backfill");
+  }
+  if (settings_.format.entity.empty()) return absl::OkStatus();
+  Document filter = AllBatches(feed.name);
+  filter.Add("until", Document("$gte", settings_.since), "events", Document("$exists", true), "format",
+             Document("$ne", settings_.format.ToString()));
+  DAYBOOK_ASSIGN_OR_RETURN(const Document other, Find(filter, Document("_id", -1), 1));
+  if (other.count() == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError("events up to " + daybook::FormatTimestamp(other["0.until"].time()) +
+                                       " were captured with " + std::string(other["0.format"].text()) +
+                                       ". Choose a later --since, or pass an empty --entity= to send them as they are");
+}
+
 absl::StatusOr<std::int64_t> Outbox::Republish(const std::string& feed, const std::string& user) {
   const Timestamp since = settings_.since;
   DAYBOOK_ASSIGN_OR_RETURN(const Feed newest, ReadFeed(feed));
@@ -132,6 +159,7 @@ absl::StatusOr<std::int64_t> Outbox::Republish(const std::string& feed, const st
     return absl::OkStatus();
   };
   DAYBOOK_RETURN_IF_ERROR(check_kept());
+  DAYBOOK_RETURN_IF_ERROR(CheckSameSettings(newest));
   const Document request("collection", collection_.name, "feed", feed, "since", since, "reason", settings_.reason,
                          "user", user, "requested_at", Now());
   Document record("insert", "republish_requests", "documents", Document::Array(request));

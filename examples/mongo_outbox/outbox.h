@@ -43,6 +43,8 @@ class Outbox {
   Client& client() { return client_; }
 
   absl::Status CreateIndex();
+  // kDataLoss: the index is gone. An append would recreate a dropped collection without it, and without an error.
+  absl::Status CheckNotDropped();
   absl::StatusOr<std::vector<std::string>> ListFeeds();
   absl::StatusOr<Feed> ReadFeed(const std::string& name);
 
@@ -59,10 +61,11 @@ class Outbox {
   absl::Status Expire(const std::string& feed);
 
   // Records the request, makes the events from --since on pending again, and returns the number of their batches.
-  // kOutOfRange: some have expired. kNotFound: there are none.
+  // kOutOfRange: some have expired. kNotFound: there are none. kFailedPrecondition: the settings differ.
   absl::StatusOr<std::int64_t> Republish(const std::string& feed, const std::string& user);
 
  private:
+  absl::Status CheckSameSettings(const Feed& feed);
   absl::StatusOr<Document> Find(const Document& filter, const Document& sort, int limit,
                                 const Document& projection = Document("events", 0));
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/config.h"
+#include "daybook/base/log.h"
 #include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
 #include "daybook/topics/kafka_settings.h"
@@ -17,12 +18,14 @@ DAYBOOK_FLAG(std::string, uri, "MongoDB", "", "the connection string of the repl
 DAYBOOK_FLAG(std::string, password_file, "MongoDB", "", "a file with the password of the user in --uri");
 DAYBOOK_FLAG(std::string, collection, "MongoDB", "", "the collection to watch, as DATABASE.COLLECTION");
 DAYBOOK_FLAG(std::string, outbox_database, "MongoDB", "daybook_outbox", "the database that holds the outbox");
-DAYBOOK_FLAG(absl::Duration, keep, "MongoDB", absl::Hours(168), "how long sent events can be republished");
+DAYBOOK_FLAG(absl::Duration, keep, "MongoDB", absl::Hours(168), "how long sent events can be republished, such as 72h");
 DAYBOOK_FLAG(std::string, entity, "Events", "", "the prefix of types and subjects, such as quote");
 DAYBOOK_FLAG(std::string, source, "Events", "", "the CloudEvents source; empty = /mongodb/DATABASE/COLLECTION");
 DAYBOOK_FLAG(std::string, type_field, "Events", "", "a field whose new value becomes the event's type");
 DAYBOOK_FLAG(std::vector<std::string>, omit, "Events", {}, "fields to leave out, such as notes,drivers.score");
 DAYBOOK_FLAG(std::string, json, "Events", "relaxed", "relaxed, or canonical to keep the type of every number");
+DAYBOOK_FLAG(bool, change_format, "Events", false,
+             "accept a change of source, entity, omit or json since the last run");
 DAYBOOK_FLAG(std::string, topic, "Kafka", "", "the topic for the events; a backfill needs a separate one");
 DAYBOOK_FLAG(int, event_bytes_max, "Kafka", 1'000'000, "a larger record becomes a dead letter");
 DAYBOOK_FLAG(absl::Duration, session_timeout, "Kafka", absl::Seconds(6), "when a standby replaces a silent leader");
@@ -51,11 +54,12 @@ bool IsName(const std::string& text) {
   return !text.empty() && text.size() <= 200 && std::all_of(text.begin(), text.end(), IsNameCharacter);
 }
 
-// Refuses array indexes and wildcards, which would match nothing.
+// Refuses array indexes, wildcards and mistyped lists, which would match nothing.
 bool IsPath(const std::string& path) {
   const std::vector<std::string> names = absl::StrSplit(path, '.');
   return std::none_of(names.begin(), names.end(), [](const std::string& name) {
-    return name.find_first_not_of("0123456789") == name.npos || name[0] == '$' || name.find_first_of("*[") != name.npos;
+    return name.find_first_not_of("0123456789") == name.npos || name[0] == '$' ||
+           name.find_first_of("*[\"';") != name.npos;
   });
 }
 
@@ -81,8 +85,13 @@ absl::StatusOr<EventFormat> ReadFormat(const Collection& collection) {
   valid.Update(Require(format.type_field.empty() || IsPath(format.type_field),
                        "--type_field must be a field, such as meta.eventType"));
   valid.Update(Require(std::all_of(format.omit.begin(), format.omit.end(), IsPath),
-                       "--omit must list fields, such as drivers.score, without indexes or wildcards"));
+                       "--omit must list fields, such as notes,drivers.score, without quotes, indexes or wildcards"));
   if (!valid.ok()) return valid;
+  for (const std::string& field : format.omit) {
+    if (field.find(' ') == field.npos) continue;
+    daybook::Log(daybook::LogLevel::kWarning, "a field in --omit has a space: separate several fields with commas",
+                 {{"field", field}});
+  }
   return format;
 }
 
@@ -102,6 +111,7 @@ absl::StatusOr<Settings> ReadSettings(Command command) {
   const std::pair<std::string, std::string> names = absl::StrSplit(Trimmed(FLAGS_collection), absl::MaxSplits('.', 1));
   Settings s{.collection = {names.first, names.second},
              .outbox = {Trimmed(FLAGS_outbox_database), Trimmed(FLAGS_collection)},
+             .change_format = FlagValue(FLAGS_change_format),
              .keep = FlagValue(FLAGS_keep),
              .topic = Trimmed(FLAGS_topic),
              .event_bytes_max = FlagValue(FLAGS_event_bytes_max),
@@ -122,6 +132,9 @@ absl::StatusOr<Settings> ReadSettings(Command command) {
   valid.Update(Require(s.name.empty() || command != Command::kServe, "--name needs the command backfill or republish"));
   if (command == Command::kRepublish) {
     DAYBOOK_ASSIGN_OR_RETURN(s.since, ReadSince());
+    if (!Trimmed(FLAGS_entity).empty()) {
+      DAYBOOK_ASSIGN_OR_RETURN(s.format, ReadFormat(s.collection));
+    }
     valid.Update(Require(!s.reason.empty(), "--reason must say why the events are republished"));
   } else {
     DAYBOOK_ASSIGN_OR_RETURN(s.format, ReadFormat(s.collection));

@@ -22,6 +22,7 @@ struct Settings {
   Collection collection;
   Collection outbox;
   EventFormat format;
+  bool change_format = false;
   absl::Duration keep;
   daybook::bus::KafkaOptions kafka;
   std::string topic;

@@ -34,6 +34,23 @@ double SecondsSince(daybook::Timestamp time) {
   return std::max(0.0, static_cast<double>(daybook::Clock::System().Now().micros() - time.micros()) / 1e6);
 }
 
+// The age of the oldest pending event. It keeps growing while the publisher is stuck.
+class PendingAge {
+ public:
+  void Set(daybook::Timestamp time) { since_us_ = time.micros(); }
+  void SetIfIdle(daybook::Timestamp time) {
+    std::int64_t idle = 0;
+    since_us_.compare_exchange_strong(idle, time.micros());
+  }
+  explicit operator double() const {
+    const std::int64_t since_us = since_us_;
+    return since_us == 0 ? 0 : SecondsSince(daybook::Timestamp::FromMicros(since_us));
+  }
+
+ private:
+  std::atomic<std::int64_t> since_us_ = 0;
+};
+
 // The calling thread follows the election and publishes. A second thread captures. That one continues until another
 // instance fences it, so the outbox keeps filling while Kafka is down and nobody leads.
 class Sidecar {
@@ -81,7 +98,7 @@ class Sidecar {
     const bus::TopicSpec letters{.topic = bus::DeadLetterTopic(settings_.dead_letter_prefix()), .replication = 0};
     DAYBOOK_RETURN_IF_ERROR(PrepareTopic(settings_, bus_, settings_.topic));
     DAYBOOK_RETURN_IF_ERROR(bus::EnsureTopics(bus_.admin(), {&letters, 1}, absl::Seconds(10)));
-    DAYBOOK_ASSIGN_OR_RETURN(const Feed live, OpenLiveFeed(settings_, outbox_));
+    DAYBOOK_ASSIGN_OR_RETURN(const Feed live, OpenLiveFeed(settings_, outbox_, bus_));
     group_ = std::string(kProgram) + "." + live.id;
     DAYBOOK_ASSIGN_OR_RETURN(membership_, bus_.Join({.group = group_,
                                                      .topics = {letters.topic},
@@ -95,7 +112,6 @@ class Sidecar {
     DAYBOOK_ASSIGN_OR_RETURN(const auto change, membership_->Poll(absl::ZeroDuration()));
     if (change) {
       publisher_.reset();
-      publish_lag_ = 0;
       is_leader_ = !membership_->owned().empty();
       daybook::Log(daybook::LogLevel::kInfo, is_leader_ ? "leading" : "standing by");
     }
@@ -105,7 +121,7 @@ class Sidecar {
     bool is_drained = true;
     for (const std::string& feed : feeds_) {
       DAYBOOK_ASSIGN_OR_RETURN(const Document batches, outbox_.ReadPending(feed));
-      if (feed == kLiveFeed) publish_lag_ = batches.count() == 0 ? 0 : SecondsSince(batches["0.until"].time());
+      if (feed == kLiveFeed) publish_lag_.Set(batches.count() == 0 ? daybook::Timestamp() : batches["0.until"].time());
       if (batches.count() == 0) continue;
       is_drained = false;
       DAYBOOK_ASSIGN_OR_RETURN(const Publisher::Counts sent, publisher_->Publish(batches));
@@ -123,6 +139,7 @@ class Sidecar {
       for (const std::string& feed : feeds_) DAYBOOK_RETURN_IF_ERROR(outbox_.Expire(feed));
     } else {
       DAYBOOK_RETURN_IF_ERROR(bus_.admin().DescribeTopic(settings_.topic, absl::Seconds(3)).status());
+      publish_lag_.Set({});
     }
     next_refresh_ = MonotonicNow() + absl::Seconds(1);
     return absl::OkStatus();
@@ -134,7 +151,10 @@ class Sidecar {
       health_.Set("capture", absl::OkStatus());
       captured_ += events;
       capture_lag_ = events == 0 ? 0 : SecondsSince(until);
-      if (events > 0) WakePublisher(absl::OkStatus());
+      if (events > 0) {
+        publish_lag_.SetIfIdle(until);
+        WakePublisher(absl::OkStatus());
+      }
       return !shutdown_.WaitFor(events < kShortRead ? kLinger : absl::ZeroDuration()) && !stop.stop_requested();
     };
     for (absl::Duration delay; !shutdown_.WaitFor(delay) && !stop.stop_requested();) {
@@ -179,7 +199,7 @@ class Sidecar {
   std::atomic<std::int64_t> published_ = 0;
   std::atomic<std::int64_t> dead_letters_ = 0;
   std::atomic<double> capture_lag_ = 0;
-  std::atomic<double> publish_lag_ = 0;
+  PendingAge publish_lag_;
 
   absl::Mutex mu_;
   bool has_captured_ ABSL_GUARDED_BY(mu_) = false;

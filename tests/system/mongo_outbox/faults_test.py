@@ -188,6 +188,27 @@ class FaultsTest(Case):
         self.assertEqual([event["subject"] for event in self.reader().wait_for(1)], ["quote/before"])
         self.check_recovery(sidecar)
 
+    def test_a_dropped_outbox_stops_the_sidecar(self):
+        sidecar = self.sidecar().start()
+        self.quotes.insert_one({"_id": 1})
+        self.reader().wait_for(1)
+        self.outbox.drop()
+        self.eventually(lambda: not sidecar.is_running())
+        self.assertRegex(sidecar.said(), "outbox.* was (dropped|deleted)")
+        self.outbox.drop()
+        with self.refused("code 1.*outbox that is missing"):
+            sidecar.run()
+        self.check_recovery(sidecar)
+
+    def test_the_lag_grows_while_kafka_is_frozen(self):
+        sidecar = self.sidecar().start()
+        self.quotes.insert_one({"_id": 1})
+        self.reader().wait_for(1)
+        os.kill(self.broker.pid, signal.SIGSTOP)
+        self.addCleanup(os.kill, self.broker.pid, signal.SIGCONT)
+        self.quotes.insert_one({"_id": 2})
+        self.eventually(lambda: sidecar.status().get("publish_lag_seconds", 0) > 1)
+
     def test_a_rename_stops_both_instances(self):
         sidecars = [self.sidecar().start(), self.sidecar().start()]
         self.quotes.rename("renamed")

@@ -51,7 +51,11 @@ class SidecarTest(Case):
         since = events[15]["time"]
         local = datetime.datetime.fromisoformat(since).astimezone(datetime.timezone(datetime.timedelta(hours=2)))
         sidecar.run("republish", since=local, reason="a consumer was restored")
-        self.sidecar(omit="cover", source="/elsewhere").start()  # new settings do not alter stored events
+        changed = self.sidecar(omit="cover", source="/elsewhere", change_format="true").start()
+        with self.refused("captured with"):
+            changed.run("republish", since=since, reason="it would reveal an omitted field")
+        with self.refused("can only go to"):
+            sidecar.run("republish", since=since, reason="a new consumer", topic="other")
         self.quotes.insert_one({"_id": "last"})
         reader.wait_for(31)
         self.assertEqual(reader.repeats, [event for event in events[:30] if event["time"] >= since])
@@ -125,6 +129,10 @@ class SidecarTest(Case):
             sidecar.run("backfill")
         with self.refused("same settings.*--omit=score"):
             self.backfill(sidecar, omit="")
+        with self.refused("without quotes"):
+            sidecar.run(omit="notes; score")
+        with self.refused("--omit=score.*--change_format"):
+            self.sidecar().run()
         with self.refused("another --outbox_database"):
             self.sidecar(topic="other").run()
 

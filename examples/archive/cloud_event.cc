@@ -149,15 +149,15 @@ bool IsBinaryMode(const v1::Record& record) {
   return has_version;
 }
 
-absl::StatusOr<CloudEvent> ParseCloudEvent(const v1::Kept& kept) {
-  CloudEvent event{.time = daybook::Timestamp::FromMicros(kept.record_time_us())};
-  if (IsBinaryMode(kept.record())) {
-    for (const v1::Record::Header& header : kept.record().headers()) {
+absl::StatusOr<CloudEvent> ParseCloudEvent(const v1::Record& record, std::int64_t record_time_us) {
+  CloudEvent event{.time = daybook::Timestamp::FromMicros(record_time_us)};
+  if (IsBinaryMode(record)) {
+    for (const v1::Record::Header& header : record.headers()) {
       DAYBOOK_RETURN_IF_ERROR(AddAttribute(AttributeOfHeader(header), header.value(), event));
     }
-    event.data = kept.record().value();
+    event.data = record.value();
   } else {
-    DAYBOOK_RETURN_IF_ERROR(ParseStructured(kept.record().value(), event));
+    DAYBOOK_RETURN_IF_ERROR(ParseStructured(record.value(), event));
   }
   for (const char* const name : {"specversion", "id", "source", "type"}) {
     if (event.Attribute(name).empty()) return NotACloudEvent(absl::StrCat("the attribute ", name, " is missing"));
@@ -173,7 +173,9 @@ absl::StatusOr<CloudEvent> ParseCloudEvent(const v1::Kept& kept) {
 }
 
 absl::StatusOr<CloudEvent> OriginalOf(const v1::Kept& kept, std::string_view stream) {
-  absl::StatusOr<CloudEvent> event = ParseCloudEvent(kept);
+  v1::Record record;
+  DAYBOOK_RETURN_IF_ERROR(daybook::codec::ParseStrictly(kept.record(), record));
+  absl::StatusOr<CloudEvent> event = ParseCloudEvent(record, kept.record_time_us());
   if (!event.ok()) return absl::DataLossError(absl::StrCat(ToAbsl(stream), ": ", event.status().message()));
   event->is_json = event->is_json || (DeclaresJson(*event) && ParseData(event->data));
   if (event->attributes.contains("time") && !daybook::ParseTimestamp(event->Attribute("time")).ok()) {

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_ARCHIVE_CLOUD_EVENT_H_
 #define DAYBOOK_ARCHIVE_CLOUD_EVENT_H_
 
+#include <cstdint>
 #include <optional>
 #include <string_view>
 
@@ -21,8 +22,8 @@ std::optional<daybook::Timestamp> ParseTime(std::string_view text);
 // Returns whether the attributes are in the headers, rather than in a JSON value.
 bool IsBinaryMode(const v1::Record& record);
 
-// Parses `kept.record()`, without validating its data. kInvalidArgument (reason NOT_A_CLOUD_EVENT) quotes no value.
-absl::StatusOr<CloudEvent> ParseCloudEvent(const v1::Kept& kept);
+// Parses a record, without validating its data. kInvalidArgument (reason NOT_A_CLOUD_EVENT) quotes no value.
+absl::StatusOr<CloudEvent> ParseCloudEvent(const v1::Record& record, std::int64_t record_time_us);
 
 // Returns a stored event as readers get it, with the attributes that name its origin. kDataLoss: it does not parse.
 absl::StatusOr<CloudEvent> OriginalOf(const v1::Kept& kept, std::string_view stream);

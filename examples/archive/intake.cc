@@ -10,6 +10,7 @@
 #include "archive/worker.h"
 #include "daybook/app/status_json.h"
 #include "daybook/base/log.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/command_consumer.h"
 #include "daybook/bus/dead_letter.h"
@@ -23,10 +24,12 @@ namespace bus = daybook::bus;
 using daybook::app::Host;
 
 constexpr absl::Duration kAdminTimeout = absl::Seconds(5);
+constexpr std::size_t kStoredBytesMax = 16'000'000;  // leaves room for the envelope
 
 // Fills `kept` from a record, and returns its event.
 absl::StatusOr<CloudEvent> ReadRecord(const bus::Record& record, v1::Kept& kept) {
-  v1::Record& copy = *kept.mutable_record();
+  thread_local v1::Record copy;  // keeps its memory between records
+  copy.Clear();
   if (record.key) copy.mutable_key()->assign(*record.key);
   if (record.value) copy.mutable_value()->assign(*record.value);
   for (const bus::Header& header : record.headers) {
@@ -34,11 +37,12 @@ absl::StatusOr<CloudEvent> ReadRecord(const bus::Record& record, v1::Kept& kept)
     added.mutable_name()->assign(header.name);
     if (header.value) added.mutable_value()->assign(*header.value);
   }
+  kept.set_record(copy.SerializeAsString());
   kept.mutable_topic()->assign(record.topic);
   kept.set_partition(record.partition.value());
   kept.set_offset(record.offset.value());
   kept.set_record_time_us(record.timestamp.micros());
-  DAYBOOK_ASSIGN_OR_RETURN(CloudEvent event, ParseCloudEvent(kept));
+  DAYBOOK_ASSIGN_OR_RETURN(CloudEvent event, ParseCloudEvent(copy, kept.record_time_us()));
   kept.set_identity(HashOf(HashOf(event.Attribute("source")).append(event.Attribute("id"))));
   kept.mutable_type()->assign(event.Attribute("type"));
   kept.set_time_us(event.time.micros());
@@ -48,6 +52,11 @@ absl::StatusOr<CloudEvent> ReadRecord(const bus::Record& record, v1::Kept& kept)
 absl::StatusOr<bus::BusCommand> CommandOf(const bus::Record& record) {
   v1::Keep keep;
   DAYBOOK_ASSIGN_OR_RETURN(const CloudEvent event, ReadRecord(record, *keep.mutable_event()));
+  if (keep.ByteSizeLong() > kStoredBytesMax) {
+    return daybook::WithReason(
+        absl::InvalidArgumentError("the record is larger than 16 MB. Publish a reference to its data instead"),
+        "EVENT_TOO_LARGE");
+  }
   return bus::BusCommand{
       .stream = {Subject::kCategory, Subject::KeyOf(event.Attribute("source"), event.Attribute("subject"))},
       .type = keep.GetTypeName(),
@@ -116,6 +125,7 @@ void Expose(const bus::CommandConsumer& consumer, Host& host) {
   host.AddSharedCheck("follows", [&consumer, lag = std::make_shared<daybook::observe::LagWatch>("records")] {
     const bus::CommandConsumerStats stats = consumer.stats();
     absl::Status status = consumer.Readiness();
+    if (!status.ok() && !absl::IsUnavailable(status)) return absl::OkStatus();  // "intake" reports it
     status.Update(lag->Check(stats.offsets_reached, stats.offsets_end, daybook::MonotonicNow()));
     return status;
   });
@@ -154,7 +164,7 @@ absl::Status StartIntake(const IntakeOptions& options, daybook::app::Engine& eng
     do {
       prepared = PrepareTopics(bus.admin(), options.topics);
       health.Set("topics", absl::IsUnavailable(prepared) ? absl::OkStatus() : prepared);  // "follows" reports an outage
-    } while (!stop.WaitForNotificationWithTimeout(absl::Seconds(prepared.ok() ? 60 : 1)));
+    } while (!stop.WaitForNotificationWithTimeout(absl::Seconds(prepared.ok() ? 10 : 1)));
   }));
   return absl::OkStatus();
 }

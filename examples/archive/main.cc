@@ -22,6 +22,8 @@
 DAYBOOK_FLAG(std::vector<std::string>, topics, "Archive", {}, "the topics to archive, separated by commas");
 DAYBOOK_FLAG(std::vector<std::string>, forget_positions, "Archive", {},
              "topics to read from their first record again, because they were recreated or have lost unread records");
+DAYBOOK_FLAG(bool, offline, "Archive", false,
+             "do not connect to Kafka, so that nothing is archived or replayed; for checking a restored backup");
 
 namespace archive {
 namespace {
@@ -43,12 +45,13 @@ class Topics final : public app::Extension {
     if (settings.partitions != 1) {
       return absl::InvalidArgumentError("--partitions must be 1, because duplicates are detected within one partition");
     }
+    if (daybook::FlagValue(FLAGS_offline)) return absl::OkStatus();
     intake_ = {kProgram, daybook::FlagValue(FLAGS_topics), daybook::FlagValue(FLAGS_forget_positions)};
     DAYBOOK_ASSIGN_OR_RETURN(kafka_, daybook::topics::ReadKafkaSettings(kProgram));
     if (!kafka_.properties.contains("message.max.bytes"))
       kafka_.properties.try_emplace("producer.message.max.bytes", kRecordBytesMax);
     if (intake_.topics.empty() || kafka_.brokers.empty()) {
-      return absl::InvalidArgumentError("--topics and --kafka_brokers are required");
+      return absl::InvalidArgumentError("--topics and --kafka_brokers are required, unless you pass --offline");
     }
     for (const std::string& topic : intake_.topics) {
       if (!IsTopicName(topic) || std::ranges::count(intake_.topics, topic) > 1) {
@@ -60,6 +63,10 @@ class Topics final : public app::Extension {
 
   absl::Status Start(app::Engine& engine, app::Host& host) override {
     if (!engine.conflict().ok()) return absl::OkStatus();  // /readyz reports it, and no command would be executed
+    if (daybook::FlagValue(FLAGS_offline)) {
+      host.AddSharedCheck("follows", [] { return absl::UnavailableError("nothing is archived with --offline"); });
+      return absl::OkStatus();
+    }
     kafka_.figures = daybook::topics::BusFigures(host.metrics());
     DAYBOOK_ASSIGN_OR_RETURN(auto opened, daybook::bus::OpenKafkaBus(kafka_));
     daybook::bus::Bus& bus = host.Keep(std::move(opened));
@@ -72,13 +79,14 @@ class Topics final : public app::Extension {
   daybook::bus::KafkaOptions kafka_;
 };
 
-absl::Status RepeatErasure(app::Engine& engine, const daybook::StreamId& stream, daybook::Timestamp erased_at) {
+absl::Status RepeatErasure(app::Engine& engine, const daybook::StreamId& stream,
+                           const daybook::runtime::CommandOptions& options) {
   if (stream.category() != Subject::kCategory) {
     return absl::FailedPreconditionError("--erasure_register belongs to another service. Give the archive its own");
   }
   v1::Erase erase;
-  erase.set_original_time_us(erased_at.micros());
-  return engine.executor<Subject>().ExecuteAndWait(stream.key(), erase, {.actor = "erasure-register"}).status();
+  erase.set_original_time_us(options.source_time->micros());
+  return engine.executor<Subject>().ExecuteAndWait(stream.key(), erase, options).status();
 }
 
 daybook::App MakeArchive() {

@@ -19,6 +19,7 @@ using daybook::Unchanged;
 // Returns "" if the request is valid.
 std::string ProblemIn(const v1::StartReplay& request) {
   if (!IsTopicName(request.topic())) return "topic must have 1 to 249 letters, digits, dots, _ or -.";
+  if (request.topic().ends_with(".dlq")) return "topic must not be a dead-letter topic.";
   if (request.per_second() < 1 || request.per_second() > 1'000'000) return "per_second must be 1 to 1000000.";
   return std::string(Selection::Parse(request).status().message());
 }

@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "archive/index.h"
@@ -32,9 +34,8 @@ constexpr absl::Duration kKafkaTimeout = absl::Seconds(5);
 // After a delay, a replay sends at most this much of its schedule at once.
 constexpr absl::Duration kBurstMax = absl::Milliseconds(500);
 
-// The record refers to `kept` and `headers`.
-bus::OutgoingRecord RecordOf(const v1::Kept& kept, std::string_view replay_id, bus::HeaderList& headers) {
-  const v1::Record& record = kept.record();
+// The result refers to `record` and `headers`.
+bus::OutgoingRecord RecordOf(const v1::Record& record, std::string_view replay_id, bus::HeaderList& headers) {
   // Some SDKs take any ce_ header as a sign of binary mode, and then cannot read a structured event.
   const std::string_view mark = IsBinaryMode(record) ? "ce_replay" : "daybook.replay";
   for (const v1::Record::Header& header : record.headers()) {
@@ -46,6 +47,23 @@ bus::OutgoingRecord RecordOf(const v1::Kept& kept, std::string_view replay_id, b
   if (record.has_key()) outgoing.key = record.key();
   if (record.has_value()) outgoing.value = record.value();
   return outgoing;
+}
+
+std::string SettingOf(const bus::TopicSpec& topic, const std::string& name) {
+  const auto& settings = topic.config.contains(name) ? topic.config : topic.inherited;
+  return settings.contains(name) ? settings.at(name) : "";
+}
+
+// If the broker refused a record, later ones would already be on their way, and would overtake it.
+absl::Status CheckAccepts(const bus::TopicSpec& topic, const v1::Record& record, std::string_view replay_id) {
+  constexpr std::size_t kFramingBytes = 128;  // of a batch with one record, and the name of the replay's header
+  const std::size_t bytes = record.ByteSizeLong() + replay_id.size() + kFramingBytes;
+  if (std::size_t limit = 0; absl::SimpleAtoi(SettingOf(topic, "max.message.bytes"), &limit) && bytes > limit) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the next record needs max.message.bytes=", bytes, ", but ", topic.topic, " has ", limit));
+  }
+  if (record.has_key() || !absl::StrContains(SettingOf(topic, "cleanup.policy"), "compact")) return absl::OkStatus();
+  return absl::InvalidArgumentError("the next record has no key, but " + topic.topic + " has cleanup.policy=compact");
 }
 
 // One attempt to send the rest of a replay, in rounds of at most a second.
@@ -74,7 +92,7 @@ class Sender {
     if (absl::IsNotFound(topic.status()))
       return absl::NotFoundError("the topic " + request_.topic() + " does not exist");
     DAYBOOK_RETURN_IF_ERROR(topic.status());
-    partitions_ = std::max(topic->partitions, 1);
+    topic_ = *topic;
     DAYBOOK_ASSIGN_OR_RETURN(
         producer_,
         kafka.NewProducer({.name = "replay", .topics = {request_.topic()}, .linger = absl::Milliseconds(5)}));
@@ -97,14 +115,15 @@ class Sender {
            MonotonicNow() < deadline && !stop_.HasBeenNotified()) {
       DAYBOOK_ASSIGN_OR_RETURN(const bool has_event, log->Next());
       if (!has_event) return absl::DataLossError("the log ends before the replay's request");
+      // The wait comes first, so that an erasure during it still applies.
+      if (due_ > MonotonicNow() && stop_.WaitForNotificationWithTimeout(due_ - MonotonicNow())) break;
       DAYBOOK_ASSIGN_OR_RETURN(const bool is_selected, Select(log->event(), index));
       if (is_selected) {
-        due_ = std::max(due_, MonotonicNow() - kBurstMax);
-        if (due_ > MonotonicNow() && stop_.WaitForNotificationWithTimeout(due_ - MonotonicNow())) break;
         const absl::Status queued = SendSelected();
-        if (absl::IsResourceExhausted(queued)) break;  // the next round starts with an empty queue
+        // The next round tries this record again, once the earlier ones are acknowledged.
+        if (!queued.ok() && reached.sent() > progress_.sent()) break;
         DAYBOOK_RETURN_IF_ERROR(queued);
-        due_ += absl::Seconds(1) / request_.per_second();
+        due_ = std::max(due_, MonotonicNow() - kBurstMax) + absl::Seconds(1) / request_.per_second();
         reached.set_sent(reached.sent() + 1);
       }
       reached.set_position(log->event().position.value());
@@ -112,22 +131,25 @@ class Sender {
     return reached;
   }
 
-  // Parses the event into kept_, and returns whether to send it.
+  // Parses the event into kept_ and record_, and returns whether to send it.
   absl::StatusOr<bool> Select(const daybook::store::EventView& stored, const daybook::projection::ReadModel& index) {
     if (stored.type != daybook::codec::TypeName<v1::Kept>()) return false;
     DAYBOOK_RETURN_IF_ERROR(daybook::codec::ParseStrictly(stored.data, kept_));
     if (!kept_.has_record() || !selection_.MayMatch(kept_.type(), kept_.time_us())) return false;
-    DAYBOOK_ASSIGN_OR_RETURN(const CloudEvent event, ParseCloudEvent(kept_));
+    DAYBOOK_RETURN_IF_ERROR(daybook::codec::ParseStrictly(kept_.record(), record_));
+    DAYBOOK_ASSIGN_OR_RETURN(const CloudEvent event, ParseCloudEvent(record_, kept_.record_time_us()));
     if (!selection_.Matches(event)) return false;
     DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, Index::IsErased(index, stored.stream, stored.position));
     return !is_erased;
   }
 
   absl::Status SendSelected() {
+    DAYBOOK_RETURN_IF_ERROR(CheckAccepts(topic_, record_, id_));
     bus::HeaderList headers;
-    bus::OutgoingRecord record = RecordOf(kept_, id_, headers);
+    bus::OutgoingRecord record = RecordOf(record_, id_, headers);
     record.topic = request_.topic();
-    if (!record.key) record.partition = bus::BusPartition(kept_.partition() % partitions_);  // keeps their order
+    // Records without a key keep the order of their original partition.
+    if (!record.key) record.partition = bus::BusPartition(kept_.partition() % std::max(topic_.partitions, 1));
     return producer_->Send(record, [this](const absl::StatusOr<bus::Delivery>& delivery) {
       const absl::MutexLock lock(&mu_);
       failure_.Update(delivery.status());
@@ -159,9 +181,10 @@ class Sender {
   const absl::Notification& stop_;
   v1::StartReplay request_;
   Selection selection_;
-  std::int32_t partitions_ = 1;
+  bus::TopicSpec topic_;
   v1::Progress progress_;  // acknowledged by Kafka
   v1::Kept kept_;
+  v1::Record record_;
   absl::Duration due_;  // the monotonic time of the next record
 
   absl::Mutex mu_;

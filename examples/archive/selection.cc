@@ -40,7 +40,10 @@ absl::Status ParseBound(const std::string& name, const std::string& text, std::i
 absl::StatusOr<Selection> Selection::Parse(const v1::StartReplay& request) {
   Selection selection;
   DAYBOOK_ASSIGN_OR_RETURN(selection.types, ParsePatterns("types", request.types()));
-  for (std::string& type : selection.types) absl::StripAsciiWhitespace(&type);
+  for (std::string& type : selection.types) {
+    absl::StripAsciiWhitespace(&type);
+    if (type.find(',') != type.npos) return absl::InvalidArgumentError("Give each type separately, without commas.");
+  }
   DAYBOOK_ASSIGN_OR_RETURN(selection.subjects, ParsePatterns("subjects", request.subjects()));
   DAYBOOK_ASSIGN_OR_RETURN(selection.sources, ParsePatterns("sources", request.sources()));
   DAYBOOK_RETURN_IF_ERROR(ParseBound("since", request.since(), selection.since_us));

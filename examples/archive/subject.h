@@ -42,8 +42,9 @@ struct Subject {
   static Decision Decide(const State& state, const v1::Keep& command, const daybook::Context& context) {
     if (context.LastTagged(command.event().identity())) return daybook::Unchanged{};
     v1::Kept kept = command.event();
-    // An erasure also covers the records that were still unread on their topic.
-    if (state.has_erased_time_us() && kept.record_time_us() <= state.erased_time_us()) kept.clear_record();
+    // An erasure also covers earlier events that were still on their way, or that are published again.
+    const auto earliest_us = std::min(kept.time_us(), kept.record_time_us());
+    if (state.has_erased_time_us() && earliest_us <= state.erased_time_us()) kept.clear_record();
     return daybook::Emit(std::move(kept));
   }
 

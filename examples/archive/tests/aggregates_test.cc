@@ -26,16 +26,18 @@ TEST(ArchiveSpec, ADuplicateDoesNotRestoreAnErasedEvent) {
   Spec<Subject>()
       .Given(Make<v1::Kept>("identity: 'a'"), Make<v1::Erased>("time_us: 5"))
       .GivenTagged("a", {daybook::StreamId("subject", "1"), "archive.v1.Kept", daybook::Position(1)})
-      .When(Make<v1::Keep>("event { identity: 'a' record_time_us: 6 record { value: 'x' } }"))
+      .When(Make<v1::Keep>("event { identity: 'a' record_time_us: 6 record: 'x' }"))
       .ThenNothing();
 }
 
-TEST(ArchiveSpec, AnErasureCoversOlderRecordsThatArriveAfterIt) {
-  Spec<Subject>()
-      .Given(Make<v1::Erased>("time_us: 5"))
-      .When(Make<v1::Keep>("event { identity: 'a' record_time_us: 5 record { value: 'x' } }"))
-      .Then(Make<v1::Kept>("identity: 'a' record_time_us: 5"));
-  const auto later = Make<v1::Keep>("event { identity: 'a' record_time_us: 6 record { value: 'x' } }");
+TEST(ArchiveSpec, AnErasureCoversEarlierEventsThatArriveAfterIt) {
+  for (const std::string times : {"time_us: 6 record_time_us: 5", "time_us: 5 record_time_us: 6"}) {
+    Spec<Subject>()
+        .Given(Make<v1::Erased>("time_us: 5"))
+        .When(Make<v1::Keep>("event { identity: 'a' record: 'x' " + times + " }"))
+        .Then(Make<v1::Kept>("identity: 'a' " + times));
+  }
+  const auto later = Make<v1::Keep>("event { identity: 'a' time_us: 6 record_time_us: 6 record: 'x' }");
   Spec<Subject>().Given(Make<v1::Erased>("time_us: 5")).When(later).Then(later.event());
 }
 
@@ -46,7 +48,8 @@ TEST(ArchiveSpec, OnlyARepeatedErasureMayNameAnUnknownSubject) {
 
 TEST(ArchiveSpec, AnInvalidReplayIsRejected) {
   for (const char* const text :
-       {"per_second: 1", "topic: 't'", "topic: 'a b' per_second: 1", "topic: 't' per_second: 1 types: '*.created'",
+       {"per_second: 1", "topic: 't'", "topic: 't.dlq' per_second: 1", "topic: 't' per_second: 1 types: 'a,b'",
+        "topic: 'a b' per_second: 1", "topic: 't' per_second: 1 types: '*.created'",
         "topic: 't' per_second: 1 since: 'x'", "topic: 't' per_second: 1 since: '2026-01-01' until: '2026-01-01'"}) {
     Spec<Replay>().When(Make<v1::StartReplay>(text)).ThenRejected(Code::kInvalidArgument, "VALIDATION_FAILED");
   }

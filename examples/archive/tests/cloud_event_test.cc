@@ -16,31 +16,34 @@ using Headers = std::vector<std::pair<std::string, std::string>>;
 using ::testing::EndsWith;
 using ::testing::HasSubstr;
 
-v1::Kept RecordWith(const std::string& value, const Headers& headers = {}) {
-  v1::Kept kept;
-  kept.set_record_time_us(5);
-  kept.mutable_record()->set_value(value);
+v1::Record RecordWith(const std::string& value, const Headers& headers = {}) {
+  v1::Record record;
+  record.set_value(value);
   for (const auto& [name, text] : headers) {
-    v1::Record::Header& header = *kept.mutable_record()->add_headers();
+    v1::Record::Header& header = *record.add_headers();
     header.set_name(name);
     header.set_value(text);
   }
-  return kept;
+  return record;
 }
 
-v1::Kept Binary(const std::string& data, Headers headers = {}) {
+v1::Record Binary(const std::string& data, Headers headers = {}) {
   headers.insert(headers.end(), {{"ce_specversion", "1.0"}, {"CE_ID", "1"}, {"ce-source", "/s"}, {"ce_type", "t"}});
   return RecordWith(data, headers);
 }
 
-v1::Kept Structured(const std::string& more) {
+v1::Record Structured(const std::string& more) {
   return RecordWith(
       "\xEF\xBB\xBF {\r\n"
       R"("specversion" : "1.0", "id":1 ,"source":"\/s","type":"t")" +
       more + "}\n");
 }
 
-std::string JsonOf(const v1::Kept& kept) {
+absl::StatusOr<CloudEvent> Parse(const v1::Record& record) { return ParseCloudEvent(record, 5); }
+
+std::string JsonOf(const v1::Record& record) {
+  v1::Kept kept;
+  kept.set_record(record.SerializeAsString());
   std::string json;
   OriginalOf(kept, "subject/a").value().AppendJson(json);
   return json;
@@ -57,7 +60,7 @@ TEST(ArchivedEventTest, DataThatIsNotJsonIsNeverEmbedded) {
   EXPECT_THAT(JsonOf(Binary(R"(1,"id":"x")", {{"content-type", "application/json"}})), HasSubstr("data_base64"));
   EXPECT_THAT(JsonOf(Binary(std::string(5000, '[') + std::string(5000, ']'))), HasSubstr("data_base64"));
   EXPECT_THAT(JsonOf(Structured(R"(,"data_base64":"/w==")")), EndsWith(R"("data_base64":"/w=="})"));
-  EXPECT_EQ(ParseCloudEvent(Structured(R"(,"data":"a\n","datacontenttype":"text/plain")")).value().data, "a\n");
+  EXPECT_EQ(Parse(Structured(R"(,"data":"a\n","datacontenttype":"text/plain")")).value().data, "a\n");
 }
 
 TEST(ArchivedEventTest, AMalformedExtensionIsLeftOut) {
@@ -65,19 +68,19 @@ TEST(ArchivedEventTest, AMalformedExtensionIsLeftOut) {
 }
 
 TEST(ArchivedEventTest, ARecordThatIsNotACloudEventIsRefusedWithItsCause) {
-  const std::pair<v1::Kept, const char*> cases[] = {{RecordWith(""), "JSON"},
-                                                    {RecordWith("[{}]"), "JSON"},
-                                                    {RecordWith(R"({"id":"1"})"), "specversion is missing"},
-                                                    {Structured(","), "JSON"},
-                                                    {Structured("}{"), "JSON"},
-                                                    {Structured(R"(,"data":{)"), "JSON"},
-                                                    {Structured(R"(,"data_base64":"!")"), "Base64"},
-                                                    {Binary("", {{"ce_id", "2"}}), "two values"},
-                                                    {Binary("", {{"ce_subject", "\xFF"}}), "UTF-8"},
-                                                    {Binary("", {{"ce_time", "yesterday"}}), "time"}};
-  for (const auto& [kept, cause] : cases) {
-    const absl::Status status = ParseCloudEvent(kept).status();
-    EXPECT_EQ(daybook::ReasonOf(status), "NOT_A_CLOUD_EVENT") << kept.DebugString();
+  const std::pair<v1::Record, const char*> cases[] = {{RecordWith(""), "JSON"},
+                                                      {RecordWith("[{}]"), "JSON"},
+                                                      {RecordWith(R"({"id":"1"})"), "specversion is missing"},
+                                                      {Structured(","), "JSON"},
+                                                      {Structured("}{"), "JSON"},
+                                                      {Structured(R"(,"data":{)"), "JSON"},
+                                                      {Structured(R"(,"data_base64":"!")"), "Base64"},
+                                                      {Binary("", {{"ce_id", "2"}}), "two values"},
+                                                      {Binary("", {{"ce_subject", "\xFF"}}), "UTF-8"},
+                                                      {Binary("", {{"ce_time", "yesterday"}}), "time"}};
+  for (const auto& [record, cause] : cases) {
+    const absl::Status status = Parse(record).status();
+    EXPECT_EQ(daybook::ReasonOf(status), "NOT_A_CLOUD_EVENT") << record.DebugString();
     EXPECT_THAT(std::string(status.message()), HasSubstr(cause));
   }
 }
@@ -90,12 +93,12 @@ TEST(ArchivedEventTest, CommonTimeFormatsAreEquivalent) {
   for (const char* const text : {"", "1700000000", "70-01-02", "1970-02-30", "infinite-future", "0000-01-01"}) {
     EXPECT_EQ(ParseTime(text), std::nullopt) << text;
   }
-  EXPECT_EQ(ParseCloudEvent(Binary("")).value().time.micros(), 5);
+  EXPECT_EQ(Parse(Binary("")).value().time.micros(), 5);
   EXPECT_THAT(JsonOf(Binary("", {{"ce_time", "1970-01-02 00:00"}})), HasSubstr("1970-01-02T00:00:00.000000Z"));
 }
 
 TEST(ArchivedEventTest, ADuplicateIsComparedByValue) {
-  const auto event = [](const std::string& data) { return ParseCloudEvent(Binary(data)).value(); };
+  const auto event = [](const std::string& data) { return Parse(Binary(data)).value(); };
   EXPECT_TRUE(HaveSameContent(event(R"({"a":1,"b":2})"), event(R"({"b": 2, "a": 1})")));
   EXPECT_FALSE(HaveSameContent(event("1"), event("2")));
   EXPECT_FALSE(HaveSameContent(event("a"), event("b")));

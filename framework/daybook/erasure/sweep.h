@@ -8,13 +8,14 @@
 #include "absl/time/time.h"
 #include "daybook/app/extension.h"
 #include "daybook/core/stream_id.h"
-#include "daybook/core/timestamp.h"
+#include "daybook/runtime/command.h"
 
 namespace daybook::erasure {
 
-// Executes a stream's erasing command again, and waits for its outcome. The stream need not exist. `erased_at` is the
-// time of the original erasure.
-using RepeatErasure = std::function<absl::Status(app::Engine& engine, const StreamId& stream, Timestamp erased_at)>;
+// Executes a stream's erasing command again with these options, and waits for its outcome. The stream need not exist.
+// `options.source_time` is the time of the original erasure.
+using RepeatErasure =
+    std::function<absl::Status(app::Engine& engine, const StreamId& stream, const runtime::CommandOptions& options)>;
 
 // Thread safety: a value type.
 struct SweepOptions {

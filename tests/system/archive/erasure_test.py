@@ -2,6 +2,7 @@
 
 import json
 import shutil
+from datetime import UTC, datetime
 
 from tests.system.archive.case import ArchiveCase
 
@@ -37,7 +38,7 @@ class ErasureTest(ArchiveCase):
         self.archive.start()
         (found,) = self.archive.search(subject=SECRET)
         self.assertEqual(self.erase(SECRET), found["archivestream"])
-        self.send([erased])
+        self.send([self.event(subject=SECRET, id="delayed"), erased])
         self.until(lambda: self.archive.records("duplicate") == 1)
         self.assertEqual(self.ids(), ["kept"])
         self.archive.call("/replays/a", "PUT", {"topic": self.target, "per_second": 100})
@@ -56,11 +57,11 @@ class ErasureTest(ArchiveCase):
             self.store(f"only on the topic: {subject}", subject)
             self.erase(subject)
         self.store("from another source", "returning", source="/other")
-        self.store("after the erasure", "returning")
+        self.store("after the erasure", "returning", time=datetime.now(UTC))
         self.archive.stop()
-        shutil.rmtree(self.archive.data)
-        self.run_program(self.given.tool, "restore", self.folder / "backups", self.archive.data)
         for _ in range(2):
+            shutil.rmtree(self.archive.data)
+            self.run_program(self.given.tool, "restore", self.folder / "backups", self.archive.data)
             self.archive.start()
             self.until(lambda: "after the erasure" in self.ids())
             self.assertCountEqual(self.ids(), ["from another source", "after the erasure"])

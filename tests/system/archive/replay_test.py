@@ -4,6 +4,7 @@ import json
 
 from cloudevents.core.bindings import kafka
 
+from stack import topics
 from tests.data_fault import data_fault
 from tests.system.archive.case import ArchiveCase
 
@@ -52,6 +53,28 @@ class ReplayTest(ArchiveCase):
         read = [record["payload"] for record in self.read()]
         self.assertEqual(list(dict.fromkeys(read)), values, data_fault("the replay lost or reordered events"))
         self.assertLessEqual(len(read), 400)
+
+    def test_no_record_overtakes_one_that_is_too_large(self):
+        topics.change(self.broker.bootstrap, {self.target + "-small": 1}, configuration={"max.message.bytes": "5000"})
+        self.target += "-small"
+        records = self.send(self.event({"text": "x" * size}) for size in (1, 9000, 2))
+        self.archive.start()
+        self.until(lambda: self.archive.records() == 3)
+        self.request("a", 20)
+        progress = self.await_replay("a", "FAILED")
+        self.assertEqual([record["payload"].encode() for record in self.read()], [records[0].value])
+        self.assertEqual(progress["sent"], 1)
+        self.assertIn("max.message.bytes", progress["error"])
+
+    def test_an_offline_archive_needs_no_broker_and_holds_its_replays(self):
+        self.store(1)
+        self.archive.stop()
+        self.archive.settings |= {"offline": "true", "kafka_brokers": ""}
+        self.archive.launch()
+        self.until(lambda: self.archive.admin_page("/readyz?exclude=follows") == "ok\n")
+        self.request("a", 100)
+        self.assertEqual((len(self.ids()), self.read(), self.archive.is_ready()), (1, [], False))
+        self.await_replay("a", "QUEUED")
 
     def test_replays_can_be_cancelled_resumed_and_sent_to_an_archived_topic(self):
         self.store(1000)

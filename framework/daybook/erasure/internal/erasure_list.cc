@@ -53,7 +53,8 @@ absl::StatusOr<ErasureNote> NoteOf(const store::EventView& event, std::size_t pa
   note.set_revision(event.revision.value());
   note.set_partition(static_cast<std::uint32_t>(partition));
   note.set_position(event.position.value());
-  note.set_recorded_at_us(metadata.recorded_at.micros());
+  const bool is_repeated = metadata.source_change == kRepeatedErasure && metadata.source_time;
+  note.set_recorded_at_us((is_repeated ? *metadata.source_time : metadata.recorded_at).micros());
   return note;
 }
 

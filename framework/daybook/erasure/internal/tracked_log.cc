@@ -44,8 +44,9 @@ absl::Status TrackedLog::Open() {
 absl::Status TrackedLog::RepeatLost(const RepeatErasure& repeat) {
   for (const auto& [stream, erased_at_us] : guard_.Lost()) {
     Log(LogLevel::kWarning, "repeating an erasure from the register", {{"stream", stream}});
-    const absl::Status repeated =
-        repeat(engine_, StreamId::Parse(stream).value_or(StreamId()), Timestamp::FromMicros(erased_at_us));
+    const runtime::CommandOptions options = {.source_time = Timestamp::FromMicros(erased_at_us),
+                                             .source_change = kRepeatedErasure};
+    const absl::Status repeated = repeat(engine_, StreamId::Parse(stream).value_or(StreamId()), options);
     DAYBOOK_RETURN_IF_ERROR(Annotate(repeated, "the erasure of " + stream + " cannot be repeated"));
   }
   return absl::OkStatus();

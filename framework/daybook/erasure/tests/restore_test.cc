@@ -54,9 +54,9 @@ TEST_F(RestoreTest, NoDataIsServedUntilALostErasureIsRepeated) {
 
 TEST_F(RestoreTest, AServiceCanRepeatLostErasuresItself) {
   std::vector<std::string> repeated;
-  options().repeat = [&](app::Engine& engine, const StreamId& stream, Timestamp /*erased_at*/) {
+  options().repeat = [&](app::Engine& engine, const StreamId& stream, const runtime::CommandOptions& command) {
     repeated.push_back(stream.text());
-    return engine.executor<Patient>().ExecuteAndWait(stream.key(), pb::Forget(), {}).status();
+    return engine.executor<Patient>().ExecuteAndWait(stream.key(), pb::Forget(), command).status();
   };
   Start();
   ASSERT_TRUE(Admit("a", kName));
@@ -66,6 +66,7 @@ TEST_F(RestoreTest, AServiceCanRepeatLostErasuresItself) {
   Start();
   EXPECT_THAT(History("a"), ::testing::AllOf(HasSubstr("Admitted"), ::testing::Not(HasSubstr(kName))));
   Start();
+  EXPECT_EQ(internal::ReadRegister(PathOf("register")).value().size(), 1U);
   EXPECT_THAT(repeated, ElementsAre("patient/a"));
 }
 

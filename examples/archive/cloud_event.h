@@ -11,7 +11,7 @@
 
 // Reads the CloudEvents of any producer. Thread safety: free functions.
 //
-// Stored records are parsed again for every read, so these functions must keep accepting all that they ever accepted.
+// Stored records are parsed again for every read, so the parser must never become stricter.
 namespace archive {
 
 using CloudEvent = daybook::subscriptions::PresentedEvent;

@@ -131,7 +131,7 @@ absl::Status CaptureChanges(const Settings& settings, Outbox& outbox,
     DAYBOOK_RETURN_IF_ERROR(store(Document("stopped", std::string(error.message()))));
     return CheckNotStopped(settings, live);
   };
-  Cursor stream(outbox.client(), settings.collection, WatchCommand(settings, live.position));
+  Cursor stream(settings.uri, settings.collection, WatchCommand(settings, live.position));
   do {
     const absl::StatusOr<std::vector<Value>> changes = stream.Next();
     if (!changes.ok()) return fail(changes.status());
@@ -167,7 +167,7 @@ absl::StatusOr<std::string> Backfill(const Settings& settings, Outbox& outbox) {
     find.Add("min", Document("_id", feed.position["key"]));  // $gt would skip keys of other types
     last_subject = SubjectOf(settings.format, feed.position["key"]);
   }
-  Cursor cursor(outbox.client(), settings.collection, std::move(find));
+  Cursor cursor(settings.uri, settings.collection, std::move(find));
   Document events = Document::Array();
   absl::Duration logged_at = MonotonicNow();
   do {

@@ -90,10 +90,11 @@ absl::StatusOr<Document> Client::Write(const std::string& database, Document com
   return response;
 }
 
-Cursor::Cursor(Client& client, Collection collection, Document command)
-    : client_(client), collection_(std::move(collection)), command_(std::move(command)) {}
+Cursor::Cursor(Uri uri, Collection collection, Document command)
+    : client_(std::move(uri)), collection_(std::move(collection)), command_(std::move(command)) {}
 
 Cursor::~Cursor() {
+  if (prefetch_.valid()) prefetch_.wait();
   if (id_ != 0 &&
       !client_.Execute(collection_.database, Document("killCursors", collection_.name, "cursors", Document::Array(id_)))
            .ok()) {
@@ -101,15 +102,20 @@ Cursor::~Cursor() {
   }
 }
 
-absl::StatusOr<std::vector<Value>> Cursor::Next() {
-  const bool is_first = id_ == 0;
-  Document more("getMore", std::exchange(id_, 0), "collection", collection_.name, "batchSize", kBatchSize);
+absl::StatusOr<Document> Cursor::Fetch(std::int64_t id) {
+  Document more("getMore", id, "collection", collection_.name, "batchSize", kBatchSize);
   if (command_["aggregate"].exists()) more.Add("maxTimeMS", 500);
-  DAYBOOK_ASSIGN_OR_RETURN(response_, client_.Execute(collection_.database, is_first ? command_ : more));
+  return client_.Execute(collection_.database, id == 0 ? command_ : more);
+}
+
+absl::StatusOr<std::vector<Value>> Cursor::Next() {
+  const std::int64_t id = std::exchange(id_, 0);
+  DAYBOOK_ASSIGN_OR_RETURN(response_, prefetch_.valid() ? prefetch_.get() : Fetch(id));
   id_ = response_["cursor.id"].number();
   std::vector<Value> values;
-  for (const auto& [index, value] : response_[is_first ? "cursor.firstBatch" : "cursor.nextBatch"].fields())
+  for (const auto& [index, value] : response_[id == 0 ? "cursor.firstBatch" : "cursor.nextBatch"].fields())
     values.push_back(value);
+  if (has_more() && values.size() >= kLargeBatch) prefetch_ = std::async(std::launch::async, &Cursor::Fetch, this, id_);
   return values;
 }
 

@@ -4,6 +4,7 @@
 #include <mongoc/mongoc.h>
 
 #include <cstdint>
+#include <future>
 #include <memory>
 #include <string>
 #include <vector>
@@ -46,12 +47,16 @@ class Client {
 
 // Reads a query or a change stream in the server's batches. The driver's cursors hide where a batch ends, so their
 // caller cannot store what it has read before it blocks.
+//
+// A change costs the server as much to read as to write, so it must not wait for the caller: after a large batch, the
+// next one is prefetched. A cursor therefore has its own connection.
 class Cursor {
  public:
   static constexpr int kBatchSize = 4000;
+  static constexpr std::size_t kLargeBatch = 500;
 
   // `command` is a `find`, or the `aggregate` of a change stream.
-  Cursor(Client& client, Collection collection, Document command);
+  Cursor(Uri uri, Collection collection, Document command);
   ~Cursor();
 
   // The values are valid until the next call. An idle change stream returns no values after half a second.
@@ -61,11 +66,14 @@ class Cursor {
   Value resume_token() const { return response_["cursor.postBatchResumeToken"]; }
 
  private:
-  Client& client_;
+  absl::StatusOr<Document> Fetch(std::int64_t id);
+
+  Client client_;
   const Collection collection_;
   const Document command_;
   Document response_;
   std::int64_t id_ = 0;
+  std::future<absl::StatusOr<Document>> prefetch_;  // uses client_ while it is valid
 };
 
 }  // namespace mongo_outbox

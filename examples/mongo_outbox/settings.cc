@@ -140,6 +140,7 @@ absl::StatusOr<Settings> ReadSettings(Command command) {
     DAYBOOK_ASSIGN_OR_RETURN(s.format, ReadFormat(s.collection));
     DAYBOOK_ASSIGN_OR_RETURN(s.kafka, daybook::topics::ReadKafkaSettings(kProgram));
     s.kafka.properties["producer.message.max.bytes"] = absl::StrCat(s.event_bytes_max);
+    s.kafka.properties.try_emplace("producer.linger.ms", "50");  // larger requests; a commit does not wait for it
     valid.Update(Require(Trimmed(FLAGS_since).empty(), "--since needs the command republish"));
     valid.Update(Require(!s.kafka.brokers.empty(), "--kafka_brokers must list the brokers"));
     valid.Update(Require(IsName(s.topic), "--topic must be 1 to 200 letters, digits or ._-"));

@@ -28,7 +28,6 @@ constexpr absl::Duration kRetryDelay = absl::Milliseconds(500);
 constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
 // After a short read, capture waits for more changes, so that a busy writer does not cause one batch per write.
 constexpr absl::Duration kLinger = absl::Milliseconds(20);
-constexpr std::size_t kShortRead = 500;
 
 double SecondsSince(daybook::Timestamp time) {
   return std::max(0.0, static_cast<double>(daybook::Clock::System().Now().micros() - time.micros()) / 1e6);
@@ -155,7 +154,8 @@ class Sidecar {
         publish_lag_.SetIfIdle(until);
         WakePublisher(absl::OkStatus());
       }
-      return !shutdown_.WaitFor(events < kShortRead ? kLinger : absl::ZeroDuration()) && !stop.stop_requested();
+      return !shutdown_.WaitFor(events < Cursor::kLargeBatch ? kLinger : absl::ZeroDuration()) &&
+             !stop.stop_requested();
     };
     for (absl::Duration delay; !shutdown_.WaitFor(delay) && !stop.stop_requested();) {
       absl::Status status = is_leader_ ? CaptureChanges(settings_, outbox, proceed) : absl::OkStatus();

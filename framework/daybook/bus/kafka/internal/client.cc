@@ -114,7 +114,7 @@ Settings CommonSettings(const KafkaOptions& options, std::string_view name) {
 // Ours that the user may change.
 Settings Defaults(Role role) {
   Settings settings = {{"reconnect.backoff.ms", "50"}, {"reconnect.backoff.max.ms", "1000"}};
-  if (role == Role::kProducer) settings["retry.backoff.ms"] = "10";
+  if (role == Role::kProducer) settings.insert({{"retry.backoff.ms", "10"}, {"linger.ms", "0"}});
   if (role == Role::kConsumer) settings["fetch.error.backoff.ms"] = "5";
   return settings;
 }

@@ -44,7 +44,6 @@ absl::StatusOr<std::unique_ptr<Client>> KafkaTransactionalProducer::MakeClient()
                         {"enable.idempotence", "true"},
                         {"acks", "all"},
                         {"partitioner", "murmur2_random"},
-                        {"linger.ms", "0"},
                         // Commit returns before the broker wrote its markers, so that the next transaction meets
                         // CONCURRENT_TRANSACTIONS and tries again: with the default of 100 ms a dozen a second.
                         {"retry.backoff.ms", "1"},

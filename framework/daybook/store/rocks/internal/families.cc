@@ -232,7 +232,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> EventStoreFamilies(const FamilySett
   if (settings.format == 1) return families;
   families.emplace_back(kFamilyNames[6], RecentFamily(settings));
   families.emplace_back(kFamilyNames[7], OrderedFamily(settings.cache, 4096));
-  families.emplace_back(kFamilyNames[8], OrderedFamily(settings.cache, 4096));
+  MergeManyRuns(families.emplace_back(kFamilyNames[8], OrderedFamily(settings.cache, 4096)).options);
   for (rocksdb::ColumnFamilyDescriptor& family : families) TolerateMoreFiles(family.options);
   return families;
 }

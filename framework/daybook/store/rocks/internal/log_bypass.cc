@@ -33,10 +33,6 @@ namespace {
 constexpr absl::Duration kReviewInterval = absl::Seconds(5);
 constexpr std::uint64_t kBypassBytesMin = std::uint64_t{16} << 20U;  // one memtable in each interval
 
-// With random keys, each compaction of level 0 rewrites all of level 1. Larger memtables make that rarer.
-constexpr std::size_t kBypassBufferBytes = 4 * kWriteBufferBytes;
-constexpr int kBypassBuffersMax = 2;
-
 // False if it cannot be told.
 bool HasEmptyLog(rocksdb::DB& db) {
   std::uint64_t oldest = 0;
@@ -46,6 +42,12 @@ bool HasEmptyLog(rocksdb::DB& db) {
 }
 
 }  // namespace
+
+struct RocksKeyValue::Tuning {
+  std::size_t memtable_bytes = kWriteBufferBytes;
+  int memtables = kWriteBuffersMax;
+  int level0_files = 4;  // RocksDB's default
+};
 
 void RocksKeyValue::CountForBypass(const WriteBatch& batch, Durability durability) {
   if (durability != Durability::kReplayable) {
@@ -69,7 +71,9 @@ absl::Status RocksKeyValue::ReviewBypass(std::uint64_t bytes_min) {
     is_active = bypasses_log_;
   }
   const bool is_wanted = !needed_log && bytes >= (is_active ? bytes_min / 2 : bytes_min);
-  ResizeMemtables(is_wanted ? kBypassBufferBytes : kWriteBufferBytes, is_wanted ? kBypassBuffersMax : kWriteBuffersMax);
+  // With random keys, each compaction of level 0 rewrites all of level 1, so heavy load collects more rows for it.
+  TuneTables(is_wanted ? Tuning{.memtable_bytes = 4 * kWriteBufferBytes, .memtables = 2, .level0_files = 10}
+                       : Tuning());
   if (!is_active && !is_wanted) return absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(FlushTables());  // writers go on meanwhile, so little is left for the flush that stops them
   if (is_active && is_wanted) return absl::OkStatus();
@@ -94,14 +98,15 @@ std::vector<TableId> RocksKeyValue::TableIds() const {
   return ids;
 }
 
-void RocksKeyValue::ResizeMemtables(std::size_t bytes, int count) {
+void RocksKeyValue::TuneTables(const Tuning& tuning) {
   for (const TableId id : TableIds()) {
     const auto table = Find(id);
     if (!table.ok() || !poison_.Check().ok()) continue;
-    if (opened_.db->GetOptions((*table)->family).write_buffer_size == bytes) continue;
+    if (opened_.db->GetOptions((*table)->family).write_buffer_size == tuning.memtable_bytes) continue;
     const rocksdb::Status resized = opened_.db->SetOptions(
-        (*table)->family,
-        {{"write_buffer_size", absl::StrCat(bytes)}, {"max_write_buffer_number", absl::StrCat(count)}});
+        (*table)->family, {{"write_buffer_size", absl::StrCat(tuning.memtable_bytes)},
+                           {"max_write_buffer_number", absl::StrCat(tuning.memtables)},
+                           {"level0_file_num_compaction_trigger", absl::StrCat(tuning.level0_files)}});
     if (!resized.ok() && Find(id).ok()) poison_.Set(FromRocks(resized, absl::StrCat(path_, ": resizing memtables")));
   }
 }

@@ -128,7 +128,8 @@ class RocksKeyValue : public KeyValue {
   void CountForBypass(const WriteBatch& batch, Durability durability);
   absl::Status EndBypass() ABSL_EXCLUSIVE_LOCKS_REQUIRED(order_mu_);
   absl::Status FlushTables();
-  void ResizeMemtables(std::size_t bytes, int count);
+  struct Tuning;
+  void TuneTables(const Tuning& tuning);
   std::vector<TableId> TableIds() const;
 
   const std::string path_;

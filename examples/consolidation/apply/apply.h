@@ -1,0 +1,32 @@
+#ifndef DAYBOOK_CONSOLIDATION_APPLY_APPLY_H_
+#define DAYBOOK_CONSOLIDATION_APPLY_APPLY_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "daybook/app/extension.h"
+#include "tables/v1/plan.pb.h"
+
+namespace consolidation {
+
+// Writes the log's rows to the database that --into names. Without that setting, it does nothing. `plan` is called
+// once the settings have been parsed.
+std::unique_ptr<daybook::app::Extension> Apply(std::function<absl::StatusOr<tables::v1::Plan>()> plan);
+
+// The subcommands need only --into, because the destination stores the plan. Call them after ParseConfig, with the
+// arguments that follow the subcommand's name. They print to standard output. kInvalidArgument is a usage error.
+
+// Lists the rows that the destination has not accepted.
+absl::Status Collisions(const std::vector<std::string>& arguments);
+// Records a decision about one such row. The arguments are its source, table and key.
+absl::Status Resolve(const std::vector<std::string>& arguments);
+// Compares the destination with the sources in `from`, which is NAME=URI[,NAME=URI…]. Differences are an error.
+absl::Status Verify(const std::vector<std::string>& arguments, const std::string& from);
+
+}  // namespace consolidation
+
+#endif  // DAYBOOK_CONSOLIDATION_APPLY_APPLY_H_

@@ -23,7 +23,7 @@ daybook_module(rocks
           rocks/internal/rocks_status.cc rocks/internal/run_files.cc rocks/internal/spare_logs.cc
           rocks/internal/synced_marker.cc rocks/internal/tags.cc rocks/internal/verification.cc
           rocks/internal/log_bypass.cc rocks/internal/log_rewrite.cc rocks/internal/page_rewrites.cc
-          rocks/internal/purge.cc
+          rocks/internal/memtable.cc rocks/internal/purge.cc
           rocks/internal/directory_loader.cc rocks/internal/stream_directory.cc
   HOT rocks/internal/format.cc
   PUBLIC daybook::store

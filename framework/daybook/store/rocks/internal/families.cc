@@ -13,6 +13,7 @@
 
 #include "daybook/base/strings.h"
 #include "daybook/store/rocks/internal/format.h"
+#include "daybook/store/rocks/internal/memtable.h"
 #include "daybook/store/rocks/internal/rocks_status.h"
 
 namespace daybook::store::internal {
@@ -215,6 +216,7 @@ rocksdb::ReadOptions Reading() {
 rocksdb::ColumnFamilyOptions OrderedFamily(const std::shared_ptr<rocksdb::Cache>& cache, std::size_t block_bytes) {
   rocksdb::ColumnFamilyOptions options;
   options.compression = rocksdb::kLZ4Compression;
+  options.memtable_factory = NewBytewiseMemtables();
   options.write_buffer_size = kWriteBufferBytes;
   options.max_write_buffer_number = kWriteBuffersMax;
   options.level_compaction_dynamic_level_bytes = false;  // the default differs between RocksDB 7.8 and 9.10

@@ -5,6 +5,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <optional>
 #include <random>
 #include <thread>
@@ -64,6 +65,35 @@ class RocksKeyValueTest : public ::testing::Test {
   TableId left_;
   TableId right_;
 };
+
+// Memtables and files compare keys with different code. These keys differ around the ends of words and of varints.
+TEST_F(RocksKeyValueTest, MemtablesAndFilesOrderKeysAndVersionsAlike) {
+  using Rows = std::vector<std::pair<std::string, std::string>>;
+  const unsigned seed = std::random_device()();
+  SCOPED_TRACE(absl::StrCat("seed ", seed));
+  std::mt19937 random(seed);
+  ASSERT_TRUE(Open().ok());
+  std::map<std::string, std::string> expected;
+  WriteBatch batch;
+  for (int version = 0; version < 5000; ++version) {
+    std::string key(1 + random() % 18 + random() % 2 * 110, '\0');
+    for (auto more = random() % 3; more > 0; --more) key += "\x00\x01\x7f\x80\xff"[random() % 5];
+    batch.Put(left_, key, expected[key] = std::to_string(version));
+    if (random() % 4 != 0) continue;
+    batch.Delete(left_, key);
+    expected.erase(key);
+  }
+  ASSERT_TRUE(kv_->Write(batch, Durability::kSynced).ok());
+  for (const char* const place : {"memtable", "file"}) {
+    Rows found;
+    for (const auto rows = kv_->Scan(left_, "", "\x01"); rows->Next().value();) {
+      found.emplace_back(rows->key(), rows->value());
+      EXPECT_EQ(kv_->Get(left_, rows->key()).value(), rows->value()) << place;
+    }
+    EXPECT_EQ(found, Rows(expected.begin(), expected.end())) << place;
+    ASSERT_TRUE(Open().ok());  // recovery flushes
+  }
+}
 
 // RocksDB merges concurrent batches in a buffer that these growing batches keep reallocating, on different threads.
 // ThreadSanitizer must not report that as a race.

@@ -1,0 +1,68 @@
+#include "daybook/store/rocks/internal/memtable.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+#include "daybook/base/strings.h"
+
+namespace daybook::store::internal {
+namespace {
+
+// An entry starts with a varint length, the user's key and a trailer. The trailer is little-endian, and holds the
+// sequence number above one byte for the type. RocksDB's memtablerep.h declares this format frozen.
+class BytewiseEntries final : public rocksdb::MemTableRep::KeyComparator {
+ public:
+  rocksdb::Slice decode_key(const char* entry) const override {
+    std::size_t size = 0;
+    for (unsigned shift = 0;; shift += 7) {
+      const auto byte = static_cast<unsigned char>(*entry++);
+      size |= std::size_t{byte & 0x7fU} << shift;
+      if (byte < 0x80) return {entry, size};
+    }
+  }
+
+  int operator()(const char* entry, const char* other) const override { return (*this)(entry, decode_key(other)); }
+
+  int operator()(const char* entry, const rocksdb::Slice& other) const override {
+    const rocksdb::Slice key = decode_key(entry);
+    const std::size_t common = std::min(key.size(), other.size()) - kWordBytes;
+    for (std::size_t at = 0; at < common; at += kWordBytes) {
+      // The last word may reach into a trailer, whose bytes are shifted out.
+      const std::size_t excess_bits = 8 * (kWordBytes - std::min(kWordBytes, common - at));
+      const std::uint64_t left = ReadBigEndian64(key.data() + at) >> excess_bits;
+      const std::uint64_t right = ReadBigEndian64(other.data() + at) >> excess_bits;
+      if (left != right) return Compare(left, right);
+    }
+    if (key.size() != other.size()) return Compare(key.size(), other.size());
+    return Compare(SequenceOf(other), SequenceOf(key));  // the newest first
+  }
+
+ private:
+  static constexpr std::size_t kWordBytes = 8;  // also the size of the trailer
+
+  static int Compare(std::uint64_t a, std::uint64_t b) { return static_cast<int>(a > b) - static_cast<int>(a < b); }
+  static std::uint64_t SequenceOf(const rocksdb::Slice& key) {
+    return __builtin_bswap64(ReadBigEndian64(key.data() + key.size() - kWordBytes)) >> 8U;
+  }
+};
+
+// It keeps the name of its base, so RocksDB's tools can read the OPTIONS file.
+class BytewiseMemtables final : public rocksdb::SkipListFactory {
+ public:
+  using SkipListFactory::CreateMemTableRep;
+  rocksdb::MemTableRep* CreateMemTableRep(const rocksdb::MemTableRep::KeyComparator& /*unused*/,
+                                          rocksdb::Allocator* allocator, const rocksdb::SliceTransform* prefix,
+                                          rocksdb::Logger* logger) override {
+    return SkipListFactory::CreateMemTableRep(order_, allocator, prefix, logger);
+  }
+
+ private:
+  BytewiseEntries order_;  // a column family keeps its factory for longer than its memtables
+};
+
+}  // namespace
+
+std::shared_ptr<rocksdb::MemTableRepFactory> NewBytewiseMemtables() { return std::make_shared<BytewiseMemtables>(); }
+
+}  // namespace daybook::store::internal

@@ -48,6 +48,9 @@ struct Database {
   // function that it returns names each command's system of record (bus/source_owner.h), or "" if unknown. May be
   // empty.
   std::function<OwnerOf()> owners;
+  // Set it if each row is an aggregate, and the commands must reproduce the tables exactly. Rows then do not wait for
+  // their transactions. A row that does not match the catalog is held back, and makes the service unready.
+  bool is_mirror = false;
 
   // Returns an instance's display name, such as "BOS uk".
   std::string Called(const std::string& instance) const { return title + " " + instance; }

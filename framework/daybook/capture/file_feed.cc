@@ -180,6 +180,7 @@ absl::Status FileFeed::Readiness() const {
     const std::string& file = impl_->options.records;
     return absl::UnavailableError(file.empty() ? "sending the captured rows again" : absl::StrCat("ingesting ", file));
   }
+  DAYBOOK_RETURN_IF_ERROR(CheckMirror(*impl_->options.database, impl_->options.instance, counters()));
   // By position: a read model that could not apply the last change is not waited for.
   std::vector<std::string> pending;
   for (const projection::ProjectionStatus& status : impl_->engine.models().Status()) {

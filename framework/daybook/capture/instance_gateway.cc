@@ -83,6 +83,8 @@ absl::StatusOr<std::unique_ptr<InstanceGateway>> InstanceGateway::Open(InstanceG
   engine.checks_connector_version = options.checks_connector_version;
   engine.sink_may_be_ahead = options.sink_may_be_ahead;
   engine.describe = database.describe;
+  engine.is_mirror = database.is_mirror;
+  if (database.is_mirror) engine.transactions = cdc::TransactionMode::kIgnore;
   DAYBOOK_ASSIGN_OR_RETURN(impl->gateway, cdc::Gateway::Open(std::move(engine), kv, sink));
   return std::unique_ptr<InstanceGateway>(new InstanceGateway(std::move(impl)));
 }
@@ -149,12 +151,20 @@ void LogSnapshotCheck(const Database& database, const std::string& instance, con
        {"tables_without_rows", absl::StrJoin(check.tables_without_rows, ", ")}});
 }
 
+absl::Status CheckMirror(const Database& database, const std::string& instance, const cdc::GatewayCounters& counters) {
+  if (!database.is_mirror || counters.parked == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat("rows of ", database.Called(instance), " are held back (",
+                                                    counters.parked, "). Last cause: ", counters.mismatch,
+                                                    ". Declare the table as it is now, and take a snapshot of it"));
+}
+
 absl::Status DryRun(const InstanceGatewayOptions& options, const std::string& path, std::ostream& out) {
   const std::unique_ptr<store::KeyValue> kv = store::NewMemoryKeyValue();
   PrintingSink sink(&out);
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<InstanceGateway> gateway,
                            InstanceGateway::Open(options, kv.get(), &sink));
-  return gateway->IngestFile(path);
+  DAYBOOK_RETURN_IF_ERROR(gateway->IngestFile(path));
+  return CheckMirror(*options.database, options.instance, gateway->counters());
 }
 
 }  // namespace daybook::capture

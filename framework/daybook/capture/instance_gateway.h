@@ -84,6 +84,9 @@ inline constexpr std::size_t kSnapshotRowsPerStep = 10'000;
 // "command"}), and keeps nothing.
 absl::Status DryRun(const InstanceGatewayOptions& options, const std::string& path, std::ostream& out);
 
+// Returns kFailedPrecondition if the database is a mirror, and its gateway holds rows back.
+absl::Status CheckMirror(const Database& database, const std::string& instance, const cdc::GatewayCounters& counters);
+
 }  // namespace daybook::capture
 
 #endif  // DAYBOOK_CAPTURE_INSTANCE_GATEWAY_H_

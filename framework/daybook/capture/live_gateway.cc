@@ -15,6 +15,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/topic_setup.h"
+#include "daybook/capture/instance_gateway.h"
 #include "daybook/capture/internal/live_inputs.h"
 #include "daybook/capture/topic_publisher.h"
 
@@ -481,6 +482,13 @@ absl::Status LiveGateway::Readiness() const {
     return absl::UnavailableError(absl::StrCat("pending commands could not be published: ", now.delivery.message()));
   }
   if (!now.caught_up) return absl::UnavailableError("has not read every topic to its end yet");
+  for (const LiveGatewayStatus::Instance& one : now.instances) {
+    DAYBOOK_RETURN_IF_ERROR(CheckMirror(database(), one.source.instance, one.counters));
+    if (!database().is_mirror || one.counters.setting_problems == 0) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("the connector of ", database().Called(one.source.instance),
+                     " can lose or alter data. Correct the settings that the log names, and restart"));
+  }
   const bool holds_back = !impl_->IsShared() && (now.phase != Phase::kActive || IsResending(now.instances));
   if (!impl_->has_settled.load() && (holds_back || Unpublished(now.instances) > 0)) {
     return absl::UnavailableError("what was read at the start is not all published yet");

@@ -4,9 +4,11 @@
 #include <boost/json.hpp>
 #include <optional>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/time/time.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
@@ -19,6 +21,21 @@ struct RowName {
   std::string key;  // as JSON: {"id":12}
 };
 
+// Returns null if the text does not fit the type.
+boost::json::value KeyPartJson(cdc::ColumnType type, absl::string_view text) {
+  using enum cdc::ColumnType;
+  if (type == kBool) return text == "true";
+  if (type == kBytes) return boost::json::string(absl::Base64Escape(text));
+  if (type == kText || type == kPaddedText || type == kDecimal || type == kFloat) {
+    return boost::json::string(text.data(), text.size());
+  }
+  std::int64_t number = 0;
+  if (!absl::SimpleAtoi(text, &number)) return nullptr;
+  if (type != kTimestampTz) return type == kTimestampMillis ? number / 1000 : number;
+  return boost::json::string(
+      absl::FormatTime("%E4Y-%m-%dT%H:%M:%E6SZ", absl::FromUnixMicros(number), absl::UTCTimeZone()));
+}
+
 // The key as the connector writes it, from the form in which people read it (cdc::KeyText).
 std::optional<std::string> KeyJson(const cdc::Table& table, absl::string_view text) {
   const std::vector<absl::string_view> parts =
@@ -27,14 +44,7 @@ std::optional<std::string> KeyJson(const cdc::Table& table, absl::string_view te
   boost::json::object key;
   for (std::size_t i = 0; i < parts.size(); ++i) {
     const cdc::Column& column = table.columns[static_cast<std::size_t>(table.ColumnIndex(table.primary_key[i]))];
-    std::int64_t number = 0;
-    if (column.type != cdc::ColumnType::kInt64) {
-      key[column.name] = std::string(parts[i]);
-    } else if (absl::SimpleAtoi(parts[i], &number)) {
-      key[column.name] = number;
-    } else {
-      return std::nullopt;
-    }
+    if ((key[column.name] = KeyPartJson(column.type, parts[i])).is_null()) return std::nullopt;
   }
   return boost::json::serialize(key);
 }

@@ -46,7 +46,7 @@ struct Deletion {
   std::string value;
 };
 // Of each row, children before the rows that they refer to. kInvalidArgument: a row of a table that is not captured, or
-// whose key is not a single number or text.
+// whose composite key has a comma in a part.
 absl::StatusOr<std::vector<Deletion>> DeletionsOf(const cdc::Catalog& catalog, const std::vector<std::string>& rows,
                                                   std::uint64_t lsn);
 

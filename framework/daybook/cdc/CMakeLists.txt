@@ -14,6 +14,7 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(cdc_test
     SOURCES tests/change_record_test.cc tests/connector_settings_test.cc tests/gateway_added_test.cc
             tests/gateway_incomplete_test.cc tests/gateway_message_test.cc tests/gateway_resend_test.cc
+            tests/gateway_mirror_test.cc
             tests/gateway_order_test.cc tests/gateway_rules_test.cc tests/gateway_share_test.cc
             tests/gateway_snapshot_test.cc tests/recent_keys_test.cc tests/record_file_test.cc
             tests/record_shape_test.cc tests/row_store_test.cc tests/transactions_test.cc

@@ -43,7 +43,7 @@ class AggregateMapping {
  public:
   virtual ~AggregateMapping() = default;
 
-  // The stream of the aggregate whose root row has this key (as KeyText gives it).
+  // The stream of the aggregate whose root row has this key (as KeyText gives it, or in a mirror, AppendKeyPart).
   virtual StreamId Stream(std::string_view key) const = 0;
 
   // The whole aggregate. Every referenced row is there. An error sets the aggregate aside until it changes again.

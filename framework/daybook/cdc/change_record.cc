@@ -117,7 +117,8 @@ std::string MessageContent(std::string_view text) {
 }  // namespace
 
 struct ChangeParser::Impl {
-  Impl(const Catalog* c, ChangeParserOptions o) : catalog(c), columns(std::move(o.unavailable_value)) {
+  Impl(const Catalog* c, ChangeParserOptions o)
+      : catalog(c), is_mirror(o.is_mirror), columns(std::move(o.unavailable_value)) {
     column_order.resize(catalog->tables().size());
   }
 
@@ -145,6 +146,7 @@ struct ChangeParser::Impl {
   int TableOfTopic(std::string_view topic) const;
 
   const Catalog* catalog;
+  const bool is_mirror;
   internal::ColumnReader columns;
   simdjson::ondemand::parser parser;
   simdjson::ondemand::parser key_parser;
@@ -164,7 +166,11 @@ absl::Status ChangeParser::Impl::ReadRow(json::object row, int table_index, Chan
   change.values.assign(table.columns.size(), Value());
   change.placeholders.clear();
   change.unknown_columns = 0;
+  change.mismatch.clear();
   seen.assign(table.columns.size(), false);
+  const auto is_tolerated = [&](const Column& column) {
+    return is_mirror && std::count(table.primary_key.begin(), table.primary_key.end(), column.name) == 0;
+  };
   std::size_t place = 0;
   for (auto member : row) {
     json::field field;
@@ -181,22 +187,29 @@ absl::Status ChangeParser::Impl::ReadRow(json::object row, int table_index, Chan
     }
     ++place;
     if (index < 0) {
+      const auto is_named = [&name](const std::string& skipped) { return name == std::string_view(skipped); };
+      if (std::any_of(table.skipped_columns.begin(), table.skipped_columns.end(), is_named)) continue;
       ++change.unknown_columns;
+      if (!is_mirror) continue;
+      std::string_view unknown;
+      DAYBOOK_CDC_JSON("row", field.unescaped_key().get(unknown));
+      change.mismatch = absl::StrCat(table.name, ".", ToAbsl(unknown), ": unknown column");
       continue;
     }
     seen[static_cast<std::size_t>(index)] = true;
     bool is_left_out = false;
-    if (absl::Status status = columns.Read(field.value(), table.columns[static_cast<std::size_t>(index)],
-                                           change.values[static_cast<std::size_t>(index)], is_left_out);
-        !status.ok()) {
-      return Annotate(status, "after");
+    const auto at = static_cast<std::size_t>(index);
+    if (auto status = columns.Read(field.value(), table.columns[at], change.values[at], is_left_out); !status.ok()) {
+      if (!is_tolerated(table.columns[at])) return Annotate(status, "after");
+      change.mismatch = absl::StrCat(table.name, ".", status.message());
     }
     if (is_left_out) change.placeholders.push_back(index);
   }
   for (std::size_t i = 0; i < seen.size(); ++i) {
-    if (!seen[i] && table.columns[i].presence == Presence::kMandatory) {
-      return Misread(absl::StrCat("after.", table.columns[i].name), "a mandatory column is missing");
-    }
+    const Column& column = table.columns[i];
+    if (seen[i] || column.presence != Presence::kMandatory) continue;
+    if (!is_tolerated(column)) return Misread(absl::StrCat("after.", column.name), "a mandatory column is missing");
+    change.mismatch = absl::StrCat(table.name, ".", column.name, ": missing column");
   }
   return absl::OkStatus();
 }
@@ -425,7 +438,9 @@ absl::Status ChangeParser::Impl::ReadKeyObject(json::object object, std::string_
   const std::vector<int>& key_columns = catalog->key_columns(table);
   const Table& schema = catalog->tables()[static_cast<std::size_t>(table)];
   std::vector<Value> parts(key_columns.size());
+  std::size_t members = 0;
   for (auto member : object) {
+    ++members;
     json::field field;
     DAYBOOK_CDC_JSON(place, std::move(member).get(field));
     const json::raw_json_string name = field.key();
@@ -449,6 +464,7 @@ absl::Status ChangeParser::Impl::ReadKeyObject(json::object object, std::string_
                                          " is missing"));
     }
   }
+  if (is_mirror && members > parts.size()) return Misread(place, "has more columns than the declared primary key");
   out.clear();
   for (const Value& part : parts) AppendKeyPart(part, out);
   return absl::OkStatus();
@@ -498,6 +514,8 @@ absl::Status ChangeParser::Impl::FinishRow(const Record& record, Change& change)
     DAYBOOK_RETURN_IF_ERROR(ReadKey(*record.key, "key", change.table, change.key));
   } else {
     if (!envelope.values_read) return Misread("after", "expected an object");
+    // If the source has another primary key than the catalog, different rows could overwrite each other.
+    if (is_mirror) DAYBOOK_RETURN_IF_ERROR(ReadKey(record.key.value_or("{}"), "key", change.table, change.key));
     change.key.clear();
     for (const int column : catalog->key_columns(change.table)) {
       AppendKeyPart(change.values[static_cast<std::size_t>(column)], change.key);
@@ -670,6 +688,7 @@ absl::Status ChangeParser::Parse(const Record& record, Change& change) {
   change.lsn.reset();
   change.committed_before.reset();
   change.unknown_columns = 0;
+  change.mismatch.clear();
   change.transaction = 0;
   change.message_prefix.clear();
   change.message_content.clear();

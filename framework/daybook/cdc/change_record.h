@@ -76,10 +76,12 @@ struct Change {
   std::optional<std::uint64_t> committed_before;
   std::string database;           // kRow and kTruncate: that it was read from; "" = absent
   std::string connector_version;  // kRow and kTruncate: "3.7.1.Final"; "" = absent
+  std::string mismatch = {};      // kRow of a mirror: why `values` cannot be used; "" = they can
 };
 
 struct ChangeParserOptions {
   std::string unavailable_value = "__debezium_unavailable_value";
+  bool is_mirror = false;  // an unknown, missing or mistyped column sets Change::mismatch
 };
 
 // Reads change records of Debezium's PostgreSQL connector: bare or with schemas, or wrapped as CloudEvents in JSON;

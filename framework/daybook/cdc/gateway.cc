@@ -29,6 +29,7 @@ constexpr char kParkedEntry = 'k';
 constexpr char kFanOutEntry = 'f';
 constexpr char kBadLineEntry = 'b';
 constexpr char kLetterSeenEntry = 'l';
+constexpr char kMismatchEntry = 'u';
 
 std::string StateKey(char kind, std::string_view rest) {
   std::string key(1, kind);
@@ -80,7 +81,7 @@ Gateway::Impl::Impl(GatewayOptions o, store::KeyValue* k)
     : options(std::move(o)),
       catalog(options.catalog),
       kv(k),
-      parser(&options.catalog, {options.unavailable_value}),
+      parser(&options.catalog, {options.unavailable_value, options.is_mirror}),
       dead_letters(options.dead_letter_directory, options.name),
       bad_lines(kBadLineEntry, options.bad_lines_max),
       role(options.role),
@@ -148,6 +149,8 @@ absl::Status Gateway::Impl::Load(CommandSink* sink) {
   DAYBOOK_RETURN_IF_ERROR(LoadRestart());
   DAYBOOK_RETURN_IF_ERROR(LoadShared());
   DAYBOOK_RETURN_IF_ERROR(LoadResend());
+  DAYBOOK_ASSIGN_OR_RETURN(const auto mismatch, kv->Get(state_table, StateKey(kMismatchEntry, "")));
+  count.mismatch = mismatch.value_or("");
   return LoadAggregates();
 }
 
@@ -261,6 +264,7 @@ void Gateway::Impl::AppendState(store::WriteBatch& batch) {
   AppendSnapshot(batch);
   AppendRestart(batch);
   AppendResend(batch);
+  if (!std::exchange(mismatch_stored, true)) batch.Put(state_table, StateKey(kMismatchEntry, ""), count.mismatch);
   for (const std::string& id : InOrder(dirty_touched)) {
     const auto found = dirty.find(std::string_view(id));
     if (found == dirty.end()) {

@@ -80,6 +80,8 @@ struct GatewayOptions {
   // rolled back or deleted. Open it as a standby, and make it active once the input has been read to its end. It then
   // sends every aggregate that has changed meanwhile, even in the state that it sent last, and reuses no command id.
   bool sink_may_be_ahead = false;
+  // Rule R16: the commands must reproduce the tables exactly, and each row is an aggregate.
+  bool is_mirror = false;
 };
 
 // What the gateway counted since it was opened, and gauges of its state.
@@ -112,6 +114,7 @@ struct GatewayCounters {
   std::uint64_t setting_problems = 0;            // seen in the first records of each topic: see connector_settings.h
   bool resending = false;                        // Resend has not reached the last aggregate yet
   std::uint64_t incomplete_transactions = 0;     // see IncompleteTransaction
+  std::string mismatch = {};                     // in a mirror, why a row last became incomplete
 };
 
 // A source transaction that the gateway stopped waiting for, at the time-out or in Flush (rule R4). Commands may show a
@@ -173,7 +176,7 @@ struct Published {
   std::string_view stream = {};  // Command::stream; "" = the one that the mapping gives
 };
 
-// Turns change records of captured tables into one command per changed aggregate (rules R1 to R15 of
+// Turns change records of captured tables into one command per changed aggregate (rules R1 to R16 of
 // docs/internals/formats/gateway.md): an anti-corruption layer between a relational source and event-sourced
 // aggregates.
 //

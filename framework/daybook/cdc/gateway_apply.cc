@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <numeric>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
@@ -168,6 +169,21 @@ void Gateway::Impl::ResolvePlaceholders(Change& c, const StoredRow* base, std::v
   }
 }
 
+// Rule R16: the row stays incomplete until a matching record replaces it.
+void Gateway::Impl::NoteMismatch(const Change& c, StoredRow& row) {
+  if (c.mismatch.empty() && row.unknown.empty()) return;
+  mismatch_stored = false;
+  const Table& table = catalog.tables()[static_cast<std::size_t>(c.table)];
+  if (c.mismatch.empty()) {
+    count.mismatch = absl::StrCat(table.name, ".", table.columns[static_cast<std::size_t>(row.unknown.front())].name,
+                                  ": an update omits a large value that is not known");
+    return;
+  }
+  count.mismatch = c.mismatch;
+  row.unknown.resize(table.columns.size());
+  std::iota(row.unknown.begin(), row.unknown.end(), 0);
+}
+
 // `row`: the id of the row that was changed; "" = none.
 void Gateway::Impl::CountArrival(const Change& c, std::string_view row) {
   if (!c.mark || options.transactions != TransactionMode::kMetadata) return;
@@ -218,11 +234,14 @@ absl::Status Gateway::Impl::ApplyRow(Change& c) {
       const StoredRow* base = stored;
       if (c.old_key) {
         DAYBOOK_ASSIGN_OR_RETURN(base, rows->Find(c.table, *c.old_key));
+        // Until the old key's delete has arrived, its partition may hold a newer value.
+        if (options.is_mirror && base != nullptr && !(base->held && base->lsn == c.lsn)) base = nullptr;
       }
       ResolvePlaceholders(c, base, row.unknown);
     } else {
       row.unknown.clear();
     }
+    if (options.is_mirror) NoteMismatch(c, row);
     row.exists = true;
     row.held = false;
     row.moved_to.clear();
@@ -373,7 +392,15 @@ absl::Status Gateway::Impl::MarkAbove(int table, std::string_view key, const std
 
 void Gateway::Impl::MarkAggregate(int aggregate, std::string_view key, const Cause& cause) {
   const std::string id = RowId(aggregate, key);
-  if (options.sink_may_be_ahead && role == Role::kStandby) last_unknown.insert(id);
+  if (options.sink_may_be_ahead && role == Role::kStandby) {
+    // Rule R16: a resend finds the rest of a long backlog on disk.
+    if (options.is_mirror && dirty.size() >= options.outbox_commands_max) {
+      resend_from = RowId(0, "");
+      resend_stored = false;
+      return;
+    }
+    last_unknown.insert(id);
+  }
   const auto [it, inserted] = dirty.try_emplace(id);
   Dirty& entry = it->second;
   if (cause.source_time_us >= entry.source_time_us) entry.from = cause.from;

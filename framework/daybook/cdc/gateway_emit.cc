@@ -202,17 +202,17 @@ absl::StatusOr<Gateway::Impl::Attempt> Gateway::Impl::Emit(const std::string& id
     return Attempt::kDone;
   }
   const absl::StatusOr<MappedCommand> mapped =
-      options.mappings[static_cast<std::size_t>(aggregate)]->Sync(KeyText(key), tree);
+      options.mappings[static_cast<std::size_t>(aggregate)]->Sync(MappedKey(key), tree);
   if (mapped.ok()) {
     DAYBOOK_ASSIGN_OR_RETURN(const Emitted* state, EmittedOf(id));
     const bool is_resend = state->hash == kUnknownHash && entry.source_time_us == 0;
     const Origin origin{is_resend ? assembly.newest_time_us : entry.source_time_us, entry.said.text, entry.from};
     if (state->exists && (mapped->stream || !state->stream.empty())) {  // else it never had another stream than its own
       const AggregateMapping& mapping = *options.mappings[static_cast<std::size_t>(aggregate)];
-      const std::string own = mapping.Stream(KeyText(key)).text();
+      const std::string own = mapping.Stream(MappedKey(key)).text();
       const std::string& before = state->stream.empty() ? own : state->stream;
       if (before != (mapped->stream ? mapped->stream->text() : own)) {  // it ends there
-        const MappedCommand forget = mapping.Forget(KeyText(key));
+        const MappedCommand forget = mapping.Forget(MappedKey(key));
         DAYBOOK_ASSIGN_OR_RETURN(const Sending ended, Send(id, forget, assembly.versions, false, origin));
         if (ended == Sending::kHeld) return Finish(id, ended);
       }
@@ -287,7 +287,7 @@ absl::StatusOr<Gateway::Impl::Attempt> Gateway::Impl::EmitGone(const std::string
   }
   std::string versions(id);
   AppendVarint(versions, root == nullptr ? 0 : std::max(root->lsn, root->moved_lsn));
-  const MappedCommand forget = options.mappings[static_cast<std::size_t>(aggregate)]->Forget(KeyText(key));
+  const MappedCommand forget = options.mappings[static_cast<std::size_t>(aggregate)]->Forget(MappedKey(key));
   DAYBOOK_ASSIGN_OR_RETURN(const Sending sending, Send(id, forget, versions, false, origin));
   return Finish(id, sending);
 }
@@ -311,7 +311,7 @@ absl::StatusOr<Gateway::Impl::Sending> Gateway::Impl::Send(const std::string& id
     emitted_changed.push_back(id);
   }
   Command command;
-  command.stream = options.mappings[static_cast<std::size_t>(TableOfRowId(id))]->Stream(KeyText(KeyOfRowId(id)));
+  command.stream = options.mappings[static_cast<std::size_t>(TableOfRowId(id))]->Stream(MappedKey(KeyOfRowId(id)));
   if (exists) state->stream = mapped.stream && *mapped.stream != command.stream ? mapped.stream->text() : "";
   if (!state->stream.empty()) command.stream = StreamId::Parse(state->stream).value_or(command.stream);
   std::string name = command.stream.text();

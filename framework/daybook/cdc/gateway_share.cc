@@ -110,7 +110,7 @@ absl::Status Gateway::Impl::Adopt(const Published& published) {
   }
   ++count.observed;
   const AggregateMapping& mapping = *options.mappings[static_cast<std::size_t>(TableOfRowId(id))];
-  const std::string key = KeyText(KeyOfRowId(id));
+  const std::string key = MappedKey(KeyOfRowId(id));
   const std::string own = mapping.Stream(key).text();
   DAYBOOK_ASSIGN_OR_RETURN(Emitted * state, EmittedOf(id));
   state->stream = published.stream == own ? "" : published.stream;

@@ -234,6 +234,7 @@ std::uint64_t Catalog::Fingerprint() const {
       if (c.presence != Presence::kAdded) absl::StrAppend(&text, c.name, ":", static_cast<int>(c.type), ",");
     }
     for (const std::string& key : table.primary_key) absl::StrAppend(&text, "key ", key, ",");
+    for (const std::string& name : table.skipped_columns) absl::StrAppend(&text, "skip ", name, ",");
     absl::StrAppend(&text, ")\n");
   }
   for (const ForeignKey& key : foreign_keys_) absl::StrAppend(&text, "index ", key.table, ".", key.column, "\n");

@@ -24,6 +24,8 @@ enum class ColumnType {
   kTimestampMicros,  // timestamp(4..6) -> microseconds
   kTimestampMillis,  // timestamp(0..3) -> microseconds
   kDate,             // days since 1970
+  kFloat,            // real, double precision: as text, such as "1.5E-7", "NaN" or "-Infinity"
+  kBytes,            // bytea: base64 -> bytes, in a string
 };
 
 enum class Nullability { kNotNull, kNull };
@@ -45,6 +47,7 @@ struct Table {
   std::string name;  // with its schema, as transaction records list it: "public.core_bank"
   std::vector<Column> columns;
   std::vector<std::string> primary_key;
+  std::vector<std::string> skipped_columns = {};  // not captured, and not counted as unknown
 
   // -1: no such column.
   int ColumnIndex(std::string_view column) const;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "daybook/cdc/internal/misread.h"
 
@@ -152,6 +153,17 @@ absl::Status ColumnReader::Read(json::value value, const Column& column, Value& 
       is_left_out = value.get_string().get(text) == simdjson::SUCCESS && IsPlaceholder(text);
       return is_left_out ? absl::OkStatus() : ReadDecimal(value, column, out);
     }
+    case ColumnType::kFloat: {
+      std::string_view token = value.raw_json_token();
+      token = token.substr(0, token.find_last_not_of(" \t\r\n") + 1);
+      double number = 0;
+      const bool is_read = token.starts_with('"') ? value.get_string().get(token) == simdjson::SUCCESS
+                                                  : value.get_double().get(number) == simdjson::SUCCESS;
+      if (!is_read || !absl::SimpleAtod(ToAbsl(token), &number)) return Misread(column.name, "expected a number");
+      out = std::string(token);
+      return absl::OkStatus();
+    }
+    case ColumnType::kBytes:
     case ColumnType::kText:
     case ColumnType::kPaddedText:
     case ColumnType::kTimestampTz:
@@ -170,6 +182,11 @@ absl::Status ColumnReader::ReadText(json::value value, const Column& column, Val
     if (!micros) return Misread(column.name, "expected a time in ISO 8601");
     out = *micros;
     return absl::OkStatus();
+  }
+  std::string bytes;
+  if (column.type == ColumnType::kBytes) {
+    if (!absl::Base64Unescape(ToAbsl(text), &bytes)) return Misread(column.name, "expected base64");
+    text = bytes;
   }
   is_left_out = IsPlaceholder(text);
   if (column.type == ColumnType::kPaddedText) text = text.substr(0, text.find_last_not_of(' ') + 1);

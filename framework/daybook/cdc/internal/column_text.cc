@@ -236,6 +236,8 @@ std::int64_t MicrosFromNumber(std::int64_t number, TimeUnit unit) {
 bool IsPlausibleTime(std::int64_t number, TimeUnit unit) {
   const std::int64_t micros = MicrosFromNumber(number, unit);
   if (micros == kInfiniteFuture || micros == kInfinitePast) return true;
+  const std::int64_t day = micros / (kSecondsPerDay * kMicrosPerSecond);
+  if (day >= DaysFromDate(9999, 1, 1) && day <= DaysFromDate(9999, 12, 31)) return true;  // the usual "never"
   const std::int64_t size = std::abs(micros);
   const bool is_early = size >= kMillisOf1973 && size < kMicrosOf1970;
   return size < kImplausibleMicros && !(unit == TimeUnit::kMicros && is_early && number % kMicrosPerSecond != 0);

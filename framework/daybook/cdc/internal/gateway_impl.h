@@ -167,6 +167,9 @@ struct Gateway::Impl {
   static void NoteVersion(const Change& change, internal::StoredRow& row);
   void NoteMessage(const Change& change);
   void NoteEnd(const Change& change);
+  void NoteMismatch(const Change& c, internal::StoredRow& row);
+  // KeyText is ambiguous if a part contains a comma.
+  std::string MappedKey(std::string_view key) const { return options.is_mirror ? std::string(key) : KeyText(key); }
   void CountArrival(const Change& change, std::string_view row);
   absl::StatusOr<bool> HasItsKey(const Change& change);
   void CheckSettings(const Record& record, const Change& change);
@@ -307,6 +310,7 @@ struct Gateway::Impl {
   bool resend_stored = true;
   StringSet last_unknown;  // aggregates whose last command is to be forgotten with this batch
   std::string id_salt;     // of command ids; "" = they depend on the rows alone
+  bool mismatch_stored = true;
 
   // Shared work.
   Role role;

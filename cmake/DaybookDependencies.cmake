@@ -30,6 +30,7 @@ endif()
 if(DAYBOOK_BUILD_EXAMPLES)
   find_package(ICU REQUIRED COMPONENTS uc i18n)
   find_package(mongoc-1.0 1.23 CONFIG QUIET)  # only for daybook-mongo, which is skipped without it
+  find_package(PostgreSQL QUIET)  # likewise for daybook-tables
 endif()
 if(DAYBOOK_BUILD_BENCH)
   find_package(benchmark CONFIG REQUIRED)

@@ -4,9 +4,11 @@ set(daybook_services beneficiary beneficiary-command beneficiary-gateway benefic
 install(TARGETS ${daybook_services} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT services)
 # Each of these is a component and a package of its own.
 set(daybook_integrations daybook-archive)
-if(TARGET daybook-mongo)
-  list(APPEND daybook_integrations daybook-mongo)
-endif()
+foreach(program daybook-mongo daybook-tables)
+  if(TARGET ${program})
+    list(APPEND daybook_integrations ${program})
+  endif()
+endforeach()
 foreach(program IN LISTS daybook_integrations)
   install(TARGETS ${program} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT ${program})
 endforeach()
@@ -25,8 +27,12 @@ set(about_beneficiary-query "Queries over beneficiaries, from the events topics"
 set(about_beneficiary-switch "Serves client/beneficiaries from BOS or from Daybook")
 set(about_daybook-archive "Stores, searches and replays the CloudEvents of Kafka topics")
 set(about_daybook-mongo "Publishes the changes of a MongoDB collection as CloudEvents")
+set(about_daybook-tables "Captures PostgreSQL tables, and merges them into another database")
 install(DIRECTORY ${packaging}/connector ${packaging}/monitoring DESTINATION share/beneficiary
         COMPONENT units EXCLUDE_FROM_ALL
+        PATTERN *.sh PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
+install(DIRECTORY ${packaging}/connector/plugin DESTINATION share/daybook-tables
+        COMPONENT daybook-tables-units EXCLUDE_FROM_ALL
         PATTERN *.sh PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 install(FILES ${PROJECT_SOURCE_DIR}/examples/beneficiary/docs/alerts.md DESTINATION share/doc/beneficiary
         COMPONENT units EXCLUDE_FROM_ALL)

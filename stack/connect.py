@@ -85,11 +85,14 @@ class Connect(Component):
             self._port_file.write_text(str(free_ports(1)[0]), "ascii")
         self.broker.ensure_topics(self.topics(), {"retention.ms": "-1"})
         for source in self.sources:
-            self.postgres.sql(CAPTURE_SQL.read_text("utf-8"), source.database)
+            self.postgres.sql(self._setup_sql(), source.database)
             self._unregistered(source).write_text(json.dumps(self._connector(source)), "utf-8")
         write_properties(self.directory / "worker.properties", {
             **WORKER, "bootstrap.servers": self.broker.bootstrap, "listeners": self.url,
             "plugin.path": str(plugins())})
+
+    def _setup_sql(self):
+        return CAPTURE_SQL.read_text("utf-8")
 
     def _unregistered(self, source):
         """Holds the configuration of a connector until the worker has accepted it."""

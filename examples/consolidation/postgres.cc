@@ -158,6 +158,15 @@ absl::StatusOr<Result> Connection::Query(const std::string& sql, const std::vect
   return last;
 }
 
+std::string Connection::Option(std::string_view keyword) const {
+  const std::unique_ptr<PQconninfoOption, void (*)(PQconninfoOption*)> all(PQconninfo(connection_.get()),
+                                                                           PQconninfoFree);
+  for (const PQconninfoOption* option = all.get(); option != nullptr && option->keyword != nullptr; ++option) {
+    if (option->keyword == keyword && option->val != nullptr) return option->val;
+  }
+  return "";
+}
+
 std::string SqlStateOf(const absl::Status& error) {
   return std::string(error.GetPayload(kSqlState).value_or(absl::Cord()));
 }

@@ -69,6 +69,9 @@ class Connection {
     return Query(sql, parameters).status();
   }
 
+  // Returns a libpq connection parameter, such as "host"; "" if it is not set.
+  std::string Option(std::string_view keyword) const;
+
  private:
   Connection(pg_conn* owned, const absl::Notification* stop);
   absl::Status AwaitResult();

@@ -66,7 +66,8 @@ class PackagesTest(unittest.TestCase):
         return [f"{self.root}{program}", config.replace("=", f"={self.root}", 1)]
 
     def test_there_is_a_package_for_the_services_and_one_for_the_tool(self) -> None:
-        self.assertEqual(set(self.packages) - {"daybook-mongo"}, {"beneficiary", "daybook", "daybook-archive"})
+        self.assertEqual(set(self.packages) - {"daybook-mongo", "daybook-tables"},
+                         {"beneficiary", "daybook", "daybook-archive"})
         for name, programs in (("beneficiary", SERVICES), ("daybook", ["daybook"])):
             needed = run("dpkg-deb", "-f", self.packages[name], "Depends")
             self.assertIn("librocksdb", needed)

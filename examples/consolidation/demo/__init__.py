@@ -1,0 +1,1 @@
+"""A demo that merges two live BOS databases into a third."""

@@ -1,0 +1,156 @@
+// daybook-tables captures PostgreSQL tables as events, and merges them into another database.
+#include <algorithm>
+#include <iostream>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "consolidation/connector.h"
+#include "consolidation/mapping.h"
+#include "consolidation/plan.h"
+#include "consolidation/row.h"
+#include "consolidation/schema.h"
+#include "daybook/app/app.h"
+#include "daybook/base/config.h"
+#include "daybook/base/status.h"
+#include "daybook/bus/dead_letter_box.h"
+#include "daybook/capture/capture.h"
+#include "daybook/erasure/sweep.h"
+#include "daybook/subscriptions/serve.h"
+
+DAYBOOK_FLAG(std::string, plan, "Tables", "", "the file that \"plan\" has printed");
+DAYBOOK_FLAG(std::string, from, "Tables", "", "a source's PostgreSQL URI; for verify, NAME=URI[,NAME=URI...]");
+DAYBOOK_FLAG(std::vector<std::string>, tables, "Planning", {},
+             "the tables to capture, such as client,sales.*; empty = all");
+DAYBOOK_FLAG(std::vector<std::string>, skip_tables, "Planning", {}, "tables to leave out, such as django_*");
+DAYBOOK_FLAG(std::vector<std::string>, skip_columns, "Planning", {}, "columns to leave out, such as client.photo");
+DAYBOOK_FLAG(std::vector<std::string>, references, "Planning", {},
+             "foreign keys to add or ignore, such as note.owner_id=client,client.country_id=none");
+
+namespace tables {
+namespace {
+
+namespace app = daybook::app;
+using consolidation::postgres::Connection;
+using daybook::FlagValue;
+
+constexpr char kProgram[] = "daybook-tables";
+constexpr char kAbout[] = R"(Captures PostgreSQL tables as events, and merges them into another database.
+  daybook-tables plan --from=URI                                  prints a plan of the source's tables
+  daybook-tables sql --plan=FILE                                  prints the SQL that prepares a source
+  daybook-tables connector --plan=FILE --from=URI --sources=NAME  checks a source, and prints Debezium's settings
+  daybook-tables --plan=FILE --sources=NAME,... [--into=URI]      runs the service
+  daybook-tables collisions --into=URI                            lists the rows that need a decision
+  daybook-tables resolve SOURCE TABLE KEY --into=URI              records one, with --same_as or --set
+  daybook-tables verify --from=NAME=URI,... --into=URI            compares the destination with the sources)";
+
+absl::StatusOr<v1::Plan> GivenPlan() { return ReadPlan(FlagValue(FLAGS_plan)); }
+
+// Fills in the database that the capture extension reads next.
+class PlanSettings final : public app::Extension {
+ public:
+  explicit PlanSettings(daybook::capture::Database& database) : database_(database) {}
+
+  absl::Status ReadSettings(const app::Settings& settings) override {
+    if (settings.verify || !settings.show_state.empty()) return absl::OkStatus();
+    if (settings.partitions != 1) {
+      return absl::InvalidArgumentError("--partitions must be 1, because the destination follows a single log");
+    }
+    DAYBOOK_ASSIGN_OR_RETURN(const v1::Plan plan, GivenPlan());
+    DAYBOOK_ASSIGN_OR_RETURN(database_, DatabaseOf(plan));
+    if (daybook::SettingText("sources") != "" || daybook::SettingText("instance") != "") return absl::OkStatus();
+    return absl::InvalidArgumentError(
+        "name the sources with --sources and --kafka_brokers, or with --instance and --records");
+  }
+
+  absl::Status Start(app::Engine& /*engine*/, app::Host& host) override {
+    host.AddSharedCheck("follows", [&host] {
+      for (const daybook::bus::DeadLetterBox* box : host.dead_letters()) {
+        for (const auto& [place, count] : box->Counts()) {
+          if (count > 0)
+            return absl::DataLossError(place + " has changes that were not captured. See daybook dead-letters");
+        }
+      }
+      return absl::OkStatus();
+    });
+    return absl::OkStatus();
+  }
+
+ private:
+  daybook::capture::Database& database_;
+};
+
+int Serve(int argc, char** argv) {
+  daybook::capture::Database database;
+  daybook::App app(
+      {.name = kProgram,
+       .about = kAbout,
+       .version = TABLES_VERSION,
+       .default_settings = {{"state_cache_mib", "32"}, {"stream_directory_mib", "32"}, {"outcome_retention", "24h"}}});
+  app.Add<Row>();
+  app.With(std::make_unique<PlanSettings>(database)).With(daybook::capture::Capture(database));
+  app.With(daybook::subscriptions::Serve()).With(daybook::erasure::Sweep());
+  return app.Main(argc, argv);
+}
+
+absl::StatusOr<Connection> GivenSource() {
+  if (FlagValue(FLAGS_from).empty()) return absl::InvalidArgumentError("name the source with --from=postgresql://...");
+  return Connection::Open(FlagValue(FLAGS_from));
+}
+
+absl::StatusOr<std::string> PlanCommand() {
+  DAYBOOK_ASSIGN_OR_RETURN(Connection source, GivenSource());
+  DAYBOOK_ASSIGN_OR_RETURN(const v1::Plan schema, ReadSchema(source));
+  const Selection selection = {FlagValue(FLAGS_tables), FlagValue(FLAGS_skip_tables), FlagValue(FLAGS_skip_columns),
+                               FlagValue(FLAGS_references)};
+  DAYBOOK_ASSIGN_OR_RETURN(const v1::Plan plan, Select(schema, selection));
+  DAYBOOK_RETURN_IF_ERROR(CheckReplication(source, plan));
+  return PlanJson(plan);
+}
+
+absl::StatusOr<std::string> SqlCommand() {
+  DAYBOOK_ASSIGN_OR_RETURN(const v1::Plan plan, GivenPlan());
+  return SetupSql(plan);
+}
+
+absl::StatusOr<std::string> ConnectorCommand() {
+  DAYBOOK_ASSIGN_OR_RETURN(const v1::Plan plan, GivenPlan());
+  DAYBOOK_ASSIGN_OR_RETURN(const auto database, DatabaseOf(plan));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto named, ParseSources(database, daybook::SettingText("sources").value_or("")));
+  if (named.size() != 1) return absl::InvalidArgumentError("--sources must name the one source at --from, such as uk");
+  DAYBOOK_ASSIGN_OR_RETURN(Connection source, GivenSource());
+  return ConnectorJson(source, plan, named[0].prefix);
+}
+
+absl::Status Print(const absl::StatusOr<std::string>& text) {
+  DAYBOOK_RETURN_IF_ERROR(text.status());
+  return std::cout << *text << std::flush ? absl::OkStatus() : absl::UnavailableError("the output cannot be written");
+}
+
+absl::Status Execute(const std::string& command, const std::vector<std::string>& arguments) {
+  if (command == "plan" && arguments.empty()) return Print(PlanCommand());
+  if (command == "sql" && arguments.empty()) return Print(SqlCommand());
+  if (command == "connector" && arguments.empty()) return Print(ConnectorCommand());
+  // The message omits the argument, which could be a URI with a password.
+  return absl::InvalidArgumentError("unknown command or argument; --help lists them");
+}
+
+}  // namespace
+}  // namespace tables
+
+int main(int argc, char** argv) {
+  const auto is_setting = [](std::string_view word) {
+    return word.starts_with('-') && word.find('=') != std::string_view::npos;
+  };
+  char** const first = std::find_if_not(argv + 1, argv + argc, is_setting);
+  if (first == argv + argc || **first == '-') return tables::Serve(argc, argv);
+  const daybook::ConfigOptions about{.program = tables::kProgram,
+                                     .about = tables::kAbout,
+                                     .version = TABLES_VERSION,
+                                     .env_prefix = daybook::EnvPrefixOf(tables::kProgram)};
+  const std::vector<std::string> words = daybook::ParseConfigOrExit(argc, argv, about);
+  const absl::Status done = tables::Execute(words.front(), {words.begin() + 1, words.end()});
+  if (done.ok()) return 0;
+  daybook::SayWhyItEnds(about, done);
+  return absl::IsInvalidArgument(done) ? 2 : 1;
+}

@@ -1,0 +1,1 @@
+"""Tests of daybook-tables with PostgreSQL, Kafka and Debezium."""

@@ -1,0 +1,121 @@
+"""Merges two databases whose schema is unlike BOS's, and then changes that schema."""
+
+import pathlib
+import shutil
+import subprocess
+
+from stack.tables import Connectors, servers, uri
+from tests.system.consolidation.case import TablesCase
+
+HERE = pathlib.Path(__file__).parent
+SOURCES = ("north", "south")
+SELECTION = ("--skip_columns=person.tags", "--references=Sales.Order.Sold by=person")
+
+# Follows every reference, and shows no translated key.
+CONTENTS = """
+SELECT p.shout, b.name, t.name, l.name FROM person p LEFT JOIN person b ON b.id = p.boss_id
+  JOIN team t ON t.id = p.team_id LEFT JOIN person l ON l.id = t.lead_id;
+SELECT name, day, task.id IS NULL FROM shift JOIN person p ON p.id = person_id LEFT JOIN task USING (person_id, day);
+SELECT o.id, name, md5(terms), md5(scan), md5(details::text) FROM "Sales"."Order" o
+  LEFT JOIN person p ON p.id = "Sold by";
+SELECT to_jsonb(word) FROM word;
+SELECT name, key, value FROM sample, json_each_text(to_json(sample)) WHERE value IS NOT NULL;
+"""
+
+
+class CompanyTest(TablesCase):
+    def add_rows(self, stage):
+        for name in SOURCES:
+            self.postgres.sql(f"\\set tag {name}-{stage}\n" + (HERE / "company_rows.sql").read_text("utf-8"), name)
+
+    def contents(self, *databases):
+        return sorted(line for name in databases for line in self.postgres.sql(CONTENTS, name).splitlines())
+
+    def assert_merged(self):
+        expected = self.contents(*SOURCES)
+        self.eventually(lambda: self.contents("merged") == expected and self.tables.is_ready(),
+                        lambda: "\n".join(sorted(set(self.contents("merged")) ^ set(expected))))
+        self.tables.run("verify", "--from=" + ",".join(f"{name}={uri(self.postgres, name)}" for name in SOURCES))
+
+    def assert_stays_unready(self, cause):
+        self.eventually(lambda: cause in self.tables.readiness())
+        self.tables.stop(clean=False)
+        self.tables.launch()
+        self.eventually(lambda: cause in self.tables.readiness())
+        self.assertFalse(self.tables.is_ready())
+
+    def tool(self, command, *arguments):
+        return subprocess.run([self.given.tool, command, self.tables.admin, *arguments], stdout=subprocess.PIPE,
+                              text=True, check=False).stdout
+
+    def test_merge(self):
+        self.broker, self.postgres = self.enterContext(servers(self.folder))
+        for name in (*SOURCES, "merged"):
+            self.postgres.ensure_database(name)
+            self.postgres.sql((HERE / "company.sql").read_text("utf-8"), name)
+        self.add_rows("snapshot")
+        self.tables.write_plan(uri(self.postgres, "north"), *SELECTION)
+        self.connect = Connectors(self.broker, self.postgres, self.tables, {name: name for name in SOURCES})
+        self.addCleanup(self.connect.remove)
+        self.connect.start()
+        (self.folder / "erasures").touch()
+        self.tables.settings |= {"into": uri(self.postgres, "merged"), "kafka_connect": self.connect.url,
+                                 "erasure_sweep": "24h", "erasure_register": self.folder / "erasures"}
+        self.tables.launch()
+        self.add_rows("stream")
+        self.assert_merged()
+        self.change_keys_and_keep_large_values()
+        self.erase_and_insert_again()
+        self.change_the_schema()
+        self.truncate()
+
+    def change_keys_and_keep_large_values(self):
+        self.postgres.sql("""UPDATE "Sales"."Order" SET "Sold by" = 2;
+                             UPDATE shift SET day = day + 101 WHERE day <> '2024-02-29'""", "north")
+        self.postgres.sql("""UPDATE "Sales"."Order" SET id = gen_random_uuid();
+                             UPDATE word SET meaning = repeat('x', 2000000) WHERE a = 'south-stream,a'""", "south")
+        self.assert_merged()
+
+    def erase_and_insert_again(self):
+        for name in SOURCES:
+            self.postgres.sql("DELETE FROM word WHERE meaning = 'right'", name)
+        self.assert_merged()
+        self.assertIn("'right'", str(list(self.tables.events())))
+        self.postgres.sql("INSERT INTO word VALUES ('north-stream', 'a,b', 'again')", "north")
+        self.assert_merged()
+        self.assertIn("Blocked: 0", self.tool("erasures", "sweep"))
+        self.assertNotIn("'right'", str(list(self.tables.events())))
+
+    def change_the_schema(self):
+        for name in ("merged", *SOURCES):
+            self.postgres.sql(f"ALTER TABLE word ADD origin text DEFAULT '{name}'", name)
+        self.postgres.sql("INSERT INTO word VALUES ('new', 'column')", "north")
+        self.assert_stays_unready("public.word.origin: unknown column")
+        self.tables.stop()
+        self.postgres.sql("DELETE FROM word WHERE meaning = 'long'", "south")
+        self.tables.write_plan(uri(self.postgres, "north"), *SELECTION)
+        self.assert_refused([], "declared differently")
+        for name in SOURCES:
+            shutil.rmtree(self.tables.data / f"gateway-{name}")
+        self.tables.launch()
+        self.eventually(lambda: "public.word.origin: missing column" in self.tables.readiness())
+        for source in self.connect.sources:
+            self.connect.snapshot_again(source, "word", "sample")
+        self.assert_merged()
+
+    def truncate(self):
+        self.postgres.sql("TRUNCATE shift, task; INSERT INTO shift VALUES (1, '2030-01-01')", "north")
+        self.assert_stays_unready("was truncated")
+        if not self.given.long:
+            return
+        self.tables.stop()
+        self.connect.stop()
+        topics = ["tables-north.public.shift", "tables-north.public.task"]
+        self.broker.delete_topics(topics)
+        self.connect.start_over()
+        self.tables.settings["forget_positions"] = ",".join(topics)
+        self.tables.start()
+        self.eventually(lambda: "the snapshot lacks rows" in self.tables.said())
+        self.eventually(lambda: "public.shift" in self.tool("prune-missing"))
+        self.tool("prune-missing", "--yes", "--empty-tables")
+        self.assert_merged()

@@ -1,0 +1,69 @@
+"""The subcommands that run before anything starts."""
+
+import json
+import pathlib
+import tempfile
+
+from stack.postgres import Postgres
+from stack.tables import uri
+from tests.system.consolidation.case import TablesCase
+
+
+class PlanTest(TablesCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.postgres = Postgres(pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "postgres")
+        cls.addClassCleanup(cls.postgres.remove)
+        cls.postgres.start()
+
+    def source(self, name, sql):
+        self.postgres.ensure_database(name)
+        self.postgres.sql(sql, name)
+        return uri(self.postgres, name)
+
+    def test_plan_names_everything_that_it_cannot_carry(self):
+        plan = ["plan", "--from=" + self.source("odd", """
+            CREATE TABLE z (id int PRIMARY KEY); CREATE TABLE log (line text); CREATE TABLE "x y" (id int PRIMARY KEY);
+            CREATE TABLE a (id int PRIMARY KEY, tags varchar(5)[], cost money, z_id int REFERENCES z);
+            CREATE TABLE b1 (id int PRIMARY KEY DEFERRABLE); CREATE UNLOGGED TABLE b2 (id int PRIMARY KEY);
+            CREATE TABLE b3 (id int PRIMARY KEY); ALTER TABLE b3 REPLICA IDENTITY NOTHING;
+            CREATE TABLE b4 (id int PRIMARY KEY); CREATE TABLE child () INHERITS (b4)""")]
+        self.assert_refused(plan, "a.tags has the unsupported", '"money"', "log has no primary key", "x y")
+        self.assert_refused([*plan, "--tables=b*"], "b1 has a deferrable", "b2 needs", "b3 needs", "b4 has child")
+        self.assert_refused([*plan, "--tables=a,typo"], '"typo"')
+        plan.append("--skip_columns=a.tags, public.a.cost")
+        self.assert_refused([*plan, "--tables=a"], "refers to public.z, which is not in the plan")
+        self.assertNotIn("references", self.tables.run(*plan, "--tables=a", "--references=a.z_id=none"))
+        parent, child = json.loads(self.tables.run(*plan, "--tables=a,z"))["tables"]
+        self.assertEqual(child["references"], [{"columns": ["z_id"], "table": parent["name"], "to": ["id"]}])
+
+    def test_connector_checks_the_source(self):
+        source = self.source("drift", "CREATE TABLE a (id int PRIMARY KEY, at time(3)); CREATE ROLE reader LOGIN")
+        self.tables.write_plan(source)
+        connector = ["connector", "--sources=uk", "--from=" + source.replace("bos@", "reader:secret@")]
+        self.assert_refused(connector, "reader REPLICATION", "GRANT SELECT ON a", "a is not fully published")
+        self.source("drift", 2 * self.tables.run("sql") + "ALTER ROLE reader REPLICATION;"
+                    "GRANT SELECT ON a TO reader; GRANT SELECT, INSERT ON dbz_signal TO reader")
+        self.assertNotIn("secret", self.tables.run(*connector))
+        self.source("drift", "ALTER TABLE a ENABLE ROW LEVEL SECURITY")
+        self.assert_refused(connector, "BYPASSRLS")
+        self.source("drift", "ALTER TABLE a ALTER at TYPE time, ADD more text")
+        self.assert_refused(connector, "Only the plan has public.a.at time(3)", "Only the source has public.a.more")
+
+    def test_wrong_deployments_and_plans_are_refused(self):
+        self.assert_refused([], "the file is missing")
+        self.tables.write_plan(self.source("plain", "CREATE TABLE a (id int PRIMARY KEY)"))
+        self.assert_refused([], "--sources")
+        self.assert_refused(["--instance=uk", "--partitions=2"], "--partitions must be 1")
+        self.assert_refused(["--instance=uk", "--cluster=tables"], "cluster")
+        self.tables.plan.write_text(self.tables.plan.read_text().replace("primary_key", "primary_keys"))
+        self.assert_refused(["--instance=uk"], "primary_keys")
+
+    def test_a_dead_letter_makes_the_service_unready(self):
+        self.tables.write_plan(self.source("letters", "CREATE TABLE a (id int PRIMARY KEY)"))
+        records = self.folder / "records.ndjson"
+        records.write_text(json.dumps({"topic": "uk.public.a", "partition": 0, "offset": 0, "key": None, "value": "?"}))
+        self.tables.settings |= {"instance": "uk", "records": records}
+        self.tables.launch()
+        self.eventually(lambda: "changes that were not captured" in self.tables.readiness())
+        self.assertFalse(self.tables.is_ready())

@@ -20,7 +20,10 @@ add_library(tables_capture STATIC connector.cc mapping.cc schema.cc)
 target_link_libraries(tables_capture PUBLIC tables_plan tables_postgres daybook::capture
                       PRIVATE Boost::json daybook_warnings)
 
+add_subdirectory(apply)
+
 add_executable(daybook-tables main.cc)
 target_compile_definitions(daybook-tables PRIVATE TABLES_VERSION="${PROJECT_VERSION}")
-target_link_libraries(daybook-tables PRIVATE tables_capture daybook::erasure daybook::subscriptions daybook_warnings)
+target_link_libraries(daybook-tables
+  PRIVATE tables_apply tables_capture daybook::erasure daybook::subscriptions daybook_warnings)
 daybook_use_jemalloc(daybook-tables)

@@ -19,7 +19,7 @@
 namespace tables {
 namespace {
 
-using consolidation::postgres::Connection;
+using postgres::Connection;
 
 // Each query returns one row for each problem. $1 lists the plan's tables.
 constexpr char kReplicationQuery[] = R"sql(
@@ -62,7 +62,7 @@ COMMIT;
 std::string SqlName(const v1::Table& table) { return '"' + absl::StrReplaceAll(table.name(), {{".", "\".\""}}) + '"'; }
 
 absl::Status CheckQuery(Connection& source, const v1::Plan& plan, const char* query) {
-  consolidation::postgres::Array names;
+  postgres::Array names;
   for (const v1::Table& table : plan.tables()) names.Add(SqlName(table));
   DAYBOOK_ASSIGN_OR_RETURN(const auto rows, source.Query(query, {names.text()}));
   std::string problems;

@@ -10,13 +10,13 @@
 namespace tables {
 
 // Names the plan's tables whose changes logical replication would not report correctly.
-absl::Status CheckReplication(consolidation::postgres::Connection& source, const v1::Plan& plan);
+absl::Status CheckReplication(postgres::Connection& source, const v1::Plan& plan);
 
 // Returns the SQL that prepares a source. It can be executed again after the plan has changed.
 std::string SetupSql(const v1::Plan& plan);
 
 // Checks that a source matches the plan and is prepared, and returns its Debezium connector's settings as JSON.
-absl::StatusOr<std::string> ConnectorJson(consolidation::postgres::Connection& source, const v1::Plan& plan,
+absl::StatusOr<std::string> ConnectorJson(postgres::Connection& source, const v1::Plan& plan,
                                           const std::string& topic_prefix);
 
 }  // namespace tables

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "consolidation/apply/apply.h"
 #include "consolidation/connector.h"
 #include "consolidation/mapping.h"
 #include "consolidation/plan.h"
@@ -31,8 +32,8 @@ namespace tables {
 namespace {
 
 namespace app = daybook::app;
-using consolidation::postgres::Connection;
 using daybook::FlagValue;
+using postgres::Connection;
 
 constexpr char kProgram[] = "daybook-tables";
 constexpr char kAbout[] = R"(Captures PostgreSQL tables as events, and merges them into another database.
@@ -90,6 +91,7 @@ int Serve(int argc, char** argv) {
   app.Add<Row>();
   app.With(std::make_unique<PlanSettings>(database)).With(daybook::capture::Capture(database));
   app.With(daybook::subscriptions::Serve()).With(daybook::erasure::Sweep());
+  app.With(Apply(GivenPlan));
   return app.Main(argc, argv);
 }
 
@@ -131,6 +133,9 @@ absl::Status Execute(const std::string& command, const std::vector<std::string>&
   if (command == "plan" && arguments.empty()) return Print(PlanCommand());
   if (command == "sql" && arguments.empty()) return Print(SqlCommand());
   if (command == "connector" && arguments.empty()) return Print(ConnectorCommand());
+  if (command == "collisions") return Collisions(arguments, std::cout);
+  if (command == "resolve") return Resolve(arguments, std::cout);
+  if (command == "verify") return Verify(arguments, FlagValue(FLAGS_from), std::cout);
   // The message omits the argument, which could be a URI with a password.
   return absl::InvalidArgumentError("unknown command or argument; --help lists them");
 }

@@ -13,7 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "daybook/base/status.h"
 
-namespace consolidation::postgres {
+namespace tables::postgres {
 namespace {
 
 constexpr char kSqlState[] = "postgresql.org/sqlstate";
@@ -175,4 +175,4 @@ std::string ConstraintOf(const absl::Status& error) {
   return std::string(error.GetPayload(kConstraint).value_or(absl::Cord()));
 }
 
-}  // namespace consolidation::postgres
+}  // namespace tables::postgres

@@ -15,7 +15,7 @@
 struct pg_conn;
 struct pg_result;
 
-namespace consolidation::postgres {
+namespace tables::postgres {
 
 // A value in PostgreSQL's text form; nullopt is NULL.
 using Value = std::optional<std::string>;
@@ -85,6 +85,6 @@ class Connection {
 std::string SqlStateOf(const absl::Status& error);
 std::string ConstraintOf(const absl::Status& error);
 
-}  // namespace consolidation::postgres
+}  // namespace tables::postgres
 
 #endif  // DAYBOOK_CONSOLIDATION_POSTGRES_H_

@@ -117,7 +117,7 @@ void AddParentsFirst(const v1::Plan& plan, const v1::Table* table, std::set<cons
 
 }  // namespace
 
-absl::StatusOr<v1::Plan> ReadSchema(consolidation::postgres::Connection& source) {
+absl::StatusOr<v1::Plan> ReadSchema(postgres::Connection& source) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto rows, source.Query(kSchemaQuery));
   v1::Plan schema;
   const auto parsed = google::protobuf::util::JsonStringToMessage(std::string(rows.text(0, 0)), &schema);

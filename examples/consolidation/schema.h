@@ -11,7 +11,7 @@
 namespace tables {
 
 // Reads all tables of a database, including those that cannot be captured.
-absl::StatusOr<v1::Plan> ReadSchema(consolidation::postgres::Connection& source);
+absl::StatusOr<v1::Plan> ReadSchema(postgres::Connection& source);
 
 // The settings of `plan`. A name may omit the schema "public", and may end in *.
 struct Selection {

@@ -1,0 +1,202 @@
+#include "consolidation/apply/session.h"
+
+#include <google/protobuf/util/json_util.h>
+
+#include <fstream>
+#include <set>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "consolidation/cell.h"
+#include "consolidation/plan.h"
+#include "daybook/base/status.h"
+#include "daybook/codec/envelope.h"
+#include "daybook/codec/message_codec.h"
+
+DAYBOOK_FLAG(std::string, reapply, "Destination", "",
+             "applies the whole log again, once; the value is the token from the message that suggests it");
+
+namespace tables::apply {
+namespace {
+
+using daybook::Position;
+using daybook::store::EventView;
+
+// Two logs that capture the same source can have the same event ids, but not the same times.
+absl::StatusOr<std::string> Identify(const EventView& event) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto metadata, daybook::codec::DecodeEnvelope(event.envelope));
+  return absl::StrCat(metadata.event_id.ToString(), "@", metadata.recorded_at.micros());
+}
+
+absl::StatusOr<bool> Contains(daybook::store::EventStore& log, const Checkpoint& checkpoint) {
+  if (checkpoint.position == 0) return true;
+  const auto cursor = log.ReadAll(Position(checkpoint.position));
+  DAYBOOK_ASSIGN_OR_RETURN(const bool has_event, cursor->Next());
+  if (!has_event) return false;
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string event, Identify(cursor->event()));
+  return event == checkpoint.event;
+}
+
+// Returns the parts of a plan that decide which rows are written, and how their keys are translated.
+std::set<std::string> TablesAndReferences(const v1::Plan& plan) {
+  std::set<std::string> parts;
+  for (const v1::Table& table : plan.tables()) {
+    parts.insert(table.name());
+    for (const v1::Reference& reference : table.references())
+      parts.insert(table.name() + reference.SerializeAsString());
+  }
+  return parts;
+}
+
+absl::Status CheckPrimaryKeys(const v1::Plan& stored, const v1::Plan& plan) {
+  for (const v1::Table& table : plan.tables()) {
+    const v1::Table* const before = FindTable(stored, table.name());
+    if (before == nullptr || absl::c_equal(before->primary_key(), table.primary_key())) continue;
+    return absl::FailedPreconditionError(absl::StrCat("the key map identifies ", table.name(), " by (",
+                                                      absl::StrJoin(before->primary_key(), ", "),
+                                                      "). Keep that primary key, or use a new destination"));
+  }
+  return absl::OkStatus();
+}
+
+template <class Event>
+absl::Status AddRow(const Event& event, const google::protobuf::RepeatedPtrField<v1::Cell>& cells, Batch& batch) {
+  const auto found = batch.schema.find(event.table());
+  // The table has left the plan, or the cells were erased and the row's deletion follows.
+  if (found == batch.schema.end() || cells.empty()) return absl::OkStatus();
+  const Table& table = found->second;
+  const auto matches = [&](const v1::Cell& cell, std::size_t index) {
+    return cell.name() == table.columns[index].source.name();
+  };
+  if (!absl::c_equal(event.key(), table.key, matches)) {
+    return absl::FailedPreconditionError("the log has another primary key for " + table.name +
+                                         " than the plan. Capture the sources into a new data directory");
+  }
+  Change change{.table = &table,
+                .source = event.source(),
+                .cells = Values(table.columns.size()),
+                .is_deleted = std::is_same_v<Event, v1::RowDeleted>};
+  for (const v1::Cell& cell : cells) {
+    const std::size_t next = change.present.size();
+    const auto index = next < table.columns.size() && matches(cell, next) ? next : table.Find(cell.name());
+    if (index) change.cells[change.present.emplace_back(*index)] = InputText(cell);
+  }
+  batch.Add(std::move(change));
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<Session> Session::Open(daybook::app::Engine& engine, const v1::Plan& plan,
+                                      const absl::Notification& stop) {
+  DAYBOOK_ASSIGN_OR_RETURN(Connection database, ConnectToDestination(&stop));
+  DAYBOOK_ASSIGN_OR_RETURN(
+      const auto lock,
+      database.Query("SET lock_timeout = '10s'; SELECT pg_try_advisory_lock(x'646179626f6f6b'::bigint)"));
+  if (!lock.flag(0, 0))
+    return absl::UnavailableError("another daybook-tables is writing to the destination. Stop one of them");
+  Session session(std::move(database), engine.store());
+  DAYBOOK_ASSIGN_OR_RETURN(session.schema_, ReadSchema(session.database_, plan));
+  DAYBOOK_RETURN_IF_ERROR(CheckWritable(session.database_, session.schema_));
+  const std::string marker = engine.directory().path.empty() ? "" : engine.directory().path + "/destination";
+  DAYBOOK_RETURN_IF_ERROR(session.Resume(plan, marker));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto checkpoint, ReadCheckpoint(session.database_));
+  session.checkpoint_ = checkpoint.value_or(Checkpoint());
+  if (!marker.empty() && !(std::ofstream(marker) << session.checkpoint_.token << std::endl)) {
+    return absl::FailedPreconditionError("cannot write " + marker + ". Check the disk and its permissions");
+  }
+  session.subscription_ = engine.store().Subscribe(Position(session.position() + 1));
+  return session;
+}
+
+absl::Status Session::Resume(const v1::Plan& plan, const std::string& marker) {
+  const std::string confirmed = daybook::FlagValue(FLAGS_reapply);
+  DAYBOOK_RETURN_IF_ERROR(database_.Execute("BEGIN"));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto stored, ReadCheckpoint(database_));
+  if (!stored) {
+    std::ifstream file(marker);
+    std::string token = "new";
+    file >> token;
+    if (file.is_open() && token != confirmed) {
+      return absl::FailedPreconditionError(
+          "this log was applied before, but the destination has no key map, so rows could be duplicated. Check --into, "
+          "or restore the schema daybook_tables. If the destination has none of the sources' rows, pass --reapply=" +
+          token);
+    }
+    DAYBOOK_RETURN_IF_ERROR(CreateBookkeeping(database_));
+  } else {
+    DAYBOOK_RETURN_IF_ERROR(CheckPrimaryKeys(stored->plan, plan));
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_same_log, Contains(*log_, *stored));
+    const std::string advice =
+        "To write every row again under its present key, pass --reapply=" + stored->token + ", and then run verify";
+    if (stored->token == confirmed) {
+      postgres::Array tables;
+      for (const v1::Table& table : plan.tables()) tables.Add(table.name());
+      DAYBOOK_RETURN_IF_ERROR(database_.Execute(R"(
+        WITH unplanned AS (DELETE FROM daybook_tables.waiting WHERE name::json ->> 1 <> ALL ($1))
+        UPDATE daybook_tables.checkpoint SET token = DEFAULT, position = DEFAULT, event = DEFAULT)",
+                                                {tables.text()}));
+    } else if (!is_same_log) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "the destination was written up to event ", stored->position,
+          ", which this log lacks. The data directory was restored or replaced; check --data_dir. ", advice));
+    } else if (stored->position > 0 && TablesAndReferences(stored->plan) != TablesAndReferences(plan)) {
+      return absl::FailedPreconditionError("the plan's tables or references have changed. " + advice);
+    }
+  }
+  std::string json;
+  if (!google::protobuf::util::MessageToJsonString(plan, &json).ok())
+    return absl::InternalError("the plan has no JSON form");
+  DAYBOOK_RETURN_IF_ERROR(database_.Execute("UPDATE daybook_tables.checkpoint SET plan = $1", {json}));
+  return database_.Execute("COMMIT");
+}
+
+absl::Status Session::Begin() {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string event, BeginExclusive(database_));
+  return event == checkpoint_.event ? absl::OkStatus() : absl::AbortedError("the destination's checkpoint was changed");
+}
+
+absl::Status Session::AddEvent(const EventView& event, Batch& batch) {
+  const bool is_deletion = event.type == daybook::codec::TypeName<v1::RowDeleted>();
+  if (!is_deletion && event.type != daybook::codec::TypeName<v1::RowChanged>()) return absl::OkStatus();
+  // When the log is applied again, superseded events must neither revert a row nor cost it its key.
+  if (is_deletion || !daybook::FlagValue(FLAGS_reapply).empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto head, log_->Head(daybook::StreamId::Parse(event.stream).value()));
+    if (head.position != event.position) return absl::OkStatus();
+  }
+  if (is_deletion) {
+    v1::RowDeleted deleted;
+    DAYBOOK_RETURN_IF_ERROR(daybook::codec::ParseStrictly(event.data, deleted));
+    return AddRow(deleted, deleted.key(), batch);
+  }
+  DAYBOOK_RETURN_IF_ERROR(daybook::codec::ParseStrictly(event.data, parsed_));
+  return AddRow(parsed_, parsed_.cells(), batch);
+}
+
+absl::StatusOr<bool> Session::ApplyEvents(absl::Duration timeout) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto events, subscription_->NextBatch({kBatchRows, kBatchBytes}, timeout));
+  if (events.empty()) return false;
+  Batch batch{database_, schema_};
+  for (const EventView& event : events) DAYBOOK_RETURN_IF_ERROR(AddEvent(event, batch));
+  DAYBOOK_RETURN_IF_ERROR(Begin());
+  DAYBOOK_RETURN_IF_ERROR(batch.Apply());
+  checkpoint_.position = events.back().position.value();
+  DAYBOOK_ASSIGN_OR_RETURN(checkpoint_.event, Identify(events.back()));
+  DAYBOOK_RETURN_IF_ERROR(database_.Execute("UPDATE daybook_tables.checkpoint SET position = $1, event = $2",
+                                            {absl::StrCat(checkpoint_.position), checkpoint_.event}));
+  DAYBOOK_RETURN_IF_ERROR(database_.Execute("COMMIT"));
+  return true;
+}
+
+absl::StatusOr<bool> Session::ApplyDue() {
+  DAYBOOK_RETURN_IF_ERROR(Begin());
+  Batch batch{database_, schema_};
+  DAYBOOK_RETURN_IF_ERROR(batch.AddDue());
+  if (!batch.changes.empty()) DAYBOOK_RETURN_IF_ERROR(batch.Apply());
+  DAYBOOK_RETURN_IF_ERROR(database_.Execute("COMMIT"));
+  return !batch.changes.empty();
+}
+
+}  // namespace tables::apply

@@ -1,0 +1,49 @@
+#ifndef DAYBOOK_CONSOLIDATION_APPLY_SESSION_H_
+#define DAYBOOK_CONSOLIDATION_APPLY_SESSION_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "consolidation/apply/batch.h"
+#include "consolidation/apply/destination.h"
+#include "daybook/app/engine.h"
+
+namespace tables::apply {
+
+// Applies the log through one connection. After an error, open a new session. Thread safety: one thread at a time.
+//
+// Invariants:
+//   1. The session holds an advisory lock, so a destination has one follower.
+//   2. The checkpoint names an event of this log, and is committed together with the changes up to that event.
+class Session {
+ public:
+  // kFailedPrecondition: the destination does not match the plan or the log. kUnavailable: it cannot be reached, or
+  // another instance has the lock.
+  static absl::StatusOr<Session> Open(daybook::app::Engine& engine, const v1::Plan& plan,
+                                      const absl::Notification& stop);
+
+  // Each applies one batch, and returns whether there was one.
+  absl::StatusOr<bool> ApplyEvents(absl::Duration timeout);
+  absl::StatusOr<bool> ApplyDue();
+
+  Connection& database() { return database_; }
+  std::uint64_t position() const { return checkpoint_.position; }
+
+ private:
+  Session(Connection database, daybook::store::EventStore& log) : database_(std::move(database)), log_(&log) {}
+  absl::Status Resume(const v1::Plan& plan, const std::string& marker);
+  absl::Status Begin();
+  absl::Status AddEvent(const daybook::store::EventView& event, Batch& batch);
+
+  Connection database_;
+  daybook::store::EventStore* log_;
+  Schema schema_;
+  Checkpoint checkpoint_;
+  v1::RowChanged parsed_;  // reused, to save allocations
+  std::unique_ptr<daybook::store::Subscription> subscription_;
+};
+
+}  // namespace tables::apply
+
+#endif  // DAYBOOK_CONSOLIDATION_APPLY_SESSION_H_

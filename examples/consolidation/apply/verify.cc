@@ -1,0 +1,216 @@
+// The subcommand `verify`. It compares one snapshot of each source with one of the destination, a batch at a time.
+#include <algorithm>
+#include <map>
+#include <ostream>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "consolidation/apply/apply.h"
+#include "consolidation/apply/batch.h"
+#include "consolidation/apply/destination.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/log.h"
+#include "daybook/base/status.h"
+
+namespace tables::apply {
+namespace {
+
+constexpr char kSnapshotSql[] = "SET row_security = off; BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SELECT";
+
+// Skips through the index, from each source to the next.
+constexpr char kSourcesSql[] = R"(
+WITH RECURSIVE firsts(name) AS (
+  SELECT min(name) FROM daybook_tables.keys UNION ALL
+  SELECT (SELECT min(name) FROM daybook_tables.keys WHERE name > '[' || (firsts.name::json -> 0)::text || '-')
+  FROM firsts WHERE name IS NOT NULL)
+SELECT name::json ->> 0 FROM firsts WHERE name IS NOT NULL)";
+
+// Passes a query's rows to `visit`, in batches whose size adapts to that of the rows.
+absl::Status Scan(Connection& database, const std::string& sql, const Values& parameters, std::size_t columns,
+                  absl::FunctionRef<absl::Status(std::vector<Values>)> visit) {
+  DAYBOOK_RETURN_IF_ERROR(database.Execute("DECLARE scan NO SCROLL CURSOR FOR " + sql, parameters));
+  for (std::size_t count = 16;;) {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto result, database.Query(absl::StrCat("FETCH ", count, " FROM scan")));
+    if (result.size() == 0) return database.Execute("CLOSE scan");
+    std::vector<Values> rows;
+    std::size_t bytes = 1;
+    for (int row = 0; row < result.size(); ++row) {
+      for (const Value& value : rows.emplace_back(ValuesAt(result, row, 0, columns)))
+        bytes += value ? value->size() : 0;
+    }
+    count = std::min({2 * count, kBatchRows, count * kBatchBytes / bytes + 1});
+    DAYBOOK_RETURN_IF_ERROR(visit(std::move(rows)));
+  }
+}
+
+Columns AlteredColumns(const Change& change, const Values& actual) {
+  const Table& table = *change.table;
+  Values expected = table.Pick(table.all, change.values);
+  const Values found = table.Pick(table.all, actual);
+  Columns altered = table.all;
+  std::erase_if(altered, [&](std::size_t index) {
+    const bool lacks_parent = std::ranges::any_of(change.links, [&](const Link& link) {
+      return !link.parent->second.exists() && std::ranges::count(link.reference->columns, index) > 0;
+    });
+    return !lacks_parent && expected[index] == found[index];
+  });
+  return altered;
+}
+
+class Verifier {
+ public:
+  Verifier(Destination& destination, std::ostream& out) : destination_(destination), out_(out) {}
+
+  absl::Status Check(std::map<std::string, Connection>& sources) {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto known, destination_.database.Query(kSourcesSql));
+    for (int row = 0; row < known.size(); ++row) {
+      if (!sources.contains(*known.value(row, 0)))
+        out_ << "The source " << known.text(row, 0) << " is not in --from, and is not verified.\n";
+    }
+    for (const auto& [name, table] : destination_.schema) {
+      owned_ = 0;
+      for (auto& [source, database] : sources) {
+        DAYBOOK_RETURN_IF_ERROR(
+            daybook::Annotate(CheckTable(source, database, table), absl::StrCat(source, " ", name)));
+      }
+      DAYBOOK_ASSIGN_OR_RETURN(const auto all, destination_.database.Query("SELECT count(*) FROM " + table.sql));
+      const std::int64_t others = all.number(0, 0) - owned_;
+      if (others < 0)
+        Report("missing", Json(Values{name}),
+               absl::StrCat(": source rows that share a row without a decision: ", -others));
+      out_ << name << ": " << owned_ << " from these sources, " << std::max<std::int64_t>(others, 0)
+           << " from elsewhere\n";
+    }
+    out_ << "Rows compared: " << compared_ << ". Altered: " << counts_["altered"] << ". Missing: " << counts_["missing"]
+         << ". Surplus: " << counts_["surplus"] << "." << std::endl;
+    if (differences_ == 0) return absl::OkStatus();
+    return absl::DataLossError(
+        "the destination differs from the sources. Let it catch up, and run daybook-tables collisions. To restore "
+        "altered and missing rows, restart with --reapply=" +
+        destination_.token);
+  }
+
+ private:
+  absl::Status CheckTable(const std::string& source, Connection& database, const Table& table) {
+    mapped_ = 0;
+    DAYBOOK_RETURN_IF_ERROR(Scan(database, absl::StrCat("SELECT ", table.List(table.all), " FROM ", table.sql), {},
+                                 table.all.size(),
+                                 [&](std::vector<Values> rows) { return Compare(source, table, std::move(rows)); }));
+    std::string prefix = NameOf(source, table, table.key, {});
+    prefix.pop_back();
+    const Values range = {prefix + ",", prefix + "-"};
+    const std::string written = " FROM daybook_tables.keys WHERE name > $1 AND name < $2 AND state = 'w'";
+    DAYBOOK_ASSIGN_OR_RETURN(const auto count, destination_.database.Query("SELECT count(*)" + written, range));
+    if (count.number(0, 0) == mapped_) return absl::OkStatus();
+    return Scan(destination_.database, "SELECT name, target" + written, range, 2,
+                [&](std::vector<Values> mappings) { return FindSurplus(database, table, mappings); });
+  }
+
+  absl::Status Compare(const std::string& source, const Table& table, std::vector<Values> rows) {
+    Batch batch{destination_.database, destination_.schema};
+    for (Values& cells : rows) batch.Add({.table = &table, .source = source, .cells = std::move(cells)});
+    DAYBOOK_RETURN_IF_ERROR(batch.LoadKeys());
+    Changes mapped;
+    for (Change& change : batch.changes) {
+      if (change.mapping().exists()) {
+        mapped.emplace_back(&change)->Translate();
+      } else {
+        Report("missing", change.name(), "");
+      }
+    }
+    DAYBOOK_ASSIGN_OR_RETURN(const auto actual, ReadRows(destination_.database, table, table.all, ValuesOf(mapped)));
+    for (std::size_t i = 0; i < mapped.size(); ++i) {
+      const Change& change = *mapped[i];
+      if (actual[i].empty()) Report("missing", change.name(), ", which was " + Describe(change.address()));
+      if (change.mapping().state == Mapping::kSameAs) continue;
+      ++mapped_;
+      if (actual[i].empty()) continue;
+      ++owned_;
+      if (const Columns altered = AlteredColumns(change, actual[i]); !altered.empty()) {
+        Report("altered", change.name(),
+               absl::StrCat(", which is ", Describe(change.address()), ", in ", table.List(altered)));
+      }
+    }
+    compared_ += rows.size();
+    if (daybook::MonotonicNow() - reported_at_ > absl::Seconds(2)) {
+      daybook::Log(daybook::LogLevel::kInfo, "verifying",
+                   {{"source", source}, {"table", table.name}, {"rows", static_cast<std::int64_t>(compared_)}});
+      reported_at_ = daybook::MonotonicNow();
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status FindSurplus(Connection& source, const Table& table, const std::vector<Values>& mappings) {
+    std::deque<Values> keys;
+    std::vector<const Values*> old_keys, new_keys;
+    for (const Values& mapping : mappings) {
+      old_keys.push_back(&keys.emplace_back(table.RowWithKey(KeyIn(*mapping[0]))));
+      new_keys.push_back(&keys.emplace_back(table.RowWithKey(ParseValues(*mapping[1]))));
+    }
+    DAYBOOK_ASSIGN_OR_RETURN(const auto originals, ReadRows(source, table, table.key, old_keys));
+    DAYBOOK_ASSIGN_OR_RETURN(const auto copies, ReadRows(destination_.database, table, table.key, new_keys));
+    for (std::size_t i = 0; i < mappings.size(); ++i) {
+      if (!originals[i].empty() || copies[i].empty()) continue;
+      ++owned_;
+      const std::string address = AddressOf(table, copies[i]);
+      DAYBOOK_ASSIGN_OR_RETURN(const auto shared, destination_.database.Query(
+                                                      "SELECT FROM daybook_tables.keys WHERE owner = $1", {address}));
+      if (shared.size() == 0) Report("surplus", *mappings[i][0], ", which is " + Describe(address));
+    }
+    return absl::OkStatus();
+  }
+
+  void Report(const std::string& kind, const std::string& name, const std::string& detail) {
+    ++counts_[kind];
+    const int limit = daybook::FlagValue(FLAGS_limit);
+    if (differences_ < limit) out_ << kind << ": " << Describe(name) << detail << "\n";
+    if (differences_++ == limit) out_ << "Further differences are only counted. Raise --limit to list them.\n";
+  }
+
+  Destination& destination_;
+  std::ostream& out_;
+  std::map<std::string, std::int64_t> counts_;
+  std::int64_t differences_ = 0;
+  std::size_t compared_ = 0;
+  std::int64_t mapped_ = 0;  // the rows of the current source and table that the key map marks as written
+  std::int64_t owned_ = 0;   // the rows of the current table that came from the sources
+  absl::Duration reported_at_ = daybook::MonotonicNow();
+};
+
+// A URI can contain commas too, so only a comma before NAME= starts another source.
+absl::StatusOr<std::map<std::string, std::string>> ParseSources(const std::string& from) {
+  std::map<std::string, std::string> uris;
+  std::string* current = nullptr;
+  for (const auto part : absl::StrSplit(from, ',')) {
+    const std::size_t end = part.find_first_of("=:/?@");
+    if (end != std::string::npos && part[end] == '=') {
+      const auto [entry, is_new] = uris.emplace(absl::StripAsciiWhitespace(part.substr(0, end)), part.substr(end + 1));
+      current = is_new ? &entry->second : nullptr;
+    } else if (current != nullptr) {
+      absl::StrAppend(current, ",", part);
+    }
+    if (current == nullptr)
+      return absl::InvalidArgumentError(
+          "--from must name each source once, as in --from=uk=postgresql://…,eu=postgresql://…");
+  }
+  return uris;
+}
+
+}  // namespace
+}  // namespace tables::apply
+
+absl::Status tables::Verify(const std::vector<std::string>& arguments, const std::string& from, std::ostream& out) {
+  if (!arguments.empty()) return absl::InvalidArgumentError("usage: verify --into=URI --from=NAME=URI[,NAME=URI…]");
+  DAYBOOK_ASSIGN_OR_RETURN(const auto uris, apply::ParseSources(from));
+  DAYBOOK_ASSIGN_OR_RETURN(auto destination, apply::Destination::Open());
+  std::map<std::string, postgres::Connection> sources;
+  for (const auto& [name, uri] : uris) {
+    auto source = postgres::Connection::Open(uri);
+    if (!source.ok()) return daybook::Annotate(source.status(), "--from");
+    DAYBOOK_RETURN_IF_ERROR(source->Execute(apply::kSnapshotSql));
+    sources.emplace(name, *std::move(source));
+  }
+  DAYBOOK_RETURN_IF_ERROR(destination.database.Execute(apply::kSnapshotSql));
+  return apply::Verifier(destination, out).Check(sources);
+}

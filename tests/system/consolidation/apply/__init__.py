@@ -1,0 +1,1 @@
+"""Applies recorded changes to PostgreSQL, without Kafka."""

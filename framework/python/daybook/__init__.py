@@ -10,6 +10,7 @@ Reconnections and their causes are warnings of the logger "daybook".
 
 from ._errors import DecodeError, Error, LogReplacedError, RefusedError, UnavailableError
 from ._events import Event, Page
+from ._json import to_json_value
 from ._subscription import Subscription, follow
 
 __all__ = [
@@ -22,4 +23,5 @@ __all__ = [
     "Subscription",
     "UnavailableError",
     "follow",
+    "to_json_value",
 ]

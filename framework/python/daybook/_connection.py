@@ -82,6 +82,7 @@ class Connection:
         self._cursor: str = request.after
         self._silence_timeout = options.silence_timeout
         self._decoder: Decoder | None = None
+        self._page_bytes = 0
         metadata = options.metadata() if callable(options.metadata) else options.metadata
         arguments = list({**_CHANNEL_OPTIONS, **options.channel_options}.items())
         if options.credentials is None:
@@ -96,6 +97,7 @@ class Connection:
     def read_page(self) -> Page:
         """Returns the next page. After any exception, close the connection."""
         events: list[Event] = []
+        self._page_bytes = 0
         while True:
             part = self._read_progress()
             assert self._decoder is not None
@@ -107,7 +109,7 @@ class Connection:
         self._cursor = part.cursor
         if events:
             events[-1].cursor = part.cursor
-        return Page(tuple(events), part.cursor, part.caught_up)
+        return Page(tuple(events), part.cursor, part.caught_up, self._decoder.types, self._page_bytes)
 
     def close(self) -> None:
         self._watchdog.stop()
@@ -119,7 +121,7 @@ class Connection:
         problem = "sent nothing"
         while (part := self._read_message(deadline)) is not None:
             if self._decoder is None:
-                self._decoder = Decoder(part.schemas)
+                self._decoder = Decoder(part.schemas, part.types)
             if part.events or part.caught_up or part.cursor != self._cursor:
                 return part
             problem = "has been behind the cursor"
@@ -129,7 +131,9 @@ class Connection:
         """Returns None after the deadline."""
         self._watchdog.set_deadline(deadline)
         try:
-            return _wire.Page.FromString(next(self._call))
+            received = next(self._call)
+            self._page_bytes += len(received)
+            return _wire.Page.FromString(received)
         except StopIteration:
             raise TransientError(f"{self._address} ended the stream.") from None
         except grpc.RpcError as error:

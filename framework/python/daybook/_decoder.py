@@ -1,5 +1,6 @@
 """Decodes events with the schemas that one connection received."""
 
+from collections.abc import Iterable
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
@@ -14,13 +15,14 @@ _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 class Decoder:
     """Has its own descriptor pool, because the next connection may reach a release with other schemas."""
 
-    def __init__(self, schemas: bytes) -> None:
+    def __init__(self, schemas: bytes, types: Iterable[str]) -> None:
         self._pool = descriptor_pool.DescriptorPool()
         self._classes: dict[str, Any] = {}
         try:
             files = {file.name: file for file in descriptor_pb2.FileDescriptorSet.FromString(schemas).file}
             while files:
                 self._add_file(next(iter(files)), files)
+            self.types = {name: self._pool.FindMessageTypeByName(name) for name in types}
         except (message.DecodeError, KeyError, TypeError) as error:
             raise DecodeError(f"The service's schemas cannot be loaded: {error}. Try a newer protobuf.") from error
 

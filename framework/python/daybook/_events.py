@@ -3,6 +3,7 @@
 import base64
 import dataclasses
 import json
+from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
@@ -68,6 +69,9 @@ class Page:
     events: tuple[Event, ...]
     cursor: str  # resumes after this page
     caught_up: bool  # the instance had no later events when it read the page
+    # The protobuf descriptors of all the service's event types, by name. Each connection has one such object.
+    types: Mapping[str, Any] = dataclasses.field(default_factory=dict, compare=False, repr=False)
+    size_bytes: int = dataclasses.field(default=0, compare=False, repr=False)  # as it was received
 
 
 def _format_time(time: datetime) -> str:

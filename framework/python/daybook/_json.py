@@ -8,6 +8,12 @@ from typing import Any
 from google.protobuf import json_format
 
 
+def to_json_value(message: Any) -> Any:
+    """Returns a part of an event as `Event.data_dict` shows it."""
+    is_well_known = message.DESCRIPTOR.file.package == "google.protobuf"
+    return _convert_well_known(message) if is_well_known else message_to_dict(message)
+
+
 def message_to_dict(message: Any) -> dict[str, Any]:
     return {field.name: _convert_field(message, field) for field in message.DESCRIPTOR.fields}
 
@@ -31,8 +37,7 @@ def _convert_key(key: object) -> str:
 
 def _convert_value(value: Any, field: Any) -> Any:
     if field.message_type is not None:
-        is_well_known = field.message_type.file.package == "google.protobuf"
-        return _convert_well_known(value) if is_well_known else message_to_dict(value)
+        return to_json_value(value)
     if field.enum_type is not None:
         known = field.enum_type.values_by_number.get(value)
         return value if known is None else known.name

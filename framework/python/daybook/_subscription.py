@@ -1,6 +1,7 @@
 """A subscription that outlives its connections."""
 
 import collections
+import dataclasses
 import threading
 import weakref
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -97,7 +98,7 @@ class Subscription:
         """Yields pages instead of events. Store each cursor in one transaction with the effects of the page's events,
         and every command is applied once and whole."""
         while (page := self._current_page()) is not None:
-            rest = Page(tuple(self._unread), page.cursor, page.caught_up)
+            rest = dataclasses.replace(page, events=tuple(self._unread))
             self._finish(page)
             yield rest
 

@@ -1,0 +1,107 @@
+"""Collects the events of the next commit as Arrow tables."""
+
+import collections
+import datetime
+from collections.abc import Mapping, Sequence
+from operator import attrgetter
+from typing import Any
+
+import daybook
+import pyarrow as pa
+
+from . import captured, log, messages
+from .columns import ARROW_TYPES, ENVELOPE, ORIGIN, Field
+
+_CONVERT_BYTES = 1 << 20  # decoded events take several times more memory than on the wire
+_FULL_BYTES = 32 << 20
+
+
+class Batch:
+    """Adds the columns that it needs to `fields`."""
+
+    def __init__(self, fields: list[Field], type_patterns: Sequence[str]) -> None:
+        self._fields = fields
+        self._patterns = type_patterns
+        self._types: Mapping[str, Any] | None = None
+        self._plans: dict[str, tuple[str, messages.Converter]] = {}
+        self._events: list[daybook.Event] = []
+        self._days: dict[datetime.date, list[pa.Table]] = {}
+        self._event_bytes = self._table_bytes = 0
+        self._warned: set[str] = set()
+
+    @property
+    def is_full(self) -> bool:
+        return self._table_bytes >= _FULL_BYTES
+
+    def add(self, page: daybook.Page) -> None:
+        if page.types is not self._types:
+            self._convert()
+            self._plan(page.types)
+        self._events += page.events
+        self._event_bytes += page.size_bytes
+        if self._event_bytes >= _CONVERT_BYTES:
+            self._convert()
+
+    def take(self) -> dict[datetime.date, list[pa.Table]]:
+        self._convert()
+        days, self._days, self._table_bytes = self._days, {}, 0
+        return days
+
+    def personal_columns(self) -> dict[str, messages.Personal]:
+        """Captured rows are personal, and data without a served schema may be."""
+        rules: dict[str, messages.Personal] = {field["name"]: True for field in self._fields
+                                               if field["metadata"].get(ORIGIN, "").startswith(("event ", "table "))}
+        rules |= {column: converter.personal for column, converter in self._plans.values()}
+        return {name: rule for name, rule in rules.items() if rule} | {"data": True}
+
+    def _plan(self, types: Mapping[str, Any]) -> None:
+        self._types = types
+        self._plans = {name: messages.plan_event(self._fields, message) for name, message in types.items()
+                       if name not in captured.TYPES and _matches(name, self._patterns)}
+
+    def _convert(self) -> None:
+        groups = collections.defaultdict(list)
+        for event in self._events:
+            if "kafkatopic" in event.attributes:  # as in the archive, a producer's attribute erases nothing
+                event.erases = False
+            # The service's own type filter would also drop the erasing events.
+            if self._patterns and not event.erases and not _matches(event.type, self._patterns):
+                continue
+            kind = "" if event.attributes else event.type
+            layout = captured.layout_of(event.data) if kind in captured.TYPES else None
+            groups[event.recorded_time.date(), kind, layout].append(event)
+        for (day, kind, _), events in groups.items():
+            envelope = {name: pa.array(list(map(attrgetter(name), events)), ARROW_TYPES[column_type])
+                        for name, column_type in ENVELOPE.items()}
+            table = pa.table(envelope | {"erased": pa.repeat(False, len(events))} | self._convert_data(kind, events))
+            self._days.setdefault(day, []).append(table)
+            self._table_bytes += table.get_total_buffer_size()
+        self._events, self._event_bytes = [], 0
+
+    def _convert_data(self, kind: str, events: list[daybook.Event]) -> dict[str, pa.Array]:
+        data = [event.data for event in events]
+        if not kind:
+            attributes = pa.array([event.attributes for event in events], pa.map_(pa.string(), pa.string()))
+            return {"attributes": attributes, "data": pa.array(data, pa.binary())}
+        if not _matches(kind, self._patterns):
+            return {}
+        # During a rolling upgrade, an older instance serves events with fields that its schemas lack.
+        raw = [message.SerializeToString() for message in data]
+        for message in data:
+            message.DiscardUnknownFields()
+        inexact = {index for index, message in enumerate(data) if message.ByteSize() != len(raw[index])}
+        if kind in captured.TYPES:
+            arrays = captured.convert(self._fields, data, inexact)
+        else:
+            column, converter = self._plans[kind]
+            arrays = {column: converter.convert(data)}
+        if inexact:
+            arrays["data"] = pa.array([one if index in inexact else None for index, one in enumerate(raw)], pa.binary())
+            if kind not in self._warned:
+                self._warned.add(kind)
+                log.warning("Some %s events have values that fit no column. The column data has their bytes.", kind)
+        return arrays
+
+
+def _matches(name: str, patterns: Sequence[str]) -> bool:
+    return not patterns or any(name.startswith(one[:-1]) if one.endswith("*") else name == one for one in patterns)

@@ -1,0 +1,111 @@
+"""The command line."""
+
+import argparse
+import json
+import os
+import pathlib
+import re
+import urllib.parse
+from collections.abc import Sequence
+
+import daybook
+import grpc
+
+from . import LakeError
+
+_UNITS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86400}
+_EPILOG = """For S3, set AWS_REGION and the usual credentials; for another store, also AWS_ENDPOINT_URL.
+Exit codes: 1 for an error, 2 for invalid arguments, 3 if the table is not from this service's log."""
+
+
+class Settings(argparse.Namespace):
+    @property
+    def filters(self) -> str:
+        """Has one form for each selection, because the table stores it."""
+        return json.dumps({"types": sorted(set(self.types)), "subjects": sorted(set(self.subjects))})
+
+    def subscribe(self, cursor: str, types: Sequence[str] = ()) -> daybook.Subscription:
+        pems = (file and _read(file) for file in (self.ca_file, self.key_file, self.cert_file))
+        return daybook.follow(self.follow, after=cursor, types=types or None, subjects=self.subjects or None,
+                              name=self.name, metadata=self._headers, retry_for=self.retry_for,
+                              credentials=grpc.ssl_channel_credentials(*pems) if self.tls else None)
+
+    def _headers(self) -> dict[str, str]:
+        token = {"authorization": f"Bearer {_read(self.token_file).decode().strip()}"} if self.token_file else {}
+        return dict(self.header) | token
+
+
+def parse(arguments: Sequence[str]) -> Settings:
+    parser = argparse.ArgumentParser(
+        prog="daybook-lake", epilog=_EPILOG, allow_abbrev=False,
+        description="Copies the events of a Daybook service into a Delta table, each exactly once.")
+    add = parser.add_argument
+    add("--follow", required=True, type=_addresses, metavar="HOST:PORT",
+        help="the service's gRPC address; separate a cluster's addresses by commas")
+    add("--table", required=True, type=_location, help="a folder, or s3://BUCKET/PATH; created if it is missing")
+    for flag, default, about in (("--every", "10s", "the interval between commits"),
+                                 ("--maintain_every", "1h", "the interval between runs of erasure and compaction"),
+                                 ("--retain", "10m", "how long replaced files stay for running queries")):
+        add(flag, type=_duration, default=default, metavar="DURATION", help=f"{about} (default: {default})")
+    add("--until_caught_up", action="store_true", help="copy the existing events, erase, compact and exit")
+    add("--retry_for", type=_duration, metavar="DURATION",
+        help="give up reconnecting after this time (default: never, or 30s with --until_caught_up)")
+    add("--type", dest="types", action="append", default=[], type=str.strip, metavar="TYPE",
+        help="only this event type, and the envelopes of erasing events; a trailing * matches any suffix (repeatable)")
+    add("--subject", dest="subjects", action="append", default=[], metavar="SUBJECT",
+        help="only this stream, such as payee/42 or payee/* (repeatable)")
+    add("--name", default="lake", help="labels this subscriber in the service's metrics (default: lake)")
+    add("--admin_address", metavar="HOST:PORT", help="serve Prometheus metrics at /metrics")
+    add("--header", action="append", default=[], type=_header, metavar="NAME:VALUE", help="gRPC metadata (repeatable)")
+    add("--tls", action="store_true", help="connect with TLS; the following options imply it")
+    add("--token_file", metavar="FILE", help="a bearer token, which is read again for each connection")
+    add("--ca_file", metavar="PEM", help="the certificates to trust")
+    add("--cert_file", metavar="PEM", help="the client's certificate")
+    add("--key_file", metavar="PEM", help="the client's private key")
+    underscored = [re.sub(r"(?<=^--)[\w-]+", lambda name: name[0].replace("-", "_"), one) for one in arguments]
+    settings = parser.parse_args(underscored, Settings())
+    if bool(settings.cert_file) != bool(settings.key_file):
+        parser.error("--cert_file and --key_file must be given together")
+    if not settings.every or not settings.maintain_every:
+        parser.error("--every and --maintain_every must be positive")
+    settings.tls = any((settings.tls, settings.token_file, settings.ca_file, settings.cert_file))
+    if settings.until_caught_up and settings.retry_for is None:
+        settings.retry_for = 30
+    return settings
+
+
+def _read(file: str) -> bytes:
+    try:
+        return pathlib.Path(file).expanduser().read_bytes()
+    except OSError as error:
+        raise LakeError(f"Cannot read {file}: {error.strerror}. Check the path and its permissions.") from error
+
+
+def _duration(text: str) -> float:
+    part = r"(\d+(?:\.\d+)?)(ms|[smhd])"
+    if not re.fullmatch(f"0|({part})+", compact := text.lower().replace(" ", "")):
+        raise argparse.ArgumentTypeError(f"expected a duration such as 500ms, 10s or 1h30m, not {text!r}")
+    return sum(float(number) * _UNITS[unit] for number, unit in re.findall(part, compact))
+
+
+def _addresses(text: str) -> str:
+    if not all(re.fullmatch(r"[^/\s]+:\d+", one.strip()) for one in text.split(",")):
+        raise argparse.ArgumentTypeError(f"expected the service's gRPC address as HOST:PORT, not {text!r}")
+    return text
+
+
+def _location(text: str) -> str:
+    scheme, is_url, rest = text.strip().partition("://")
+    if scheme and not is_url:
+        return os.path.abspath(os.path.expanduser(scheme))
+    if scheme.lower() == "file" and rest.startswith("/"):
+        return urllib.parse.unquote(rest)
+    if scheme.lower() in ("s3", "s3a") and rest:
+        return f"s3://{rest.rstrip('/')}"
+    raise argparse.ArgumentTypeError(f"expected a folder or s3://BUCKET/PATH, not {text!r}")
+
+
+def _header(text: str) -> tuple[str, str]:
+    if not (found := re.fullmatch(r" *([\w.-]+) *:([ -~]*)", text, re.ASCII)):
+        raise argparse.ArgumentTypeError("expected NAME:VALUE in ASCII")
+    return found[1], found[2].strip()

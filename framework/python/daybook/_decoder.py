@@ -33,30 +33,31 @@ class Decoder:
             self._pool.AddSerializedFile(file.SerializeToString())
 
     def decode(self, event: Any, cursor: str) -> Event:
+        decoded = Event.__new__(Event)  # assignments are much faster than a call with 21 keyword arguments
+        attributes = event.attributes
         try:
-            return Event(
-                id=event.id,
-                source=event.source,
-                type=event.type,
-                subject=event.subject,
-                time=_to_datetime(event.time),
-                data=event.data if event.attributes else self._class_of(event.type).FromString(event.data),
-                partition=event.partition,
-                sequence=event.sequence,
-                revision=event.revision,
-                recorded_time=_to_datetime(event.recorded_time),
-                command_id=event.command_id,
-                correlation_id=event.correlation_id,
-                causation_id=event.causation_id,
-                actor=event.actor,
-                traceparent=event.traceparent,
-                source_change=event.source_change,
-                event_index=event.event_index,
-                event_count=event.event_count,
-                erases=event.erases,
-                attributes={attribute.name: attribute.value for attribute in event.attributes},
-                cursor=cursor,
-            )
+            decoded.id = event.id
+            decoded.source = event.source
+            decoded.type = event.type
+            decoded.subject = event.subject
+            decoded.time = _to_datetime(event.time)
+            decoded.data = event.data if attributes else self._class_of(decoded.type).FromString(event.data)
+            decoded.partition = event.partition
+            decoded.sequence = event.sequence
+            decoded.revision = event.revision
+            decoded.recorded_time = _to_datetime(event.recorded_time)
+            decoded.command_id = event.command_id
+            decoded.correlation_id = event.correlation_id
+            decoded.causation_id = event.causation_id
+            decoded.actor = event.actor
+            decoded.traceparent = event.traceparent
+            decoded.source_change = event.source_change
+            decoded.event_index = event.event_index
+            decoded.event_count = event.event_count
+            decoded.erases = event.erases
+            decoded.attributes = {attribute.name: attribute.value for attribute in attributes} if attributes else {}
+            decoded.cursor = cursor
+            return decoded
         except (message.DecodeError, KeyError, OverflowError, UnicodeDecodeError) as error:
             raise DecodeError(
                 f"The event {event.type} at position {event.sequence} of partition {event.partition} cannot be decoded "

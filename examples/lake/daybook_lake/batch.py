@@ -86,10 +86,10 @@ class Batch:
         if not _matches(kind, self._patterns):
             return {}
         # During a rolling upgrade, an older instance serves events with fields that its schemas lack.
-        raw = [message.SerializeToString() for message in data]
-        for message in data:
-            message.DiscardUnknownFields()
-        inexact = {index for index, message in enumerate(data) if message.ByteSize() != len(raw[index])}
+        methods = type(data[0])  # a lookup on each message would be slow
+        raw = list(map(methods.SerializeToString, data))
+        list(map(methods.DiscardUnknownFields, data))
+        inexact = {index for index, size in enumerate(map(methods.ByteSize, data)) if size != len(raw[index])}
         if kind in captured.TYPES:
             arrays = captured.convert(self._fields, data, inexact)
         else:

@@ -54,8 +54,9 @@ class Files:
             return []
         path, content = f"day={day}/lake-{version:010}-{uuid.uuid4().hex}.parquet", output.getvalue()
         self._store.create_dir(f"day={day}")
-        with self._store.open_output_stream(path) as file:
-            file.write(content.to_pybytes())
+        # Delta's stream takes only `bytes`, which pyarrow passes only from a buffered stream.
+        with self._store.open_output_stream(path, buffer_size=content.size + 1) as file:
+            file.write(content)
         self.sync(path, f"day={day}", ".")
         statistics = _statistics(pa.concat_tables(keys))
         return [AddAction(path, content.size, {"day": str(day)}, int(time.time() * 1000), True, statistics)]

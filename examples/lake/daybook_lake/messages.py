@@ -4,12 +4,12 @@ import itertools
 import json
 import re
 from collections.abc import Callable, Sequence
-from operator import attrgetter, methodcaller
+from operator import attrgetter
 from typing import Any, NamedTuple, TypeAlias
 
 import daybook
 import pyarrow as pa
-from google.protobuf import descriptor_pb2, unknown_fields
+from google.protobuf import descriptor_pb2, message_factory, unknown_fields
 from google.protobuf.descriptor import FieldDescriptor as Proto
 
 from . import log
@@ -75,10 +75,10 @@ def _plan_message(message: Any, kind: DeltaType, parents: tuple[Any, ...]) -> Co
 
 
 def _read_field(field: Any, values: Converter) -> Callable[[Sequence[Any]], pa.Array]:
-    get, has = attrgetter(field.name), methodcaller("HasField", field.name)
+    get, has = attrgetter(field.name), message_factory.GetMessageClass(field.containing_type).HasField
 
     def read_optional(messages: Sequence[Any]) -> pa.Array:
-        present = list(map(has, messages))
+        present = list(map(has, messages, itertools.repeat(field.name)))
         array = values.convert(list(map(get, itertools.compress(messages, present))))
         if len(array) == len(messages):
             return array

@@ -8,7 +8,7 @@ from unittest import mock
 
 import deltalake
 
-from examples.lake.daybook_lake import maintenance
+from examples.lake.daybook_lake import files, maintenance
 from examples.lake.daybook_lake.files import Files
 from examples.lake.daybook_lake.table import Table
 from stack import lake
@@ -141,7 +141,8 @@ class ErasureTest(ScriptedCase):
         service = lake.Beneficiary(self.folder / "service", pathlib.Path(self.given.beneficiary),
                                    "--erasure_sweep=24h", f"--erasure_register={self.folder}/register")
         self.addCleanup(service.remove)
-        self.copy(service.start_with_history().grpc)
+        with mock.patch.object(files, "_GROUP_BYTES", 1 << 20):  # several row groups per file
+            self.copy(service.start_with_history().grpc)
         before = run_tool("events", service.admin, "--json")
         run_tool("erasures", service.admin, "sweep")
         self.assertLess(len(run_tool("events", service.admin, "--json")), len(before))

@@ -2,8 +2,11 @@
 #define DAYBOOK_CONSOLIDATION_APPLY_BATCH_H_
 
 #include <deque>
+#include <map>
+#include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -92,6 +95,8 @@ struct Batch {
   std::deque<Change> changes = {};
   std::size_t loaded = 0;        // the number of changes that LoadKeys has seen
   postgres::Array changed = {};  // the obstacles whose waiting rows become due
+  // The definitions of the violated unique indexes.
+  std::map<std::pair<const Table*, std::string>, std::optional<postgres::Result>> indexes = {};
 };
 
 // Groups the rows that depend on each other, and puts every group after the groups that it depends on. All

@@ -7,10 +7,11 @@
 namespace tables::apply {
 namespace {
 
-// Returns a row for each column that the index uses, with the index's expressions and predicate.
+// Returns a row for each column that the index uses, with the index's expressions and predicate, and whether a foreign key refers to the column.
 constexpr char kIndexSql[] = R"(
 SELECT attname, (SELECT string_agg(pg_get_indexdef(indexrelid, n, false), ', ') FROM generate_series(1, indnkeyatts) n),
-  coalesce(pg_get_expr(indpred, indrelid), 'true')
+  coalesce(pg_get_expr(indpred, indrelid), 'true'),
+  EXISTS (SELECT FROM pg_constraint WHERE confrelid = indrelid AND attnum = ANY (confkey))
 FROM pg_class JOIN pg_index ON indexrelid = pg_class.oid JOIN pg_attribute ON attrelid = indrelid
 WHERE relname = $2 AND $1::regclass IN (indrelid, pg_partition_root(indrelid))
   AND (attnum = ANY (indkey[:indnkeyatts - 1]) OR indexprs IS NOT NULL AND attnum IN (
@@ -36,7 +37,11 @@ std::string UnusedValue(const Table& table, std::size_t index) {
 
 absl::StatusOr<Value> FindHolder(Batch& batch, const Change& change, const std::string& index) {
   const Table& table = *change.table;
-  DAYBOOK_ASSIGN_OR_RETURN(const auto definition, batch.database.Query(kIndexSql, {table.sql, index}));
+  auto& cached = batch.indexes[{&table, index}];
+  if (!cached) {
+    DAYBOOK_ASSIGN_OR_RETURN(cached, batch.database.Query(kIndexSql, {table.sql, index}));
+  }
+  const postgres::Result& definition = *cached;
   if (definition.size() == 0) return Value();
   for (int row = 0; row < definition.size(); ++row) {
     if (!table.Find(definition.text(row, 0))) return Value();  // the destination computes this column
@@ -61,7 +66,7 @@ absl::Status Vacate(Connection& database, const Table& table, const std::vector<
   DAYBOOK_ASSIGN_OR_RETURN(const auto definition, database.Query(kIndexSql, {table.sql, index}));
   for (int row = 0; row < definition.size(); ++row) {
     const auto column = table.Find(definition.text(row, 0));
-    const std::string unused = column ? UnusedValue(table, *column) : "";
+    const std::string unused = column && !definition.flag(row, 3) ? UnusedValue(table, *column) : "";
     if (unused.empty()) continue;
     Values parameters;
     const std::string sql =

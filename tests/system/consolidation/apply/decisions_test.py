@@ -105,3 +105,22 @@ class DecisionsTest(ApplyCase):
         self.service.settings["reapply"] = re.findall(r"--reapply=(\w+)", verified.stderr)[0]
         self.deliver(late)
         self.check("SELECT id, ref FROM client ORDER BY 1", ["1|a", "2|b", "4|own", "5|d"])
+
+    def test_a_temporary_value_never_cascades_into_another_writers_table(self):
+        self.create("CREATE TABLE seat (id serial PRIMARY KEY, n int UNIQUE)")
+        self.apply("INSERT INTO seat (n) VALUES (1), (2)")
+        self.merged("CREATE TABLE ticket (n int REFERENCES seat (n) ON UPDATE CASCADE); INSERT INTO ticket VALUES (1)")
+        self.launch(self.change("UPDATE seat SET n = NULL; UPDATE seat SET n = 3 - id")[2:])
+        self.service.wait()
+        self.until(lambda: self.status()["state"] == "caught_up")
+        self.assertEqual(self.merged("TABLE ticket"), ["1"])
+        self.settle(collision=2)
+
+    def test_a_partitioned_destination_names_its_colliding_row(self):
+        self.create("CREATE TABLE rate (code text PRIMARY KEY, n int)")
+        self.merged("""DROP TABLE rate; CREATE TABLE rate (n int, code text PRIMARY KEY) PARTITION BY LIST (code);
+                       CREATE TABLE rest PARTITION OF rate DEFAULT; INSERT INTO rate VALUES (0, 'a b')""")
+        self.apply("INSERT INTO rate VALUES ('a b', 1), ('c', 2)", collision=1)
+        self.assertIn("collides with public.rate 'a b' on rest_pkey", self.service.run("collisions"))
+        self.apply("DELETE FROM rate")
+        self.check("TABLE rate", ["0|a b"])

@@ -4,6 +4,7 @@ import re
 import shutil
 
 from stack.base import wait_until
+from stack.tables import uri
 from tests.system.consolidation.apply.case import ACCOUNTS, CLIENTS, ApplyCase
 
 
@@ -107,3 +108,11 @@ class RecoveryTest(ApplyCase):
             refusal = self.refusal("collisions", f"--into=postgresql://nobody:{password}@{address}/merged")
             self.assertIn("--into", refusal)
             self.assertNotIn("hidden", refusal)
+
+    def test_a_reference_that_is_added_later_is_translated_in_earlier_rows(self):
+        self.create("CREATE TABLE node (id serial PRIMARY KEY, up int)")
+        self.apply("INSERT INTO node VALUES (7, 7)")
+        self.service.write_plan(uri(self.postgres, "eu"), "--tables=node", "--references=node.up=node")
+        self.confirm("references have changed")
+        self.deliver([])
+        self.check("TABLE node", ["1|1"])

@@ -83,11 +83,13 @@ class PlanSettings final : public app::Extension {
 
 int Serve(int argc, char** argv) {
   daybook::capture::Database database;
-  daybook::App app(
-      {.name = kProgram,
-       .about = kAbout,
-       .version = TABLES_VERSION,
-       .default_settings = {{"state_cache_mib", "32"}, {"stream_directory_mib", "32"}, {"outcome_retention", "24h"}}});
+  daybook::App app({.name = kProgram,
+                    .about = kAbout,
+                    .version = TABLES_VERSION,
+                    .default_settings = {{"state_cache_mib", "32"},
+                                         {"stream_directory_mib", "32"},
+                                         {"spill_file_mib", "64"},
+                                         {"outcome_retention", "24h"}}});
   app.Add<Row>();
   app.With(std::make_unique<PlanSettings>(database)).With(daybook::capture::Capture(database));
   app.With(daybook::subscriptions::Serve()).With(daybook::erasure::Sweep());

@@ -51,9 +51,14 @@ void CheckColumns(v1::Table& table, Problems& problems) {
   }
   for (const std::string& name : table.primary_key()) {
     const v1::Column* const column = FindColumn(table, name);
-    if (column != nullptr && column->type() != v1::FLOAT && names.erase(name) == 1) continue;
-    problems.push_back(table.name() + "." + name +
-                       " is in the primary key, so it must be captured, once, and not be a float.");
+    const std::string part = "The primary key of " + table.name() + " has \"" + name + "\"";
+    if (column == nullptr) {
+      problems.push_back(part + ", which is not a captured column.");
+    } else if (column->type() == v1::FLOAT) {
+      problems.push_back(part + ", which is a float. Use plan --skip_tables.");
+    } else if (names.erase(name) == 0) {
+      problems.push_back(part + " twice.");
+    }
   }
 }
 
@@ -106,7 +111,7 @@ absl::StatusOr<v1::Plan> CheckPlan(v1::Plan plan) {
 absl::StatusOr<v1::Plan> ReadPlan(const std::string& path) {
   const auto refuse = [&path](const std::string& why) {
     return absl::InvalidArgumentError("--plan=" + path + ": " + why +
-                                      ". Create a plan with daybook-tables plan --from=URI");
+                                      "\nCorrect the file, or create it with daybook-tables plan --from=URI.");
   };
   std::ifstream file(path, std::ios::binary);
   std::string text(kPlanBytesMax + 1, '\0');

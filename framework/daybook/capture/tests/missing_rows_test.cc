@@ -46,6 +46,15 @@ TEST(MissingRowsTest, TheyAreReadFromTheStatusThatAGatewayGives) {
   EXPECT_EQ(ReadMissingRows(Depot(), "<html>").status().code(), absl::StatusCode::kInvalidArgument);
 }
 
+TEST(MissingRowsTest, KeysHaveTheConnectorsForm) {
+  using enum cdc::ColumnType;
+  const cdc::Table table = {
+      "public.t", {{"a", kDate}, {"b", kTimestampMillis}, {"c", kTimestampTz}, {"d", kBool}}, {"a", "b", "c", "d"}};
+  const auto deletions = DeletionsOf(*cdc::Catalog::Make({table}, {}), {"public.t 3,4000,5,true"}, 1);
+  ASSERT_EQ(deletions.status(), absl::OkStatus());
+  EXPECT_EQ(deletions->front().key, R"({"a":3,"b":4,"c":"1970-01-01T00:00:00.000005Z","d":true})");
+}
+
 TEST(MissingRowsTest, TheirDeletionsGoToTheReplayTopicChildrenFirst) {
   const std::unique_ptr<bus::Bus> memory = bus::NewMemoryBus();
   const auto missing = *ReadMissingRows(Depot(), StatusJson(Status(cdc::SnapshotCheck::Stage::kChecked)));

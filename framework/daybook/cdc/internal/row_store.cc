@@ -11,6 +11,7 @@ namespace {
 constexpr char kRowFormat = 2;
 constexpr char kFirstRowFormat = 1;  // ends with the columns
 constexpr std::size_t kCachedRowsMax = 50'000;
+constexpr std::size_t kCachedBytesMax = 32 << 20;
 constexpr std::size_t kCachedParentsMax = 50'000;
 constexpr std::size_t kCachedIndexEntriesMax = 50'000;
 constexpr std::size_t kCachedChildrenMax = 64;  // of one of them
@@ -191,6 +192,7 @@ absl::StatusOr<RowStore::Entry*> RowStore::Load(int table, std::string_view key)
   if (!rows_frontier_.Covers(id)) {
     scratch_.clear();
     DAYBOOK_ASSIGN_OR_RETURN(entry->known, kv_->AppendTo(rows_, id, scratch_));
+    cached_bytes_ += scratch_.size();
     if (!entry->known) DAYBOOK_RETURN_IF_ERROR(rows_frontier_.TryToCover(id));
   }
   const Table& schema = catalog_->tables()[static_cast<std::size_t>(table)];
@@ -320,6 +322,7 @@ void RowStore::AppendTo(store::WriteBatch& batch) {
     EncodeRow(entry->row, scratch_);
     FillAdded(schema, entry->row.values);
     batch.Put(rows_, entry->id, scratch_);
+    cached_bytes_ += scratch_.size();
   }
   for (const auto& [key, added] : index_changes_) {
     if (added) {
@@ -344,7 +347,8 @@ void RowStore::Committed() {
   index_changes_.clear();
   rows_frontier_.NextBatch();
   index_frontier_.NextBatch();
-  if (cache_.size() > kCachedRowsMax) {
+  if (cache_.size() > kCachedRowsMax || cached_bytes_ > kCachedBytesMax) {
+    cached_bytes_ = 0;
     cache_.clear();
     rows_frontier_.Reset();
   }

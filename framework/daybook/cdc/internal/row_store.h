@@ -104,6 +104,7 @@ class RowStore {
   store::TableId index_;
   StringMap<std::unique_ptr<Entry>> cache_;  // by RowId
   Frontier rows_frontier_;                   // of cache_
+  std::size_t cached_bytes_ = 0;             // an upper bound: every version of a row counts
   std::vector<Entry*> changed_;
   absl::btree_map<std::string, bool> index_changes_;  // true = added
   absl::btree_set<std::string> newest_index_;         // the committed entries that index_frontier_ covers

@@ -127,5 +127,19 @@ TEST_F(RowStoreTest, AFrontierCoversOnlyWhatLiesAboveAllStoredKeysOfItsGroup) {
   EXPECT_FALSE(frontier.Covers(RowId(1, "z")));
 }
 
+TEST_F(RowStoreTest, AFewLargeRowsFillTheCache) {
+  for (std::int64_t note = 1; note <= 40; ++note) {
+    StoredRow row;
+    row.exists = true;
+    row.values = {note, note, std::string(1 << 20, 'x')};
+    ASSERT_EQ(rows_->Put(notes_, KeyOfNumber(note), std::move(row)), absl::OkStatus());
+    Commit();
+  }
+  store::WriteBatch batch;  // only a cached copy would survive this
+  batch.Delete(rows_table_, RowId(notes_, KeyOfNumber(1)));
+  ASSERT_EQ(kv_->Write(batch, store::Durability::kUnsynced), absl::OkStatus());
+  EXPECT_EQ(*rows_->Find(notes_, KeyOfNumber(1)), nullptr);
+}
+
 }  // namespace
 }  // namespace daybook::cdc::internal

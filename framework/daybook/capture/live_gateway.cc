@@ -484,10 +484,10 @@ absl::Status LiveGateway::Readiness() const {
   if (!now.caught_up) return absl::UnavailableError("has not read every topic to its end yet");
   for (const LiveGatewayStatus::Instance& one : now.instances) {
     DAYBOOK_RETURN_IF_ERROR(CheckMirror(database(), one.source.instance, one.counters));
-    if (!database().is_mirror || one.counters.setting_problems == 0) continue;
-    return absl::FailedPreconditionError(
-        absl::StrCat("the connector of ", database().Called(one.source.instance),
-                     " can lose or alter data. Correct the settings that the log names, and restart"));
+    if (!database().is_mirror || !one.connector || one.connector->problems.empty()) continue;
+    const cdc::SettingProblem& problem = one.connector->problems.front();
+    return absl::FailedPreconditionError(absl::StrCat("the connector of ", database().Called(one.source.instance),
+                                                      " has a wrong ", problem.setting, ": ", problem.what));
   }
   const bool holds_back = !impl_->IsShared() && (now.phase != Phase::kActive || IsResending(now.instances));
   if (!impl_->has_settled.load() && (holds_back || Unpublished(now.instances) > 0)) {

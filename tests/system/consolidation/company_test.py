@@ -67,6 +67,8 @@ class CompanyTest(TablesCase):
         self.change_keys_and_keep_large_values()
         self.erase_and_insert_again()
         self.change_the_schema()
+        if self.given.long:
+            self.correct_the_connector()
         self.truncate()
 
     def change_keys_and_keep_large_values(self):
@@ -103,6 +105,20 @@ class CompanyTest(TablesCase):
             self.connect.snapshot_again(source, "word", "sample")
         self.assert_merged()
 
+    def correct_the_connector(self):
+        def configure(settings):
+            self.connect.stop()
+            self.connect.extra = settings
+            self.connect.start()
+
+        configure({"skipped.operations": "t"})
+        self.assert_stays_unready("has a wrong skipped.operations")
+        self.postgres.sql("UPDATE sample SET stamp6 = '1970-01-20 10:00:00.5' WHERE flag", "north")
+        self.assert_stays_unready("value.converter.schemas.enable")
+        configure({"value.converter.schemas.enable": "true"})
+        self.connect.snapshot_again(self.connect.sources[0], "sample")
+        self.assert_merged()
+
     def truncate(self):
         self.postgres.sql("TRUNCATE shift, task; INSERT INTO shift VALUES (1, '2030-01-01')", "north")
         self.assert_stays_unready("was truncated")
@@ -112,7 +128,8 @@ class CompanyTest(TablesCase):
         self.connect.stop()
         topics = ["tables-north.public.shift", "tables-north.public.task"]
         self.broker.delete_topics(topics)
-        self.connect.start_over()
+        self.connect.extra["snapshot.mode"] = "always"
+        self.connect.start()
         self.tables.settings["forget_positions"] = ",".join(topics)
         self.tables.start()
         self.eventually(lambda: "the snapshot lacks rows" in self.tables.said())

@@ -108,7 +108,8 @@ absl::Status ColumnReader::ReadTime(json::value value, const Column& column, Val
   const std::optional<TimeUnit> unit = FormOf(column).unit;
   if (!unit && !IsPlausibleTime(number, declared)) {
     return Misread(column.name,
-                   "a time whose unit differs from the column's. Set the connector's time.precision.mode to adaptive");
+                   "a time whose unit differs from the column's. Set the connector's time.precision.mode to adaptive, "
+                   "or if the time is correct, its value.converter.schemas.enable to true");
   }
   out = MicrosFromNumber(number, unit.value_or(declared));
   return absl::OkStatus();

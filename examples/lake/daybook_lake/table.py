@@ -54,7 +54,8 @@ class File(NamedTuple):
 
 def create(location: str, filters: str) -> None:
     properties = {"daybook.format": _FORMAT, "daybook.filters": filters, "delta.logRetentionDuration": "interval 1 day",
-                  "delta.dataSkippingStatsColumns": ",".join(STATISTICS)}
+                  "delta.dataSkippingStatsColumns": ",".join(STATISTICS),
+                  "delta.checkpointInterval": "10"}  # each number of the state is read by replaying the log
     deltalake.DeltaTable.create(location, deltalake.Schema.from_json(json.dumps(initial_schema())), mode="ignore",
                                 partition_by="day", configuration=properties, raise_if_key_not_exists=False,
                                 commit_properties=deltalake.CommitProperties(max_commit_retries=0))

@@ -44,6 +44,7 @@ class OnceTest(LakeCase):
                 instance.kill()
                 instance.start()
             other.start()
+            print(kill + 1, end=" ", flush=True)
         await_progress(*writers)
         load.stop()
         self.assertIn("Standing by", "".join(one.log.read_text() for one in writers))

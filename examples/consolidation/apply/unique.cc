@@ -7,7 +7,8 @@
 namespace tables::apply {
 namespace {
 
-// Returns a row for each column that the index uses, with the index's expressions and predicate, and whether a foreign key refers to the column.
+// Returns a row for each column that the index uses, with the index's expressions and predicate, and whether a
+// foreign key refers to the column.
 constexpr char kIndexSql[] = R"(
 SELECT attname, (SELECT string_agg(pg_get_indexdef(indexrelid, n, false), ', ') FROM generate_series(1, indnkeyatts) n),
   coalesce(pg_get_expr(indpred, indrelid), 'true'),

@@ -52,7 +52,8 @@ class Batch:
         rules: dict[str, messages.Personal] = {field["name"]: True for field in self._fields
                                                if field["metadata"].get(ORIGIN, "").startswith(("event ", "table "))}
         rules |= {column: converter.personal for column, converter in self._plans.values()}
-        return {name: rule for name, rule in rules.items() if rule} | {"data": True}
+        rules["data"] = True
+        return {name: rule for name, rule in rules.items() if rule}
 
     def _plan(self, types: Mapping[str, Any]) -> None:
         self._types = types

@@ -97,12 +97,20 @@ def _addresses(text: str) -> str:
 def _location(text: str) -> str:
     scheme, is_url, rest = text.strip().partition("://")
     if scheme and not is_url:
-        return os.path.abspath(os.path.expanduser(scheme))
+        return _folder(os.path.abspath(os.path.expanduser(scheme)))
     if scheme.lower() == "file" and rest.startswith("/"):
-        return urllib.parse.unquote(rest)
+        return _folder(urllib.parse.unquote(rest))
     if scheme.lower() in ("s3", "s3a") and rest:
         return f"s3://{rest.rstrip('/')}"
     raise argparse.ArgumentTypeError(f"expected a folder or s3://BUCKET/PATH, not {text!r}")
+
+
+def _folder(path: str) -> str:
+    if os.path.isfile(path):
+        raise argparse.ArgumentTypeError(f"expected a folder, but {path!r} is a file")
+    if urllib.parse.unquote(path) != path:
+        raise argparse.ArgumentTypeError(f"Delta would decode the % in {path!r}; choose a folder without it")
+    return path
 
 
 def _header(text: str) -> tuple[str, str]:

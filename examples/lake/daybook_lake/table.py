@@ -81,6 +81,7 @@ class Table:
         if (rows := sum(file.rows for file in self.live_files())) != self.state.rows:
             raise LakeError(f"{location} has {rows:,} rows instead of {self.state.rows:,}, so another program has "
                             "changed or restored it. Undo that, or use a new --table.")
+        self._list_files()
 
     def live_files(self) -> list[File]:
         """Returns the oldest first."""
@@ -100,11 +101,12 @@ class Table:
             self._advance()
         if cursor == self.cursor:
             return
-        added, erasures, marks = [], self.state.erasures, {}
+        added, erasures = [], self.state.erasures
         for day, tables in days.items():
             tables = [one.append_column("lake_version", pa.repeat(self.version + 1, len(one))) for one in tables]
             added += self._write(day, {name for one in tables for name in one.column_names}, tables)
             erasures += sum(pc.sum(one["erases"]).as_py() for one in tables)
+        marks: dict[str, int] = {}
         for mark in cursor.split(","):
             index, position, check = mark.split(":")
             numbers = (int(position), *struct.unpack(">2q", bytes.fromhex(check)))
@@ -126,9 +128,19 @@ class Table:
 
     def dead_files(self) -> set[str]:
         """Lists replaced and abandoned files. Delta's own list adds those of another engine's compaction."""
-        ours = {path for path, version in self.files.versions().items() if version <= self.version}
+        ours = {path for path, version in self._list_files().items() if version <= self.version}
         replaced = self._delta.vacuum(retention_hours=0, dry_run=True, enforce_retention_duration=False)
         return (ours | {path for path in replaced if "/lake-" not in path}) - {file.path for file in self.live_files()}
+
+    def _list_files(self) -> dict[str, int]:
+        """Returns `Files.versions`, and refuses a table that has lost one of them."""
+        present = self.files.versions()
+        if lost := [file.path for file in self.live_files() if "/lake-" in file.path and file.path not in present]:
+            self._delta.update_incremental()
+            self._check_version()  # a competing writer may have replaced them
+            raise LakeError(f"The table has lost {len(lost):,} file(s), such as {lost[0]}. Restore them, or fill a new "
+                            "--table.")
+        return present
 
     def _write(self, day: datetime.date, names: set[str], tables: Iterable[pa.Table]) -> list[AddAction]:
         """Leaves out the other columns, which readers take as NULL."""

@@ -141,6 +141,14 @@ class OnceTest(LakeCase):
         with self.assertRaisesRegex(LakeError, "belongs to another program"):
             self.copy(instance.grpc)
 
+    def test_a_table_that_has_lost_a_file_is_refused(self):
+        instance = self.start()
+        instance.write(parcel())
+        self.copy(instance.grpc)
+        next(self.folder.rglob("lake-*.parquet")).unlink()
+        with self.assertRaisesRegex(LakeError, "has lost 1 file"):
+            self.copy(instance.grpc)
+
     def test_the_cursor_outlives_the_log_files_that_held_it(self):
         instance = self.start("--partitions=4")
         instance.write(*(parcel() for _ in range(20)))

@@ -61,7 +61,7 @@ class ProgramTest(ScriptedCase):
         parsed = settings.parse([*required, "--maintain-every", "1H 30m", "--name=a-b"])
         self.assertEqual((parsed.table, parsed.maintain_every, parsed.name), ("/a b", 5400, "a-b"))
         for mistake in ("--every=10", "--every=0s", "--table=", "--table=ftp://a", "--follow=http://a:1", "--header=a",
-                        "--key_file=a"):
+                        "--key_file=a", "--table=a%20b", f"--table={__file__}"):
             with contextlib.redirect_stderr(io.StringIO()) as errors, self.assertRaises(SystemExit):
                 settings.parse([*required, mistake])
             self.assertIn(mistake.partition("=")[0], errors.getvalue().splitlines()[-1])

@@ -28,6 +28,9 @@ daybook_module(rocks
   HOT rocks/internal/format.cc
   PUBLIC daybook::store
   PRIVATE RocksDB::rocksdb-shared absl::cleanup absl::flat_hash_map absl::inlined_vector absl::synchronization)
+if(TARGET daybook_rocks AND DAYBOOK_SANITIZE MATCHES "thread")
+  target_compile_definitions(daybook_rocks PRIVATE DAYBOOK_THREAD_SANITIZER)
+endif()
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(store_contract_test SOURCES tests/event_store_contract_test.cc tests/key_value_contract_test.cc

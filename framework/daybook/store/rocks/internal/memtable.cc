@@ -63,6 +63,12 @@ class BytewiseMemtables final : public rocksdb::SkipListFactory {
 
 }  // namespace
 
-std::shared_ptr<rocksdb::MemTableRepFactory> NewBytewiseMemtables() { return std::make_shared<BytewiseMemtables>(); }
+std::shared_ptr<rocksdb::MemTableRepFactory> NewBytewiseMemtables() {
+#ifdef DAYBOOK_THREAD_SANITIZER  // it cannot see how the skip list publishes its entries
+  return std::make_shared<rocksdb::SkipListFactory>();
+#else
+  return std::make_shared<BytewiseMemtables>();
+#endif
+}
 
 }  // namespace daybook::store::internal

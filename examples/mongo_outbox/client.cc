@@ -94,7 +94,7 @@ Cursor::Cursor(Uri uri, Collection collection, Document command)
     : client_(std::move(uri)), collection_(std::move(collection)), command_(std::move(command)) {}
 
 Cursor::~Cursor() {
-  if (prefetch_.valid()) prefetch_.wait();
+  if (prefetch_.joinable()) prefetch_.join();
   if (id_ != 0 &&
       !client_.Execute(collection_.database, Document("killCursors", collection_.name, "cursors", Document::Array(id_)))
            .ok()) {
@@ -110,12 +110,17 @@ absl::StatusOr<Document> Cursor::Fetch(std::int64_t id) {
 
 absl::StatusOr<std::vector<Value>> Cursor::Next() {
   const std::int64_t id = std::exchange(id_, 0);
-  DAYBOOK_ASSIGN_OR_RETURN(response_, prefetch_.valid() ? prefetch_.get() : Fetch(id));
+  if (prefetch_.joinable()) {
+    prefetch_.join();
+  } else {
+    next_ = Fetch(id);
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(response_, std::move(next_));
   id_ = response_["cursor.id"].number();
   std::vector<Value> values;
   for (const auto& [index, value] : response_[id == 0 ? "cursor.firstBatch" : "cursor.nextBatch"].fields())
     values.push_back(value);
-  if (has_more() && values.size() >= kLargeBatch) prefetch_ = std::async(std::launch::async, &Cursor::Fetch, this, id_);
+  if (has_more() && values.size() >= kLargeBatch) prefetch_ = std::jthread([this, open = id_] { next_ = Fetch(open); });
   return values;
 }
 

@@ -4,9 +4,9 @@
 #include <mongoc/mongoc.h>
 
 #include <cstdint>
-#include <future>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -73,7 +73,8 @@ class Cursor {
   const Document command_;
   Document response_;
   std::int64_t id_ = 0;
-  std::future<absl::StatusOr<Document>> prefetch_;  // uses client_ while it is valid
+  absl::StatusOr<Document> next_;
+  std::jthread prefetch_;  // owns client_ and next_ until it is joined
 };
 
 }  // namespace mongo_outbox

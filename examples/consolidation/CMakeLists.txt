@@ -1,11 +1,11 @@
 # Captures PostgreSQL tables as events, and merges them into another database.
+daybook_add_protos(tables_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto DEPS daybook::proto
+  PROTOS tables/v1/plan.proto tables/v1/rows.proto)
+
 if(NOT TARGET PostgreSQL::PostgreSQL)
   message(STATUS "Skipping daybook-tables: install libpq-dev to build it")
   return()
 endif()
-
-daybook_add_protos(tables_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto DEPS daybook::proto
-  PROTOS tables/v1/plan.proto tables/v1/rows.proto)
 
 add_library(tables_plan STATIC cell.cc plan.cc types.cc)
 target_include_directories(tables_plan PUBLIC ${PROJECT_SOURCE_DIR}/examples)

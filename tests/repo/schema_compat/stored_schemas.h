@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "archive/v1/replay.pb.h"
+#include "archive/v1/subject.pb.h"
 #include "beneficiary/commands/v1/commands.pb.h"
 #include "beneficiary/events/v1/events.pb.h"
 #include "beneficiary/screening/v1/screening.pb.h"
@@ -16,6 +18,8 @@
 #include "daybook/v1/saga.pb.h"
 #include "daybook/v1/ticks.pb.h"
 #include "google/protobuf/descriptor.pb.h"
+#include "tables/v1/plan.pb.h"
+#include "tables/v1/rows.pb.h"
 
 namespace daybook {
 
@@ -33,6 +37,10 @@ inline google::protobuf::FileDescriptorSet StoredSchemas() {
       beneficiary::commands::v1::RegisterBeneficiary::descriptor()->file(),
       beneficiary::screening::v1::State::descriptor()->file(),
       beneficiary::write_back::v1::State::descriptor()->file(),
+      archive::v1::Kept::descriptor()->file(),
+      archive::v1::ReplayState::descriptor()->file(),
+      tables::v1::Plan::descriptor()->file(),
+      tables::v1::RowChanged::descriptor()->file(),
   });
   // options.proto imports this file, which is not stored and changes with protobuf's version.
   auto& files = *schemas.mutable_file();

@@ -22,6 +22,7 @@ QUERY = BINARIES / "beneficiary-query"
 CLUSTER = ROOT / "build" / "release" / "tests" / "system" / "cluster"
 TRANSFERS = ROOT / "build" / "release" / "examples" / "transfers" / "transfers"
 ACCOUNTS = ROOT / "build" / "release" / "examples" / "accounts" / "accounts"
+MERGER = ROOT / "build" / "release" / "examples" / "consolidation" / "daybook-tables"
 WITNESS = ROOT / "build" / "release" / "tests" / "system" / "transfers" / "transfers_witness"
 TOOL = ROOT / "build" / "release" / "framework" / "daybook" / "tool" / "daybook"
 SUBSCRIBED_PARCELS = ROOT / "build" / "release" / "tests" / "system" / "subscriptions" / "subscribed_parcels"
@@ -118,6 +119,21 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
     "mongo": (
         "40 killed and frozen sidecars and servers while documents change in MongoDB: 4 minutes",
         "tests/system/mongo_outbox/run.py",
+        ["--long"],
+    ),
+    "consolidation": (
+        "20 kills while two live BOS databases are merged, and the repair of a TRUNCATE: 5 minutes",
+        "tests/system/consolidation/run.py",
+        [MERGER, TOOL, "--long"],
+    ),
+    "destination": (
+        "changes in 20 random orders, with kills, into the destination of a consolidation: 4 minutes",
+        "tests/system/consolidation/apply/run.py",
+        [MERGER, "--long"],
+    ),
+    "lake": (
+        "killed and frozen writers of a data lake, in a folder and on S3: 8 minutes",
+        "tests/system/lake/run.py",
         ["--long"],
     ),
     "health": (

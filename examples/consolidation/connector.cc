@@ -136,6 +136,10 @@ std::string SetupSql(const v1::Plan& plan) {
   return absl::Substitute(kSetupSql, names);
 }
 
+std::string SlotName(const std::string& topic_prefix) {
+  return "daybook_tables_" + absl::StrReplaceAll(absl::AsciiStrToLower(topic_prefix), {{"-", "_"}, {".", "_"}});
+}
+
 absl::StatusOr<std::string> ConnectorJson(Connection& source, const v1::Plan& plan, const std::string& topic_prefix) {
   DAYBOOK_RETURN_IF_ERROR(CheckSchema(source, plan));
   DAYBOOK_RETURN_IF_ERROR(CheckReplication(source, plan));
@@ -147,8 +151,7 @@ absl::StatusOr<std::string> ConnectorJson(Connection& source, const v1::Plan& pl
   settings["database.hostname"] = host.empty() || host.starts_with('/') ? "localhost" : host;
   settings["database.password"] = "";
   settings["topic.prefix"] = topic_prefix;
-  settings["slot.name"] =
-      "daybook_tables_" + absl::StrReplaceAll(absl::AsciiStrToLower(topic_prefix), {{"-", "_"}, {".", "_"}});
+  settings["slot.name"] = SlotName(topic_prefix);
   std::vector<std::string> skipped;
   for (const v1::Table& table : plan.tables()) {
     settings["table.include.list"] += table.name() + ",";

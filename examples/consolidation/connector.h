@@ -15,6 +15,9 @@ absl::Status CheckReplication(postgres::Connection& source, const v1::Plan& plan
 // Returns the SQL that prepares a source. It can be executed again after the plan has changed.
 std::string SetupSql(const v1::Plan& plan);
 
+// Returns the name of the replication slot that a source's connector creates.
+std::string SlotName(const std::string& topic_prefix);
+
 // Checks that a source matches the plan and is prepared, and returns its Debezium connector's settings as JSON.
 absl::StatusOr<std::string> ConnectorJson(postgres::Connection& source, const v1::Plan& plan,
                                           const std::string& topic_prefix);

@@ -91,9 +91,9 @@ int Serve(int argc, char** argv) {
                                          {"spill_file_mib", "64"},
                                          {"outcome_retention", "24h"}}});
   app.Add<Row>();
-  app.With(std::make_unique<PlanSettings>(database)).With(daybook::capture::Capture(database));
+  // The destination starts first, so that it can refuse wrong sources before their rows reach the log.
+  app.With(std::make_unique<PlanSettings>(database)).With(Apply(GivenPlan)).With(daybook::capture::Capture(database));
   app.With(daybook::subscriptions::Serve()).With(daybook::erasure::Sweep());
-  app.With(Apply(GivenPlan));
   return app.Main(argc, argv);
 }
 

@@ -23,6 +23,10 @@ inline constexpr char kCollision[] = "collision";
 inline constexpr char kRejected[] = "rejected";
 inline constexpr char kReferenced[] = "referenced";
 
+// What to do about a row that its source has deleted, but that another row is the same as.
+inline constexpr char kKeptAdvice[] =
+    "It keeps the deleted values. Overwrite them in the destination, or delete the other row in its source.";
+
 struct Wait {
   std::string reason = {};  // "" if the row does not wait
   Value obstacle = {};      // a name or an address; the row is retried when that row changes

@@ -16,6 +16,7 @@
 
 DAYBOOK_FLAG(std::string, same_as, "Resolve", "",
              "the key of the destination's row that stands for this row; A,B or a JSON array if it is composite");
+DAYBOOK_FLAG(bool, force, "Resolve", false, "lets --same_as name a row that this row does not collide with");
 DAYBOOK_FLAG(std::string, set, "Resolve", "",
              "COLUMN=VALUE to write instead of the source's value; a JSON object sets several columns, or null");
 DAYBOOK_FLAG(std::string, author, "Resolve", "", "who made the decision; the default is the operating system's user");
@@ -51,6 +52,7 @@ std::string Explain(const Wait& wait) {
 absl::Status PrintWaiting(Destination& destination, const postgres::Result& rows, int row, std::ostream& out) {
   const Wait wait{*rows.value(row, 1), rows.value(row, 2), *rows.value(row, 3), rows.value(row, 4)};
   out << Describe(rows.text(row, 0)) << " " << Explain(wait) << "\n";
+  if (wait.reason == kReferenced && wait.obstacle && !wait.detail.empty()) out << "  " << kKeptAdvice << "\n";
   if (!rows.is_null(row, 5)) out << "  source:      " << rows.text(row, 5) << "\n";
   if (wait.holder) {
     const Table& table = destination.schema.at(ParseValues(*wait.holder).at(1).value());
@@ -91,11 +93,20 @@ absl::Status DecideSameAs(Batch& batch, const Change& change, const std::string&
                                          ", and only its update waits. Use --set, or change the other row");
   }
   const Table& table = *change.table;
-  DAYBOOK_ASSIGN_OR_RETURN(const Values key, ParseKey(batch.database, table, {text}));
+  DAYBOOK_ASSIGN_OR_RETURN(const Values key, ParseKey(batch.database, table, {text == R"([""])" ? "" : text}));
   DAYBOOK_ASSIGN_OR_RETURN(const Values row, ReadRow(batch.database, table, key));
   if (row.empty())
     return absl::NotFoundError("the destination has no row " + Describe(AddressOf(table, key)) + ". Check --same_as");
   change.mapping().Set(Mapping::kSameAs, table.Pick(table.key, row));
+  DAYBOOK_ASSIGN_OR_RETURN(
+      const auto holder,
+      batch.database.Query("SELECT holder FROM daybook_tables.waiting WHERE name = $1", {change.name()}));
+  if (holder.value(0, 0) != change.address() && !daybook::FlagValue(FLAGS_force)) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the row collides with ", holder.is_null(0, 0) ? "no known row" : Describe(holder.text(0, 0)),
+        ", but --same_as names ", Describe(change.address()),
+        ". Check that it is the key in the destination. If so, add --force; the decision cannot be undone"));
+  }
   change.mapping().owner = change.address();
   change.mapping().overrides.clear();
   batch.changed.Add(change.name());

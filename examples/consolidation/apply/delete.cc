@@ -196,13 +196,17 @@ absl::Status DeleteRows(Batch& batch) {
     written.push_back(&change);
   }
   if (!written.empty()) DAYBOOK_RETURN_IF_ERROR(DeleteWritten(batch, written));
+  postgres::Array decided;
   for (Change& change : batch.changes) {
     if (!change.is_deleted || change.waits()) continue;
     if (change.mapping().exists()) batch.changed.Add(change.address());
     if (!change.table->alternate_keys.empty()) batch.keys.DropAlternateKeys(change.name());
+    if (!change.mapping().overrides.empty() || change.mapping().state == Mapping::kSameAs) decided.Add(change.name());
     change.mapping().Set(Mapping::kUnknown, {});
   }
-  return absl::OkStatus();
+  if (decided.empty()) return absl::OkStatus();
+  return batch.database.Execute("UPDATE daybook_tables.decisions SET overrides = NULL WHERE name = ANY ($1)",
+                                {decided.text()});
 }
 
 }  // namespace tables::apply

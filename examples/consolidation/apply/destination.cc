@@ -39,6 +39,12 @@ CREATE VIEW daybook_tables.key_map AS
     target::jsonb AS destination_key, state = 's' AS same_as
   FROM daybook_tables.keys WHERE state = 's' OR state = 'w' AND owner IS NULL)";
 
+// A schema that lacks this table gets it with the default prefixes. Another prefix is then refused, with advice.
+constexpr char kSourcesSql[] = R"(
+CREATE TABLE daybook_tables.sources (name text PRIMARY KEY, prefix text NOT NULL UNIQUE DEFERRABLE);
+INSERT INTO daybook_tables.sources SELECT name, 'tables-' || name FROM (
+  SELECT name::json ->> 0 FROM daybook_tables.keys UNION SELECT name::json ->> 0 FROM daybook_tables.waiting) s(name))";
+
 // Statistics lag behind a load, and a scan for each batch would take quadratic time. Row security must fail rather
 // than hide a child. The keepalives release the locks of an instance whose machine has failed.
 constexpr char kSessionSql[] = R"(
@@ -58,7 +64,8 @@ absl::StatusOr<Connection> ConnectToDestination(const absl::Notification* stop) 
 }
 
 absl::StatusOr<std::optional<Checkpoint>> ReadCheckpoint(Connection& database) {
-  DAYBOOK_ASSIGN_OR_RETURN(const auto table, database.Query("SELECT to_regclass('daybook_tables.checkpoint')"));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto table, database.Query(R"(
+    SELECT to_regclass('daybook_tables.checkpoint'), to_regclass('daybook_tables.sources'))"));
   if (table.is_null(0, 0)) return std::nullopt;
   DAYBOOK_ASSIGN_OR_RETURN(
       const auto row, database.Query("SELECT format, token, position, event, plan FROM daybook_tables.checkpoint"));
@@ -70,10 +77,18 @@ absl::StatusOr<std::optional<Checkpoint>> ReadCheckpoint(Connection& database) {
   if (row.size() != 1 || !google::protobuf::util::JsonStringToMessage(*row.value(0, 4), &plan).ok()) {
     return absl::FailedPreconditionError("daybook_tables.checkpoint is damaged. Restore the destination from a backup");
   }
-  return Checkpoint{*row.value(0, 1), static_cast<std::uint64_t>(row.number(0, 2)), *row.value(0, 3), std::move(plan)};
+  if (table.is_null(0, 1)) DAYBOOK_RETURN_IF_ERROR(database.Execute(kSourcesSql));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto names, database.Query("SELECT name FROM daybook_tables.sources"));
+  std::set<std::string> sources;
+  for (int i = 0; i < names.size(); ++i) sources.emplace(names.text(i, 0));
+  return Checkpoint{*row.value(0, 1), static_cast<std::uint64_t>(row.number(0, 2)), *row.value(0, 3), std::move(plan),
+                    std::move(sources)};
 }
 
-absl::Status CreateBookkeeping(Connection& database) { return database.Execute(kBookkeepingSql); }
+absl::Status CreateBookkeeping(Connection& database) {
+  DAYBOOK_RETURN_IF_ERROR(database.Execute(kBookkeepingSql));
+  return database.Execute(kSourcesSql);
+}
 
 absl::StatusOr<std::string> BeginExclusive(Connection& database) {
   // A deferred constraint would fail at the commit, where no row can be blamed. Unlike a row lock, the table lock is
@@ -88,11 +103,16 @@ absl::StatusOr<std::string> BeginExclusive(Connection& database) {
 absl::StatusOr<Destination> Destination::Open() {
   if (daybook::FlagValue(FLAGS_limit) < 0) return absl::InvalidArgumentError("--limit must not be negative");
   DAYBOOK_ASSIGN_OR_RETURN(Connection database, ConnectToDestination());
-  DAYBOOK_ASSIGN_OR_RETURN(const auto checkpoint, ReadCheckpoint(database));
+  auto read = ReadCheckpoint(database);
+  if (postgres::SqlStateOf(read.status()) == "42501") {
+    return absl::PermissionDeniedError(
+        "the user of --into cannot read the schema daybook_tables. Connect as the service's user, or GRANT that role");
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const auto checkpoint, std::move(read));
   if (!checkpoint) return absl::FailedPreconditionError("nothing has been applied to this database. Check --into");
   DAYBOOK_ASSIGN_OR_RETURN(const v1::Plan plan, CheckPlan(checkpoint->plan));
   DAYBOOK_ASSIGN_OR_RETURN(Schema schema, ReadSchema(database, plan));
-  return Destination{std::move(database), std::move(schema), checkpoint->token};
+  return Destination{std::move(database), std::move(schema), checkpoint->token, checkpoint->sources};
 }
 
 }  // namespace tables::apply

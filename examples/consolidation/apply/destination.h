@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "consolidation/apply/schema.h"
@@ -19,6 +20,7 @@ struct Checkpoint {
   std::uint64_t position = 0;
   std::string event;  // identifies the event at `position`, and so the log
   v1::Plan plan;
+  std::set<std::string> sources;  // the names in daybook_tables.sources
 };
 
 // Connects to the database that --into names.
@@ -38,6 +40,7 @@ struct Destination {
   Connection database;
   Schema schema;
   std::string token;
+  std::set<std::string> sources;
 };
 
 }  // namespace tables::apply

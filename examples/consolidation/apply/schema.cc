@@ -67,6 +67,8 @@ absl::Status ReadTable(Connection& database, const v1::Table& planned, Table& ta
     problems.push_back(table.name + " is missing");
     return absl::OkStatus();
   }
+  DAYBOOK_ASSIGN_OR_RETURN(const auto hidden, database.Query("SELECT row_security_active($1::regclass)", {table.sql}));
+  if (hidden.flag(0, 0)) problems.push_back(table.name + " has row security, so the user needs BYPASSRLS");
   for (int row = 0; row < found.size(); ++row) {
     const std::string name(found.text(row, 0));
     const auto report = [&](const std::string& what) { problems.push_back(absl::StrCat(table.name, ".", name, what)); };

@@ -10,6 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "consolidation/cell.h"
+#include "consolidation/connector.h"
+#include "consolidation/mapping.h"
 #include "consolidation/plan.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
@@ -23,6 +25,16 @@ namespace {
 
 using daybook::Position;
 using daybook::store::EventView;
+
+// Finds the sources that have only the name $1, or only the prefix $2. One without rows is forgotten, so that a
+// mistyped prefix can be corrected.
+constexpr char kConflictsSql[] = R"(
+WITH unused AS (
+  DELETE FROM daybook_tables.sources s WHERE (name = $1) <> (prefix = $2) AND NOT EXISTS (
+    SELECT FROM (SELECT name FROM daybook_tables.keys UNION ALL SELECT name FROM daybook_tables.waiting) r
+    WHERE r.name > '["' || s.name || '",' AND r.name < '["' || s.name || '"-') RETURNING name)
+SELECT name || ':' || prefix FROM daybook_tables.sources
+WHERE (name = $1) <> (prefix = $2) AND name NOT IN (TABLE unused))";
 
 // Two logs that capture the same source can have the same event ids, but not the same times.
 absl::StatusOr<std::string> Identify(const EventView& event) {
@@ -98,6 +110,11 @@ absl::StatusOr<Session> Session::Open(daybook::app::Engine& engine, const v1::Pl
   if (!lock.flag(0, 0))
     return absl::UnavailableError("another daybook-tables is writing to the destination. Stop one of them");
   Session session(std::move(database), engine.store());
+  DAYBOOK_ASSIGN_OR_RETURN(const auto captured, DatabaseOf(plan));
+  const std::string named =
+      daybook::SettingText("sources").value_or("") + "," + daybook::SettingText("instance").value_or("");
+  DAYBOOK_ASSIGN_OR_RETURN(session.sources_, ParseSources(captured, named));
+  DAYBOOK_RETURN_IF_ERROR(session.CheckNotASource());
   DAYBOOK_ASSIGN_OR_RETURN(session.schema_, ReadSchema(session.database_, plan));
   DAYBOOK_RETURN_IF_ERROR(CheckWritable(session.database_, session.schema_));
   const std::string marker = engine.directory().path.empty() ? "" : engine.directory().path + "/destination";
@@ -109,6 +126,32 @@ absl::StatusOr<Session> Session::Open(daybook::app::Engine& engine, const v1::Pl
   }
   session.subscription_ = engine.store().Subscribe(Position(session.position() + 1));
   return session;
+}
+
+absl::Status Session::CheckNotASource() {
+  postgres::Array slots;
+  for (const auto& source : sources_) slots.Add(SlotName(source.prefix));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto found, database_.Query(R"(
+    SELECT slot_name FROM pg_replication_slots WHERE database = current_database() AND slot_name = ANY ($1))",
+                                                             {slots.text()}));
+  if (found.size() == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError("the destination is one of the sources: it has the replication slot " +
+                                       *found.value(0, 0) + ". Correct --into, or leave that source out of --sources");
+}
+
+absl::Status Session::RegisterSources() {
+  for (const auto& [name, prefix] : sources_) {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto known, database_.Query(kConflictsSql, {name, prefix}));
+    if (known.size() > 0) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("the destination has rows from ", *known.value(0, 0), ", which ", name, ":", prefix,
+                       " would duplicate or overwrite. Correct --sources. Only if the same database has a new topic "
+                       "prefix, update daybook_tables.sources"));
+    }
+    DAYBOOK_RETURN_IF_ERROR(database_.Execute(
+        "INSERT INTO daybook_tables.sources VALUES ($1, $2) ON CONFLICT (name) DO NOTHING", {name, prefix}));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Session::Resume(const v1::Plan& plan, const std::string& marker) {
@@ -126,7 +169,9 @@ absl::Status Session::Resume(const v1::Plan& plan, const std::string& marker) {
           token);
     }
     DAYBOOK_RETURN_IF_ERROR(CreateBookkeeping(database_));
-  } else {
+  }
+  DAYBOOK_RETURN_IF_ERROR(RegisterSources());
+  if (stored) {
     DAYBOOK_RETURN_IF_ERROR(CheckPrimaryKeys(stored->plan, plan));
     DAYBOOK_ASSIGN_OR_RETURN(const bool is_same_log, Contains(*log_, *stored));
     const std::string advice =
@@ -141,7 +186,9 @@ absl::Status Session::Resume(const v1::Plan& plan, const std::string& marker) {
     } else if (!is_same_log) {
       return absl::FailedPreconditionError(absl::StrCat(
           "the destination was written up to event ", stored->position,
-          ", which this log lacks. The data directory was restored or replaced; check --data_dir. ", advice));
+          ", which this log lacks. The data directory was restored or replaced; check --data_dir. ", advice,
+          ". Rows that a source has deleted meanwhile can remain. Delete the rows that verify lists as surplus from "
+          "the destination"));
     } else if (stored->position > 0 && TablesAndReferences(stored->plan) != TablesAndReferences(plan)) {
       return absl::FailedPreconditionError("the plan's tables or references have changed. " + advice);
     }
@@ -180,6 +227,13 @@ absl::StatusOr<bool> Session::ApplyEvents(absl::Duration timeout) {
   if (events.empty()) return false;
   Batch batch{database_, schema_};
   for (const EventView& event : events) DAYBOOK_RETURN_IF_ERROR(AddEvent(event, batch));
+  for (const Change& change : batch.changes) {
+    if (checkpoint_.sources.contains(change.source)) continue;
+    return absl::FailedPreconditionError("the log has rows from " + change.source +
+                                         ", which is not a source of this destination. Add it to --sources. If the "
+                                         "name was a mistake, use a new data directory");
+  }
+  DAYBOOK_RETURN_IF_ERROR(CheckNotASource());  // a connector can be created after the start
   DAYBOOK_RETURN_IF_ERROR(Begin());
   DAYBOOK_RETURN_IF_ERROR(batch.Apply());
   checkpoint_.position = events.back().position.value();

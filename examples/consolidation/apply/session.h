@@ -4,10 +4,12 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "consolidation/apply/batch.h"
 #include "consolidation/apply/destination.h"
 #include "daybook/app/engine.h"
+#include "daybook/capture/database.h"
 
 namespace tables::apply {
 
@@ -33,11 +35,14 @@ class Session {
  private:
   Session(Connection database, daybook::store::EventStore& log) : database_(std::move(database)), log_(&log) {}
   absl::Status Resume(const v1::Plan& plan, const std::string& marker);
+  absl::Status CheckNotASource();
+  absl::Status RegisterSources();
   absl::Status Begin();
   absl::Status AddEvent(const daybook::store::EventView& event, Batch& batch);
 
   Connection database_;
   daybook::store::EventStore* log_;
+  std::vector<daybook::capture::Source> sources_;
   Schema schema_;
   Checkpoint checkpoint_;
   v1::RowChanged parsed_;  // reused, to save allocations

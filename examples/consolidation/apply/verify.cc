@@ -5,6 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "consolidation/apply/apply.h"
 #include "consolidation/apply/batch.h"
@@ -17,14 +18,6 @@ namespace tables::apply {
 namespace {
 
 constexpr char kSnapshotSql[] = "SET row_security = off; BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SELECT";
-
-// Skips through the index, from each source to the next.
-constexpr char kSourcesSql[] = R"(
-WITH RECURSIVE firsts(name) AS (
-  SELECT min(name) FROM daybook_tables.keys UNION ALL
-  SELECT (SELECT min(name) FROM daybook_tables.keys WHERE name > '[' || (firsts.name::json -> 0)::text || '-')
-  FROM firsts WHERE name IS NOT NULL)
-SELECT name::json ->> 0 FROM firsts WHERE name IS NOT NULL)";
 
 // Passes a query's rows to `visit`, in batches whose size adapts to that of the rows.
 absl::Status Scan(Connection& database, const std::string& sql, const Values& parameters, std::size_t columns,
@@ -63,10 +56,8 @@ class Verifier {
   Verifier(Destination& destination, std::ostream& out) : destination_(destination), out_(out) {}
 
   absl::Status Check(std::map<std::string, Connection>& sources) {
-    DAYBOOK_ASSIGN_OR_RETURN(const auto known, destination_.database.Query(kSourcesSql));
-    for (int row = 0; row < known.size(); ++row) {
-      if (!sources.contains(*known.value(row, 0)))
-        out_ << "The source " << known.text(row, 0) << " is not in --from, and is not verified.\n";
+    for (const std::string& name : destination_.sources) {
+      if (!sources.contains(name)) out_ << "The source " << name << " is not in --from, and is not verified.\n";
     }
     for (const auto& [name, table] : destination_.schema) {
       owned_ = 0;
@@ -82,13 +73,20 @@ class Verifier {
       out_ << name << ": " << owned_ << " from these sources, " << std::max<std::int64_t>(others, 0)
            << " from elsewhere\n";
     }
+    if (counts_["kept"] > 0) out_ << "Deleted rows that a decision keeps: " << counts_["kept"] << ".\n";
     out_ << "Rows compared: " << compared_ << ". Altered: " << counts_["altered"] << ". Missing: " << counts_["missing"]
          << ". Surplus: " << counts_["surplus"] << "." << std::endl;
     if (differences_ == 0) return absl::OkStatus();
-    return absl::DataLossError(
-        "the destination differs from the sources. Let it catch up, and run daybook-tables collisions. To restore "
-        "altered and missing rows, restart with --reapply=" +
-        destination_.token);
+    std::string advice =
+        "the destination differs from the sources. First check that --from gives each name its own database. Then let "
+        "the destination catch up, and run daybook-tables collisions";
+    if (differences_ > counts_["surplus"])
+      advice += ". To restore altered and missing rows, restart with --reapply=" + destination_.token;
+    if (counts_["surplus"] > 0)
+      advice +=
+          ". Reapplying does not remove surplus rows. If they remain, delete them from the destination, children "
+          "first, by the key after \"which is\"";
+    return absl::DataLossError(advice);
   }
 
  private:
@@ -154,9 +152,14 @@ class Verifier {
       if (!originals[i].empty() || copies[i].empty()) continue;
       ++owned_;
       const std::string address = AddressOf(table, copies[i]);
-      DAYBOOK_ASSIGN_OR_RETURN(const auto shared, destination_.database.Query(
-                                                      "SELECT FROM daybook_tables.keys WHERE owner = $1", {address}));
+      DAYBOOK_ASSIGN_OR_RETURN(
+          const auto shared,
+          destination_.database.Query("SELECT name FROM daybook_tables.keys WHERE owner = $1", {address}));
       if (shared.size() == 0) Report("surplus", *mappings[i][0], ", which is " + Describe(address));
+      if (shared.size() == 0 || counts_["kept"]++ >= daybook::FlagValue(FLAGS_limit)) continue;
+      out_ << "kept: " << Describe(*mappings[i][0]) << ", which is " << Describe(address)
+           << ", is deleted in its source, but " << Describe(shared.text(0, 0)) << " is the same row. " << kKeptAdvice
+           << "\n";
     }
     return absl::OkStatus();
   }
@@ -206,6 +209,10 @@ absl::Status tables::Verify(const std::vector<std::string>& arguments, const std
   DAYBOOK_ASSIGN_OR_RETURN(auto destination, apply::Destination::Open());
   std::map<std::string, postgres::Connection> sources;
   for (const auto& [name, uri] : uris) {
+    if (!destination.sources.contains(name)) {
+      return absl::InvalidArgumentError("--from names an unknown source. The destination's sources are: " +
+                                        absl::StrJoin(destination.sources, ", "));
+    }
     auto source = postgres::Connection::Open(uri);
     if (!source.ok()) return daybook::Annotate(source.status(), "--from");
     DAYBOOK_RETURN_IF_ERROR(source->Execute(apply::kSnapshotSql));

@@ -2,6 +2,7 @@
 
 import re
 
+from stack.tables import uri
 from tests.system.consolidation.apply.case import ACCOUNTS, CLIENTS, ApplyCase
 
 
@@ -32,6 +33,20 @@ class DecisionsTest(ApplyCase):
         self.check("SELECT ref, name FROM client ORDER BY 1", ["a|ours", "b|ours", "b,2|new", "c|new"])
         self.apply("DELETE FROM client")
         self.check("SELECT ref, name FROM client ORDER BY 1", ["a|ours", "b|ours"])
+        self.assertEqual(self.merged("SELECT overrides FROM daybook_tables.decisions"), ["", ""])
+
+    def test_only_force_accepts_a_row_other_than_the_colliding_one(self):
+        self.create("CREATE TABLE tag (name text PRIMARY KEY)")
+        self.merged("INSERT INTO tag VALUES (''), ('a'), ('b')")
+        self.apply("INSERT INTO tag VALUES (''), ('a')", collision=2)
+        self.assertIn("collides with public.tag a", self.refusal("resolve", "eu", "tag", "a", "--same_as=b"))
+        self.assertIn("is now public.tag b", self.service.run("resolve", "eu", "tag", "a", "--same_as=b", "--force"))
+        self.assertIn("is now public.tag ''", self.service.run("resolve", "eu", "tag", "", '--same_as=[""]'))
+
+    def test_verify_refuses_an_unknown_source(self):
+        self.create(CLIENTS)
+        self.deliver([])
+        self.assertIn("sources are: eu", self.refusal("verify", f"--from=gb={uri(self.postgres, 'eu')}"))
 
     def test_children_follow_a_natural_key_instead_of_joining_a_stranger(self):
         self.create("""CREATE TABLE item (maker text, n int, code text UNIQUE, PRIMARY KEY (maker, n));
@@ -53,6 +68,8 @@ class DecisionsTest(ApplyCase):
         self.service.run("resolve", "eu", "client", "2", "--same_as=1")
         self.apply("DELETE FROM client WHERE id = 1", referenced=1)
         self.check("SELECT ref FROM client", ["a"])
+        self.assertRegex(self.verify().stdout, "kept: eu public.client 1,.*eu public.client 2.*Overwrite")
+        self.assertIn("Overwrite", self.service.run("collisions"))
         self.apply("DELETE FROM client")
         self.check("TABLE client", [])
 

@@ -2,6 +2,7 @@
 
 import re
 import shutil
+import socket
 
 from stack.base import wait_until
 from stack.tables import uri
@@ -28,6 +29,67 @@ class RecoveryTest(ApplyCase):
         refusal = self.refused_start()
         self.assertIn(cause, refusal)
         self.service.settings["reapply"] = re.findall(r"--reapply=(\w+)", refusal)[0]
+
+    def test_a_source_is_refused_as_the_destination(self):
+        self.addCleanup(self.merged, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
+        slot = "SELECT pg_create_logical_replication_slot('daybook_tables_tables_{}', 'pgoutput')"
+        self.source(slot.format("eu"))
+        self.merged(slot.format("merged"))
+        self.service.settings["into"] = uri(self.postgres, "eu")
+        self.assertIn("is one of the sources", self.refused_start())
+        self.assertEqual(self.source("SELECT to_regnamespace('daybook_tables')"), [""])
+        self.service.settings["into"] = uri(self.postgres, "merged")
+        self.apply(add("a"))
+        self.check(ACCOUNTS, ["a|a"])
+
+    def test_renamed_and_swapped_sources_are_refused(self):
+        self.deliver([])
+        self.merged("UPDATE daybook_tables.sources SET prefix = 'mistyped'")
+        self.apply(add("a"))
+        broker = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.service.settings |= {"instance": "", "kafka_brokers": f"127.0.0.1:{broker.getsockname()[1]}"}
+        for directory in (self.service.data, self.folder / "new"):
+            for sources in ("gb:tables-eu", "eu:tables-uk,uk:tables-eu"):
+                self.service.settings |= {"data_dir": directory, "sources": sources}
+                self.assertIn("has rows from eu:tables-eu", self.refused_start())
+            self.assertFalse((directory / "gateway-gb").exists())
+
+    def test_a_schema_without_the_list_of_sources_is_upgraded(self):
+        self.apply(add("a"))
+        self.service.stop()
+        self.merged("DROP TABLE daybook_tables.sources")
+        self.apply(add("b"))
+        self.assertEqual(self.merged("TABLE daybook_tables.sources"), ["eu|tables-eu"])
+        self.check(ACCOUNTS, ["a|a", "b|b"])
+
+    def test_rows_that_were_captured_under_another_name_are_not_written(self):
+        changes, settings = self.change(add("a")), self.service.settings
+        self.service.settings = settings | {"instance": "gb", "into": ""}
+        self.launch(changes)
+        self.service.wait()
+        self.service.settings = settings
+        self.launch(changes)
+        self.until(lambda: "the log has rows from gb" in self.service.readiness())
+        self.assertEqual(self.merged(ACCOUNTS), [])
+
+    def test_the_advice_removes_a_row_whose_deletion_a_new_log_lacks(self):
+        self.apply(add("a"))
+        self.service.settings["data_dir"] = self.folder / "new"
+        self.confirm("Delete the rows that verify lists as surplus")
+        self.apply("DELETE FROM client")
+        advice = self.verify().stderr
+        self.assertRegex(advice, "First check that --from.*delete them from the destination")
+        self.assertNotIn("--reapply", advice)
+        self.merged("DELETE FROM account WHERE id = 1; DELETE FROM client WHERE id = 1")
+        self.check(ACCOUNTS, [])
+
+    def test_a_restricted_user_is_told_what_it_needs(self):
+        self.deliver([])
+        self.merged("CREATE ROLE clerk LOGIN; ALTER TABLE client ENABLE ROW LEVEL SECURITY")
+        into = f"--into={uri(self.postgres, 'merged')}?user=clerk"
+        self.assertIn("GRANT", self.refusal("collisions", into))
+        self.merged("GRANT pg_read_all_data TO clerk")
+        self.assertIn("BYPASSRLS", self.refusal("collisions", into))
 
     def test_a_kill_or_a_lost_connection_before_the_commit_repeats_nothing(self):
         self.apply(add("a"))

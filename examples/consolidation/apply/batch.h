@@ -25,7 +25,7 @@ inline constexpr char kReferenced[] = "referenced";
 
 // What to do about a row that its source has deleted, but that another row is the same as.
 inline constexpr char kKeptAdvice[] =
-    "It keeps the deleted values. Overwrite them in the destination, or delete the other row in its source.";
+    "Its values are not removed. Overwrite personal data in the destination, or delete the other row in its source.";
 
 struct Wait {
   std::string reason = {};  // "" if the row does not wait

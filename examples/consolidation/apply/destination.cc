@@ -39,11 +39,11 @@ CREATE VIEW daybook_tables.key_map AS
     target::jsonb AS destination_key, state = 's' AS same_as
   FROM daybook_tables.keys WHERE state = 's' OR state = 'w' AND owner IS NULL)";
 
-// A schema that lacks this table gets it with the default prefixes. Another prefix is then refused, with advice.
+// A schema that lacks this table gets it without prefixes. The next start fills them in.
 constexpr char kSourcesSql[] = R"(
-CREATE TABLE daybook_tables.sources (name text PRIMARY KEY, prefix text NOT NULL UNIQUE DEFERRABLE);
-INSERT INTO daybook_tables.sources SELECT name, 'tables-' || name FROM (
-  SELECT name::json ->> 0 FROM daybook_tables.keys UNION SELECT name::json ->> 0 FROM daybook_tables.waiting) s(name))";
+CREATE TABLE daybook_tables.sources (name text PRIMARY KEY, prefix text UNIQUE DEFERRABLE);
+INSERT INTO daybook_tables.sources
+  SELECT name::json ->> 0 FROM daybook_tables.keys UNION SELECT name::json ->> 0 FROM daybook_tables.waiting)";
 
 // Statistics lag behind a load, and a scan for each batch would take quadratic time. Row security must fail rather
 // than hide a child. The keepalives release the locks of an instance whose machine has failed.
@@ -77,7 +77,10 @@ absl::StatusOr<std::optional<Checkpoint>> ReadCheckpoint(Connection& database) {
   if (row.size() != 1 || !google::protobuf::util::JsonStringToMessage(*row.value(0, 4), &plan).ok()) {
     return absl::FailedPreconditionError("daybook_tables.checkpoint is damaged. Restore the destination from a backup");
   }
-  if (table.is_null(0, 1)) DAYBOOK_RETURN_IF_ERROR(database.Execute(kSourcesSql));
+  if (table.is_null(0, 1)) {
+    const absl::Status added = database.Execute(kSourcesSql);
+    if (!added.ok()) return daybook::Annotate(added, "adding a table needs GRANT CREATE ON SCHEMA daybook_tables");
+  }
   DAYBOOK_ASSIGN_OR_RETURN(const auto names, database.Query("SELECT name FROM daybook_tables.sources"));
   std::set<std::string> sources;
   for (int i = 0; i < names.size(); ++i) sources.emplace(names.text(i, 0));

@@ -171,6 +171,13 @@ absl::Status CheckTable(Connection& database, const Table& table, const std::str
   }
   for (const std::size_t index : table.serials) {
     const Column& column = table.columns[index];
+    DAYBOOK_ASSIGN_OR_RETURN(const auto usable, database.Query(R"(
+      SELECT has_sequence_privilege($1, 'SELECT') AND has_sequence_privilege($1, 'USAGE, UPDATE'))",
+                                                               {column.sequence}));
+    if (!usable.flag(0, 0)) {
+      problems.push_back(column.sequence + " needs GRANT SELECT, USAGE");
+      continue;
+    }
     const std::string sql =
         absl::StrCat("SELECT format('SELECT setval(%L, %s)', seqrelid::regclass, top) FROM pg_sequence, (SELECT max(",
                      column.sql, ") top FROM ", table.sql, ") t, ", column.sequence,

@@ -132,9 +132,18 @@ absl::Status Session::CheckNotASource() {
   postgres::Array slots;
   for (const auto& source : sources_) slots.Add(SlotName(source.prefix));
   DAYBOOK_ASSIGN_OR_RETURN(const auto found, database_.Query(R"(
-    SELECT slot_name FROM pg_replication_slots WHERE database = current_database() AND slot_name = ANY ($1))",
+    SELECT min(slot_name::text) FILTER (WHERE slot_name = ANY ($1)),
+      count(*) > 0 AND NOT bool_or(starts_with(slot_name, 'daybook_tables_'))
+        AND EXISTS (SELECT FROM pg_publication WHERE pubname = 'daybook_tables')
+    FROM pg_replication_slots WHERE database = current_database())",
                                                              {slots.text()}));
-  if (found.size() == 0) return absl::OkStatus();
+  if (found.flag(0, 1)) {
+    return absl::FailedPreconditionError(
+        "the destination may be one of the sources: it has the publication daybook_tables, and only unknown "
+        "replication slots. Check --into. Then restore the connector's slot.name, or drop the publication if it is "
+        "unused");
+  }
+  if (found.is_null(0, 0)) return absl::OkStatus();
   return absl::FailedPreconditionError("the destination is one of the sources: it has the replication slot " +
                                        *found.value(0, 0) + ". Correct --into, or leave that source out of --sources");
 }
@@ -149,9 +158,14 @@ absl::Status Session::RegisterSources() {
                        "prefix, update daybook_tables.sources"));
     }
     DAYBOOK_RETURN_IF_ERROR(database_.Execute(
-        "INSERT INTO daybook_tables.sources VALUES ($1, $2) ON CONFLICT (name) DO NOTHING", {name, prefix}));
+        "INSERT INTO daybook_tables.sources VALUES ($1, $2) ON CONFLICT (name) DO UPDATE SET prefix = $2",
+        {name, prefix}));
   }
-  return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const auto absent,
+                           database_.Query("SELECT name FROM daybook_tables.sources WHERE prefix IS NULL"));
+  if (absent.size() == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError("the destination has rows from " + *absent.value(0, 0) +
+                                       ", but has not stored its prefix. Start once with the same --sources as before");
 }
 
 absl::Status Session::Resume(const v1::Plan& plan, const std::string& marker) {

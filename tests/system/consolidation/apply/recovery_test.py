@@ -42,6 +42,12 @@ class RecoveryTest(ApplyCase):
         self.apply(add("a"))
         self.check(ACCOUNTS, ["a|a"])
 
+    def test_a_source_with_a_renamed_slot_is_refused_as_the_destination(self):
+        self.addCleanup(self.merged, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
+        self.merged("CREATE PUBLICATION daybook_tables")
+        self.merged("SELECT pg_create_logical_replication_slot('renamed', 'pgoutput')")
+        self.assertIn("may be one of the sources", self.refused_start())
+
     def test_renamed_and_swapped_sources_are_refused(self):
         self.deliver([])
         self.merged("UPDATE daybook_tables.sources SET prefix = 'mistyped'")
@@ -58,6 +64,9 @@ class RecoveryTest(ApplyCase):
         self.apply(add("a"))
         self.service.stop()
         self.merged("DROP TABLE daybook_tables.sources")
+        self.service.settings["instance"] = "gb"
+        self.assertIn("Start once with the same --sources", self.refused_start())
+        self.service.settings["instance"] = "eu"
         self.apply(add("b"))
         self.assertEqual(self.merged("TABLE daybook_tables.sources"), ["eu|tables-eu"])
         self.check(ACCOUNTS, ["a|a", "b|b"])
@@ -90,6 +99,10 @@ class RecoveryTest(ApplyCase):
         self.assertIn("GRANT", self.refusal("collisions", into))
         self.merged("GRANT pg_read_all_data TO clerk")
         self.assertIn("BYPASSRLS", self.refusal("collisions", into))
+        self.merged("""ALTER ROLE clerk BYPASSRLS; REVOKE pg_read_all_data FROM clerk;
+                       GRANT USAGE ON SCHEMA public TO clerk; GRANT ALL ON ALL TABLES IN SCHEMA public TO clerk""")
+        self.service.settings["into"] = into.removeprefix("--into=")
+        self.assertIn("client_id_seq needs GRANT SELECT, USAGE", self.refused_start())
 
     def test_a_kill_or_a_lost_connection_before_the_commit_repeats_nothing(self):
         self.apply(add("a"))

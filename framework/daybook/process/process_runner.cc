@@ -1,14 +1,10 @@
 #include "daybook/process/process_runner.h"
 
 #include <algorithm>
-#include <array>
-#include <list>
-#include <map>
 #include <optional>
 #include <stop_token>
 #include <thread>
 
-#include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/check.h"
@@ -22,18 +18,11 @@
 #include "daybook/bus/command_record.h"
 #include "daybook/core/log_place.h"
 #include "daybook/process/internal/advance.h"
-#include "daybook/process/internal/agenda.h"
-#include "daybook/process/internal/call_desk.h"
-#include "daybook/process/internal/clock_watch.h"
-#include "daybook/process/internal/failure_report.h"
-#include "daybook/process/internal/inline_steps.h"
 #include "daybook/process/internal/list_news.h"
-#include "daybook/process/internal/own_processes.h"
 #include "daybook/process/internal/refusals.h"
-#include "daybook/process/internal/saga_machine.h"
+#include "daybook/process/internal/runner_impl.h"
 #include "daybook/process/internal/took_effect.h"
 #include "daybook/process/internal/trace_of.h"
-#include "daybook/process/internal/waker.h"
 #include "daybook/runtime/command_batch.h"
 #include "daybook/runtime/internal/follow_ups.h"
 #include "daybook/runtime/internal/state_copies.h"
@@ -41,7 +30,6 @@
 
 namespace daybook::process {
 
-using internal::Agenda;
 using internal::AnswerTo;
 using internal::IsTransient;
 using internal::RefusalOf;
@@ -51,7 +39,6 @@ using runtime::CommandOutcome;
 
 namespace {
 
-constexpr std::uint64_t kCountedAtMost = 10'000;
 constexpr absl::Duration kNobodyIsNewsAfter = absl::Seconds(10);  // a service may say late who carries out its calls
 constexpr absl::Duration kArrivalTick = absl::Milliseconds(5);    // while it waits for events of other instances
 constexpr int kRowsAtOnce = 4096;                                 // of one list, before others have their turn
@@ -70,117 +57,6 @@ std::string ProcessOf(const TodoRow& row) {
 }
 
 }  // namespace
-
-struct ProcessRunner::Impl {
-  // What a process does at one time: it takes something, sends a command, or makes a call. A command that cannot be
-  // carried out does not keep a deadline from being reached.
-  enum class Side { kTakes, kSends, kCalls };
-  static constexpr std::size_t kSides = 3;
-
-  struct Turn {
-    TodoRow row;                 // what is being done, or will be tried again
-    std::list<TodoRow> waiting;  // behind it
-    int failures = 0;            // in a row
-    bool is_logged = false;      // one of these failures
-    bool is_busy = false;
-    bool is_cancelled = false;                          // a call that was cancelled while in flight
-    std::optional<daybook::internal::Backoff> backoff;  // of a call with a retry policy
-  };
-  using Turns = StringMap<Turn>;  // by the process's key; calls by that of their row
-
-  struct Kind {
-    std::string category;
-    Calls calls = Calls::kNone;
-    Take take;
-    std::optional<projection::ReadModel> model;
-    std::optional<Agenda> agenda;
-    std::shared_ptr<internal::InlineSteps> inline_steps;  // null: they are off
-    runtime::internal::StateCopies copies;                // for call handlers
-    internal::FailureReport report;
-    // The runner's thread only.
-    int begun = 0;  // as the agenda
-    std::array<Turns, kSides> turns;
-    std::multimap<absl::Duration, std::pair<Side, std::string>> retries;
-    std::map<std::string, absl::Duration> unanswered;  // since when calls to this name wait for somebody to know it
-    StringMap<std::size_t> retried_calls;              // turns with a backoff, by the name that they call
-    // Under mu.
-    std::uint64_t held = 0;
-    std::string last_error;
-  };
-
-  // What something came to that others have done.
-  struct Result {
-    Kind* kind = nullptr;
-    Side side = Side::kTakes;
-    std::string turn;
-    absl::Status status;
-    std::optional<Input> answer;  // for the process
-    bool is_reported = false;     // the failure report has logged the status
-  };
-
-  Impl(runtime::Partition& p, const bus::CommandRouter& r, projection::ProjectionRunner& m, ProcessRunnerOptions o)
-      : partition(p), router(r), models(m), options(o), own(p), clock_watch(*o.clock) {}
-
-  // These are the thread's.
-  void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu);
-  absl::Duration Pause() const;
-  void Look(Kind& kind);
-  void BeginAnew(Kind& kind);
-  void TakeResults() ABSL_LOCKS_EXCLUDED(mu);
-  void TakeResult(Result result);
-  void OfferCalls(Kind& kind);
-  // Gives what `next` has to its turns, as long as there is room.
-  template <class Next>
-  void OfferAll(Kind& kind, Side side, Next next);
-  void Offer(Kind& kind, Side side, std::string name, TodoRow row);
-  void Retry(Kind& kind);
-  // Behind the deadlines that wait, and before everything else.
-  void QueueFirst(Turn& turn, TodoRow row);
-  void TakeNext(Turn& turn);
-  static std::string ProcessOf(Side side, const std::string& name, const Turn& turn);
-  // Does the turn's row, if it is still there.
-  enum class Start { kDone, kLater, kGone };
-  Start Begin(Kind& kind, Side side, const std::string& name, Turn& turn);
-  Start Read(Kind& kind, Side side, const std::string& name, Turn& turn);
-  void Continue(Kind& kind, Side side, Turns::iterator turn);
-  void Fail(Kind& kind, Side side, const std::string& name, Turn& turn, const absl::Status& status,
-            bool is_reported = false);
-  void Forget(Kind& kind, const Turn& turn);
-  absl::Duration NextDelay(Kind& kind, Side side, Turn& turn, const absl::Status& status) const;
-  void GiveRow(Kind& kind, Side side, const std::string& name, Turn& turn);
-  void Give(Kind& kind, Side side, const std::string& name, Turn& turn, Input input);
-  void SendCommand(Kind& kind, const std::string& name, const Turn& turn);
-  void MakeCall(Kind& kind, const std::string& name, Turn& turn);
-  void NoteUnanswered(Kind& kind, const std::string& to) const;
-  bool IsFull() const ABSL_LOCKS_EXCLUDED(mu);
-  // Counts a command that is in flight until its Finish, and sees to it that not too many go together.
-  void Launch() ABSL_LOCKS_EXCLUDED(mu);
-
-  // From any thread.
-  void Return(Result result) ABSL_LOCKS_EXCLUDED(mu);
-  void Finish(Result result) ABSL_LOCKS_EXCLUDED(mu);
-  ProcessStatus StatusOf(const Kind& kind) const ABSL_LOCKS_EXCLUDED(mu);
-
-  runtime::Partition& partition;
-  const bus::CommandRouter& router;
-  projection::ProjectionRunner& models;
-  const ProcessRunnerOptions options;
-  internal::OwnProcesses own;
-  internal::ClockWatch clock_watch;
-  const std::shared_ptr<internal::Waker> waker = std::make_shared<internal::Waker>();
-  internal::CallDesk desk;
-  std::vector<std::unique_ptr<Kind>> kinds;  // fixed once it runs
-  // The thread's.
-  std::optional<runtime::CommandBatch> batch;
-  std::size_t batched = 0;
-  std::size_t waiting_bytes = 0;
-  bool is_ending = false;  // nothing new begins
-
-  mutable absl::Mutex mu;
-  std::vector<Result> results ABSL_GUARDED_BY(mu);
-  std::size_t in_flight ABSL_GUARDED_BY(mu) = 0;
-  std::jthread thread;  // last: it uses all of the above
-};
 
 ProcessRunner::ProcessRunner(runtime::Partition& partition, const bus::CommandRouter& router,
                              projection::ProjectionRunner& models, ProcessRunnerOptions options)
@@ -201,7 +77,7 @@ absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Call
   auto news = std::make_shared<internal::ListNews>(impl_->waker);
   DAYBOOK_RETURN_IF_ERROR(impl_->models.Follow(todo, news));
   kind->agenda.emplace(category, *kind->model, std::move(news), impl_->own, *impl_->options.clock,
-                       code.has_local_inputs ? Agenda::Order::kPerPartition : Agenda::Order::kCausal);
+                       code.has_local_inputs ? Impl::Agenda::Order::kPerPartition : Impl::Agenda::Order::kCausal);
   // Only a request tells the operations of the process's aggregate.
   const auto probe = runtime::internal::CaptureRequest(partition_, [&] { take("probe", {}, {}, nullptr); });
   kind->inline_steps = internal::InlineSteps::New(
@@ -312,8 +188,7 @@ void ProcessRunner::Impl::Continue(Kind& kind, Side side, Turns::iterator found)
 void ProcessRunner::Impl::Forget(Kind& kind, const Turn& turn) {
   if (turn.failures == 0) return;
   if (turn.backoff) --kind.retried_calls[std::string(internal::ReadCallee(turn.row.key))];
-  absl::MutexLock lock(&mu);
-  --kind.held;
+  kind.held.Release(turn.held_id);
 }
 
 absl::Duration ProcessRunner::Impl::NextDelay(Kind& kind, Side side, Turn& turn, const absl::Status& status) const {
@@ -332,12 +207,11 @@ absl::Duration ProcessRunner::Impl::NextDelay(Kind& kind, Side side, Turn& turn,
 void ProcessRunner::Impl::Fail(Kind& kind, Side side, const std::string& name, Turn& turn, const absl::Status& status,
                                bool is_reported) {
   turn.is_busy = false;
-  const bool is_new = turn.failures == 0;
+  turn.held_id = kind.held.Hold(turn.held_id, ProcessOf(side, name, turn), std::string(status.message()));
   kind.retries.emplace(options.clock->Monotonic() + NextDelay(kind, side, turn, status), std::pair(side, name));
   ++turn.failures;
   {
     absl::MutexLock lock(&mu);
-    if (is_new) ++kind.held;
     kind.last_error = std::string(status.message());
   }
   if (is_reported || turn.is_logged || absl::IsResourceExhausted(status) || absl::IsCancelled(status)) return;
@@ -411,6 +285,7 @@ void ProcessRunner::Impl::Look(Kind& kind) {
     Forget(kind, turn->second);
     calls.erase(turn);
   }
+  SkipRequestedBackoffs(kind);
   Retry(kind);
   const Timestamp now = options.clock->Now();
   OfferAll(kind, Side::kTakes, [&] { return kind.agenda->NextDeadline(now); });
@@ -655,45 +530,6 @@ void ProcessRunner::Impl::MakeCall(Kind& kind, const std::string& name, Turn& tu
                }
                Return(std::move(result));
              });
-}
-
-ProcessStatus ProcessRunner::Impl::StatusOf(const Kind& kind) const {
-  ProcessStatus status;
-  status.name = kind.category;
-  const auto count = [&](std::string_view prefix) {
-    const std::unique_ptr<store::KeyValueCursor> rows = kind.model->ScanPrefix(prefix);
-    std::uint64_t counted = 0;
-    while (counted < kCountedAtMost && rows->Next().value_or(false)) {
-      ++counted;
-      if (prefix == internal::kDeadlines && rows->key().ends_with(internal::kSagaStuck)) ++status.sagas_stuck;
-    }
-    return counted;
-  };
-  status.inputs = count(internal::kInputs);
-  status.commands = count(internal::kCommands);
-  status.calls = count(internal::kCalls);
-  status.deadlines = count(internal::kDeadlines);
-  status.not_taken = count(internal::kFailures);
-  status.clock_behind_seconds = clock_watch.behind_seconds();
-  absl::MutexLock lock(&mu);
-  status.calls_failed = kind.report.calls_failed();
-  status.calls_refused = kind.report.calls_refused();
-  status.commands_misrouted = kind.report.commands_misrouted();
-  status.held = kind.held;
-  status.last_error = kind.last_error;
-  return status;
-}
-
-std::vector<std::string> ProcessRunner::Names() const {
-  std::vector<std::string> all;
-  for (const auto& kind : impl_->kinds) all.push_back(kind->category);
-  return all;
-}
-
-std::vector<ProcessStatus> ProcessRunner::Status() const {
-  std::vector<ProcessStatus> all;
-  for (const auto& kind : impl_->kinds) all.push_back(impl_->StatusOf(*kind));
-  return all;
 }
 
 }  // namespace daybook::process

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -144,6 +145,10 @@ class ProcessRunner {
   std::vector<std::string> Names() const;
   // Counts the pending work. This is slow if the to-do lists are long.
   std::vector<ProcessStatus> Status() const;
+  // Returns the latest error of each instance of a process manager that waits for a retry here, by its key.
+  std::map<std::string, std::string> Failures(std::string_view category) const;
+  // Retries such an instance at the next tick, instead of after its backoff. Returns false if it is not one of them.
+  bool RetryNow(const StreamId& process);
 
  private:
   // The key of the stream that records where a process manager starts.

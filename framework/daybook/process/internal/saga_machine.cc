@@ -25,7 +25,6 @@ using v1::SagaState;
 
 namespace {
 
-constexpr std::string_view kSagaRetry = "daybook.saga.retry";
 constexpr std::string_view kSagaTimeout = "daybook.saga.timeout";
 constexpr std::chrono::seconds kSagaDelayMax = std::chrono::hours(1);
 

@@ -19,6 +19,8 @@ namespace daybook::process::internal {
 
 // The deadline at which a stuck saga tries again. Reactions cannot log, so the runner reports these deadlines.
 inline constexpr std::string_view kSagaStuck = "daybook.saga.stuck";
+// The deadline at which a saga repeats a call that has failed.
+inline constexpr std::string_view kSagaRetry = "daybook.saga.retry";
 // The prefix of a deadline that is due at once, and reports that OnFailure's command was rejected. The reason follows.
 inline constexpr std::string_view kSagaRejected = "daybook.saga.rejected/";
 

@@ -1,0 +1,147 @@
+#ifndef DAYBOOK_PROCESS_INTERNAL_RUNNER_IMPL_H_
+#define DAYBOOK_PROCESS_INTERNAL_RUNNER_IMPL_H_
+
+#include <array>
+#include <list>
+#include <map>
+#include <optional>
+#include <stop_token>
+#include <thread>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/backoff.h"
+#include "daybook/base/strings.h"
+#include "daybook/process/internal/agenda.h"
+#include "daybook/process/internal/call_desk.h"
+#include "daybook/process/internal/clock_watch.h"
+#include "daybook/process/internal/failure_report.h"
+#include "daybook/process/internal/held_work.h"
+#include "daybook/process/internal/inline_steps.h"
+#include "daybook/process/internal/own_processes.h"
+#include "daybook/process/internal/waker.h"
+#include "daybook/process/process_runner.h"
+#include "daybook/runtime/command_batch.h"
+#include "daybook/runtime/internal/state_copies.h"
+
+namespace daybook::process {
+
+struct ProcessRunner::Impl {
+  using Agenda = internal::Agenda;
+  using TodoRow = internal::TodoRow;
+
+  // What a process does at one time: it takes something, sends a command, or makes a call. A command that cannot be
+  // carried out does not keep a deadline from being reached.
+  enum class Side { kTakes, kSends, kCalls };
+  static constexpr std::size_t kSides = 3;
+
+  struct Turn {
+    TodoRow row;                 // what is being done, or will be tried again
+    std::list<TodoRow> waiting;  // behind it
+    std::uint64_t held_id = 0;   // in Kind::held
+    int failures = 0;            // in a row
+    bool is_logged = false;      // one of these failures
+    bool is_busy = false;
+    bool is_cancelled = false;                          // a call that was cancelled while in flight
+    std::optional<daybook::internal::Backoff> backoff;  // of a call with a retry policy
+  };
+  using Turns = StringMap<Turn>;  // by the process's key; calls by that of their row
+
+  struct Kind {
+    std::string category;
+    Calls calls = Calls::kNone;
+    Take take;
+    std::optional<projection::ReadModel> model;
+    std::optional<Agenda> agenda;
+    std::shared_ptr<internal::InlineSteps> inline_steps;  // null: they are off
+    runtime::internal::StateCopies copies;                // for call handlers
+    internal::FailureReport report;
+    internal::HeldWork held;
+    // The runner's thread only.
+    int begun = 0;  // as the agenda
+    std::array<Turns, kSides> turns;
+    std::multimap<absl::Duration, std::pair<Side, std::string>> retries;
+    std::map<std::string, absl::Duration> unanswered;  // since when calls to this name wait for somebody to know it
+    StringMap<std::size_t> retried_calls;              // turns with a backoff, by the name that they call
+    // Under mu.
+    std::string last_error;
+  };
+
+  // What something came to that others have done.
+  struct Result {
+    Kind* kind = nullptr;
+    Side side = Side::kTakes;
+    std::string turn;
+    absl::Status status;
+    std::optional<Input> answer;  // for the process
+    bool is_reported = false;     // the failure report has logged the status
+  };
+
+  Impl(runtime::Partition& p, const bus::CommandRouter& r, projection::ProjectionRunner& m, ProcessRunnerOptions o)
+      : partition(p), router(r), models(m), options(o), own(p), clock_watch(*o.clock) {}
+
+  // These are the thread's.
+  void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu);
+  absl::Duration Pause() const;
+  void Look(Kind& kind);
+  void BeginAnew(Kind& kind);
+  void TakeResults() ABSL_LOCKS_EXCLUDED(mu);
+  void TakeResult(Result result);
+  void OfferCalls(Kind& kind);
+  // Gives what `next` has to its turns, as long as there is room.
+  template <class Next>
+  void OfferAll(Kind& kind, Side side, Next next);
+  void Offer(Kind& kind, Side side, std::string name, TodoRow row);
+  void Retry(Kind& kind);
+  static void SkipRequestedBackoffs(Kind& kind);
+  // Behind the deadlines that wait, and before everything else.
+  void QueueFirst(Turn& turn, TodoRow row);
+  void TakeNext(Turn& turn);
+  static std::string ProcessOf(Side side, const std::string& name, const Turn& turn);
+  // Does the turn's row, if it is still there.
+  enum class Start { kDone, kLater, kGone };
+  Start Begin(Kind& kind, Side side, const std::string& name, Turn& turn);
+  Start Read(Kind& kind, Side side, const std::string& name, Turn& turn);
+  void Continue(Kind& kind, Side side, Turns::iterator turn);
+  void Fail(Kind& kind, Side side, const std::string& name, Turn& turn, const absl::Status& status,
+            bool is_reported = false);
+  static void Forget(Kind& kind, const Turn& turn);
+  absl::Duration NextDelay(Kind& kind, Side side, Turn& turn, const absl::Status& status) const;
+  void GiveRow(Kind& kind, Side side, const std::string& name, Turn& turn);
+  void Give(Kind& kind, Side side, const std::string& name, Turn& turn, Input input);
+  void SendCommand(Kind& kind, const std::string& name, const Turn& turn);
+  void MakeCall(Kind& kind, const std::string& name, Turn& turn);
+  void NoteUnanswered(Kind& kind, const std::string& to) const;
+  bool IsFull() const ABSL_LOCKS_EXCLUDED(mu);
+  // Counts a command that is in flight until its Finish, and sees to it that not too many go together.
+  void Launch() ABSL_LOCKS_EXCLUDED(mu);
+
+  // From any thread.
+  void Return(Result result) ABSL_LOCKS_EXCLUDED(mu);
+  void Finish(Result result) ABSL_LOCKS_EXCLUDED(mu);
+  ProcessStatus StatusOf(const Kind& kind) const ABSL_LOCKS_EXCLUDED(mu);
+
+  runtime::Partition& partition;
+  const bus::CommandRouter& router;
+  projection::ProjectionRunner& models;
+  const ProcessRunnerOptions options;
+  internal::OwnProcesses own;
+  internal::ClockWatch clock_watch;
+  const std::shared_ptr<internal::Waker> waker = std::make_shared<internal::Waker>();
+  internal::CallDesk desk;
+  std::vector<std::unique_ptr<Kind>> kinds;  // fixed once it runs
+  // The thread's.
+  std::optional<runtime::CommandBatch> batch;
+  std::size_t batched = 0;
+  std::size_t waiting_bytes = 0;
+  bool is_ending = false;  // nothing new begins
+
+  mutable absl::Mutex mu;
+  std::vector<Result> results ABSL_GUARDED_BY(mu);
+  std::size_t in_flight ABSL_GUARDED_BY(mu) = 0;
+  std::jthread thread;  // last: it uses all of the above
+};
+
+}  // namespace daybook::process
+
+#endif  // DAYBOOK_PROCESS_INTERNAL_RUNNER_IMPL_H_

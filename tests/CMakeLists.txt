@@ -12,6 +12,7 @@ if(NOT DAYBOOK_SANITIZE)  # about the schemas alone
   add_subdirectory(repo/schema_compat)
 endif()
 foreach(folder accounts archive beneficiary beneficiary-command beneficiary-gateway beneficiary-query beneficiary-switch
-        cluster consolidation deployments mistakes mongo_outbox parcels stack subscriptions transfers lake bench)
+        cluster console consolidation deployments mistakes mongo_outbox parcels stack subscriptions transfers lake
+        bench)
   add_subdirectory(system/${folder})
 endforeach()

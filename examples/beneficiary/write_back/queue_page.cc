@@ -16,6 +16,7 @@
 #include "beneficiary/write_back/html.h"
 #include "daybook/app/html_text.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/http/problem.h"
@@ -157,6 +158,8 @@ http::Response Sorry(const absl::Status& why) {
 }
 
 absl::StatusOr<http::Response> ResponseTo(const http::Request& request, const absl::Status& decided) {
+  daybook::Log(daybook::LogLevel::kInfo, "admin action requested",
+               {{"target", std::string(request.target())}, {"peer", std::string(request.peer())}});
   if (!decided.ok() && IsBrowser(request)) return Sorry(decided);
   DAYBOOK_RETURN_IF_ERROR(decided);
   if (!IsBrowser(request)) return http::Response(http::StatusCode::kOk, http::kJson, "{\"done\":true}\n");

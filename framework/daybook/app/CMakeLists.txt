@@ -24,10 +24,10 @@ daybook_module(app
           key_reuse.cc internal/assembly.cc
           internal/schema_check.cc internal/schema_version.cc internal/upcast_page.cc
           internal/command_gate.cc internal/status_registry.cc
-          app_every.cc schedule.cc ticks.cc internal/ticker.cc
+          app_every.cc schedule.cc ticks.cc internal/ticker.cc internal/console_routes.cc internal/model_rebuilds.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe
          daybook::process daybook::projection daybook::rocks daybook::runtime protobuf::libprotobuf
-  PRIVATE daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json)
+  PRIVATE daybook::console daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json)
 get_target_property(missing daybook_app DAYBOOK_MISSING)
 if(missing)
   return()

@@ -6,12 +6,12 @@
 #include "daybook/app/edges.h"
 #include "daybook/app/internal/access_checks.h"
 #include "daybook/app/internal/assembly.h"
+#include "daybook/app/internal/console_routes.h"
 #include "daybook/app/lag_board.h"
 #include "daybook/app/partition_metrics.h"
 #include "daybook/app/process_metrics.h"
 #include "daybook/app/read_model_status.h"
 #include "daybook/app/schemas.h"
-#include "daybook/app/state_page.h"
 #include "daybook/app/tracing.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -107,7 +107,6 @@ void Assembly::ExposeLog() const {
   }
   app::ExposeProcesses(engine->processes(), host.metrics());
   host.health().AddCheck("partition", [this] { return engine->CommandsReadiness(); });
-  app::AddStatePage(parts.aggregates, engine->store(), host.pages());
 }
 
 absl::Status Assembly::StartEdges() {
@@ -136,6 +135,7 @@ absl::Status Assembly::Start() {
   }
   DAYBOOK_RETURN_IF_ERROR(StartEngine(active));
   for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Start(*engine, host));
+  app::internal::AddConsoleRoutes(parts, *engine, host);
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.edges.admin_address));
   DAYBOOK_RETURN_IF_ERROR(StartEdges());
   for (const std::string& address : app::internal::OpenAddresses(parts, settings.edges)) {

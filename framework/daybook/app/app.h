@@ -89,9 +89,9 @@ class RunningApp {
 //     return app.Main(argc, argv);
 //   }
 //
-// The service listens for REST and gRPC, and describes its routes at /openapi.json. Its admin address serves /livez,
-// /readyz, /status, /metrics, /version and /log_level. Writes accept Idempotency-Key, If-Match, If-None-Match and
-// Prefer; reads accept Consistency-Token. docs/guides/http-and-grpc.md has the rules.
+// The service listens for REST and gRPC, and describes its routes at /openapi.json. Its admin address serves a
+// console, /livez, /readyz, /status, /metrics, /version and /log_level. Writes accept Idempotency-Key, If-Match,
+// If-None-Match and Prefer; reads accept Consistency-Token. docs/guides/http-and-grpc.md has the rules.
 //
 // In a path, {id} is the aggregate's key, and other variables are fields of the command. A POST without {id} creates an
 // aggregate with a new id. An `rpc` method in the messages' .proto file is served over gRPC if a route has its types.
@@ -258,6 +258,7 @@ App& App::Add(AggregateOptions options) {
   part.fold = app::internal::StateFoldOf<A>(options.upcasters);
   part.schemas = app::internal::SchemasOf(static_cast<const typename A::Event*>(nullptr));
   part.events = app::internal::EventPartsOf<A>(static_cast<const typename A::Event*>(nullptr));
+  part.command_types = app::internal::TypeNamesOf(static_cast<const typename A::Command*>(nullptr));
   part.public_types = app::internal::PublicTypesOf<A>();
   if constexpr (kHasTags<A>) part.tags = runtime::TaggedCategoryOf<A>(options.upcasters);
   part.placement = runtime::PlacementOf<A>();
@@ -283,6 +284,7 @@ App& App::Project() {
                                  codec::EventCodec<typename As::Event>(upcasters(As::kCategory))...);
                            },
                            {}});
+  (parts_.models.back().categories.emplace_back(As::kCategory), ...);
   if constexpr (projection::FoldingProjectionOf<P, As...>) {
     (parts_.models.back().folded.emplace_back(As::kCategory, &As::State::default_instance()), ...);
   }

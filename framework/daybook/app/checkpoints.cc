@@ -19,6 +19,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/json_text.h"
+#include "daybook/app/local_only.h"
 #include "daybook/app/status_json.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -194,9 +195,12 @@ Checkpoints::~Checkpoints() = default;
 
 void Checkpoints::AddPages(http::Router& router) {
   router.Add(http::Method::kPost, "/checkpoints",
-             [impl = impl_.get()](http::Request, http::Responder responder) { impl->Start(std::move(responder)); });
+             AdminAction([impl = impl_.get()](http::Request, http::Responder responder) {
+               impl->Start(std::move(responder));
+             }));
   router.Add(http::Method::kDelete, "/checkpoints/{name}",
-             http::Answering([impl = impl_.get()](const http::Request& request) { return impl->Remove(request); }));
+             AdminAction(http::Answering(
+                 [impl = impl_.get()](const http::Request& request) { return impl->Remove(request); })));
 }
 
 }  // namespace daybook::app

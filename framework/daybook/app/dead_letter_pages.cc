@@ -280,8 +280,10 @@ void DeadLetterPages::AddPages(http::Router& router) {
         return decide(boxes, request, decision);
       };
     };
-    router.Add(http::Method::kPost, absl::StrCat("/dead-letters/{id}:", ToAbsl(verb)), Behind(deciding(&DecideOne)));
-    router.Add(http::Method::kPost, absl::StrCat("/dead-letters:", ToAbsl(verb)), Behind(deciding(&DecideSeveral)));
+    router.Add(http::Method::kPost, absl::StrCat("/dead-letters/{id}:", ToAbsl(verb)),
+               AdminAction(Behind(deciding(&DecideOne))));
+    router.Add(http::Method::kPost, absl::StrCat("/dead-letters:", ToAbsl(verb)),
+               AdminAction(Behind(deciding(&DecideSeveral))));
   };
   add("resend", &Resending);
   add("discard", &Discarding);

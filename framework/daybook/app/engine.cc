@@ -12,6 +12,7 @@
 #include "daybook/app/internal/command_gate.h"
 #include "daybook/app/internal/model_check.h"
 #include "daybook/app/internal/model_lineage.h"
+#include "daybook/app/internal/model_rebuilds.h"
 #include "daybook/app/internal/row_schemas.h"
 #include "daybook/app/internal/schema_check.h"
 #include "daybook/app/internal/sealed_cursor.h"
@@ -169,6 +170,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
     engine->commanders_.push_back({aggregate.category, aggregate.open(*engine->partition_)});
     engine->commanders_.back().commander->AddTo(engine->router_);
   }
+  DAYBOOK_RETURN_IF_ERROR(internal::DropModelsToRebuild(*engine));
   projection::ProjectorOptions projector;
   projector.clock = options.clock;
   projector.on_shown = std::move(options.on_shown);

@@ -7,9 +7,11 @@
 #include "daybook/app/dead_letter_pages.h"
 #include "daybook/app/event_page.h"
 #include "daybook/app/internal/status_registry.h"
+#include "daybook/app/local_only.h"
 #include "daybook/app/tracing.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/console/internal/page.h"
 #include "daybook/observe/long_start.h"
 #include "daybook/observe/shutdown_signal.h"
 
@@ -25,13 +27,13 @@ void AddLogLevel(http::Router& router) {
   };
   router.Add(http::Method::kGet, "/log_level", http::Answering([shown](const http::Request&) { return shown(); }));
   router.Add(http::Method::kPut, "/log_level",
-             http::Answering([shown](const http::Request& request) -> absl::StatusOr<http::Response> {
+             AdminAction(http::Answering([shown](const http::Request& request) -> absl::StatusOr<http::Response> {
                const std::string name(absl::StripAsciiWhitespace(ToAbsl(request.body())));
                const std::optional<LogLevel> level = ParseLogLevel(name);
                if (!level) return absl::InvalidArgumentError("The body must be debug, info, warning or error.");
                SetLogLevel(*level);
                return shown();
-             }));
+             })));
 }
 
 }  // namespace
@@ -70,6 +72,7 @@ absl::Status Host::ServeAdmin(const std::string& address) {
   AddDeadLetterPages(dead_letters_, *this);
   AddLogLevel(pages_);
   if (!status_->empty()) http::AddPages(std::vector{status_->Page()}, pages_);
+  console::internal::AddConsole({build_.name, build_.version, "", console_pages_}, pages_);
   DAYBOOK_ASSIGN_OR_RETURN(admin_, AdminServer::Start(address, build_, health_, metrics_, std::move(pages_)));
   return absl::OkStatus();
 }

@@ -97,9 +97,13 @@ class Host {
 
   // Returns the router for additional admin endpoints. Add them before ServeAdmin.
   http::Router& pages() { return pages_; }
+  // Shows one of these pages, such as "/reminders", as a view of the console. Call it before ServeAdmin.
+  void AddConsolePage(std::string title, std::string path) {
+    console_pages_.emplace_back(std::move(title), std::move(path));
+  }
 
-  // Serves /livez, /readyz, /metrics, /version and pages(); "" disables the admin address. kFailedPrecondition: the
-  // address is in use.
+  // Serves the console, /livez, /readyz, /metrics, /version and pages(); "" disables the admin address.
+  // kFailedPrecondition: the address is in use.
   absl::Status ServeAdmin(const std::string& address);
   // Returns the admin address with the port that was actually bound; "-" if it is disabled.
   std::string admin_address() const;
@@ -117,6 +121,7 @@ class Host {
   observe::Metrics metrics_;
   observe::Health health_;
   http::Router pages_;
+  std::vector<std::pair<std::string, std::string>> console_pages_;
   std::unique_ptr<internal::StatusRegistry> status_;
   std::map<std::string, std::vector<std::function<absl::Status()>>> shared_checks_;
   std::vector<std::shared_ptr<void>> parts_;

@@ -14,8 +14,11 @@ namespace daybook::app {
 //
 //   router.Add(http::Method::kGet, "/state", LocalOnly(http::Answering(…)));
 
-// Wraps a handler so that it serves only programs on this machine. Other callers, including web pages, get 403.
+// Wraps a handler so that it serves only programs and the console on this machine. Other callers and sites get 403.
 http::Handler LocalOnly(http::Handler handler);
+
+// Wraps a handler that changes something. Each request is logged, and other sites get 403.
+http::Handler AdminAction(http::Handler handler);
 
 // Checks that a request is local. `peer` is the remote address. `host` and `origin` are request headers, or "" if
 // absent. kPermissionDenied gives the reason for a refusal.

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/app/json_text.h"
+#include "daybook/app/local_only.h"
 #include "daybook/app/status_json.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -108,16 +109,18 @@ absl::StatusOr<http::Response> RemoveVersion(ProjectionRunner& runner, const htt
 void AddModelPages(ProjectionRunner& runner, http::Router& router) {
   router.Add(http::Method::kGet, "/models",
              http::Answering([&runner](const http::Request&) { return Models(runner); }));
-  router.Add(http::Method::kPost, "/models/{model}:serve", [&runner](const http::Request& request, http::Responder r) {
-    ServeVersion(runner, request, std::move(r));
-  });
-  router.Add(http::Method::kDelete, "/models/{model}",
-             http::Answering([&runner](const http::Request& request) { return RemoveVersion(runner, request); }));
+  router.Add(http::Method::kPost, "/models/{model}:serve",
+             AdminAction([&runner](const http::Request& request, http::Responder r) {
+               ServeVersion(runner, request, std::move(r));
+             }));
+  router.Add(
+      http::Method::kDelete, "/models/{model}",
+      AdminAction(http::Answering([&runner](const http::Request& request) { return RemoveVersion(runner, request); })));
   router.Add(http::Method::kGet, "/models/{model}/parked",
              http::Answering([&runner](const http::Request& request) { return ParkedPage(runner, request); }));
-  router.Add(http::Method::kPost, "/models/{model}/parked:retry", Releasing(runner, Unpark::kRetry));
-  router.Add(http::Method::kPost, "/models/{model}/parked:skip", Releasing(runner, Unpark::kSkip));
-  router.Add(http::Method::kPost, "/models/{model}/parked:drop", Releasing(runner, Unpark::kDrop));
+  router.Add(http::Method::kPost, "/models/{model}/parked:retry", AdminAction(Releasing(runner, Unpark::kRetry)));
+  router.Add(http::Method::kPost, "/models/{model}/parked:skip", AdminAction(Releasing(runner, Unpark::kSkip)));
+  router.Add(http::Method::kPost, "/models/{model}/parked:drop", AdminAction(Releasing(runner, Unpark::kDrop)));
 }
 
 std::string DescribeParked(const ProjectionRunner& runner) {

@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/data_directory.h"
+#include "daybook/app/internal/console_routes.h"
 #include "daybook/app/internal/schema_check.h"
 #include "daybook/app/json_text.h"
 #include "daybook/app/local_only.h"
@@ -19,10 +20,10 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/envelope.h"
+#include "daybook/console/internal/source.h"
 #include "daybook/http/query.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/v1/process.pb.h"
-#include "daybook/v1/saga.pb.h"
 
 namespace daybook::app {
 
@@ -63,31 +64,15 @@ absl::StatusOr<const internal::StateFold*> FoldFor(const Wanted& wanted, const s
   return absl::NotFoundError(absl::StrCat("This service has no aggregate ", ToAbsl(wanted.stream.category()), "."));
 }
 
-// Returns null if the type is unknown or the bytes do not parse.
-boost::json::value DecodedMessage(std::string_view type, std::string_view bytes) {
-  boost::json::error_code error;
-  return boost::json::parse(JsonOfMessage(type, bytes).value_or("null"), error);
-}
-
-// Decodes a process manager's own state, and within it the data of a saga.
-boost::json::value DecodedInstanceState(const internal::Message& empty, const std::string& bytes) {
-  boost::json::value decoded = DecodedMessage(empty.GetTypeName(), bytes);
-  v1::SagaState saga;
-  if (empty.GetDescriptor() != v1::SagaState::descriptor() || !saga.ParseFromString(bytes)) return decoded;
-  for (const auto& [name, run] : {std::pair("run", &saga.run()), std::pair("next_run", &saga.next_run())}) {
-    boost::json::value data = DecodedMessage(run->data_type(), run->data());
-    if (!data.is_null()) decoded.at(name).at("data") = std::move(data);
-  }
-  return decoded;
-}
-
 void AppendState(const internal::StateFold& fold, const internal::Message& state, std::string& out) {
   AppendJson(state, out);
   const auto* const process = dynamic_cast<const v1::ProcessState*>(&state);
   if (process == nullptr || fold.instance_state == nullptr) return;
   out.pop_back();  // reopens the object
   absl::StrAppend(&out, ",\"decoded_state\":",
-                  boost::json::serialize(DecodedInstanceState(*fold.instance_state, process->state())), "}");
+                  boost::json::serialize(console::internal::DecodeInstance(
+                      &internal::DecodedMessage, fold.instance_state->GetTypeName(), process->state())),
+                  "}");
 }
 
 // `events` are those of the stream, from the first one on.

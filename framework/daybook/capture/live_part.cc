@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/local_only.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter.h"
@@ -88,11 +89,12 @@ void AddResyncPages(LiveGateway& live, http::Router& pages) {
     return http::Response(http::StatusCode::kOk, http::kJson, boost::json::serialize(body) + "\n");
   };
   pages.Add(http::Method::kGet, "/resync", http::Answering([progress](const http::Request&) { return progress(); }));
-  pages.Add(http::Method::kPost, "/resync", [&live, progress](const http::Request&, http::Responder responder) {
-    const absl::Status asked = live.Resend();
-    if (!asked.ok()) return responder.Send(asked);
-    responder.Send(progress());
-  });
+  pages.Add(http::Method::kPost, "/resync",
+            app::AdminAction([&live, progress](const http::Request&, http::Responder responder) {
+              const absl::Status asked = live.Resend();
+              if (!asked.ok()) return responder.Send(asked);
+              responder.Send(progress());
+            }));
 }
 
 }  // namespace

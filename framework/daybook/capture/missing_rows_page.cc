@@ -11,6 +11,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/app/local_only.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/capture/missing_rows.h"
@@ -75,15 +76,16 @@ void MissingRowsPage::AddPages(http::Router& router) {
                for (const LiveGatewayStatus::Instance& one : live_.status().instances) sources.push_back(JsonOf(one));
                return Json(json::object{{"sources", std::move(sources)}});
              }));
-  router.Add(http::Method::kPost, "/missing-rows:forget", [this](http::Request request, http::Responder responder) {
-    work_.Run(
-        [this, request = std::move(request), responder = std::move(responder)](const absl::Status& admitted) mutable {
-          if (!admitted.ok()) return responder.Send(admitted);
-          absl::StatusOr<http::Response> answer = Forget(request);
-          if (!answer.ok()) return responder.Send(answer.status());
-          responder.Send(*std::move(answer));
-        });
-  });
+  router.Add(http::Method::kPost, "/missing-rows:forget",
+             app::AdminAction([this](http::Request request, http::Responder responder) {
+               work_.Run([this, request = std::move(request),
+                          responder = std::move(responder)](const absl::Status& admitted) mutable {
+                 if (!admitted.ok()) return responder.Send(admitted);
+                 absl::StatusOr<http::Response> answer = Forget(request);
+                 if (!answer.ok()) return responder.Send(answer.status());
+                 responder.Send(*std::move(answer));
+               });
+             }));
 }
 
 }  // namespace daybook::capture

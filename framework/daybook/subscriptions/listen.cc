@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/engine.h"
+#include "daybook/app/local_only.h"
 #include "daybook/app/status_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
@@ -51,8 +52,9 @@ class ListenerExtension final : public app::Extension {
       return absl::FailedPreconditionError("it needs a replica of partition 0. Start the service without --copies");
     }
     Listener& listener = host.Keep(std::make_unique<Listener>(part_, std::move(connector), engine, host.metrics()));
-    host.pages().Add(http::Method::kPost, absl::StrCat("/listeners/", part_.name, ":resume"),
-                     http::Answering([&listener](const http::Request& r) { return ResumeListener(listener, r); }));
+    host.pages().Add(
+        http::Method::kPost, absl::StrCat("/listeners/", part_.name, ":resume"),
+        app::AdminAction(http::Answering([&listener](const http::Request& r) { return ResumeListener(listener, r); })));
     DAYBOOK_RETURN_IF_ERROR(Annotate(host.pages().status(), "each listener needs its own kName"));
     host.AddDeadLetters(listener.letters());
     host.health().AddNote(note, [&listener] { return listener.problem(); });

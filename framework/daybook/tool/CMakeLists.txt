@@ -29,11 +29,12 @@ add_library(daybook_tool_parts STATIC
   pause.cc pause.h plain_text.cc plain_text.h progress.cc progress.h project_names.cc project_names.h
   backup_history.cc backup_history.h promote_command.cc promote_command.h source_check.cc source_check.h
   resync_command.cc resync_command.h current_events.cc current_events.h erasures_command.cc erasures_command.h
+  console_command.cc console_command.h
   prune_missing_command.cc prune_missing_command.h state_command.cc state_command.h stored_models.cc stored_models.h
   subcommand.cc subcommand.h template_files.h text_table.cc text_table.h verify_command.cc verify_command.h)
 target_link_libraries(daybook_tool_parts PUBLIC daybook::base daybook::http daybook::proto daybook::rocks
-  PRIVATE daybook_warnings daybook::codec daybook::projection absl::cleanup absl::str_format Boost::json
-          protobuf::libprotobuf)
+  PRIVATE daybook_warnings daybook::codec daybook::console daybook::projection absl::cleanup absl::str_format
+          Boost::json protobuf::libprotobuf)
 target_compile_definitions(daybook_tool_parts PUBLIC
   DAYBOOK_VERSION="${PROJECT_VERSION}" DAYBOOK_CMAKE_DIR="${CMAKE_INSTALL_LIBDIR}/cmake/Daybook")
 

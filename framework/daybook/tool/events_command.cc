@@ -22,6 +22,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/codec/schema_compatibility.h"
+#include "daybook/console/internal/source.h"
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/arguments.h"
 #include "daybook/tool/current_events.h"
@@ -95,20 +96,9 @@ absl::StatusOr<EventSelection> SelectionOf(const Arguments& call) {
 
 boost::json::object JsonOf(const SelectedEvent& selected, const ShownEvent& one, boost::json::value message) {
   const auto& [partition, event, metadata] = selected;
-  boost::json::object shown = {{"partition", partition.value()},
-                               {"position", event.position.value()},
-                               {"stream", ReplaceInvalidUtf8(event.stream)},
-                               {"revision", event.revision.value()},
-                               {"type", one.type},
-                               {"recorded_at", FormatTimestamp(metadata.recorded_at)},
-                               {"event_id", codec::internal::PartIdOf(metadata.event_id, one.part).ToString()},
-                               {"command_id", metadata.command_id.ToString()},
-                               {"actor", metadata.actor},
-                               {"correlation_id", metadata.correlation_id},
-                               {"causation_id", metadata.causation_id},
-                               {"traceparent", metadata.traceparent}};
-  if (metadata.source_time) shown["source_time"] = FormatTimestamp(*metadata.source_time);
-  if (!metadata.source_change.empty()) shown["source_change"] = metadata.source_change;
+  boost::json::object shown = console::internal::EventJson(partition, event, metadata);
+  shown["type"] = one.type;
+  shown["event_id"] = codec::internal::PartIdOf(metadata.event_id, one.part).ToString();
   if (one.type != event.type) shown["stored_type"] = std::string(event.type);
   if (!one.note.empty()) shown["not_upcast"] = one.note;
   if (message.is_null()) shown["data"] = absl::Base64Escape(one.data);

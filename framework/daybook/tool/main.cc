@@ -3,6 +3,7 @@
 
 #include "daybook/base/log.h"
 #include "daybook/tool/backup_command.h"
+#include "daybook/tool/console_command.h"
 #include "daybook/tool/dead_letters_command.h"
 #include "daybook/tool/downgrade_command.h"
 #include "daybook/tool/erasures_command.h"
@@ -19,11 +20,11 @@
 
 int main(int argc, char** argv) {
   const daybook::tool::Subcommand subcommands[] = {
-      daybook::tool::NewCommand(),          daybook::tool::InspectCommand(), daybook::tool::EventsCommand(),
-      daybook::tool::StateCommand(),        daybook::tool::ModelsCommand(),  daybook::tool::DeadLettersCommand(),
-      daybook::tool::PruneMissingCommand(), daybook::tool::BackupCommand(),  daybook::tool::RestoreCommand(),
-      daybook::tool::PromoteCommand(),      daybook::tool::VerifyCommand(),  daybook::tool::DowngradeCommand(),
-      daybook::tool::ResyncCommand(),       daybook::tool::ErasuresCommand()};
+      daybook::tool::NewCommand(),          daybook::tool::InspectCommand(),  daybook::tool::EventsCommand(),
+      daybook::tool::StateCommand(),        daybook::tool::ModelsCommand(),   daybook::tool::DeadLettersCommand(),
+      daybook::tool::PruneMissingCommand(), daybook::tool::BackupCommand(),   daybook::tool::RestoreCommand(),
+      daybook::tool::PromoteCommand(),      daybook::tool::VerifyCommand(),   daybook::tool::DowngradeCommand(),
+      daybook::tool::ResyncCommand(),       daybook::tool::ErasuresCommand(), daybook::tool::ConsoleCommand()};
   daybook::SetLogLevel(daybook::LogLevel::kError);  // each command reports what it has found
   return daybook::tool::RunSubcommand(subcommands, {argv + 1, argv + argc}, std::cout, std::cerr);
 }

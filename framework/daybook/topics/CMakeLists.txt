@@ -14,7 +14,7 @@ daybook_module(topics
           kafka.cc internal/command_engine.cc internal/command_role.cc internal/forget_positions.cc
           internal/stage_status.cc internal/topic_settings.cc internal/topic_stages.cc
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store daybook::subscriptions
-  PRIVATE daybook::cluster daybook::cluster_data daybook::erasure daybook::forwarding daybook::rocks
+  PRIVATE daybook::console daybook::cluster daybook::cluster_data daybook::erasure daybook::forwarding daybook::rocks
           daybook::topic_source absl::synchronization Boost::json)
 # A program has the settings of the objects that it links. Each of these is an object of its own, so that a program can
 # have other settings under the same names.

@@ -14,10 +14,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/app/html_text.h"
 #include "daybook/app/json_text.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/strings.h"
+#include "daybook/console/internal/page.h"
 
 namespace daybook::topics {
 namespace {
@@ -89,94 +89,6 @@ std::string JsonOf(const ClusterView& view, const ClusterReport& report) {
                       absl::StrJoin(partitions, ","), "]}\n");
 }
 
-// --- HTML ------------------------------------------------------------------------------------------------------------
-
-// It needs no script and no other file, and loads itself again.
-constexpr char kHead[] = R"(<!doctype html>
-<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-<meta http-equiv="refresh" content="1"><meta name="color-scheme" content="light dark"><link rel="icon" href="data:,">
-<title>Cluster</title><style>
-:root { --ink: #1c2128; --soft: #667; --line: #d5d9e0; --page: #fff; --well: #0b7a5e; --wrong: #b3361e; }
-@media (prefers-color-scheme: dark) { :root { --ink: #e6e9ee; --soft: #9aa3b0; --line: #38404c; --page: #14181d;
-  --well: #2fb58e; --wrong: #f0806a; } }
-body { font: 15px/1.5 system-ui, sans-serif; color: var(--ink); background: var(--page); margin: 2rem auto;
-  max-width: 62rem; padding: 0 1rem; }
-h1 { font-size: 1.5rem; margin-bottom: 0; } h2 { font-size: 1.1rem; } .soft { color: var(--soft); }
-.summary { border-left: .3rem solid var(--well); padding: .4rem .8rem; font-size: 1.1rem; }
-.summary.wrong { border-color: var(--wrong); } td.wrong { color: var(--wrong); }
-.scroll { overflow-x: auto; } table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nums; }
-th, td { text-align: left; padding: .3rem .6rem; border-bottom: 1px solid var(--line); white-space: nowrap; }
-.number { text-align: right; } .here { font-weight: 600; } .copies table { width: auto; }
-@media (max-width: 45rem) {  /* each partition takes a few lines, which name its figures */
-  .partitions tr { display: block; border-bottom: 1px solid var(--line); padding: .4rem 0; }
-  .partitions tr:first-child { display: none; }
-  .partitions td { display: inline-block; border: 0; padding: 0 1rem 0 0; white-space: normal; }
-  .partitions td::before { content: attr(data-name) " "; color: var(--soft); font-weight: normal; } }
-</style></head><body>
-)";
-
-constexpr char kFoot[] = R"(
-<p class="soft">Lag: journal records that a replica has not applied. Void records: journal records ignored since this
-instance was started. A few are normal after a failover.</p></body></html>
-)";
-
-// A figure with its name, which narrow windows show beside it.
-std::string Cell(const char* name, const std::string& value, const char* style) {
-  return absl::StrCat("<td data-name=\"", name, "\" class=\"", style, "\">", app::EscapedHtml(value), "</td>");
-}
-
-std::string RowOf(const PartitionState& known, const ClusterReport::Partition& partition) {
-  const bool is_wrong = !known.health.ok() || !partition.has_owner;
-  const std::string owner = known.term.address.empty() ? "nobody" : known.term.address;
-  return absl::StrCat("<tr>", Cell("Partition", absl::StrCat(known.partition.value()), "number"),
-                      Cell("Leader", owner, known.is_owner ? "here" : ""),
-                      Cell("Epoch", absl::StrCat(known.term.epoch.value()), "number"),
-                      Cell("Replicas", absl::StrCat(partition.copies), "number"),
-                      Cell("Void records", absl::StrCat(partition.void_records), "number"),
-                      Cell("", partition.state, is_wrong ? "wrong" : ""), "</tr>\n");
-}
-
-// How far the copies of an instance are.
-std::string LagsOf(const std::string& address, const OtherCopies& copies, const ClusterView& view) {
-  std::string row = absl::StrCat("<tr><td>", app::EscapedHtml(address), "</td>");
-  for (const PartitionState& known : view.partitions) {
-    const CopyState* copy = Find(copies, known.partition);
-    if (copy != nullptr && copy->health.ok() && copy->kind == CopyState::Kind::kNone) {
-      row += "<td class=\"number\">none</td>";
-    } else if (copy != nullptr && copy->health.ok()) {
-      absl::StrAppend(&row, "<td class=\"number\">", copy->lag, "</td>");
-    } else {
-      absl::StrAppend(&row, "<td class=\"number wrong\">", copy == nullptr ? "?" : "stopped", "</td>");
-    }
-  }
-  return row + "</tr>\n";
-}
-
-std::string LagTable(const ClusterView& view) {
-  std::string table = "<h2>Replica lag</h2>\n<div class=\"scroll copies\"><table><tr><th>Partition</th>";
-  std::vector<CopyState> here;
-  for (const PartitionState& known : view.partitions) {
-    absl::StrAppend(&table, "<th class=\"number\">", known.partition.value(), "</th>");
-    here.push_back({known.copy.lag(), known.health, known.kind});
-  }
-  absl::StrAppend(&table, "</tr>\n", LagsOf(absl::StrCat(view.address, " (here)"), here, view));
-  for (const auto& [address, copies] : view.others) table += LagsOf(address, copies, view);
-  return table + "</table></div>\n";
-}
-
-std::string HtmlOf(const ClusterView& view, const ClusterReport& report) {
-  std::string page = absl::StrCat(
-      kHead, "<h1>Cluster</h1><p class=\"soft\">As the instance at ", app::EscapedHtml(view.address), " sees it</p>\n",
-      "<p role=\"status\" class=\"summary", report.is_well ? "" : " wrong", "\">", app::EscapedHtml(report.summary),
-      "</p>\n<div class=\"scroll partitions\"><table><tr><th class=\"number\">Partition</th><th>Leader</th>",
-      "<th class=\"number\">Epoch</th><th class=\"number\">Replicas</th><th class=\"number\">Void records</th>",
-      "<th>State</th></tr>\n");
-  for (std::size_t i = 0; i < view.partitions.size(); ++i) {
-    page += RowOf(view.partitions[i], report.partitions[i]);
-  }
-  return absl::StrCat(page, "</table></div>\n", LagTable(view), kFoot);
-}
-
 // --- Metrics ---------------------------------------------------------------------------------------------------------
 
 // Metrics are read one after the other, and each needs the whole view.
@@ -210,9 +122,9 @@ void AddClusterPage(ClusterLook look, http::Router& pages) {
               const ClusterView view = look();
               const ClusterReport report = ReportOn(view);
               const bool is_browser = request.Header("Accept").value_or("").find("text/html") != std::string_view::npos;
-              http::Response answer =
-                  is_browser ? http::Response(http::StatusCode::kOk, "text/html; charset=utf-8", HtmlOf(view, report))
-                             : http::Response(http::StatusCode::kOk, http::kJson, JsonOf(view, report));
+              http::Response answer = is_browser
+                                          ? console::internal::Page()
+                                          : http::Response(http::StatusCode::kOk, http::kJson, JsonOf(view, report));
               answer.AddHeader("Vary", "Accept").AddHeader("Cache-Control", "no-store");
               return answer;
             }));

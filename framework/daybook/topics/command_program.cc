@@ -9,6 +9,7 @@
 
 #include "daybook/app/host.h"
 #include "daybook/app/internal/assembly.h"
+#include "daybook/app/internal/console_routes.h"
 #include "daybook/app/partition_metrics.h"
 #include "daybook/app/schemas.h"
 #include "daybook/base/log.h"
@@ -101,6 +102,9 @@ absl::Status Start(const CommandSettings& settings, app::Host& host) {
   app::internal::ExposeStorage(engine, host);
   DAYBOOK_RETURN_IF_ERROR(erasure::internal::StartSweep(settings.sweep, engine, side.service.aggregates.parts,
                                                         side.outcome_retention, host));
+  app::internal::ServiceParts parts;
+  parts.aggregates = side.service.aggregates.parts;
+  app::internal::AddConsoleRoutes(parts, engine, host);
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.admin_address));
   Log(LogLevel::kInfo, "serving",
       {{"admin", host.admin_address()}, {"brokers", kafka.brokers}, {"data_dir", side.data_dir}});

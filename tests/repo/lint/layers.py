@@ -19,8 +19,12 @@ LAYERS = {
     "cluster": {"core", "base", "codec", "store", "runtime", "bus", "forwarding"},
     "http": {"core", "base"},
     "observe": {"base"},
+    "console": {"core", "base", "codec", "store", "projection", "process", "http"},
     # Joins what the edges may not join themselves into a whole service.
-    "app": {"core", "base", "codec", "store", "runtime", "projection", "bus", "process", "grpc", "http", "observe"},
+    "app": {
+        "core", "base", "codec", "store", "runtime", "projection", "bus", "process", "grpc", "http", "observe",
+        "console",
+    },
     "subscriptions": {
         "core", "base", "codec", "store", "cloudevents", "runtime", "bus", "grpc", "http", "observe", "app",
     },
@@ -29,11 +33,11 @@ LAYERS = {
     },
     "topics": {
         "core", "base", "store", "runtime", "bus", "forwarding", "cluster", "http", "observe", "app", "subscriptions",
-        "projection", "erasure",
+        "projection", "erasure", "console",
     },
     "capture": {"base", "store", "bus", "cdc", "http", "observe", "app", "erasure", "topics"},
     "testing": {"core", "base", "codec", "store", "bus"},
-    "tool": {"core", "base", "codec", "store", "projection", "http"},
+    "tool": {"core", "base", "codec", "store", "projection", "http", "console"},
 }
 
 # Internal headers that other modules of the framework may include too.
@@ -65,7 +69,8 @@ SHARED_INTERNAL = {
     "daybook/store/rocks/internal/directory_check.h", "daybook/app/internal/service_parts.h",
     "daybook/codec/internal/personal_data.h", "daybook/app/internal/data_copy.h",
     "daybook/store/rocks/internal/log_rewrite.h", "daybook/erasure/internal/start.h",
-    "daybook/process/internal/todo.h",
+    "daybook/process/internal/todo.h", "daybook/process/internal/advance.h", "daybook/process/internal/saga_machine.h",
+    "daybook/console/internal/page.h", "daybook/console/internal/source.h", "daybook/app/internal/console_routes.h",
 }
 
 # A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.
@@ -126,6 +131,7 @@ THIRD_PARTY = [
     (r"^boost/(?:json|url)(?:/|\.hpp)|^boost/system/", "Boost.JSON and URL",
      ["framework/daybook/base/log.cc", "framework/daybook/http/", "framework/daybook/observe/",
       "framework/daybook/app/", "framework/daybook/capture/", "framework/daybook/cdc/", "framework/daybook/bus/kafka/",
+      "framework/daybook/console/",
       "framework/daybook/tool/", "framework/daybook/topics/", "examples/archive/", "examples/consolidation/",
       EXAMPLE + "capture/", EXAMPLE + "read_models/", EXAMPLE + "api/", EXAMPLE + "screening/",
       EXAMPLE + "switch/", EXAMPLE + "write_back/", "examples/transfers/", "bench/", TESTS]),

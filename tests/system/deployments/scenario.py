@@ -89,6 +89,8 @@ class Scenario:
             self.check_rows(process)
         self.sign_up(OLD_MEMBERS)  # changes nothing, and the logs now end in events of the process manager
         self.check_events()
+        for process in self.deployment.instances:
+            self.check_console(process)
         self.erase(*FORGOTTEN)
         self.deployment.stop()
 
@@ -164,6 +166,17 @@ class Scenario:
         self.request(403, "GET /members/c2-ann", None, rights("c1"), process)
         self.request(403, "POST /members/c2-ann:pay", {"month": 99}, rights("c1") | {"Idempotency-Key": "99"}, process)
         self.request(403, "GET /events", None, rights("c1"), process)
+
+    def check_console(self, process: Process) -> None:
+        def events(query: str) -> Any:
+            return json.loads(web.ask(f"http://{process.admin}/console/{query}").body)["events"]
+
+        [old] = events("events?key=c1-ann&type=SignedUp")
+        check.assertEqual(old["read_as"][0]["event"]["email"], "ann@example.org")
+        for order in events("events?type=CardOrdered")[:3]:
+            tree = events(f"causes?event={order['partition']}:{order['position']}")
+            check.assertEqual({event["stream"].split("/")[1] for event in tree}, {order["stream"].split("/")[1]})
+            check.assertEqual(["parent" in event for event in tree[:2]], [False, True])
 
     def switch_read_model(self, process: Process) -> None:
         check.assertEqual({row["model_version"] for row in self.rows(process)}, {1})

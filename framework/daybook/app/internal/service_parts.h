@@ -112,6 +112,11 @@ std::vector<const google::protobuf::FileDescriptor*> SchemasOf(const std::varian
   return {Es::descriptor()->file()...};
 }
 
+template <class... Ms>
+std::vector<std::string> TypeNamesOf(const std::variant<Ms...>*) {
+  return {std::string(codec::TypeName<Ms>())...};
+}
+
 template <Aggregate A>
 StateFold StateFoldOf(codec::Upcasters upcasters) {
   using State = typename A::State;
@@ -140,6 +145,7 @@ struct AggregatePart {
   std::function<std::unique_ptr<Commander>(runtime::Partition&)> open;
   std::function<void(projection::ProjectionRunner&)> recognise;
   decltype(process::internal::StepCode::new_slots) process_inputs = nullptr;  // set if it is a process manager
+  std::vector<std::string> command_types = {};
 };
 
 struct CommandPart {
@@ -159,6 +165,7 @@ struct ModelPart {
   std::function<bool()> is_wanted;  // by the service's settings; empty = always
   std::string process = {};         // the category of the process manager whose to-do list it is; "" = none
   std::vector<std::pair<std::string, const Message*>> folded = {};  // the categories and states that it stores
+  std::vector<std::string> categories = {};                         // whose events it reads
 };
 
 struct ViewPart {

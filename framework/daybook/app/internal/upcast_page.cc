@@ -28,16 +28,9 @@ constexpr std::size_t kUpcastPageEventsMax = 1000;
 constexpr std::size_t kUpcastPageBytesMax = 4 << 20;
 
 absl::StatusOr<std::string> PartsJson(const AggregatePart& aggregate, const store::EventView& event) {
-  DAYBOOK_ASSIGN_OR_RETURN(auto parts, aggregate.upcasters.Apply(event.type, event.data));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto parts, Upcast(aggregate, event));
   std::vector<std::string> shown;
-  for (codec::Upcasters::Part& part : parts) {
-    if (const auto* const reshape = aggregate.upcasters.FindReshape(part.type)) {
-      const auto is_its_type = [&](const EventPart& one) { return one.type->GetTypeName() == part.type; };
-      const std::unique_ptr<Message> message(std::ranges::find_if(aggregate.events, is_its_type)->type->New());
-      DAYBOOK_RETURN_IF_ERROR(codec::ParseStrictly(part.data, *message));
-      DAYBOOK_RETURN_IF_ERROR(runtime::internal::GuardUserCode("Reshape", [&] { (*reshape)(*message); }));
-      part.data = codec::SerializeDeterministically(*message);
-    }
+  for (const codec::Upcasters::Part& part : parts) {
     shown.push_back(
         absl::StrCat("{\"type\":", QuotedJson(part.type), ",\"data\":\"", absl::Base64Escape(part.data), "\"}"));
   }
@@ -81,6 +74,21 @@ absl::StatusOr<http::Response> UpcastPage(Engine& engine, const http::Request& r
 }
 
 }  // namespace
+
+absl::StatusOr<std::vector<codec::Upcasters::Part>> Upcast(const AggregatePart& aggregate,
+                                                           const store::EventView& event) {
+  DAYBOOK_ASSIGN_OR_RETURN(auto parts, aggregate.upcasters.Apply(event.type, event.data));
+  for (codec::Upcasters::Part& part : parts) {
+    if (const auto* const reshape = aggregate.upcasters.FindReshape(part.type)) {
+      const auto is_its_type = [&](const EventPart& one) { return one.type->GetTypeName() == part.type; };
+      const std::unique_ptr<Message> message(std::ranges::find_if(aggregate.events, is_its_type)->type->New());
+      DAYBOOK_RETURN_IF_ERROR(codec::ParseStrictly(part.data, *message));
+      DAYBOOK_RETURN_IF_ERROR(runtime::internal::GuardUserCode("Reshape", [&] { (*reshape)(*message); }));
+      part.data = codec::SerializeDeterministically(*message);
+    }
+  }
+  return parts;
+}
 
 void AddUpcastPage(Engine& engine, http::Router& router) {
   router.Add(

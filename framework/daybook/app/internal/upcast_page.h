@@ -16,6 +16,10 @@ namespace daybook::app::internal {
 // Thread safety: the page from any thread. The engine outlives it.
 void AddUpcastPage(Engine& engine, http::Router& router);
 
+// Returns the events that a stored event is read as.
+absl::StatusOr<std::vector<codec::Upcasters::Part>> Upcast(const AggregatePart& aggregate,
+                                                           const store::EventView& event);
+
 }  // namespace daybook::app::internal
 
 #endif  // DAYBOOK_APP_INTERNAL_UPCAST_PAGE_H_

@@ -103,7 +103,8 @@ void AddErasurePages(Sweeper& sweeper, TrackedLog* log, app::Host& host) {
   };
   host.pages().Add(http::Method::kGet, "/erasures", app::LocalOnly(serve_report));
   host.pages().Add(http::Method::kGet, "/erasures/sweep", app::LocalOnly(http::Answering(show_sweep)));
-  host.pages().Add(http::Method::kPost, "/erasures/sweep", app::LocalOnly(http::Answering(request_sweep)));
+  host.pages().Add(http::Method::kPost, "/erasures/sweep",
+                   app::LocalOnly(app::AdminAction(http::Answering(request_sweep))));
 }
 
 }  // namespace daybook::erasure::internal

@@ -150,14 +150,8 @@ TEST_F(ClusterPageTest, ProgramsGetJson) {
                     HasSubstr("\"error\":null}]}")));
 }
 
-TEST_F(ClusterPageTest, BrowsersGetAPageThatShowsTextAsItIs) {
-  view_.health = view_.partitions[0].health = absl::DataLossError("<b> & more");
-  view_.others = {{kOther, OtherCopies({CopyState{.lag = 7, .health = {}}})}};
-  EXPECT_THAT(Ask("text/html,*/*;q=0.8"),
-              AllOf(StartsWith("text/html; charset=utf-8\n<!doctype html>"), HasSubstr("class=\"summary wrong\""),
-                    HasSubstr("&lt;b&gt; &amp; more"), Not(HasSubstr("<b>")),
-                    HasSubstr("<td data-name=\"Leader\" class=\"\">b:7000</td>"),
-                    HasSubstr("<td>b:7000</td><td class=\"number\">7</td><td class=\"number wrong\">?</td>")));
+TEST_F(ClusterPageTest, BrowsersGetTheConsole) {
+  EXPECT_THAT(Ask("text/html,*/*;q=0.8"), StartsWith("text/html; charset=utf-8\n<!doctype html>"));
 }
 
 TEST(ClusterMetricsTest, TheySayTheSameAsThePage) {

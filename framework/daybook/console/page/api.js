@@ -1,0 +1,38 @@
+// Requests to the admin address.
+
+let service = {name: "Console", routes: ["cluster"], pages: []};
+const has = (route) => service.routes.includes(route);
+
+function withQuery(path, parameters = {}) {
+  const pairs = Object.entries(parameters).filter(([, value]) => isPresent(value));
+  const query = pairs.map((pair) => pair.map(encodeURIComponent).join("=")).join("&");
+  return query ? `${path}?${query}` : path;
+}
+
+// Quotes the integers that a double would round.
+function parseJson(text) {
+  const isRounded = (token) => /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
+  const tokens = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+  return JSON.parse(text.replace(tokens, (token) => isRounded(token) ? `"${token}"` : token));
+}
+
+async function request(target, method = "GET", seconds = 120) {
+  try {
+    const response = await fetch(target, {method, cache: "no-store", signal: AbortSignal.timeout(seconds * 1000)});
+    return {status: response.status, text: await response.text()};
+  } catch {
+    throw new Error(method === "GET" ? "The service does not respond. Check that it is running."
+                                     : "There was no response. Check whether the action has taken effect.");
+  }
+}
+
+async function call(target, method, seconds) {
+  const {status, text} = await request(target, method, seconds);
+  if (status < 300) return parseJson(text);
+  const problem = text.startsWith("{") ? parseJson(text) : {};
+  const tunnel = status === 403 ? " From another machine, use an SSH tunnel or kubectl port-forward." : "";
+  throw Object.assign(new Error((problem.detail ?? problem.title ?? `The status is ${status}.`) + tunnel), {status});
+}
+
+const get = (path, parameters) => call(withQuery(path, parameters));
+const getIfServed = (path) => has(path) ? get(path) : null;

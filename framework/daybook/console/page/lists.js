@@ -1,0 +1,83 @@
+// The views Dead letters, Subscribers and Erasures.
+
+const letterPath = (id) => `dead-letters/${encodeURIComponent(id)}`;
+
+function letterActions(id) {
+  return [action("Resend", `${letterPath(id)}:resend`, `Resend the dead letter ${id}?`),
+          action("Discard", `${letterPath(id)}:discard`, `Discard the dead letter ${id}? It will never take effect.`)];
+}
+
+async function letterCard({id, plain}) {
+  const {key, headers, value, message} = await get(letterPath(id) + (plain ? "/plain" : ""));
+  return card(`Dead letter ${id}`, h("p", message), !plain && note("Letters and digits are masked."),
+    json({key, headers, value}),
+    h("div.row", letterActions(id),
+      action("Resend out of order", `${letterPath(id)}:resend?overtaken`,
+             `Resend ${id}, even if it undoes a later command for the same aggregate?`),
+      link(plain ? "Mask the values" : "Show the values", "dead-letters", {id, plain: !plain && 1})));
+}
+
+async function deadLettersView(parameters) {
+  const {id, after} = parameters;
+  const {letters, next, more} = await get("dead-letters", {after});
+  const rows = letters.map((letter) => [
+    link(letter.id, "dead-letters", {id: letter.id, after}, letter.id === id), time(letter.set_aside_at),
+    letter.kept_in,
+    [h("b", letter.error), h("p", letter.message)], h("div.row", letterActions(letter.id)),
+  ]);
+  const ifGone = (error) => error.status === 404 ? empty(`The dead letter ${id} is not pending.`) : failure(error);
+  return [
+    id && await letterCard(parameters).catch(ifGone),
+    card("Dead letters, oldest first",
+         table(["Id", "Time", "Stored in", "Reason", ""], rows, "There are no dead letters."),
+      next && link("Next page", "dead-letters", {after: next}), more && note("More appear once these are handled.")),
+  ];
+}
+
+async function subscribersView() {
+  const [metric, checks] = await Promise.all([readMetrics(), readChecks()]);
+  const named = metric("subscriber_lag_events").map((one) => [one.name, one.slice, number(one.value)]).sort();
+  const listeners = metric("listener_lag_seconds").map(({listener, value}) => [
+    listener, number(value), checks.find((check) => check.name === `listener_${listener}`)?.text,
+  ]).sort();
+  const published = metric("publisher_lag_events");
+  return [
+    card("Subscribers", note(`This instance has ${count(total(metric("subscribers")), "open subscription")}.`),
+      table(["Name", "Slice", "Lag in events"], named, "No subscriber has given its name since the start.")),
+    published.length > 0 && card("Kafka publisher", facts({"Lag in events": number(total(published))})),
+    listeners.length > 0 && card("Listeners to other services",
+                                 table(["Name", "Lag in seconds", "Problem"], listeners)),
+  ];
+}
+
+function erasureCards(report) {
+  const tones = {swept: "good", blocked: "bad"};
+  const rows = report.erasures.map((erasure) => [
+    streamLink(erasure.stream, erasure.revision), time(erasure.requested_at),
+    [chip(erasure.state, tones[erasure.state] ?? "warn"), h("p", erasure.reason)],
+    h("details", h("summary", count(erasure.copies.length, "place")),
+      erasure.copies.map((copy) => h("p", `${copy.place}: ${copy.until}`))),
+  ]);
+  const repeat = (text, streams) => streams.length > 0 && summary("bad", h("b", text), streams.join(", "));
+  return [
+    report.error && summary("bad", report.error),
+    repeat("A restore has undone these erasures. Repeat them: ", report.missing_streams),
+    repeat("These erased streams exist again. Erase them: ", report.recreated_streams),
+    card("Sweep", facts({
+      "Interval": report.sweep_interval ?? "off; set --erasure_sweep", "Pending erasures": number(report.pending),
+      "Running": report.activity, "Last": time(report.last_sweep_at), "Next": time(report.next_sweep_at),
+    }), report.sweep_interval &&
+      h("p", action("Sweep now", "erasures/sweep",
+                    "Remove the erased data from the files now? This cannot be undone."))),
+    card("Erasures", table(["Stream", "Requested", "State", "Copies remain until"], rows,
+                           report.has_log ? "There are no erasures." : "Only the service with the log lists erasures."),
+      report.has_more && note("There are more. Search by stream.")),
+    report.places.length > 0 && card("Places with copies",
+      table(["Place", "Retention", "Remedy"], report.places.map((one) => [one.place, one.lifetime, one.remedy]))),
+  ];
+}
+
+async function erasuresView({stream}) {
+  return [card("", form("erasures", {stream}, [["stream", "Stream", "account/7"]], "Search")),
+          await get("erasures", {stream}).then(erasureCards, failure)];
+}

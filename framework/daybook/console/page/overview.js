@@ -1,0 +1,116 @@
+// The views Overview, Cluster and Status.
+
+// Each is [metric, noun, predicate, next step, view], the most urgent first.
+const ALERTS = [
+  ["projection_stopped", "read model", "stopped", "See the cause.", "models"],
+  ["process_sagas_stuck", "saga", "stuck", "Fix the cause, and retry.", "processes"],
+  ["projection_parked_events", "event", "parked", "Repair the read model.", "models"],
+  ["dead_letters", "dead letter", "waiting", "Resend or discard.", "dead-letters"],
+  ["process_held", "process step", "being retried", "See the cause.", "processes"],
+  ["erasures_blocked", "erasure", "blocked", "See the cause.", "erasures"],
+  ["erasures_recreated", "erased stream", "in use again", "Repeat the erasure.", "erasures"],
+  ["erasure_failing", "erasure sweep", "failing", "See the cause.", "erasures"],
+  ["listener_problem", "listener", "failing", "See the cause.", "subscribers"],
+];
+
+async function readChecks() {
+  const lines = (await request("readyz?verbose")).text.matchAll(/^\[(.)\](.+?)(?: ok$|: (.*))/gm);
+  return [...lines].map(([, sign, name, text]) => ({name, text, tone: {"+": "good", "-": "bad", "!": "warn"}[sign]}));
+}
+
+function health(checks, metric, cluster) {
+  const failed = checks.find((check) => check.tone === "bad");
+  if (failed) return summary("bad", h("b", "The service is not ready. "), failed.text);
+  if (cluster && !cluster.well) return summary("bad", cluster.summary);
+  if (total(metric("data_dir_free_bytes")) < total(metric("data_dir_disk_bytes")) / 10) {
+    return summary("warn", h("b", "The disk is over 90% full. "), "Enlarge it.");
+  }
+  for (const [name, noun, predicate, step, view] of ALERTS) {
+    const value = total(metric(name));
+    const sentence = `${count(value, noun)} ${value === 1 ? "is" : "are"} ${predicate}. `;
+    if (value > 0) return summary("warn", h("b", sentence), link(step, view));
+  }
+  const noted = checks.find((check) => check.tone === "warn");
+  if (noted) return summary("warn", h("b", "The service is ready, with a warning. "), `${noted.name}: ${noted.text}`);
+  return summary("good", h("b", "The service is healthy. "), "There is nothing to do.");
+}
+
+function checksTable(checks) {
+  const words = {good: "passes", bad: "fails", warn: "warning"};
+  const rows = checks.map(({name, tone, text}) => [name, chip(words[tone], tone), text]);
+  return table(["Check", "Result", "Detail"], rows);
+}
+
+const leaderOf = (partition) => [partition.owner || chip("none", "bad"), partition.here && " (here)"];
+
+function partitionsTable(metric, cluster) {
+  const stopped = metric("partition_stopped").filter((one) => one.value > 0).map((one) => one.partition);
+  const rows = cluster?.partitions.map((one) => [one.partition, leaderOf(one), number(one.position), one.state]) ??
+    metric("store_durable_position").sort((a, b) => a.partition - b.partition).map(({partition, value}) => [
+      partition ?? 0, "this instance", number(value),
+      stopped.includes(partition) ? chip("stopped", "bad") : chip("running", "good"),
+    ]);
+  return table(["Partition", "Leader", "Events", "State"], rows, "This program stores no events.");
+}
+
+async function storedOverview() {
+  const log = await getIfServed("console/events");
+  const rows = log?.newest.split(",").map((end) => end.split(":").map(Number).map(number)) ?? [];
+  return [
+    summary("", h("b", "This is a read-only view of stored data. "), service.directory), log && partial(log),
+    card("Partitions", table(["Partition", "Events"], rows, "This directory has no log."),
+         facts({"Last event": time(log?.events[0]?.recorded_at)})),
+  ];
+}
+
+async function overviewView() {
+  if (service.directory) return storedOverview();
+  const [checks, metric, cluster] = await Promise.all([readChecks(), readMetrics(), getIfServed("cluster")]);
+  addSample(metric);
+  return [
+    health(checks, metric, cluster),
+    h("div.columns",
+      chart("Commands per second", [["errorRate", "rejected or failed", "bad"], ["rate", "all", "accent"]]),
+      chart("Request latency in ms", [["p50", "p50", "accent"], ["p99", "p99", "event"]]),
+      chart("Largest lag in events",
+            [["subscriberLag", "subscribers", "process"], ["modelLag", "read models", "good"]])),
+    h("div.columns", card("Partitions", partitionsTable(metric, cluster)), card("Readiness", checksTable(checks))),
+  ];
+}
+
+async function clusterView() {
+  const {address, partitions, ...cluster} = await get("cluster");
+  const lag = (replica) => {
+    if (!replica || replica.error) return chip(replica ? "stopped" : "unknown", "bad");
+    return replica.copy === "none" ? "none" : number(replica.lag);
+  };
+  const others = Object.keys(partitions[0]?.other_copies ?? {});
+  const voids = (partition) => Object.values(partition.void_records).reduce((sum, value) => sum + value, 0);
+  return [
+    summary(cluster.well ? "good" : "bad", cluster.summary),
+    card("Partitions",
+      table(["Partition", "Leader", "Epoch", "Replicas", "Void records", "State"],
+            partitions.map((one) => [one.partition, leaderOf(one), one.epoch, one.copies, voids(one), one.state])),
+      note("Void records were ignored since this instance started. A few are normal after a failover.")),
+    card("Replica lag in journal records",
+      table(["Partition", `${address} (here)`, ...others],
+            partitions.map((one) => [one.partition, lag(one), ...others.map((name) => lag(one.other_copies[name]))]))),
+  ];
+}
+
+// A list has one column for each item.
+function statusTable(section) {
+  const items = [section].flat();
+  const columns = items.map((item) => leaves(item));
+  const rows = [...new Set(columns.flatMap((column) => [...column.keys()]))].map((path) =>
+    [path, ...columns.map((column) => String(JSON.parse(column.get(path)?.replace(/^{}$/, "null") ?? "null") ?? ""))]);
+  return table(["Field", ...items.map((item) => item?.name ?? "Value")],
+               rows.filter(([path, ...values]) => path !== "name" && values.some(isPresent)), "It is empty.");
+}
+
+async function statusView() {
+  const sections = Object.entries(await get("status"));
+  const isNested = ([, value]) => value instanceof Object;
+  const general = ["General", Object.fromEntries(sections.filter((one) => !isNested(one)))];
+  return [general, ...sections.filter(isNested)].map(([name, value]) => card(name, statusTable(value)));
+}

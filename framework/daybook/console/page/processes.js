@@ -1,0 +1,61 @@
+// The view Processes.
+
+const isBackoff = (wait) => ["daybook.saga.stuck", "daybook.saga.retry"].includes(wait.deadline);
+
+function describeWait(wait) {
+  if (wait.call) return h("p", `the response to "${wait.call}"`);
+  if (wait.command) return h("p", `the outcome of ${shortName(wait.command)} to `, streamLink(wait.stream));
+  const name = wait.deadline === "daybook.saga.timeout" ? "the step's timeout" : `the deadline "${wait.deadline}"`;
+  return h("p", isBackoff(wait) ? "the next attempt" : name, " at ", time(wait.due_at));
+}
+
+function instanceRow({stream, status, state, waits_for: waits, failure: error}) {
+  const saga = state?.run?.data_type ? state : {};
+  const isFailing = Boolean(error) || waits.some(isBackoff);
+  const word = (saga.phase ?? status).replace(/^[A-Z]+_/, "").toLowerCase().replace("unspecified", "not started");
+  const retry = withQuery("console/processes:retry", {stream});
+  return [
+    [streamLink(stream), state && h("details", {"data-target": stream}, h("summary", "State"), json(state))],
+    [saga.stuck ? chip("stuck", "bad") : isFailing ? chip("retrying", "warn") : chip(word),
+     saga.pending && note(`${saga.pending.is_undo ? "undoing" : "step"} ${saga.pending.step}`)],
+    waits.length > 0 ? waits.map(describeWait) : status === "STATUS_RUNNING" && "an event",
+    [saga.stuck, error, saga.failure].filter(isPresent).map((text) => h("p", text)),
+    isFailing && action("Retry now", retry, `Retry ${stream} now? Its pending command or call is sent again.`),
+  ];
+}
+
+async function instancesCard(title, query, ifEmpty) {
+  const {instances, next} = await get("console/processes", query);
+  return card(title,
+    table(["Instance", "Status", "Waits for", "Problem", ""], instances.map(instanceRow),
+          next ? "None so far." : ifEmpty),
+    next && note("There may be more. ", link("Continue", "processes", {...query, cursor: next})));
+}
+
+async function processesView(parameters, memory) {
+  const [{processes}, metric] = await Promise.all([get("console/processes"), !service.directory && readMetrics()]);
+  if (processes.length === 0) return empty("No process manager runs here.");
+  const columns = Object.entries(!metric ? {} : {
+    "Stuck": "sagas_stuck", "Retrying": "held", "Pending events": "inputs_waiting", "Commands": "commands_waiting",
+    "Calls": "calls_waiting", "Deadlines": "deadlines",
+  });
+  const values = (process) =>
+    columns.map(([, name]) => total(metric(`process_${name}`).filter((one) => one.process === process)));
+  const name = memory.name ??=
+    parameters.name ?? processes.find((process) => values(process).slice(0, 2).some(Boolean)) ?? processes[0];
+  const rows = processes.map((process) => [
+    link(process, "processes", {name: process}, process === name),
+    ...values(process).map((value) => number(value) + (value === 10_000 ? "+" : "")),
+  ]);
+  const {cursor, failing} = parameters;
+  const key = parameters.key?.startsWith(`${name}/`) ? parameters.key.slice(name.length + 1) : parameters.key;
+  return [
+    card("Process managers", table(["Name", ...columns.map(([heading]) => heading)], rows),
+      form("processes", {name, key}, [["key", `Key of a ${name} instance`]], "Find"),
+      has("cluster") && note("Only the leader of a process's partition shows its failed calls and commands.")),
+    await Promise.all(key ? [instancesCard("Instance", {name, key})] : [
+      (failing || !cursor) && instancesCard("Stuck or retrying", {name, failing: 1, cursor}, "No instance is failing."),
+      !failing && instancesCard("Running", {name, cursor}, "No instance is running."),
+    ]),
+  ];
+}

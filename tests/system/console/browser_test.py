@@ -1,0 +1,138 @@
+"""An operator's tasks in headless Chromium, by keyboard."""
+
+import importlib
+import json
+import subprocess
+
+from examples.accounts.demo.partner import Faults
+from tests.system.console.case import MARKUP, TOOL, ConsoleCase
+
+chromium = importlib.import_module("tests.system.beneficiary-switch.browser")
+MAIN = "document.querySelector('main')"
+
+
+class BrowserTest(ConsoleCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.browser = chromium.Browser()
+        cls.addClassCleanup(cls.browser.close)
+
+    def open(self, fragment=""):
+        self.browser.new_page()
+        self.browser.open(self.url + fragment)
+
+    def see(self, *texts):
+        self.browser.wait_for(f"{MAIN}.ariaBusy === 'false' && "
+                              f"{json.dumps(texts)}.every(text => document.body.innerText.includes(text))")
+
+    def enter(self):
+        """Presses Enter, and waits until the page has noticed a new URL."""
+        self.browser.evaluate("window.seen = location.hash; onhashchange = () => seen = location.hash")
+        for kind in ("keyDown", "keyUp"):
+            self.browser.call("Input.dispatchKeyEvent", type=kind, key="Enter", text="\r", windowsVirtualKeyCode=13)
+        self.browser.wait_for("seen === location.hash")
+        self.see()
+
+    def press(self, text, within="main"):
+        self.browser.wait_for(f"""[...document.querySelectorAll("{within} :is(a, button, summary)")].some(one =>
+            one.textContent.startsWith({json.dumps(text)}) && (one.focus(), document.activeElement === one))""")
+        self.enter()
+
+    def act(self, label):
+        self.press(label)
+        self.press(label, "dialog")
+
+    def visit_every_view(self):
+        self.see()
+        titles = self.browser.evaluate("[...document.querySelectorAll('nav a')].map(one => one.textContent)")
+        for title in titles:
+            self.press(title, "nav")
+            self.assertIsNone(self.browser.evaluate(f"{MAIN}.querySelector('[role=alert], img, i')?.outerHTML"), title)
+            self.assertNotRegex(self.browser.evaluate(f"{MAIN}.innerText"), r"undefined|NaN|\[object")
+        self.assertEqual(self.browser.errors, [])
+        return titles
+
+    def test_a_transfer_is_followed_from_its_request_to_both_accounts(self):
+        self.start_transfers()
+        self.open("#/streams?type=prepared&tail=1")
+        self.see("No match so far")
+        key = self.fulfil(self.prepare())
+        self.see(key)
+        self.fulfil(self.prepare())
+        self.press("Streams", "nav")
+        self.browser.evaluate("document.querySelector('[name=key]').focus()")
+        self.browser.call("Input.insertText", text=f" {key.upper()} ")
+        self.enter()
+        self.see("Streams with this key")
+        self.press("Prepared")
+        self.see("Another input of the same process")
+        shared = self.browser.evaluate("location.hash")
+        for account, change in (("alpha", "position\t0\t250000"), ("beta", "position\t0\t-250000")):
+            self.open(shared)
+            self.press(f"account/{account}.USD #2")
+            self.see(key, "Changes in revision 2", change)
+        self.visit_every_view()
+
+    def test_a_stuck_saga_is_found_and_retried(self):
+        self.start_accounts("--erasure_sweep=24h")
+        stream = self.stick_saga()
+        self.open()
+        self.assertIn("Erasures", self.visit_every_view())
+        self.press("Overview", "nav")
+        self.see("1 saga is stuck")
+        self.press("Fix the cause")
+        self.press("State")
+        self.see(stream, "the undo of 'card' was refused", '"card_id": "card-1"')
+        self.partner.faults = Faults()
+        self.act("Retry now")
+        self.see("No instance is failing", "compensated")
+        self.assertEqual([record.cards for record in self.partner.records().values()], [[]])
+        self.service.wait_line(f'"origin":"{self.url[:-1]}"')
+        self.open(f"#/stream?name={stream.replace('provisioning', 'account')}&at=1")
+        self.see(MARKUP)
+        self.assertEqual(self.browser.evaluate("document.images.length"), 0)
+
+    def test_a_parked_event_is_repaired(self):
+        self.start_transfers()
+        self.park_event()
+        self.open()
+        self.see("1 event is parked")
+        self.press("Repair the read model")
+        self.see("the <i>audit</i> is broken")
+        self.press("Drop")
+        self.enter()  # Cancel has the focus
+        self.act("Retry")
+        self.see("0 events applied, 0 dropped, 1 still parked")
+        self.fault.unlink()
+        self.act("Retry")
+        self.see("1 event applied")
+        self.press("Overview", "nav")
+        self.see("The service is healthy")
+        self.service.stop()
+        self.see("The service does not respond")
+
+    def test_a_version_is_switched_and_a_program_keeps_its_own_page(self):
+        self.start_transfers()
+        self.until(lambda: self.model("audit.v1")["lag_events"] == 0)
+        self.service.stop()
+        self.start_transfers("--upgraded")
+        self.until(lambda: self.model("audit.v2")["lag_events"] == 0)
+        self.open("console#/models")
+        self.act("Switch to it")
+        self.until(lambda: self.model("audit.v2")["served"])
+        self.press("Closing", "nav")
+        self.browser.wait_for("frames[0].document.styleSheets.length")
+        self.browser.evaluate("frames[0].document.querySelector('button').click()")
+        self.press("Confirm", "dialog")
+        self.browser.wait_for("frames[0].document.body?.innerText === 'The day is closed.'")
+
+    def test_a_backup_is_shown_without_actions(self):
+        self.start_accounts()
+        self.stick_saga()
+        self.until(lambda: self.model("todo.provisioning")["lag_events"] == 0)
+        subprocess.run([TOOL, "backup", self.url[7:-1], self.folder / "backups"], check=True, capture_output=True)
+        self.start_stored(self.folder / "backups")
+        self.open("#/processes?name=provisioning")
+        self.see("read-only", "the undo of 'card' was refused")
+        self.assertFalse(self.browser.evaluate("!!document.querySelector('[data-question]')"))
+        self.assertEqual(self.visit_every_view(), ["Overview", "Map", "Streams", "Causes", "Processes", "Read models"])

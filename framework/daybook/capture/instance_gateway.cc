@@ -3,7 +3,9 @@
 #include <google/protobuf/util/json_util.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -55,7 +57,7 @@ class PrintingSink final : public cdc::CommandSink {
 }  // namespace
 
 struct InstanceGateway::Impl {
-  absl::Status IngestBatch(const cdc::RecordBatch& batch);
+  absl::Status IngestBatch(const cdc::RecordBatch& batch, const std::function<void()>& prefetch);
 
   Database::Mappings mappings;
   std::unique_ptr<cdc::Gateway> gateway;
@@ -89,14 +91,14 @@ absl::StatusOr<std::unique_ptr<InstanceGateway>> InstanceGateway::Open(InstanceG
   return std::unique_ptr<InstanceGateway>(new InstanceGateway(std::move(impl)));
 }
 
-absl::Status InstanceGateway::Impl::IngestBatch(const cdc::RecordBatch& batch) {
+absl::Status InstanceGateway::Impl::IngestBatch(const cdc::RecordBatch& batch, const std::function<void()>& prefetch) {
   for (const cdc::BadLine& bad : batch.bad_lines()) {
     Log(LogLevel::kWarning, "a line of the records file was dead-lettered",
         {{"error", std::string(bad.why.message())}});
     DAYBOOK_RETURN_IF_ERROR(gateway->SetAside(bad.raw, absl::StrCat("line ", bad.line), bad.why));
   }
   while (!cancelled.load()) {
-    absl::Status status = gateway->Ingest(batch.records());
+    absl::Status status = gateway->IngestAndPrefetch(batch.records(), prefetch);
     if (!absl::IsResourceExhausted(status)) return status;
     // The sink is slower than the file: wait for it.
     status = gateway->Drain(kDrainStep);
@@ -107,14 +109,21 @@ absl::Status InstanceGateway::Impl::IngestBatch(const cdc::RecordBatch& batch) {
 
 absl::Status InstanceGateway::IngestFile(const std::string& path, const Progress& progress) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<cdc::RecordFile> file, cdc::RecordFile::Open(path));
-  cdc::RecordBatch batch;
-  while (true) {
+  std::array<cdc::RecordBatch, 2> batches;
+  std::optional<absl::StatusOr<bool>> prefetched;  // the result of reading this turn's batch
+  for (std::size_t turn = 0;; turn = 1 - turn) {
     if (impl_->cancelled.load()) return absl::CancelledError("reading was stopped");
-    DAYBOOK_ASSIGN_OR_RETURN(const bool more, file->Read(kRecordsPerBatch, batch));
+    DAYBOOK_ASSIGN_OR_RETURN(const bool more, prefetched ? *prefetched : file->Read(kRecordsPerBatch, batches[turn]));
     if (!more) break;
+    prefetched.reset();
+    const cdc::RecordFileProgress read = file->progress();
+    const auto prefetch = [&] {
+      // A pipe has no size. It is not read ahead, because an error would have to wait for its writer.
+      if (!prefetched && read.bytes_total > 0) prefetched = file->Read(kRecordsPerBatch, batches[1 - turn]);
+    };
     impl_->gateway->NoteBehind();
-    DAYBOOK_RETURN_IF_ERROR(impl_->IngestBatch(batch));
-    if (progress) progress({file->progress(), impl_->gateway->counters()});
+    DAYBOOK_RETURN_IF_ERROR(impl_->IngestBatch(batches[turn], prefetch));
+    if (progress) progress({read, impl_->gateway->counters()});
   }
   return SendAll([&] {
     if (progress) progress({file->progress(), impl_->gateway->counters()});

@@ -3,7 +3,7 @@ daybook_module(cdc
           table_schema.h value.h
   SOURCES change_record.cc command_sink.cc connector_settings.cc gateway.cc gateway_apply.cc gateway_emit.cc
           gateway_incomplete.cc gateway_order.cc gateway_resend.cc gateway_share.cc gateway_snapshot.cc
-          internal/column_reader.cc internal/column_text.cc internal/frontier.cc
+          internal/column_reader.cc internal/column_text.cc internal/frontier.cc internal/batch_parser.cc
           internal/dead_letters.cc internal/likely_cause.cc internal/outbox.cc internal/recent_keys.cc
           internal/record_text.cc internal/row_store.cc internal/transactions.cc record_file.cc table_schema.cc
   PUBLIC daybook::base daybook::store absl::status absl::statusor absl::time

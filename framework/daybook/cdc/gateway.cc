@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/log.h"
@@ -224,8 +225,14 @@ std::string* Gateway::Impl::PositionOf(const Record& record) {
   return &position_key;
 }
 
+bool Gateway::Impl::IsRepeated(const Record& record) {
+  const auto position = positions.find(std::string_view(*PositionOf(record)));
+  return position != positions.end() && record.offset <= position->second.offset;
+}
+
 absl::Status Gateway::Impl::IngestBatch(std::span<const Record> records) {
-  for (const Record& record : records) {
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    const Record& record = records[i];
     ++count.records;
     const std::string& key = *PositionOf(record);
     auto position = positions.find(std::string_view(key));
@@ -238,7 +245,7 @@ absl::Status Gateway::Impl::IngestBatch(std::span<const Record> records) {
     time_before = place.timestamp_ms;
     place.offset = record.offset;
     place.timestamp_ms = record.timestamp_ms;
-    DAYBOOK_RETURN_IF_ERROR(Handle(record));
+    DAYBOOK_RETURN_IF_ERROR(Handle(record, parser.Take(i, change)));
     positions.insert_or_assign(key, place);
     positions_changed.insert(key);
   }
@@ -410,7 +417,9 @@ absl::StatusOr<std::unique_ptr<Gateway>> Gateway::Open(GatewayOptions options, s
   return std::unique_ptr<Gateway>(new Gateway(std::move(impl)));
 }
 
-absl::Status Gateway::Ingest(std::span<const Record> records) {
+absl::Status Gateway::Ingest(std::span<const Record> records) { return IngestAndPrefetch(records, nullptr); }
+
+absl::Status Gateway::IngestAndPrefetch(std::span<const Record> records, const std::function<void()>& prefetch) {
   Impl& g = *impl_;
   DAYBOOK_RETURN_IF_ERROR(g.failed);
   // A standby adds nothing, and what waits there leaves by reading on.
@@ -419,6 +428,12 @@ absl::Status Gateway::Ingest(std::span<const Record> records) {
   }
   g.now = g.options.clock->Monotonic();
   g.read_at = g.options.clock->Now();
+  for (; !records.empty() && g.IsRepeated(records.front()); records = records.subspan(1)) {  // they need no parsing
+    ++g.count.records;
+    ++g.count.skipped_by_offset;
+  }
+  g.parser.Begin(records, prefetch);
+  const absl::Cleanup end = [&g] { g.parser.End(); };
   // A record that stops the input leaves everything before it applied; any other error leaves memory ahead of the
   // store.
   const absl::Status ingested = g.IngestBatch(records);

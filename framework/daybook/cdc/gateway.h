@@ -211,6 +211,10 @@ class Gateway {
   // kFailedPrecondition: a captured table was truncated (rule R8); everything before that record is applied.
   absl::Status Ingest(std::span<const Record> records);
 
+  // The same. If the batch is large, another thread parses it, and then calls `prefetch` while it is being stored, so
+  // that the caller can read its next batch. That call ends before this one returns, and must not use the gateway.
+  absl::Status IngestAndPrefetch(std::span<const Record> records, const std::function<void()>& prefetch);
+
   // Emits what is due by the clock, publishes from the outbox, removes what was acknowledged. Call it at least every
   // quiet_period / 2 while there is no input. Never blocks on the sink.
   absl::Status Tick();

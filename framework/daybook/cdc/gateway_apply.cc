@@ -28,8 +28,7 @@ Gateway::Impl::Cause Gateway::Impl::CauseOf(const Change& c) const {
   return cause;
 }
 
-absl::Status Gateway::Impl::Handle(const Record& record) {
-  absl::Status parsed = parser.Parse(record, change);
+absl::Status Gateway::Impl::Handle(const Record& record, absl::Status parsed) {
   replayed = !options.replay_topic.empty() && record.topic == options.replay_topic;
   if (replayed) {
     ++count.replayed;
@@ -383,8 +382,7 @@ absl::Status Gateway::Impl::MarkAbove(int table, std::string_view key, const std
     }
     DAYBOOK_ASSIGN_OR_RETURN(const StoredRow* above, rows->Find(parent.table, parent_key));
     if (above == nullptr || !above->Visible()) continue;  // it marks its aggregates itself when it comes
-    const std::vector<Value> above_values = above->values;
-    DAYBOOK_RETURN_IF_ERROR(MarkAbove(parent.table, parent_key, above_values, cause));
+    DAYBOOK_RETURN_IF_ERROR(MarkAbove(parent.table, parent_key, above->values, cause));
   }
   if (shared) AddFanOut(table, key, cause);
   return absl::OkStatus();
@@ -498,8 +496,7 @@ absl::Status Gateway::Impl::RunFanOut(FanOut& work, std::size_t& budget, bool& f
       for (const std::string& key : keys) {
         DAYBOOK_ASSIGN_OR_RETURN(const StoredRow* row, rows->Find(parent.table, key));
         if (row == nullptr || !row->Visible()) continue;
-        const std::vector<Value> values = row->values;
-        DAYBOOK_RETURN_IF_ERROR(MarkAbove(parent.table, key, values, cause));
+        DAYBOOK_RETURN_IF_ERROR(MarkAbove(parent.table, key, row->values, cause));
       }
       if (keys.size() < wanted) break;
       work.after = keys.back();

@@ -17,6 +17,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/cdc/change_record.h"
 #include "daybook/cdc/gateway.h"
+#include "daybook/cdc/internal/batch_parser.h"
 #include "daybook/cdc/internal/dead_letters.h"
 #include "daybook/cdc/internal/frontier.h"
 #include "daybook/cdc/internal/outbox.h"
@@ -147,6 +148,7 @@ struct Gateway::Impl {
   absl::Status LoadAggregates();
 
   // gateway.cc
+  bool IsRepeated(const Record& record);
   absl::Status IngestBatch(std::span<const Record> records);
   absl::Status Commit();
   void AppendState(store::WriteBatch& batch);
@@ -157,7 +159,8 @@ struct Gateway::Impl {
   std::string* PositionOf(const Record& record);
 
   // gateway_apply.cc
-  absl::Status Handle(const Record& record);
+  // Applies `change`, which was parsed from the record with this result.
+  absl::Status Handle(const Record& record, absl::Status parsed);
   absl::Status ApplyRow(Change& change);
   absl::Status ApplyTombstone(const Record& record, const Change& change);
   absl::Status ApplyDelete(const Change& change, internal::StoredRow& row, const Cause& cause);
@@ -256,7 +259,7 @@ struct Gateway::Impl {
   store::TableId state_table;
   store::TableId aggregates_table;
   store::TableId outbox_table;
-  ChangeParser parser;
+  internal::BatchParser parser;
   internal::DeadLetters dead_letters;
   std::unique_ptr<internal::RowStore> rows;
   std::unique_ptr<internal::Transactions> transactions;

@@ -6,6 +6,7 @@
 #include <set>
 #include <sstream>
 
+#include "daybook/cdc/internal/batch_parser.h"
 #include "daybook/cdc/record_file.h"
 #include "daybook/cdc/tests/gateway_fixture.h"
 
@@ -406,6 +407,30 @@ TEST_F(GatewayRulesTest, TruncateStopsWithAnErrorAfterWhatCameBefore) {
   EXPECT_EQ(gateway_->Positions()[0].offset, before.offset);
   Open();
   EXPECT_EQ(Ingest({before, truncate}).code(), absl::StatusCode::kFailedPrecondition);
+}
+
+TEST_F(GatewayRulesTest, ABatchThatIsParsedInParallelKeepsRepeatsDeadLettersAndTruncatesInPlace) {
+  constexpr int kOwners = 2 * internal::BatchParser::kParallelRecordsMin;
+  std::vector<Record> records = {make_.Owner(1, "Ann", 1)};
+  EXPECT_THAT(Sent(records), ElementsAre("owner/1 Ann [] {}"));
+  std::vector<std::string> expected;
+  for (int id = 2; id < kOwners; ++id) {
+    const std::string name = "N" + std::to_string(id);
+    records.push_back(make_.Owner(id, name, id));
+    if (id == 100) records.back().value = "{";
+    if (id != 100) expected.push_back("owner/" + std::to_string(id) + " " + name + " [] {}");
+    if (id == 200) records.push_back(records.front());
+  }
+  const std::int64_t last_applied = records.back().offset;
+  records.push_back(make_.Make({.table = "owner", .operation = 't', .key = "", .lsn = kOwners}));
+  for (int id = kOwners; id < 2 * kOwners; ++id) records.push_back(make_.Owner(id, "Late", id));
+  int prefetches = 0;
+  EXPECT_TRUE(absl::IsFailedPrecondition(gateway_->IngestAndPrefetch(records, [&] { ++prefetches; })));
+  EXPECT_EQ(prefetches, 1);
+  EXPECT_EQ(Quiet(), expected);
+  EXPECT_EQ(counters().skipped_by_offset, 2u);
+  EXPECT_EQ(DeadLetters().size(), 1u);
+  EXPECT_EQ(gateway_->Positions()[0].offset, last_applied);
 }
 
 constexpr char kPlaceholder[] = "__debezium_unavailable_value";

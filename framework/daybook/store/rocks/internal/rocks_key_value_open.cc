@@ -1,4 +1,7 @@
 // Opening and closing a key-value store.
+#include <rocksdb/slice_transform.h>
+#include <rocksdb/version.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -16,6 +19,24 @@ namespace {
 
 constexpr std::string_view kFormatKey = "format";
 constexpr std::string_view kFormat = "daybook.key_value/1";
+
+// For each new or retuned table, RocksDB would write, sync and parse the options of all tables, while writers wait.
+// Nothing reads that file, and CommonOptions makes its errors harmless.
+class WithoutOptionsFiles final : public rocksdb::FileSystemWrapper {
+ public:
+  using FileSystemWrapper::FileSystemWrapper;
+
+  const char* Name() const override { return "daybook.WithoutOptionsFiles"; }
+  rocksdb::IOStatus NewWritableFile(const std::string& file, const rocksdb::FileOptions& options,
+                                    std::unique_ptr<rocksdb::FSWritableFile>* result,
+                                    rocksdb::IODebugContext* debug) override {
+    constexpr bool kIsOptional = ROCKSDB_MAJOR < 10;
+    if (kIsOptional && std::string_view(file).substr(file.rfind('/') + 1).starts_with("OPTIONS-")) {
+      return rocksdb::IOStatus::NotSupported("the options are not stored");
+    }
+    return target()->NewWritableFile(file, options, result, debug);
+  }
+};
 
 }  // namespace
 
@@ -48,10 +69,18 @@ absl::Status RocksKeyValue::OpenFiles(std::shared_ptr<rocksdb::FileSystem> file_
     }
     families.emplace_back(name, TableOptions());
   }
+  file_system = std::make_shared<WithoutOptionsFiles>(file_system);
   DAYBOOK_ASSIGN_OR_RETURN(opened_, OpenFamilies(options, std::move(file_system), path_, families));
   marker_.Start(opened_.db->GetLatestSequenceNumber());  // recovery has written everything to synced files
   AddTables();
   return absl::OkStatus();
+}
+
+rocksdb::ColumnFamilyOptions RocksKeyValue::TableOptions() const {
+  rocksdb::ColumnFamilyOptions options = OrderedFamily(cache_, 8 * 1024);
+  // Batches are sorted, so an insert searches from the previous key with the same first byte.
+  options.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewCappedPrefixTransform(1));
+  return options;
 }
 
 void RocksKeyValue::AddTables() {

@@ -236,7 +236,19 @@ class PageLogReader : public LogReader {
   explicit PageLogReader(const LogFamilies& families) : families_(families) {}
 
   absl::Status Read(Position from, Position to, const BatchLimits& limits, std::vector<EventView>& out) override {
-    LogPages pages(*families_.db, families_.events, ScanOptions(from, to));
+    // A subscriber that keeps up needs only the memtables, and so opens no iterator on any file.
+    rocksdb::ReadOptions memtables = Reading();
+    memtables.read_tier = rocksdb::kMemtableTier;
+    const std::size_t size_before = out.size();
+    if (ReadWith(memtables, from, to, limits, out).ok()) return absl::OkStatus();
+    out.resize(size_before);
+    return ReadWith(ScanOptions(from, to), from, to, limits, out);
+  }
+
+ private:
+  absl::Status ReadWith(const rocksdb::ReadOptions& options, Position from, Position to, const BatchLimits& limits,
+                        std::vector<EventView>& out) {
+    LogPages pages(*families_.db, families_.events, options);
     const std::string& path = families_.db->GetName();
     std::size_t used = 0;
     std::size_t bytes = 0;
@@ -255,7 +267,6 @@ class PageLogReader : public LogReader {
     return absl::OkStatus();
   }
 
- private:
   absl::StatusOr<PageReader> Copy(LogPages& pages, std::size_t slot) {
     if (slot == copies_.size()) copies_.push_back(std::make_unique<std::string>());
     copies_[slot]->assign(pages.bytes());

@@ -62,6 +62,10 @@ class InlineSteps::Listener final : public runtime::internal::EventListener {
   }
   void OnEvent(const StagedEvent& event, OpenChunk& chunk) override;
   bool CanWait(const runtime::internal::Request& request, OpenChunk& chunk) override;
+  // An instance knows by its own state which inputs and responses it has handled.
+  bool IgnoresStoredOutcome(const runtime::internal::Request& request) const override {
+    return request.ops == setup_.ops && request.options.actor == setup_.category;
+  }
 
   void LiftBarrier(const projection::ReadModel& list, const LogPlaces& stored) ABSL_LOCKS_EXCLUDED(mu_);
   void Stop() {

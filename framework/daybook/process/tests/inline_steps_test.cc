@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/process/tests/bank.h"
 #include "daybook/runtime/command_batch.h"
@@ -124,6 +125,28 @@ TEST_F(InlineStepsTest, AChainIsOneEventInTheCommitOfItsTrigger) {
   EXPECT_TRUE(step.deadlines().empty()) << "a later step has cancelled it";
   ASSERT_EQ(step.refused_size(), 1);
   EXPECT_EQ(step.refused(0).reason(), "OVERDRAWN");
+}
+
+TEST_F(InlineStepsTest, OfTheRunnersCommandsOnlyTheFirstOfAChunkAndThoseWithAnIdStoreAnOutcome) {
+  runtime::Executor<ProcessAggregate<Echo>> processes(bank_.partition());
+  std::vector<bool> is_stored;
+  const auto look_up = [&](const absl::StatusOr<runtime::CommandOutcome>& outcome) {
+    ASSERT_TRUE(outcome.ok());
+    is_stored.push_back(events_->FindOutcome(outcome->id, Timestamp())->has_value());
+  };
+  {
+    runtime::CommandOptions runner;
+    runner.actor = Echo::kCategory;
+    const runtime::CommandBatch batch(bank_.partition());
+    processes.Execute("ada", v1::ProcessCallAnswer(), runner, look_up);
+    processes.Execute("ada", v1::ProcessCallAnswer(), runner, look_up);
+    processes.Execute("ada", v1::ProcessCallAnswer(), {}, look_up);
+    bank_.accounts().Execute("ada", Deposit(1), runner, look_up);
+    runner.id = CommandId(NameBasedUuid(kUuidNamespaceDns, "forwarded"));
+    processes.Execute("ada", v1::ProcessCallAnswer(), runner, look_up);
+  }
+  bank_.Do("ada", Deposit(1));  // responses come in order
+  EXPECT_EQ(is_stored, (std::vector<bool>{true, false, true, true, true}));
 }
 
 TEST_F(InlineStepsTest, ACommandThatThrowsStaysWaitingAndSparesItsTrigger) {

@@ -123,7 +123,12 @@ absl::StatusOr<CommandOutcome> Decider::DecideOne(Request& request, Work& work) 
     DAYBOOK_ASSIGN_OR_RETURN(const CachedState* const guarded, FindState(request));
     DAYBOOK_RETURN_IF_ERROR(request.AskGuard(*guarded->state));
   }
+  bool needs_outcome = true;
   if (options.id == CommandId()) {
+    // Each batch keeps one outcome, from which replicas learn the leader's time.
+    needs_outcome = work.batch.outcomes.empty() || std::ranges::none_of(listeners_, [&](const auto& listener) {
+                      return listener->IgnoresStoredOutcome(request);
+                    });
     options.id = NewId();  // new: nothing to look up
   } else {
     DAYBOOK_ASSIGN_OR_RETURN(std::optional<CommandOutcome> earlier, FindEarlier(request));
@@ -144,7 +149,7 @@ absl::StatusOr<CommandOutcome> Decider::DecideOne(Request& request, Work& work) 
         "REVISION_MISMATCH");
   }
   absl::StatusOr<CommandOutcome> outcome = DecideOn(request, *state, work);
-  if (outcome.ok()) StageOutcome(request, *outcome, work);
+  if (outcome.ok() && needs_outcome) StageOutcome(request, *outcome, work);
   return outcome;
 }
 

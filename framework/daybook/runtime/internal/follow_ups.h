@@ -47,6 +47,8 @@ class EventListener {
   virtual void OnEvent(const StagedEvent& event, OpenChunk& chunk) = 0;
   // Returns whether nothing waits for the commit of this decided request. It may then share a later commit's fsync.
   virtual bool CanWait(const Request& request, OpenChunk& chunk) = 0;
+  // Returns whether the sender of this request, which came without an id, never looks up its outcome.
+  virtual bool IgnoresStoredOutcome(const Request& request) const = 0;
 };
 
 // A chunk whose submitted commands are decided, and which still takes follow-ups.

@@ -14,6 +14,7 @@ from stack.kafka_cluster import Cluster
 FIRST_RATE = 250  # transfers a second
 RATE_MOST = 16_000
 SHORTEST_SECONDS = 10.0  # of a measurement
+WARM_UP_SECONDS = 40.0
 
 
 def rise(measure: Callable[[int], Told]) -> list[Told]:
@@ -35,6 +36,8 @@ def measure(bench: Bench, instances: int, only_rate: int | None) -> list[Told]:
         say(f"starting a broker for {instances} instances")
         brokers.start()
         several = dataclasses.replace(alone, instances=instances, brokers=brokers)
+        say(f"warming up the broker's JIT compiler for {WARM_UP_SECONDS:.0f} s")
+        dataclasses.replace(several, seconds=WARM_UP_SECONDS).run(PROFILES[1], FIRST_RATE)  # many small commits
 
         def at(rate: int) -> Told:
             return {**several.measure(profile, rate), "alone_us": alone.run(profile, rate)["cpu_us"]}

@@ -77,7 +77,8 @@ class Trial:
 
     def finish(self, before: Usage, told: Told) -> Told:
         """Adds the CPU time to the load's result."""
-        self.services.await_read_models()
+        if not told["open"]:  # otherwise the service keeps retrying its calls, and the log keeps growing
+            self.services.await_read_models()
         return {**told, **self.usage().since(before, told["committed"] + told["aborted"])}
 
 

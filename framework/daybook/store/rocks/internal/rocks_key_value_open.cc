@@ -1,5 +1,4 @@
 // Opening and closing a key-value store.
-#include <rocksdb/slice_transform.h>
 #include <rocksdb/version.h>
 
 #include <algorithm>
@@ -74,13 +73,6 @@ absl::Status RocksKeyValue::OpenFiles(std::shared_ptr<rocksdb::FileSystem> file_
   marker_.Start(opened_.db->GetLatestSequenceNumber());  // recovery has written everything to synced files
   AddTables();
   return absl::OkStatus();
-}
-
-rocksdb::ColumnFamilyOptions RocksKeyValue::TableOptions() const {
-  rocksdb::ColumnFamilyOptions options = OrderedFamily(cache_, 8 * 1024);
-  // Batches are sorted, so an insert searches from the previous key with the same first byte.
-  options.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewCappedPrefixTransform(1));
-  return options;
 }
 
 void RocksKeyValue::AddTables() {

@@ -39,11 +39,14 @@ def refuses(text: str) -> Answer:
 
 
 LOST = refuses("Restore a backup")
-WITHOUT_JSON = {"new", "downgrade", "promote"}
+WITHOUT_JSON = {"new", "console", "downgrade", "promote"}
 
 ROWS = [
     Row("new {new}/my-service", *[works("my-service")] * 4),
     Row("inspect {data}", works("format 1"), works("format 2"), LOST, works("event log of partition")),
+    # It would serve until it is interrupted. The invalid port ends it after it has opened the data.
+    Row("console {data} --port=70000", Answer(2, "70000"), Answer(2, "has its own console"), LOST,
+        Answer(2, "has its own console")),
     Row("events {data} --first=1", works(" #1  "), works(" #1  "), LOST, works(" #1  ")),
     Row("events {data} --follow --first=1", refuses("give the service's --admin_address"), works(" #1  "),
         refuses("give the service's --admin_address"), works(" #1  ")),

@@ -111,9 +111,11 @@ def needed(build: pathlib.Path, selection: Selection) -> tuple[set[str], set[str
     labels, targets = {label for one in chosen for label in one.labels}, {one.target for one in chosen}
     outputs = outputs_of(build)
     for test in known:
-        labels.update(*(each["value"] for each in test["properties"] if each["name"] == "LABELS"))
+        properties = {each["name"]: each["value"] for each in test["properties"]}
+        labels.update(properties.get("LABELS", []))
+        paths = [path for variable in properties.get("ENVIRONMENT", []) for path in re.split("[=:]", variable)]
         # CTest leaves the command out if its program is not there. Then the test has the name of its target.
-        for argument in test.get("command", [str(build / test["name"])]):
+        for argument in test.get("command", [str(build / test["name"])]) + paths:
             targets.update(behind_argument(argument, build, outputs))
     return labels, targets
 

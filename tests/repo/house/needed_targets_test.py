@@ -89,6 +89,12 @@ class NeededTargetsTest(unittest.TestCase):
         self.assertEqual(self.needed("Package"), (["stack"], ["daybook_installable"]))
         self.assertEqual(self.needed("lint"), (["unit"], []))
 
+    def test_a_script_needs_the_programs_in_its_environment(self):
+        with (self.build / "CTestTestfile.cmake").open("a") as more:
+            more.write('add_test(Pair sh a.sh)\nset_tests_properties(Pair PROPERTIES LABELS system ENVIRONMENT '
+                       f'"SEED=1;PROGRAMS={self.build}/service/service:{self.build}/service/worker")\n')
+        self.assertEqual(self.needed("^Pair$"), (["system"], ["service/service", "service/worker"]))
+
     def test_a_program_that_is_a_test_and_not_built_has_the_tests_name(self):
         self.assertEqual(self.needed("broker"), (["stack"], ["broker_test"]))
 

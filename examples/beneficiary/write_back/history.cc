@@ -144,6 +144,7 @@ absl::StatusOr<http::Response> Show(daybook::app::Engine& engine, const http::Re
 
 absl::StatusOr<std::vector<Step>> HistoryOf(daybook::app::Engine& engine, std::string_view beneficiary,
                                             std::size_t limit) {
+  DAYBOOK_RETURN_IF_ERROR(engine.CheckReads());
   const auto& codec = engine.executor<Beneficiary>().codec();
   const auto events = engine.store().ReadStream(daybook::StreamId(Beneficiary::kCategory, beneficiary),
                                                 daybook::Revision(), daybook::store::Direction::kBackwards);

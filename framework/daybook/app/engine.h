@@ -173,7 +173,7 @@ class Engine {
   void ResumeReads() { reads_withheld_.store(false, std::memory_order_relaxed); }
   // Internal to the framework: counts the rewrites of stored events. Caches of past states are keyed by it.
   std::atomic<std::uint64_t>& rewrites() { return rewrites_; }
-  // Internal to the framework: returns OK, or kUnavailable (reason ERASURES_MISSING) while reads are withheld.
+  // Call it before you serve data from store(). kUnavailable (reason ERASURES_MISSING): reads are withheld.
   absl::Status CheckReads() const;
   // Internal to the framework: null without EngineOptions::is_gated, if the log is shared, and after a conflict().
   internal::CommandGate* gate() const { return command_gate_.get(); }

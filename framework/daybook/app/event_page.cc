@@ -16,6 +16,7 @@
 #include "daybook/app/status_json.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/console/internal/page.h"
 #include "daybook/http/query.h"
 #include "daybook/store/event_store.h"
 
@@ -62,8 +63,9 @@ absl::StatusOr<http::Response> EventPage(const std::vector<store::OpenStore>& st
 }  // namespace
 
 void AddEventPage(const std::vector<store::OpenStore>& stores, http::Router& router) {
-  router.Add(http::Method::kGet, "/events",
-             LocalOnly(http::Answering([stores](const http::Request& request) { return EventPage(stores, request); })));
+  console::internal::AddUnlessTaken(
+      router, http::Method::kGet, "/events",
+      LocalOnly(http::Answering([stores](const http::Request& request) { return EventPage(stores, request); })));
 }
 
 }  // namespace daybook::app

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/event_page.h"
 #include "daybook/app/internal/model_rebuilds.h"
 #include "daybook/app/internal/schema_version.h"
 #include "daybook/app/internal/upcast_page.h"
@@ -74,7 +75,8 @@ class ConsoleRoutes {
   ConsoleRoutes(ServiceParts parts, Engine& engine)
       : parts_(std::move(parts)), engine_(engine), source_(SourceOf(parts_, engine)) {}
 
-  void AddTo(http::Router& router) {
+  void AddTo(Host& host) {
+    http::Router& router = host.pages();
     AddUnlessTaken(router, http::Method::kGet, "/console/map", Queued([this](const http::Query&) { return Map(); }));
     if (engine_.has_external_events()) return;
     const auto add = [&](std::string_view path, auto read) {
@@ -93,9 +95,10 @@ class ConsoleRoutes {
                      const absl::Status started = Retry(request, responder);
                      if (!started.ok()) responder.Send(ForOperators(started));
                    })));
-    AddStatePage(parts_.aggregates, engine_.store(), state_page_);
-    AddUnlessTaken(router, http::Method::kGet, "/state",
-                   On(replays_, std::cref(state_page_.Find(http::Method::kGet, "/state").route->handler)));
+    AddStatePage(parts_.aggregates, engine_.store(), unchecked_);
+    AddEventPage(host.stores(), unchecked_);
+    AddUnlessTaken(router, http::Method::kGet, "/state", On(replays_, UnlessWithheld("/state")));
+    if (!host.stores().empty()) AddUnlessTaken(router, http::Method::kGet, "/events", UnlessWithheld("/events"));
     if (!engine_.directory().path.empty()) AddRebuildRoutes(parts_, engine_, router);
   }
 
@@ -111,6 +114,14 @@ class ConsoleRoutes {
             runtime::internal::GuardUserCode("a read", [&] { serve(std::move(request), std::move(responder)); });
         if (!ran.ok()) Log(LogLevel::kError, "an admin request has failed", {{"error", ran.ToString()}});
       });
+    };
+  }
+
+  std::function<void(http::Request, http::Responder)> UnlessWithheld(std::string_view path) {
+    return [this, route = unchecked_.Find(http::Method::kGet, path).route](http::Request request,
+                                                                           http::Responder responder) {
+      if (const absl::Status allowed = engine_.CheckReads(); !allowed.ok()) return responder.Send(allowed);
+      route->handler(std::move(request), std::move(responder));
     };
   }
 
@@ -185,7 +196,7 @@ class ConsoleRoutes {
   const ServiceParts parts_;
   Engine& engine_;
   const Source source_;
-  http::Router state_page_;
+  http::Router unchecked_;  // routes that do not check for missing erasures
   LongReads searches_{kConsoleQueueMax};
   LongReads replays_;
 };
@@ -198,7 +209,7 @@ boost::json::value DecodedMessage(std::string_view type, std::string_view bytes)
 }
 
 void AddConsoleRoutes(const ServiceParts& parts, Engine& engine, Host& host) {
-  host.Keep(std::make_unique<ConsoleRoutes>(parts, engine)).AddTo(host.pages());
+  host.Keep(std::make_unique<ConsoleRoutes>(parts, engine)).AddTo(host);
 }
 
 }  // namespace daybook::app::internal

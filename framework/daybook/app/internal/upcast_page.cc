@@ -59,6 +59,7 @@ absl::StatusOr<std::string> NextUpcasts(const std::vector<AggregatePart>& aggreg
 }
 
 absl::StatusOr<http::Response> UpcastPage(Engine& engine, const http::Request& request) {
+  DAYBOOK_RETURN_IF_ERROR(engine.CheckReads());
   DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
                            http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
   std::uint64_t partition = 0;

@@ -91,6 +91,7 @@ class WriteBackExtension final : public app::Extension {
     limits.time_limit = options_.request_timeout + absl::Seconds(5);  // the client's own limit comes first
     desk.Start(limits);
     write_back::AddQueuePages(desk.queue(), host.pages());
+    host.health().AddNote("write_back", [&desk] { return desk.queue().Problem(); });
     host.AddConsolePage("Write-back", "/write-back");
     write_back::AddHistoryPage(engine, host.pages());
     host.AtStop([&bos] { bos.Stop(); });

@@ -107,6 +107,13 @@ std::vector<Queue::Refused> Queue::GetRefused() {
   return all;
 }
 
+std::string Queue::Problem() {
+  const auto failing = std::ranges::count_if(GetWaiting(), [](const Waiting& one) { return !one.reason.empty(); });
+  const std::size_t refused = GetRefused().size();
+  if (failing == 0 && refused == 0) return "";
+  return absl::StrCat("BOS lacks changes (", failing, " failing, ", refused, " refused). See /write-back.");
+}
+
 void Queue::GiveUp(const std::string& beneficiary, std::uint64_t number) {
   Done done;
   {

@@ -74,6 +74,8 @@ class Queue {
   // The oldest first.
   std::vector<Waiting> GetWaiting();
   std::vector<Refused> GetRefused();
+  // Returns a warning for operators, or "" if no change has failed or was refused.
+  std::string Problem();
 
   // What a person sees: a decision counts for this only.
   std::string MarkOf(const Refused& refused) const { return processes_.mark_of(refused.beneficiary, refused.refusal); }

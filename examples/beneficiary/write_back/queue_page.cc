@@ -123,11 +123,11 @@ std::string ScopeNote(const Queue::Scope& scope) {
 
 std::string HtmlOf(const Queue& queue, const std::vector<Queue::Waiting>& waiting,
                    const std::vector<Queue::Refused>& refused) {
-  std::string page =
-      absl::StrCat(PageHead("Changes for BOS"), ScopeNote(queue.scope()), "<p>", waiting.size(),
-                   " beneficiaries have changes on their way to BOS", waiting.empty() ? "" : ", the oldest since ",
-                   waiting.empty() ? "" : TimeOf(waiting.front().since_us), ".</p>\n", FailuresOf(waiting),
-                   "<h2>Refused by BOS: ", refused.size(), "</h2>\n");
+  std::string page = absl::StrCat(PageHead("Changes for BOS"), ScopeNote(queue.scope()), "<p>", waiting.size(),
+                                  waiting.size() == 1 ? " beneficiary has" : " beneficiaries have",
+                                  " changes pending for BOS", waiting.empty() ? "" : ", the oldest since ",
+                                  waiting.empty() ? "" : TimeOf(waiting.front().since_us), ".</p>\n",
+                                  FailuresOf(waiting), "<h2>Refused by BOS: ", refused.size(), "</h2>\n");
   if (refused.empty()) return page + "<p>Nothing needs review.</p></body></html>\n";
   page += "<div class=\"scroll\"><table><tr><th>Beneficiary</th><th>Changed</th><th>Reason</th><th>Parts</th></tr>\n";
   for (std::size_t i = 0; i < std::min(refused.size(), kShownAtMost); ++i) page += RowOf(queue, refused[i]);

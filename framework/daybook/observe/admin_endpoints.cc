@@ -85,9 +85,11 @@ AdminAnswer AdminEndpoints::Readyz(std::string_view raw_query) const {
                     counts ? "\n" : " (excluded)\n");
     if (counts && !status.ok()) absl::StrAppend(&reasons, reasons.empty() ? "" : "; ", name, ": ", OneLine(status));
   }
-  for (const auto& [name, text] : health_.Notes()) absl::StrAppend(&lines, "[!]", name, ": ", OneLine(text), "\n");
   const int status = reasons.empty() ? 200 : 503;
-  if (query.verbose) return {status, kPlainText, lines + (reasons.empty() ? "ok\n" : "not ready\n")};
+  if (query.verbose) {
+    for (const auto& [name, text] : health_.Notes()) absl::StrAppend(&lines, "[!]", name, ": ", OneLine(text), "\n");
+    return {status, kPlainText, lines + (reasons.empty() ? "ok\n" : "not ready\n")};
+  }
   return {status, kPlainText, reasons.empty() ? "ok\n" : absl::StrCat("not ready: ", reasons, "\n")};
 }
 

@@ -80,6 +80,16 @@ TEST_F(QueueTest, AFailureIsTheChangesOwnIfBosTakesOthersMeanwhile) {
   EXPECT_EQ(queue_.GetWaiting().front().error, "500");
 }
 
+TEST_F(QueueTest, FailedAndRefusedChangesAreAProblem) {
+  queue_.NoteAsked("a", 1);
+  EXPECT_EQ(queue_.Problem(), "");
+  queue_.NoteFailed("a", "WRONG_STATUS", "");
+  EXPECT_EQ(queue_.Problem(), "BOS lacks changes (1 failing, 0 refused). See /write-back.");
+  queue_.NoteAnswered("a");
+  queue_.AddRefused("b", Refusal("INVALID"), Noting("b"));
+  EXPECT_EQ(queue_.Problem(), "BOS lacks changes (0 failing, 1 refused). See /write-back.");
+}
+
 TEST_F(QueueTest, EachParkedChangeIsRetriedOnce) {
   for (const char* const one : {"a", "b", "c"}) queue_.AddParked(one, v1::Parked(), Noting(one));
   EXPECT_EQ(queue_.Retry("b"), 1u);

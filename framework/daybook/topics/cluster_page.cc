@@ -76,7 +76,8 @@ std::string JsonOf(const PartitionState& known, const ClusterReport::Partition& 
                       ",\"lag\":", partition.lag, ",\"copy\":\"", NameOf(known.kind),
                       "\",\"copies\":", partition.copies, ",\"other_copies\":", JsonOf(view.others, known.partition),
                       ",\"void_records\":{", absl::StrJoin(voids, ","),
-                      "},\"state\":", app::QuotedJson(partition.state), ",\"error\":", JsonOf(known.health), "}");
+                      "},\"state\":", app::QuotedJson(partition.state),
+                      ",\"connected\":", JsonOf(known.copy.connection.ok()), ",\"error\":", JsonOf(known.health), "}");
 }
 
 std::string JsonOf(const ClusterView& view, const ClusterReport& report) {
@@ -84,9 +85,13 @@ std::string JsonOf(const ClusterView& view, const ClusterReport& report) {
   for (std::size_t i = 0; i < view.partitions.size(); ++i) {
     partitions.push_back(JsonOf(view.partitions[i], report.partitions[i], view));
   }
+  const auto append_lost = [](std::string* out, const auto& lost) {
+    absl::StrAppend(out, app::QuotedJson(lost.first), ":", app::QuotedJson(FormatTimestamp(lost.second)));
+  };
   return absl::StrCat("{\"address\":", app::QuotedJson(view.address), ",\"well\":", JsonOf(report.is_well),
-                      ",\"summary\":", app::QuotedJson(report.summary), ",\"partitions\":[",
-                      absl::StrJoin(partitions, ","), "]}\n");
+                      ",\"summary\":", app::QuotedJson(report.summary), ",\"lost\":{",
+                      absl::StrJoin(view.lost, ",", append_lost), "},\"partitions\":[", absl::StrJoin(partitions, ","),
+                      "]}\n");
 }
 
 // --- Metrics ---------------------------------------------------------------------------------------------------------

@@ -36,6 +36,7 @@ std::size_t CopiesOf(const PartitionState& known, const ClusterView& view) {
 
 std::string StateOf(const PartitionState& known, const Partition& partition) {
   if (!known.health.ok()) return "The local replica has stopped.";
+  if (!known.copy.connection.ok()) return "The local replica cannot reach Kafka.";
   if (known.term.epoch == WriterEpoch()) return "It has had no leader yet.";
   if (!partition.has_owner) return "Its leader does not respond.";
   if (known.kind == CopyState::Kind::kNone) {

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/cluster/instance.h"
+#include "daybook/core/timestamp.h"
 #include "daybook/forwarding/copy_state.h"
 
 namespace daybook::topics {
@@ -22,9 +23,10 @@ struct ClusterView {
   std::string address;  // where the others reach it
   absl::Status health;  // as cluster::Instance::health
   std::vector<cluster::PartitionState> partitions;
-  std::map<std::string, OtherCopies> others;  // by address; those that have not been asked yet are missing
-  absl::Status topic_health = {};             // as in cluster::Instance
-  std::size_t unused_partitions = 0;          // likewise
+  std::map<std::string, OtherCopies> others;   // by address; those that have not been asked yet are missing
+  absl::Status topic_health = {};              // as in cluster::Instance
+  std::size_t unused_partitions = 0;           // likewise
+  std::map<std::string, Timestamp> lost = {};  // the instances that stopped responding in the last hour, and when
 };
 
 // The same for operators.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/time/time.h"
+#include "daybook/base/clock.h"
 
 namespace daybook::topics {
 namespace {
@@ -21,7 +22,19 @@ ClusterView ClusterWatch::Look() const {
                       instance_.topic_health(), instance_.unused_partitions()};
   absl::MutexLock lock(&mu_);
   view.others = others_;
+  view.lost = lost_;
   return view;
+}
+
+void ClusterWatch::TrackLost(const std::map<std::string, OtherCopies>& responses) {
+  const Timestamp now = Clock::System().Now();
+  for (const auto& [address, previous] : others_) {
+    if (previous.ok()) lost_.emplace(address, now);
+  }
+  std::erase_if(lost_, [&](const auto& lost) {
+    const bool responds = responses.contains(lost.first) && responses.at(lost.first).ok();
+    return responds || absl::Microseconds(now.micros() - lost.second.micros()) > absl::Hours(1);
+  });
 }
 
 void ClusterWatch::Run(const std::stop_token& stop) {
@@ -30,6 +43,7 @@ void ClusterWatch::Run(const std::stop_token& stop) {
   while (!stop.stop_requested()) {
     std::map<std::string, OtherCopies> answers = Ask();
     absl::MutexLock lock(&mu_);
+    TrackLost(answers);
     others_ = std::move(answers);
     mu_.AwaitWithTimeout(absl::Condition(&is_over), kInterval);
   }

@@ -30,12 +30,14 @@ class ClusterWatch {
 
  private:
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
+  void TrackLost(const std::map<std::string, OtherCopies>& responses) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   std::map<std::string, OtherCopies> Ask() const ABSL_LOCKS_EXCLUDED(mu_);
 
   const cluster::Instance& instance_;
   const std::unique_ptr<forwarding::CommandLinks> links_;
   mutable absl::Mutex mu_;
   std::map<std::string, OtherCopies> others_ ABSL_GUARDED_BY(mu_);  // what each answered last, by address
+  std::map<std::string, Timestamp> lost_ ABSL_GUARDED_BY(mu_);
   std::jthread thread_;
 };
 

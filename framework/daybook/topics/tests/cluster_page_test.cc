@@ -87,6 +87,7 @@ TEST(ClusterReportTest, TheWorstIsSaidFirstWithItsCause) {
   EXPECT_THAT(ReportOn(view).summary, StartsWith("1 partition has no reachable leader"));
   view.partitions[1].copy.connection = absl::UnavailableError("no route");
   EXPECT_THAT(ReportOn(view).summary, AllOf(HasSubstr("cannot reach Kafka"), HasSubstr("no route")));
+  EXPECT_EQ(ReportOn(view).partitions[1].state, "The local replica cannot reach Kafka.");
   view.health = absl::CancelledError("it has left");
   EXPECT_THAT(ReportOn(view).summary, AllOf(StartsWith("This instance leads no partition"), HasSubstr("it has left")));
   view.partitions[0].health = view.health = absl::DataLossError("records are missing");
@@ -148,6 +149,11 @@ TEST_F(ClusterPageTest, ProgramsGetJson) {
                     HasSubstr("\"other_copies\":{\"b:7000\":{\"lag\":7,\"error\":null,\"copy\":\"kept\"},"
                               "\"c:7000\":null}"),
                     HasSubstr("\"error\":null}]}")));
+}
+
+TEST_F(ClusterPageTest, ALostInstanceIsNamedAfterTheFailover) {
+  view_.lost["c:7000"] = Timestamp::FromMicros(0);
+  EXPECT_THAT(Ask("*/*"), AllOf(HasSubstr(R"("well":true)"), HasSubstr(R"("lost":{"c:7000":"1970-01-01T00:00:00)")));
 }
 
 TEST_F(ClusterPageTest, BrowsersGetTheConsole) {

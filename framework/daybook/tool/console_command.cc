@@ -83,6 +83,8 @@ absl::Status RunConsole(const std::vector<std::string>& arguments, std::ostream&
   const std::string& name = call.words()[0];
   if (IsAdminAddress(name))
     return absl::InvalidArgumentError("a running service has its own console. Open " + name + " in a browser");
+  if (std::error_code error; !std::filesystem::exists(name, error) && !error)
+    return absl::NotFoundError(name + " does not exist. Name a data directory or a backup");
   const absl::StatusOr<boost::json::value> models = StoredModels(name);
   DAYBOOK_ASSIGN_OR_RETURN(const auto data,
                            DataSource::Open(name, "If the service runs, open its --admin_address in a browser"));

@@ -15,6 +15,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/envelope.h"
+#include "daybook/projection/internal/model_marks.h"
 #include "daybook/projection/read_model.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/rocks_key_value.h"
@@ -108,7 +109,7 @@ absl::Status InspectTables(const fs::path& path, bool has_models, json::object& 
     json::object table = {{"name", name}};
     if (has_models && name != "served_versions") {
       DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, projection::ReadModel::Open(*store, name));
-      DAYBOOK_ASSIGN_OR_RETURN(const Position position, model.ReachedPosition());
+      DAYBOOK_ASSIGN_OR_RETURN(const Position position, projection::internal::TotalPosition(model));
       DAYBOOK_ASSIGN_OR_RETURN(const std::uint64_t parked, model.ParkedEvents());
       table["position"] = position.value();
       table["parked_events"] = parked;

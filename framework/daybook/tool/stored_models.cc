@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/base/status.h"
+#include "daybook/projection/internal/model_marks.h"
 #include "daybook/projection/read_model.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/rocks_key_value.h"
@@ -56,15 +57,17 @@ absl::StatusOr<json::value> StoredModels(const std::string& name) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto logs, OpenLogs(*source));
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::KeyValue> store,
                            WithAdvice(store::ReadRocksKeyValue((source->directory() / kFolder).string()), name));
+  std::uint64_t events = 0;
+  for (const auto& log : logs) events += log->end().value();
   for (const std::string& table : ModelsIn(*store)) {
     DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, projection::ReadModel::Open(*store, table));
-    DAYBOOK_ASSIGN_OR_RETURN(const Position position, model.ReachedPosition());  // in the first log
+    DAYBOOK_ASSIGN_OR_RETURN(const Position position, projection::internal::TotalPosition(model));
     DAYBOOK_ASSIGN_OR_RETURN(const std::uint64_t parked, model.ParkedEvents());
     json::value end = nullptr;
     json::value lag = nullptr;
-    if (logs.size() == 1 && logs.front()->partition() == PartitionId()) {
-      end = logs.front()->end().value();
-      lag = logs.front()->end() > position ? logs.front()->end().value() - position.value() : 0;
+    if (!logs.empty() && source->logs_elsewhere().empty()) {
+      end = events;
+      lag = events - std::min(events, position.value());
     }
     models.push_back({{"name", table},
                       {"position", position.value()},

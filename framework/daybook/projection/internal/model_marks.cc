@@ -29,4 +29,14 @@ absl::StatusOr<std::vector<ModelMark>> ReadModelMarks(store::KeyValue& read_mode
   return marks;
 }
 
+absl::StatusOr<Position> TotalPosition(const ReadModel& model) {
+  std::uint64_t total = 0;
+  for (const auto rows = model.ScanPrefix(kCheckpointKey);;) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool more, rows->Next());
+    if (!more) return Position(total);
+    DAYBOOK_ASSIGN_OR_RETURN(const Checkpoint checkpoint, DecodeCheckpoint(rows->value()));
+    total += checkpoint.position.value();
+  }
+}
+
 }  // namespace daybook::projection::internal

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "daybook/projection/read_model.h"
 #include "daybook/store/internal/model_mark.h"
 #include "daybook/store/key_value.h"
 
@@ -14,6 +15,9 @@ using store::internal::ModelMark;
 // The marks of all stored read models that have applied an event. It writes nothing. A damaged checkpoint is left out:
 // its projection reports it. Thread safety: from any thread.
 absl::StatusOr<std::vector<ModelMark>> ReadModelMarks(store::KeyValue& read_models);
+
+// Returns the sum of a read model's positions in all partitions. kDataLoss: a checkpoint is damaged.
+absl::StatusOr<Position> TotalPosition(const ReadModel& model);
 
 }  // namespace daybook::projection::internal
 

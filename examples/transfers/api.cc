@@ -94,12 +94,19 @@ daybook::runtime::OutcomeHandler Responding(Pending pending, OnRepeat on_repeat)
   };
 }
 
+daybook::runtime::CommandOptions FromSender(const RequestReader& reader) {
+  daybook::runtime::CommandOptions options;
+  options.actor = reader.sender().name;
+  return options;
+}
+
 void TakeRequest(const http::Request& request, Pending pending) {
   RequestReader reader(request);
   v1::Prepare command = reader.ReadPrepare();
   if (!Admit(reader, pending)) return;
   auto& transfers = pending.engine.executor<Transfer>();
-  transfers.Execute(reader.id(), std::move(command), {}, Responding(std::move(pending), OnRepeat::kSendResult));
+  transfers.Execute(reader.id(), std::move(command), FromSender(reader),
+                    Responding(std::move(pending), OnRepeat::kSendResult));
 }
 
 // What the payee says, and nobody else may say.
@@ -114,7 +121,8 @@ void TakeAnswer(const RequestReader& reader, Transfer::Command command, OnRepeat
     return absl::InvalidArgumentError("FSPIOP-Destination is not the payer.");
   };
   auto& transfers = pending.engine.executor<Transfer>();
-  transfers.ExecuteGuarded(reader.id(), std::move(command), {}, guard, Responding(std::move(pending), on_repeat));
+  transfers.ExecuteGuarded(reader.id(), std::move(command), FromSender(reader), guard,
+                           Responding(std::move(pending), on_repeat));
 }
 
 void TakeFulfilment(const http::Request& request, Pending pending) {

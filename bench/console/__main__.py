@@ -17,7 +17,7 @@ from stack.base import HOST, ROOT, Problem, say
 
 BUILD = ROOT / "build/release"
 RATE = 3_000
-EVENTS_PER_TRANSFER = 9
+EVENTS_PER_TRANSFER = 8.6  # a lower bound of the average
 ROUNDS = 5
 chromium = importlib.import_module("tests.system.beneficiary-switch.browser")
 

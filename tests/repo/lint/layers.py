@@ -96,7 +96,8 @@ EXAMPLE_LAYERS = {
 
 STANDARD = set(
     """
-    algorithm any array atomic barrier bit bitset cassert cctype cerrno charconv chrono cinttypes cmath compare
+    algorithm any array atomic barrier bit bitset cassert cctype cerrno charconv chrono cinttypes clocale cmath
+    compare cwctype
     concepts condition_variable coroutine csignal cstdarg cstddef cstdint cstdio cstdlib cstring ctime deque
     exception filesystem forward_list fstream functional future initializer_list iomanip ios iosfwd iostream
     istream iterator latch limits list locale map memory memory_resource mutex new numbers numeric optional

@@ -65,13 +65,25 @@ class BrowserTest(ConsoleCase):
         self.enter()
         self.see("Streams with this key")
         self.press("Prepared")
-        self.see("Another input of the same process")
+        self.see("A command from alpha", "Another input of the same process", "A command from beta")
         shared = self.browser.evaluate("location.hash")
         for account, change in (("alpha", "position\t0\t250000"), ("beta", "position\t0\t-250000")):
             self.open(shared)
             self.press(f"account/{account}.USD #2")
             self.see(key, "Changes in revision 2", change)
         self.visit_every_view()
+
+    def test_siblings_are_in_time_order_across_partitions(self):
+        self.start_transfers("--partitions=8")
+        for _ in range(3):
+            [event] = self.get("/console/events", key=self.fulfil(self.prepare()), type="Prepared")["events"]
+            self.open(f"#/causes?event={event['partition']}:{event['position']}")
+            self.see("Causes and effects")
+            for times in self.browser.evaluate("""[...document.querySelectorAll('.tree')].map(list =>
+                    [...list.children].map(item => item.querySelector('time').dateTime))"""):
+                self.assertEqual(times, sorted(times))
+        self.open("#/streams?to=2999-1-2+3:04+UTC&cursor=" + ",".join(f"{one}:0" for one in range(8)))
+        self.see("No older events match")
 
     def test_a_stuck_saga_is_found_and_retried(self):
         self.start_accounts("--erasure_sweep=24h")
@@ -85,7 +97,7 @@ class BrowserTest(ConsoleCase):
         self.see(stream, "the undo of 'card' was refused", '"card_id": "card-1"')
         self.partner.faults = Faults()
         self.act("Retry now")
-        self.see("No instance is failing", "compensated")
+        self.see("Nothing is waiting for a retry", "compensated")
         self.assertEqual([record.cards for record in self.partner.records().values()], [[]])
         self.service.wait_line(f'"origin":"{self.url[:-1]}"')
         self.open(f"#/stream?name={stream.replace('provisioning', 'account')}&at=1")

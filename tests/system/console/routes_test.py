@@ -36,8 +36,22 @@ class RoutesTest(ConsoleCase):
         self.open_account("late")
         self.assertEqual([event["stream"] for event in self.search(after=newest)], ["account/late.USD"])
         for query, status in {"events?from=noon": 400, "events?cursor=9:1": 404, "causes?event=0:0": 404,
-                              "processes?name=clearing&cursor=AA": 400, "state?stream=x/1": 400}.items():
+                              "processes?name=clearing&cursor=AA": 400, "state?stream=x/1": 400,
+                              "events?from=2026-03-02T00:00:00Z&to=2026-03-01T00:00:00Z": 400}.items():
             self.assertEqual(self.status(f"GET /console/{query}"), status, query)
+
+    def test_keys_and_types_are_found_as_they_are_displayed(self):
+        self.start_accounts()
+        key = self.client.wait_while(self.create_account(), status="STATUS_CREATED")["id"]
+        stream = f"validation/{key}/1"
+        self.until(lambda: self.model("todo.validation")["lag_events"] == 0)
+        for form in (key, f" {key.upper()}/1 ", key[:8], f"{stream} #2", f"validation/{key[:8]}…/1 #2"):
+            found = self.get("/console/processes", name="validation", key=form)["instances"]
+            self.assertEqual([one["stream"] for one in found], [stream], form)
+            self.assertIn(stream, [one["stream"] for one in self.search(key=form, type="Process step")], form)
+        self.assertIn(stream, [one["stream"] for one in self.get("/console/events", key=key)["streams"]])
+        self.assertEqual(self.get("/console/processes", name="validation", key="other")["instances"], [])
+        self.assertEqual(self.service.request("GET", "/console/", edge="admin")[1]["Location"], "../console")
 
     def test_a_tree_has_the_events_of_one_transfer_and_no_others(self):
         self.start_transfers("--partitions=3")
@@ -119,10 +133,17 @@ class RoutesTest(ConsoleCase):
         self.start_transfers("--partitions=2")
         key = self.prepare()
         self.until(lambda: self.get("/console/processes", name="clearing")["instances"])
+        for number in range(10):
+            self.open_account(f"bank{number}")
+        self.until(lambda: self.model("audit.v1")["lag_events"] == 0)
+        running = self.model("audit.v1")
         self.service.stop()
         files = {path: path.read_bytes() for path in self.data.rglob("*") if path.is_file()}
         self.start_stored(self.data)
         for path in ("console/events", "console/processes?name=clearing"):
             self.assertIn(f"clearing/{key}".encode(), web.ask(self.url + path).body)
             self.assertEqual(web.ask(self.url + path, "GET", None, 60, {"Host": "other.example"}).status, 403)
+        [stored] = [one for one in json.loads(web.ask(self.url + "models").body)["models"] if one["name"] == "audit.v1"]
+        self.assertGreaterEqual(stored["position"], running["position"])
+        self.assertEqual(stored["position"] + stored["lag_events"], stored["log_end"])
         self.assertEqual({path: path.read_bytes() for path in self.data.rglob("*") if path.is_file()}, files)

@@ -73,6 +73,11 @@ void AddConsole(const About& about, http::Router& router) {
   for (const std::string_view path : {"/", "/console"}) {
     AddUnlessTaken(router, http::Method::kGet, path, http::Answering([](const http::Request&) { return Page(); }));
   }
+  AddUnlessTaken(router, http::Method::kGet, "/console/", http::Answering([](const http::Request&) {
+                   http::Response response(http::StatusCode::kSeeOther);
+                   response.AddHeader("Location", "../console");
+                   return response;
+                 }));
 }
 
 }  // namespace daybook::console::internal

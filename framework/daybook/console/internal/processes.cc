@@ -3,15 +3,19 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "daybook/base/internal/letter_case.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/console/internal/keys.h"
 #include "daybook/console/internal/scan.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/saga_machine.h"
 #include "daybook/process/internal/todo.h"
 
 namespace daybook::console::internal {
+
+using daybook::internal::LowerCase;
 
 namespace json = boost::json;
 
@@ -27,12 +31,16 @@ class InstanceList {
     if (source.failures) failures_ = source.failures(category_);
   }
 
-  enum class Only { kAny, kUnfinished, kIdle };
+  enum class Only { kAny, kStarted, kUnfinished, kIdle };
 
   absl::Status Add(const std::string& key, Only only = Only::kAny) {
     if (is_full() || !seen_.insert(key).second) return absl::OkStatus();
     const StreamId stream(category_, key);
     DAYBOOK_ASSIGN_OR_RETURN(const v1::ProcessState state, source_.load_process(stream));
+    if (only == Only::kStarted && state.status() == v1::ProcessState::STATUS_UNSPECIFIED) {
+      seen_.erase(key);
+      return absl::OkStatus();
+    }
     json::array waits;
     for (const auto& sent : state.waiting()) waits.push_back({{"command", sent.type()}, {"stream", sent.stream()}});
     for (const auto& call : state.calls()) waits.push_back(json::object{{"call", call.to()}});
@@ -48,6 +56,15 @@ class InstanceList {
                           {"state", InstanceJson(source_, category_, state.state())},
                           {"waits_for", std::move(waits)},
                           {"failure", failures_.contains(key) ? ReplaceInvalidUtf8(failures_.at(key)) : ""}});
+    return absl::OkStatus();
+  }
+
+  absl::Status AddWithPrefix(const std::string& prefix) {
+    for (const std::string& key : Spellings(prefix)) {  // the list may lack the newest instances
+      if (StreamId(category_, key).IsValid()) DAYBOOK_RETURN_IF_ERROR(Add(key, Only::kStarted));
+    }
+    DAYBOOK_ASSIGN_OR_RETURN(const auto keys, ProcessKeys(source_.todo_lists.at(category_), prefix, kPageInstances));
+    for (const std::string& key : keys) DAYBOOK_RETURN_IF_ERROR(Add(key));
     return absl::OkStatus();
   }
 
@@ -125,8 +142,11 @@ absl::StatusOr<json::object> ListProcesses(const Source& source, const http::Que
   }
   InstanceList list(source, name);
   json::value next;
-  if (const auto key = query.Last("key")) {
-    DAYBOOK_RETURN_IF_ERROR(list.Add(std::string(*key)));
+  if (const std::string key = Trimmed(query, "key"); !key.empty()) {
+    const std::string bare = LowerCase(key).starts_with(name + "/") ? key.substr(name.size() + 1) : key;
+    for (const std::string& prefix : {key, bare, Undecorated(bare)}) {
+      if (list.instances().empty()) DAYBOOK_RETURN_IF_ERROR(list.AddWithPrefix(prefix));
+    }
   } else {
     DAYBOOK_ASSIGN_OR_RETURN(const std::string rest, list.AddRows(kinds, cursor));
     if (!rest.empty()) next = absl::WebSafeBase64Escape(rest);

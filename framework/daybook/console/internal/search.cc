@@ -3,15 +3,18 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/letter_case.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/console/internal/keys.h"
 #include "daybook/console/internal/scan.h"
 
 namespace daybook::console::internal {
+
+using daybook::internal::LowerCase;
 
 namespace json = boost::json;
 
@@ -20,16 +23,11 @@ namespace {
 constexpr std::size_t kPageEvents = 50;
 constexpr int kSearchedEventsMax = 100'000;
 
-std::string Trimmed(const http::Query& query, std::string_view name) {
-  return std::string(absl::StripAsciiWhitespace(ToAbsl(query.Last(name).value_or(""))));
-}
-
 class Filter {
  public:
-  Filter(const Source& source, const http::Query& query)
-      : key_(absl::AsciiStrToLower(Trimmed(query, "key"))),
-        type_(absl::AsciiStrToLower(Trimmed(query, "type"))),
-        id_(Uuid::Parse(key_)) {
+  Filter(const Source& source, const std::string& key, const std::string& type)
+      : key_(LowerCase(key)), type_(LowerCase(type)), id_(Uuid::Parse(key_)) {
+    if (Has("Process step", type_)) stored_types_.insert(v1::ProcessAdvanced().GetTypeName());
     for (const v1::StoredType& known : source.program.types()) {
       const auto is_wanted = [this](const std::string& current) { return Has(current, type_); };
       if (std::ranges::any_of(known.current_types(), is_wanted)) stored_types_.insert(known.type());
@@ -45,7 +43,7 @@ class Filter {
 
  private:
   static bool Has(const std::string& text, const std::string& part) {
-    return part.empty() || absl::StrContains(absl::AsciiStrToLower(text), part);
+    return part.empty() || absl::StrContains(LowerCase(text), part);
   }
 
   const std::string key_;
@@ -57,9 +55,16 @@ class Filter {
 // The stream index finds a whole key, however old its events are.
 absl::StatusOr<json::array> StreamsWithKey(const Source& source, const std::string& key) {
   std::set<std::string> names;
-  for (const std::string& form : {key, absl::AsciiStrToLower(key)}) {
+  for (const std::string& form : Spellings(key)) {
     names.insert(form);
     for (const v1::StoredType& known : source.program.types()) names.insert(absl::StrCat(known.category(), "/", form));
+  }
+  for (const auto& [category, list] : source.todo_lists) {
+    if (key.empty()) break;
+    // A to-do list that is being rebuilt must not fail the search.
+    for (const std::string& longer : ProcessKeys(list, key + "/", kPageEvents).value_or(std::set<std::string>())) {
+      names.insert(absl::StrCat(category, "/", longer));
+    }
   }
   json::array found;
   for (const std::string& name : names) {
@@ -90,6 +95,9 @@ absl::Status ReadTime(const Source& source, const http::Query& query, const std:
   if (Trimmed(query, name).empty()) return absl::OkStatus();
   const absl::StatusOr<Timestamp> time = ParseTimestamp(Trimmed(query, name));
   if (!time.ok()) return absl::InvalidArgumentError("\"" + name + "\" must be a time, as in 2026-03-01T12:00:00Z.");
+  if (*time > ParseTimestamp(Trimmed(query, "to")).value_or(*time)) {
+    return absl::InvalidArgumentError(R"("from" is later than "to". Swap them.)");
+  }
   DAYBOOK_ASSIGN_OR_RETURN(cut, CutBefore(source, Timestamp::FromMicros(time->micros() + (name == "to" ? 1 : 0))));
   return absl::OkStatus();
 }
@@ -106,8 +114,13 @@ absl::StatusOr<json::object> SearchEvents(const Source& source, const http::Quer
   DAYBOOK_RETURN_IF_ERROR(ParseCut(source, Trimmed(query, "cursor"), newest));
   DAYBOOK_RETURN_IF_ERROR(ParseCut(source, Trimmed(query, "after"), seen));
   for (const auto& [partition, at] : seen) oldest[partition] = std::max(oldest[partition], at);
-  DAYBOOK_ASSIGN_OR_RETURN(json::array streams, StreamsWithKey(source, Trimmed(query, "key")));
-  const Filter filter(source, query);
+  std::string key = Trimmed(query, "key");
+  DAYBOOK_ASSIGN_OR_RETURN(json::array streams, StreamsWithKey(source, key));
+  if (streams.empty() && Undecorated(key) != key) {
+    key = Undecorated(key);
+    DAYBOOK_ASSIGN_OR_RETURN(streams, StreamsWithKey(source, key));
+  }
+  const Filter filter(source, key, Trimmed(query, "type"));
   Scan scan(source, newest, oldest, store::Direction::kBackwards);
   json::array events;
   Timestamp reached;

@@ -2,20 +2,29 @@
 
 const callerOf = (event) => event.actor || "an unidentified caller";
 
+function delay(first, event) {
+  const ms = Date.parse(event.recorded_at) - Date.parse(first.recorded_at);
+  const units = [[86_400_000, "d"], [3_600_000, "h"], [60_000, "min"], [1000, "s"]];
+  const [size, unit] = units.find(([one]) => ms >= one) ?? [1, "ms"];
+  return `+${number(ms / size)} ${unit}`;
+}
+
+// `events` is in time order.
 function causeTree(nodes, events, chosen) {
   const short = (text) => text.replace(/([0-9a-f]{8})-[0-9a-f-]{27}/g, "$1\u2026");
   const node = (event) => h(`div.node.${isStep(event) ? "process" : "event"}`,
     h("div.row", link(h("b", typeOf(event)), "causes", {event: placeOf(event)}, event === chosen),
-      link(`${short(event.stream)} #${event.revision}`, "stream", {name: event.stream, at: event.revision})),
+      link(`${short(event.stream)} #${event.revision}`, "stream", {name: event.stream, at: event.revision}),
+      h("time.muted", {datetime: event.recorded_at, title: event.recorded_at}, delay(events[0], event))),
     isStep(event) ? h("small.muted", short(describeStep(event.event ?? {}))) : preview(event));
   const children = (event) => events.filter((other) => other.parent === placeOf(event) && other !== event);
   // The steps of one process stay on one level, because retries would nest without end.
-  const items = (event) => {
-    const isNextStep = (other) => isStep(event) && other.stream === event.stream;
-    return [h("li", node(event), causeTree(children(event).filter((other) => !isNextStep(other)), events, chosen)),
-            children(event).filter(isNextStep).map(items)];
-  };
-  return nodes.length > 0 && h("ul.tree", nodes.map(items));
+  const nextSteps = (event) => children(event).filter((other) => isStep(event) && other.stream === event.stream);
+  const withNextSteps = (event) => [event, ...nextSteps(event).flatMap(withNextSteps)];
+  const level = new Set(nodes.flatMap(withNextSteps));
+  const item = (event) =>
+    h("li", node(event), causeTree(children(event).filter((other) => !level.has(other)), events, chosen));
+  return level.size > 0 && h("ul.tree", events.filter((event) => level.has(event)).map(item));
 }
 
 function missingCause(event) {

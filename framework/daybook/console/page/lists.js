@@ -77,7 +77,16 @@ function erasureCards(report) {
   ];
 }
 
+// A key alone stands for all streams with that key.
+async function findErasures(key) {
+  if (!key || !has("console/events")) return get("erasures", {stream: key});
+  const {streams} = await get("console/events", {key, to: "1970-01-01T00:00:00Z"}).catch(() => ({streams: []}));
+  const reports = await Promise.all(streams.map(({stream}) => get("erasures", {stream})));
+  return reports.length === 0 ? get("erasures", {stream: key}) :
+    {...reports[0], erasures: reports.flatMap((report) => report.erasures)};
+}
+
 async function erasuresView({stream}) {
-  return [card("", form("erasures", {stream}, [["stream", "Stream", "account/7"]], "Search")),
-          await get("erasures", {stream}).then(erasureCards, failure)];
+  return [card("", form("erasures", {stream}, [["stream", "Stream or key", "account/7"]], "Search")),
+          await findErasures(stream).then(erasureCards, failure)];
 }

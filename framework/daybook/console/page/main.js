@@ -1,6 +1,6 @@
 // Navigation, refreshing and actions. A view is a function from the URL's parameters to elements.
 
-// `needs` is a route of the service, and `every` is the refresh interval in seconds.
+// `needs` lists routes of the service, and `every` is the refresh interval in seconds.
 const VIEWS = new Map(Object.entries({
   "overview": {title: "Overview", show: overviewView, every: 1},
   "map": {title: "Map", show: mapView, needs: "console/map"},
@@ -10,7 +10,7 @@ const VIEWS = new Map(Object.entries({
   "processes": {title: "Processes", show: processesView, needs: "console/processes", every: 3},
   "models": {title: "Read models", show: modelsView, needs: "models", every: 1},
   "dead-letters": {title: "Dead letters", show: deadLettersView, needs: "dead-letters", every: 3},
-  "subscribers": {title: "Subscribers", show: subscribersView, needs: "status", every: 2},
+  "subscribers": {title: "Subscribers", show: subscribersView, needs: "status console/map", every: 2},
   "erasures": {title: "Erasures", show: erasuresView, needs: "erasures", every: 5},
   "cluster": {title: "Cluster", show: clusterView, needs: "cluster", every: 1},
   "status": {title: "Status", show: statusView, needs: "status", every: 2},
@@ -22,13 +22,18 @@ let timer;
 let latestRefresh = 0;
 let isPaused = false;
 
-const isOffered = (view) => view && (!view.needs || has(view.needs));
+const isOffered = (view) => view && (!view.needs || view.needs.split(" ").every(has));
 
-function ownPageView({path}) {
+function ownPageView({path, at}) {
   const page = service.pages.find((one) => one.path === path);
   if (!page) return empty("This program has no such page.");
-  const frame = h("iframe", {src: `.${path}`, title: page.title});
+  // A shared URL may name a page below this one, and nothing else.
+  const isBelow = (other) => other?.startsWith(`${path}/`) && /^[\w/-]+$/.test(other);
+  const frame = h("iframe", {src: `.${isBelow(at) ? at : path}`, title: page.title, "data-target": path});
   frame.addEventListener("load", () => {
+    const shown = frame.contentDocument?.location.pathname;
+    history.replaceState(null, "", href("page", {path, at: isBelow(shown) && shown}));
+    frame.dataset.target = shown;
     frame.contentDocument?.head.append(h("style", $("style").textContent, "p, h2 { margin: 0.7rem 0; }"));
     frame.contentDocument?.addEventListener("submit", async (event) => {
       const {target, submitter} = event;
@@ -98,9 +103,12 @@ function confirmed(question, label) {
   const dialog = $("dialog");
   $("#question").textContent = question;
   $("#confirm").textContent = label;
-  dialog.returnValue = "";
   dialog.showModal();
-  return new Promise((resolve) => dialog.onclose = () => resolve(dialog.returnValue === "confirm"));
+  // The close event is of no use: it can arrive after the dialog has opened again.
+  return new Promise((resolve) => {
+    $("#confirm").onclick = () => resolve(true);
+    $("#cancel").onclick = dialog.oncancel = () => resolve(false);
+  }).finally(() => dialog.close());
 }
 
 function report(tone, text) {
@@ -122,7 +130,6 @@ async function execute(label, {target, method, question}) {
 
 document.addEventListener("click", ({target}) => {
   if (target.dataset.question) execute(target.textContent, target.dataset);
-  if (target.id === "confirm" || target.id === "cancel") $("dialog").close(target.id);
   if (target.id === "refresh" || target.closest("a")?.hash === location.hash) navigate();
   if (target.id !== "pause") return;
   isPaused = !isPaused;

@@ -53,6 +53,9 @@ async function modelsView(parameters, memory) {
     ];
   };
   const headings = ["Name", "State", "Progress", "Position", "Lag", "Parked", ""];
-  return [card("Read models", table(headings, models.map(row), "There are no read models.")),
+  const checks = service.directory ? [] : await readChecks();
+  const cutOff = checks.find(({name, tone}) => ["follows", "writes"].includes(name) && tone !== "good");
+  return [cutOff && summary("warn", h("b", "The lag counts only the events that have arrived. "), advice(cutOff)),
+          card("Read models", table(headings, models.map(row), "There are no read models.")),
           await Promise.all(models.filter((one) => one.parked_events > 0).map((one) => parkedCard(one, parameters)))];
 }

@@ -15,12 +15,20 @@ const ALERTS = [
 
 async function readChecks() {
   const lines = (await request("readyz?verbose")).text.matchAll(/^\[(.)\](.+?)(?: ok$|: (.*))/gm);
-  return [...lines].map(([, sign, name, text]) => ({name, text, tone: {"+": "good", "-": "bad", "!": "warn"}[sign]}));
+  const tones = {"+": "good", "-": "bad", "!": "warn"};
+  const all = [...lines].map(([, sign, name, text]) => ({name, text, tone: tones[sign]}));
+  return all.filter((one) => one.tone !== "good" || !all.some((other) => other !== one && other.name === one.name));
 }
+
+const advice = ({name, text}) =>
+  `${name}: ${text}${text.includes("BROKERS_AWAY") ? ". Check the brokers and --kafka_brokers." : ""}`;
+const lostInstances = (cluster) => Object.entries(cluster?.lost ?? {}).map(([address, at]) =>
+  summary("warn", h("b", `The instance at ${address} stopped responding`), " at ", time(at),
+          ". Restart it, unless you have removed or replaced it."));
 
 function health(checks, metric, cluster) {
   const failed = checks.find((check) => check.tone === "bad");
-  if (failed) return summary("bad", h("b", "The service is not ready. "), failed.text);
+  if (failed) return summary("bad", h("b", "The service is not ready. "), advice(failed));
   if (cluster && !cluster.well) return summary("bad", cluster.summary);
   if (total(metric("data_dir_free_bytes")) < total(metric("data_dir_disk_bytes")) / 10) {
     return summary("warn", h("b", "The disk is over 90% full. "), "Enlarge it.");
@@ -31,7 +39,10 @@ function health(checks, metric, cluster) {
     if (value > 0) return summary("warn", h("b", sentence), link(step, view));
   }
   const noted = checks.find((check) => check.tone === "warn");
-  if (noted) return summary("warn", h("b", "The service is ready, with a warning. "), `${noted.name}: ${noted.text}`);
+  if (noted) return summary("warn", h("b", "The service is ready, with a warning. "), advice(noted));
+  if (cluster?.partitions.some((one) => !one.here)) {
+    return summary("good", h("b", "This instance is healthy. "), "The other leaders report their own failing calls.");
+  }
   return summary("good", h("b", "The service is healthy. "), "There is nothing to do.");
 }
 
@@ -68,12 +79,13 @@ async function overviewView() {
   const [checks, metric, cluster] = await Promise.all([readChecks(), readMetrics(), getIfServed("cluster")]);
   addSample(metric);
   return [
-    health(checks, metric, cluster),
+    health(checks, metric, cluster), lostInstances(cluster),
     h("div.columns",
-      chart("Commands per second", [["errorRate", "rejected or failed", "bad"], ["rate", "all", "accent"]]),
-      chart("Request latency in ms", [["p50", "p50", "accent"], ["p99", "p99", "event"]]),
-      chart("Largest lag in events",
-            [["subscriberLag", "subscribers", "process"], ["modelLag", "read models", "good"]])),
+      has("console/events") &&
+        chart("Commands per second", [["errorRate", "rejected or failed", "bad"], ["rate", "all", "accent"]]),
+      has("models") && chart("Request latency in ms", [["p50", "p50", "accent"], ["p99", "p99", "event"]]),
+      has("models") && chart("Largest lag in events",
+                             [["subscriberLag", "subscribers", "process"], ["modelLag", "read models", "good"]])),
     h("div.columns", card("Partitions", partitionsTable(metric, cluster)), card("Readiness", checksTable(checks))),
   ];
 }
@@ -82,16 +94,18 @@ async function clusterView() {
   const {address, partitions, ...cluster} = await get("cluster");
   const lag = (replica) => {
     if (!replica || replica.error) return chip(replica ? "stopped" : "unknown", "bad");
+    if (partitions.some((one) => !one.connected)) return chip("unknown", "bad");
     return replica.copy === "none" ? "none" : number(replica.lag);
   };
   const others = Object.keys(partitions[0]?.other_copies ?? {});
   const voids = (partition) => Object.values(partition.void_records).reduce((sum, value) => sum + value, 0);
   return [
-    summary(cluster.well ? "good" : "bad", cluster.summary),
+    summary(cluster.well ? "good" : "bad", cluster.summary), lostInstances(cluster),
     card("Partitions",
       table(["Partition", "Leader", "Epoch", "Replicas", "Void records", "State"],
             partitions.map((one) => [one.partition, leaderOf(one), one.epoch, one.copies, voids(one), one.state])),
-      note("Void records were ignored since this instance started. A few are normal after a failover.")),
+      partitions.some(voids) &&
+        note("Void records were ignored since this instance started. A few are normal after a failover.")),
     card("Replica lag in journal records",
       table(["Partition", `${address} (here)`, ...others],
             partitions.map((one) => [one.partition, lag(one), ...others.map((name) => lag(one.other_copies[name]))]))),
@@ -112,5 +126,6 @@ async function statusView() {
   const sections = Object.entries(await get("status"));
   const isNested = ([, value]) => value instanceof Object;
   const general = ["General", Object.fromEntries(sections.filter((one) => !isNested(one)))];
-  return [general, ...sections.filter(isNested)].map(([name, value]) => card(name, statusTable(value)));
+  const shown = sections.every(isNested) ? sections : [general, ...sections.filter(isNested)];
+  return shown.map(([name, value]) => card(name, statusTable(value)));
 }

@@ -60,12 +60,13 @@ function describeStep(step) {
     each(step.calls, (made) => `calls ${made.to}`),
     each(step.deadlines, (deadline) => `sets the deadline ${deadline.name}`),
     step.error, step.ignored && "ignored the event", step.ended && "ends",
-  ].flat().filter(isPresent).join("; ");
+  ].flat().filter(isPresent).join("; ") || "handled the event";
 }
 
 function preview(event) {
   const payload = event.read_as?.[0]?.event ?? event.event;
-  if (!payload) return h("span.preview", count(event.bytes, "byte"));
+  if (!payload) return h("span.preview", count(event.bytes, "byte"),
+                         payload === null ? " of an unknown schema" : ", too large to show");
   return isStep(event) ? h("span.preview", describeStep(payload)) :
     h("code.preview", JSON.stringify(payload).slice(0, 200));
 }

@@ -29,7 +29,15 @@ async function instancesCard(title, query, ifEmpty) {
   return card(title,
     table(["Instance", "Status", "Waits for", "Problem", ""], instances.map(instanceRow),
           next ? "None so far." : ifEmpty),
+    query.key && instances.length === 50 && note("These are the first 50. Enter more of the key."),
     next && note("There may be more. ", link("Continue", "processes", {...query, cursor: next})));
+}
+
+function noRetries(cursor) {
+  if (cursor) return "There are no more.";
+  if (service.directory) return "No saga is stuck. Failed calls are not stored, so only a running service shows them.";
+  return `Nothing is waiting for a retry${has("cluster") ? " in the partitions that this instance leads" : ""}. ` +
+         "A retry that the process schedules itself appears below as a deadline.";
 }
 
 async function processesView(parameters, memory) {
@@ -47,15 +55,14 @@ async function processesView(parameters, memory) {
     link(process, "processes", {name: process}, process === name),
     ...values(process).map((value) => number(value) + (value === 10_000 ? "+" : "")),
   ]);
-  const {cursor, failing} = parameters;
-  const key = parameters.key?.startsWith(`${name}/`) ? parameters.key.slice(name.length + 1) : parameters.key;
+  const {cursor, failing, key} = parameters;
   return [
     card("Process managers", table(["Name", ...columns.map(([heading]) => heading)], rows),
-      form("processes", {name, key}, [["key", `Key of a ${name} instance`]], "Find"),
+      form("processes", {name, key}, [["key", `Key of a ${name} instance, or its beginning`]], "Find"),
       has("cluster") && note("Only the leader of a process's partition shows its failed calls and commands.")),
-    await Promise.all(key ? [instancesCard("Instance", {name, key})] : [
-      (failing || !cursor) && instancesCard("Stuck or retrying", {name, failing: 1, cursor}, "No instance is failing."),
-      !failing && instancesCard("Running", {name, cursor}, "No instance is running."),
+    await Promise.all(key ? [instancesCard("Instances", {name, key}, "No key starts with this text.")] : [
+      (failing || !cursor) && instancesCard("Stuck or retrying", {name, failing: 1, cursor}, noRetries(cursor)),
+      !failing && instancesCard("Running", {name, cursor}, `No ${cursor ? "further " : ""}instance is running.`),
     ]),
   ];
 }

@@ -4,7 +4,8 @@ const REPLAYED_AT_ONCE = 10_000;
 
 // Completes a date or a time without seconds or zone. `to` includes all of the day, minute or second that it names.
 function fullTime(text = "", defaults) {
-  const parts = text.trim().match(/^(\d{4}-\d\d-\d\d)(?:[T ]+(\d\d:\d\d(?::\d\d(?:\.\d+)?)?))? ?(Z|[+-]\d\d:\d\d)?$/i);
+  const padded = text.trim().replace(/(UTC|GMT)$/i, "Z").replaceAll("/", "-").replace(/(?<![\d.])\d(?!\d)/g, "0$&");
+  const parts = padded.match(/^(\d{4}-\d\d-\d\d)(?:[T ]+(\d\d:\d\d(?::\d\d(?:\.\d+)?)?))? ?(Z|[+-]\d\d:\d\d)?$/i);
   if (!parts) return text;
   const [, day, clock = "", zone = "Z"] = parts;
   return `${day}T${clock}${defaults.slice(clock.length)}${zone.toUpperCase()}`;
@@ -33,7 +34,7 @@ function searchResults(found, parameters) {
       table(["Stream", "Events"], found.streams.map((one) => [streamLink(one.stream), number(one.revision)]))),
     card(parameters.tail ? "Live tail" : "Events, newest first",
       table(["Time", "Stream", "Event", "Data"], rows,
-            more || parameters.tail ? "No match so far." : "No events match."),
+            more || parameters.tail ? "No match so far." : `No ${parameters.cursor ? "older " : ""}events match.`),
       more && note(`${searched}, back to `, time(found.reached), ". ",
                    link("Continue with older events", "streams", {...parameters, cursor: found.next}))),
   ];

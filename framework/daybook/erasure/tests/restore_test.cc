@@ -40,6 +40,10 @@ TEST_F(RestoreTest, NoDataIsServedUntilALostErasureIsRepeated) {
   for (const char* const target : {"/patients/a", "/patients/a/history", "/events"}) {
     EXPECT_THAT(Api("GET", target).body, HasSubstr("erasures-missing")) << target;
   }
+  for (const char* const target :
+       {"/state?stream=patient/a", "/events?log=events/0&from=1", "/upcasts?partition=0&from=1", "/console/events"}) {
+    EXPECT_THAT(Admin("GET", target).body, HasSubstr("erasures-missing")) << target;
+  }
   EXPECT_THAT(Api("DELETE", "/patients/a/stay").body, ::testing::Not(HasSubstr(kName)));
   EXPECT_THAT(Admin("GET", "/readyz").body, HasSubstr("Send their erasing commands again"));
   EXPECT_THAT(Report().missing_streams(), ElementsAre("patient/a"));
@@ -50,6 +54,15 @@ TEST_F(RestoreTest, NoDataIsServedUntilALostErasureIsRepeated) {
   EXPECT_THAT(History("a"), ::testing::AllOf(HasSubstr("Admitted"), ::testing::Not(HasSubstr(kName))));
   Start();
   EXPECT_EQ(Report().missing(), 0U);
+}
+
+TEST_F(RestoreTest, TheConsoleFindsARestoredKeyInAnyLetterCase) {
+  Start();
+  ASSERT_TRUE(Admit("%C3%96z", kName));
+  BackUp();
+  Restore();
+  Start();
+  EXPECT_THAT(Admin("GET", "/console/events?key=%C3%B6Z").body, HasSubstr("patient/Öz"));
 }
 
 TEST_F(RestoreTest, AServiceCanRepeatLostErasuresItself) {

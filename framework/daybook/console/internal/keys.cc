@@ -1,0 +1,39 @@
+#include "daybook/console/internal/keys.h"
+
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "daybook/base/internal/letter_case.h"
+#include "daybook/base/status.h"
+#include "daybook/base/strings.h"
+
+namespace daybook::console::internal {
+
+using daybook::internal::LowerCase;
+
+std::string Trimmed(const http::Query& query, std::string_view name) {
+  return std::string(absl::StripAsciiWhitespace(ToAbsl(query.Last(name).value_or(""))));
+}
+
+std::set<std::string> Spellings(const std::string& key) { return {key, LowerCase(key), absl::AsciiStrToUpper(key)}; }
+
+std::string Undecorated(const std::string& key) {
+  const std::size_t mark = key.rfind(" #");
+  const bool has_revision = mark != std::string::npos && key.find_last_not_of("0123456789") == mark + 1;
+  return key.substr(0, std::min(key.find("…", 1), has_revision ? mark : key.size()));
+}
+
+absl::StatusOr<std::set<std::string>> ProcessKeys(const projection::ReadModel& todo_list, const std::string& prefix,
+                                                  std::size_t limit) {
+  std::set<std::string> keys;
+  for (const std::string& spelling : Spellings(prefix)) {
+    for (const auto rows = todo_list.ScanPrefix("k" + spelling); keys.size() < limit;) {
+      DAYBOOK_ASSIGN_OR_RETURN(const bool more, rows->Next());
+      if (!more) break;
+      keys.emplace(rows->key().substr(1));
+    }
+  }
+  return keys;
+}
+
+}  // namespace daybook::console::internal

@@ -70,6 +70,20 @@ bool IsLast(const Answer& answer) {
          answer.result() != Answer::RESULT_GONE;
 }
 
+std::string ResultName(const Answer& answer) {
+  if (answer.result() == Answer::RESULT_UNSPECIFIED) return answer.reason();
+  return std::string(absl::StripPrefix(Answer::Result_Name(answer.result()), "RESULT_"));
+}
+
+std::optional<Queue::Waiting> LoadBackoff(daybook::app::Engine& engine, const std::string& beneficiary) {
+  const auto process = engine.executor<daybook::process::ProcessAggregate<WriteBack>>().Load(beneficiary);
+  v1::State state;
+  if (!process.ok() || process->state.deadlines().empty() || !state.ParseFromString(process->state.state())) {
+    return std::nullopt;
+  }
+  return Queue::Waiting{beneficiary, state.since_us(), ResultName(state.last()), state.last().error()};
+}
+
 Queue::Processes ProcessesOf(daybook::app::Engine& engine) {
   const auto is_here = [&engine](const std::string& beneficiary) {
     const auto partition = engine.partition().PartitionOf(daybook::StreamId(WriteBack::kCategory, beneficiary));
@@ -91,7 +105,8 @@ Queue::Processes ProcessesOf(daybook::app::Engine& engine) {
     }
     return covered;
   };
-  return {is_here, is_refused, mark_of, scope};
+  const auto list_backoffs = [&engine] { return engine.processes().KeysWithDeadlines(WriteBack::kCategory); };
+  return {is_here, is_refused, mark_of, scope, list_backoffs, std::bind_front(&LoadBackoff, std::ref(engine))};
 }
 
 }  // namespace
@@ -209,9 +224,7 @@ void BosDesk::Send(const std::string& beneficiary, const v1::Change& change, Don
 }
 
 void BosDesk::Note(const std::string& beneficiary, int tries, Answer& answer) {
-  const std::string what = answer.result() == Answer::RESULT_UNSPECIFIED
-                               ? answer.reason()
-                               : std::string(absl::StripPrefix(Answer::Result_Name(answer.result()), "RESULT_"));
+  const std::string what = ResultName(answer);
   metrics_
       .GetCounter("write_back_answers_total", "Write-back requests to BOS, by result",
                   {{"result", absl::AsciiStrToLower(what)}})

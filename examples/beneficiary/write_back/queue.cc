@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/clock.h"
 
 namespace beneficiary::write_back {
 
@@ -52,6 +53,7 @@ std::size_t Queue::Retry(const std::string& beneficiary) {
 void Queue::NoteAnswered(const std::string& beneficiary) {
   absl::MutexLock lock(&mu_);
   waiting_.erase(beneficiary);
+  inherited_.erase(beneficiary);
 }
 
 void Queue::AddRefused(const std::string& beneficiary, const v1::Refusal& refusal, Done done) {
@@ -65,11 +67,31 @@ void Queue::AddRefused(const std::string& beneficiary, const v1::Refusal& refusa
   if (replaced) replaced->done(v1::Decision());  // nobody is waiting for it
 }
 
+void Queue::RefreshInherited() {
+  if (!processes_.list_backoffs) return;
+  std::map<std::string, Waiting> current;
+  for (const std::string& beneficiary : processes_.list_backoffs()) {
+    if (!processes_.is_here(beneficiary)) continue;
+    {
+      absl::MutexLock lock(&mu_);
+      if (inherited_.contains(beneficiary)) current.emplace(beneficiary, inherited_.at(beneficiary));
+      if (waiting_.contains(beneficiary) || current.contains(beneficiary)) continue;
+    }
+    if (auto loaded = processes_.load_backoff(beneficiary)) current.emplace(beneficiary, *std::move(loaded));
+  }
+  absl::MutexLock lock(&mu_);
+  inherited_ = std::move(current);
+}
+
 std::vector<Queue::Waiting> Queue::GetWaiting() {
+  RefreshInherited();
   std::vector<Waiting> all;
   std::vector<Done> moved;
   {
     absl::MutexLock lock(&mu_);
+    for (const auto& [beneficiary, one] : inherited_) {
+      if (!waiting_.contains(beneficiary)) all.push_back(one);
+    }
     for (auto at = waiting_.begin(); at != waiting_.end();) {
       if (processes_.is_here(at->first)) {
         all.emplace_back(at->second.waiting).beneficiary = at->first;
@@ -108,7 +130,11 @@ std::vector<Queue::Refused> Queue::GetRefused() {
 }
 
 std::string Queue::Problem() {
-  const auto failing = std::ranges::count_if(GetWaiting(), [](const Waiting& one) { return !one.reason.empty(); });
+  // A short wait for an echo or after a conflict is normal, and has a reason but no error.
+  const std::int64_t overdue_us = daybook::Clock::System().Now().micros() - absl::ToInt64Microseconds(absl::Minutes(1));
+  const auto failing = std::ranges::count_if(GetWaiting(), [&](const Waiting& one) {
+    return !one.error.empty() || (!one.reason.empty() && one.since_us < overdue_us);
+  });
   const std::size_t refused = GetRefused().size();
   if (failing == 0 && refused == 0) return "";
   return absl::StrCat("BOS lacks changes (", failing, " failing, ", refused, " refused). See /write-back.");

@@ -20,7 +20,7 @@
 namespace beneficiary::write_back {
 
 // What BOS does not have: changes on their way there, and those that it has refused. It has them for the processes that
-// this instance works for, from the moment they ask.
+// this instance works for.
 //
 //   queue.NoteAsked(beneficiary, since_us);            // BOS is asked to take its changes
 //   queue.NoteAnswered(beneficiary);                   // it has
@@ -35,6 +35,13 @@ class Queue {
     std::vector<std::size_t> led = {0};
     std::size_t partitions = 1;  // of the whole log
   };
+  struct Waiting {
+    std::string beneficiary;
+    std::int64_t since_us = 0;
+    std::string reason = {};  // why the last try has not brought it to BOS, UPPER_SNAKE_CASE; "" = none has ended
+    std::string error = {};   // the same for people; may be empty
+    bool parked = false;
+  };
   // Asked about the process of a beneficiary, from any thread.
   struct Processes {
     // This instance works for it, and not another one. Quick, and calls nothing here.
@@ -43,16 +50,12 @@ class Queue {
     // The mark of what was refused as it is now (MarkOf in domain/bos_image.h); "" = not known.
     std::function<std::string(const std::string& beneficiary, const v1::Refusal& refusal)> mark_of;
     std::function<Scope()> scope = nullptr;  // null = the only partition
+    // List the beneficiaries whose changes are in their backoff, and load one. Both may be null.
+    std::function<std::vector<std::string>()> list_backoffs = nullptr;
+    std::function<std::optional<Waiting>(const std::string& beneficiary)> load_backoff = nullptr;
   };
   using Done = daybook::process::AnswerOf<v1::Decision>;
 
-  struct Waiting {
-    std::string beneficiary;
-    std::int64_t since_us = 0;
-    std::string reason = {};  // why the last try has not brought it to BOS, UPPER_SNAKE_CASE; "" = none has ended
-    std::string error = {};   // the same for people; may be empty
-    bool parked = false;
-  };
   struct Refused {
     std::string beneficiary;
     v1::Refusal refusal;
@@ -100,6 +103,8 @@ class Queue {
     Done done;
   };
 
+  // Finds the changes that failed before a restart or a failover, and have not been sent since.
+  void RefreshInherited();
   // nullopt: nothing that waits for a decision here.
   std::optional<v1::Refusal> FindRefused(const std::string& beneficiary);
   // Takes the question off the list, unless there is another one by now.
@@ -107,10 +112,11 @@ class Queue {
 
   const Processes processes_;
   absl::Mutex mu_;
-  std::map<std::string, Entry> waiting_ ABSL_GUARDED_BY(mu_);     // by beneficiary
-  std::uint64_t taken_ ABSL_GUARDED_BY(mu_) = 0;                  // changes so far
-  std::map<std::string, Question> refused_ ABSL_GUARDED_BY(mu_);  // by beneficiary
-  std::uint64_t questions_ ABSL_GUARDED_BY(mu_) = 0;              // so far
+  std::map<std::string, Entry> waiting_ ABSL_GUARDED_BY(mu_);      // by beneficiary
+  std::map<std::string, Waiting> inherited_ ABSL_GUARDED_BY(mu_);  // by beneficiary
+  std::uint64_t taken_ ABSL_GUARDED_BY(mu_) = 0;                   // changes so far
+  std::map<std::string, Question> refused_ ABSL_GUARDED_BY(mu_);   // by beneficiary
+  std::uint64_t questions_ ABSL_GUARDED_BY(mu_) = 0;               // so far
 };
 
 }  // namespace beneficiary::write_back

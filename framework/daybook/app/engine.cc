@@ -218,7 +218,7 @@ absl::Status Engine::OpenWithLog(const ServiceParts& parts, EngineOptions& optio
   if (!log_only_) internal::RecordObsoleteModels(parts, *read_models_, directory_.path);
   DAYBOOK_RETURN_IF_ERROR(StartPartitions(parts, options));
   if (!has_whole_log()) DAYBOOK_RETURN_IF_ERROR(check_schemas());  // its replicas are open only now
-  internal::WarnOfDisabledProcesses(parts, *read_models_, events_);
+  disabled_processes_ = internal::WarnOfDisabledProcesses(parts, *read_models_, events_);
   return absl::OkStatus();
 }
 

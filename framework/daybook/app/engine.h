@@ -166,6 +166,8 @@ class Engine {
   const internal::AccessRules& access() const { return *access_; }
   // Internal to the framework: returns the aggregates that were added.
   const std::vector<internal::AggregatePart>& aggregates() const { return aggregates_; }
+  // Internal to the framework: returns the process managers that have run on this log, but are disabled now.
+  const std::vector<std::string>& disabled_processes() const { return disabled_processes_; }
   // Internal to the framework: returns whether this is a query service.
   bool has_external_events() const { return !sources_.empty(); }
   // Internal to the framework: between these calls, the API serves no stored data, because a restore undid erasures.
@@ -211,6 +213,7 @@ class Engine {
   std::vector<projection::EventSource*> sources_;           // by partition, instead of events_
   std::string cursor_secret_;                               // set together with sources_
   std::unique_ptr<store::KeyValue> read_models_;
+  std::vector<std::string> disabled_processes_;
   absl::Status conflict_;
   std::atomic<bool> reads_withheld_ = false;
   std::atomic<std::uint64_t> rewrites_ = 0;

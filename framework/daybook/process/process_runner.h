@@ -145,6 +145,8 @@ class ProcessRunner {
   std::vector<std::string> Names() const;
   // Counts the pending work. This is slow if the to-do lists are long.
   std::vector<ProcessStatus> Status() const;
+  // Returns the instance's key for each of a process manager's next 10,000 deadlines. It can lag by two seconds.
+  std::vector<std::string> KeysWithDeadlines(std::string_view category) const;
   // Returns the latest error of each instance of a process manager that waits for a retry here, by its key.
   std::map<std::string, std::string> Failures(std::string_view category) const;
   // Retries such an instance at the next tick, instead of after its backoff. Returns false if it is not one of them.

@@ -45,6 +45,18 @@ std::vector<ProcessStatus> ProcessRunner::Status() const {
   return all;
 }
 
+std::vector<std::string> ProcessRunner::KeysWithDeadlines(std::string_view category) const {
+  std::vector<std::string> keys;
+  for (const auto& kind : impl_->kinds) {
+    if (kind->category != category) continue;
+    const std::unique_ptr<store::KeyValueCursor> rows = kind->model->ScanPrefix(internal::kDeadlines);
+    while (keys.size() < kCountedAtMost && rows->Next().value_or(false)) {
+      keys.push_back(internal::ReadDeadlineKey(rows->key()).process_key);
+    }
+  }
+  return keys;
+}
+
 std::map<std::string, std::string> ProcessRunner::Failures(std::string_view category) const {
   for (const auto& kind : impl_->kinds) {
     if (kind->category == category) return kind->held.errors();

@@ -231,6 +231,23 @@ class OutgoingCallsTest(unittest.TestCase):
             self.assertEqual(service.request("POST", "/write-back:retry", edge="admin")[0], 200)
             self.assertTrue(wait_until(lambda: page()["waiting_count"] == 0, 60))
 
+    def test_a_change_in_its_backoff_is_reported_after_a_restart(self) -> None:
+        bos = self.peer(lambda _: (503, {"Retry-After": "600"}, {}))
+        flags = [f"--write_back_address={bos.address}", "--write_back_instance=uk"]
+
+        def expect(path: str, text: bytes) -> None:
+            self.assertTrue(wait_until(lambda: text in service.request("GET", path, edge="admin")[2], 30), text)
+
+        with self.start(*flags) as service:
+            self.create(service, "One")
+            expect("/metrics", b'process_deadlines{process="write_back"} 1')
+        with self.start(*flags) as service:
+            expect("/write-back", b"BOS responds with status 503")
+            expect("/readyz?verbose", b"1 failing")
+        self.assertEqual(len(bos.calls), 1)
+        with self.start() as service:
+            expect("/readyz?verbose", b"[!]process.write_back: it has run")
+
     def test_the_daybook_command_follows_retry_after_and_names_the_status(self) -> None:
         replies: list[Reply] = [(200, {}, {}), (503, {"Retry-After": "1"}, {}), (502, {}, "Bad Gateway")]
         admin = self.peer(lambda _: replies.pop(0))

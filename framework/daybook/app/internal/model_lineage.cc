@@ -66,10 +66,10 @@ void RecordObsoleteModels(const ServiceParts& parts, store::KeyValue& read_model
   if (!written.ok()) Log(LogLevel::kWarning, "obsolete read models were not recorded", {{"error", written.ToString()}});
 }
 
-void WarnOfDisabledProcesses(const ServiceParts& parts, store::KeyValue& read_models,
-                             const std::vector<std::unique_ptr<store::EventStore>>& logs) {
+std::vector<std::string> WarnOfDisabledProcesses(const ServiceParts& parts, store::KeyValue& read_models,
+                                                 const std::vector<std::unique_ptr<store::EventStore>>& logs) {
   const auto marks = projection::internal::ReadModelMarks(read_models);
-  if (!marks.ok()) return;
+  if (!marks.ok()) return {};
   std::set<std::string> disabled;
   for (const ModelPart& part : parts.models) {
     if (part.process.empty()) continue;
@@ -92,6 +92,7 @@ void WarnOfDisabledProcesses(const ServiceParts& parts, store::KeyValue& read_mo
         "cluster, give all instances the same settings",
         {{"process", process}});
   }
+  return {disabled.begin(), disabled.end()};
 }
 
 }  // namespace daybook::app::internal

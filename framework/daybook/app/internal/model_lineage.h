@@ -23,9 +23,9 @@ absl::Status CheckModelLineage(const ServiceParts& parts, store::KeyValue& read_
 // backup` do not compare them with the log either. A failure is logged.
 void RecordObsoleteModels(const ServiceParts& parts, store::KeyValue& read_models, const std::string& directory);
 
-// Warns of each process manager that the settings disable although it has run on these logs.
-void WarnOfDisabledProcesses(const ServiceParts& parts, store::KeyValue& read_models,
-                             const std::vector<std::unique_ptr<store::EventStore>>& logs);
+// Warns of each process manager that the settings disable although it has run on these logs, and returns their names.
+std::vector<std::string> WarnOfDisabledProcesses(const ServiceParts& parts, store::KeyValue& read_models,
+                                                 const std::vector<std::unique_ptr<store::EventStore>>& logs);
 
 }  // namespace daybook::app::internal
 

@@ -49,7 +49,8 @@ absl::StatusOr<Entry> EntryOf(PartitionId partition, const store::EventView& eve
 }
 
 absl::Status NoSuchPlace(const LogPlace& place) {
-  return absl::NotFoundError("This instance has no event at " + TextOf(place) + ". Search for it under Streams.");
+  return absl::NotFoundError("This instance has no event at " + TextOf(place) +
+                             ". Check the partition's size and leader under Overview.");
 }
 
 absl::Status Append(PartitionId partition, store::EventCursor& events, std::size_t limit, std::vector<Entry>& entries) {

@@ -43,7 +43,9 @@ async function subscribersView() {
   const published = metric("publisher_lag_events");
   return [
     card("Subscribers", note(`This instance has ${count(total(metric("subscribers")), "open subscription")}.`),
-      table(["Name", "Slice", "Lag in events"], named, "No subscriber has given its name since the start.")),
+      table(["Name", "Slice", "Lag in events"], named, "No subscriber has given its name since the start."),
+      named.length > 0 && note("The lag counts from the last read at this instance. It keeps growing for a " +
+                               "subscriber that has stopped, is refused, or has moved to another instance.")),
     published.length > 0 && card("Kafka publisher", facts({"Lag in events": number(total(published))})),
     listeners.length > 0 && card("Listeners to other services",
                                  table(["Name", "Lag in seconds", "Problem"], listeners)),
@@ -70,7 +72,7 @@ function erasureCards(report) {
       h("p", action("Sweep now", "erasures/sweep",
                     "Remove the erased data from the files now? This cannot be undone."))),
     card("Erasures", table(["Stream", "Requested", "State", "Copies remain until"], rows,
-                           report.has_log ? "There are no erasures." : "Only the service with the log lists erasures."),
+                           report.has_log ? "The log has none." : "Only the service with the log lists erasures."),
       report.has_more && note("There are more. Search by stream.")),
     report.places.length > 0 && card("Places with copies",
       table(["Place", "Retention", "Remedy"], report.places.map((one) => [one.place, one.lifetime, one.remedy]))),
@@ -87,6 +89,6 @@ async function findErasures(key) {
 }
 
 async function erasuresView({stream}) {
-  return [card("", form("erasures", {stream}, [["stream", "Stream or key", "account/7"]], "Search")),
+  return [card("", form("erasures", {stream}, [["stream", "Stream or whole key", "account/7"]], "Search")),
           await findErasures(stream).then(erasureCards, failure)];
 }

@@ -56,7 +56,8 @@ const leaderOf = (partition) => [partition.owner || chip("none", "bad"), partiti
 
 function partitionsTable(metric, cluster) {
   const stopped = metric("partition_stopped").filter((one) => one.value > 0).map((one) => one.partition);
-  const rows = cluster?.partitions.map((one) => [one.partition, leaderOf(one), number(one.position), one.state]) ??
+  const events = (one) => one.copy === "none" ? "unknown" : number(one.position);
+  const rows = cluster?.partitions.map((one) => [one.partition, leaderOf(one), events(one), one.state]) ??
     metric("store_durable_position").sort((a, b) => a.partition - b.partition).map(({partition, value}) => [
       partition ?? 0, "this instance", number(value),
       stopped.includes(partition) ? chip("stopped", "bad") : chip("running", "good"),
@@ -69,6 +70,7 @@ async function storedOverview() {
   const rows = log?.newest.split(",").map((end) => end.split(":").map(Number).map(number)) ?? [];
   return [
     summary("", h("b", "This is a read-only view of stored data. "), service.directory), log && partial(log),
+    note("A backup or a restored directory still shows personal data that was erased later."),
     card("Partitions", table(["Partition", "Events"], rows, "This directory has no log."),
          facts({"Last event": time(log?.events[0]?.recorded_at)})),
   ];
@@ -79,7 +81,7 @@ async function overviewView() {
   const [checks, metric, cluster] = await Promise.all([readChecks(), readMetrics(), getIfServed("cluster")]);
   addSample(metric);
   return [
-    health(checks, metric, cluster), lostInstances(cluster),
+    lostInstances(cluster), health(checks, metric, cluster),
     h("div.columns",
       has("console/events") &&
         chart("Commands per second", [["errorRate", "rejected or failed", "bad"], ["rate", "all", "accent"]]),
@@ -100,7 +102,7 @@ async function clusterView() {
   const others = Object.keys(partitions[0]?.other_copies ?? {});
   const voids = (partition) => Object.values(partition.void_records).reduce((sum, value) => sum + value, 0);
   return [
-    summary(cluster.well ? "good" : "bad", cluster.summary), lostInstances(cluster),
+    lostInstances(cluster), summary(cluster.well ? "good" : "bad", cluster.summary),
     card("Partitions",
       table(["Partition", "Leader", "Epoch", "Replicas", "Void records", "State"],
             partitions.map((one) => [one.partition, leaderOf(one), one.epoch, one.copies, voids(one), one.state])),

@@ -18,7 +18,8 @@ const note = (...content) => h("p.muted", content);
 const time = (text) => text && h("time", {datetime: text, title: text}, text.slice(0, 23).replace("T", " "));
 const json = (value) => h("pre", {tabindex: 0}, JSON.stringify(value, null, 2));
 const failure = (error) => h("p.summary.bad", {role: "alert"}, error.message);
-const partial = (response) => response.is_partial && summary("warn", "Partitions on other instances are not shown.");
+const partial = (response) => response.is_partial && summary("warn", "Partitions on other instances are not shown. ",
+  has("cluster") && link("See their leaders.", "cluster"));
 
 function table(headings, rows, ifEmpty) {
   if (rows.length === 0) return ifEmpty && empty(ifEmpty);

@@ -26,7 +26,7 @@ function instanceRow({stream, status, state, waits_for: waits, failure: error}) 
 
 async function instancesCard(title, query, ifEmpty) {
   const {instances, next} = await get("console/processes", query);
-  return card(title,
+  return card(`${title}: ${query.name}`,
     table(["Instance", "Status", "Waits for", "Problem", ""], instances.map(instanceRow),
           next ? "None so far." : ifEmpty),
     query.key && instances.length === 50 && note("These are the first 50. Enter more of the key."),
@@ -42,7 +42,9 @@ function noRetries(cursor) {
 
 async function processesView(parameters, memory) {
   const [{processes}, metric] = await Promise.all([get("console/processes"), !service.directory && readMetrics()]);
-  if (processes.length === 0) return empty("No process manager runs here.");
+  const disabled = memory.disabled ??= !metric ? [] : (await readChecks()).filter(({name}) => /^process\./.test(name));
+  const warnings = disabled.map((one) => summary("warn", advice(one)));
+  if (processes.length === 0) return [warnings, empty("No process manager runs here.")];
   const columns = Object.entries(!metric ? {} : {
     "Stuck": "sagas_stuck", "Retrying": "held", "Pending events": "inputs_waiting", "Commands": "commands_waiting",
     "Calls": "calls_waiting", "Deadlines": "deadlines",
@@ -57,7 +59,7 @@ async function processesView(parameters, memory) {
   ]);
   const {cursor, failing, key} = parameters;
   return [
-    card("Process managers", table(["Name", ...columns.map(([heading]) => heading)], rows),
+    warnings, card("Process managers", table(["Name", ...columns.map(([heading]) => heading)], rows),
       form("processes", {name, key}, [["key", `Key of a ${name} instance, or its beginning`]], "Find"),
       has("cluster") && note("Only the leader of a process's partition shows its failed calls and commands.")),
     await Promise.all(key ? [instancesCard("Instances", {name, key}, "No key starts with this text.")] : [

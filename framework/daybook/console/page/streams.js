@@ -34,7 +34,8 @@ function searchResults(found, parameters) {
       table(["Stream", "Events"], found.streams.map((one) => [streamLink(one.stream), number(one.revision)]))),
     card(parameters.tail ? "Live tail" : "Events, newest first",
       table(["Time", "Stream", "Event", "Data"], rows,
-            more || parameters.tail ? "No match so far." : `No ${parameters.cursor ? "older " : ""}events match.`),
+            more ? "No match in this range." : parameters.tail ? "No match so far." :
+              `No ${parameters.cursor ? "older " : ""}events match.`),
       more && note(`${searched}, back to `, time(found.reached), ". ",
                    link("Continue with older events", "streams", {...parameters, cursor: found.next}))),
   ];
@@ -103,7 +104,8 @@ async function streamView(parameters) {
   const found = await get("console/events", {stream: name, cursor: Math.ceil(at / 50) * 50});
   const {events, next} = found;
   if (events.length === 0) {
-    return [partial(found), empty(`${name} has no events. `, link("Search", "streams", {key: name}))];
+    const where = found.is_partial ? " in this instance's partitions" : "";
+    return [partial(found), empty(`${name} has no events${where}. `, link("Search", "streams", {key: name}))];
   }
   const newest = events[0].revision;
   const chosen = at ? events.find((event) => event.revision === at) : events[0];

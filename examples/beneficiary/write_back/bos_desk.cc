@@ -136,20 +136,22 @@ BosDesk::BosDesk(http::Client& bos, std::string instance, daybook::app::Engine& 
     : bos_(bos), instance_(std::move(instance)), engine_(engine), metrics_(metrics), queue_(ProcessesOf(engine)) {}
 
 void BosDesk::AddMetrics() {
-  metrics_.AddCallback("write_back_waiting", "Beneficiaries with changes that BOS has not confirmed (capped at 10000)",
-                       {}, [this] {
+  metrics_.AddCallback("write_back_waiting",
+                       "Beneficiaries with changes that BOS has not confirmed, cluster-wide (capped at 10000)", {},
+                       [this] {
                          for (const daybook::process::ProcessStatus& status : engine_.processes().Status()) {
                            if (status.name != WriteBack::kCategory) continue;
                            return static_cast<double>(status.inputs + status.calls + status.deadlines);
                          }
                          return 0.0;
                        });
-  metrics_.AddCallback("write_back_oldest_seconds", "Age of the oldest change that BOS has not confirmed", {}, [this] {
-    const std::vector<Queue::Waiting> waiting = queue_.GetWaiting();
-    if (waiting.empty()) return 0.0;
-    const std::int64_t now_us = daybook::Clock::System().Now().micros();
-    return static_cast<double>(now_us - waiting.front().since_us) / 1e6;
-  });
+  metrics_.AddCallback("write_back_oldest_seconds",
+                       "Age of the oldest change that BOS has not confirmed, in the partitions led here", {}, [this] {
+                         const std::vector<Queue::Waiting> waiting = queue_.GetWaiting();
+                         if (waiting.empty()) return 0.0;
+                         const std::int64_t now_us = daybook::Clock::System().Now().micros();
+                         return static_cast<double>(now_us - waiting.front().since_us) / 1e6;
+                       });
   metrics_.AddCallback("write_back_refused", "Beneficiaries with changes that BOS refused and that need manual review",
                        {}, [this] { return static_cast<double>(queue_.GetRefused().size()); });
 }

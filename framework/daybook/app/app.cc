@@ -106,11 +106,7 @@ void Assembly::ExposeLog() const {
     app::ExposePartition(*engine->partitions()[i], host.metrics(), labels);
   }
   app::ExposeProcesses(engine->processes(), host.metrics());
-  for (const std::string& name : engine->disabled_processes()) {
-    host.health().AddNote("process." + name, [] {
-      return "it has run on this log, but the settings disable it. Its work waits until you enable it again";
-    });
-  }
+  app::internal::ExposeStalledProcesses(parts, *engine, host);
   host.health().AddCheck("partition", [this] { return engine->CommandsReadiness(); });
 }
 

@@ -6,7 +6,7 @@ daybook_module(process
           internal/clock_watch.cc internal/deadline_timers.cc internal/due_deadlines.cc internal/list_front.cc
           internal/list_news.cc internal/own_processes.cc internal/refusals.cc internal/todo.cc internal/trace_of.cc
           call.cc internal/failure_report.cc internal/saga_machine.cc internal/took_effect.cc
-          internal/upcast_input.cc internal/inline_steps.cc internal/step_chain.cc process_status.cc
+          internal/upcast_input.cc internal/inline_steps.cc internal/step_chain.cc internal/overdue.cc process_status.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::projection daybook::proto daybook::runtime
   PRIVATE absl::synchronization)
 

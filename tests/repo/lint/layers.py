@@ -71,6 +71,7 @@ SHARED_INTERNAL = {
     "daybook/store/rocks/internal/log_rewrite.h", "daybook/erasure/internal/start.h",
     "daybook/process/internal/todo.h", "daybook/process/internal/advance.h", "daybook/process/internal/saga_machine.h",
     "daybook/console/internal/page.h", "daybook/console/internal/source.h", "daybook/app/internal/console_routes.h",
+    "daybook/base/internal/letter_case.h", "daybook/process/internal/overdue.h",
 }
 
 # A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.

@@ -17,6 +17,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/process/internal/overdue.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -80,6 +81,27 @@ void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host) {
   host.AddDeadLetters(host.Keep(std::make_unique<ParkedLetters>(models)));
   AddModelStatus(models, lags, Clock::System(), host.status());
   ExposeStorage(engine, host);
+}
+
+void ExposeStalledProcesses(const ServiceParts& parts, Engine& engine, Host& host) {
+  for (const std::string& name : engine.disabled_processes()) {
+    host.health().AddNote("process." + name, [] {
+      return "it has run on this log, but the settings disable it. Its work waits until you enable it again.";
+    });
+  }
+  for (const ModelPart& model : parts.models) {
+    const auto list = engine.models().Model(model.name);
+    if (model.process.empty() || !list.ok()) continue;
+    const auto overdue = [list = *list] { return process::internal::Overdue(list, Clock::System().Now()); };
+    host.metrics().AddCallback("process_overdue_seconds",
+                               "How long the oldest pending event or due deadline has waited",
+                               {{"process", model.process}}, [overdue] { return absl::ToDoubleSeconds(overdue()); });
+    host.health().AddNote("process." + model.process, [overdue] {
+      if (overdue() < absl::Minutes(1)) return "";
+      return "an event or deadline has waited for over a minute. Look for failing calls and commands. In a cluster, "
+             "check that every instance runs this process manager.";
+    });
+  }
 }
 
 absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, Engine& engine,

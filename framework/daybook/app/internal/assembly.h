@@ -29,6 +29,9 @@ void ExposeStorage(Engine& engine, Host& host);
 // must keep `engine` and `lags`.
 void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host);
 
+// Warns of process managers that are disabled, or whose work is overdue.
+void ExposeStalledProcesses(const ServiceParts& parts, Engine& engine, Host& host);
+
 // The public routes of a program, before its listeners start.
 struct Routes {
   std::shared_ptr<Admission> admission;

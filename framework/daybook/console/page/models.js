@@ -14,7 +14,7 @@ function modelActions({name, served}, rebuilds) {
     !served && action("Remove", `models/${name}`, `Remove the data of ${name}? You cannot switch to it again.`,
                       "DELETE"),
     rebuilds && (rebuilds.models.includes(name) ?
-      [action("Cancel rebuild", rebuild, `Keep the data of ${name}?`, "DELETE"), chip("restart to rebuild", "warn")] :
+      [action("Keep data", rebuild, `Cancel the rebuild of ${name}?`, "DELETE"), chip("restart to rebuild", "warn")] :
       action("Rebuild", rebuild, `Rebuild ${name} from the log when this instance next starts? It is unavailable ` +
                                  "from then until it has caught up.", "PUT")));
 }

@@ -43,7 +43,8 @@ function health(checks, metric, cluster) {
   if (cluster?.partitions.some((one) => !one.here)) {
     return summary("good", h("b", "This instance is healthy. "), "The other leaders report their own failing calls.");
   }
-  return summary("good", h("b", "The service is healthy. "), "There is nothing to do.");
+  return summary("good", h("b", "The service is healthy. "),
+                 lostInstances(cluster).length === 0 && "There is nothing to do.");
 }
 
 function checksTable(checks) {

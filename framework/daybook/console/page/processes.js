@@ -42,8 +42,8 @@ function noRetries(cursor) {
 
 async function processesView(parameters, memory) {
   const [{processes}, metric] = await Promise.all([get("console/processes"), !service.directory && readMetrics()]);
-  const disabled = memory.disabled ??= !metric ? [] : (await readChecks()).filter(({name}) => /^process\./.test(name));
-  const warnings = disabled.map((one) => summary("warn", advice(one)));
+  const stalled = !metric ? [] : (await readChecks()).filter(({name}) => /^process\./.test(name));
+  const warnings = stalled.map((one) => summary("warn", advice(one)));
   if (processes.length === 0) return [warnings, empty("No process manager runs here.")];
   const columns = Object.entries(!metric ? {} : {
     "Stuck": "sagas_stuck", "Retrying": "held", "Pending events": "inputs_waiting", "Commands": "commands_waiting",

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "daybook/process/internal/overdue.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/process/tests/bank.h"
 #include "daybook/runtime/noted_processes.h"
@@ -97,6 +98,23 @@ TEST_F(ProcessTest, ADeadlineIsReachedOnceAndNotBeforeItsTime) {
   clock_.Advance(absl::Seconds(10));
   EXPECT_TRUE(Eventually([&] { return bank.Balance("ada") == 6 && bank.IsQuiet(); }));
   EXPECT_EQ(bank.Balance("bob"), 10);
+}
+
+TEST_F(ProcessTest, WorkThatNoRunnerTakesIsOverdue) {
+  Bank<From::kBeginning> bank(*events_, *models_, clock_, nullptr, nullptr, /*inline_share=*/0);
+  const projection::ReadModel list = projection::ReadModel::Open(*models_, "todo.welcome").value();
+  const auto overdue_after = [&](int seconds) {
+    return absl::ToDoubleSeconds(
+        internal::Overdue(list, FromAbslTime(ToAbslTime(clock_.Now()) + absl::Seconds(seconds))));
+  };
+  bank.Do("ada", Open());
+  ASSERT_TRUE(Eventually([&] { return bank.Balance("ada") == 10 && bank.IsQuiet(); }));
+  bank.processes().Stop();
+  EXPECT_EQ(overdue_after(50), 0);
+  EXPECT_NEAR(overdue_after(70), 10, 0.1);  // the deadline
+  bank.Do("bob", Open());
+  ASSERT_TRUE(Eventually([&] { return bank.Status().inputs == 1; }));
+  EXPECT_NEAR(overdue_after(70), 70, 0.1);
 }
 
 TEST_F(ProcessTest, ARefusalIsAnInputAndAnEndCancelsDeadlines) {

@@ -61,12 +61,12 @@ TEST_F(StoredModelsTest, TheirOwnFolderIsNotSaidToHaveNone) {
   EXPECT_THAT(Models({data_ + "/read-models", "rebuild", "payees.v1"}), HasSubstr("Name the data directory"));
 }
 
-TEST_F(StoredModelsTest, TheLagInOnePartitionIsNotShownAsThatOfAll) {
+TEST_F(StoredModelsTest, TheLagIsKnownWithSeveralPartitions) {
   for (std::uint32_t i = 0; i < 2; ++i) {
     const std::string path = absl::StrCat(data_, "/events/", i, "-of-2");
     ASSERT_TRUE(store::OpenRocksEventStore({.path = path, .partition = PartitionId(i)}).ok());
   }
-  EXPECT_THAT(Models({data_, "--json"}), HasSubstr(R"("lag_events":null)"));
+  EXPECT_THAT(Models({data_, "--json"}), HasSubstr(R"("log_end":0,"lag_events":0)"));
 }
 
 TEST_F(StoredModelsTest, NobodyIsToldToRestoreABackupIfOnlyTheyAreDamaged) {

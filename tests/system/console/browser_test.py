@@ -41,6 +41,7 @@ class BrowserTest(ConsoleCase):
     def act(self, label):
         self.press(label)
         self.press(label, "dialog")
+        self.browser.wait_for("document.querySelector('#result').matches('.good, .warn, .bad')")  # it takes the focus
 
     def visit_every_view(self):
         self.see()

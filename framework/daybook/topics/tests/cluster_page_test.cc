@@ -18,7 +18,6 @@ namespace {
 using forwarding::CopyState;
 using ::testing::AllOf;
 using ::testing::HasSubstr;
-using ::testing::Not;
 using ::testing::StartsWith;
 
 constexpr char kHere[] = "a:7000";

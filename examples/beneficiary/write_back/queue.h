@@ -39,7 +39,7 @@ class Queue {
     std::string beneficiary;
     std::int64_t since_us = 0;
     std::string reason = {};  // why the last try has not brought it to BOS, UPPER_SNAKE_CASE; "" = none has ended
-    std::string error = {};   // the same for people; may be empty
+    std::string error = {};   // a message for operators; may be empty
     bool parked = false;
   };
   // Asked about the process of a beneficiary, from any thread.

@@ -86,7 +86,7 @@ absl::Status CheckNeeds(const ServiceParts& parts, const SharedLog& log) {
       "--copies lets this instance keep only some partitions, but the service has read models or process managers (",
       absl::StrJoin(models, ", "),
       "), which need the events of all partitions. Start it without --copies. To keep fewer replicas, run separate "
-      "command-only instances, without read models, in the same cluster"));
+      "command-only instances, without read models, in the same cluster, and only if it has no process managers"));
 }
 
 absl::Status CheckExternalEvents(const EngineOptions& options) {

@@ -25,7 +25,7 @@ struct ClusterView {
   std::vector<cluster::PartitionState> partitions;
   std::map<std::string, OtherCopies> others;   // by address; those that have not been asked yet are missing
   absl::Status topic_health = {};              // as in cluster::Instance
-  std::size_t unused_partitions = 0;           // likewise
+  std::size_t unused_partitions = 0;           // partitions added to the topic that the journal does not use
   std::map<std::string, Timestamp> lost = {};  // the instances that stopped responding in the last hour, and when
 };
 

@@ -16,7 +16,8 @@ target_link_libraries(bare_beast PRIVATE daybook_warnings bench_harness)
 # For ./dev bench archive: the producer, and the bare consumer.
 add_executable(archive_topic archive/topic_main.cc)
 target_link_libraries(archive_topic PRIVATE daybook_warnings daybook::kafka absl::flags absl::flags_parse
-  absl::flags_usage absl::str_format jemalloc)
+  absl::flags_usage absl::str_format)
+daybook_use_jemalloc(archive_topic)
 
 daybook_add_protos(bench_proto ROOT proto PROTOS daybook_bench/v1/note.proto)
 
@@ -35,11 +36,13 @@ if(DAYBOOK_BUILD_EXAMPLES)
     PRIVATE daybook_warnings)
   add_executable(command_side scenarios/command_side_main.cc)
   target_link_libraries(command_side PRIVATE daybook_warnings bench_commands absl::flags absl::flags_parse
-    absl::flags_usage jemalloc)
+    absl::flags_usage)
+  daybook_use_jemalloc(command_side)
 
   # For ./dev bench cluster: one of several instances.
   add_executable(cluster_instance cluster/main.cc)
-  target_link_libraries(cluster_instance PRIVATE daybook_warnings bench_commands daybook::topics jemalloc)
+  target_link_libraries(cluster_instance PRIVATE daybook_warnings bench_commands daybook::topics)
+  daybook_use_jemalloc(cluster_instance)
 
   # The bare writer takes the families and rows of the event store: both sides write the same bytes.
   add_executable(daybook_bench main.cc
@@ -49,7 +52,8 @@ if(DAYBOOK_BUILD_EXAMPLES)
   target_link_libraries(daybook_bench PRIVATE daybook_warnings bench_commands bench_person_proto bench_samples
     beneficiary::capture beneficiary::service daybook::app daybook::erasure daybook::http daybook::runtime
     daybook::rocks daybook::subscriptions daybook_subscriptions_proto RocksDB::rocksdb-shared
-    absl::flags absl::flags_parse absl::flags_usage jemalloc)
+    absl::flags absl::flags_parse absl::flags_usage)
+  daybook_use_jemalloc(daybook_bench)
 
   # For ./dev bench creates: the load, and the floor.
   add_executable(create_load creates/load_main.cc)
@@ -57,7 +61,8 @@ if(DAYBOOK_BUILD_EXAMPLES)
     absl::flags_usage absl::str_format)
   add_executable(bare_beneficiary floors/bare_beneficiary_main.cc)
   target_link_libraries(bare_beneficiary PRIVATE daybook_warnings beneficiary::api beneficiary::domain
-    beneficiary::read_models daybook::app jemalloc)
+    beneficiary::read_models daybook::app)
+  daybook_use_jemalloc(bare_beneficiary)
 
   # A million recorded changes to catch up with; python3 -m bench.backlog runs it beside the real processes.
   add_library(bench_backlog STATIC backlog/recorded_backlog.cc)
@@ -66,7 +71,8 @@ if(DAYBOOK_BUILD_EXAMPLES)
   add_executable(daybook_backlog backlog/main.cc backlog/measures.cc)
   target_link_libraries(daybook_backlog PRIVATE daybook_warnings bench_backlog
     beneficiary::capture beneficiary::service daybook::kafka daybook::rocks
-    absl::flags absl::flags_parse absl::flags_usage jemalloc)
+    absl::flags absl::flags_parse absl::flags_usage)
+  daybook_use_jemalloc(daybook_backlog)
   if(DAYBOOK_BUILD_TESTS)
     daybook_test(bench_backlog_test SOURCES backlog/tests/recorded_backlog_test.cc DEPS bench_backlog cdc_fixtures)
   endif()
@@ -88,10 +94,13 @@ endif()
 if(TARGET transfers_banks)
   add_executable(transfer_load transfers/main.cc)
   target_link_libraries(transfer_load PRIVATE daybook_warnings transfers_banks absl::flags absl::flags_parse
-    absl::flags_usage absl::str_format jemalloc)
+    absl::flags_usage absl::str_format)
+  daybook_use_jemalloc(transfer_load)
   add_executable(transfer_relay floors/transfer_relay_main.cc)
-  target_link_libraries(transfer_relay PRIVATE daybook_warnings transfers_service jemalloc)
+  target_link_libraries(transfer_relay PRIVATE daybook_warnings transfers_service)
+  daybook_use_jemalloc(transfer_relay)
   add_executable(transfer_engine transfers/engine_main.cc)
   target_link_libraries(transfer_engine PRIVATE daybook_warnings bench_harness transfers_banks transfers_service
-    absl::flags absl::flags_parse absl::flags_usage absl::str_format jemalloc)
+    absl::flags absl::flags_parse absl::flags_usage absl::str_format)
+  daybook_use_jemalloc(transfer_engine)
 endif()

@@ -51,8 +51,7 @@ function(_daybook_link_jemalloc program)
                     "Daybook's benchmarks. Install libjemalloc-dev, or pass -DDAYBOOK_USE_JEMALLOC=OFF.")
     return()
   endif()
-  # A program may call malloc only through other libraries, and the linker would then drop this one. The options are
-  # one item, because CMake reorders items that other libraries also have.
-  set_property(TARGET ${program} APPEND PROPERTY
-               LINK_LIBRARIES "-Wl,--push-state,--no-as-needed,${DAYBOOK_JEMALLOC},--pop-state")
+  # A program may call malloc only through other libraries, and the linker would then drop this one. It must precede
+  # the standard library, whose operator delete does not pass the size on.
+  target_link_options(${program} BEFORE PRIVATE "-Wl,--push-state,--no-as-needed,${DAYBOOK_JEMALLOC},--pop-state")
 endfunction()

@@ -201,9 +201,10 @@ class PackagingTest(ProjectTest):
                        f"-DDaybook_DIR={self.package}", *options).stdout
             return "libjemalloc" in (project / "build/build.ninja").read_text("utf-8"), "libjemalloc-dev" in said
 
-        self.assertEqual(configure(), (True, False))
+        self.assertEqual(configure("-DCHECKS=-Wl,--no-as-needed,-lstdc++"), (True, False))
         run("cmake", "--build", project / "build")
-        self.assertIn("libjemalloc", run("ldd", project / "build/program").stdout)
+        # The first library supplies operator new and operator delete.
+        self.assertRegex(run("ldd", project / "build/program").stdout, r"(?s)libjemalloc.*libstdc\+\+")
         for option in ("DAYBOOK_USE_JEMALLOC=OFF", "CMAKE_CXX_FLAGS=-fsanitize=address", "CHECKS=-fsanitize=thread"):
             self.assertEqual(configure(f"-D{option}"), (False, False), option)
         self.assertEqual(configure(f"-DCMAKE_FIND_ROOT_PATH={project}", "-DCMAKE_FIND_ROOT_PATH_MODE_LIBRARY=ONLY"),

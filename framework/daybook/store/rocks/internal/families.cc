@@ -121,7 +121,7 @@ rocksdb::ColumnFamilyOptions RecentFamily(const FamilySettings& settings) {
 // RocksDB slows down every commit if one table has too many files that wait for a compaction. Ingests add such files
 // faster than flushes do.
 void TolerateMoreFiles(rocksdb::ColumnFamilyOptions& options) {
-  options.level0_slowdown_writes_trigger = 64;
+  options.level0_slowdown_writes_trigger = 76;
   options.level0_stop_writes_trigger = 256;
   options.soft_pending_compaction_bytes_limit = 0;
   options.hard_pending_compaction_bytes_limit = 0;
@@ -161,7 +161,12 @@ rocksdb::ColumnFamilyOptions IndexFamily(const FamilySettings& settings) {
   table.whole_key_filtering = false;  // every read names a stream, so the prefix is all that need be looked for
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   UsePrefix(options, new StreamPrefix(), settings);
-  if (settings.format > 1) MergeManyRuns(options);
+  if (settings.format == 1) return options;
+  MergeManyRuns(options);
+  // This table has the most rows, and the stream directory serves most lookups. So it keeps more sorted runs, and has
+  // fewer full compactions.
+  options.level0_file_num_compaction_trigger *= 2;
+  options.compaction_options_universal.max_size_amplification_percent *= 4;
   return options;
 }
 

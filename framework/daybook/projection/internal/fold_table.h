@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,9 +35,10 @@ class FoldTable {
     std::unique_ptr<google::protobuf::Message> state;
     std::string memo;
     bool dirty = false;
-    bool is_in_row = false;  // the projection's row holds this revision, so no state row is needed
+    bool is_in_row = false;  // the projection's row gets this revision, so no state row is needed
     bool has_state_row = false;
-    std::size_t bytes = 0;  // rough size in memory
+    std::optional<Revision> deferred_row;  // the projection's row for this revision has yet to be staged
+    std::size_t bytes = 0;                 // rough size in memory
   };
 
   // Turns a parsed row into the state that it shows, and returns its revision.
@@ -50,6 +52,9 @@ class FoldTable {
   // next call. kDataLoss: the row is damaged, or the event is not the stream's next one.
   absl::StatusOr<Entry*> Advance(const store::EventView& event, const google::protobuf::Message& empty,
                                  StagedWriter& out);
+
+  // The entries that have changed since the last Flush.
+  const std::vector<Entry*>& changed() const { return dirty_; }
 
   // Stages every changed entry and drops the least recently used ones above the limit.
   absl::Status Flush(StagedWriter& out);

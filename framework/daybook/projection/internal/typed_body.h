@@ -26,6 +26,7 @@
 #include "daybook/core/stream_id.h"
 #include "daybook/projection/folding.h"
 #include "daybook/projection/internal/fold_table.h"
+#include "daybook/projection/internal/keys.h"
 #include "daybook/projection/internal/staged_writer.h"
 #include "daybook/projection/states.h"
 #include "daybook/store/event_store.h"
@@ -264,7 +265,12 @@ class FoldingBody final : public ProjectionBody {
     return result;
   }
   std::string ParkingKey(std::string_view stream) const override { return ParkingKeyOf<P, As...>(stream); }
-  absl::Status Flush(StagedWriter& out) override { return table_.Flush(out); }
+  absl::Status Flush(StagedWriter& out) override {
+    if constexpr (kRowsAreStates) {
+      for (FoldTable::Entry* const entry : table_.changed()) (StageDeferredRow<As>(*entry, out), ...);
+    }
+    return table_.Flush(out);
+  }
   void Reset() override { table_.Reset(); }
 
  private:
@@ -290,14 +296,32 @@ class FoldingBody final : public ProjectionBody {
     using State = typename A::State;
     DAYBOOK_ASSIGN_OR_RETURN(FoldTable::Entry * entry, Advance(event, arm.empty, out));
     auto& state = static_cast<State&>(*entry->state);
+    const bool ends_command = event.index + 1 >= event.count;
+    if (kRowsAreStates && !ends_command) StageDeferredRow<A>(*entry, out);  // A may not know the command's last event
     DAYBOOK_RETURN_IF_ERROR(arm.reader.Read(event, [&](const auto& e, std::uint32_t) { A::Evolve(state, e); }));
-    if (event.index + 1 < event.count) return absl::OkStatus();
+    if (!ends_command) return absl::OkStatus();
 
     DAYBOOK_RETURN_IF_ERROR(codec::DecodeEnvelopeInto(event.envelope, metadata_));
+    if constexpr (kRowsAreStates) {
+      entry->is_in_row = LacksIdAndVersion(state);
+      // Flush stages the row once per batch. A row that may be too large must fail now, so that its event is parked.
+      entry->deferred_row = event.revision;
+      if (state.ByteSizeLong() > kValueBytesMax / 2) StageDeferredRow<A>(*entry, out);
+      return absl::OkStatus();
+    }
     P::On(Folded<State>{state, entry->stream, event.revision, event.position, partition, metadata_, entry->memo}, out);
     if constexpr (requires { P::Trim(state); }) P::Trim(state);
-    if constexpr (kRowsAreStates) entry->is_in_row = LacksIdAndVersion(state);
     return absl::OkStatus();
+  }
+
+  // States::On reads only the state, the stream and the revision.
+  template <class A>
+  void StageDeferredRow(FoldTable::Entry& entry, StagedWriter& out) {
+    const std::optional<Revision> revision = std::exchange(entry.deferred_row, std::nullopt);
+    if (!revision) return;
+    using State = typename A::State;
+    const auto& state = static_cast<const State&>(*entry.state);
+    P::On(Folded<State>{state, entry.stream, *revision, Position(), PartitionId(), metadata_, entry.memo}, out);
   }
 
   std::tuple<Arm<As>...> arms_;

@@ -40,7 +40,7 @@ struct Wallet {
   static void Evolve(State& state, const pb::Deposited& event) {
     if (event.note() == "bad") throw std::runtime_error("the note is bad");
     state.set_amount(state.amount() + event.amount());
-    state.set_note(event.note());
+    state.set_note(event.note() == "huge" ? std::string(internal::kValueBytesMax, 'x') : event.note());
   }
   static void Evolve(State& state, const pb::Withdrawn& event) {
     state.set_amount(state.amount() - event.amount());
@@ -130,6 +130,19 @@ TEST_F(StatesTest, AStreamGoesOnAfterItsLastEventsWereDropped) {
   EXPECT_EQ(StateRows(), 0);
 }
 
+TEST_F(StatesTest, ARowThatIsTooLargeParksOnlyItsOwnStream) {
+  log_.Append("a", {Deposited(5)});
+  log_.Append("a", {Deposited(100, "huge")});
+  log_.Append("b", {Deposited(7)});
+  ProjectionRunner runner(log_.store(), *models_, {});
+  ASSERT_TRUE((runner.Add<Wallets, Wallet>()).ok());
+  runner.Start();
+  RunTo(runner, log_.end());
+  EXPECT_EQ(BalanceOf("a").amount(), 5);
+  EXPECT_EQ(BalanceOf("a").version(), 1U);
+  EXPECT_EQ(BalanceOf("b").amount(), 7);
+}
+
 TEST_F(StatesTest, RestartsGiveTheSameRowsAsSeparateStates) {
   const auto seed = std::random_device()();
   SCOPED_TRACE(::testing::Message() << "seed " << seed);
@@ -139,6 +152,7 @@ TEST_F(StatesTest, RestartsGiveTheSameRowsAsSeparateStates) {
     for (int command = 0; command < 10; ++command) {
       const std::string key = std::to_string(random() % 6);
       if (random() % 5 == 0) log_.Append(key, {Opened(random() % 2 == 0 ? "own id" : "")});
+      while (random() % 2 == 0) log_.Append(key, {Withdrawn(2)});
       log_.Append(key, {Withdrawn(1), Deposited(run, LongText(run, random() % 4 == 0 ? 20'000 : 5))});
     }
     ASSERT_EQ(Project<Wallets>(*models_), absl::OkStatus());

@@ -13,7 +13,8 @@ namespace daybook::codec {
 // The name under which a message type is stored: its full protobuf name, never a C++ name.
 template <class Message>
 const std::string& TypeName() {
-  return Message::descriptor()->full_name();
+  static const std::string& name = Message::descriptor()->full_name();  // descriptor() runs std::call_once each time
+  return name;
 }
 
 // Appends the wire form of `message`: fields in number order, map entries sorted by key, so the same content gives the

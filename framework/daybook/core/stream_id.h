@@ -2,6 +2,8 @@
 #define DAYBOOK_CORE_STREAM_ID_H_
 
 #include <compare>
+#include <cstdint>
+#include <cstring>
 #include <functional>
 #include <optional>
 #include <string>
@@ -44,11 +46,7 @@ class StreamId {
     for (const char ch : c) {
       if (!((ch >= 'a' && ch <= 'z') || (ch >= '0' && ch <= '9') || ch == '_')) return false;
     }
-    for (const char ch : k) {
-      const auto byte = static_cast<unsigned char>(ch);
-      if (byte < 0x20 || byte == 0x7f) return false;
-    }
-    return true;
+    return !HasControlCharacter(k);
   }
 
   std::string_view category() const { return std::string_view(text_).substr(0, category_size_); }
@@ -68,6 +66,22 @@ class StreamId {
   }
 
  private:
+  // Tests eight bytes at a time, because each command's key is checked several times.
+  static bool HasControlCharacter(std::string_view text) {
+    constexpr std::uint64_t kOnes = 0x0101010101010101;
+    const auto has_byte_below = [](std::uint64_t word, std::uint64_t limit) {
+      return ((word - limit * kOnes) & ~word & (0x80 * kOnes)) != 0;
+    };
+    for (std::uint64_t word = 0; text.size() >= sizeof(word); text.remove_prefix(sizeof(word))) {
+      std::memcpy(&word, text.data(), sizeof(word));
+      if (has_byte_below(word, 0x20) || has_byte_below(word ^ (0x7f * kOnes), 1)) return true;
+    }
+    for (const char ch : text) {
+      if (static_cast<unsigned char>(ch) < 0x20 || ch == 0x7f) return true;
+    }
+    return false;
+  }
+
   std::string text_;
   std::size_t category_size_ = 0;
 };

@@ -57,12 +57,12 @@ class Uuid {
   // Lower-case canonical text, 36 characters.
   std::string ToString() const {
     static constexpr char kHex[] = "0123456789abcdef";
-    std::string out;
-    out.reserve(36);
+    std::string out(36, '-');
+    char* next = out.data();
     for (std::size_t i = 0; i < kSize; ++i) {
-      if (i == 4 || i == 6 || i == 8 || i == 10) out.push_back('-');
-      out.push_back(kHex[bytes_[i] >> 4]);
-      out.push_back(kHex[bytes_[i] & 15]);
+      if (i == 4 || i == 6 || i == 8 || i == 10) ++next;
+      *next++ = kHex[bytes_[i] >> 4];
+      *next++ = kHex[bytes_[i] & 15];
     }
     return out;
   }

@@ -35,6 +35,18 @@ TEST(StreamIdTest, SplitsAtTheFirstSlash) {
   EXPECT_EQ(*id, StreamId("client", "uk/42"));
 }
 
+TEST(StreamIdTest, OnlyControlCharactersAreRefusedAtEachOffsetOfAKey) {
+  for (const char filler : {' ', '~', '\x80', '\xff'}) {
+    for (std::size_t offset = 0; offset < 19; ++offset) {
+      for (int byte = 0; byte < 256; ++byte) {
+        std::string key(19, filler);
+        key[offset] = static_cast<char>(byte);
+        ASSERT_EQ(StreamId("c", key).IsValid(), byte >= 0x20 && byte != 0x7f) << byte << " at " << offset;
+      }
+    }
+  }
+}
+
 TEST(StreamIdTest, BadCategoriesAndKeysAreRefused) {
   for (const std::string& text : {std::string("nokey"), std::string("/k"), std::string("c/"), std::string("Caps/k"),
                                   std::string("c/a\0b", 5), std::string("1c/k"), "c/" + std::string(256, 'k')}) {

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "daybook/codec/message_codec.h"
 #include "daybook/core/decision.h"
 #include "daybook/core/log_place.h"
 #include "daybook/core/process_manager.h"
@@ -55,7 +56,7 @@ void ReactOnBytes(std::string& bytes, const Input& input, Reaction& out) {
 template <class P, class E>
 class TypedInputSlot final : public InputSlot {
  public:
-  const std::string& type() const override { return E::descriptor()->full_name(); }
+  const std::string& type() const override { return codec::TypeName<E>(); }
   bool Parse(const std::string& data) override { return event_.ParseFromString(data); }
   Route RouteOf(const InputOrigin& origin, std::uint32_t partitions) const override {
     return P::RouteOf(RecordedAt(origin, partitions));

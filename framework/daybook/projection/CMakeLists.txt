@@ -1,7 +1,7 @@
 daybook_module(projection
   HEADERS event_source.h folding.h follower.h model_origin.h parked.h parked_messages.h projector.h read_model.h
           shown.h states.h internal/fold_table.h internal/large_values.h internal/pieces.h internal/staged_writer.h
-          internal/typed_body.h
+          internal/keys.h internal/typed_body.h
   SOURCES internal/checkpoint.cc internal/fold_table.cc internal/large_values.cc internal/model_marks.cc
           internal/index_writer.cc internal/parked_events.cc internal/row_index.cc
           internal/pieces.cc internal/progress_board.cc internal/staged_writer.cc internal/versions.cc

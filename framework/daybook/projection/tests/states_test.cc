@@ -31,7 +31,7 @@ namespace daybook::projection {
 namespace {
 
 struct Wallet {
-  static constexpr std::string_view kCategory = "account";
+  [[maybe_unused]] static constexpr std::string_view kCategory = "account";
   using Event = Account::Event;
   using State = pb::Balance;
 

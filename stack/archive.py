@@ -8,10 +8,10 @@ from collections.abc import Iterator
 from typing import Any
 
 from stack import web
-from stack.base import HOST, ROOT, Problem, free_ports
+from stack.base import HOST, RELEASE, ROOT, Problem, free_ports
 from stack.component import Component
 
-PROGRAM = ROOT / "build/release/examples/archive/daybook-archive"
+PROGRAM = RELEASE / "examples/archive/daybook-archive"
 REQUIREMENTS = ROOT / "examples/archive/demo/requirements.txt"
 
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import fcntl
+import os
 import pathlib
 import random
 import socket
@@ -10,6 +11,8 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 HOST = "127.0.0.1"
+BUILDS = ROOT / (os.environ.get("DAYBOOK_BUILDS") or "build")  # ./dev sets build/conda for conda-forge's libraries
+RELEASE = BUILDS / "release"
 CACHE = ROOT / "build" / "stack-cache"  # what is fetched or made once: jars, environments, class-data archives
 
 

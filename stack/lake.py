@@ -7,12 +7,12 @@ import sys
 from typing import Any
 
 from stack import web
-from stack.base import HOST, ROOT, Problem, free_ports
+from stack.base import HOST, RELEASE, ROOT, Problem, free_ports
 from stack.component import Component
 
 COMMAND = [sys.executable, "-m", "examples.lake.daybook_lake"]  # after stack.python.enter
 REQUIREMENTS = ROOT / "examples/lake/demo/requirements.txt"
-BENEFICIARY = ROOT / "build/release/examples/beneficiary/beneficiary"
+BENEFICIARY = RELEASE / "examples/beneficiary/beneficiary"
 RECORDING = ROOT / "tests/fixtures/bos-a/records.ndjson.gz"
 
 

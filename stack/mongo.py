@@ -17,10 +17,10 @@ from collections.abc import Sequence
 from typing import Any, Self
 
 from stack import process, python, web
-from stack.base import CACHE, HOST, ROOT, Problem, accepts, free_ports, locked, say
+from stack.base import CACHE, HOST, RELEASE, Problem, accepts, free_ports, locked, say
 from stack.component import Component
 
-PROGRAM = ROOT / "build" / "release" / "examples" / "mongo_outbox" / "daybook-mongo"
+PROGRAM = RELEASE / "examples" / "mongo_outbox" / "daybook-mongo"
 REQUIREMENTS = pathlib.Path(__file__).with_name("mongo-requirements.txt")
 BECOME_PRIMARY = """
 import sys, time, pymongo

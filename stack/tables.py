@@ -8,13 +8,13 @@ from collections.abc import Iterator
 from typing import Any
 
 from stack import web
-from stack.base import HOST, ROOT, Problem, free_ports
+from stack.base import HOST, RELEASE, Problem, free_ports
 from stack.component import Component
 from stack.connect import Connect, Source
 from stack.kafka import Broker
 from stack.postgres import USER, Postgres
 
-PROGRAM = ROOT / "build/release/examples/consolidation/daybook-tables"
+PROGRAM = RELEASE / "examples/consolidation/daybook-tables"
 
 
 def uri(postgres: Postgres, database: str) -> str:

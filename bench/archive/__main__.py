@@ -21,17 +21,16 @@ from bench.harness.command_line import positive
 from bench.harness.processor import Meter
 from bench.harness.services import metric
 from stack.archive import Archive
-from stack.base import ROOT, Problem, say
+from stack.base import RELEASE, ROOT, Problem, say
 from stack.kafka import Broker
 
-BUILD = ROOT / "build/release"
 TOPIC = "quotes.events"
 STEPS = 10
 STALL_SECONDS = 120
 
 
 def run_topic_program(broker: Broker, given: argparse.Namespace, *flags: str) -> None:
-    argv = [str(BUILD / "bench/archive_topic"), f"--brokers={broker.bootstrap}", f"--topic={TOPIC}",
+    argv = [str(RELEASE / "bench/archive_topic"), f"--brokers={broker.bootstrap}", f"--topic={TOPIC}",
             f"--events={given.events}", f"--subjects={given.subjects}", *flags]
     if subprocess.run(argv, check=False).returncode != 0:
         raise Problem("archive_topic failed.", "Its message is above.")
@@ -96,7 +95,7 @@ def report(result: dict[str, Any]) -> None:
     if len(steps) > 1:
         chart = page.plot(steps, "events", "mib", "mib_min", "mib_max", lambda n: f"{n / 1e6:.2g}", page.number)
         parts.append(page.figure("Resident memory in MiB, by millions of events", chart))
-    command_line.write(BUILD, "bench-archive", result, page.text_table(head, rows, notes),
+    command_line.write(RELEASE, "bench-archive", result, page.text_table(head, rows, notes),
                        page.document("The event archive", result["machine"], "The broker shares the cores.", parts))
 
 

@@ -18,13 +18,12 @@ import sys
 import time
 import urllib.request
 
-from stack.base import ROOT, Problem, say
+from stack.base import RELEASE, ROOT, Problem, say
 from stack.daybook import Service
 from stack.kafka import Broker, Options
 
-BUILD = ROOT / "build" / "release"
-BINARIES = BUILD / "examples" / "beneficiary"
-TOOL = BUILD / "bench" / "daybook_backlog"
+BINARIES = RELEASE / "examples" / "beneficiary"
+TOOL = RELEASE / "bench" / "daybook_backlog"
 BOS = "uk"
 STEP_SECONDS = 0.05
 TELL_SECONDS = 5
@@ -287,7 +286,7 @@ def parser():
     only.add_argument("--memory-only", action="store_true", help="skip the live path and start no broker")
     made.add_argument("--dir", default=str(ROOT / "build" / "bench-backlog"),
                       help="a directory for temporary data; removed at the end")
-    made.add_argument("--json", default=str(BUILD / "bench-backlog.json"), help="also write the results to this file")
+    made.add_argument("--json", default=str(RELEASE / "bench-backlog.json"), help="also write the results to this file")
     made.add_argument("--limit", type=float, default=240, help="catch-up timeout in seconds")
     return made
 

@@ -12,7 +12,7 @@ from bench.cluster import report
 from bench.cluster.sides import Daybook, Side, Streams
 from bench.harness import command_line, page
 from bench.harness.idle import await_idle
-from stack.base import ROOT, say
+from stack.base import RELEASE, ROOT, say
 from stack.kafka_cluster import Cluster
 
 DESCRIPTION = """Compares two instances of a service that share one log with two exactly-once Kafka Streams instances on
@@ -35,7 +35,7 @@ def parser() -> argparse.ArgumentParser:
     made.add_argument("--session-ms", type=int, default=500,
                       help="session timeout in milliseconds, for both sides (default: 500)")
     made.add_argument("--only", choices=SIDES, help="measure only this side")
-    made.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release", help=argparse.SUPPRESS)
+    made.add_argument("--build", type=pathlib.Path, default=RELEASE, help=argparse.SUPPRESS)
     return made
 
 

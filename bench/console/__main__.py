@@ -13,9 +13,8 @@ from bench.harness import command_line, page
 from bench.harness.services import metric
 from bench.transfers.steps import Bench, Trial
 from stack import web
-from stack.base import HOST, ROOT, Problem, say
+from stack.base import HOST, RELEASE, Problem, say
 
-BUILD = ROOT / "build/release"
 RATE = 3_000
 EVENTS_PER_TRANSFER = 8.6  # a lower bound of the average
 ROUNDS = 5
@@ -63,7 +62,7 @@ def load_ms(browser: Any, url: str) -> float:
 def main() -> None:
     parser = argparse.ArgumentParser(prog="./dev bench console", description=__doc__)
     parser.add_argument("--events", type=command_line.positive(int), default=10_000_000, help="default: ten million")
-    bench = Bench(BUILD, parser.parse_args().events // (RATE * EVENTS_PER_TRANSFER) + 2)
+    bench = Bench(RELEASE, parser.parse_args().events // (RATE * EVENTS_PER_TRANSFER) + 2)
     if not chromium.find():
         raise Problem("Chromium is not installed.", "Install the package chromium.")
     with bench.trial(bench.service, RATE, ()) as trial, contextlib.closing(chromium.Browser()) as browser:
@@ -74,7 +73,7 @@ def main() -> None:
     head = ["view", "median ms", "max ms"]
     rows = [[name, page.number(statistics.median(took)), page.number(max(took))] for name, took in times.items()]
     about = f"The log has {events:,} events. Each view is loaded {ROUNDS} times in a new tab, and polled every 50 ms."
-    command_line.write(BUILD, "bench-console", {"events": events, "ms": times}, page.text_table(head, rows, [about]),
+    command_line.write(RELEASE, "bench-console", {"events": events, "ms": times}, page.text_table(head, rows, [about]),
                        page.document("The console", page.machine(), about, [page.table(head, rows)]))
 
 

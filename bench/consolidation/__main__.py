@@ -18,7 +18,7 @@ from typing import Any
 
 from bench.harness import command_line, page
 from stack import web
-from stack.base import ROOT, Problem, say
+from stack.base import RELEASE, ROOT, Problem, say
 from stack.postgres import Postgres
 from stack.recording import record
 from stack.tables import Tables, uri
@@ -123,7 +123,7 @@ def run(given: argparse.Namespace) -> None:
             charts.append(page.figure(f"Resident memory in MiB by seconds, {result['order']}", chart))
     note = f"{given.rows:,} rows. The time includes startup and capture. PostgreSQL shares the cores."
     machine = page.machine()
-    command_line.write(ROOT / "build/release", "bench-consolidation",
+    command_line.write(RELEASE, "bench-consolidation",
                        {"machine": machine, "rows": given.rows, "runs": results}, page.text_table(head, rows, [note]),
                        page.document("Consolidation", machine, note, [page.table(head, rows), *charts]))
 

@@ -15,7 +15,7 @@ from bench.harness.command_line import positive
 from bench.harness.processor import Meter
 from bench.harness.services import Services
 from bench.harness.worker import Worker
-from stack.base import ROOT, Problem, say
+from stack.base import RELEASE, ROOT, Problem, say
 
 DESCRIPTION = """Creates beneficiaries over REST, each with a random UUID as its idempotency key, an address and a bank
 account, for 10,000 clients. Compares the CPU time per create of the Beneficiary service with that of
@@ -66,7 +66,7 @@ def parser() -> argparse.ArgumentParser:
     made.add_argument("--in-flight", type=positive(int), default=64, help="concurrent requests (default: 64)")
     made.add_argument("--rounds", type=positive(int), default=3, help="measurements of each service (default: 3)")
     made.add_argument("--seconds", type=positive(float), default=5, help="duration of each one (default: 5)")
-    made.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release", help=argparse.SUPPRESS)
+    made.add_argument("--build", type=pathlib.Path, default=RELEASE, help=argparse.SUPPRESS)
     return made
 
 

@@ -9,7 +9,7 @@ import tempfile
 
 from bench.growth import cases, report
 from bench.harness import command_line, page
-from stack.base import ROOT
+from stack.base import RELEASE, ROOT
 
 DESCRIPTION = """Stores up to 10 million events, up to a million aggregates, and events of 64 bytes to 64 KiB. For each
 store, measures throughput, memory, disk usage, and the time to open it and respond to a command after kill -9. A run
@@ -23,7 +23,7 @@ def parser() -> argparse.ArgumentParser:
     made.add_argument("--seconds", type=float, default=2, help="seconds per measurement (default: 2)")
     made.add_argument("--only", action="append", choices=[axis.name for axis in cases.axes(quick=True)],
                       help="vary only this dimension and the number of events")
-    made.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release", help=argparse.SUPPRESS)
+    made.add_argument("--build", type=pathlib.Path, default=RELEASE, help=argparse.SUPPRESS)
     return made
 
 

@@ -19,9 +19,8 @@ from bench.harness import command_line, page
 from bench.harness.services import metric
 from bench.harness.worker import Worker
 from stack import lake, python
-from stack.base import ROOT, Problem, say, wait_until
+from stack.base import RELEASE, ROOT, Problem, say, wait_until
 
-BUILD = ROOT / "build/release"
 BARE = "import daybook, sys\nfor page in daybook.follow(sys.argv[1], until_caught_up=True).pages(): pass"
 
 
@@ -92,7 +91,7 @@ def report(result: dict[str, Any]) -> None:
              "The lake's time includes compaction and vacuum.",
              f"With --every=1s and {lag['per_second']:,.0f} new events per second, the lag is {lag['p50_s']:.2f} s at "
              f"p50, and at most {lag['max_s']:.2f} s."]
-    command_line.write(BUILD, "bench-lake", result, page.text_table(head, rows, notes),
+    command_line.write(RELEASE, "bench-lake", result, page.text_table(head, rows, notes),
                        page.document("The data lake", result["machine"], "The service shares the cores.",
                                      [page.table(head, rows), page.items(notes)]))
 
@@ -107,7 +106,7 @@ def main() -> None:
         service, table = lake.Beneficiary(folder / "service", lake.BENEFICIARY), folder / "table"
         stack.callback(service.remove)
         port = service.start().http.rpartition(":")[2]
-        load = stack.enter_context(Worker([BUILD / "bench/create_load", f"--port={port}"], folder / "load.log"))
+        load = stack.enter_context(Worker([RELEASE / "bench/create_load", f"--port={port}"], folder / "load.log"))
         load.reach("ready", 60)
         created = fill(service, load, max(arguments.events, 10_000))
         flags = [f"--follow={service.grpc}", f"--table={table}"]

@@ -17,7 +17,7 @@ import machine
 import page
 import report
 from bench.harness.page import machine as this_machine
-from stack.base import ROOT, Problem, say
+from stack.base import RELEASE, ROOT, Problem, say
 from stack.connect import TABLES
 from stack.postgres import USER
 from stack.deployments import COMMAND_SERVICE
@@ -188,16 +188,15 @@ def run(arguments):
 
 
 def main(argv=None):
-    release = ROOT / "build" / "release"
     parser = argparse.ArgumentParser(prog="./dev bench live", description=DESCRIPTION, epilog=EPILOG)
     parser.add_argument("--rounds", type=int, default=3, help="rounds per rate")
     parser.add_argument("--seconds", type=float,
                         help="seconds per round at 10 per second (default: 20); rounds at 200 take 0.6 times as long")
     parser.add_argument("--rate", type=int, action="append", choices=(10, 200), help="measure only this rate")
     parser.add_argument("--step-us", type=int, default=500, help="microseconds between requests to the API")
-    parser.add_argument("--binaries", default=release, help="build directory (default: build/release)")
-    parser.add_argument("--json", default=release / "bench-live.json", help="output file for the results")
-    parser.add_argument("--html", default=release / "bench-live.html", help="output file for the HTML page")
+    parser.add_argument("--binaries", default=RELEASE, help="build directory (default: build/release)")
+    parser.add_argument("--json", default=RELEASE / "bench-live.json", help="output file for the results")
+    parser.add_argument("--html", default=RELEASE / "bench-live.html", help="output file for the HTML page")
     parser.add_argument("--keep", action="store_true", help="leave the stack running at the end, until you press Enter")
     arguments = parser.parse_args(argv)
     begin = time.monotonic()

@@ -11,7 +11,7 @@ import tempfile
 from bench.harness import command_line, page
 from bench.peers import report
 from bench.peers.sides import DAYBOOK, PEERS, WORKS, Running, Side, build
-from stack.base import ROOT, Problem, say
+from stack.base import RELEASE, ROOT, Problem, say
 
 DESCRIPTION = """Compares Daybook, tephra, UmaDB, VarveDB and a PostgreSQL table. Each appends single events to 10,000
 streams. Daybook executes whole commands. The peers have no commands, so each is measured twice: with a caller that
@@ -26,7 +26,7 @@ def parser() -> argparse.ArgumentParser:
     made.add_argument("--rounds", type=int, default=3, help="measurements per side, interleaved (default: 3)")
     made.add_argument("--seconds", type=float, default=1, help="seconds per measurement (default: 1)")
     made.add_argument("--only", action="append", choices=[side.name for side in PEERS], help="run only this peer")
-    made.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release", help=argparse.SUPPRESS)
+    made.add_argument("--build", type=pathlib.Path, default=RELEASE, help=argparse.SUPPRESS)
     return made
 
 

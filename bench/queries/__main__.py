@@ -14,7 +14,7 @@ import time
 from bench.harness import page
 from bench.queries import measure, report, sides
 from bench.queries.data import Data, Mix
-from stack.base import ROOT, Problem, say
+from stack.base import RELEASE, ROOT, Problem, say
 
 DESCRIPTION = """Compares BOS (Django on PostgreSQL), a bare server and Daybook, which serve client/beneficiaries from
 the same rows. Measures requests per second at 64 connections, and p50 and p99 at one connection. Each side must return
@@ -33,7 +33,7 @@ def parser():
                       "prefetched, sql, statement, bare, bare-turn, daybook, daybook-written")
     made.add_argument("--directory", type=pathlib.Path, default=ROOT / "build" / "bench-queries",
                       help="where the loaded data is kept (default: build/bench-queries)")
-    made.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release", help=argparse.SUPPRESS)
+    made.add_argument("--build", type=pathlib.Path, default=RELEASE, help=argparse.SUPPRESS)
     made.add_argument("--forget", action="store_true", help="remove the loaded data and exit")
     return made
 

@@ -10,7 +10,7 @@ import sys
 from bench.harness import command_line, page
 from bench.harness.command_line import positive
 from bench.transfers import cluster, in_process, long_run, report, steps
-from stack.base import ROOT, Problem, say
+from stack.base import RELEASE, Problem, say
 
 DESCRIPTION = """Sends transfers over HTTP to the `transfers` example, whose participants respond immediately.
 Each transfer has a random UUID and an incompressible packet, and the read models are on.
@@ -43,7 +43,7 @@ def parser() -> argparse.ArgumentParser:
     mode.add_argument("--instances", type=positive(int), default=1,
                       help="also measure profile A on this many instances with Kafka and one partition each, doubling "
                            f"the rate from {cluster.FIRST_RATE} per second until it is not sustained")
-    made.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release", help=argparse.SUPPRESS)
+    made.add_argument("--build", type=pathlib.Path, default=RELEASE, help=argparse.SUPPRESS)
     return made
 
 

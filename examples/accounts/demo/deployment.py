@@ -12,11 +12,11 @@ from typing import Any, Self
 
 from examples.accounts.demo.partner import Partner
 from stack import process, python
-from stack.base import HOST, ROOT, Problem, free_ports, wait_until
+from stack.base import HOST, RELEASE, Problem, free_ports, wait_until
 from stack.kafka_cluster import Cluster
 
 HERE = pathlib.Path(__file__).resolve().parent
-BINARY = ROOT / "build/release/examples/accounts/accounts"
+BINARY = RELEASE / "examples/accounts/accounts"
 TIMEOUT_S = 120
 
 

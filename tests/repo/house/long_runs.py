@@ -13,27 +13,28 @@ import time
 from collections.abc import Sequence
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from stack.base import RELEASE
 from tests import ROOT
 
-BINARIES = ROOT / "build" / "release" / "examples" / "beneficiary"
+BINARIES = RELEASE / "examples" / "beneficiary"
 BENEFICIARY = BINARIES / "beneficiary"
 COMMAND = BINARIES / "beneficiary-command"
 QUERY = BINARIES / "beneficiary-query"
-CLUSTER = ROOT / "build" / "release" / "tests" / "system" / "cluster"
-TRANSFERS = ROOT / "build" / "release" / "examples" / "transfers" / "transfers"
-ACCOUNTS = ROOT / "build" / "release" / "examples" / "accounts" / "accounts"
-MERGER = ROOT / "build" / "release" / "examples" / "consolidation" / "daybook-tables"
-WITNESS = ROOT / "build" / "release" / "tests" / "system" / "transfers" / "transfers_witness"
-TOOL = ROOT / "build" / "release" / "framework" / "daybook" / "tool" / "daybook"
-SUBSCRIBED_PARCELS = ROOT / "build" / "release" / "tests" / "system" / "subscriptions" / "subscribed_parcels"
-DUMP_TABLES = ROOT / "build" / "release" / "tests" / "system" / "beneficiary-query" / "dump_tables"
+CLUSTER = RELEASE / "tests" / "system" / "cluster"
+TRANSFERS = RELEASE / "examples" / "transfers" / "transfers"
+ACCOUNTS = RELEASE / "examples" / "accounts" / "accounts"
+MERGER = RELEASE / "examples" / "consolidation" / "daybook-tables"
+WITNESS = RELEASE / "tests" / "system" / "transfers" / "transfers_witness"
+TOOL = RELEASE / "framework" / "daybook" / "tool" / "daybook"
+SUBSCRIBED_PARCELS = RELEASE / "tests" / "system" / "subscriptions" / "subscribed_parcels"
+DUMP_TABLES = RELEASE / "tests" / "system" / "beneficiary-query" / "dump_tables"
 
 # name: (what it does, script, arguments). Each script takes --seed; CI runs most of them with fewer kills.
 RUNS: dict[str, tuple[str, str, list[object]]] = {
     "store": (
         "crashes, full disks and damaged files of the event store, and a store of 10 million events: 20 minutes",
         "framework/daybook/store/tests/long_crashes.py",
-        [ROOT / "build" / "release"],
+        [RELEASE],
     ),
     "writes": (
         "50 kills of the service while clients write: 1 minute",
@@ -48,7 +49,7 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
     "api": (
         "generated requests against the OpenAPI document: 2 minutes",
         "tests/system/beneficiary/schemathesis_test.py",
-        [BENEFICIARY, ROOT / "build" / "release" / "schemathesis-venv"],
+        [BENEFICIARY, RELEASE / "schemathesis-venv"],
     ),
     "processes": (
         "50 kills of the service while it screens beneficiaries: 4 minutes",

@@ -27,13 +27,13 @@ from faults import GATEWAYS, LIMIT, SERVICES, Faults
 from load import Load
 from watch import Prober, Watch
 from stack import daybook
-from stack.base import Problem
+from stack.base import RELEASE, Problem
 from stack.deployments import COMMAND_SERVICE
 from stack.kafka import Options
 from stack.stack import Stack
 from tests import ROOT
 
-BINARIES = ROOT / "build" / "release" / "examples" / "beneficiary"
+BINARIES = RELEASE / "examples" / "beneficiary"
 PROGRAMS = ("beneficiary-gateway", "beneficiary-command", "beneficiary-query", "beneficiary-switch")
 MEMORY_MAX = 1024  # MiB of each of Daybook's processes
 

@@ -74,7 +74,8 @@ if(DAYBOOK_BUILD_EXAMPLES)
     absl::flags absl::flags_parse absl::flags_usage)
   daybook_use_jemalloc(daybook_backlog)
   if(DAYBOOK_BUILD_TESTS)
-    daybook_test(bench_backlog_test SOURCES backlog/tests/recorded_backlog_test.cc DEPS bench_backlog cdc_fixtures)
+    daybook_test(bench_backlog_test COSTLY SOURCES backlog/tests/recorded_backlog_test.cc
+      DEPS bench_backlog cdc_fixtures)
   endif()
 endif()
 
@@ -87,7 +88,7 @@ if(DAYBOOK_BUILD_TESTS)
   add_test(NAME bench.live COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/live/figures_test.py)
   add_test(NAME bench.reports
     COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/harness/reports_test.py)
-  set_tests_properties(bench.live bench.reports PROPERTIES LABELS unit)
+  set_tests_properties(bench.live bench.reports PROPERTIES LABELS "unit;slow;costly")
 endif()
 
 # For ./dev bench transfers: the load, the floor, and the service without HTTP. The service is the real one.

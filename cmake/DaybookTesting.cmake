@@ -39,14 +39,15 @@ endfunction()
 set(daybook_test_sources ${PROJECT_BINARY_DIR}/test_sources.txt)
 file(WRITE ${daybook_test_sources} "")
 
-# daybook_test(NAME SOURCES … [DEPS …] [LABEL unit|system|stack] [SLOW filter] [TIMEOUT seconds]
+# daybook_test(NAME SOURCES … [DEPS …] [LABEL unit|system|stack] [SLOW filter] [COSTLY] [TIMEOUT seconds]
 #              [PREFIX before the tests' names] [SHARED target of daybook_shared_tests])
 #
 # One test executable; each of its tests is a ctest test of its own, so that a failure is named by its sentence. Its
 # label says what it needs (CONTRIBUTING.md); without one it is a unit test. SLOW is a GoogleTest filter:
-# tests that match it are also labelled slow, and ./dev test --quick leaves them out.
+# tests that match it are also labelled slow, and ./dev test --quick leaves them out. COSTLY puts all of them into
+# the second tier, so that the first does not compile the executable.
 function(daybook_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "LABEL;PREFIX;SHARED;SLOW;TIMEOUT" "SOURCES;DEPS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "COSTLY" "LABEL;PREFIX;SHARED;SLOW;TIMEOUT" "SOURCES;DEPS")
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 300)
   endif()
@@ -54,8 +55,13 @@ function(daybook_test name)
     set(arg_LABEL unit)
   endif()
   set(labels ${arg_LABEL})
+  set(slow_labels ${arg_LABEL} slow)
+  if(arg_COSTLY)
+    set(arg_SLOW "*")
+    list(APPEND slow_labels costly)
+  endif()
   if(arg_SLOW STREQUAL "*")
-    list(APPEND labels slow)
+    set(labels ${slow_labels})
   endif()
   list(TRANSFORM arg_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ OUTPUT_VARIABLE paths)
   if(arg_SHARED)
@@ -81,7 +87,10 @@ function(daybook_test name)
     # The function above takes one label only.
     set(slow ${CMAKE_CURRENT_BINARY_DIR}/${name}_slow.cmake)
     file(WRITE ${slow} "if(${name}_slow)\n  set_tests_properties(\${${name}_slow} PROPERTIES LABELS "
-                         "\"${arg_LABEL};slow\")\nendif()\n")
+                         "\"${slow_labels}\")\nendif()\n")
+    if(arg_COSTLY)  # This test stands in for an executable that is not built, and fails.
+      file(APPEND ${slow} "set_tests_properties(${name}_NOT_BUILT PROPERTIES LABELS \"${slow_labels}\")\n")
+    endif()
     set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${slow})
   else()
     discover("*" ${name}_quick)

@@ -12,6 +12,6 @@ target_link_libraries(daybook-archive PRIVATE archive_domain daybook::erasure da
 daybook_use_jemalloc(daybook-archive)
 
 if(DAYBOOK_BUILD_TESTS)
-  daybook_test(archive_test SOURCES tests/aggregates_test.cc tests/cloud_event_test.cc
+  daybook_test(archive_test COSTLY SOURCES tests/aggregates_test.cc tests/cloud_event_test.cc
     DEPS archive_domain daybook::testing)
 endif()

@@ -16,7 +16,7 @@ target_link_libraries(daybook-mongo PRIVATE mongo_outbox_events daybook::app day
 daybook_use_jemalloc(daybook-mongo)
 
 if(DAYBOOK_BUILD_TESTS)
-  daybook_test(mongo_outbox_test SOURCES tests/event_test.cc DEPS mongo_outbox_events)
+  daybook_test(mongo_outbox_test COSTLY SOURCES tests/event_test.cc DEPS mongo_outbox_events)
   set_source_files_properties(tests/event_test.cc PROPERTIES
                               COMPILE_DEFINITIONS RECORDING="${CMAKE_CURRENT_SOURCE_DIR}/tests/changes.ndjson")
 endif()

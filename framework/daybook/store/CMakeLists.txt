@@ -45,23 +45,31 @@ if(DAYBOOK_BUILD_TESTS)
     SOURCES rocks/tests/checkpoint_test.cc rocks/tests/rocks_crash_test.cc rocks/tests/rocks_event_store_test.cc
             rocks/tests/rocks_faults_test.cc rocks/tests/stream_directory_test.cc rocks/tests/verification_test.cc
     DEPS ${rocks_store_deps})
+  set(format1_sources rocks/tests/every_crash.cc rocks/tests/tested_format_1.cc)
+  set(format2_sources rocks/tests/every_crash.cc rocks/tests/tested_format_2.cc rocks/tests/format2_test.cc
+      rocks/tests/index_repair_test.cc rocks/tests/ingest_crash_test.cc rocks/tests/kept_directory_test.cc
+      rocks/tests/spare_logs_test.cc rocks/tests/log_rewrite_test.cc)
   daybook_test(rocks_store_test
     SOURCES rocks/tests/crc32c_test.cc rocks/tests/fault_file_system_test.cc rocks/tests/format_test.cc
             rocks/tests/log_file_test.cc rocks/tests/memory_index_test.cc rocks/tests/read_ahead_test.cc
-            rocks/tests/log_bypass_test.cc rocks/tests/rocks_key_value_test.cc rocks/tests/tested_format_1.cc
+            rocks/tests/log_bypass_test.cc rocks/tests/rocks_key_value_test.cc ${format1_sources}
     SHARED rocks_event_store_tests SLOW ${rocks_store_slow})
-  daybook_test(rocks_store_format2_test
-    SOURCES rocks/tests/format2_test.cc rocks/tests/index_repair_test.cc rocks/tests/ingest_crash_test.cc
-            rocks/tests/kept_directory_test.cc rocks/tests/spare_logs_test.cc rocks/tests/tested_format_2.cc
-            rocks/tests/log_rewrite_test.cc
-    PREFIX format2.
+  daybook_test(rocks_store_format2_test SOURCES ${format2_sources} PREFIX format2.
     SHARED rocks_event_store_tests SLOW ${rocks_store_slow})
   set(kept_dir DAYBOOK_KEPT_DIR="${PROJECT_SOURCE_DIR}/tests/repo/promise/kept")
   target_compile_definitions(rocks_store_format2_test PRIVATE ${kept_dir})
-  # Takes minutes, so that CTest does not know it: ./dev test --long store.
-  add_executable(rocks_store_big_test EXCLUDE_FROM_ALL rocks/tests/big_directory_test.cc rocks/tests/tested_format_2.cc
-    rocks/tests/log_rewrite_test.cc)
-  target_compile_definitions(rocks_store_big_test PRIVATE ${kept_dir} DAYBOOK_EVERY_CRASH)
-  target_link_libraries(rocks_store_big_test PRIVATE daybook_warnings ${rocks_store_deps} GTest::gmock
-    GTest::gtest_main)
+
+  # These take minutes, so CTest does not know them: ./dev test --long store.
+  add_executable(rocks_store_every_crash_test EXCLUDE_FROM_ALL ${format1_sources})
+  add_executable(rocks_store_format2_every_crash_test EXCLUDE_FROM_ALL ${format2_sources})
+  foreach(target rocks_store_every_crash_test rocks_store_format2_every_crash_test)
+    target_link_libraries(${target} PRIVATE rocks_event_store_tests)
+    daybook_test_code(${target})
+  endforeach()
+  add_executable(rocks_store_big_test EXCLUDE_FROM_ALL rocks/tests/big_directory_test.cc rocks/tests/every_crash.cc
+    rocks/tests/tested_format_2.cc)
+  foreach(target rocks_store_every_crash_test rocks_store_format2_every_crash_test rocks_store_big_test)
+    target_compile_definitions(${target} PRIVATE ${kept_dir} DAYBOOK_EVERY_CRASH)
+    target_link_libraries(${target} PRIVATE daybook_warnings ${rocks_store_deps} GTest::gmock GTest::gtest_main)
+  endforeach()
 endif()

@@ -14,8 +14,12 @@ if(TARGET beneficiary)
   set_tests_properties(docs.readme_requests PROPERTIES TIMEOUT 300 LABELS system)
 endif()
 if(TARGET beneficiary AND TARGET beneficiary-switch AND TARGET payee AND TARGET transfers)
+  # With the folder of the examples instead, the test would need all of them.
   add_test(NAME docs.generated_pages
-           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/generate.py ${PROJECT_BINARY_DIR}/examples)
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/generate.py $<TARGET_FILE:payee>
+                   $<TARGET_FILE:transfers> $<TARGET_FILE:beneficiary> $<TARGET_FILE:beneficiary-command>
+                   $<TARGET_FILE:beneficiary-query> $<TARGET_FILE:beneficiary-gateway>
+                   $<TARGET_FILE:beneficiary-switch>)
   set_tests_properties(docs.generated_pages PROPERTIES TIMEOUT 300 LABELS system)
 endif()
 if(TARGET beneficiary::commands)

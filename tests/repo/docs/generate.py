@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Checks the generated reference pages of the framework and of the Beneficiary example, or rewrites them.
 
-usage: generate.py [--update] [EXAMPLES]      also as ./dev docs [--update]
+usage: generate.py [--update] [EXAMPLES | PROGRAM…]      also as ./dev docs [--update]
 
-EXAMPLES is the folder with the built examples, such as build/release/examples. Without it, only reasons.md is covered.
-The text above a page's marker is written by hand.
+EXAMPLES is the folder with the built examples, such as build/release/examples. Without it or its programs, only
+reasons.md is covered. The text above a page's marker is written by hand.
 """
 
 import difflib
@@ -41,8 +41,10 @@ def renew(file: pathlib.Path, tables: str, update: bool) -> list[str]:
 
 def main(arguments: list[str], root: pathlib.Path = ROOT) -> int:
     generators = {"reasons.md": functools.partial(reasons.tables, root)}
-    for examples in (pathlib.Path(argument) for argument in arguments if not argument.startswith("--")):
-        binaries = {name: examples / name.partition("-")[0] / name for name in settings.PROGRAMS}
+    if paths := [pathlib.Path(argument) for argument in arguments if not argument.startswith("--")]:
+        if paths[0].is_dir():
+            paths = [paths[0] / name.partition("-")[0] / name for name in settings.PROGRAMS]
+        binaries = {path.name: path for path in paths}
         generators["settings.md"] = functools.partial(settings.tables, root, binaries)
         generators["metrics.md"] = functools.partial(metrics.tables, root, binaries)
     problems = []

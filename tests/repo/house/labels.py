@@ -1,5 +1,7 @@
 """Checks that every test has exactly one of the labels that say what it needs: ./dev test selects by them.
 
+A test with the additional label costly is in the second tier, so ./dev test --quick must not select it.
+
 usage: labels.py [BUILD-FOLDER]      without it: the working directory
 """
 
@@ -19,6 +21,8 @@ def wrong(tests: Sequence[dict[str, Any]]) -> Iterator[str]:
         labels: list[str] = next((each["value"] for each in test["properties"] if each["name"] == "LABELS"), [])
         if len(LABELS & set(labels)) != 1 and not test["name"].endswith("_NOT_BUILT"):
             yield f"{test['name']} has {' and '.join(labels) or 'no label'}"
+        elif {"unit", "costly"} <= set(labels) and "slow" not in labels:
+            yield f"{test['name']} has unit and costly, but lacks slow"
 
 
 def main(build: str = ".") -> int:

@@ -121,6 +121,13 @@ class NeededTargetsTest(unittest.TestCase):
         self.assertEqual(code, 1)
         self.assertEqual(text.splitlines()[:2], ["Bare has no label", "Torn has stack and unit"])
 
+    def test_a_costly_test_is_not_among_the_quick_ones(self):
+        with (self.build / "CTestTestfile.cmake").open("a") as more:
+            for name, given in (("Quick", "unit;costly"), ("Slow", "unit;slow;costly"), ("Process", "system;costly")):
+                more.write(f'add_test({name} sh a.sh)\nset_tests_properties({name} PROPERTIES LABELS "{given}")\n')
+        code, text = self.check_labels()
+        self.assertEqual((code, text.splitlines()[:-1]), (1, ["Quick has unit and costly, but lacks slow"]))
+
     def check_labels(self):
         printed = io.StringIO()
         with contextlib.redirect_stdout(printed):

@@ -6,7 +6,15 @@ set(compiler --compiler=${CMAKE_CXX_COMPILER} "--launcher=${DAYBOOK_CCACHE}")
 add_test(NAME packaging.consumers
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/packaging_test.py --source=${PROJECT_SOURCE_DIR}
                  --build=${PROJECT_BINARY_DIR} ${compiler} PackagingTest)
-set_tests_properties(packaging.consumers PROPERTIES TIMEOUT 1200 LABELS system COST 2000)
+set_tests_properties(packaging.consumers PROPERTIES TIMEOUT 1200 LABELS "system;costly" COST 2000)
+# The part of it that compiles nothing.
+get_property(modules GLOBAL PROPERTY DAYBOOK_MODULES)
+list(TRANSFORM modules REPLACE "^.+$" "$<TARGET_PROPERTY:daybook_\\0,HEADER_SET>" OUTPUT_VARIABLE headers)
+add_test(NAME packaging.installed_headers
+         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/installed_headers.py
+                 "$<FILTER:${headers};$<TARGET_PROPERTY:daybook_proto,SOURCES>,INCLUDE,\\.h$>"
+         COMMAND_EXPAND_LISTS)
+set_tests_properties(packaging.installed_headers PROPERTIES TIMEOUT 60 LABELS unit)
 # These compile the framework again. They need the program `daybook` alone.
 foreach(pair fetched_from_git=FetchedTest subdirectory=SubdirectoryTest)
   string(REPLACE "=" ";" pair ${pair})
@@ -28,7 +36,8 @@ add_test(NAME packaging.debian_packages
 add_test(NAME packaging.container_files
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/container_test.py
                  ${PROJECT_BINARY_DIR}/examples/beneficiary)
-set_tests_properties(packaging.debian_packages packaging.container_files PROPERTIES TIMEOUT 300 LABELS system)
+set_tests_properties(packaging.debian_packages PROPERTIES TIMEOUT 300 LABELS "system;costly")
+set_tests_properties(packaging.container_files PROPERTIES TIMEOUT 300 LABELS system)
 # Needs no program: what Prometheus and Grafana are given.
 add_test(NAME packaging.monitoring
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/monitoring_test.py)

@@ -25,5 +25,5 @@ if(TARGET beneficiary-switch AND NOT DAYBOOK_SANITIZE)
   add_test(NAME SwitchLiveTest.BosDoesNotDifferFromItselfWhileItChanges
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/live_bos_test.py $<TARGET_FILE:beneficiary-switch>)
   set_tests_properties(SwitchLiveTest.BosDoesNotDifferFromItselfWhileItChanges
-                       PROPERTIES TIMEOUT 600 LABELS "system;slow" RESOURCE_LOCK stack COST 1000)
+                       PROPERTIES TIMEOUT 600 LABELS "system;slow;costly" RESOURCE_LOCK stack COST 1000)
 endif()

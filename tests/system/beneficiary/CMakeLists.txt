@@ -78,4 +78,4 @@ add_test(NAME SchemathesisTest.NoServerErrorAndNoUndocumentedAnswer
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/schemathesis_test.py $<TARGET_FILE:beneficiary>
                  ${CMAKE_BINARY_DIR}/schemathesis-venv --seconds=30)
 set_tests_properties(SchemathesisTest.NoServerErrorAndNoUndocumentedAnswer
-                     PROPERTIES TIMEOUT 900 LABELS "system;slow" COST 500)
+                     PROPERTIES TIMEOUT 900 LABELS "system;slow;costly" COST 500)

@@ -8,4 +8,4 @@ set_tests_properties(consolidation.system PROPERTIES TIMEOUT 900 LABELS "stack;s
 
 add_test(NAME consolidation.apply COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/apply/run.py
                                           $<TARGET_FILE:daybook-tables>)
-set_tests_properties(consolidation.apply PROPERTIES TIMEOUT 600 LABELS "system;slow")
+set_tests_properties(consolidation.apply PROPERTIES TIMEOUT 600 LABELS "system;slow;costly")

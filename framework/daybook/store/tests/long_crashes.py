@@ -12,8 +12,9 @@ import sys
 import time
 
 # Of the tests of the suite, those that draw steps and places by their seed.
-CRASHES = "*Crash*:*Repair*:*Damaged*:*FullDisk*:*FailedSync*:*TornWrite*:*NothingAcknowledged*"
-PROGRAMS = (("rocks_store_format2_test", CRASHES), ("rocks_store_test", CRASHES))
+CRASHES = "*Crash*:*Repair*:*Damaged*:*FullDisk*:*FailedSync*:*TornWrite*:*NothingAcknowledged*:*ALogCut*:*FlippedBit*"
+# They are built with DAYBOOK_EVERY_CRASH, so they try every point where the first tier takes a sample.
+PROGRAMS = (("rocks_store_format2_every_crash_test", CRASHES), ("rocks_store_every_crash_test", CRASHES))
 ONCE = ("rocks_store_big_test", "*")
 
 

@@ -3,11 +3,13 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <iostream>
 #include <iterator>
 #include <random>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/testing/fault_file_system.h"
@@ -18,7 +20,12 @@ inline constexpr testing::Unsynced kLeft[] = {testing::Unsynced::kLost, testing:
                                               testing::Unsynced::kGarbled, testing::Unsynced::kHoles,
                                               testing::Unsynced::kKept};
 
-// One seed for a run: it says what is left after each crash.
+// Whether the program was built with DAYBOOK_EVERY_CRASH, as those of ./dev test --long store are. The others try about
+// one in kSampleRatio of the points at which a fault can occur.
+extern const bool kEveryCrash;
+inline constexpr int kSampleRatio = 5;
+
+// One seed for a run: it selects the sampled points, and says what is left after each crash.
 inline std::uint64_t Seed() {
   static const int seed = [] {
     const int given = GTEST_FLAG_GET(random_seed);
@@ -27,6 +34,23 @@ inline std::uint64_t Seed() {
     return value;
   }();
   return static_cast<std::uint64_t>(seed);
+}
+
+// One random number from each of `size` equal parts of [0, end), in order. With kEveryCrash, all numbers of the range.
+inline std::vector<std::uint64_t> SampleBelow(std::uint64_t end, std::uint64_t size) {
+  std::mt19937_64 random(Seed());
+  const std::uint64_t parts = kEveryCrash ? end : std::min(size, end);
+  std::vector<std::uint64_t> sample;
+  for (std::uint64_t part = 0; part < parts; ++part) {
+    const std::uint64_t first = part * end / parts;
+    sample.push_back(first + random() % ((part + 1) * end / parts - first));
+  }
+  return sample;
+}
+
+// How many of a test's random `rounds` this program runs.
+inline int SampledRounds(int rounds) {
+  return kEveryCrash ? rounds : std::max(std::min(rounds, 5), rounds / kSampleRatio);
 }
 
 struct Crash {
@@ -40,22 +64,24 @@ inline std::string Describe(const Crash& crash) {
 }
 
 // Calls `check` with a crash after 0, 1, 2 … steps, until it says that the work got to its end before the crash.
+// Without kEveryCrash, it takes one random step of every kSampleRatio.
 template <class Check>
 void CrashEverywhere(const Check& check) {
   std::mt19937_64 random(Seed());
   bool at_the_end = false;
-  for (std::uint64_t steps = 0; !at_the_end && !::testing::Test::HasFailure(); ++steps) {
-    const Crash crash = {steps, kLeft[random() % std::size(kLeft)], random()};
+  const std::uint64_t stride = kEveryCrash ? 1 : kSampleRatio;
+  for (std::uint64_t first = 0; !at_the_end && !::testing::Test::HasFailure(); first += stride) {
+    const Crash crash = {first + random() % stride, kLeft[random() % std::size(kLeft)], random()};
     SCOPED_TRACE(Describe(crash));
     at_the_end = check(crash);
   }
 }
 
-// The same for `crashes` of the `steps` that the whole work has, where all of them would take too long.
+// The same for SampledRounds(crashes) of the `steps` that the whole work has, where all would take too long.
 template <class Check>
 void CrashHereAndThere(int crashes, std::uint64_t steps, const Check& check) {
   std::mt19937_64 random(Seed());
-  for (int i = 0; i < crashes && !::testing::Test::HasFailure(); ++i) {
+  for (int i = 0; i < SampledRounds(crashes) && !::testing::Test::HasFailure(); ++i) {
     const Crash crash = {random() % steps, kLeft[random() % std::size(kLeft)], random()};
     SCOPED_TRACE(Describe(crash));
     check(crash);

@@ -65,12 +65,13 @@ inline bool CheckAnEventStoreAfter(const Crash& crash, Between between, const in
   return at_the_end;
 }
 
-// The same work with each of its syncs failing in turn.
+// The same work with each of its sampled syncs failing in turn.
 inline void CheckFailedSyncs(Between between) {
   Rig whole;
   ASSERT_EQ(AppendAndSnapshot(whole, between), 9);
-  const int syncs = static_cast<int>(whole.faults().syncs(""));
-  for (int nth = 1; nth <= syncs && !::testing::Test::HasFailure(); ++nth) {
+  for (const std::uint64_t syncs_before : SampleBelow(whole.faults().syncs(""), 12)) {
+    if (::testing::Test::HasFailure()) return;
+    const int nth = static_cast<int>(syncs_before) + 1;
     SCOPED_TRACE(absl::StrCat("sync ", nth));
     Rig rig;
     rig.faults().FailSync(nth, "");
@@ -86,9 +87,11 @@ inline void CheckFailedSyncs(Between between) {
 }
 
 // A disk that fills up after `space` more bytes, gets space again, and a process that is killed at some moment
-// afterwards. `space` grows by random steps of at most `step_max`, up to `space_max`.
+// afterwards. `space` grows by random steps of at most `step_max`, up to `space_max`. Without kEveryCrash, the
+// steps are longer.
 inline void CheckFullDisks(std::uint64_t space_max, std::uint64_t step_max, const internal::RunLimits& limits = {}) {
   std::mt19937_64 random(Seed());
+  if (!kEveryCrash) step_max *= kSampleRatio;
   for (std::uint64_t space = 0; space < space_max && !::testing::Test::HasFailure(); space += 1 + random() % step_max) {
     SCOPED_TRACE(absl::StrCat("space for ", space, " bytes"));
     Rig rig(limits);

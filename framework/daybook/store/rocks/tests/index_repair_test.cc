@@ -85,7 +85,7 @@ void CheckIsRepaired(DamagedRig& rig) {
 
 TEST(IndexRepairTest, AFlippedBitAnywhereInTheIndexIsRepaired) {
   std::mt19937_64 random(Seed());
-  for (int round = 0; round < 25 && !HasFailure(); ++round) {
+  for (int round = 0; round < SampledRounds(25) && !HasFailure(); ++round) {
     DamagedRig rig(Family::kIndex);
     const std::string& file = rig.file(random());
     const std::uint64_t offset = random() % std::filesystem::file_size(file);

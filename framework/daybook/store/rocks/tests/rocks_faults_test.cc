@@ -16,6 +16,7 @@
 #include "daybook/store/rocks/internal/format.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/store/rocks/rocks_file_system.h"
+#include "daybook/store/rocks/tests/crash_everywhere.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
 #include "daybook/testing/fault_file_system.h"
 #include "daybook/testing/seeded_bug.h"
@@ -274,8 +275,9 @@ class LogRig {
 
 TEST(RocksFaultsTest, ALogCutAnywhereGivesTheBatchesBeforeTheCut) {
   LogRig rig;
-  // At every byte of the last two batches, and here and there before them.
-  for (std::uint64_t cut = 0; cut <= rig.bytes().size(); cut += cut < rig.ends()[1] ? 7 : 1) {
+  std::vector<std::uint64_t> cuts = SampleBelow(rig.bytes().size(), 50);
+  for (const std::uint64_t end : rig.ends()) cuts.insert(cuts.end(), {std::max<std::uint64_t>(end, 1) - 1, end});
+  for (const std::uint64_t cut : cuts) {
     const absl::StatusOr<int> batches = rig.Recover(rig.bytes().substr(0, cut), LogRig::Mark::kLost);
     ASSERT_TRUE(batches.ok()) << batches.status() << " cut at " << cut;
     int whole = 0;
@@ -293,11 +295,11 @@ TEST(RocksFaultsTest, ALogWithoutAnAcknowledgedBatchIsDataLoss) {
   EXPECT_EQ(*rig.Recover(rig.bytes(), LogRig::Mark::kKept), LogRig::kBatches);
 }
 
-// One bit of every byte: everything is there, or it is kDataLoss. Without the mark, as after a power cut, the last
-// batch may pass for a torn write; never another one.
-std::string CheckEveryFlippedBitIsFound(std::uint64_t step) {
+// One bit of every `step`-th byte: everything is there, or it is kDataLoss. Without the mark, as after a power cut, the
+// last batch may pass for a torn write; never another one.
+std::string CheckEveryFlippedBitIsFound(std::uint64_t first, std::uint64_t step) {
   LogRig rig;
-  for (std::uint64_t at = 0; at < rig.bytes().size(); at += step) {
+  for (std::uint64_t at = first; at < rig.bytes().size(); at += step) {
     for (const LogRig::Mark mark : {LogRig::Mark::kKept, LogRig::Mark::kLost}) {
       std::string flipped = rig.bytes();
       flipped[at] = static_cast<char>(flipped[at] ^ 1 << at % 8);
@@ -313,11 +315,14 @@ std::string CheckEveryFlippedBitIsFound(std::uint64_t step) {
   return "";
 }
 
-TEST(RocksFaultsTest, EveryFlippedBitOfTheLogIsFound) { EXPECT_EQ(CheckEveryFlippedBitIsFound(5), ""); }
+TEST(RocksFaultsTest, EveryFlippedBitOfTheLogIsFound) {
+  const std::uint64_t step = kEveryCrash ? 5 : 5 * kSampleRatio;
+  EXPECT_EQ(CheckEveryFlippedBitIsFound(Seed() % step, step), "");
+}
 
 TEST(RocksFaultsTest, GoesRedIfRecoverySkipsWhatItCannotRead) {
   const SeededBug bug("log_damage_skipped");
-  EXPECT_NE(CheckEveryFlippedBitIsFound(5), "");
+  EXPECT_NE(CheckEveryFlippedBitIsFound(0, 5), "");
 }
 
 TEST(RocksFaultsTest, DamageNamesTheFileAndTheByte) {

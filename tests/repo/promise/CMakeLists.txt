@@ -1,7 +1,7 @@
 # What a release offers stays: docs/reference/compatibility.md. recorded/ and kept/ have what it was.
 function(promise_test label name)
   add_test(NAME promise.${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${ARGN})
-  set_tests_properties(promise.${name} PROPERTIES TIMEOUT 300 LABELS ${label})
+  set_tests_properties(promise.${name} PROPERTIES TIMEOUT 300 LABELS ${label} SKIP_RETURN_CODE 77)
 endfunction()
 
 if(TARGET beneficiary AND TARGET daybook_tool)
@@ -15,6 +15,8 @@ endif()
 promise_test(system headers)
 promise_test(system headers_test)
 promise_test(unit surface_test)
+promise_test(unit packages)
+promise_test(unit packages_test)
 if(DAYBOOK_INSTALL)
   promise_test(unit version_test ${PROJECT_BINARY_DIR}/package/DaybookConfigVersion.cmake)
 endif()

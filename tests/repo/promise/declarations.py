@@ -27,14 +27,13 @@ MACRO = re.compile(r"^#define (DAYBOOK_\w+)(\([^)]*\))?", re.MULTILINE)
 QUALIFIED = re.compile(r"(?:(?<![\w>])::)?\b((?:\w+::)+)(\w+)")
 LIBRARIES = ("std::", "absl::", "boost::", "google::")
 BLANKS = re.compile(r"\s*")
+NO_COMPILER = "Reading the headers needs clang++ 14 or later."
 
 
 def compiler() -> str:
-    """The installed clang: that without a version in its name, or else the newest."""
-    for name in ("clang++", *(f"clang++-{version}" for version in range(40, 13, -1))):
-        if shutil.which(name):
-            return name
-    raise RuntimeError("clang++ is not installed; version 14 or later is needed")
+    """The installed clang: that without a version in its name, or else the newest. Empty if there is none."""
+    names = ("clang++", *(f"clang++-{version}" for version in range(40, 13, -1)))
+    return next((name for name in names if shutil.which(name)), "")
 
 
 def spelling(text: str) -> str:

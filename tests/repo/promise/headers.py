@@ -4,7 +4,7 @@
 In that file, a line with a string names a header, and the lines with objects after it are its declarations. Each
 release appends what is not there yet, so the declarations of earlier releases stay as they were recorded.
 
-usage: headers.py
+usage: headers.py   exits with 77 if this system cannot read the headers
 """
 
 from __future__ import annotations
@@ -14,11 +14,13 @@ import itertools
 import json
 import pathlib
 import re
+import shutil
 import sys
 
 import compatible
 import corrections
 import declarations
+import skipping
 from declarations import Entry
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
@@ -67,6 +69,16 @@ def recorded() -> list[Entry]:
     return parse(RECORDED.read_text("utf-8"))
 
 
+def obstacle() -> str:
+    """Why today() cannot work on this system. Empty if it can."""
+    if not declarations.compiler():
+        return declarations.NO_COMPILER
+    # Clang finds only the system's protobuf headers, which reject the code of another protoc.
+    if not pathlib.Path(shutil.which("protoc") or "/").resolve().is_relative_to("/usr"):
+        return "Reading the headers needs the system's protoc and libraries, not those of a conda environment."
+    return ""
+
+
 def today() -> list[Entry]:
     return declarations.read(INCLUDE, public_headers(), PROTOS)
 
@@ -90,6 +102,7 @@ def main(arguments: list[str]) -> int:
     if arguments:
         print(__doc__)
         return 0 if "--help" in arguments or "-h" in arguments else 2
+    skipping.skip_if(obstacle())
     return corrections.report(findings(today()), f"{len(recorded())} recorded declarations are compatible")
 
 

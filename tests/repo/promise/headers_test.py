@@ -14,6 +14,7 @@ import compatible  # noqa: E402
 import corrections  # noqa: E402
 import declarations  # noqa: E402
 import headers  # noqa: E402
+import skipping  # noqa: E402
 
 OLD = """#include "daybook/b.h"
 #define DAYBOOK_TWICE(x) (2 * (x))
@@ -53,6 +54,7 @@ namespace internal { void NotPromised(); }
 """
 
 
+@unittest.skipUnless(declarations.compiler(), declarations.NO_COMPILER)
 class RulesTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -155,7 +157,8 @@ class RulesTest(unittest.TestCase):
 class RecordingTest(unittest.TestCase):
     def test_removing_a_method_of_app_or_a_header_is_reported(self):
         recorded = headers.recorded()
-        for name in ("daybook::App::Main", "daybook::App::Project", "daybook/cluster/replica.h"):
+        for name in ("daybook::App::Main", "daybook::App::Project", "daybook/cluster/replica.h",
+                     "daybook/process/saga.h"):
             without = [entry for entry in recorded if entry["name"] != name]
             self.assertEqual([found for found, _ in compatible.breaks(recorded, without, lambda *_: True)], [name])
 
@@ -175,4 +178,6 @@ class CorrectionsTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    result = unittest.main(exit=False).result
+    skipping.skip_if(result.skipped[0][1] if result.skipped and result.wasSuccessful() else "")
+    sys.exit(not result.wasSuccessful())

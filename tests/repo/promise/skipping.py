@@ -1,0 +1,11 @@
+"""Ends a test that cannot run on this system, so that ctest reports it as skipped and not as passed."""
+
+import sys
+
+CODE = 77  # SKIP_RETURN_CODE in CMakeLists.txt
+
+
+def skip_if(reason: str) -> None:
+    if reason:
+        print(f"Skipped: {reason}")
+        sys.exit(CODE)

@@ -15,9 +15,26 @@ from stack import process
 from stack.base import HOST, Problem, accepts, free_ports
 from stack.component import Component
 
-# The oldest installed version, so that installing a newer one does not strand the data of a stack.
-BINARIES = min(pathlib.Path("/usr/lib/postgresql").glob("*/bin/initdb"), key=lambda path: float(path.parts[-3]),
+
+def _is_open_to_all(path):
+    return all(folder.stat().st_mode & 0o001 for folder in path.parents if folder.exists())
+
+
+def _find_binaries():
+    """The folder of the server on the PATH, or else that of Debian's, which is not on the PATH.
+
+    Root starts the server as another user, who must be able to reach it. Of Debian's versions, the oldest is chosen, so
+    that installing a newer one does not strand the data of a stack.
+    """
+    if found := shutil.which("initdb"):
+        initdb = pathlib.Path(found).resolve()
+        if os.geteuid() != 0 or _is_open_to_all(initdb):
+            return initdb.parent
+    return min(pathlib.Path("/usr/lib/postgresql").glob("*/bin/initdb"), key=lambda path: float(path.parts[-3]),
                default=pathlib.Path("/usr/lib/postgresql/bin/initdb")).parent
+
+
+BINARIES = _find_binaries()
 USER = "bos"
 
 SETTINGS = """
@@ -35,7 +52,7 @@ log_timezone = 'UTC'
 
 
 class Postgres(Component):
-    """One cluster. Root may not run it: then it runs as the user postgres that Debian's package makes."""
+    """One cluster. Root may not run it: then it runs as the user postgres, or else as nobody."""
 
     name = "postgres"
     working_directory = "/"
@@ -44,7 +61,7 @@ class Postgres(Component):
 
     def __init__(self, directory, attached=True):
         super().__init__(directory, attached)
-        self.user = pwd.getpwnam("postgres") if os.geteuid() == 0 and _has_user("postgres") else None
+        self.user = pwd.getpwnam("postgres" if _has_user("postgres") else "nobody") if os.geteuid() == 0 else None
         self._port_file = self.directory / "port"
         self.data = self._reachable() / "data"
 
@@ -53,10 +70,8 @@ class Postgres(Component):
         return int(self._port_file.read_text("ascii"))
 
     def prepare(self):
-        if not (BINARIES / "initdb").exists():
-            raise Problem("PostgreSQL is not installed", "Install it: apt-get install postgresql")
-        if os.geteuid() == 0 and not self.user:
-            raise Problem("PostgreSQL does not run as root, and there is no user postgres", "Install postgresql.")
+        if missing := why_missing():
+            raise Problem(missing, "Put its initdb on the PATH, or install it: apt-get install postgresql")
         if not (self.data / "PG_VERSION").exists():
             shutil.rmtree(self.data, ignore_errors=True)
             self.data.mkdir(mode=0o700, parents=True)
@@ -75,8 +90,7 @@ class Postgres(Component):
 
     def _reachable(self):
         """The directory, or one that is open to the user that it must run as (a clone below /root is not)."""
-        closed = [p for p in self.directory.parents if p.exists() and not p.stat().st_mode & 0o001]
-        if not self.user or not closed:
+        if not self.user or _is_open_to_all(self.directory):
             return self.directory
         name = hashlib.sha256(str(self.directory).encode()).hexdigest()[:12]
         return pathlib.Path(tempfile.gettempdir(), f"daybook-postgres-{name}")
@@ -126,6 +140,15 @@ class Postgres(Component):
     def ensure_database(self, name):
         if not self.sql(f"SELECT 1 FROM pg_database WHERE datname = '{name}'").strip():
             self.sql(f'CREATE DATABASE "{name}"')
+
+
+def why_missing():
+    """Why no server can be started, or "" if one can."""
+    if (BINARIES / "initdb").exists():
+        return ""
+    if found := shutil.which("initdb"):
+        return f"PostgreSQL does not run as root, and other users cannot reach {found}"
+    return "PostgreSQL is not installed"
 
 
 def _has_user(name):

@@ -1,13 +1,17 @@
 """Searches a data directory for a value, also inside the compressed blocks of RocksDB's table files."""
 
 import contextlib
+import os
 import pathlib
+import shutil
 import subprocess
 
 
 def rows_of(table: pathlib.Path) -> bytes:
     """Returns the rows of a table file, including the overwritten and deleted ones."""
-    dump = subprocess.run(["sst_dump", f"--file={table}", "--command=scan"], capture_output=True, check=False)
+    program = shutil.which(os.environ.get("SST_DUMP", "sst_dump"))
+    assert program, "RocksDB's sst_dump is not on the PATH, and SST_DUMP does not name it"
+    dump = subprocess.run([program, f"--file={table}", "--command=scan"], capture_output=True, check=False)
     assert dump.returncode == 0 or not table.exists(), dump.stderr
     return dump.stdout
 

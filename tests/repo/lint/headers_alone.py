@@ -20,6 +20,7 @@ import tempfile
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
+from tests.needs import need_programs
 
 MARK = "_verify_interface_header_sets"
 INCLUDE = re.compile(r'^#include ["<]([^">]+)[">]', re.MULTILINE)
@@ -76,6 +77,7 @@ def check(headers, folder, pool):
 
 
 def main(build):
+    need_programs(COMPILER[0])
     headers = include_paths(pathlib.Path(build))
     if not headers:
         print(f"{build} has no sources that include one header each: configure it again", file=sys.stderr)

@@ -120,7 +120,7 @@ TESTS = "tests"  # any test source
 THIRD_PARTY = [
     (r"^rocksdb/", "RocksDB",
      ["framework/daybook/store/rocks/", "framework/daybook/testing/fault_file_system.cc",
-      "framework/daybook/testing/internal/fault_disk.h", "bench/"]),
+      "framework/daybook/testing/internal/fault_disk.h", "bench/", "tests/system/deployments/sst_dump_main.cc"]),
     (r"^(?:grpcpp|grpc)/|\.grpc\.pb\.h$|^google/rpc/", "gRPC",
      ["framework/daybook/grpc/", "framework/daybook/forwarding/", "framework/daybook/subscriptions/", EXAMPLE + "api/",
       "bench/", TESTS]),

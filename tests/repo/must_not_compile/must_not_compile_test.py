@@ -9,13 +9,16 @@ wrong with it.
 
 import argparse
 import functools
+import os
 import pathlib
 import re
-import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
+
+sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from tests.needs import need_programs
 
 ARGS = None
 CASES = pathlib.Path(__file__).resolve().parent / "cases"
@@ -25,7 +28,7 @@ FLAGS = ["-std=c++20", "-fdiagnostics-color=never"]
 def run(compiler, *arguments):
     command = [compiler, *FLAGS, "-I", f"{ARGS.source}/framework", *arguments]
     # The texts are the compilers' own English ones.
-    return subprocess.run(command, capture_output=True, text=True, env={"PATH": "/usr/bin:/bin", "LC_ALL": "C"})
+    return subprocess.run(command, capture_output=True, text=True, env={"PATH": os.environ["PATH"], "LC_ALL": "C"})
 
 
 @functools.cache
@@ -78,10 +81,7 @@ if __name__ == "__main__":
     parser.add_argument("--source", required=True)
     parser.add_argument("--compiler", action="append", required=True)
     ARGS, rest = parser.parse_known_args()
-    for given in ARGS.compiler:
-        if shutil.which(given.partition("=")[2]) is None:
-            print(f"skipped: {given.partition('=')[2]} is not installed; cmake/packages.txt names its package")
-            sys.exit(77)
+    need_programs(*(given.partition("=")[2] for given in ARGS.compiler))
     if not add_tests():
         sys.exit("no cases found")
     sys.exit(unittest.main(argv=[sys.argv[0], *rest], verbosity=2))

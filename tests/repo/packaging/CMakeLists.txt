@@ -33,12 +33,16 @@ add_test(NAME packaging.debian_packages
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/packages_test.py
                  --config=${PROJECT_BINARY_DIR}/CPackConfig.cmake --packed=$<TARGET_FILE:daybook_tool>
                  --packed=${PROJECT_BINARY_DIR})
-add_test(NAME packaging.container_files
-         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/container_test.py
-                 ${PROJECT_BINARY_DIR}/examples/beneficiary)
+set(container Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/container_test.py
+              ${PROJECT_BINARY_DIR}/examples/beneficiary)
+add_test(NAME packaging.container_files COMMAND ${container} ContainerTest)
+add_test(NAME packaging.container_packages COMMAND ${container} AptTest)
 set_tests_properties(packaging.debian_packages PROPERTIES TIMEOUT 300 LABELS "system;costly")
-set_tests_properties(packaging.container_files PROPERTIES TIMEOUT 300 LABELS system)
+set_tests_properties(packaging.container_files packaging.container_packages PROPERTIES TIMEOUT 300 LABELS system)
 # Needs no program: what Prometheus and Grafana are given.
-add_test(NAME packaging.monitoring
-         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/monitoring_test.py)
-set_tests_properties(packaging.monitoring PROPERTIES TIMEOUT 60 LABELS system)
+set(monitoring Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/monitoring_test.py)
+add_test(NAME packaging.monitoring COMMAND ${monitoring} MonitoringTest)
+add_test(NAME packaging.alert_rules COMMAND ${monitoring} PromtoolTest)
+set_tests_properties(packaging.monitoring packaging.alert_rules PROPERTIES TIMEOUT 60 LABELS system)
+set_tests_properties(packaging.debian_packages packaging.container_packages packaging.alert_rules
+                     PROPERTIES SKIP_RETURN_CODE 77)

@@ -1,6 +1,6 @@
 """The container file and the compose file against the programs: flags, ports, paths.
 
-    container_test.py FOLDER-OF-THE-PROGRAMS
+    container_test.py FOLDER-OF-THE-PROGRAMS [TEST…]
 """
 
 import functools
@@ -16,6 +16,7 @@ from typing import Any
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
+from tests.needs import need_debian_libraries
 
 PROGRAMS = pathlib.Path()
 CONTAINER = ROOT / "packaging/container"
@@ -99,15 +100,6 @@ class ContainerTest(unittest.TestCase):
             installed = re.findall(rf'"({root}/daybook/[^"]+)"', script)
             self.assertEqual([file for file in installed if not pathlib.Path(file).exists()], [], "cpack needs these")
 
-    @unittest.skipUnless(shutil.which("apt-get"), "needs apt")
-    def test_apt_understands_the_packages_of_the_image(self) -> None:
-        text = (CONTAINER / "Containerfile").read_text("utf-8").replace("\\\n", "")
-        found = re.search(r"^RUN apt-get update +&& (sed .*)$", text, re.MULTILINE)
-        assert found
-        script = found[1].replace(" /packages.txt", " cmake/packages.txt") + " --simulate"
-        done = subprocess.run(["sh", "-c", script], cwd=ROOT, capture_output=True, text=True, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
-
     def test_a_profile_starts_only_its_own_services_and_they_survive_a_reboot(self) -> None:
         services = parse((CONTAINER / "compose.yaml").read_text("utf-8"))["services"]
         self.assertEqual({name: service.get("profiles") for name, service in services.items()},
@@ -136,6 +128,18 @@ class ContainerTest(unittest.TestCase):
                          f"query:{flags_of(query['command'])['http_address'].rsplit(':', 1)[1]}")
 
 
+class AptTest(unittest.TestCase):
+    def test_apt_understands_the_packages_of_the_image(self) -> None:
+        text = (CONTAINER / "Containerfile").read_text("utf-8").replace("\\\n", "")
+        found = re.search(r"^RUN apt-get update +&& (sed .*)$", text, re.MULTILINE)
+        assert found
+        script = found[1].replace(" /packages.txt", " cmake/packages.txt") + " --simulate"
+        done = subprocess.run(["sh", "-c", script], cwd=ROOT, capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+
 if __name__ == "__main__":
     PROGRAMS = pathlib.Path(sys.argv.pop(1)).resolve()
+    if "AptTest" in sys.argv:
+        need_debian_libraries()
     unittest.main(verbosity=2)

@@ -10,6 +10,7 @@ import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
+from tests.needs import need_programs
 
 FOLDER = ROOT / "packaging" / "monitoring"
 PAGE = ROOT / "examples" / "beneficiary" / "docs" / "alerts.md"
@@ -42,13 +43,15 @@ def expressions() -> list[str]:
     return found + [target["expr"] for panel in panels for target in panel["targets"]]
 
 
-class MonitoringTest(unittest.TestCase):
+class PromtoolTest(unittest.TestCase):
     def test_promtool_takes_the_files(self) -> None:
         self.assertIn(f"{len(alerts())} rules found", promtool("check", "config", FOLDER / "prometheus.yml"))
 
     def test_the_alerts_fire_when_they_should(self) -> None:
         promtool("test", "rules", pathlib.Path(__file__).with_name("alerts_test.yml"))
 
+
+class MonitoringTest(unittest.TestCase):
     def test_each_alert_says_what_to_do_and_has_a_section_for_it(self) -> None:
         sections = re.findall(r"^### (\w+)$", PAGE.read_text("utf-8"), re.MULTILINE)
         self.assertEqual(sections, list(alerts()))
@@ -80,4 +83,6 @@ class MonitoringTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    if "PromtoolTest" in sys.argv:
+        need_programs("promtool")
     unittest.main(verbosity=2)

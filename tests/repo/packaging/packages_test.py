@@ -18,6 +18,9 @@ import sys
 import tempfile
 import unittest
 
+sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from tests.needs import need_debian_libraries
+
 CONFIG = ""
 SERVICES = ["beneficiary", "beneficiary-command", "beneficiary-gateway", "beneficiary-query", "beneficiary-switch"]
 SETTING = re.compile(r"^#?(\w+) = (.+)$", re.MULTILINE)
@@ -169,6 +172,7 @@ if __name__ == "__main__":
     parser.add_argument("--packed", action="append", help="what must be built before: ./dev test reads it")
     given, tests = parser.parse_known_args()
     CONFIG = given.config
+    need_debian_libraries()
     for variable in [name for name in os.environ if name.startswith(("BENEFICIARY_", "GATEWAY_", "QUERY_", "SWITCH_"))]:
         del os.environ[variable]
     unittest.main(argv=[sys.argv[0], *tests], verbosity=2)

@@ -12,6 +12,9 @@ foreach(release 1 2)
                         daybook::topics club_proto)
   daybook_test_code(club_${release})
 endforeach()
+add_executable(sst_dump sst_dump_main.cc)
+target_link_libraries(sst_dump PRIVATE daybook_warnings ${daybook_rocksdb})
+daybook_test_code(sst_dump)
 
 set(run ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run.py $<TARGET_FILE:club_1> $<TARGET_FILE:club_2>
         $<TARGET_FILE:daybook_tool>)
@@ -19,3 +22,5 @@ add_test(NAME deployments.without_kafka COMMAND ${run} WithoutKafkaTest)
 set_tests_properties(deployments.without_kafka PROPERTIES TIMEOUT 600 LABELS system)
 add_test(NAME deployments.with_kafka COMMAND ${run} WithKafkaTest)
 set_tests_properties(deployments.with_kafka PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
+set_tests_properties(deployments.without_kafka deployments.with_kafka
+                     PROPERTIES ENVIRONMENT SST_DUMP=$<TARGET_FILE:sst_dump>)

@@ -8,7 +8,8 @@ if(NOT DAYBOOK_SANITIZE)
   set_tests_properties(stack.kafka stack.stack PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK stack COST 1000)
   # PostgreSQL and BOS, without Kafka.
   set_tests_properties(stack.bos PROPERTIES TIMEOUT 600 LABELS "system;slow;costly" RESOURCE_LOCK stack COST 1000)
-  set_tests_properties(stack.write_back PROPERTIES TIMEOUT 600 LABELS "system;slow" RESOURCE_LOCK stack COST 1000)
+  set_tests_properties(stack.write_back PROPERTIES TIMEOUT 600 LABELS "system;slow" RESOURCE_LOCK stack COST 1000
+                       SKIP_RETURN_CODE 77)
   # Against stand-ins: they need no real system, and so no lock.
   set_tests_properties(stack.failures stack.demo stack.trace_tree PROPERTIES TIMEOUT 600 LABELS system)
 endif()

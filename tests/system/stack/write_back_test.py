@@ -19,6 +19,7 @@ from stack.base import HOST
 from stack.bos import Bos
 from stack.postgres import Postgres
 from tests import ROOT
+from tests.needs import need_postgres
 
 CLIENT = "EBPCLI000001"
 ADDRESS = {"address_line_1": "", "street_name": "C. de Sevilla", "building_number": "101", "floor": "",
@@ -295,4 +296,5 @@ class WriteBackTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    need_postgres()
     unittest.main(verbosity=2)

@@ -1,6 +1,7 @@
 """The long runs, which are too long for CI: kills and faults until rare bugs show.
 
 usage: ./dev test --long [NAME…] [--seed N] [--minutes N] [--transfers N] [--partitions N] [--instances N]
+                         [--steps STEP,…]
 """
 
 import argparse
@@ -143,9 +144,14 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         [BINARIES, "--all"],
     ),
     "debian13": (
-        "the README's commands in a fresh Debian 13, and data moved between RocksDB versions; needs root: 35 minutes",
-        "tests/repo/house/debian13.py",
-        [BENEFICIARY],
+        "the README's commands in a fresh Debian 13, and data moved between RocksDB versions; needs root: 1 hour",
+        "tests/repo/house/fresh_clone.py",
+        ["debian13", BENEFICIARY],
+    ),
+    "conda": (
+        "the same as an ordinary user who has only micromamba, in a system without a compiler; needs root: 1 hour",
+        "tests/repo/house/fresh_clone.py",
+        ["conda", BENEFICIARY],
     ),
     "connector": (
         "150 restarts and 20 kills of the connector inside a backlog, without a lost change: 10 minutes",
@@ -167,7 +173,8 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
 
 # The options that only some of them take.
 OPTIONS = {"transfers": ("transfers",), "minutes": ("two-writers", "soak"), "partitions": ("failover",),
-           "instances": ("accounts", "erasure")}
+           "instances": ("accounts", "erasure"), "steps": ("debian13", "conda")}
+NEED_ROOT = ("debian13", "conda")
 
 
 def run(name: str, seed: int, options: dict[str, object]) -> bool:
@@ -197,17 +204,19 @@ def main(given: Sequence[str]) -> int:
     parser.add_argument("--minutes", type=float, help="of two-writers and soak (default: 60)")
     parser.add_argument("--partitions", type=int, help="of the log in failover (default: 6)")
     parser.add_argument("--instances", type=int, choices=(1, 3), help="of accounts and erasure; 3 runs a cluster")
+    parser.add_argument("--steps", help="of debian13 and conda (default: clone,run,data,test,git,installed)")
     parser.add_argument("--list", action="store_true", help="print the names of the chosen runs, and run none")
     arguments = parser.parse_args(given)
     unknown = [name for name in arguments.name if name not in RUNS]
     if unknown:
         parser.error(f"there is no long run {unknown[0]!r}: choose from {', '.join(RUNS)}")
     names = arguments.name or list(RUNS)
-    if "debian13" in names and os.geteuid() != 0:
-        if arguments.name:
-            parser.error("debian13 needs root, for debootstrap and chroot: run it with sudo")
-        print("debian13 is skipped, because it needs root", file=sys.stderr)
-        names.remove("debian13")
+    for name in NEED_ROOT:
+        if name in names and os.geteuid() != 0:
+            if arguments.name:
+                parser.error(f"{name} needs root, for debootstrap and chroot: run it with sudo")
+            print(f"{name} is skipped, because it needs root", file=sys.stderr)
+            names.remove(name)
     if arguments.list:
         print(*names)
         return 0

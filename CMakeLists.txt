@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(Daybook VERSION 0.3.0 LANGUAGES CXX
+project(Daybook VERSION 0.4.0 LANGUAGES CXX
         DESCRIPTION "Event-sourced aggregates for C++20")
 
 option(DAYBOOK_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
@@ -7,21 +7,26 @@ option(DAYBOOK_BUILD_EXAMPLES "Build the Beneficiary service" ${PROJECT_IS_TOP_L
 option(DAYBOOK_BUILD_API "Build the APIs of the Beneficiary service and the processes that serve them" ON)
 option(DAYBOOK_BUILD_BENCH "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})
 option(DAYBOOK_INSTALL "Install what is built with cmake --install" ${PROJECT_IS_TOP_LEVEL})
-option(DAYBOOK_WERROR "Treat warnings as errors" ${PROJECT_IS_TOP_LEVEL})
+option(DAYBOOK_WERROR "Treat warnings as errors" OFF)
 option(DAYBOOK_DELAYS "Let threads wait at the entry of functions, at random: tests/repo/delays" OFF)
 option(DAYBOOK_ALLOW_UNTESTED_ROCKSDB "Build with a RocksDB version that the crash tests have not passed on" OFF)
+option(DAYBOOK_STATIC_ROCKSDB "Link RocksDB statically, even if its shared library exists" OFF)
 set(DAYBOOK_SANITIZE "" CACHE STRING "Sanitizers for every target, e.g. address,undefined or thread")
 
 if(NOT PROJECT_IS_TOP_LEVEL AND NOT DAYBOOK_INSTALL)
   # A project that takes Daybook in builds what it links, and no more.
   set_property(DIRECTORY PROPERTY EXCLUDE_FROM_ALL ON)
 endif()
+if(NOT PROJECT_IS_TOP_LEVEL)
+  set_property(DIRECTORY PROPERTY SYSTEM ON)  # as with an installed package, our headers cause no warnings there
+endif()
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
 include(DaybookToolchain)
+include(DaybookProto)
 include(DaybookDependencies)
 include(DaybookAllocator)
-include(DaybookProto)
+include(DaybookProgram)
 include(DaybookModule)
 include(DaybookHeaders)
 

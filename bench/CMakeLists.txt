@@ -51,7 +51,7 @@ if(DAYBOOK_BUILD_EXAMPLES)
   daybook_add_protos(bench_person_proto ROOT proto PROTOS daybook_bench/v1/person.proto DEPS daybook::proto)
   target_link_libraries(daybook_bench PRIVATE daybook_warnings bench_commands bench_person_proto bench_samples
     beneficiary::capture beneficiary::service daybook::app daybook::erasure daybook::http daybook::runtime
-    daybook::rocks daybook::subscriptions daybook_subscriptions_proto RocksDB::rocksdb-shared
+    daybook::rocks daybook::subscriptions daybook_subscriptions_proto ${daybook_rocksdb}
     absl::flags absl::flags_parse absl::flags_usage)
   daybook_use_jemalloc(daybook_bench)
 

@@ -28,7 +28,8 @@ endfunction()
 function(daybook_use_precompiled target headers)
   get_target_property(options ${headers} DAYBOOK_OPTIONS)
   target_compile_options(${target} PRIVATE ${options})
-  target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:Boost::json,INTERFACE_COMPILE_DEFINITIONS>)
+  target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:Boost::json,INTERFACE_COMPILE_DEFINITIONS>
+                             $<TARGET_PROPERTY:protobuf::libprotobuf,INTERFACE_COMPILE_DEFINITIONS>)
   target_precompile_headers(${target} REUSE_FROM ${headers})
 endfunction()
 

@@ -15,6 +15,8 @@ function(_daybook_package_of library out)
     set(${out} "Boost|1.81|CONFIG|COMPONENTS|${component}" PARENT_SCOPE)
   elseif(library MATCHES "^ICU::(.+)$")
     set(${out} "ICU|COMPONENTS|${CMAKE_MATCH_1}" PARENT_SCOPE)
+  elseif(library MATCHES "^protobuf::" AND Protobuf_CONFIG)
+    set(${out} "Protobuf|CONFIG" PARENT_SCOPE)
   elseif(library MATCHES "^protobuf::")
     set(${out} "Protobuf|MODULE" PARENT_SCOPE)
   elseif(library MATCHES "^xxhash::")
@@ -97,6 +99,6 @@ write_basic_package_version_file(${PROJECT_BINARY_DIR}/package/DaybookConfigVers
 install(FILES ${PROJECT_BINARY_DIR}/package/DaybookConfig.cmake ${PROJECT_BINARY_DIR}/package/DaybookConfigVersion.cmake
               ${CMAKE_CURRENT_LIST_DIR}/DaybookAllocator.cmake ${CMAKE_CURRENT_LIST_DIR}/DaybookProto.cmake
               ${CMAKE_CURRENT_LIST_DIR}/FindRdKafka.cmake ${CMAKE_CURRENT_LIST_DIR}/Findre2.cmake
-              ${CMAKE_CURRENT_LIST_DIR}/Findxxhash.cmake
+              ${CMAKE_CURRENT_LIST_DIR}/Findxxhash.cmake ${CMAKE_CURRENT_LIST_DIR}/DaybookProgram.cmake
         DESTINATION ${daybook_cmake_dir})
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})

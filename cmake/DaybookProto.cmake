@@ -1,3 +1,16 @@
+# daybook_find_protobuf([REQUIRED | QUIET])
+#
+# Prefers protobuf's own package, which current versions need for their dependency on Abseil. Debian ships none, so
+# CMake's module is the fallback. Both define the same targets, so a project that has found either one keeps it.
+macro(daybook_find_protobuf)
+  if(NOT TARGET protobuf::libprotobuf)
+    find_package(Protobuf CONFIG QUIET)
+  endif()
+  if(NOT TARGET protobuf::libprotobuf OR NOT Protobuf_CONFIG)
+    find_package(Protobuf MODULE ${ARGN})
+  endif()
+endmacro()
+
 # daybook_add_protos(TARGET ROOT dir PROTOS file… [DEPS target…] [GRPC])
 #
 # Compiles each .proto once, into one static library TARGET. ROOT is the folder that import paths start at; PROTOS are
@@ -6,7 +19,7 @@
 function(daybook_add_protos target)
   cmake_parse_arguments(PARSE_ARGV 1 arg "GRPC" "ROOT" "PROTOS;DEPS")
   if(NOT TARGET protobuf::protoc)
-    find_package(Protobuf MODULE REQUIRED)
+    daybook_find_protobuf(REQUIRED)
   endif()
   if(arg_GRPC AND NOT TARGET gRPC::grpc_cpp_plugin)
     find_package(gRPC CONFIG REQUIRED)

@@ -1,15 +1,15 @@
 # The event store parses RocksDB's write-ahead log and depends on the order in which RocksDB syncs its files. Neither is
-# a stable interface, so a version counts as supported only after the store's crash and fault tests have passed on it.
+# a stable interface, so a version counts as supported only after the crash, fault and erasure tests have passed on it.
 function(daybook_check_rocksdb_version version)
-  set(tested 7.8 9.10)  # Debian 12, Debian 13
+  set(tested 7.8 9.10 11.8)  # Debian 12, Debian 13, conda-forge
   string(REGEX MATCH "^[0-9]+\\.[0-9]+" series "${version}")
   if(series IN_LIST tested)
     return()
   endif()
-  list(JOIN tested " and " tested)
+  list(JOIN tested ", " tested)
   if(DEFINED PROJECT_IS_TOP_LEVEL AND NOT PROJECT_IS_TOP_LEVEL AND NOT DAYBOOK_ALLOW_UNTESTED_ROCKSDB)
     # A project that builds Daybook may not link the store at all. daybook_module then treats RocksDB as missing.
-    string(CONCAT wanted "RocksDB::rocksdb-shared in a tested version (${tested} are tested, '${version}' was found, "
+    string(CONCAT wanted "RocksDB in a tested version (${tested} are tested, '${version}' was found, "
                          "and -DDAYBOOK_ALLOW_UNTESTED_ROCKSDB=ON accepts it)")
     set(daybook_missing_rocksdb "${wanted}" PARENT_SCOPE)
     return()

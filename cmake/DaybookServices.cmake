@@ -1,7 +1,7 @@
 # The programs of the examples, for `cmake --install` and for Debian packages, which cpack makes. They are a
 # component of their own, so that the framework can be installed without them.
 set(daybook_services beneficiary beneficiary-command beneficiary-gateway beneficiary-query beneficiary-switch)
-install(TARGETS ${daybook_services} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT services)
+daybook_install_programs(${daybook_services} COMPONENT services)
 # Each of these is a component and a package of its own.
 set(daybook_integrations daybook-archive)
 foreach(program daybook-mongo daybook-tables)
@@ -10,7 +10,7 @@ foreach(program daybook-mongo daybook-tables)
   endif()
 endforeach()
 foreach(program IN LISTS daybook_integrations)
-  install(TARGETS ${program} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT ${program})
+  daybook_install_programs(${program} COMPONENT ${program})
 endforeach()
 if(NOT PROJECT_IS_TOP_LEVEL)
   return()

@@ -22,7 +22,7 @@ if(PROJECT_IS_TOP_LEVEL)
     add_compile_options("SHELL:--param ggc-min-heapsize=1000000")
   endif()
   find_program(DAYBOOK_MOLD mold)
-  if(DAYBOOK_MOLD)
+  if(DAYBOOK_MOLD AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)  # mold 2.40 cannot parse GCC 16's linker scripts
     # mold takes an object out of an archive for any inline function that a shared library lacks, and then the program
     # has that object's settings too. With the standard library in front it finds those functions there.
     add_link_options(-fuse-ld=mold -lstdc++)

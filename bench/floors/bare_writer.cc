@@ -21,6 +21,7 @@
 #include "daybook/store/rocks/internal/format.h"
 #include "daybook/store/rocks/internal/recent_row.h"
 #include "daybook/store/rocks/internal/rocks_status.h"
+#include "daybook/store/rocks/internal/rocksdb_versions.h"
 #include "floors/bare_index.h"
 
 namespace daybook::bench {
@@ -65,12 +66,11 @@ struct BareWriter::Impl {
     const auto ingested = std::make_shared<std::atomic<std::uint64_t>>(0);
     const auto descriptors = layout::EventStoreFamilies(
         {rocksdb::NewLRUCache(64 << 20), absl::Hours(168), &Clock::System(), layout::kNewestFormat, ingested});
-    rocksdb::DB* opened = nullptr;
-    const rocksdb::Status status = rocksdb::DB::Open(options, path, descriptors, &families, &opened);
+    const rocksdb::Status status =
+        rocksdb::DB::Open(options, path, descriptors, &families, layout::OpenInto(db).pointer());
     DAYBOOK_CHECK(status.ok(), status.ToString());
-    db.reset(opened);
     index.emplace(
-        BareIndex::Tables{opened, family(layout::Family::kIndex), family(layout::Family::kOutcomes), ingested},
+        BareIndex::Tables{db.get(), family(layout::Family::kIndex), family(layout::Family::kOutcomes), ingested},
         streams);
   }
 

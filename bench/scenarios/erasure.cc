@@ -77,7 +77,7 @@ std::vector<std::string> FillWithPeople(const std::string& directory) {
     event.mutable_details()->assign(NoteText(i, kEventBytes - 32));
     store::StreamAppend& append = batch.appends.emplace_back();
     append.stream = StreamId(Person::kCategory, keys[i * 7919 % kPeople]);
-    append.events.push_back({event.GetTypeName(), "", event.SerializeAsString()});
+    append.events.push_back({std::string(event.GetTypeName()), "", event.SerializeAsString()});
     codec::EncodeEnvelope(metadata, append.events.back().envelope);
     if (batch.appends.size() < 2000) continue;
     const auto appended = (*log)->Append(std::exchange(batch, {}));

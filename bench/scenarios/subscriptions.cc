@@ -55,7 +55,7 @@ void FillWithBeneficiaries(const std::string& directory) {
     metadata.recorded_at = Clock::System().Now();
     store::StreamAppend& append = batch.appends.emplace_back();
     append.stream = StreamId(beneficiary::Beneficiary::kCategory, keys[i * 7919 % kHistoryStreams]);
-    append.events.push_back({event.GetTypeName(), "", event.SerializeAsString()});
+    append.events.push_back({std::string(event.GetTypeName()), "", event.SerializeAsString()});
     codec::EncodeEnvelope(metadata, append.events.back().envelope);
     if (batch.appends.size() < 1000) continue;
     const auto appended = (*log)->Append(std::exchange(batch, {}));

@@ -59,7 +59,7 @@ absl::StatusOr<bus::BusCommand> CommandOf(const bus::Record& record) {
   }
   return bus::BusCommand{
       .stream = {Subject::kCategory, Subject::KeyOf(event.Attribute("source"), event.Attribute("subject"))},
-      .type = keep.GetTypeName(),
+      .type = std::string(keep.GetTypeName()),
       .payload = keep.SerializeAsString()};
 }
 

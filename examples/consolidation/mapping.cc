@@ -78,10 +78,12 @@ class RowMapping final : public cdc::AggregateMapping {
     }
     const cdc::Table& table = root.row.table();
     for (const std::string& name : table.primary_key) *row.add_key() = row.cells(table.ColumnIndex(name));
-    return cdc::MappedCommand{sync.GetTypeName(), sync.SerializeAsString()};
+    return cdc::MappedCommand{std::string(sync.GetTypeName()), sync.SerializeAsString()};
   }
 
-  cdc::MappedCommand Forget(std::string_view /*key*/) const override { return {v1::DeleteRow().GetTypeName(), ""}; }
+  cdc::MappedCommand Forget(std::string_view /*key*/) const override {
+    return {std::string(v1::DeleteRow().GetTypeName()), ""};
+  }
 
  private:
   const std::string prefix_;

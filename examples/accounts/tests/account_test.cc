@@ -29,7 +29,7 @@ v1::AccountEnabled Enabled(int enablement) {
 }
 template <class Event>
 daybook::TaggedEvent OfAnotherAccount() {
-  return {daybook::StreamId("account", "other"), Event::descriptor()->full_name(), daybook::Position(1)};
+  return {daybook::StreamId("account", "other"), std::string(Event::descriptor()->full_name()), daybook::Position(1)};
 }
 
 TEST(AccountDetailsSpec, SpacesAndLetterCaseDoNotMatter) {

@@ -17,7 +17,7 @@ namespace {
 
 template <class Event>
 bool Has(const bus::StateChange& change) {
-  const std::string& name = Event::descriptor()->full_name();
+  const std::string_view name = Event::descriptor()->full_name();
   return std::find(change.event_types.begin(), change.event_types.end(), name) != change.event_types.end();
 }
 

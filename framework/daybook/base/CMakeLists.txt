@@ -19,6 +19,18 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
     COMPILE_OPTIONS "-mavx2;$<$<NOT:$<CONFIG:Debug>>:-O3>" SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 endif()
 
+if(TARGET absl::synchronization AND absl_VERSION VERSION_GREATER_EQUAL 20240116)
+  include(CheckCXXSourceCompiles)
+  set(CMAKE_REQUIRED_LIBRARIES absl::synchronization)
+  check_cxx_source_compiles("#undef NDEBUG\n#include <absl/synchronization/mutex.h>\nint main() { absl::Mutex mu; }"
+                            DAYBOOK_ABSEIL_HAS_MUTEX_DTOR)
+  if(NOT DAYBOOK_ABSEIL_HAS_MUTEX_DTOR)
+    target_sources(daybook_base PRIVATE internal/abseil_versions.cc)
+    set_source_files_properties(internal/abseil_versions.cc PROPERTIES
+      SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+  endif()
+endif()
+
 if(DAYBOOK_SANITIZE MATCHES "thread")
   target_sources(daybook_base PRIVATE internal/abseil_original.h internal/tsan_mutex.cc internal/tsan_signals.cc)
 endif()

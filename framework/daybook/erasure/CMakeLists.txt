@@ -28,5 +28,5 @@ if(DAYBOOK_BUILD_TESTS)
     PROTOS daybook_test/v1/patient.proto DEPS daybook::proto)
   daybook_test(erasure_test SOURCES tests/restore_test.cc tests/sweep_test.cc
     DEPS daybook::erasure daybook::http_testing daybook::subscriptions daybook::testing daybook_erasure_proto
-         daybook_erasure_test_proto RocksDB::rocksdb-shared)
+         daybook_erasure_test_proto ${daybook_rocksdb})
 endif()

@@ -27,7 +27,10 @@ daybook_module(rocks
           rocks/internal/directory_loader.cc rocks/internal/stream_directory.cc
   HOT rocks/internal/format.cc
   PUBLIC daybook::store
-  PRIVATE RocksDB::rocksdb-shared absl::cleanup absl::flat_hash_map absl::inlined_vector absl::synchronization)
+  PRIVATE ${daybook_rocksdb} absl::cleanup absl::flat_hash_map absl::inlined_vector absl::synchronization)
+if(daybook_rocksdb STREQUAL "RocksDB::rocksdb-shared")
+  add_compile_definitions(DAYBOOK_SHARED_ROCKSDB)  # for the store and its tests
+endif()
 if(TARGET daybook_rocks AND DAYBOOK_SANITIZE MATCHES "thread")
   target_compile_definitions(daybook_rocks PRIVATE DAYBOOK_THREAD_SANITIZER)
 endif()
@@ -36,7 +39,7 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(store_contract_test SOURCES tests/event_store_contract_test.cc tests/key_value_contract_test.cc
     DEPS daybook::rocks daybook::testing_store)
   set(rocks_store_deps daybook::rocks daybook::testing daybook::testing_faults daybook::testing_store
-      RocksDB::rocksdb-shared)
+      ${daybook_rocksdb})
   string(CONCAT rocks_store_slow "Format2Test.ACrash*:IndexRepairTest.*:IngestCrashTest.*:KeptDirectoryTest.*:"
                                  "RocksCrashTest.*:RocksFaultsTest.*:SmallFilesTest.*:*.ExpectedRevisionsHold*:"
                                  "LogRewrite*:*.APowerCut*:SpareLogsTest.AnEventStore*")

@@ -25,7 +25,7 @@ daybook_module(testing_faults
   HEADERS fault_file_system.h
   SOURCES fault_file_system.cc internal/fault_disk.cc
   PUBLIC daybook::rocks
-  PRIVATE RocksDB::rocksdb-shared absl::synchronization)
+  PRIVATE ${daybook_rocksdb} absl::synchronization)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test_code(daybook_testing_store daybook_testing_bus)

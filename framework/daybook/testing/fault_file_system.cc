@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "daybook/store/rocks/internal/rocksdb_versions.h"
 #include "daybook/testing/internal/fault_disk.h"
 
 namespace daybook::testing {
@@ -117,10 +118,10 @@ class FaultFileSystem::SyncedDirectory : public rocksdb::FSDirectory {
   IOStatus Fsync(const IOOptions&, IODebugContext*) override { return IOStatus::OK(); }
 };
 
-class FaultFileSystem::System : public rocksdb::FileSystemWrapper {
+class FaultFileSystem::System : public store::internal::SyncObservingFileSystem {
  public:
   explicit System(std::shared_ptr<internal::FaultDisk> disk)
-      : FileSystemWrapper(rocksdb::FileSystem::Default()), disk_(std::move(disk)) {}
+      : SyncObservingFileSystem(rocksdb::FileSystem::Default()), disk_(std::move(disk)) {}
 
   static const char* kClassName() { return "daybook.FaultFileSystem"; }
   const char* Name() const override { return kClassName(); }

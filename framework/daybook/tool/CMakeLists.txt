@@ -29,7 +29,7 @@ add_library(daybook_tool_parts STATIC
   pause.cc pause.h plain_text.cc plain_text.h progress.cc progress.h project_names.cc project_names.h
   backup_history.cc backup_history.h promote_command.cc promote_command.h source_check.cc source_check.h
   resync_command.cc resync_command.h current_events.cc current_events.h erasures_command.cc erasures_command.h
-  console_command.cc console_command.h
+  console_command.cc console_command.h build_environment.cc build_environment.h
   prune_missing_command.cc prune_missing_command.h state_command.cc state_command.h stored_models.cc stored_models.h
   subcommand.cc subcommand.h template_files.h text_table.cc text_table.h verify_command.cc verify_command.h)
 target_link_libraries(daybook_tool_parts PUBLIC daybook::base daybook::http daybook::proto daybook::rocks
@@ -37,12 +37,13 @@ target_link_libraries(daybook_tool_parts PUBLIC daybook::base daybook::http dayb
           Boost::json protobuf::libprotobuf)
 target_compile_definitions(daybook_tool_parts PUBLIC
   DAYBOOK_VERSION="${PROJECT_VERSION}" DAYBOOK_CMAKE_DIR="${CMAKE_INSTALL_LIBDIR}/cmake/Daybook")
+target_compile_definitions(daybook_tool_parts PRIVATE DAYBOOK_CONDA_PREFIX="${DAYBOOK_CONDA_PREFIX}")
 
 add_executable(daybook_tool main.cc)
 target_link_libraries(daybook_tool PRIVATE daybook_warnings daybook_tool_parts)
 set_target_properties(daybook_tool PROPERTIES OUTPUT_NAME daybook)
 if(DAYBOOK_INSTALL)
-  install(TARGETS daybook_tool RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT tool)
+  daybook_install_programs(daybook_tool COMPONENT tool)
 endif()
 
 if(DAYBOOK_BUILD_TESTS)
@@ -50,7 +51,7 @@ if(DAYBOOK_BUILD_TESTS)
     SOURCES tests/backup_command_test.cc tests/cmake_option_test.cc tests/downgrade_command_test.cc
             tests/earlier_release_test.cc tests/events_command_test.cc tests/missing_logs_test.cc
             tests/models_command_test.cc tests/new_command_test.cc tests/project_names_test.cc
-            tests/backup_history_test.cc tests/source_check_test.cc
+            tests/backup_history_test.cc tests/build_environment_test.cc tests/source_check_test.cc
             tests/promote_command_test.cc tests/subcommand_test.cc
     DEPS daybook_tool_parts Boost::json daybook::codec protobuf::libprotobuf)
   target_compile_definitions(tool_test PRIVATE DAYBOOK_KEPT_DIR="${PROJECT_SOURCE_DIR}/tests/repo/promise/kept")

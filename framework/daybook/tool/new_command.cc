@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
+#include "daybook/tool/build_environment.h"
 #include "daybook/tool/cmake_option.h"
 #include "daybook/tool/new_project.h"
 #include "daybook/tool/project_names.h"
@@ -29,8 +30,13 @@ void PrintNextSteps(const std::filesystem::path& folder, const ProjectNames& nam
   std::error_code unknown;
   const std::string option = CMakeOptionFor(std::filesystem::read_symlink("/proc/self/exe", unknown));
   out << "Created " << folder.string() << ". To build and test it:\n\n"
-      << "  cd " << ShellWord(folder.string()) << "\n"
-      << "  cmake -G Ninja -B build -DCMAKE_BUILD_TYPE=Release" << (option.empty() ? "" : " " + option) << "\n"
+      << "  cd " << ShellWord(folder.string()) << "\n";
+  if (const std::filesystem::path environment = BuildEnvironment(); environment.empty()) {
+    out << "  cmake -G Ninja -B build -DCMAKE_BUILD_TYPE=Release";
+  } else {
+    out << "  export PATH=" << ShellWord((environment / "bin").string()) << ":\"$PATH\"\n  cmake --preset conda";
+  }
+  out << (option.empty() ? "" : " " + option) << "\n"
       << "  cmake --build build\n"
       << "  ctest --test-dir build\n\n"
       << "Then start it with build/" << names.program << ". README.md has requests to try.\n";
@@ -51,7 +57,11 @@ absl::Status Run(const std::vector<std::string>& arguments, std::ostream& out) {
   if (error) return absl::NotFoundError(absl::StrCat(arguments.front(), ": ", error.message()));
   if (!folder.has_filename()) folder = folder.parent_path();  // of "orders/"
   DAYBOOK_ASSIGN_OR_RETURN(const ProjectNames names, NamesFor(folder.filename().string()));
-  DAYBOOK_RETURN_IF_ERROR(WriteProject(folder, names));
+  std::string presets;
+  if (!BuildEnvironment().empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(presets, PresetsFor(BuildEnvironment()));
+  }
+  DAYBOOK_RETURN_IF_ERROR(WriteProject(folder, names, presets));
   PrintNextSteps(folder, names, out);
   return absl::OkStatus();
 }

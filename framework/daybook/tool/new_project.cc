@@ -19,6 +19,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
+constexpr char kPresetsFile[] = "CMakeUserPresets.json";
+
 absl::Status CannotWrite(const fs::path& path, const std::string& why) {
   return absl::UnavailableError(absl::StrCat("cannot write ", path.string(), ": ", why,
                                              ". Nothing was created. Choose another folder, or remove the cause."));
@@ -58,11 +60,11 @@ absl::Status WriteFile(const fs::path& path, const std::string& text) {
   return file ? absl::OkStatus() : CannotWrite(path, std::strerror(errno));
 }
 
-absl::Status WriteFiles(const fs::path& folder, const ProjectNames& names) {
+absl::Status WriteFiles(const fs::path& folder, const ProjectNames& names, const std::string& presets) {
   for (const TemplateFile& file : TemplateFiles()) {
     DAYBOOK_RETURN_IF_ERROR(WriteFile(folder / Renamed(file.path, names), Renamed(file.text, names)));
   }
-  return absl::OkStatus();
+  return presets.empty() ? absl::OkStatus() : WriteFile(folder / kPresetsFile, presets);
 }
 
 // The topmost folder on the way to `folder` that is missing; empty if none is.
@@ -77,13 +79,14 @@ fs::path FirstMissing(fs::path folder) {
 
 }  // namespace
 
-absl::Status WriteProject(const fs::path& folder, const ProjectNames& names) {
+absl::Status WriteProject(const fs::path& folder, const ProjectNames& names, const std::string& presets) {
   DAYBOOK_RETURN_IF_ERROR(CheckFolderIsFree(folder));
   const fs::path created = FirstMissing(folder);
-  const absl::Status written = WriteFiles(folder, names);
+  const absl::Status written = WriteFiles(folder, names, presets);
   if (written.ok()) return written;
   std::error_code error;  // what cannot be removed either does not change what went wrong
   if (!created.empty()) fs::remove_all(created, error);
+  fs::remove(folder / kPresetsFile, error);
   for (const TemplateFile& file : TemplateFiles()) {
     fs::remove_all(folder / *fs::path(Renamed(file.path, names)).begin(), error);
   }

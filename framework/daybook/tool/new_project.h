@@ -2,6 +2,7 @@
 #define DAYBOOK_TOOL_NEW_PROJECT_H_
 
 #include <filesystem>
+#include <string>
 
 #include "absl/status/status.h"
 #include "daybook/tool/project_names.h"
@@ -12,7 +13,9 @@ namespace daybook::tool {
 // template/, with the project's names in place of my-service.
 //
 // After an error, everything is as it was before. kAlreadyExists: the folder holds something (.git does not count).
-absl::Status WriteProject(const std::filesystem::path& folder, const ProjectNames& names);
+// `presets`, unless it is empty, becomes its CMakeUserPresets.json.
+absl::Status WriteProject(const std::filesystem::path& folder, const ProjectNames& names,
+                          const std::string& presets = "");
 
 }  // namespace daybook::tool
 

@@ -72,6 +72,7 @@ SHARED_INTERNAL = {
     "daybook/process/internal/todo.h", "daybook/process/internal/advance.h", "daybook/process/internal/saga_machine.h",
     "daybook/console/internal/page.h", "daybook/console/internal/source.h", "daybook/app/internal/console_routes.h",
     "daybook/base/internal/letter_case.h", "daybook/process/internal/overdue.h",
+    "daybook/store/rocks/internal/rocksdb_versions.h",
 }
 
 # A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.

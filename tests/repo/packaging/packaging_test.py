@@ -41,15 +41,15 @@ class NewProject:
         shutil.rmtree(folder, ignore_errors=True)
         self.folder = folder
         said = run(tool, "new", folder).stdout
-        self.commands = re.findall(r"^  (c.*)$", said, re.MULTILINE)
+        self.commands = re.findall(r"^  (\w.*)$", said, re.MULTILINE)
         self.program = folder / re.search(r"start it with (\S+)\.", said)[1]
 
     def build_and_test(self, *options):
         """Runs the commands that `daybook new` printed. `options` are for the first cmake."""
-        change_folder, configure, *others = self.commands
+        *before, configure, build, test = self.commands
         environment = {**os.environ, "CXX": ARGS.compiler, "CMAKE_CXX_COMPILER_LAUNCHER": ARGS.launcher,
                        **cache_settings(self.folder.parent)}
-        script = "\n".join(["set -e", change_folder, " ".join([configure, *options]), *others])
+        script = "\n".join(["set -e", *before, " ".join([configure, *options]), build, test])
         return run("bash", "-c", script, env=environment).stdout
 
     def serve_and_try(self):
@@ -133,7 +133,8 @@ class PackagingTest(ProjectTest):
             alone = self.work / component
             shutil.rmtree(alone, ignore_errors=True)
             run("cmake", "--install", ARGS.build, "--component", component, "--prefix", alone)
-            self.assertEqual(sorted(str(f.relative_to(alone)) for f in alone.rglob("*") if f.is_file()),
+            self.assertEqual(sorted(str(f.relative_to(alone)) for f in alone.rglob("*")
+                                    if f.is_file() and ".so" not in f.suffixes),
                              [f"bin/{program}" for program in programs])
 
     def test_the_core_needs_no_other_package(self):
@@ -157,12 +158,12 @@ class PackagingTest(ProjectTest):
             result = run("cmake", *options, "-P", script, check=False)
             return result.returncode, re.sub(r"\s+", " ", result.stdout)
 
-        for version in ("7.8.3", "9.10.0"):
+        for version in ("7.8.3", "9.10.0", "11.8.1"):
             self.assertEqual(check(version), (0, ""))
         for version in ("7.80.0", "9.1.0", "10.4.2", ""):
             code, said = check(version)
             self.assertEqual(code, 1)
-            self.assertRegex(said, "RocksDB 7.8 and 9.10, .* -DDAYBOOK_ALLOW_UNTESTED_ROCKSDB=ON")
+            self.assertRegex(said, "RocksDB 7.8, 9.10, 11.8, .* -DDAYBOOK_ALLOW_UNTESTED_ROCKSDB=ON")
         code, said = check("10.4.2", "-DDAYBOOK_ALLOW_UNTESTED_ROCKSDB=ON")
         self.assertEqual(code, 0)
         self.assertIn("CMake Warning", said)

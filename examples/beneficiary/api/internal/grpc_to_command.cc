@@ -65,7 +65,7 @@ std::vector<std::string> PathsOf(const google::protobuf::FieldMask& mask, const 
     std::vector<std::string> out;
     std::vector<const FieldDescriptor*> set;
     message.GetReflection()->ListFields(message, &set);
-    for (const FieldDescriptor* field : set) out.push_back(field->name());
+    for (const FieldDescriptor* field : set) out.emplace_back(field->name());
     return out;
   }
   if (mask.paths_size() == 1 && mask.paths(0) == "*") return all;

@@ -29,7 +29,7 @@ inline void StoreWriteBack(daybook::app::Engine& engine, const std::string& bene
   advanced.set_state(state);
   daybook::codec::EnvelopeFields fields;
   fields.event_count = 1;
-  daybook::store::EventData event{advanced.GetTypeName(), "", advanced.SerializeAsString()};
+  daybook::store::EventData event{std::string(advanced.GetTypeName()), "", advanced.SerializeAsString()};
   daybook::codec::EncodeEnvelope(fields, event.envelope);
   const daybook::StreamId stream(WriteBack::kCategory, beneficiary);
   const auto partition = engine.partition().PartitionOf(stream);

@@ -28,7 +28,7 @@ void Flatten(const google::protobuf::Message& m, const std::string& prefix, std:
   const auto* r = m.GetReflection();
   for (int i = 0; i < m.GetDescriptor()->field_count(); ++i) {
     const auto* field = m.GetDescriptor()->field(i);
-    const std::string name = prefix + field->name();
+    const std::string name = prefix + std::string(field->name());
     if (field->is_repeated()) continue;
     switch (field->cpp_type()) {
       case google::protobuf::FieldDescriptor::CPPTYPE_STRING:

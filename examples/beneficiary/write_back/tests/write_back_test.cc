@@ -262,7 +262,10 @@ TEST(WriteBackSpec, MaskingDropsTheMarksOfRefusedValuesAndAsksAgain) {
   spec.WhenAnswered(kBos, refused).WhenAnswered(kBos, refused);
   ASSERT_TRUE(spec.state().has_refused());
   spec.When(kOne, events::v1::BeneficiaryMasked()).ThenCalls(kBos, Asks());
-  EXPECT_EQ(spec.state().ShortDebugString(), "writing: true since_us: 1");
+  write_back::v1::State expected;
+  expected.set_writing(true);
+  expected.set_since_us(1);
+  EXPECT_EQ(spec.state().DebugString(), expected.DebugString());
   spec.When(kOne, events::v1::BeneficiaryMasked()).ThenCalls(kBos, Asks("follows_unanswered: true"));
   spec.WhenAnswered(kBos, Make<Answer>("result: RESULT_NOTHING"));
   spec.When(kOne, events::v1::BeneficiaryMasked()).ThenCalls();

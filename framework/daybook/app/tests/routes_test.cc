@@ -207,7 +207,7 @@ TEST_F(RoutesTest, TheListOfAnotherClientIsEmpty) {
   request.set_client_id("big");
   pb::ListParcelsResponse response;
   ASSERT_EQ(Call("ListParcels", request, response, As("small")), ::grpc::StatusCode::OK);
-  EXPECT_EQ(response.ShortDebugString(), "");
+  EXPECT_EQ(response.SerializeAsString(), "");
 }
 
 TEST_F(RoutesTest, ALongRunOfUnreadableRowsEndsAPageWithAnEncryptedCursor) {

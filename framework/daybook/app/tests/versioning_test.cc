@@ -1,5 +1,6 @@
 // A service is upgraded on its data directory.
 #include <gmock/gmock.h>
+#include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
@@ -36,6 +37,15 @@
 
 namespace daybook::app {
 namespace {
+
+// Unlike ShortDebugString, it is the same with every version of protobuf.
+std::string OneLineOf(const google::protobuf::Message& message) {
+  google::protobuf::TextFormat::Printer printer;
+  printer.SetSingleLineMode(true);
+  std::string text;
+  EXPECT_TRUE(printer.PrintToString(message, &text));
+  return text.substr(0, text.find_last_not_of(' ') + 1);
+}
 
 namespace pb = versioning_test::v1;
 using ::testing::AllOf;
@@ -125,7 +135,7 @@ struct Journal {
 struct Cards {
   static constexpr std::string_view kName = "cards.v1";
   static void On(const projection::Folded<pb::ContactState>& r, ViewWriter& out) {
-    out.Put(r.stream.key(), absl::StrCat(r.revision.value(), ":", r.state.ShortDebugString()));
+    out.Put(r.stream.key(), absl::StrCat(r.revision.value(), ":", OneLineOf(r.state)));
   }
 };
 
@@ -326,10 +336,10 @@ TEST_F(VersioningTest, AllFoldsAgreeAndIgnoreTheOldSnapshot) {
   App app = AppOf<Contact>(Splitting());
   ASSERT_EQ(Open(app.Project<Journal, Contact>().Project<Cards, Contact>()), "");
   const auto loaded = engine_->executor<Contact>().Load("a");
-  EXPECT_EQ(loaded->state.ShortDebugString(), state);
+  EXPECT_EQ(OneLineOf(loaded->state), state);
   EXPECT_EQ(loaded->revision, Revision(4));
   const auto replayed = runtime::Replay<Contact>(*engine_->store().ReadAll(Position(1)), Splitting().upcasters);
-  EXPECT_EQ(replayed->at("a").state.ShortDebugString(), state);
+  EXPECT_EQ(OneLineOf(replayed->at("a").state), state);
   EXPECT_EQ(Row("cards.v1", "a"), "4:" + state);
   EXPECT_EQ(Row("journal.v1", "all"), "1:EmailChanged 1:PhoneChanged 3:EmailChanged ");
 

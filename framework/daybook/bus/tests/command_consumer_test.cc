@@ -145,7 +145,7 @@ TEST_F(CommandConsumerTest, AnExpiredTransactionMarkerIsNotALostRecord) {
   CommandConsumerOptions options = Consuming();
   options.decode = [](const Record& record) {
     return BusCommand{.stream = StreamId("account", *record.key),
-                      .type = runtime::Open().GetTypeName(),
+                      .type = std::string(runtime::Open().GetTypeName()),
                       .payload = Bytes(runtime::Open())};
   };
   const auto expire_and_start = [&] {

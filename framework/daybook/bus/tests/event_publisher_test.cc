@@ -88,7 +88,7 @@ TEST_F(EventPublisherTest, TheWayOfAnEventOntoItsTopicIsRecordedInItsTrace) {
   fields.traceparent = kCommand;
   fields.recorded_at = Clock::System().Now();
   fields.event_count = 1;
-  store::EventData event{pb::Tagged::descriptor()->full_name(), "", pb::Tagged().SerializeAsString()};
+  store::EventData event{std::string(pb::Tagged::descriptor()->full_name()), "", pb::Tagged().SerializeAsString()};
   codec::EncodeEnvelope(fields, event.envelope);
   store::Batch batch;
   batch.epoch = *log_.store().ClaimEpoch();

@@ -28,11 +28,11 @@ class ParcelMapping final : public cdc::AggregateMapping {
     send.set_client_id(std::string(parcel.One("client")->row.Text("code")));
     send.set_to(std::string(parcel.One("address")->row.Text("city")));
     for (const cdc::RowTree& label : parcel.Many("labels")) send.add_tags(std::string(label.row.Text("text")));
-    return cdc::MappedCommand{send.GetTypeName(), send.SerializeAsString()};
+    return cdc::MappedCommand{std::string(send.GetTypeName()), send.SerializeAsString()};
   }
 
   cdc::MappedCommand Forget(std::string_view) const override {
-    return {daybook_test::v1::Discard::descriptor()->full_name(), ""};
+    return {std::string(daybook_test::v1::Discard::descriptor()->full_name()), ""};
   }
 
  private:

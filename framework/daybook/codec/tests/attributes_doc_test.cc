@@ -47,7 +47,8 @@ TEST(EnvelopeDocTest, TheTableIsTheOneOfTheCode) {
     const auto* field = descriptor.FindFieldByName(std::string(attribute.field));
     ASSERT_NE(field, nullptr) << attribute.field;
     EXPECT_EQ(row[1], std::to_string(field->number()));
-    EXPECT_EQ(row[2], absl::StrCat(field->has_optional_keyword() ? "optional " : "", field->type_name()));
+    EXPECT_EQ(row[2], absl::StrCat(field->containing_oneof() != field->real_containing_oneof() ? "optional " : "",
+                                   field->type_name()));
   }
 }
 

@@ -222,7 +222,7 @@ TEST_F(CallTest, OnlyTheFirstAnswerIsTaken) {
     for (const std::int64_t worth : {3, 4}) {
       Int64Value answer;
       answer.set_value(worth);
-      (*twice)(OutsideAnswer{answer.GetTypeName(), answer.SerializeAsString()});
+      (*twice)(OutsideAnswer{std::string(answer.GetTypeName()), answer.SerializeAsString()});
     }
   });
   bank.Do("ada", Open());

@@ -23,6 +23,7 @@ target_precompile_headers(my_service_parts PRIVATE <daybook/app/app.h>)
 add_executable(my-service main.cc)
 target_link_libraries(my-service PRIVATE my_service_parts)
 daybook_use_jemalloc(my-service)  # the allocator of Daybook's benchmarks; skipped with sanitizers
+daybook_install_programs(my-service)
 
 enable_testing()
 add_executable(my_service_test tests/item_test.cc tests/service_test.cc)

@@ -42,7 +42,7 @@ int main(int argc, char** argv) {
   grpc::GenericStub stub(grpc::CreateChannel(argv[1], grpc::InsecureChannelCredentials()));
   grpc::CompletionQueue queue;
   const grpc::Slice slice(request->SerializeAsString());
-  const std::string name = "/" + service->full_name() + "/" + method->name();
+  const std::string name = "/" + std::string(service->full_name()) + "/" + std::string(method->name());
   const auto call = stub.PrepareUnaryCall(&context, name, grpc::ByteBuffer(&slice, 1), &queue);
   grpc::ByteBuffer answer;
   grpc::Status status;

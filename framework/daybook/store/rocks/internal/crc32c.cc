@@ -66,9 +66,10 @@ std::uint32_t ExtendCrc32c(std::uint32_t crc, std::string_view bytes) {
 
 }  // namespace daybook::store::internal
 
-#ifdef __x86_64__
+#if defined(__x86_64__) && defined(DAYBOOK_SHARED_ROCKSDB)
 // Debian compiles RocksDB for processors without that instruction. The checksums of the log would then take a twentieth
 // of the time that commands need. The definition in a program takes precedence over that in a shared library.
+// With a static RocksDB, it would be a duplicate symbol.
 namespace rocksdb::crc32c {
 
 std::uint32_t Extend(std::uint32_t crc, const char* data, std::size_t size);

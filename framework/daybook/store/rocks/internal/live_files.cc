@@ -1,7 +1,5 @@
 #include "daybook/store/rocks/internal/live_files.h"
 
-#include <rocksdb/version.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <cstdint>
@@ -16,6 +14,7 @@
 #include "daybook/base/status.h"
 #include "daybook/store/rocks/internal/log_file.h"
 #include "daybook/store/rocks/internal/rocks_status.h"
+#include "daybook/store/rocks/internal/rocksdb_versions.h"
 
 namespace daybook::store::internal {
 namespace {
@@ -99,11 +98,7 @@ LiveFiles::LiveFiles(LiveFiles&& other) noexcept
 
 LiveFiles::~LiveFiles() {
   if (!holds_) return;
-#if ROCKSDB_MAJOR >= 9
-  const rocksdb::Status status = db_->EnableFileDeletions();
-#else
-  const rocksdb::Status status = db_->EnableFileDeletions(/*force=*/false);  // the default would release every hold
-#endif
+  const rocksdb::Status status = ReleaseFileHold(*db_);
   if (!status.ok()) Log(LogLevel::kWarning, "old files are not deleted", {{"error", status.ToString()}});
 }
 

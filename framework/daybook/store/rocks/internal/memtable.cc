@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "daybook/base/strings.h"
+#include "daybook/store/rocks/internal/rocksdb_versions.h"
 
 namespace daybook::store::internal {
 namespace {
@@ -13,15 +14,6 @@ namespace {
 // sequence number above one byte for the type. RocksDB's memtablerep.h declares this format frozen.
 class BytewiseEntries final : public rocksdb::MemTableRep::KeyComparator {
  public:
-  rocksdb::Slice decode_key(const char* entry) const override {
-    std::size_t size = 0;
-    for (unsigned shift = 0;; shift += 7) {
-      const auto byte = static_cast<unsigned char>(*entry++);
-      size |= std::size_t{byte & 0x7fU} << shift;
-      if (byte < 0x80) return {entry, size};
-    }
-  }
-
   int operator()(const char* entry, const char* other) const override { return (*this)(entry, decode_key(other)); }
 
   int operator()(const char* entry, const rocksdb::Slice& other) const override {

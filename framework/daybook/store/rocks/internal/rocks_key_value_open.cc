@@ -1,5 +1,4 @@
 // Opening and closing a key-value store.
-#include <rocksdb/version.h>
 
 #include <algorithm>
 #include <utility>
@@ -10,6 +9,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/store/rocks/internal/range_deletes.h"
 #include "daybook/store/rocks/internal/rocks_key_value_impl.h"
+#include "daybook/store/rocks/internal/rocksdb_versions.h"
 #include "daybook/store/rocks/rocks_file_system.h"
 
 namespace daybook::store {
@@ -29,8 +29,7 @@ class WithoutOptionsFiles final : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus NewWritableFile(const std::string& file, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* result,
                                     rocksdb::IODebugContext* debug) override {
-    constexpr bool kIsOptional = ROCKSDB_MAJOR < 10;
-    if (kIsOptional && std::string_view(file).substr(file.rfind('/') + 1).starts_with("OPTIONS-")) {
+    if (kOptionsFileIsOptional && std::string_view(file).substr(file.rfind('/') + 1).starts_with("OPTIONS-")) {
       return rocksdb::IOStatus::NotSupported("the options are not stored");
     }
     return target()->NewWritableFile(file, options, result, debug);

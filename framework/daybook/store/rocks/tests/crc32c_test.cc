@@ -32,7 +32,7 @@ TEST(Crc32cTest, IsRightAtEveryLengthAndPlace) {
   }
 }
 
-#ifdef __x86_64__
+#if defined(__x86_64__) && defined(DAYBOOK_SHARED_ROCKSDB)
 // Otherwise commands are slower, and nothing else would show it.
 TEST(Crc32cTest, RocksDbUsesIt) {
   const void* const used = dlsym(RTLD_DEFAULT, "_ZN7rocksdb6crc32c6ExtendEjPKcm");

@@ -51,11 +51,18 @@ def dev(*args, **kwargs):
     return subprocess.run([DEV, *args], capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL, **kwargs)
 
 
+def copy_dev(folder):
+    (folder / "cmake").mkdir(mode=0o755)
+    for name in ("dev", "cmake/libraries.sh", "cmake/environment.yml", "cmake/conda_toolchain.cmake"):
+        shutil.copy(ROOT / name, folder / name)
+
+
 class HelpTest(unittest.TestCase):
     def test_help_names_every_command_and_each_command_has_its_own(self):
         top = dev("--help")
         self.assertEqual(top.returncode, 0)
-        for command in ["new", "run", "test", "bench", "stack", "demo", "lint", "fmt", "build", "docs", "clean"]:
+        for command in ["new", "run", "test", "bench", "stack", "demo", "check", "lint", "fmt", "build", "docs",
+                        "exec", "clean"]:
             self.assertRegex(top.stdout, rf"(?m)^  {command} ")
             one = dev(command, "--help")
             self.assertEqual(one.returncode, 0, one.stderr)
@@ -96,16 +103,15 @@ no-such-package-6
 
     def missing_for(self, *command):
         """What ./dev names when it may not install: the numbers of the packages above."""
-        if os.geteuid() != 0:
-            self.skipTest("needs root, to become nobody")
+        if os.geteuid() != 0 or not shutil.which("dpkg-query"):
+            self.skipTest("needs Debian, and root to become nobody")
         with tempfile.TemporaryDirectory() as folder:
             os.chmod(folder, 0o755)
-            (pathlib.Path(folder) / "cmake").mkdir(mode=0o755)
-            (pathlib.Path(folder) / "dev").write_text((ROOT / "dev").read_text())
-            (pathlib.Path(folder) / "dev").chmod(0o755)
+            copy_dev(pathlib.Path(folder))
             (pathlib.Path(folder) / "cmake/packages.txt").write_text(self.PACKAGES)
             result = subprocess.run([folder + "/dev", *command], capture_output=True, text=True, timeout=60, cwd="/",
-                                    user=65534, group=65534, extra_groups=[])
+                                    user=65534, group=65534, extra_groups=[],
+                                    env={"PATH": "/usr/bin:/bin", "DAYBOOK_DEPS": "system"})
         self.assertEqual(result.returncode, 3, result.stderr)
         self.assertRegex(result.stderr, r"apt-get satisfy .* 'no-such-package-1 \| no-such-package-1a(, .*)?'\n")
         self.assertNotIn("bash", result.stderr)
@@ -123,6 +129,61 @@ no-such-package-6
         self.assertEqual(self.missing_for("test"), ["1", "2", "3"])
         for tier in ("--all", "--rest"):
             self.assertEqual(self.missing_for("test", tier), ["1", "2", "3", "4", "5", "6"])
+
+
+class EnvironmentTest(unittest.TestCase):
+    """With a stand-in for micromamba, which creates an environment with one program."""
+
+    MICROMAMBA = """#!/bin/sh
+echo "$*" >> "$HOME/calls"
+mkdir -p "$4/bin" && ln -s "$(command -v printenv)" "$4/bin/show" && ! test -e "$HOME/offline"
+"""
+
+    def setUp(self):
+        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        copy_dev(self.home)
+        (self.home / "cmake/packages.txt").write_text("# build: for a build\nno-such-package\n")
+        self.env = {"HOME": str(self.home), "PATH": "/usr/bin:/bin", "DAYBOOK_DEPS": "conda"}
+        if shutil.which("micromamba", path=self.env["PATH"]) or os.uname().machine != "x86_64":
+            self.skipTest("needs x86-64, without micromamba in /usr/bin")
+
+    def install_micromamba(self):
+        program = self.home / ".local/bin/micromamba"
+        program.parent.mkdir(parents=True)
+        program.write_text(self.MICROMAMBA)
+        program.chmod(0o755)
+
+    def show(self, variable, **settings):
+        return subprocess.run([self.home / "dev", "exec", "show", variable], env=self.env | settings, timeout=60,
+                              capture_output=True, text=True, stdin=subprocess.DEVNULL)
+
+    def test_without_micromamba_it_says_how_to_get_it(self):
+        result = self.show("CXX")
+        self.assertEqual(result.returncode, 3)
+        self.assertIn("chmod +x ~/.local/bin/micromamba", result.stderr)
+
+    def test_the_environment_is_created_once_for_each_set_of_pins(self):
+        self.install_micromamba()
+        toolchain = self.show("CMAKE_TOOLCHAIN_FILE").stdout.strip()
+        self.assertEqual(pathlib.Path(toolchain).read_text(), (ROOT / "cmake/conda_toolchain.cmake").read_text())
+        pins = self.home / "cmake/environment.yml"
+        pins.write_text(pins.read_text() + "# A comment changes nothing.\n")
+        self.assertEqual(self.show("DAYBOOK_BUILDS").stdout, "build/conda\n")
+        self.assertEqual(len((self.home / "calls").read_text().splitlines()), 1)
+        pins.write_text(pins.read_text() + "  - another=1.0\n")
+        self.assertNotIn(self.show("CMAKE_TOOLCHAIN_FILE").stdout.strip(), (toolchain, ""))
+
+    def test_an_incomplete_environment_is_not_used(self):
+        self.install_micromamba()
+        (self.home / "offline").touch()
+        for _ in range(2):
+            self.assertIn("micromamba could not create the environment", self.show("CXX").stderr)
+        (self.home / "offline").unlink()
+        self.assertEqual(self.show("CXX").returncode, 0)
+
+    def test_a_wrong_setting_is_refused(self):
+        self.assertIn("Set it to system or conda", self.show("CXX", DAYBOOK_DEPS="vcpkg").stderr)
+        self.assertIn("without spaces", self.show("CXX", XDG_CACHE_HOME="/my cache").stderr)
 
 
 class RunTest(unittest.TestCase):

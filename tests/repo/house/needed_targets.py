@@ -1,6 +1,6 @@
 """Prints what some of the tests need: their labels in one line, then what must be built, one target a line.
 
-usage: needed_targets.py BUILD-FOLDER [--name REGEX] [--label REGEX] [--label-exclude REGEX]
+usage: needed_targets.py BUILD-FOLDER [--name REGEX] [--label REGEX] [--label-exclude REGEX] [--folder MODULE]
 
 CTest knows the tests of what was built before, and the scripts. Tests in sources that have changed, or were never
 built, are found by their names in the sources; CMake lists those in BUILD-FOLDER/test_sources.txt. If no test has such
@@ -16,7 +16,9 @@ import sys
 from collections.abc import Iterator, Sequence
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
+sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from listed_tests import listed_tests  # noqa: E402
+from tests import ROOT  # noqa: E402
 
 TEST = re.compile(r"^(?:TYPED_)?TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\)", re.MULTILINE)
 PARAMETERS = re.compile(r"^INSTANTIATE_TEST_SUITE_P\(\s*(\w+),\s*(\w+)", re.MULTILINE)
@@ -49,6 +51,7 @@ class Executable:
     target: str
     labels: list[str]
     names: list[tuple[str, bool]]  # as names_in gives them
+    source: str  # the first one
 
     def may_have(self, regex: str) -> bool:
         return any(may_match(regex, name) if goes_on else re.search(regex, name) for name, goes_on in self.names)
@@ -59,7 +62,7 @@ def executables(build: pathlib.Path) -> Iterator[Executable]:
         target, labels, prefix, sources = line.split("|")
         texts = [pathlib.Path(source).read_text("utf-8") for source in sources.split(";")]
         names = [(prefix + name, more) for text in texts for name, more in names_in(text)]
-        yield Executable(target, labels.split(";"), names)
+        yield Executable(target, labels.split(";"), names, sources.split(";")[0])
 
 
 def outputs_of(build: pathlib.Path) -> dict[str, str]:
@@ -91,6 +94,7 @@ class Selection:
     name: str = ""
     label: str = ""
     label_exclude: str = ""
+    folder: str = ""  # not an expression, but a module's path from the root of the repository
 
     def options(self) -> list[str]:
         given = {"--tests-regex": self.name, "--label-regex": self.label, "--label-exclude": self.label_exclude}
@@ -104,7 +108,9 @@ class Selection:
 def needed(build: pathlib.Path, selection: Selection) -> tuple[set[str], set[str]]:
     """Labels and targets."""
     candidates = [one for one in executables(build) if selection.admits(one.labels)]
-    known = listed_tests(build, "--exclude-regex", "_NOT_BUILT$", *selection.options())
+    if selection.folder:
+        candidates = [one for one in candidates if pathlib.Path(one.source).is_relative_to(ROOT / selection.folder)]
+    known = listed_tests(build / selection.folder, "--exclude-regex", "_NOT_BUILT$", *selection.options())
     chosen = [one for one in candidates if one.may_have(selection.name)]
     if not known and not chosen:
         chosen = candidates
@@ -125,8 +131,14 @@ def main(arguments: Sequence[str]) -> int:
     parser.add_argument("build", type=pathlib.Path)
     for option in ("--name", "--label", "--label-exclude"):
         parser.add_argument(option, default="", metavar="REGEX")
+    parser.add_argument("--folder", default="", metavar="MODULE")
     given = parser.parse_args(arguments)
-    labels, targets = needed(given.build.resolve(), Selection(given.name, given.label, given.label_exclude))
+    if not (given.build / given.folder / "CTestTestfile.cmake").is_file():
+        print(f"{given.build} has no tests in {given.folder or '.'}. Name a folder with a CMakeLists.txt that this "
+              "build includes, such as framework/daybook/store.", file=sys.stderr)
+        return 2
+    selection = Selection(given.name, given.label, given.label_exclude, given.folder)
+    labels, targets = needed(given.build.resolve(), selection)
     print(*sorted(labels))
     for target in sorted(targets):
         print(target)

@@ -6,6 +6,7 @@ import pathlib
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 import labels  # noqa: E402
@@ -111,6 +112,20 @@ class NeededTargetsTest(unittest.TestCase):
         self.assertEqual(self.needed(label_exclude="^(stack|browser)$"),
                          (["slow", "system", "unit"], ["plain/plain_test", "plain_test", "service/service",
                                                        "service/worker", "sets_test", "stores_test", "tls_test"]))
+
+    def test_a_module_needs_only_what_its_own_tests_need(self):
+        (self.build / "plain/CTestTestfile.cmake").write_text(
+            f"add_test(Script sh a.sh {self.build}/service/worker)\n"
+            "set_tests_properties(Script PROPERTIES LABELS system)\n")
+        (self.build / "plain/own.cc").write_text(PLAIN)
+        with (self.build / "test_sources.txt").open("a") as more:
+            more.write(f"own_test|unit||{self.build}/plain/own.cc\n")
+        with mock.patch.object(needed_targets, "ROOT", self.build):
+            self.assertEqual(needed_targets.needed(self.build, needed_targets.Selection(folder="plain")),
+                             ({"system", "unit"}, {"own_test", "service/worker"}))
+        with contextlib.redirect_stderr(io.StringIO()) as printed:
+            self.assertEqual(needed_targets.main([str(self.build), "--folder", "gone"]), 2)
+        self.assertIn("has no tests in gone", printed.getvalue())
 
     def test_a_test_without_a_label_or_with_two_is_named(self):
         self.assertEqual(self.check_labels(), (0, ""))

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Checks the files that are newer than these linters: C++ with clang-tidy-14, Python with ruff and mypy.
 
-usage: new_files.py [FILE…]      without FILE: every new file that git knows or does not ignore
+usage: new_files.py [FILE…]          without FILE: every new file that git knows or does not ignore
+       new_files.py --python         only the Python files
+       new_files.py --cpp MODULE     only the C++ files of that folder, without the modules below it
 
 The older files, listed in existing_files.txt, are exempt. The rules are in .clang-tidy and pyproject.toml. Tests
 need no type annotations, and the slow analyzer of clang-tidy leaves them out. What is missing is made first: the
@@ -29,6 +31,7 @@ import sys
 import time
 from collections.abc import Iterator
 
+sys.path.insert(0, str(pathlib.Path(__file__).parent))
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 import lint
 from stack import python
@@ -56,19 +59,28 @@ def is_test(path: str) -> bool:
 # --- C++ -------------------------------------------------------------------------------------------------------------
 
 
+def generate_headers(build: pathlib.Path) -> None:
+    """Runs the commands of the outdated generated headers. Ninja would first compile the libraries that their targets
+    link."""
+    ninja = ["ninja", "-C", str(build)]
+    listed = run([*ninja, "-t", "targets", "all"]).stdout
+    headers = re.findall(r"^([^/\s][^:\s]*\.(?:h|inc)): CUSTOM_COMMAND$", listed, re.MULTILINE)
+    if not headers:
+        return
+    outdated = run([*ninja, "-n", "-v", *headers], NINJA_STATUS="").stdout.splitlines()
+    for header in headers:
+        (build / header).parent.mkdir(parents=True, exist_ok=True)
+    for command in run([*ninja, "-t", "commands", "-s", *headers]).stdout.splitlines():
+        if command in outdated and (made := run(["sh", "-c", command])).returncode != 0:
+            raise Problem(f"{made.stdout}\nA header in {build} could not be generated.",
+                          f"Correct what is named above. The command was: {command}")
+
+
 def prepare_build() -> None:
-    """Configures the preset, and generates the headers that sources include; compiles hardly anything."""
-    if not (BUILD / "build.ninja").is_file():
-        say("configuring build/clang (once)")
-        made = run([str(ROOT / "dev"), "build", "--clang", "daybook_proto"])
-        if made.returncode != 0:
-            raise Problem(f"{made.stdout}\nbuild/clang could not be configured.", f"See above; then: {BY_HAND}")
-    listed = run(["ninja", "-C", str(BUILD), "-t", "targets", "all"])
-    headers = re.findall(r"^([^/\s][^:\s]*\.(?:h|inc)): CUSTOM_COMMAND$", listed.stdout, re.MULTILINE)
-    made = run(["ninja", "-C", str(BUILD), *headers])
-    if listed.returncode != 0 or not headers or made.returncode != 0:
-        raise Problem(f"{made.stdout}\nThe generated headers in build/clang could not be made.",
-                      f"Mend what is named above, or build everything: {BY_HAND}")
+    """Configures the preset, and generates the headers that sources include; compiles nothing."""
+    if (made := run([str(ROOT / "dev"), "build", "--clang", "build.ninja"])).returncode != 0:
+        raise Problem(f"{made.stdout}\nbuild/clang could not be configured.", f"See above; then: {BY_HAND}")
+    generate_headers(BUILD)
 
 
 def options_in(command: str) -> list[str]:
@@ -191,10 +203,25 @@ def read_exempt() -> set[str]:
     return {line for line in EXEMPT.read_text("utf-8").splitlines() if not line.startswith("#")}
 
 
+def module_of(path: str) -> str:
+    """The closest folder with a CMakeLists.txt."""
+    folders = pathlib.PurePosixPath(path).parents
+    return next((str(folder) for folder in folders if (ROOT / folder / "CMakeLists.txt").is_file()), ".")
+
+
 def files_named(arguments: list[str]) -> list[str]:
     """The files to look at, relative to the root."""
     files = lint.files_of_git()
-    if arguments:
+    if arguments == ["--python"]:
+        files = [path for path in files if path.endswith(".py")]
+    elif len(arguments) == 2 and arguments[0] == "--cpp":
+        module = os.path.normpath(arguments[1])
+        files = [path for path in files if path.endswith((".cc", ".h")) and module_of(path) == module]
+        if not files:
+            raise Problem(f"{module} is not a module with C++ files.", "Name one such as framework/daybook/store.")
+    elif unknown := [a for a in arguments if a.startswith("-")]:
+        raise Problem(f"new_files.py: unknown or misplaced option {unknown[0]}", "--help shows the usage.")
+    elif arguments:
         named = [os.path.relpath(pathlib.Path(a).resolve(), ROOT) for a in arguments]
         if strange := sorted(set(named) - set(files)):
             raise Problem(f"Not a file of this project: {', '.join(strange)}", "It is missing, or git ignores it.")
@@ -206,9 +233,6 @@ def main(arguments: list[str]) -> int:
     if "--help" in arguments or "-h" in arguments:
         print(__doc__)
         return 0
-    if unknown := [a for a in arguments if a.startswith("-")]:
-        print(f"new_files.py: unknown option {unknown[0]}\n{__doc__}", file=sys.stderr)
-        return 2
     until = float(os.environ.get("DAYBOOK_TEST_UNTIL") or math.inf)
     try:
         files = files_named(arguments)

@@ -92,6 +92,29 @@ class UnityTest(FolderTest):
         self.assertEqual(new_files.sources_in("/c.cc"), ["/c.cc"])
 
 
+class HeadersTest(FolderTest):
+    def generate(self, command):
+        self.write("build.ninja", f"rule CUSTOM_COMMAND\n  command = cd {self.folder} && {command}\n"
+                                  "rule CXX\n  command = touch $out\nbuild library.a: CXX\n"
+                                  "build made/page.h: CUSTOM_COMMAND || library.a\n")
+        new_files.generate_headers(self.folder)
+
+    def test_a_header_is_generated_without_the_libraries_of_its_target(self):
+        self.generate("touch made/page.h")
+        self.assertEqual([(self.folder / name).exists() for name in ("made/page.h", "library.a")], [True, False])
+
+    def test_a_header_that_is_up_to_date_is_left_alone(self):
+        self.generate("echo x >> made/page.h")
+        new_files.run(["ninja", "-C", str(self.folder)])
+        before = (self.folder / "made/page.h").read_text()
+        new_files.generate_headers(self.folder)
+        self.assertEqual((self.folder / "made/page.h").read_text(), before)
+
+    def test_a_generator_that_fails_is_reported(self):
+        with self.assertRaisesRegex(new_files.Problem, "^bad syntax"):
+            self.generate("echo bad syntax && false")
+
+
 class PythonTest(FolderTest):
     def test_wrong_names_and_types_and_missing_annotations_are_found(self):
         wrong = [self.write("name.py", "print(unknown)\n"), self.write("type.py", 'x: int = "one"\n'),
@@ -169,6 +192,13 @@ class ArgumentsTest(unittest.TestCase):
         with mock.patch("sys.stderr"):
             self.assertEqual(new_files.main(["no/such/file.py"]), 2)
             self.assertEqual(new_files.main(["--fix"]), 2)
+            self.assertEqual(new_files.main(["--cpp", "docs"]), 2)
+
+    def test_one_language_or_one_module_can_be_selected(self):
+        self.assertEqual({pathlib.Path(path).suffix for path in new_files.files_named(["--python"])}, {".py"})
+        paths = new_files.files_named(["--cpp", "examples/consolidation"])
+        self.assertEqual({pathlib.Path(path).suffix for path in paths}, {".cc", ".h"})
+        self.assertFalse([path for path in paths if "/apply/" in path], "that is a module of its own")
 
     def test_an_older_file_is_exempt(self):
         with mock.patch("builtins.print") as printed:

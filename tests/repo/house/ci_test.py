@@ -1,103 +1,194 @@
-"""Tests of .ci/run with a stand-in for ./dev. Run by ctest; by hand: python3 tests/repo/house/ci_test.py"""
+"""Tests of .ci/run and ./dev check on a sample project. Run by ctest; by hand: python3 tests/repo/house/ci_test.py"""
 
-import os
 import pathlib
-import subprocess
+import re
+import shutil
 import sys
-import tempfile
+import time
 import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-from tests import ROOT
+from stack.base import wait_until
+from stack.process import started_at
+from tests.repo.check.sample_project import MODULES, SampleProjectTest
 
-# Notes how it was called, and leaves CTest's results as told.
-FAKE_DEV = """#!/bin/bash
-echo "$*" >> calls
-[[ $DAYBOOK_TEST_UNTIL -ge $EPOCHSECONDS || $1 != test ]] || exit 9
-build=release
-if [[ $* == *--rest* ]]; then build=release/rest; fi
-if [[ $* == *--asan* ]]; then build=asan-core; fi
-if [[ $* == *--tsan* ]]; then build=tsan-core; fi
-mkdir -p build/$build
-if [[ $1$2 == "$SLOW" ]]; then sleep 60; fi
-if [[ $1 == test ]]; then
-  echo "<testsuite><testcase name='${build#*/}' status='run'/>$EXTRA</testsuite>" > build/$build/test-results.xml
-fi
-if [[ $1$2 == "$BROKEN" ]]; then exit 8; fi
-"""
-FAKE_NEW_FILES = """import os, sys
-print("new_files", *sys.argv[1:], file=open("calls", "a"))
-sys.exit(os.environ.get("BROKEN") == "new_files")
-"""
-FAILED = "<testcase name='b' status='fail'><failure message=''/></testcase>"
-EVERYTHING = ["test --retry", "test --rest --retry",
-              "build --asan-core", "test --all --asan-core --retry -- --label-exclude ^slow$",
-              "build --tsan-core", "test --all --tsan-core --retry -- --label-exclude ^slow$",
-              "build --clang", "new_files"]
+REQUIRED = ["fmt --check", "lint.py", "new_files.py --python", "test --retry", r"test --rest -R ^promise\. --retry"]
+SANITIZERS = [call for preset in ("--tsan-core", "--asan-core") for module in ("tool", "http", "bus") for call in
+              (f"build {preset} {module}_test", f"test {preset} --quick --in framework/daybook/{module} --retry")]
+ROTATION = ["build", r"test --rest --retry -- -R ^(a\.kafka)$", "build", r"test --rest --retry -- -R ^(b\.page)$",
+            "build --tsan-core", "test --tsan-core --all --retry -- -LE ^slow$",
+            "build --asan-core", "test --asan-core --all --retry -- -LE ^slow$", "build --clang",
+            *(f"new_files.py --cpp framework/daybook/{module}" for module in sorted(MODULES))]
+IMPLICIT = "class {0} {{\n public:\n  {0}(int value);\n}};\n"
 
 
-class CiTest(unittest.TestCase):
-    def run_ci(self, **settings):
-        with tempfile.TemporaryDirectory() as folder:
-            root = pathlib.Path(folder)
-            for name in (".ci", "tests/repo/house", "tests/repo/lint"):
-                (root / name).mkdir(parents=True)
-            for name in (".ci/run", "tests/repo/house/totals.py"):
-                (root / name).write_text((ROOT / name).read_text())
-            (root / "tests/repo/lint/new_files.py").write_text(FAKE_NEW_FILES)
-            (root / "dev").write_text(FAKE_DEV)
-            (root / "dev").chmod(0o755)
-            (root / "calls").touch()
-            env = {name: value for name, value in os.environ.items() if not name.startswith("DAYBOOK_CI_")}
-            result = subprocess.run(["bash", str(root / ".ci/run")], env=env | settings, capture_output=True, text=True,
-                                    stdin=subprocess.DEVNULL, timeout=60)
-            return result, (root / "calls").read_text().splitlines()
+class StagesTest(SampleProjectTest):
+    def ci(self, *options, **settings):
+        return self.run_program("bash", ".ci/run", *options, **settings)
 
-    def test_it_runs_both_tiers_the_sanitizers_the_second_compiler_and_the_checks_of_new_files(self):
-        result, calls = self.run_ci()
-        self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
-        self.assertEqual(calls, EVERYTHING)
-        self.assertEqual(result.stdout.splitlines()[-1], "4 passed, 0 failed")
-        for stage in ("tests", "remaining tests", "AddressSanitizer", "ThreadSanitizer", "second compiler",
-                      "new files"):
-            self.assertRegex(result.stdout, rf"(?m)^{stage}: \d+ s; compiled \d+, found in the compiler's cache \d+$")
+    def test_required_stages_come_first_and_only_they_run_again_on_the_same_content(self):
+        code, output = self.ci()
+        self.assertEqual((code, self.calls()), (0, REQUIRED + SANITIZERS + ROTATION), output)
+        self.assertEqual(output.splitlines()[-1], "25 passed, 0 failed")
+        environments = (self.root / "build/environments").read_text().splitlines()
+        self.assertEqual((environments[:3], set(environments[3:])), (["ON "] * 3, {"ON until"}))
+        code, output = self.ci()
+        self.assertEqual((code, self.calls()), (0, REQUIRED), output)
+        self.assertIn("store with debian13 libraries: passed", output)
+        self.assertNotIn("app with current libraries", output)
 
-    def test_failed_tests_end_it_and_the_last_line_counts_them(self):
-        result, calls = self.run_ci(BROKEN="test--retry", EXTRA=FAILED)
-        self.assertEqual(result.returncode, 1)
-        self.assertEqual(calls, EVERYTHING[:1])
-        self.assertIn("tests failed with exit code 8", result.stdout)
-        self.assertEqual(result.stdout.splitlines()[-1], "1 passed, 1 failed")
+    def test_after_a_failed_test_only_required_stages_run(self):
+        code, output = self.ci(FAILING="test --retry")
+        self.assertEqual((code, self.calls()), (1, REQUIRED))
+        self.assertIn("    the reason\n", output)
+        self.assertIn("rotation: skipped, because an earlier stage failed", output)
+        self.assertEqual(output.splitlines()[-2:], ["failed tests: bad", "8 passed, 1 failed"])
 
-    def test_a_failure_in_the_second_tier_ends_it_too(self):
-        result, calls = self.run_ci(BROKEN="test--rest")
-        self.assertEqual((result.returncode, calls), (1, EVERYTHING[:2]))
+    def test_a_failure_without_a_test_counts_in_the_last_line(self):
+        code, output = self.ci("--stage=tests", BROKEN="test *")
+        self.assertEqual((code, output.splitlines()[-1]), (1, "0 passed, 1 failed"))
+        self.assertIn("Again by hand: ./dev test --retry", output)
+        code, output = self.ci("--stage=compile", BROKEN="*build.ninja")
+        self.assertEqual((code, output.splitlines()[-1]), (1, "0 passed, 1 failed"))
 
-    def test_a_build_or_a_check_that_fails_fails_it_though_all_tests_passed(self):
-        for broken, by_hand in (("build--clang", "./dev build --clang"),
-                                ("new_files", "python3 tests/repo/lint/new_files.py")):
-            result, calls = self.run_ci(BROKEN=broken)
-            self.assertEqual(result.returncode, 1)
-            self.assertEqual(calls, EVERYTHING)
-            self.assertIn(f"Again by hand: {by_hand}", result.stdout)
+    def test_a_failure_in_the_rotation_fails_the_run_and_comes_first_next_time(self):
+        self.assertEqual(self.ci("--stage=rotation", BROKEN="build --clang")[0], 1)
+        self.write("README.md", "")
+        self.assertEqual(self.ci("--stage=rotation")[0], 0)
+        self.assertEqual(self.calls(), ["build --clang", *ROTATION[:8]])
 
-    def test_what_does_not_fit_is_named_and_is_no_failure(self):
-        result, calls = self.run_ci(DAYBOOK_CI_SECONDS="20", SLOW="build--asan-core")
-        self.assertEqual(result.returncode, 0, result.stdout)
-        self.assertEqual(calls, EVERYTHING[:3])
-        self.assertIn("AddressSanitizer: build: cut off, the time was over. By hand: ./dev build --asan-core",
-                      result.stdout)
-        self.assertIn("ThreadSanitizer: build: skipped, no time was left", result.stdout)
+    def test_required_stages_ignore_the_cut_off_which_counts_from_the_start_of_ci(self):
+        code, output = self.check("--ci", "--stage=tests", "--stage=sanitizers",
+                                  DAYBOOK_CI_STARTED=str(time.time() - 76 * 60))
+        self.assertEqual((code, self.calls()), (0, ["test --retry"]), output)
+        self.assertIn("sanitizers: skipped, because no time was left", output)
 
-    def test_a_run_without_a_single_test_fails(self):
-        result, calls = self.run_ci(DAYBOOK_CI_SECONDS="0")
-        self.assertEqual((result.returncode, calls), (1, []))
-        self.assertIn("remaining tests: skipped, no time was left", result.stdout)
-        self.assertEqual(result.stdout.splitlines()[-1], "0 passed, 0 failed")
+    def test_required_stages_fail_at_the_limit(self):
+        code, output = self.check("--ci", "--stage=tests", "--stage=promise", "--limit=0.02", SLOW="test *")
+        self.assertEqual((code, output.splitlines()[-1]), (1, "0 passed, 2 failed"))
+        self.assertIn("first tier failed. It is required, but did not finish", output)
+
+    def test_what_is_cut_off_is_named_and_is_no_failure(self):
+        sleeper = self.write("build/sleeper", "")
+        for minute in (0.04, 0.2, 1):  # on a busy machine, the time may be over before the build starts
+            shutil.rmtree(self.root / "build/cache", ignore_errors=True)
+            code, output = self.check("--ci", "--stage=rotation", f"--cut-off={minute}", SLOW="build")
+            if sleeper.read_text():
+                break
+        self.assertEqual((code, self.calls()), (0, ["build"]), output)
+        self.assertIn("second tier, piece 1: cut off, because the time was over. By hand: ./dev build &&", output)
+        self.assertRegex(output, r"(?s)No time was left for: second tier, piece 2, .*Clang\s+build")
+        self.assertIsNone(started_at(int(sleeper.read_text())))
+
+    def test_a_piece_that_is_cut_off_twice_goes_to_the_end_of_the_rotation(self):
+        cut_off = "from tests.repo.check import ledger; ledger.record_cut_off('second tier, piece 1')"
+        for place in (0, -1):
+            self.run_program(sys.executable, "-c", cut_off)
+            pieces = re.findall(r"(?m)^  (.+?): ", self.ci("--plan", "--stage=rotation")[1])
+            self.assertEqual(pieces[place], "second tier, piece 1")
+
+    def test_an_interrupted_check_ends_its_processes_and_fails(self):
+        sleeper = self.write("build/sleeper", "")
+        with self.start("./dev", "check", "--stage=tests", SLOW="test *") as process:
+            self.assertTrue(wait_until(sleeper.read_text, 60))
+            process.terminate()
+            self.assertEqual(process.communicate(timeout=60)[0].splitlines()[-1], "0 passed, 1 failed")
+        self.assertIsNone(started_at(int(sleeper.read_text())))
+
+    def test_a_missing_tool_fails_ci_but_is_only_named_for_a_developer(self):
+        (self.root / "build/bin/micromamba").unlink()
+        code, output = self.ci("--stage=compile")
+        self.assertEqual((code, output.splitlines()[-1]), (1, "0 passed, 2 failed"))
+        code, output = self.check("--since=HEAD~1", DAYBOOK_BUILDS="build/conda")
+        self.assertEqual(code, 0, output)
+        for name in ("clang-tidy", "TSan and ASan"):
+            self.assertIn(f"{name}: not run, because it needs Debian's libraries", output)
+        self.assertIn("current libraries: not run, because micromamba is not installed", output)
 
     def test_a_few_tests_can_be_run_alone(self):
-        result, calls = self.run_ci(DAYBOOK_CI_TESTS="Store|Kill")
-        self.assertEqual((result.returncode, calls), (0, ["test --retry -R Store|Kill"]))
+        code, _ = self.ci(DAYBOOK_CI_TESTS="Store|Kill")
+        self.assertEqual((code, self.calls()), (0, ["test -R Store|Kill --retry"]))
+
+    def test_the_googletest_cases_of_the_second_tier_are_a_piece_even_before_they_are_built(self):
+        self.write("build/release/test_sources.txt", f"kafka_test|stack||{self.root}/framework/daybook/bus/code.cc\n")
+        self.assertIn(r"--rest --retry -- -E '^promise\.|^(a\.kafka|b\.page)$'",
+                      self.ci("--plan", "--stage=rotation")[1])
+
+
+class SelectionTest(SampleProjectTest):
+    def sanitized(self, *options):
+        code, output = self.check("--plan", "--stage=sanitizers", *options)
+        self.assertEqual((code, self.calls()), (0, []), output)
+        return re.findall(r"TSan on framework/daybook/(\w+)", output)
+
+    def test_ci_takes_the_newest_modules_and_names_the_others(self):
+        self.assertEqual(self.sanitized("--ci"), ["tool", "http", "bus"])
+        self.assertIn("TSan: 2 more have changed, and are left for later: framework/daybook/app, framework/daybook/sto",
+                      self.check("--ci", "--plan", "--stage=sanitizers")[1])
+
+    def test_ci_takes_a_module_again_when_a_header_that_it_includes_differs_from_what_passed(self):
+        self.write("framework/daybook/tool/code.cc", '#include "daybook/base/one.h"\n')
+        self.write("framework/daybook/base/one.h", "")
+        self.commit()
+        self.check("--ci", "--stage=sanitizers")
+        self.assertEqual(self.sanitized("--ci"), [])
+        self.write("framework/daybook/base/one.h", "int One();\n")
+        self.assertEqual(self.sanitized("--ci"), ["tool"])
+        self.assertEqual(self.sanitized("--complete"), list(MODULES))
+
+    def test_within_a_commit_the_larger_change_comes_first(self):
+        for path in ("store/one.h", "http/one.h", "http/two.h"):
+            self.write(f"framework/daybook/{path}", "")
+        self.commit()
+        self.assertEqual(self.sanitized("--ci"), ["http", "store", "tool"])
+
+    def test_new_pins_recompile_every_target_up_to_the_limit(self):
+        self.write("cmake/environment.yml", "dependencies: []\n")
+        self.write("framework/daybook/tool/tests/code_test.cc", "\n")
+        self.assertIn("libraries current store tool_test app bus http tool store_test app_test bus_test http_test\n",
+                      self.check("--plan", "--stage=compile")[1])
+
+    def test_a_shallow_clone_uses_the_commits_that_it_has(self):
+        for depth, expected in ((2, ["tool"]), (1, ["store", "app", "bus"])):
+            self.git("clone", f"--depth={depth}", f"file://{self.root}", "build/shallow")
+            shutil.rmtree(self.root / ".git")
+            (self.root / "build/shallow/.git").rename(self.root / ".git")
+            shutil.rmtree(self.root / "build/shallow")
+            self.assertEqual(self.sanitized("--ci"), expected)
+
+    def test_a_developers_change_is_what_is_not_upstream(self):
+        self.write("framework/daybook/app/untracked.h", "")
+        self.assertEqual(self.sanitized(), ["app"])
+        self.git("branch", "upstream", "HEAD~1")
+        self.git("branch", "--set-upstream-to=upstream")
+        self.assertEqual(self.sanitized(), ["app", "tool"])
+        self.assertEqual(self.sanitized("--since=HEAD~2"), ["app", "tool", "http"])
+        code, output = self.check("--since=nowhere")
+        self.assertEqual(code, 2)
+        self.assertIn("--since nowhere: this clone has no such commit", output)
+
+
+class ChecksTest(SampleProjectTest):
+    def test_a_call_that_newer_rocksdb_lacks_fails_though_the_store_is_not_among_the_changes(self):
+        self.write("framework/daybook/store/code.cc", "#include <rocksdb/db.h>\n"
+                                                      "void Purge() { EnableFileDeletions(false); }\n")
+        self.commit()
+        code, output = self.check("--stage=compile")
+        self.assertEqual(code, 1)
+        self.assertRegex(output, r"store/code.cc:2:\d+: error: too many arguments")
+        self.assertIn("failed tests: Debian 13's RocksDB, current libraries", output)
+
+    @unittest.skipUnless(shutil.which("clang-tidy-14"), "clang-tidy-14 is not installed")
+    def test_clang_tidy_reports_new_files_and_every_compiler_error(self):
+        self.write("build/bin/clang-tidy-14", f'#!/bin/sh\nexec {shutil.which("clang-tidy-14")} "$@"\n')
+        self.write("framework/daybook/app/code.cc", '#include "daybook/app/new.h"\n#include "daybook/app/old.h"\n')
+        for old, new, found in ((IMPLICIT.format("Old"), IMPLICIT.format("New"), ["new.h"]),
+                                ("Unknown value;\n", "", ["old.h"]), (IMPLICIT.format("Old"), "", [])):
+            self.write("framework/daybook/app/old.h", old)
+            self.write("framework/daybook/app/new.h", new)
+            code, output = self.check("--stage=lint")
+            self.assertEqual((code, re.findall(r"app/(\w+\.h):\d+:\d+: ", output)), (len(found), found), output)
+            self.assertIn("[1/1] clang-tidy of app: ", output)
 
 
 if __name__ == "__main__":

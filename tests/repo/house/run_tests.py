@@ -71,7 +71,10 @@ class Verdicts:
     unstable: list[str] = dataclasses.field(default_factory=list)
     failed: dict[str, str] = dataclasses.field(default_factory=dict)  # name: why that is final
     skipped: list[str] = dataclasses.field(default_factory=list)  # because the time was over
-    outputs: dict[str, str] = dataclasses.field(default_factory=dict)  # name: file with what it printed when it failed
+    outputs: dict[str, str] = dataclasses.field(default_factory=dict)  # name: its failed output, relative to FOLDER
+
+    def write(self, results: pathlib.Path) -> None:
+        (results / "verdicts.json").write_text(json.dumps(dataclasses.asdict(self), indent=1), "utf-8")
 
 
 def whole_output(build: pathlib.Path, name: str) -> str:
@@ -125,7 +128,7 @@ def keep(results: pathlib.Path, failure: Failure, verdicts: Verdicts) -> None:
     file.parent.mkdir(exist_ok=True)
     with file.open("a", encoding="utf-8") as output:
         output.write(f"=== {failure.name}: {failure.how}\n{failure.output}\n")
-    verdicts.outputs[failure.name] = str(file)
+    verdicts.outputs[failure.name] = str(file.relative_to(results))
 
 
 def repeat(build: pathlib.Path, results: pathlib.Path, failure: Failure, until: float, verdicts: Verdicts) -> str:
@@ -172,8 +175,9 @@ def run(build: pathlib.Path, results: pathlib.Path, options: Sequence[str], unti
     if until is not None and until <= time.time() + STOP_SECONDS:
         verdicts.skipped = not_started(build, options, outcome.started)
         verdicts.skipped += [failure.name for failure in outcome.failures if failure.was_cut_off]
+    verdicts.write(results)  # so that the failures are reported even if this is killed while it repeats them
     judge(build, results, [failure for failure in outcome.failures if not failure.was_cut_off], verdicts)
-    (results / "verdicts.json").write_text(json.dumps(dataclasses.asdict(verdicts), indent=1), "utf-8")
+    verdicts.write(results)
     if verdicts.failed:
         return TESTS_FAILED
     return 0 if outcome.failures or verdicts.skipped else outcome.code

@@ -68,7 +68,7 @@ class RunTestsTest(unittest.TestCase):
 
     def test_a_failures_output_is_kept_though_a_later_test_lists_all_tests(self):
         self.run_tests({"bad": "echo the reason; kill -ABRT $$", "labels": f"{sys.executable} {HERE}/labels.py .."})
-        self.assertIn("the reason", pathlib.Path(self.verdicts()["outputs"]["bad"]).read_text())
+        self.assertIn("the reason", (self.build / self.verdicts()["outputs"]["bad"]).read_text())
 
     def test_lost_data_a_crash_and_a_sanitizers_report_are_never_repeated(self):
         final = {

@@ -65,7 +65,8 @@ def verdicts_in(folder):
     """What run_tests.py wrote, or the same without anything in it."""
     file = pathlib.Path(folder) / "verdicts.json"
     if file.is_file():
-        return json.loads(file.read_text("utf-8"))
+        verdicts = json.loads(file.read_text("utf-8"))
+        return verdicts | {"outputs": {name: file.parent / path for name, path in verdicts["outputs"].items()}}
     return {"unstable": [], "failed": {}, "skipped": [], "outputs": {}}
 
 
@@ -78,7 +79,8 @@ def results_of(cases, verdicts):
 
 def print_verdicts(folder, verdicts):
     for name in sorted(verdicts["unstable"]):
-        print(f"unstable: {name} failed, and then passed by itself. Output of the failure: {verdicts['outputs'][name]}")
+        file = verdicts["outputs"][name]
+        print(f"unstable: {name} failed, and then passed by itself. Output of the failure: {file}")
     skipped = verdicts["skipped"]
     if skipped:
         names = ", ".join(skipped[:NAMES_MAX]) + (", …" if len(skipped) > NAMES_MAX else "")
@@ -91,7 +93,7 @@ def about_failure(case, verdicts):
     if name not in verdicts["failed"]:
         return "", telling_lines((case.findtext("system-out") or "").splitlines())
     file = verdicts["outputs"][name]
-    lines = telling_lines(pathlib.Path(file).read_text("utf-8").splitlines())
+    lines = telling_lines(file.read_text("utf-8").splitlines())
     return f" ({verdicts['failed'][name]}; all output: {file})", lines
 
 
@@ -130,8 +132,9 @@ def merge(all_results):
     return merged
 
 
-def main(folders):
-    everything = []
+def report(folders, checks):
+    """Prints the report, and returns the numbers in its last line. `checks` adds the results of other work."""
+    everything = [checks]
     reasons = {}
     for folder in folders:
         file, verdicts = pathlib.Path(folder) / "test-results.xml", verdicts_in(folder)
@@ -151,7 +154,7 @@ def main(folders):
     failed_names = sorted(name for name, result in merged.items() if result == FAILED)
     for name in failed_names:
         print(f"failed: {name}")
-        for folder, why, lines in reasons[name]:
+        for folder, why, lines in reasons.get(name, []):
             print(f"  in {folder}{why}:")
             for line in lines:
                 print(f"    {line}")
@@ -159,7 +162,12 @@ def main(folders):
         print("failed tests: " + ", ".join(failed_names))
     passed = sum(r == PASSED for r in merged.values())
     print(f"{passed} passed, {len(failed_names)} failed")
-    return 0 if passed and not failed_names else 1
+    return passed, len(failed_names)
+
+
+def main(folders):
+    passed, failed = report(folders, {})
+    return 0 if passed and not failed else 1
 
 
 if __name__ == "__main__":

@@ -128,7 +128,7 @@ READ of size 4 at 0x7f1 thread T5
         verdicts = {"unstable": ["bad"], "failed": {}, "skipped": ["missing", "late"], "outputs": {"bad": "a/bad.txt"}}
         code, lines = self.run_on([GOOD, BAD, MISSING], verdicts=verdicts)
         self.assertEqual((code, lines[-1]), (0, "2 passed, 0 failed"))
-        self.assertIn("unstable: bad failed, and then passed by itself. Output of the failure: a/bad.txt", lines)
+        self.assertRegex("\n".join(lines), r"(?m)^unstable: bad failed, and then passed by itself.*: /.+/a/bad.txt$")
         self.assertRegex("\n".join(lines), r"(?m)^no time was left for 2 tests in .*: missing, late$")
 
     def test_no_results_at_all_is_a_failure(self):

@@ -12,29 +12,48 @@ Release 0.2.0, with screening:
     0.2.0/embedded/   like one-process/; some screenings wait for a person, others for their next try
     0.2.0/backup/     two backups of a service with four partitions, after twenty beneficiaries and after forty
     0.2.0/cluster/    the directory of one of three killed instances, that of their broker, and the journal's records
+Release 0.3.0, where each program was killed, and facts.json has ids, tokens and cursors:
+    0.3.0/embedded/        like one-process/
+    0.3.0/cluster/         like 0.2.0/cluster/, but the broker also has the topics, whose records are in published.…
+    0.3.0/query/           the directory of a query service (--queries_only) that had read those topics
+    0.3.0/accounts/        seven unfinished sagas, a swept and an unswept erasure, and a backup from between these
+    0.3.0/transfers/       fourteen transfers, of which five still owe a participant a call
+    0.3.0/archive/         sixty events, an unswept erasure, and a finished, a failed and a cancelled replay
+    0.3.0/consolidation/   the directory and plan of `daybook-tables`, and dumps of its source and its destination
+    0.3.0/lake/            a Delta table, its rows, and the directory of the `accounts` service, which is ahead of it
+    0.3.0/mongo/           the outbox of `daybook-mongo` with unsent events, and the records that it published
+The scripts in recorders/ wrote query/ and the last three.
 
 No test may depend on the date. So services run with OUTCOME_RETENTION and without --screening_url, and brokers with
-BROKER_RETENTION.
+BROKER_RETENTION. Some data names loopback ports that its service calls. A test must own them first.
 """
 
+import contextlib
 import gzip
 import json
 import pathlib
+import socket
+import subprocess
 import tarfile
 import tempfile
 import unittest
 
+from stack.base import HOST, wait_until
 from tests.data_fault import data_fault
 
 HERE = pathlib.Path(__file__).resolve().parent
 # Outcomes are kept for a week, and what is kept here is older than that: a hundred years.
 OUTCOME_RETENTION = "876000h"
-BROKER_RETENTION = {"log.retention.ms": "-1"}
+BROKER_RETENTION = {"log.retention.ms": "-1", "offsets.retention.minutes": str(876000 * 60)}
 
 
 def lines_of(file):
     with gzip.open(HERE / "kept" / file, "rt", encoding="utf-8") as lines:
         return [json.loads(line) for line in lines]
+
+
+def facts_of(folder):
+    return json.loads((HERE / "kept" / folder / "facts.json").read_text("utf-8"))
 
 
 def created(folder):
@@ -61,7 +80,10 @@ def differences(then, status, headers, body):
     if then["request"].startswith("/client/"):
         found += [] if body.decode() == then["body"] else ["the body differs"]
     else:
-        found += lost(json.loads(then["body"]), json.loads(body))
+        old = json.loads(then["body"])
+        if then["status"] >= 400:
+            old.pop("detail", None)  # text for humans
+        found += lost(old, json.loads(body))
     for name, key in (("ETag", "etag"), ("X-Total-Count", "total")):
         found += [] if headers.get(name) == then[key] else [f"{name} {headers.get(name)}, was {then[key]}"]
     return found
@@ -76,11 +98,46 @@ class KeptTest(unittest.TestCase):
             data.extractall(folder.name)
         return pathlib.Path(folder.name)
 
-    def assert_answers(self, service, answers):
+    def when_free(self, port, bind):
+        """Calls bind() until it gets the port. Returns its socket or server, which is closed after the test."""
+        bound = []
+
+        def attempt():
+            with contextlib.suppress(OSError):
+                bound.append(self.enterContext(bind()))
+            return bound
+
+        self.assertTrue(wait_until(attempt, 120), f"the kept data names port {port}, which another program uses")
+        return bound[0]
+
+    def reserve(self, port):
+        """Keeps other programs from the port, which refuses connections."""
+        reserved = self.enterContext(socket.socket())
+        self.when_free(port, lambda: contextlib.nullcontext(reserved.bind((HOST, port))))
+
+    def run_tool(self, *command):
+        done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+        self.assertEqual(done.returncode, 0, data_fault(done.stdout + done.stderr))
+        return done.stdout
+
+    def get(self, service, path, headers=None, edge="rest"):
+        status, _, body = service.request("GET", path, headers, edge=edge)
+        self.assertEqual(status, 200, f"{path}: {body}")
+        return json.loads(body)
+
+    def assert_eventually(self, read, expected):
+        if not wait_until(lambda: read() == expected, 90):
+            self.assertEqual(read(), expected)
+
+    def sweep(self, service):
+        wanted = json.loads(service.request("POST", "/erasures/sweep", edge="admin")[2])["sweeps"]
+        self.assert_eventually(lambda: self.get(service, "/erasures/sweep", edge="admin")["sweeps"] >= wanted, True)
+
+    def assert_answers(self, service, answers, at_least=51):
         """Asks again what was asked then."""
-        self.assertGreater(len(answers), 50)
+        self.assertGreaterEqual(len(answers), at_least)
         found = [f"{then['request']}: {what}" for then in answers
-                 for what in differences(then, *service.request("GET", then["request"]))]
+                 for what in differences(then, *service.request("GET", then["request"], then.get("headers")))]
         self.assertEqual(found[:20], [], data_fault(f"{len(found)} answers from kept data differ"))
 
     def assert_retries(self, service, file):

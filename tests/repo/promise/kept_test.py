@@ -6,7 +6,6 @@ Run by ctest; by hand: kept_test.py BENEFICIARY SWITCH DAYBOOK
 import json
 import pathlib
 import shutil
-import subprocess
 import sys
 import tempfile
 import unittest
@@ -89,13 +88,9 @@ class Release1Test(DirectoryTest):
         self.assert_sound(folder)
 
 
-class Release2Test(DirectoryTest):
-    def daybook(self, *arguments):
-        done = subprocess.run([DAYBOOK, *arguments], capture_output=True, text=True, timeout=120, check=False)
-        self.assertEqual(done.returncode, 0, data_fault(done.stdout + done.stderr))
-
-    def test_a_killed_service_keeps_its_responses_outcomes_and_input_positions(self):
-        folder = self.unpack("0.2.0/embedded/data.tar.xz") / "data"
+class KilledServiceTest(DirectoryTest):
+    def assert_keeps_responses_outcomes_and_input_positions(self, name):
+        folder = self.unpack(f"{name}/data.tar.xz") / "data"
 
         def start():
             service = Service(BENEFICIARY, folder, *FLAGS, "--bos_instance=eu", f"--bos_records={RECORDS}")
@@ -104,8 +99,19 @@ class Release2Test(DirectoryTest):
             self.assertEqual((again["applied"], again["commands"]), (0, 0), data_fault("known changes came in again"))
             return service
 
-        self.assert_continues(start, "0.2.0/embedded")
+        self.assert_continues(start, name)
         self.assert_sound(folder)
+
+    def test_release_2(self):
+        self.assert_keeps_responses_outcomes_and_input_positions("0.2.0/embedded")
+
+    def test_release_3(self):
+        self.assert_keeps_responses_outcomes_and_input_positions("0.3.0/embedded")
+
+
+class BackupTest(DirectoryTest):
+    def daybook(self, *arguments):
+        self.run_tool(DAYBOOK, *arguments)
 
     def test_the_newest_backup_is_restored(self):
         folder = self.unpack("0.2.0/backup/backups.tar.xz")

@@ -1,0 +1,32 @@
+"""Records a query service that has read the topics in the folder `cluster`, which is next to the output folder."""
+
+import pathlib
+import tarfile
+import tempfile
+
+from stack.base import RELEASE
+from stack.kafka import Broker, Options
+from tests.repo.promise import kept
+from tests.repo.promise.recorders import files
+from tests.system.service import Service
+
+
+def record(work, out):
+    with tarfile.open(out.parent / "cluster/kafka.tar.xz") as archive:
+        archive.extractall(work)
+    (work / "kafka/ports.json").unlink()
+    broker = Broker(work / "kafka", Options(extra=kept.BROKER_RETENTION)).start()
+    try:
+        # A clean stop stores the read models. The second run is killed.
+        for end in (Service.stop, Service.kill):
+            with Service(RELEASE / "examples/beneficiary/beneficiary", work / "data", "--queries_only",
+                         f"--kafka_brokers={broker.bootstrap}") as service:
+                end(service)
+    finally:
+        broker.stop(clean=False)
+    files.pack(out / "data.tar.xz", work / "data")
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory(prefix="daybook-kept-") as name:
+        record(pathlib.Path(name), files.output_folder())

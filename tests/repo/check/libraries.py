@@ -83,7 +83,7 @@ def check(libraries: str, names: Sequence[str]) -> int:
     described = functools.partial(describe, libraries)
     chosen = targets.named(names) or [one for one in affected_by(libraries) if not described(one).has_passed()]
     first_options = ["-isystem", str(debian13_headers())] if libraries == "debian13" else []
-    new_files.generate_headers(RELEASE)
+    new_files.generate_sources(RELEASE)
     if precompiled := [path for path in outputs_of(RELEASE) if path.endswith(".gch")]:
         targets.dev_build(*precompiled)
     return targets.check_each(chosen, described, functools.partial(findings_in, first_options))

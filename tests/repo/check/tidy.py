@@ -47,10 +47,11 @@ def clang_options(command: Sequence[str], is_test: bool) -> Iterator[str]:
 
 
 def relevant(output: str, reported: Collection[str]) -> Iterator[str]:
-    """The warnings in the reported files, and every error, because an error makes the analysis incomplete."""
+    """The warnings in the reported files. After a compiler error they are unreliable, so only errors count then."""
     found = list(DIAGNOSTIC.finditer(output))
+    has_error = any(one[2] == "error" for one in found)
     for one, end in zip(found, [*(one.start() for one in found[1:]), len(output)], strict=False):
-        if one[2] == "error" or os.path.relpath(RELEASE / one[1], ROOT) in reported:
+        if one[2] == "error" or (not has_error and os.path.relpath(RELEASE / one[1], ROOT) in reported):
             yield output[one.start() : end].rstrip()
 
 
@@ -75,7 +76,7 @@ def main() -> int:
     try:
         targets.dev_build("build.ninja")
         chosen = targets.named(names)
-        new_files.generate_headers(RELEASE)
+        new_files.generate_sources(RELEASE)
     except Problem as problem:
         print(problem, file=sys.stderr)
         return 2

@@ -183,7 +183,8 @@ class ChecksTest(SampleProjectTest):
         self.write("build/bin/clang-tidy-14", f'#!/bin/sh\nexec {shutil.which("clang-tidy-14")} "$@"\n')
         self.write("framework/daybook/app/code.cc", '#include "daybook/app/new.h"\n#include "daybook/app/old.h"\n')
         for old, new, found in ((IMPLICIT.format("Old"), IMPLICIT.format("New"), ["new.h"]),
-                                ("Unknown value;\n", "", ["old.h"]), (IMPLICIT.format("Old"), "", [])):
+                                ("Unknown value;\n", IMPLICIT.format("New"), ["old.h"]),
+                                (IMPLICIT.format("Old"), "", [])):
             self.write("framework/daybook/app/old.h", old)
             self.write("framework/daybook/app/new.h", new)
             code, output = self.check("--stage=lint")

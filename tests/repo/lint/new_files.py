@@ -59,20 +59,20 @@ def is_test(path: str) -> bool:
 # --- C++ -------------------------------------------------------------------------------------------------------------
 
 
-def generate_headers(build: pathlib.Path) -> None:
-    """Runs the commands of the outdated generated headers. Ninja would first compile the libraries that their targets
-    link."""
+def generate_sources(build: pathlib.Path) -> None:
+    """Runs the commands of the outdated generated headers and sources. Ninja would first compile the libraries that
+    their targets link."""
     ninja = ["ninja", "-C", str(build)]
     listed = run([*ninja, "-t", "targets", "all"]).stdout
-    headers = re.findall(r"^([^/\s][^:\s]*\.(?:h|inc)): CUSTOM_COMMAND$", listed, re.MULTILINE)
-    if not headers:
+    files = re.findall(r"^([^/\s][^:\s]*\.(?:h|inc|cc)): CUSTOM_COMMAND$", listed, re.MULTILINE)
+    if not files:
         return
-    outdated = run([*ninja, "-n", "-v", *headers], NINJA_STATUS="").stdout.splitlines()
-    for header in headers:
-        (build / header).parent.mkdir(parents=True, exist_ok=True)
-    for command in run([*ninja, "-t", "commands", "-s", *headers]).stdout.splitlines():
+    outdated = run([*ninja, "-n", "-v", *files], NINJA_STATUS="").stdout.splitlines()
+    for file in files:
+        (build / file).parent.mkdir(parents=True, exist_ok=True)
+    for command in run([*ninja, "-t", "commands", "-s", *files]).stdout.splitlines():
         if command in outdated and (made := run(["sh", "-c", command])).returncode != 0:
-            raise Problem(f"{made.stdout}\nA header in {build} could not be generated.",
+            raise Problem(f"{made.stdout}\nA file in {build} could not be generated.",
                           f"Correct what is named above. The command was: {command}")
 
 
@@ -80,7 +80,7 @@ def prepare_build() -> None:
     """Configures the preset, and generates the headers that sources include; compiles nothing."""
     if (made := run([str(ROOT / "dev"), "build", "--clang", "build.ninja"])).returncode != 0:
         raise Problem(f"{made.stdout}\nbuild/clang could not be configured.", f"See above; then: {BY_HAND}")
-    generate_headers(BUILD)
+    generate_sources(BUILD)
 
 
 def options_in(command: str) -> list[str]:

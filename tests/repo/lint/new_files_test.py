@@ -97,7 +97,7 @@ class HeadersTest(FolderTest):
         self.write("build.ninja", f"rule CUSTOM_COMMAND\n  command = cd {self.folder} && {command}\n"
                                   "rule CXX\n  command = touch $out\nbuild library.a: CXX\n"
                                   "build made/page.h: CUSTOM_COMMAND || library.a\n")
-        new_files.generate_headers(self.folder)
+        new_files.generate_sources(self.folder)
 
     def test_a_header_is_generated_without_the_libraries_of_its_target(self):
         self.generate("touch made/page.h")
@@ -107,7 +107,7 @@ class HeadersTest(FolderTest):
         self.generate("echo x >> made/page.h")
         new_files.run(["ninja", "-C", str(self.folder)])
         before = (self.folder / "made/page.h").read_text()
-        new_files.generate_headers(self.folder)
+        new_files.generate_sources(self.folder)
         self.assertEqual((self.folder / "made/page.h").read_text(), before)
 
     def test_a_generator_that_fails_is_reported(self):

@@ -1,0 +1,130 @@
+"""Today's `accounts` finishes the sagas and erasures that release 0.3.0 left, and restores its backup.
+
+The sagas' steps time out after an hour, and that hour is over at every later date. So the kept deadlines must fire,
+and each saga must finish its pending call and then undo its steps.
+
+Run by ctest; by hand: kept_accounts_test.py ACCOUNTS DAYBOOK
+"""
+
+import contextlib
+import json
+import pathlib
+import sys
+import unittest
+
+sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+import kept
+from examples.accounts.demo.partner import Faults, Partner
+from tests.data_fault import data_fault
+from tests.system.service import Service
+
+ACCOUNTS = DAYBOOK = ""
+KEPT = "0.3.0/accounts"
+FACTS = kept.facts_of(KEPT)
+IDS = FACTS["accounts"]
+STAFF = {"X-Caller-Identity": "staff", "X-Read-Clients": "*", "X-Write-Clients": "*", "X-Roles": "*"}
+OPEN, ISSUE, CANCEL, CLOSE = "/ledgers/open", "/cards/issue", "/cards/cancel", "/ledgers/close"
+# What the bank still has to do for each account.
+EFFECTS = {"ledger-pending": [OPEN, CLOSE], "card-pending": [ISSUE, CANCEL, CLOSE],
+           "cancelled-in-flight": [ISSUE, CANCEL, CLOSE], "undo-pending": [CANCEL, CLOSE],
+           "undo-refused": [CANCEL, CLOSE], "next-run-queued": [CANCEL, CLOSE, OPEN, ISSUE]}
+# While the partner is down, only a timeout changes an account.
+TIMING_OUT = [IDS[name] for name in ("validation-pending", "ledger-pending", "card-pending")]
+PROBLEM = "urn:daybook:problem:"
+ERASED = "(?i)varnhope|tellwater"  # the holders of erased-swept and erased-pending
+
+
+class KeyedPartner(Partner):
+    """Is down at first, and notes the path and the idempotency key of each call."""
+
+    def __init__(self):
+        self.calls = set()
+        super().__init__()
+        self.faults = Faults(down=1)
+
+    def respond(self, path, key, request):
+        self.calls.add((path, key))
+        return super().respond(path, key, request)
+
+
+class AccountsTest(kept.KeptTest):
+    def setUp(self):
+        self.folder = self.unpack(f"{KEPT}/data.tar.xz")
+        self.partner = self.enterContext(contextlib.closing(KeyedPartner()))
+
+    def start(self, name, **options):
+        return self.enterContext(Service(
+            ACCOUNTS, self.folder / name, f"--outcome_retention={kept.OUTCOME_RETENTION}", "--erasure_sweep=24h",
+            f"--erasure_register={self.folder}/register", f"--validator_url={self.partner.url}",
+            f"--bank_url={self.partner.url}", "--read_clients_header=X-Read-Clients",
+            "--write_clients_header=X-Write-Clients", "--roles_header=X-Roles", **options))
+
+    @staticmethod
+    def post(service, path, key, **fields):
+        headers = STAFF | {"Idempotency-Key": key, "Content-Type": "application/json"}
+        status, _, body = service.request("POST", path, headers, json.dumps(fields))
+        return status, json.loads(body)
+
+    def account(self, service, name):
+        return self.get(service, f"/accounts/{IDS[name]}", STAFF)
+
+    def test_responses_cursors_outcomes_and_unique_addresses_are_kept(self):
+        service = self.start("data")
+        answers = [then for then in kept.lines_of(f"{KEPT}/answers.ndjson.gz")
+                   if not any(key in then["request"] + then["body"] for key in TIMING_OUT)]
+        self.assert_answers(service, answers, at_least=40)
+        events = self.get(service, f"/events?wait=0&after={FACTS['subscription_cursor']}", STAFF)["events"]
+        self.assertEqual([event["id"] for event in events][: len(FACTS["events_after_cursor"])],
+                         FACTS["events_after_cursor"], data_fault("the kept cursor skips or repeats events"))
+        applicant = {"client_id": "birch", "holder": "Kept Holder 1", "email": "kept1@example.com"}
+        self.assertIn(IDS["plain-1"], str(self.post(service, "/accounts", "kept-key-1", **applicant)),
+                      data_fault("a kept key is forgotten"))
+        status, problem = self.post(service, "/accounts", "another-key", **applicant)
+        self.assertEqual((status, problem.get("type")), (409, f"{PROBLEM}email-taken"),
+                         data_fault("an address is not unique"))
+
+    def test_sagas_finish_and_the_sweep_erases(self):
+        service = self.start("data")
+        pending = {tuple(call) for name, call in FACTS["pending_calls"].items() if name in EFFECTS}
+        self.assert_eventually(lambda: pending - self.partner.calls, set())  # with their former keys
+        for name in ("ledger-pending", "card-pending"):
+            self.assert_eventually(lambda name=name: self.account(service, name)["status"], "STATUS_DISABLED")
+        self.partner.faults = Faults()
+
+        def effects():
+            records = self.partner.records()
+            return {name: records[key].effects for name, key in IDS.items()
+                    if key in records and name != "validation-pending"}
+
+        self.assert_eventually(effects, EFFECTS)
+        self.assert_eventually(lambda: bool(self.account(service, "next-run-queued")["card_id"]), True)
+        # A validation has a day, so it has either succeeded or timed out.
+        self.assert_eventually(
+            lambda: self.account(service, "validation-pending")["status"] in ("STATUS_VALIDATED", "STATUS_REJECTED"),
+            True)
+        log = (DAYBOOK, "events", f"127.0.0.1:{service.ports['admin']}")
+        self.assertRegex(self.run_tool(*log), ERASED)
+        self.sweep(service)
+        self.assertNotRegex(self.run_tool(*log), ERASED)
+        self.assertEqual(service.stop(), 0)
+        self.assertEqual(effects(), EFFECTS, data_fault("a step took effect again"))
+        self.run_tool(DAYBOOK, "verify", self.folder / "data")
+
+    def test_a_restored_backup_is_served_only_after_the_registered_erasure_is_repeated(self):
+        self.run_tool(DAYBOOK, "verify", self.folder / "backups")
+        self.run_tool(DAYBOOK, "restore", self.folder / "backups", self.folder / "restored")
+        service, path = self.start("restored", until=Service.SERVING), f"/accounts/{IDS['erased-pending']}"
+        self.assert_eventually(lambda: json.loads(service.request("GET", path, STAFF)[2]).get("type"),
+                               f"{PROBLEM}erasures-missing")
+        self.post(service, f"{path}:deactivate", "deactivate-again")
+        self.post(service, f"{path}:forget", "forget-again")
+        self.sweep(service)
+        service.wait_ready(90)
+        holders = [self.account(service, name)["holder"] for name in ("plain-1", "erased-swept", "erased-pending")]
+        self.assertEqual(holders, ["Kept Holder 1", "", ""], data_fault("the restored holders differ"))
+
+
+if __name__ == "__main__":
+    ACCOUNTS, DAYBOOK = sys.argv[1:3]
+    del sys.argv[1:3]
+    unittest.main(verbosity=2)

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import pathlib
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 LIST = pathlib.Path(__file__).with_name("corrections.txt")
 LINE = re.compile(r"(\w+) (\S+): (.+)")
@@ -27,8 +27,12 @@ def read(surface: str, text: str) -> dict[str, str]:
     return reasons
 
 
-def broken(surface: str, findings: Iterable[tuple[str, str]], text: str | None = None) -> list[str]:
-    """The findings that no correction explains, and the corrections that explain nothing."""
+def broken(surface: str, findings: Iterable[tuple[str, str]], text: str | None = None,
+           covers: Callable[[str], bool] = lambda _: True) -> list[str]:
+    """The findings that no correction explains, and the corrections that explain nothing.
+
+    covers(name) tells whether the comparison included that name.
+    """
     reasons = read(surface, LIST.read_text("utf-8") if text is None else text)
     left, used = [], set()
     for name, what in findings:
@@ -37,7 +41,7 @@ def broken(surface: str, findings: Iterable[tuple[str, str]], text: str | None =
         else:
             left.append(f"{name}: {what}")
     return left + [f"{LIST.name}: {surface} {name} is as it was recorded: remove the line" for name in reasons
-                   if name not in used]
+                   if name not in used and covers(name)]
 
 
 def report(findings: list[str], success: str) -> int:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Records what a release offers in recorded/. Refuses if it breaks what earlier releases recorded.
 
-usage: record.py BUILD-FOLDER   the folder of a complete build, such as build/release
+usage: record.py [BUILD-FOLDER]   the folder of a complete build; by default the release build
 """
 
 from __future__ import annotations
@@ -11,34 +11,46 @@ import sys
 
 import corrections
 import headers
+import packages
 import routes
 import surface
+import topics
+
+sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from stack.base import RELEASE
 
 PROGRAMS = (
     "examples/beneficiary/beneficiary", "examples/beneficiary/beneficiary-command",
     "examples/beneficiary/beneficiary-gateway", "examples/beneficiary/beneficiary-query",
     "examples/beneficiary/beneficiary-switch", "examples/payee/payee", "examples/transfers/transfers",
-    "framework/daybook/tool/daybook",
+    "examples/accounts/accounts", "examples/archive/daybook-archive", "examples/consolidation/daybook-tables",
+    "examples/mongo_outbox/daybook-mongo", "framework/daybook/tool/daybook",
 )
 
 
 def main(arguments: list[str]) -> int:
-    if len(arguments) != 1 or arguments[0].startswith("-"):
+    if len(arguments) > 1 or any(argument.startswith("-") for argument in arguments):
         print(__doc__)
         return 0 if "--help" in arguments or "-h" in arguments else 2
-    build = pathlib.Path(arguments[0]).resolve()
+    build = pathlib.Path(arguments[0] if arguments else RELEASE).resolve()
     package, contracts = f"{build}/package/DaybookConfig.cmake", f"{build}/tests/repo/promise/promise_contracts"
     programs = [f"{build}/{program}" for program in PROGRAMS]
     if missing := [file for file in (package, contracts, *programs) if not pathlib.Path(file).is_file()]:
         print(f"Not built: {', '.join(missing)}", file=sys.stderr)
         return 2
+    if obstacle := headers.obstacle():
+        print(obstacle, file=sys.stderr)
+        return 2
     declared = headers.today()
     texts = surface.today(package, contracts, programs)
     served = routes.today(programs, routes.paths_in_sources())
-    found = headers.findings(declared) + surface.findings(texts) + routes.findings(served)
+    exported, created = packages.today(), topics.today(programs)
+    found = [*headers.findings(declared), *surface.findings(texts), *routes.findings(served),
+             *packages.findings(exported), *topics.findings(created)]
     if not found:
         texts[headers.RECORDED.name] = headers.serialize(headers.merged(headers.recorded(), declared))
         texts[routes.RECORDED.name] = surface.lines(served)
+        texts |= {packages.RECORDED.name: exported, topics.RECORDED.name: created}
         for name, text in texts.items():
             (surface.RECORDED / name).write_text(text, "utf-8")
     return corrections.report(found, f"Recorded {len(texts)} files. Now remove all corrections from corrections.txt.")

@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """What people type and programs call: settings, subcommands, OpenAPI, gRPC, topics, error reasons, CMake components.
 
-usage: surface.py CMAKE-PACKAGE CONTRACTS PROGRAM…   compares today's with recorded/
+usage: surface.py CMAKE-PACKAGE CONTRACTS PROGRAM…   compares today's with recorded/, except for the integrations
+       surface.py INTEGRATION                        compares daybook-archive, daybook-mongo or daybook-tables
 
-CMAKE-PACKAGE is the DaybookConfig.cmake of a build, CONTRACTS the program promise_contracts.
+CMAKE-PACKAGE is the DaybookConfig.cmake of a build, CONTRACTS the program promise_contracts. The integrations are
+separate so that the first tier need not compile them.
 """
 
 from __future__ import annotations
@@ -13,10 +15,10 @@ import pathlib
 import re
 import subprocess
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 
 import corrections
-import routes
+import programs
 from contract import Comparison, Finding, without_prose
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
@@ -26,10 +28,15 @@ from tests import ROOT
 RECORDED = pathlib.Path(__file__).parent / "recorded"
 OPENAPI = ROOT / "examples" / "beneficiary" / "api" / "openapi.json"
 ERRORS = ("docs/reference/errors.md", "docs/reference/reasons.md", "examples/beneficiary/docs/reasons.md")
-EXAMPLES = ("payee", "transfers")
+EXAMPLES = ("payee", "transfers", "accounts", "archive", "consolidation", "mongo_outbox")  # their folders
+INTEGRATIONS = ("daybook-archive", "daybook-mongo", "daybook-tables")
+SERVE_OPENAPI = ("payee", "transfers", "accounts", "daybook-archive")
 # With those in proto/daybook and in the examples. Stored messages are left to schema_compat_test.
 API_PROTOS = ROOT / "proto" / "beneficiary" / "api"
 REASON = re.compile(r"`([A-Z]{2}[A-Z0-9_]*)`")
+# In an example's code. Its other capitalized literals are SQL, a stage of Kafka Connect, and names of variables.
+EXAMPLE_REASON = re.compile(r'"(?!BEGIN"|COMMIT"|VALUE_CONVERTER"|DAYBOOK_)([A-Z][A-Z_]{4,})"')
+COMMAND = re.compile(r"^  daybook-[a-z]+ ([a-z]+)\b", re.MULTILINE)
 SETTING = re.compile(r"^  --(\w+)(?:=\w+)?(?:  \(default (.*)\))?$", re.MULTILINE)
 ENVIRONMENT = re.compile(r"Environment: (\w+)_NAME\b")
 # The files with one name a line, and what corrections.txt calls them.
@@ -37,7 +44,8 @@ NAME_LISTS = {"components.txt": "COMPONENTS", "reasons.txt": "REASONS", "subcomm
 
 
 def settings(program: str, old: str, new: str) -> Iterator[Finding]:
-    """Each setting that --help named is there, with its default, and has its environment variable."""
+    """Each command and setting that --help named is there, with its default and its environment variable."""
+    yield from ((f"{program}:{name}", "is gone") for name in COMMAND.findall(old) if name not in COMMAND.findall(new))
     today = dict(SETTING.findall(new))
     for name, default in SETTING.findall(old):
         if name not in today:
@@ -69,8 +77,8 @@ def reasons() -> list[str]:
     # A word without an underscore is a reason only in the first column.
     found = {name for row in rows for name in REASON.findall(row) if "_" in name or f"`{name}`" in row.split("|")[1]}
     for example in EXAMPLES:
-        for file in (ROOT / "examples" / example).glob("*.cc"):
-            found |= {f"{example}:{name}" for name in re.findall(r'"([A-Z][A-Z_]{4,})"', file.read_text("utf-8"))}
+        for file in (ROOT / "examples" / example).glob("*.[ch]*"):
+            found |= {f"{example}:{name}" for name in EXAMPLE_REASON.findall(file.read_text("utf-8"))}
     return sorted(found)
 
 
@@ -85,7 +93,7 @@ def output_of(*command: str, given: bytes = b"") -> bytes:
 def settings_of(program: str) -> str:
     """The parts of --help that are promised."""
     text = output_of(program, "--help").decode()
-    return lines(found[0] for pattern in (ENVIRONMENT, SETTING) for found in pattern.finditer(text))
+    return lines(found[0] for pattern in (COMMAND, ENVIRONMENT, SETTING) for found in pattern.finditer(text))
 
 
 def takes_option(tool: str, command: str, option: str) -> bool:
@@ -109,18 +117,20 @@ def subcommands_of(tool: str) -> Iterator[str]:
 
 
 def contracts_of(program: str) -> str:
-    roots = [ROOT / "proto", *(ROOT / "examples" / example / "proto" for example in EXAMPLES)]
+    roots = [ROOT / "proto", *(root for example in EXAMPLES for root in (ROOT / "examples" / example).glob("proto"))]
     folders = [API_PROTOS, ROOT / "proto" / "daybook", *roots[1:]]
     files = [str(file) for folder in folders for file in sorted(folder.rglob("*.proto"))]
     described = output_of("protoc", *(f"-I{root}" for root in roots), "--include_imports",
                           "--descriptor_set_out=/dev/stdout", *files)
-    return output_of(program, given=described).decode()
+    # The imported messages of protobuf itself change with its version.
+    return lines(line for line in output_of(program, given=described).decode().splitlines()
+                 if not line.split()[1].startswith("google.protobuf."))
 
 
 def openapi_of(name: str, program: str) -> bytes:
-    if name not in EXAMPLES:
+    if name not in SERVE_OPENAPI:
         return OPENAPI.read_bytes()
-    with routes.running(name, program) as example:
+    with programs.running(name, program) as example:
         return web.ask(f"http://{example.address('http')}/openapi.json").body
 
 
@@ -128,19 +138,29 @@ def lines(names: Iterable[str]) -> str:
     return "".join(f"{name}\n" for name in names)
 
 
-def today(package: str, contracts_program: str, programs: list[str]) -> dict[str, str]:
+def texts_of(program: str) -> dict[str, str]:
+    """The text of the program's files in recorded/ as it would be now."""
+    name = pathlib.Path(program).name
+    if name == "daybook":
+        return {"subcommands.txt": lines(subcommands_of(program))}
+    texts = {f"help/{name}.txt": settings_of(program)}
+    if name in ("beneficiary", *SERVE_OPENAPI):
+        texts[f"openapi/{name}.json"] = without_prose(json.loads(openapi_of(name, program)))
+    return texts
+
+
+def today(package: str, contracts_program: str, binaries: list[str]) -> dict[str, str]:
     """The text of each file in recorded/ as it would be now."""
     texts = {"components.txt": lines(components_of(pathlib.Path(package).read_text("utf-8"))),
              "contracts.txt": contracts_of(contracts_program), "reasons.txt": lines(reasons())}
-    for program in programs:
-        name = pathlib.Path(program).name
-        if name == "daybook":
-            texts["subcommands.txt"] = lines(subcommands_of(program))
-            continue
-        texts[f"help/{name}.txt"] = settings_of(program)
-        if name in ("beneficiary", *EXAMPLES):
-            texts[f"openapi/{name}.json"] = without_prose(json.loads(openapi_of(name, program)))
+    for program in binaries:
+        texts |= texts_of(program)
     return texts
+
+
+def part_of(name: str) -> str:
+    """The integration that a file or a finding belongs to. Empty for all others."""
+    return next((one for one in INTEGRATIONS if name.startswith(f"{one}:") or pathlib.Path(name).stem == one), "")
 
 
 def recorded() -> dict[str, str]:
@@ -148,11 +168,13 @@ def recorded() -> dict[str, str]:
     return {str(file.relative_to(RECORDED)): file.read_text("utf-8") for file in sorted(files)}
 
 
-def findings(texts: dict[str, str]) -> list[str]:
+def findings(texts: dict[str, str], parts: Container[str] = ("", *INTEGRATIONS)) -> list[str]:
     found: dict[str, list[Finding]] = {name: [] for name in ("SETTINGS", "ROUTES", "CONTRACTS", *NAME_LISTS.values())}
     missing = []
     for file, old in recorded().items():
         program = pathlib.Path(file).stem
+        if part_of(file) not in parts:
+            continue
         if file not in texts:
             missing.append(f"{file}: the program is gone")
         elif file.startswith("help/"):
@@ -164,16 +186,19 @@ def findings(texts: dict[str, str]) -> list[str]:
             found[NAME_LISTS[file]] += gone(old, texts[file])
         else:
             found["CONTRACTS"] += contracts(old, texts[file])
-    return missing + [line for surface, changes in found.items() for line in corrections.broken(surface, changes)]
+    return missing + [line for surface, changes in found.items()
+                      for line in corrections.broken(surface, changes, covers=lambda name: part_of(name) in parts)]
 
 
 def main(arguments: list[str]) -> int:
+    if len(arguments) == 1 and (part := part_of(arguments[0])):
+        return corrections.report(findings(texts_of(arguments[0]), [part]), f"{part} is compatible")
     if len(arguments) < 3 or arguments[0].startswith("-"):
         print(__doc__)
         return 0 if "--help" in arguments or "-h" in arguments else 2
-    package, contracts_program, *programs = arguments
-    return corrections.report(findings(today(package, contracts_program, programs)),
-                              f"{len(programs)} programs, the contracts and the components are compatible")
+    package, contracts_program, *binaries = arguments
+    return corrections.report(findings(today(package, contracts_program, binaries), [""]),
+                              f"{len(binaries)} programs, the contracts and the components are compatible")
 
 
 if __name__ == "__main__":

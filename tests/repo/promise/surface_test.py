@@ -84,6 +84,14 @@ class RecordingTest(unittest.TestCase):
         del texts["help/transfers.txt"]
         self.assertEqual(surface.findings(texts), ["help/transfers.txt: the program is gone"])
 
+    def test_an_integration_is_compared_by_itself(self):
+        self.assertEqual(self.without("help/daybook-tables.txt", "  daybook-tables resolve"),
+                         ["daybook-tables:resolve: is gone"])
+        texts = surface.recorded()
+        del texts["help/daybook-mongo.txt"]
+        self.assertEqual(surface.findings(texts, ["", "daybook-tables"]), [])
+        self.assertEqual(surface.findings(texts, ["daybook-mongo"]), ["help/daybook-mongo.txt: the program is gone"])
+
     def test_a_removed_admin_route_is_reported(self):
         route = "beneficiary+cluster:admin:GET:/cluster"
         self.assertEqual(routes.findings([other for other in routes.recorded() if other != route]),

@@ -28,7 +28,8 @@ class CurrentOwner final : public SharedPartition {
   explicit CurrentOwner(const RemoteOwner& remote) : remote_(remote) {}
   Owner owner() const override {
     std::string address = remote_.current_address ? remote_.current_address() : remote_.address;
-    return {.term = Uuid(Hash128(address)), .address = std::move(address)};
+    const Uuid term(Hash128(address));
+    return {.term = term, .address = std::move(address)};
   }
   std::uint64_t AskForAll() override { return 0; }
   bool HasArrived(std::uint64_t /*asked*/) const override { return true; }

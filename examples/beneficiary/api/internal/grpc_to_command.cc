@@ -43,7 +43,7 @@ bool CopyText(const Message& from, const std::string& name, Message& to, const s
 // The same for every text field that both have.
 void CopyTexts(const Message& from, Message& to) {
   for (int i = 0; i < from.GetDescriptor()->field_count(); ++i) {
-    const std::string& name = from.GetDescriptor()->field(i)->name();
+    const std::string name(from.GetDescriptor()->field(i)->name());
     CopyText(from, name, to, name);
   }
 }

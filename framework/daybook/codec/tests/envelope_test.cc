@@ -211,7 +211,8 @@ TEST(EnvelopeTest, EveryFieldIsOneCloudEventsAttribute) {
   }
   const google::protobuf::Descriptor& envelope = *v1::Envelope::descriptor();
   for (int i = 0; i < envelope.field_count(); ++i) {
-    EXPECT_EQ(fields.erase(envelope.field(i)->name()), 1u) << envelope.field(i)->name() << " has no attribute";
+    const std::string name(envelope.field(i)->name());
+    EXPECT_EQ(fields.erase(name), 1u) << name << " has no attribute";
   }
   EXPECT_TRUE(fields.empty()) << *fields.begin() << " is no field of the envelope";
   for (const char* required : {"id", "source", "specversion", "type"}) EXPECT_EQ(attributes.count(required), 1u);

@@ -153,6 +153,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests/repo/house/fresh_clone.py",
         ["conda", BENEFICIARY],
     ),
+    "arm64": (
+        "the store's tests and the tutorial's service, cross-compiled and run under qemu, on data from x86: 30 minutes",
+        "tests/repo/house/arm64.py",
+        [RELEASE / "examples" / "payee" / "payee"],
+    ),
     "connector": (
         "150 restarts and 20 kills of the connector inside a backlog, without a lost change: 10 minutes",
         "tests/system/stack/connector_restarts.py",

@@ -238,7 +238,9 @@ class SubdirectoryTest(ProjectTest):
         self.work = pathlib.Path(ARGS.build)
 
     def test_a_subdirectory_serves_it_too_also_where_sources_are_compiled_together(self):
-        build = self.build("subdirectory", f"-DDAYBOOK_SOURCE_DIR={ARGS.source}")
+        build = self.build("subdirectory", f"-DDAYBOOK_SOURCE_DIR={ARGS.source}", "-DDAYBOOK_STATIC_ROCKSDB=ON")
+        self.assertEqual(run(build / "store", build / "data").stdout, "42 kWh\n")
+        self.assertNotIn("librocksdb", run("ldd", build / "store").stdout)
         warning, result = run(build / "subdirectory").stdout.splitlines()
         self.assertIn("the seeded bug has no effect", warning)
         self.assertEqual(result, "meter.v1.ReadingTaken 42")

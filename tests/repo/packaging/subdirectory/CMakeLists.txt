@@ -10,3 +10,6 @@ daybook_add_protos(meter_proto ROOT ${DAYBOOK_SOURCE_DIR}/tests/repo/packaging/c
 add_executable(subdirectory main.cc ${DAYBOOK_SOURCE_DIR}/tests/repo/packaging/consumer/meter.cc)
 target_include_directories(subdirectory PRIVATE ${DAYBOOK_SOURCE_DIR}/tests/repo/packaging/consumer)
 target_link_libraries(subdirectory PRIVATE meter_proto daybook::codec)
+
+add_executable(store store.cc)
+target_link_libraries(store PRIVATE daybook::rocks)

@@ -122,8 +122,8 @@ std::int64_t ClampTime(std::int64_t micros) { return std::clamp(micros, kFirstTi
 
 std::string ChangeSaidBy(std::string_view prefix, std::string_view content) {
   google::protobuf::Struct context;
-  const google::protobuf::StringPiece json(content.data(), content.size());
-  if (prefix != kContextPrefix || !google::protobuf::util::JsonStringToMessage(json, &context).ok()) return "";
+  if (prefix != kContextPrefix) return "";
+  if (!google::protobuf::util::JsonStringToMessage({content.data(), content.size()}, &context).ok()) return "";
   const auto type = context.fields().find("type");
   if (type == context.fields().end()) return "";
   const std::string& text = type->second.string_value();

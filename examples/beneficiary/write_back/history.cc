@@ -58,7 +58,7 @@ std::string ValueOf(const Message& part, absl::string_view name) {
     case FieldDescriptor::CPPTYPE_BOOL:
       return values.GetBool(part, field) ? "yes" : "no";
     case FieldDescriptor::CPPTYPE_ENUM: {
-      const std::string& word = values.GetEnum(part, field)->name();
+      const absl::string_view word = values.GetEnum(part, field)->name();
       return absl::AsciiStrToLower(word.substr(word.rfind('_') + 1));
     }
     case FieldDescriptor::CPPTYPE_MESSAGE:

@@ -40,7 +40,7 @@ int main(int argc, char** argv) {
   const bool has_copies = std::any_of(argv, argv + argc, [](std::string_view a) { return a.starts_with("--copies="); });
   daybook::App app = has_copies ? MakeAppWithoutReadModels() : daybook::app::MakeParcelApp();
   app.Add<Bulk>();
-  app.Command<Bulk, pb::Kinds>(daybook::http::Method::kPut, "/bulk/{id}");
+  app.Command<Bulk, daybook_test::v1::Kinds>(daybook::http::Method::kPut, "/bulk/{id}");
   app.With(daybook::subscriptions::Serve());
   app.With(daybook::topics::Cluster());
   return app.Main(argc, argv);

@@ -1,9 +1,6 @@
 #include "daybook/cdc/internal/record_text.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
 #include <utility>
 
@@ -74,17 +71,9 @@ class ValueEnd {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<RecordText>> RecordText::Open(const std::string& path, Limits limits) {
-  struct stat info = {};
-  if (::stat(path.c_str(), &info) != 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot open ", path));
-  if (S_ISDIR(info.st_mode)) return absl::InvalidArgumentError(absl::StrCat(path, " is a directory"));
-  errno = 0;
-  gzFile file = gzopen(path.c_str(), "rb");
-  if (file == nullptr) return absl::ErrnoToStatus(errno == 0 ? ENOMEM : errno, absl::StrCat("cannot open ", path));
-  gzbuffer(file, kReadBytes);
-  return std::unique_ptr<RecordText>(new RecordText(path, file, limits));
+  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<FileBytes> file, FileBytes::Open(path));
+  return std::unique_ptr<RecordText>(new RecordText(path, std::move(file), limits));
 }
-
-RecordText::~RecordText() { gzclose(file_); }
 
 absl::Status RecordText::Damaged(std::string_view what) const {
   return absl::DataLossError(absl::StrCat(path_, " after line ", lines_, ": ", ToAbsl(what)));
@@ -97,18 +86,10 @@ absl::Status RecordText::Fill() {
     begin_ = 0;
   }
   raw_.resize(kReadBytes);
-  const int got = gzread(file_, raw_.data(), static_cast<unsigned>(raw_.size()));
-  int code = Z_OK;
-  const char* const message = gzerror(file_, &code);
-  if (got < 0) return Damaged(message);
-  if (static_cast<std::size_t>(got) < raw_.size()) {
-    if (code == Z_BUF_ERROR) return Damaged("the gzip stream ends too early");
-    if (code != Z_OK && code != Z_STREAM_END) return Damaged(message);
-    at_end_ = true;
-  }
-  Decode(std::string_view(raw_).substr(0, static_cast<std::size_t>(got)));
-  const z_off_t offset = gzoffset(file_);
-  if (offset > 0) bytes_read_ = static_cast<std::uint64_t>(offset);
+  const absl::StatusOr<std::size_t> got = file_->Read(raw_);
+  if (!got.ok()) return Damaged(ToStd(got.status().message()));
+  at_end_ = *got < raw_.size();
+  Decode(std::string_view(raw_).substr(0, *got));
   return absl::OkStatus();
 }
 

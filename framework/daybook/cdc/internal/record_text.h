@@ -1,16 +1,16 @@
 #ifndef DAYBOOK_CDC_INTERNAL_RECORD_TEXT_H_
 #define DAYBOOK_CDC_INTERNAL_RECORD_TEXT_H_
 
-#include <zlib.h>
-
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "daybook/cdc/internal/file_bytes.h"
 
 namespace daybook::cdc::internal {
 
@@ -37,7 +37,6 @@ class RecordText {
 
   // kNotFound or kPermissionDenied with the path.
   static absl::StatusOr<std::unique_ptr<RecordText>> Open(const std::string& path, Limits limits);
-  ~RecordText();
   RecordText(const RecordText&) = delete;
   RecordText& operator=(const RecordText&) = delete;
 
@@ -45,13 +44,14 @@ class RecordText {
   absl::StatusOr<bool> Next(RecordPiece& piece);
 
   std::uint64_t lines() const { return lines_; }  // read so far
-  std::uint64_t bytes_read() const { return bytes_read_; }
+  std::uint64_t bytes_read() const { return file_->offset(); }
 
  private:
   enum class Encoding { kUnknown, kUtf8, kUtf16Little, kUtf16Big };
   enum class Layout { kUnknown, kLines, kValues };
 
-  RecordText(std::string path, gzFile file, Limits limits) : path_(std::move(path)), file_(file), limits_(limits) {}
+  RecordText(std::string path, std::unique_ptr<FileBytes> file, Limits limits)
+      : path_(std::move(path)), file_(std::move(file)), limits_(limits) {}
 
   absl::Status Fill();
   void Decode(std::string_view raw);
@@ -64,7 +64,7 @@ class RecordText {
   absl::Status Damaged(std::string_view what) const;
 
   const std::string path_;
-  gzFile file_;
+  const std::unique_ptr<FileBytes> file_;
   const Limits limits_;
   Encoding encoding_ = Encoding::kUnknown;
   Layout layout_ = Layout::kUnknown;
@@ -76,7 +76,6 @@ class RecordText {
   std::size_t end_ = 0;
   bool at_end_ = false;
   std::uint64_t lines_ = 0;
-  std::uint64_t bytes_read_ = 0;
 };
 
 }  // namespace daybook::cdc::internal

@@ -203,6 +203,21 @@ TEST_F(RecordFileTest, ADamagedFileIsDataLossWithItsPlace) {
   EXPECT_THAT(std::string(seen.end.message()), HasSubstr("after line"));
 }
 
+TEST_F(RecordFileTest, EveryMemberOfAGzipFileIsReadAndChecked) {
+  std::ifstream in(WriteGzip(absl::StrCat(kLine, "\n")), std::ios::binary);
+  const std::string member((std::istreambuf_iterator<char>(in)), std::istreambuf_iterator<char>());
+  const Seen padded = ReadAll(Write(member + member + std::string(100, '\0')));
+  EXPECT_TRUE(padded.end.ok()) << padded.end;
+  EXPECT_EQ(padded.records.size(), 2u);
+  constexpr std::size_t kHeaderBytes = 10;
+  for (std::size_t at = kHeaderBytes; at < member.size(); ++at) {
+    std::string damaged = member;
+    damaged[at] = static_cast<char>(damaged[at] ^ 0x55);
+    const Seen seen = ReadAll(Write(member + damaged));
+    EXPECT_TRUE(absl::IsDataLoss(seen.end) || seen.records == padded.records) << "byte " << at << ": " << seen.end;
+  }
+}
+
 TEST_F(RecordFileTest, AMissingFileIsNotFound) {
   EXPECT_EQ(ReadAll("/nowhere/at/all").end.code(), absl::StatusCode::kNotFound);
   EXPECT_EQ(ReadAll(directory_.path()).end.code(), absl::StatusCode::kInvalidArgument);

@@ -64,6 +64,13 @@ inline rocksdb::Status ReleaseFileHold(rocksdb::DB& db) {
 #endif
 }
 
+// Whether DB::Open failed because a table has data beyond the point where recovery stopped. Only the text tells.
+inline bool SaysTableIsAheadOfLog(const rocksdb::Status& status) {
+  const std::string text = status.ToString();
+  return text.find("SST file is ahead of WALs") != std::string::npos ||                            // 7.8 and 9.10
+         text.find("SST file contains data beyond the point of corruption") != std::string::npos;  // 11.8
+}
+
 // Passes a unique_ptr as the result of DB::Open or DB::OpenForReadOnly, which older versions return as a raw pointer.
 // The database is stored at the end of the full expression:
 //

@@ -40,6 +40,24 @@ function(_daybook_is_sanitized program out)
   endif()
 endfunction()
 
+# conda-forge's jemalloc exports aligned_alloc under the wrong name. Its free would then get memory from the system's
+# allocator, and crash.
+function(_daybook_repair_aligned_alloc program)
+  file(STRINGS ${DAYBOOK_JEMALLOC} misnamed REGEX "^__aligned_alloc$" LIMIT_COUNT 1)
+  if(NOT misnamed)
+    return()
+  endif()
+  set(source ${CMAKE_CURRENT_BINARY_DIR}/daybook_aligned_alloc.cc)
+  file(CONFIGURE OUTPUT ${source} CONTENT [[
+#include <malloc.h>
+extern "C" __attribute__((visibility("default"))) void* aligned_alloc(size_t alignment, size_t size) noexcept {
+  return memalign(alignment, size);
+}
+]])
+  target_sources(${program} PRIVATE ${source})
+  set_source_files_properties(${source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+endfunction()
+
 function(_daybook_link_jemalloc program)
   _daybook_is_sanitized(${program} is_sanitized)
   if(is_sanitized OR NOT DAYBOOK_USE_JEMALLOC)
@@ -51,6 +69,7 @@ function(_daybook_link_jemalloc program)
                     "Daybook's benchmarks. Install libjemalloc-dev, or pass -DDAYBOOK_USE_JEMALLOC=OFF.")
     return()
   endif()
+  _daybook_repair_aligned_alloc(${program})
   # A program may call malloc only through other libraries, and the linker would then drop this one. It must precede
   # the standard library, whose operator delete does not pass the size on.
   target_link_options(${program} BEFORE PRIVATE "-Wl,--push-state,--no-as-needed,${DAYBOOK_JEMALLOC},--pop-state")

@@ -39,6 +39,8 @@ add_dependencies(daybook_app daybook_rpc_proto)
 # have other settings under the same names.
 set_source_files_properties(app_main.cc edge_settings.cc settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
+target_link_options(daybook_app INTERFACE LINKER:--build-id)  # /version reports it, and not every linker adds one
+
 if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_app_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS daybook_test/v1/parcel.proto)

@@ -130,7 +130,9 @@ TEST_F(LimitsTest, EndlessChunkHeadsAndTrailersAreRefused) {
   for (const std::string& start : {std::string("1;ext="), std::string("1\r\na\r\n0\r\nTrailer: ")}) {
     Client client = NewClient();
     ASSERT_TRUE(client.SendRaw(head + start + std::string(64 << 10, 'a')).ok());
-    EXPECT_EQ(client.ReadReply().value().status, 431) << start;
+    const int status = client.ReadReply().value().status;
+    // Newer versions of Beast stop a long chunk extension first, as malformed.
+    EXPECT_TRUE(status == 431 || (status == 400 && start == "1;ext=")) << start << ": " << status;
   }
   ExpectServing();
 }

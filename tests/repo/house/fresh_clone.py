@@ -123,8 +123,8 @@ class FreshCloneTest(readme.ReadmeRequests):
     def test_installed(self) -> None:
         """A project from the installed daybook new builds with the installed package, and runs."""
         prefix = f"{self.system.home}/installed"
-        install = f"./dev exec cmake --install {self.system.builds}/package --prefix {prefix}"
-        self.shell(f"rm -rf {prefix}", "./dev build --package daybook_installable", f"{install} >/dev/null")
+        install = f"./dev exec cmake --install {self.system.builds}/release --prefix {prefix}"
+        self.shell(f"rm -rf {prefix}", "./dev build daybook_installable", f"{install} >/dev/null")
         self.check_new_project(f"{prefix}/bin/daybook", "invoices")
 
     def check_new_project(self, tool: str, name: str, *options: str) -> None:

@@ -48,17 +48,25 @@ using CallHandler = std::function<void(const OutsideCall& call, AnswerHandler do
 // reason is CALL_REFUSED. After any other error, the call may or may not have taken effect.
 absl::Status CallRefusedError(std::string_view message);
 
+// Attaches the first 1,000 bytes of the other service's response to an error. The process instance gets them in the
+// failure's message, and operators see them in the console. They are never logged, because they may be personal.
+absl::Status WithResponse(absl::Status error, std::string_view response);
+
 // Retries a failed call with exponential backoff and jitter, until it succeeds, is refused or is cancelled. Attempts
 // share one OutsideCall::key, and are logged but not stored. To limit the total time, cancel the call at a deadline.
 struct RetryPolicy {
   absl::Duration delay_min = absl::Seconds(1);  // the first delay, also after a restart; jitter takes off up to half
-  absl::Duration delay_max = absl::Minutes(1);  // also limits a delay that the error requests with WithRetryAfter
+  absl::Duration delay_max = absl::Minutes(1);
+  absl::Duration retry_after_max = absl::Hours(24);  // limits a delay that the error requests with WithRetryAfter
 };
 
 struct CallOptions {
-  std::size_t in_flight_max = 16;                   // maximum concurrent calls; further calls wait
+  std::size_t in_flight_max = 16;                   // concurrent calls per destination; further calls wait
   absl::Duration time_limit = absl::Seconds(30);    // timeout per attempt
   std::optional<RetryPolicy> retry = std::nullopt;  // without one, the process instance gets every failure
+  // Names the destination of a call, such as a bank, if the calls to one name have several. A destination that hangs
+  // then delays only its own calls. It must not block. Without it, all calls to the name have one destination.
+  std::function<std::string(const OutsideCall& call)> destination_of = nullptr;
 };
 
 }  // namespace daybook::process

@@ -10,6 +10,7 @@
 #include "daybook/core/log_place.h"
 #include "daybook/core/reaction.h"
 #include "daybook/process/internal/advance.h"
+#include "daybook/process/internal/saga_commands.h"
 #include "daybook/v1/process.pb.h"
 
 namespace daybook::process {
@@ -30,7 +31,7 @@ struct ProcessAggregate {
   using InstanceState = typename P::State;  // the message in State::state
   using Manager = P;
   using Command = std::variant<v1::ProcessInput, v1::ProcessAnswer, v1::ProcessDeadline, v1::ProcessDeclared,
-                               v1::ProcessCallAnswer>;
+                               v1::ProcessCallAnswer, v1::ProcessResolution, v1::ProcessErasure>;
   using Event = std::variant<v1::ProcessAdvanced, v1::ProcessDeclared>;
   using Decision = daybook::Decision<Event>;
 
@@ -62,6 +63,7 @@ struct ProcessAggregate {
     v1::ProcessAdvanced advanced =
         internal::Advance(process, reaction, internal::CauseOf(*sent), answer.wall_us(), context);
     advanced.set_answered(answer.command_id());
+    advanced.set_failure_reason(answer.refusal().reason());
     advanced.set_state(state.SerializeAsString());
     return Emit(std::move(advanced));
   }
@@ -95,8 +97,17 @@ struct ProcessAggregate {
     v1::ProcessAdvanced advanced =
         internal::Advance(process, reaction, internal::CauseOf(process), answer.wall_us(), context);
     advanced.set_call_answered(answer.call_id());
+    advanced.set_failure_reason(answer.failure().reason());
     advanced.set_state(state.SerializeAsString());
     return Emit(std::move(advanced));
+  }
+
+  static Decision Decide(const State& process, const v1::ProcessResolution& resolution, const Context& context) {
+    return internal::Resolve(internal::SagaDefinitionOf<P>(), process, resolution, context);
+  }
+
+  static Decision Decide(const State& process, const v1::ProcessErasure& erasure, const Context& context) {
+    return internal::Erase(internal::SagaDefinitionOf<P>(), process, erasure, context);
   }
 
   // Marks the log position at which a process manager with From::kNow starts.

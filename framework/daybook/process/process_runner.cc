@@ -8,13 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/check.h"
-#include "daybook/base/internal/backoff.h"
-#include "daybook/base/internal/trace_context.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/base/trace.h"
 #include "daybook/bus/command_record.h"
 #include "daybook/core/log_place.h"
 #include "daybook/process/internal/advance.h"
@@ -30,7 +27,6 @@
 
 namespace daybook::process {
 
-using internal::AnswerTo;
 using internal::IsTransient;
 using internal::RefusalOf;
 using internal::TodoRow;
@@ -39,12 +35,10 @@ using runtime::CommandOutcome;
 
 namespace {
 
-constexpr absl::Duration kNobodyIsNewsAfter = absl::Seconds(10);  // a service may say late who carries out its calls
-constexpr absl::Duration kArrivalTick = absl::Milliseconds(5);    // while it waits for events of other instances
-constexpr int kRowsAtOnce = 4096;                                 // of one list, before others have their turn
-constexpr std::size_t kCommandsAtOnce = 64;                       // in one call of the partition
-constexpr std::size_t kWaitingBytesMax = 64 * 1024 * 1024;        // of rows that wait; of more, only the keys are kept
-constexpr std::size_t kRetriedCallsMax = 1024;                    // to one name; further calls wait on disk
+constexpr absl::Duration kArrivalTick = absl::Milliseconds(5);  // while it waits for events of other instances
+constexpr int kRowsAtOnce = 4096;                               // of one list, before others have their turn
+constexpr std::size_t kCommandsAtOnce = 64;                     // in one call of the partition
+constexpr std::size_t kWaitingBytesMax = 64 * 1024 * 1024;      // of rows that wait; of more, only the keys are kept
 
 // The router here knows the command. So it is another instance, of an older release, that does not.
 bool IsUnknownElsewhere(const absl::Status& status) { return ReasonOf(status) == "UNKNOWN_COMMAND_TYPE"; }
@@ -92,8 +86,20 @@ absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Call
 }
 
 void ProcessRunner::CarryOut(std::string_view to, CallOptions options, CallHandler handler) {
-  impl_->desk.Add(to, options, std::move(handler));
+  impl_->desk.Add(to, std::move(options), std::move(handler));
   impl_->waker->Wake();
+}
+
+void ProcessRunner::WithholdCalls(Withholding is_withheld) {
+  const absl::MutexLock lock(&impl_->withholding_mu);
+  impl_->withholding = std::move(is_withheld);
+}
+
+void ProcessRunner::SendCommandsThrough(std::string_view category, CommandSender send) {
+  Impl::Kind* const kind = impl_->Find(category);
+  if (kind == nullptr) return;  // it is turned off
+  kind->send = std::move(send);
+  kind->inline_steps = nullptr;
 }
 
 void ProcessRunner::Start() {
@@ -137,8 +143,12 @@ void ProcessRunner::Impl::Run(const std::stop_token& stop) {
     own.Look();
     clock_watch.Look(own);
     TakeResults();
-    for (const auto& kind : kinds) {
+    // They take turns at going first, because they may compete for the same destination.
+    ++first_kind;
+    for (std::size_t i = 0; i < kinds.size(); ++i) {
+      const auto& kind = kinds[(first_kind + i) % kinds.size()];
       if (kind->agenda->Update()) Look(*kind);
+      if (!own.has_any()) BeginAnew(*kind);  // the new leader reports what fails
       if (kind->inline_steps != nullptr) kind->inline_steps->LiftBarriers(*kind->model, kind->agenda->stored());
     }
     desk.EndLate(options.clock->Monotonic());
@@ -160,22 +170,22 @@ void ProcessRunner::Impl::TakeResults() {
 }
 
 void ProcessRunner::Impl::TakeResult(Result result) {
+  if (result.side == Side::kCalls) return TakeCallResult(std::move(result));
   Kind& kind = *result.kind;
   Turns& turns = kind.turns[static_cast<std::size_t>(result.side)];
   const auto turn = turns.find(result.turn);
   if (turn == turns.end()) return;
   if (result.status.ok() && result.answer) {
-    return Give(kind, result.side, turn->first, turn->second, *std::move(result.answer));
+    return Give(kind, result.side, turn->first, turn->first, turn->second.row.key, *std::move(result.answer));
   }
   if (is_ending) return;
-  if (!result.status.ok() && !turn->second.is_cancelled)
-    return Fail(kind, result.side, turn->first, turn->second, result.status, result.is_reported);
+  if (!result.status.ok()) return Fail(kind, result.side, turn->first, turn->second, result.status);
   Continue(kind, result.side, turn);
 }
 
 void ProcessRunner::Impl::Continue(Kind& kind, Side side, Turns::iterator found) {
   Turn& turn = found->second;
-  Forget(kind, turn);
+  kind.held.Release(turn.held);
   turn.failures = 0;
   turn.is_logged = false;
   while (!turn.waiting.empty()) {
@@ -185,39 +195,16 @@ void ProcessRunner::Impl::Continue(Kind& kind, Side side, Turns::iterator found)
   kind.turns[static_cast<std::size_t>(side)].erase(found);
 }
 
-void ProcessRunner::Impl::Forget(Kind& kind, const Turn& turn) {
-  if (turn.failures == 0) return;
-  if (turn.backoff) --kind.retried_calls[std::string(internal::ReadCallee(turn.row.key))];
-  kind.held.Release(turn.held_id);
+absl::Duration ProcessRunner::Impl::DelayAfter(std::uint32_t failures) const {
+  return std::min(options.retry_delay_min * (1 << std::min(failures, 20U)), options.retry_delay_max);
 }
 
-absl::Duration ProcessRunner::Impl::NextDelay(Kind& kind, Side side, Turn& turn, const absl::Status& status) const {
-  const std::string to(side == Side::kCalls ? internal::ReadCallee(turn.row.key) : "");
-  const std::optional<RetryPolicy> policy = side == Side::kCalls ? desk.RetryPolicyOf(to) : std::nullopt;
-  if (!policy) return std::min(options.retry_delay_min * (1 << std::min(turn.failures, 20)), options.retry_delay_max);
-  if (!turn.backoff) {
-    const absl::Duration first = std::max(policy->delay_min, absl::Milliseconds(1));
-    turn.backoff.emplace(first, std::max(first, policy->delay_max));
-    ++kind.retried_calls[to];
-  }
-  const absl::Duration requested = RetryAfterOf(status).value_or(absl::ZeroDuration());
-  return std::max(turn.backoff->Next(), std::min(requested, policy->delay_max));
-}
-
-void ProcessRunner::Impl::Fail(Kind& kind, Side side, const std::string& name, Turn& turn, const absl::Status& status,
-                               bool is_reported) {
+void ProcessRunner::Impl::Fail(Kind& kind, Side side, const std::string& name, Turn& turn, const absl::Status& status) {
   turn.is_busy = false;
-  turn.held_id = kind.held.Hold(turn.held_id, ProcessOf(side, name, turn), std::string(status.message()));
-  kind.retries.emplace(options.clock->Monotonic() + NextDelay(kind, side, turn, status), std::pair(side, name));
+  kind.retries.emplace(options.clock->Monotonic() + DelayAfter(turn.failures), std::pair(side, name));
   ++turn.failures;
-  {
-    absl::MutexLock lock(&mu);
-    kind.last_error = std::string(status.message());
-  }
-  if (is_reported || turn.is_logged || absl::IsResourceExhausted(status) || absl::IsCancelled(status)) return;
-  turn.is_logged = true;
-  Log(LogLevel::kWarning, "a process instance has failed; retrying",
-      {{"process", absl::StrCat(kind.category, "/", ProcessOf(side, name, turn))}, {"error", status.ToString()}});
+  Hold(kind, turn.held, turn.row.key, {name, "", "", "", turn.failures, {}}, status);
+  if (IsWorthLogging(status) && !std::exchange(turn.is_logged, true)) LogFailure(kind, name, status);
 }
 
 void ProcessRunner::Impl::QueueFirst(Turn& turn, TodoRow row) {
@@ -231,10 +218,6 @@ void ProcessRunner::Impl::TakeNext(Turn& turn) {
   waiting_bytes -= turn.row.value.size();
 }
 
-std::string ProcessRunner::Impl::ProcessOf(Side side, const std::string& name, const Turn& turn) {
-  return side == Side::kCalls ? std::string(internal::ReadProcessKey(turn.row.value)) : name;
-}
-
 void ProcessRunner::Impl::Retry(Kind& kind) {
   const absl::Duration now = options.clock->Monotonic();
   for (std::size_t due = kind.retries.size(); due > 0 && !IsFull() && kind.retries.begin()->first <= now; --due) {
@@ -242,8 +225,8 @@ void ProcessRunner::Impl::Retry(Kind& kind) {
     Turns& turns = kind.turns[static_cast<std::size_t>(side)];
     const auto turn = turns.find(name);
     if (turn == turns.end() || turn->second.is_busy) continue;
-    if (!own.Has(kind.category, ProcessOf(side, name, turn->second))) {  // it is another instance's now
-      Forget(kind, turn->second);
+    if (!own.Has(kind.category, name)) {  // it is another instance's now
+      kind.held.Release(turn->second.held);
       turns.erase(turn);
       continue;
     }
@@ -260,13 +243,14 @@ void ProcessRunner::Impl::Retry(Kind& kind) {
 void ProcessRunner::Impl::BeginAnew(Kind& kind) {
   kind.begun = kind.agenda->begun();
   kind.retries.clear();
+  ForgetCalls(kind);
   for (Turns& turns : kind.turns) {
     for (auto turn = turns.begin(); turn != turns.end();) {
       for (const TodoRow& row : turn->second.waiting) waiting_bytes -= row.value.size();
       turn->second.waiting.clear();
       const auto next = std::next(turn);
       if (!turn->second.is_busy) {
-        Forget(kind, turn->second);
+        kind.held.Release(turn->second.held);
         turns.erase(turn);
       }
       turn = next;
@@ -276,15 +260,7 @@ void ProcessRunner::Impl::BeginAnew(Kind& kind) {
 
 void ProcessRunner::Impl::Look(Kind& kind) {
   if (kind.begun != kind.agenda->begun()) BeginAnew(kind);
-  Turns& calls = kind.turns[static_cast<std::size_t>(Side::kCalls)];
-  for (const std::string& row : kind.agenda->TakeCancelled()) {
-    const auto turn = calls.find(row);
-    if (turn == calls.end()) continue;
-    turn->second.is_cancelled = true;
-    if (turn->second.is_busy) continue;
-    Forget(kind, turn->second);
-    calls.erase(turn);
-  }
+  CancelCalls(kind);
   SkipRequestedBackoffs(kind);
   Retry(kind);
   const Timestamp now = options.clock->Now();
@@ -300,7 +276,7 @@ void ProcessRunner::Impl::OfferAll(Kind& kind, Side side, Next next) {
     if (rows == kRowsAtOnce) return waker->Wake();
     std::optional<TodoRow> row = next();
     if (!row) return;
-    std::string process = daybook::process::ProcessOf(*row);
+    std::string process = ProcessOf(*row);
     Offer(kind, side, std::move(process), *std::move(row));
   }
 }
@@ -322,57 +298,17 @@ void ProcessRunner::Impl::Offer(Kind& kind, Side side, std::string name, TodoRow
   }
 }
 
-void ProcessRunner::Impl::OfferCalls(Kind& kind) {
-  for (const std::string& to : kind.agenda->Callees()) {
-    if (kind.calls != Calls::kTaken || !desk.Knows(to)) {
-      if (kind.agenda->HasCall(to)) NoteUnanswered(kind, to);
-      continue;
-    }
-    for (std::size_t open = kind.retried_calls[to]; desk.HasRoom(to) && open < kRetriedCallsMax; ++open) {
-      std::optional<TodoRow> row = kind.agenda->NextCall(to);
-      if (!row) break;
-      std::string key = row->key;
-      Offer(kind, Side::kCalls, std::move(key), *std::move(row));
-      if (open + 1 == kRetriedCallsMax) waker->Wake();  // there is room for more unless these fail
-    }
-  }
-}
-
-void ProcessRunner::Impl::NoteUnanswered(Kind& kind, const std::string& to) const {
-  const absl::Duration now = options.clock->Monotonic();
-  const auto since = kind.unanswered.try_emplace(to, now).first;
-  if (now - since->second < kNobodyIsNewsAfter) return;
-  since->second = absl::InfiniteDuration();  // said once
-  Log(LogLevel::kError, "the calls of a process instance cannot be made, and stay pending",
-      {{"process", kind.category},
-       {"to", to},
-       {"why", kind.calls == Calls::kTaken
-                   ? "the service has registered no handler for them: see ProcessRunner::AnswerCalls"
-                   : "the process has no React for CallAnswered"}});
-}
-
 ProcessRunner::Impl::Start ProcessRunner::Impl::Begin(Kind& kind, Side side, const std::string& name, Turn& turn) {
   const bool is_in_list = side == Side::kSends || turn.row.key.starts_with(internal::kInputs);
   if (is_in_list && turn.row.value.empty()) {
     const Start read = Read(kind, side, name, turn);
     if (read != Start::kDone) return read;
   }
-  // The agenda forgets cancellations when it begins anew, so a retry checks that its call is still listed.
-  if (side == Side::kCalls && turn.failures > 0 && desk.HasRoom(internal::ReadCallee(turn.row.key))) {
-    const absl::StatusOr<Agenda::Reading> read = kind.agenda->Read(turn.row);
-    if (read.ok() && *read == Agenda::Reading::kGone) return Start::kGone;
-  }
   turn.is_busy = true;
-  switch (side) {
-    case Side::kSends:
-      SendCommand(kind, name, turn);
-      break;
-    case Side::kCalls:
-      MakeCall(kind, name, turn);
-      break;
-    case Side::kTakes:
-      GiveRow(kind, side, name, turn);
-      break;
+  if (side == Side::kSends) {
+    SendCommand(kind, name, turn);
+  } else {
+    GiveRow(kind, name, turn);
   }
   return Start::kDone;
 }
@@ -391,29 +327,30 @@ ProcessRunner::Impl::Start ProcessRunner::Impl::Read(Kind& kind, Side side, cons
   return Start::kLater;
 }
 
-void ProcessRunner::Impl::GiveRow(Kind& kind, Side side, const std::string& name, Turn& turn) {
+void ProcessRunner::Impl::GiveRow(Kind& kind, const std::string& name, const Turn& turn) {
   if (IsDeadline(turn.row)) {
     const internal::DeadlineKey deadline = internal::ReadDeadlineKey(turn.row.key);
     kind.report.NoteDeadline(kind.category, name, deadline.name);
     v1::ProcessDeadline reached;
     reached.set_name(deadline.name);
     reached.set_due_us(deadline.due_us);
-    return Give(kind, side, name, turn, std::move(reached));
+    return Give(kind, Side::kTakes, name, name, turn.row.key, std::move(reached));
   }
   v1::TodoInput todo;
   todo.ParseFromString(turn.row.value);
-  Give(kind, side, name, turn, std::move(*todo.mutable_input()));
+  Give(kind, Side::kTakes, name, name, turn.row.key, std::move(*todo.mutable_input()));
 }
 
-void ProcessRunner::Impl::Give(Kind& kind, Side side, const std::string& name, Turn& turn, Input input) {
+void ProcessRunner::Impl::Give(Kind& kind, Side side, const std::string& name, const std::string& process_key,
+                               std::string_view row, Input input) {
   // It has no id: the process knows itself what it has taken.
   runtime::CommandOptions command;
   command.actor = kind.category;
   command.fingerprint = kind.category;
-  command.traceparent = internal::TraceOf(turn.row.key, partition);
+  command.traceparent = internal::TraceOf(row, partition);
   std::visit([this](auto& message) { message.set_wall_us(options.clock->Now().micros()); }, input);
   Launch();
-  kind.take(ProcessOf(side, name, turn), std::move(input), std::move(command),
+  kind.take(process_key, std::move(input), std::move(command),
             [this, &kind, side, name = name](const absl::StatusOr<CommandOutcome>& outcome) mutable {
               Finish({&kind, side, std::move(name), outcome.status(), std::nullopt});
             });
@@ -470,6 +407,12 @@ void ProcessRunner::Impl::SendCommand(Kind& kind, const std::string& name, const
   v1::ProcessAnswer answer;
   answer.set_command_id(std::move(*sent.mutable_id()));
   Result result{&kind, Side::kSends, name, absl::OkStatus(), std::nullopt};
+  if (!command.stream.IsValid()) {
+    kind.report.NoteBadKey(StreamId(kind.category, name), command.type);
+    *answer.mutable_refusal() = internal::BadKeyRefusal(command.type);
+    result.answer = std::move(answer);
+    return Return(std::move(result));
+  }
   const absl::StatusOr<bool> took_effect =
       internal::TookEffect(command, internal::ReadPlace(turn.row.key), own, partition, options.clock->Now());
   if (!took_effect.ok() || *took_effect) {
@@ -478,58 +421,24 @@ void ProcessRunner::Impl::SendCommand(Kind& kind, const std::string& name, const
     return Return(std::move(result));
   }
   Launch();
-  const absl::Status taken = router.Execute(
-      command, std::move(how), [this, result, answer](const absl::StatusOr<CommandOutcome>& outcome) mutable {
-        if (!outcome.ok() && (IsTransient(outcome.status()) || IsUnknownElsewhere(outcome.status()))) {
-          result.status = outcome.status();
-          return Finish(std::move(result));
-        }
-        if (!outcome.ok()) *answer.mutable_refusal() = RefusalOf(outcome.status());
-        if (outcome.ok() && outcome->rejection) *answer.mutable_refusal() = RefusalOf(*outcome->rejection);
-        result.answer = std::move(answer);
-        Finish(std::move(result));
-      });
+  runtime::OutcomeHandler done = [this, result, answer](const absl::StatusOr<CommandOutcome>& outcome) mutable {
+    if (!outcome.ok() && (IsTransient(outcome.status()) || IsUnknownElsewhere(outcome.status()))) {
+      result.status = outcome.status();
+      return Finish(std::move(result));
+    }
+    if (!outcome.ok()) *answer.mutable_refusal() = RefusalOf(outcome.status());
+    if (outcome.ok() && outcome->rejection) *answer.mutable_refusal() = RefusalOf(*outcome->rejection);
+    result.answer = std::move(answer);
+    Finish(std::move(result));
+  };
+  const absl::Status taken = kind.send
+                                 ? kind.send(StreamId(kind.category, name), command, std::move(how), std::move(done))
+                                 : router.Execute(command, std::move(how), std::move(done));
   if (taken.ok()) return;
   kind.report.NoteMisroutedCommand(StreamId(kind.category, name), command.stream.category(), command.type);
   *answer.mutable_refusal() = RefusalOf(taken);
   result.answer = std::move(answer);
   Finish(std::move(result));
-}
-
-void ProcessRunner::Impl::MakeCall(Kind& kind, const std::string& name, Turn& turn) {
-  v1::TodoCall todo;
-  todo.ParseFromString(turn.row.value);
-  const std::string to = todo.call().to();
-  if (!desk.HasRoom(to)) {  // it was made before: others have its place now
-    turn.is_busy = false;
-    kind.retries.emplace(options.clock->Monotonic() + options.retry_delay_min, std::pair(Side::kCalls, name));
-    return;
-  }
-  OutsideCall call = internal::OutsideCallOf(todo.process_key(), todo.call());
-  todo.mutable_call()->clear_payload();
-  StreamId process(kind.category, todo.process_key());
-  const std::string cause = internal::TraceOfCall(turn.row.key, process, partition);
-  std::optional<Span> span = NextSpan(cause, SpanKind::kClient, "call " + to, Clock::System().Now());
-  const daybook::internal::CurrentTrace trace(span ? span->context : cause);
-  const runtime::internal::StateCopies::Scope copies(&kind.copies);
-  desk.Start(to, std::move(call), options.clock->Monotonic(),
-             [this, span, process = std::move(process), made = std::move(*todo.mutable_call()),
-              result = Result{&kind, Side::kCalls, name, absl::OkStatus(), std::nullopt}](
-                 absl::StatusOr<OutsideAnswer> answer) mutable {
-               if (span) {
-                 span->error = ErrorOf(answer.status());
-                 EndSpan(*std::move(span));
-               }
-               const auto policy = answer.ok() ? std::nullopt : desk.RetryPolicyOf(made.to());
-               if (!answer.ok()) result.kind->report.NoteCall(process, made.to(), answer.status(), policy);
-               if (internal::IsRetried(answer.status(), policy)) {
-                 result.status = answer.status();
-                 result.is_reported = policy.has_value();
-               } else {
-                 result.answer = AnswerTo(made, std::move(answer));
-               }
-               Return(std::move(result));
-             });
 }
 
 }  // namespace daybook::process

@@ -29,6 +29,13 @@ namespace daybook::process {
 //     static std::optional<Reject> OnResponse(Data&, const CallAnswered&);
 //     // Optional. Sent as soon as a step fails, unless the saga has been cancelled. A rejection is logged.
 //     static SagaStep::Command OnFailure(const Data&, const Reject&);
+//
+//     // Optional. The events that steps wait for with SagaStep::WaitFor.
+//     using WaitsFor = std::variant<v1::Paid>;
+//     // The key of the instance that such an event is for. With CancelsOn, it defaults to the event's own key.
+//     static std::string KeyOf(const Recorded<v1::Paid>&);
+//     // Optional. Reads such an event. A rejection fails the step.
+//     static std::optional<Reject> OnEvent(Data&, const Recorded<v1::Paid>&);
 //   };
 //   app.Process<Saga<Provisioning>, From::kNow, Account>();
 //
@@ -38,22 +45,29 @@ namespace daybook::process {
 // Invariants:
 //   1. A step is undone only when it is known to have succeeded, so an undo never overtakes its action.
 //   2. All attempts of a call share an idempotency key, which differs for each run, step and undo.
-//   3. Compensation never gives up, and an instance starts again only after it has finished.
+//   3. Compensation gives up only if an operator says so, and an instance starts again only after it has finished.
+//   4. When a stream is erased, the saga loses the personal data that came from it. If it has lost any, it executes no
+//      further step, and fails with DATA_ERASED.
 template <class Definition>
 class Saga {
   using Data = typename Definition::Data;
   static constexpr bool kCancellable = !std::is_void_v<typename Definition::CancelsOn>;
   template <class E>
   static constexpr bool kStarts = daybook::internal::IsAlternativeOf<E, typename Definition::StartsOn>::value;
+  using Awaited = typename internal::AwaitedEvents<Definition>::Type;
+  template <class E>
+  static constexpr bool kAwaited = daybook::internal::IsAlternativeOf<E, Awaited>::value;
 
  public:
   static constexpr std::string_view kCategory = Definition::kCategory;
   using State = v1::SagaState;
   using RunData = Data;  // the message in State::Run::data
-  using Input = typename internal::SagaInput<typename Definition::StartsOn, typename Definition::CancelsOn>::Type;
+  using Input = typename internal::SagaInput<typename Definition::StartsOn,
+                                             internal::EventsOrNone<typename Definition::CancelsOn>, Awaited>::Type;
 
   template <class E>
   static Route RouteOf(const Recorded<E>& recorded) {
+    if constexpr (kAwaited<E>) return RouteOfAwaited(recorded);
     const std::string key(recorded.stream.key());
     if (!kCancellable) return Route::Start(key + "/" + std::to_string(recorded.revision.value()));
     return kStarts<E> ? Route::StartOrContinue(key) : Route::Continue(key);
@@ -61,9 +75,17 @@ class Saga {
 
   template <class E>
   static void React(State& state, const Recorded<E>& recorded, Reaction& out) {
+    const auto read = [&](const Message& event, Message& data) {
+      return Read(Recorded<E>{static_cast<const E&>(event), recorded.stream, recorded.revision, recorded.position,
+                              recorded.partition, recorded.metadata, recorded.partitions},
+                  static_cast<Data&>(data));
+    };
+    const internal::SagaEvent event = {recorded.event, recorded.stream, recorded.revision, recorded.metadata.event_id,
+                                       read};
     if constexpr (kStarts<E>) {
-      const Data data = Definition::Start(recorded);
-      Machine(state, out).Start(recorded.metadata.event_id, data);
+      Machine(state, out).Start(event);
+    } else if constexpr (kAwaited<E>) {
+      Machine(state, out).Receive(event);
     } else {
       Machine(state, out).Cancel();
     }
@@ -73,11 +95,35 @@ class Saga {
   static void React(State& state, const CommandRefused& input, Reaction& out) { Machine(state, out).On(input); }
   static void React(State& state, const DeadlineReached& input, Reaction& out) { Machine(state, out).On(input); }
 
+  // Internal to the framework.
+  static internal::SagaDefinition SagaDefinition() {
+    return {&Data::default_instance(), kCancellable, &Steps, &OnResponse, &OnFailure};
+  }
+
  private:
   using Message = google::protobuf::Message;
 
-  static internal::SagaMachine Machine(State& state, Reaction& out) {
-    return {{&Data::default_instance(), kCancellable, &Steps, &OnResponse, &OnFailure}, state, out};
+  static internal::SagaMachine Machine(State& state, Reaction& out) { return {SagaDefinition(), state, out}; }
+
+  template <class E>
+  static Route RouteOfAwaited(const Recorded<E>& recorded) {
+    if constexpr (internal::HasKeyOf<Definition, E>) {
+      const std::string key(Definition::KeyOf(recorded));
+      return StreamId(kCategory, key).IsValid() ? Route::Continue(key) : Route::Ignore();
+    } else {
+      static_assert(kCancellable, "saga lacks: static std::string KeyOf(const Recorded<E>&) for an event of WaitsFor");
+      return Route::Continue(recorded.stream.key());
+    }
+  }
+
+  template <class E>
+  static std::optional<Reject> Read(const Recorded<E>& recorded, Data& data) {
+    if constexpr (kStarts<E>) {
+      data = Definition::Start(recorded);
+    } else if constexpr (kAwaited<E> && internal::HasOnEvent<Definition, E>) {
+      return Definition::OnEvent(data, recorded);
+    }
+    return std::nullopt;
   }
 
   static std::vector<SagaStep> Steps(const Message& data) { return Definition::Steps(static_cast<const Data&>(data)); }

@@ -1,6 +1,8 @@
 #ifndef DAYBOOK_PROCESS_SAGA_STEP_H_
 #define DAYBOOK_PROCESS_SAGA_STEP_H_
 
+#include <google/protobuf/message.h>
+
 #include <functional>
 #include <optional>
 #include <string>
@@ -25,6 +27,9 @@ struct StepCall {
   std::string to;
   std::function<void(std::string_view to, std::string_view key, Reaction& out)> make;
 };
+struct StepWait {
+  std::function<bool(const google::protobuf::Message& event)> matches;
+};
 
 }  // namespace internal
 
@@ -34,9 +39,9 @@ struct StepCall {
 //
 // Thread safety: a value type.
 struct SagaStep {
-  // Both types are opaque. Create their values with Send and Call.
+  // Both types are opaque. Create their values with Send, Call and WaitFor.
   using Command = internal::StepCommand;
-  using Action = std::variant<Command, internal::StepCall>;
+  using Action = std::variant<Command, internal::StepCall, internal::StepWait>;
 
   // Sends a command to the aggregate with this key. The action fails if the aggregate rejects it.
   template <Aggregate A, class C>
@@ -57,11 +62,25 @@ struct SagaStep {
         }};
   }
 
+  // Waits for one of these events, which the saga lists in WaitsFor. The event may arrive before the saga reaches the
+  // step. With `matches`, it waits for an event for which that function returns true.
+  template <class... Events, class Matches>
+  static Action WaitFor(Matches matches) {
+    static_assert(sizeof...(Events) > 0, "name the events to wait for, as in WaitFor<v1::Paid>()");
+    return internal::StepWait{[matches = std::move(matches)](const google::protobuf::Message& event) {
+      return ((event.GetDescriptor() == Events::descriptor() && matches(static_cast<const Events&>(event))) || ...);
+    }};
+  }
+  template <class... Events>
+  static Action WaitFor() {
+    return WaitFor<Events...>([](const google::protobuf::Message&) { return true; });
+  }
+
   std::string name;  // unique within the saga; stored, so never change it
   Action action;
   std::optional<Action> undo = std::nullopt;
-  // The time for all attempts of a call, after which the saga fails with STEP_TIMED_OUT. A call without an undo is then
-  // abandoned. A call with an undo is retried until its outcome is known. Commands cannot have a timeout.
+  // The time for a wait, or for all attempts of a call, after which the saga fails with STEP_TIMED_OUT. A call without
+  // an undo is then abandoned. One with an undo is retried until its outcome is known. Commands cannot have a timeout.
   absl::Duration timeout = absl::InfiniteDuration();
 };
 

@@ -132,6 +132,12 @@ bool ConcernsNone(const ProcessState& process, const ProcessInput& input) {
   return type != nullptr && codec::internal::IsErasing(*type);
 }
 
+bool HasTakenErasure(const ProcessState& process, std::string_view stream, std::uint64_t revision) {
+  return std::any_of(process.erasures().begin(), process.erasures().end(), [&](const v1::ProcessErasure& taken) {
+    return taken.stream() == stream && taken.revision() >= revision;
+  });
+}
+
 v1::ProcessAdvanced Ignored(const ProcessInput& input) {
   v1::ProcessAdvanced ignored;
   ignored.set_position(input.position());
@@ -254,6 +260,11 @@ void Evolve(ProcessState& process, const v1::ProcessAdvanced& event) {
     v1::SentCall& made = *process.add_calls();
     made = call;
     made.clear_payload();
+  }
+  if (event.has_erasure()) {
+    erase(*process.mutable_erasures(),
+          [&](const v1::ProcessErasure& taken) { return taken.stream() == event.erasure().stream(); });
+    *process.add_erasures() = event.erasure();
   }
   if (event.has_reached()) drop(event.reached());
   for (const v1::SetDeadline& gone : event.cancelled()) drop(gone);

@@ -29,6 +29,8 @@ std::string ReadContext(const v1::ProcessInput& input, EventContext& context);
 bool IsTaken(const v1::ProcessState& process, std::uint64_t position);
 // Whether the event goes to a process that was never started, or is an erasing event for one that has ended.
 bool ConcernsNone(const v1::ProcessState& process, const v1::ProcessInput& input);
+// Whether the process has taken the erasure of `stream` at this revision, or a later one.
+bool HasTakenErasure(const v1::ProcessState& process, std::string_view stream, std::uint64_t revision);
 v1::ProcessAdvanced Ignored(const v1::ProcessInput& input);
 
 // "" if the process may take the event: a start where none runs, anything else where one does.

@@ -21,10 +21,11 @@ struct CallDesk::State {
   struct Callee {
     CallOptions options;
     CallHandler handler;
-    std::size_t in_flight = 0;
+    StringMap<std::size_t> in_flight;  // by destination
   };
   struct Open {
     std::string to;
+    std::string destination;
     absl::Duration ends;
     AnswerHandler done;
   };
@@ -37,7 +38,8 @@ struct CallDesk::State {
       const auto found = open.find(id);
       if (found == open.end()) return;
       done = std::move(found->second.done);
-      --callees.find(found->second.to)->second.in_flight;
+      StringMap<std::size_t>& in_flight = callees.find(found->second.to)->second.in_flight;
+      if (--in_flight[found->second.destination] == 0) in_flight.erase(found->second.destination);
       open.erase(found);
       ++answering;
     }
@@ -60,7 +62,7 @@ CallDesk::~CallDesk() { Stop(); }
 void CallDesk::Add(std::string_view to, CallOptions options, CallHandler handler) {
   absl::MutexLock lock(&state_->mu);
   State::Callee& callee = state_->callees[std::string(to)];
-  callee.options = options;
+  callee.options = std::move(options);
   callee.handler = std::move(handler);
 }
 
@@ -69,30 +71,34 @@ bool CallDesk::Knows(std::string_view to) const {
   return state_->callees.contains(to);
 }
 
-bool CallDesk::HasRoom(std::string_view to) const {
+std::size_t CallDesk::RoomOf(std::string_view to, std::string_view destination) const {
   absl::MutexLock lock(&state_->mu);
   const auto callee = state_->callees.find(to);
-  return callee != state_->callees.end() && !state_->stopped &&
-         callee->second.in_flight < callee->second.options.in_flight_max;
+  if (callee == state_->callees.end() || state_->stopped) return 0;
+  const auto found = callee->second.in_flight.find(destination);
+  const std::size_t in_flight = found == callee->second.in_flight.end() ? 0 : found->second;
+  return callee->second.options.in_flight_max - std::min(in_flight, callee->second.options.in_flight_max);
 }
 
-std::optional<RetryPolicy> CallDesk::RetryPolicyOf(std::string_view to) const {
+CallOptions CallDesk::OptionsOf(std::string_view to) const {
   absl::MutexLock lock(&state_->mu);
   const auto callee = state_->callees.find(to);
-  return callee == state_->callees.end() ? std::nullopt : callee->second.options.retry;
+  return callee == state_->callees.end() ? CallOptions() : callee->second.options;
 }
 
-void CallDesk::Start(std::string_view to, OutsideCall call, absl::Duration now, AnswerHandler done) {
+void CallDesk::Start(std::string_view to, const std::string& destination, OutsideCall call, absl::Duration now,
+                     AnswerHandler done) {
   CallHandler handler;
   {
     absl::MutexLock lock(&state_->mu);
     const auto callee = state_->callees.find(to);
     if (state_->stopped || callee == state_->callees.end()) return;
-    ++callee->second.in_flight;
+    ++callee->second.in_flight[destination];
     handler = callee->second.handler;
     call.time_limit = callee->second.options.time_limit;
     state_->next_end = std::min(state_->next_end, now + call.time_limit);
-    state_->open.insert_or_assign(call.id, State::Open{std::string(to), now + call.time_limit, std::move(done)});
+    state_->open.insert_or_assign(call.id,
+                                  State::Open{std::string(to), destination, now + call.time_limit, std::move(done)});
   }
   const auto answer = [state = state_, id = call.id](absl::StatusOr<OutsideAnswer> given) {
     state->Answer(id, std::move(given));

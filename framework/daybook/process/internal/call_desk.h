@@ -1,8 +1,8 @@
 #ifndef DAYBOOK_PROCESS_INTERNAL_CALL_DESK_H_
 #define DAYBOOK_PROCESS_INTERNAL_CALL_DESK_H_
 
+#include <cstddef>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,12 +24,15 @@ class CallDesk {
   void Add(std::string_view to, CallOptions options, CallHandler handler);
 
   bool Knows(std::string_view to) const;
-  bool HasRoom(std::string_view to) const;
-  std::optional<RetryPolicy> RetryPolicyOf(std::string_view to) const;
+  // How many more calls may be in flight to this name and destination.
+  std::size_t RoomOf(std::string_view to, std::string_view destination) const;
+  // The defaults, if nobody carries out these calls.
+  CallOptions OptionsOf(std::string_view to) const;
 
   // Makes the call. `done` is called once: with the first answer, or with kDeadlineExceeded after the time limit; not
-  // after Stop. Precondition: HasRoom, and no call with this id is in flight.
-  void Start(std::string_view to, OutsideCall call, absl::Duration now, AnswerHandler done);
+  // after Stop. Precondition: there is room, and no call with this id is in flight.
+  void Start(std::string_view to, const std::string& destination, OutsideCall call, absl::Duration now,
+             AnswerHandler done);
 
   // Ends the calls whose time is over.
   void EndLate(absl::Duration now);

@@ -16,7 +16,7 @@ void FailureReport::NoteCall(const StreamId& process, const std::string& to, con
   if (absl::IsCancelled(error)) return;
   const bool is_refused = ReasonOf(error) == kCallRefused;
   ++(is_refused ? calls_refused_ : calls_failed_);
-  if (log_limit_.Take((is_refused ? "refused/" : "failed/") + to) > absl::ZeroDuration()) return;
+  if (IsLogLimited((is_refused ? "refused/" : "failed/") + to)) return;
   // A message that is addressed to the process instance may hold personal data.
   const std::string text =
       IsRetried(error, policy) ? std::string(error.message()) : absl::StatusCodeToString(error.code());
@@ -26,18 +26,25 @@ void FailureReport::NoteCall(const StreamId& process, const std::string& to, con
 
 void FailureReport::NoteMisroutedCommand(const StreamId& process, std::string_view category, const std::string& type) {
   ++commands_misrouted_;
-  if (log_limit_.Take("misrouted/" + type) > absl::ZeroDuration()) return;
+  if (IsLogLimited("misrouted/" + type)) return;
   Log(LogLevel::kError,
       "no aggregate accepts a command that a process manager has sent; check the category, and App::Add",
       {{"process", process.text()}, {"category", std::string(category)}, {"command", type}});
 }
 
+void FailureReport::NoteBadKey(const StreamId& process, const std::string& type) {
+  if (IsLogLimited("bad key/" + type)) return;
+  Log(LogLevel::kWarning,
+      "a process instance has sent a command to an empty or invalid key; validate the field that the key comes from",
+      {{"process", process.text()}, {"command", type}});
+}
+
 void FailureReport::NoteDeadline(std::string_view category, std::string_view key, std::string_view name) {
   if (name != kSagaStuck && !name.starts_with(kSagaRejected)) return;
-  if (log_limit_.Take(name) > absl::ZeroDuration()) return;
+  if (IsLogLimited(name)) return;
   const StreamId process(category, key);
   if (name == kSagaStuck) {
-    Log(LogLevel::kError, "a saga is stuck and keeps retrying; `daybook state` shows the cause",
+    Log(LogLevel::kError, "a saga is stuck and keeps retrying; `daybook sagas` shows the cause",
         {{"process", process.text()}});
   } else {
     Log(LogLevel::kError, "a saga failed, and the command from its OnFailure was rejected; check the aggregate's state",

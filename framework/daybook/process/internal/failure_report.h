@@ -27,8 +27,12 @@ class FailureReport {
                 const std::optional<RetryPolicy>& policy);
   // No aggregate of this service accepts a command that `process` has sent to `category`.
   void NoteMisroutedCommand(const StreamId& process, std::string_view category, const std::string& type);
+  // `process` has sent a command to a stream whose key is empty or invalid.
+  void NoteBadKey(const StreamId& process, const std::string& type);
   // Logs the problem, if a saga has set this deadline to report one.
   void NoteDeadline(std::string_view category, std::string_view key, std::string_view name);
+  // Returns whether too many lines on this subject were logged recently. Otherwise, it counts one more.
+  bool IsLogLimited(std::string_view subject) { return log_limit_.Take(subject) > absl::ZeroDuration(); }
 
   std::uint64_t calls_failed() const { return calls_failed_; }
   std::uint64_t calls_refused() const { return calls_refused_; }

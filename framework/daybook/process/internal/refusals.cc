@@ -3,10 +3,23 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/cord.h"
+#include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/strings.h"
 #include "daybook/process/internal/advance.h"
+#include "daybook/runtime/internal/aggregate_ops.h"
 
 namespace daybook::process::internal {
+
+std::string ResponseOf(const absl::Status& error) {
+  return std::string(error.GetPayload(ToAbsl(kResponsePayload)).value_or(absl::Cord()));
+}
+
+absl::Status WithoutResponse(absl::Status error) {
+  error.ErasePayload(ToAbsl(kResponsePayload));
+  return error;
+}
 
 bool IsTransient(const absl::Status& status) {
   switch (status.code()) {
@@ -36,6 +49,23 @@ v1::Refusal RefusalOf(const absl::Status& status) {
       Code::kFailedPrecondition, reason.empty() ? "NOT_CARRIED_OUT" : reason, std::string(status.message()), {}});
 }
 
+v1::Refusal BadKeyRefusal(std::string_view type) {
+  return RefusalOf(
+      Reject{Code::kInvalidArgument,
+             "BAD_STREAM_KEY",
+             absl::StrCat("The key for ", ToAbsl(type), " is empty or invalid. Check the field that it comes from."),
+             {}});
+}
+
+std::string DestinationOf(const CallOptions& options, const std::string& row_value) {
+  v1::TodoCall todo;
+  todo.ParseFromString(row_value);
+  std::string destination;
+  const absl::Status named = runtime::internal::GuardUserCode(
+      "destination_of", [&] { destination = options.destination_of(OutsideCallOf(todo.process_key(), todo.call())); });
+  return named.ok() ? destination : "";
+}
+
 OutsideCall OutsideCallOf(std::string_view process_key, const v1::SentCall& call) {
   const std::string id = UuidOf(call.id()).ToString();
   const std::string key = call.key().empty() ? id : UuidOf(call.key()).ToString();
@@ -50,8 +80,10 @@ v1::ProcessCallAnswer AnswerTo(const v1::SentCall& call, absl::StatusOr<OutsideA
     answer.set_answer(std::move(given->answer));
   } else {
     const std::string reason = ReasonOf(given.status());
-    *answer.mutable_failure() = RefusalOf(Reject{
-        Code::kFailedPrecondition, reason.empty() ? "NO_ANSWER" : reason, std::string(given.status().message()), {}});
+    const std::string response = ResponseOf(given.status());
+    const std::string message = absl::StrCat(given.status().message(), response.empty() ? "" : ": ", response);
+    *answer.mutable_failure() = RefusalOf(
+        Reject{Code::kFailedPrecondition, reason.empty() ? "NO_ANSWER" : reason, ReplaceInvalidUtf8(message), {}});
   }
   return answer;
 }

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_PROCESS_INTERNAL_REFUSALS_H_
 #define DAYBOOK_PROCESS_INTERNAL_REFUSALS_H_
 
+#include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
@@ -14,12 +15,23 @@ namespace daybook::process::internal {
 // The reason of CallRefusedError.
 inline constexpr std::string_view kCallRefused = "CALL_REFUSED";
 
+// The status payload of WithResponse.
+inline constexpr std::string_view kResponsePayload = "daybook/call-response";
+std::string ResponseOf(const absl::Status& error);
+// Returns an error that may be logged.
+absl::Status WithoutResponse(absl::Status error);
+
 // Whether a command that failed with this error must be retried, because it has no known outcome.
 bool IsTransient(const absl::Status& status);
 
 // Why a command was not carried out, as the process is told. Thread safety: free functions.
 v1::Refusal RefusalOf(const Reject& rejection);
 v1::Refusal RefusalOf(const absl::Status& status);
+// For a command whose stream has no valid key.
+v1::Refusal BadKeyRefusal(std::string_view type);
+
+// Returns the destination of the call in a to-do row; "" if `destination_of` throws.
+std::string DestinationOf(const CallOptions& options, const std::string& row_value);
 
 // A stored call as its handler sees it, without the time limit.
 OutsideCall OutsideCallOf(std::string_view process_key, const v1::SentCall& call);

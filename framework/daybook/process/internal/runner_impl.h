@@ -10,10 +10,10 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/base/internal/backoff.h"
 #include "daybook/base/strings.h"
 #include "daybook/process/internal/agenda.h"
 #include "daybook/process/internal/call_desk.h"
+#include "daybook/process/internal/call_queue.h"
 #include "daybook/process/internal/clock_watch.h"
 #include "daybook/process/internal/failure_report.h"
 #include "daybook/process/internal/held_work.h"
@@ -33,24 +33,36 @@ struct ProcessRunner::Impl {
   // What a process does at one time: it takes something, sends a command, or makes a call. A command that cannot be
   // carried out does not keep a deadline from being reached.
   enum class Side { kTakes, kSends, kCalls };
-  static constexpr std::size_t kSides = 3;
+  static constexpr std::size_t kSidesWithTurns = 2;  // calls have queues instead
 
   struct Turn {
     TodoRow row;                 // what is being done, or will be tried again
     std::list<TodoRow> waiting;  // behind it
-    std::uint64_t held_id = 0;   // in Kind::held
-    int failures = 0;            // in a row
+    internal::HeldWork::Handle held;
+    std::uint32_t failures = 0;  // in a row
     bool is_logged = false;      // one of these failures
     bool is_busy = false;
-    bool is_cancelled = false;                          // a call that was cancelled while in flight
-    std::optional<daybook::internal::Backoff> backoff;  // of a call with a retry policy
   };
-  using Turns = StringMap<Turn>;  // by the process's key; calls by that of their row
+  using Turns = StringMap<Turn>;  // by the process's key
+
+  // The calls to one name.
+  struct Callee {
+    internal::CallQueue queue;
+    absl::Duration unhandled_since = absl::InfiniteDuration();  // when a call first found no handler
+    bool is_unhandled = false;                                  // that was long ago, so its calls fail
+    bool has_overflowed = false;
+  };
+  // A call that is in flight, or whose response is being stored.
+  struct BusyCall {
+    internal::QueuedCall call;
+    bool is_cancelled = false;
+  };
 
   struct Kind {
     std::string category;
     Calls calls = Calls::kNone;
     Take take;
+    CommandSender send;  // null: the router
     std::optional<projection::ReadModel> model;
     std::optional<Agenda> agenda;
     std::shared_ptr<internal::InlineSteps> inline_steps;  // null: they are off
@@ -59,12 +71,13 @@ struct ProcessRunner::Impl {
     internal::HeldWork held;
     // The runner's thread only.
     int begun = 0;  // as the agenda
-    std::array<Turns, kSides> turns;
+    std::array<Turns, kSidesWithTurns> turns;
     std::multimap<absl::Duration, std::pair<Side, std::string>> retries;
-    std::map<std::string, absl::Duration> unanswered;  // since when calls to this name wait for somebody to know it
-    StringMap<std::size_t> retried_calls;              // turns with a backoff, by the name that they call
+    std::map<std::string, Callee, std::less<>> callees;
+    StringMap<BusyCall> busy_calls;  // by the key of their row
     // Under mu.
     std::string last_error;
+    std::vector<std::string> unhandled;
   };
 
   // What something came to that others have done.
@@ -87,36 +100,55 @@ struct ProcessRunner::Impl {
   void BeginAnew(Kind& kind);
   void TakeResults() ABSL_LOCKS_EXCLUDED(mu);
   void TakeResult(Result result);
-  void OfferCalls(Kind& kind);
   // Gives what `next` has to its turns, as long as there is room.
   template <class Next>
   void OfferAll(Kind& kind, Side side, Next next);
   void Offer(Kind& kind, Side side, std::string name, TodoRow row);
   void Retry(Kind& kind);
-  static void SkipRequestedBackoffs(Kind& kind);
   // Behind the deadlines that wait, and before everything else.
   void QueueFirst(Turn& turn, TodoRow row);
   void TakeNext(Turn& turn);
-  static std::string ProcessOf(Side side, const std::string& name, const Turn& turn);
   // Does the turn's row, if it is still there.
   enum class Start { kDone, kLater, kGone };
   Start Begin(Kind& kind, Side side, const std::string& name, Turn& turn);
   Start Read(Kind& kind, Side side, const std::string& name, Turn& turn);
   void Continue(Kind& kind, Side side, Turns::iterator turn);
-  void Fail(Kind& kind, Side side, const std::string& name, Turn& turn, const absl::Status& status,
-            bool is_reported = false);
-  static void Forget(Kind& kind, const Turn& turn);
-  absl::Duration NextDelay(Kind& kind, Side side, Turn& turn, const absl::Status& status) const;
-  void GiveRow(Kind& kind, Side side, const std::string& name, Turn& turn);
-  void Give(Kind& kind, Side side, const std::string& name, Turn& turn, Input input);
+  void Fail(Kind& kind, Side side, const std::string& name, Turn& turn, const absl::Status& status);
+  absl::Duration DelayAfter(std::uint32_t failures) const;
+  void GiveRow(Kind& kind, const std::string& name, const Turn& turn);
+  // Passes the input to the process. The result has `side` and `name`.
+  void Give(Kind& kind, Side side, const std::string& name, const std::string& process_key, std::string_view row,
+            Input input);
   void SendCommand(Kind& kind, const std::string& name, const Turn& turn);
-  void MakeCall(Kind& kind, const std::string& name, Turn& turn);
-  void NoteUnanswered(Kind& kind, const std::string& to) const;
   bool IsFull() const ABSL_LOCKS_EXCLUDED(mu);
   // Counts a command that is in flight until its Finish, and sees to it that not too many go together.
   void Launch() ABSL_LOCKS_EXCLUDED(mu);
 
+  // The thread's, in runner_calls.cc.
+  static void ForgetCalls(Kind& kind);
+  static void CancelCalls(Kind& kind);
+  void OfferCalls(Kind& kind);
+  // Returns false while the calls wait for a handler.
+  bool CheckHandler(Kind& kind, const std::string& to, Callee& callee) ABSL_LOCKS_EXCLUDED(mu);
+  static absl::Status NoHandlerError(const Kind& kind, const std::string& to);
+  void QueueCalls(Kind& kind, const std::string& to, Callee& callee);
+  void BeginCall(Kind& kind, const std::string& to, internal::QueuedCall call);
+  bool IsWithheld(const StreamId& process, std::string_view call_id) const ABSL_LOCKS_EXCLUDED(withholding_mu);
+  void MakeCall(Kind& kind, const std::string& row, const std::string& destination, v1::TodoCall todo);
+  void TakeCallResult(Result result);
+
+  // The thread's, in process_status.cc.
+  // Completes `failure` from the row with this key and from the status, and shows it to operators.
+  void Hold(Kind& kind, internal::HeldWork::Handle& handle, std::string_view row, ProcessFailure failure,
+            const absl::Status& status) ABSL_LOCKS_EXCLUDED(mu);
+  Timestamp RecordedAt(std::string_view row) const;
+  static bool IsWorthLogging(const absl::Status& status);
+  static void LogFailure(const Kind& kind, const std::string& process_key, const absl::Status& status);
+  static void SkipRequestedBackoffs(Kind& kind);
+
   // From any thread.
+  Kind* Find(std::string_view category) const;
+  Timestamp StuckBefore() const;
   void Return(Result result) ABSL_LOCKS_EXCLUDED(mu);
   void Finish(Result result) ABSL_LOCKS_EXCLUDED(mu);
   ProcessStatus StatusOf(const Kind& kind) const ABSL_LOCKS_EXCLUDED(mu);
@@ -134,7 +166,11 @@ struct ProcessRunner::Impl {
   std::optional<runtime::CommandBatch> batch;
   std::size_t batched = 0;
   std::size_t waiting_bytes = 0;
+  std::size_t first_kind = 0;
   bool is_ending = false;  // nothing new begins
+
+  mutable absl::Mutex withholding_mu;
+  Withholding withholding ABSL_GUARDED_BY(withholding_mu);
 
   mutable absl::Mutex mu;
   std::vector<Result> results ABSL_GUARDED_BY(mu);

@@ -122,9 +122,7 @@ void Advance(const Recorded<v1::ProcessAdvanced>& recorded, bool lists_inputs, V
     v1::TodoCall todo;
     todo.set_process_key(std::string(key));
     *todo.mutable_call() = event.calls(i);
-    const std::string row =
-        absl::StrCat(CallsTo(event.calls(i).to()), Number(place), Number(static_cast<std::uint64_t>(i)));
-    PutById(row, event.calls(i).id(), todo, out);
+    PutById(CallRow(event.calls(i).to(), {place, static_cast<std::uint64_t>(i)}), event.calls(i).id(), todo, out);
   }
   if (event.has_reached()) out.Delete(DeadlineRow(event.reached().due_us(), key, event.reached().name()));
   for (const v1::SetDeadline& gone : event.cancelled()) out.Delete(DeadlineRow(gone.due_us(), key, gone.name()));
@@ -161,6 +159,14 @@ std::string_view ReadProcessKey(std::string_view value) {
 LogPlace ReadPlace(std::string_view key) {
   const std::size_t from_end = key.starts_with(kInputs) ? 8 : 16;  // commands and calls have their number behind it
   return Unpack(ReadBigEndian64(key.data() + key.size() - from_end));
+}
+
+CallNumber ReadCallNumber(std::string_view key) {
+  return {Pack(ReadPlace(key)), ReadBigEndian64(key.data() + key.size() - 8)};
+}
+
+std::string CallRow(std::string_view to, CallNumber number) {
+  return absl::StrCat(CallsTo(to), Number(number.first), Number(number.second));
 }
 
 DeadlineKey ReadDeadlineKey(std::string_view key) {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "daybook/core/log_place.h"
 #include "daybook/core/process_manager.h"
@@ -93,6 +94,10 @@ std::string DeadlinesFrom(std::int64_t due_us);
 std::string_view ReadProcessKey(std::string_view value);
 // Of the event that the row of an event, a command or a call comes from.
 LogPlace ReadPlace(std::string_view key);
+// Tells the calls to one name apart: the packed place of their event, and their index in it.
+using CallNumber = std::pair<std::uint64_t, std::uint64_t>;
+CallNumber ReadCallNumber(std::string_view key);
+std::string CallRow(std::string_view to, CallNumber number);
 struct DeadlineKey {
   std::int64_t due_us = 0;
   std::string process_key;

@@ -169,7 +169,7 @@ TEST_F(CallTest, ARetryPolicyBacksOffAndStoresOnlyTheDefiniteResult) {
     }));
     return clock_.Monotonic() - start;
   };
-  EXPECT_GE(delay_after(WithRetryAfter(absl::UnavailableError("busy"), absl::Seconds(50))), absl::Seconds(50));
+  EXPECT_GE(delay_after(WithRetryAfter(absl::UnavailableError("busy"), absl::Seconds(90))), absl::Seconds(90));
   for (const int seconds : {1, 2, 4, 8, 16}) EXPECT_GE(delay_after(absl::NotFoundError("?")), absl::Seconds(seconds));
   EXPECT_EQ(bureau_.key(6), bureau_.key(0));
   EXPECT_EQ(bank.Process("ada").revision, Revision(1));
@@ -193,23 +193,91 @@ TEST_F(CallTest, ACallThatIsCancelledInFlightIsNotRetried) {
   EXPECT_EQ(bank.Status().held, 0u);
 }
 
-TEST_F(CallTest, CallsBeyondTheRetryLimitWaitOnDisk) {
+TEST_F(CallTest, FailingCallsDelayNoNewCall) {
   constexpr std::uint64_t kCalls = 1100;
   std::atomic<bool> is_down = true;
   Bank bank(*events_, *models_, clock_);
-  for (std::uint64_t i = 0; i < kCalls; ++i) bank.Do(std::to_string(i), Open());
-  ASSERT_TRUE(Eventually([&] { return bank.Status().calls == kCalls; }));
   bank.processes().AnswerCalls<StringValue, Int64Value>(
       "bureau", {.time_limit = absl::InfiniteDuration(), .retry = RetryPolicy()},
-      [&](const OutsideCall&, const StringValue&, Bureau::Done done) {
-        return is_down ? done(absl::UnavailableError("down")) : done(Int64Value());
+      [&](const OutsideCall& call, const StringValue&, Bureau::Done done) {
+        Int64Value worth;
+        worth.set_value(7);
+        return is_down && call.process_key != "ada" ? done(absl::NotFoundError("gone")) : done(worth);
       });
-  ASSERT_TRUE(Eventually([&] { return bank.Status().held >= 1024; }));
-  EXPECT_LT(bank.Status().calls_failed, kCalls);
+  for (std::uint64_t i = 0; i < kCalls; ++i) bank.Do(std::to_string(i), Open());
+  ASSERT_TRUE(Eventually([&] { return bank.Status().calls_failing["bureau"] == kCalls; }));
+  bank.Do("ada", Open());
+  EXPECT_TRUE(Eventually([&] { return bank.Balance("ada") == 7; }));
   is_down = false;
+  EXPECT_EQ(bank.processes().RetryAllNow("worth"), kCalls);
+  EXPECT_TRUE(Eventually([&] { return IsDone(bank) && bank.Status().held == 0; }));
+}
+
+TEST_F(CallTest, AHangingDestinationDelaysNoOther) {
+  Bank bank(*events_, *models_, clock_);
+  const auto initial = [](const OutsideCall& call) { return call.process_key.substr(0, 1); };
+  bureau_.AnswerThe(bank.processes(), {.in_flight_max = 2, .destination_of = initial});
+  for (const char* const key : {"a1", "a2", "a3", "a4", "b1"}) bank.Do(key, Open());
+  ASSERT_TRUE(Eventually([&] { return bureau_.asked() == 3; }));
+  EXPECT_EQ((std::set{bureau_.about(0), bureau_.about(1), bureau_.about(2)}),
+            (std::set<std::string>{"a1", "a2", "b1"}));
+}
+
+TEST_F(CallTest, CallsWithoutAHandlerAreReportedAsFailing) {
+  Bank bank(*events_, *models_, clock_);
+  bank.Do("ada", Open());
+  ASSERT_TRUE(Eventually([&] {
+    clock_.Advance(absl::Seconds(10));
+    return !bank.Status().calls_unhandled.empty();
+  }));
+  ASSERT_TRUE(Eventually([&] { return bank.Status().held == 1; }));
+  EXPECT_NE(bank.processes().Failures("worth").at("ada").find("no handler for calls to 'bureau'"), std::string::npos);
+  bureau_.AnswerThe(bank.processes());
+  EXPECT_TRUE(Eventually([&] {
+    clock_.Advance(absl::Milliseconds(100));
+    return bureau_.asked() >= 1 && bank.Status().calls_unhandled.empty();
+  }));
+}
+
+TEST_F(CallTest, ACallThatKeepsFailingIsStuckEvenAfterARestart) {
+  const CallOptions options = {.time_limit = absl::InfiniteDuration(), .retry = RetryPolicy()};
+  const absl::Status gone = WithResponse(absl::NotFoundError("status 404"), "no such card");
+  {
+    Bank bank(*events_, *models_, clock_);
+    bureau_.AnswerThe(bank.processes(), options);
+    bank.Do("ada", Open());
+    ASSERT_TRUE(Eventually([&] { return bureau_.asked() == 1; }));
+    bureau_.Answer(0, gone);
+    ASSERT_TRUE(Eventually([&] { return bank.Status().held == 1; }));
+    EXPECT_EQ(bank.Status().sagas_stuck, 0u);
+  }
+  clock_.Advance(absl::Hours(1));
+  Bank bank(*events_, *models_, clock_);
+  bureau_.AnswerThe(bank.processes(), options);
+  ASSERT_TRUE(Eventually([&] { return bureau_.asked() == 2; }));
+  bureau_.Answer(1, WithRetryAfter(gone, absl::Hours(1)));
+  ASSERT_TRUE(Eventually([&] { return bank.Status().sagas_stuck == 1; }));
+  EXPECT_EQ(bank.processes().FailuresFrom("worth", "", 1).at(0).response, "no such card");
+  EXPECT_TRUE(bank.processes().RetryNow(StreamId("worth", "ada")));
+  ASSERT_TRUE(Eventually([&] { return bureau_.asked() == 3; }));
+  EXPECT_EQ(bank.Status().sagas_stuck, 1u);  // also during the retry
+  bureau_.Answer(2, 7);
+  EXPECT_TRUE(Eventually([&] { return bank.Status().sagas_stuck == 0; }));
+}
+
+TEST_F(CallTest, AWithheldCallIsMadeLater) {
+  std::atomic<bool> is_withheld = true;
+  Bank bank(*events_, *models_, clock_);
+  bank.processes().WithholdCalls(
+      [&](const StreamId& process, std::string_view) { return is_withheld && process.key() == "ada"; });
+  bureau_.AnswerThe(bank.processes(), {.time_limit = absl::InfiniteDuration()});
+  for (const char* const key : {"ada", "bob"}) bank.Do(key, Open());
+  ASSERT_TRUE(Eventually([&] { return bureau_.asked() == 1; }));
+  EXPECT_EQ(bureau_.about(0), "bob");
+  is_withheld = false;
   EXPECT_TRUE(Eventually([&] {
     clock_.Advance(absl::Seconds(1));
-    return IsDone(bank) && bank.Status().held == 0;
+    return bureau_.asked() == 2;
   }));
 }
 

@@ -36,7 +36,7 @@ namespace daybook::app {
 struct Partner {
   std::string name;                            // the prefix of its settings, for error messages
   std::string url;                             // http or https; may have a path and a query
-  std::string token_file = {};                 // read at startup; "" = no Authorization header
+  std::string token_file = {};                 // read for each attempt; "" = no Authorization header
   absl::Duration timeout = absl::Seconds(10);  // for each attempt
 };
 
@@ -71,6 +71,7 @@ std::unique_ptr<Extension> NewJsonCalls(JsonEndpoint endpoint);
 //
 // A 2xx response is parsed as a Response, ignoring unknown fields. Its body is ignored if Response has no fields. A
 // status in `options.refusals` fails the call with CALL_REFUSED. Anything else is retried, respecting Retry-After.
+// The start of the body is attached to the error (process::WithResponse).
 //
 // `partner` is called at startup, which fails if the URL, the token file or an option is invalid.
 template <class Request, class Response>

@@ -1,12 +1,16 @@
 #include "daybook/base/secret_file.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <string_view>
+#include <system_error>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "daybook/base/internal/text_file.h"
+#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
@@ -30,6 +34,27 @@ absl::StatusOr<std::string> ReadSecretFile(const std::string& path) {
     return std::string(secret);
   }
   return absl::InvalidArgumentError(absl::StrCat(path, ": is empty; put the secret on its first line"));
+}
+
+static bool CanBeReadAgain(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::is_regular_file(path, error);
+}
+
+RenewedSecret::RenewedSecret(const std::string& path, std::string secret, std::string setting)
+    : path_(CanBeReadAgain(path) ? path : ""), setting_(std::move(setting)), secret_(std::move(secret)) {}
+
+std::string RenewedSecret::Get() {
+  const absl::MutexLock lock(&mu_);
+  if (path_.empty()) return secret_;
+  const absl::StatusOr<std::string> read = ReadSecretFile(path_);
+  if (read.ok()) secret_ = *read;
+  if (!read.ok() && !is_stale_) {
+    Log(LogLevel::kWarning, "cannot read " + setting_ + " again, so the last token is sent",
+        {{"error", std::string(read.status().message())}});
+  }
+  is_stale_ = !read.ok();
+  return secret_;
 }
 
 }  // namespace daybook

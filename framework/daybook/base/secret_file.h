@@ -3,7 +3,9 @@
 
 #include <string>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
 
 namespace daybook {
 
@@ -16,6 +18,27 @@ namespace daybook {
 // Errors name the file, and never contain the secret: kNotFound or kPermissionDenied if the file cannot be read;
 // kInvalidArgument if it holds no secret, or the secret contains a control character.
 absl::StatusOr<std::string> ReadSecretFile(const std::string& path);
+
+// A secret whose file another program renews, as Kubernetes does with a mounted secret.
+//
+// Thread safety: Get from any thread.
+class RenewedSecret {
+ public:
+  // `secret` is what was read from `path` at startup. `setting` names the file in the log.
+  RenewedSecret(const std::string& path, std::string secret, std::string setting);
+
+  // Returns the secret that is in the file now. If the file cannot be read, it logs that once, and returns the last
+  // secret. A pipe is not read again.
+  std::string Get() ABSL_LOCKS_EXCLUDED(mu_);
+
+ private:
+  const std::string path_;  // "" if it cannot be read again
+  const std::string setting_;
+
+  absl::Mutex mu_;
+  std::string secret_ ABSL_GUARDED_BY(mu_);
+  bool is_stale_ ABSL_GUARDED_BY(mu_) = false;
+};
 
 }  // namespace daybook
 

@@ -103,7 +103,6 @@ class PartnerServer {
   }
 
   void Handle(const http::Request& request, http::Responder responder) {
-    EXPECT_EQ(request.Header("Authorization"), "Bearer sesame");
     v1::Order order;
     std::vector<daybook::Violation> violations;
     EXPECT_TRUE(app::ReadJson(request.body(), order, violations));
@@ -114,11 +113,12 @@ class PartnerServer {
     Mode mode = modes_[operation];
     if (mode == Mode::kErratic) mode = random_() % 2 == 0 ? Mode::kWorks : static_cast<Mode>(random_() % 6);
     if (mode == Mode::kDown) return responder.Send(Json(503, "{}"));
-    if (mode == Mode::kUnauthorized) return responder.Send(Json(401, "{}"));
+    if (mode == Mode::kUnauthorized || request.Header("Authorization") != "Bearer sesame")
+      return responder.Send(Json(401, "{}"));
     const auto card = office_.Execute(operation, std::string(request.Header("Idempotency-Key").value_or("")), order,
                                       mode == Mode::kRefuses ? BackOffice::Mood::kRefuses : BackOffice::Mood::kAccepts);
     if (mode == Mode::kSlow) return unanswered_.push_back(std::move(responder));
-    if (!card) return responder.Send(Json(422, "{}"));
+    if (!card) return responder.Send(Json(422, R"({"error":"over the limit"})"));
     if (mode == Mode::kIncomplete) return responder.Send(Json(200, R"({"error":"busy"})"));
     responder.Send(Json(201, mode == Mode::kGarbled ? "<html>" : R"({"extra":1,"id":")" + card->id() + "\"}"));
   }
@@ -224,14 +224,35 @@ TEST_F(SagaServiceTest, ARefusedUndoIsReportedAndRetried) {
   CreateAndEnable("7");
   EXPECT_TRUE(Reaches("account/7", R"("status":"STATUS_DISABLED","reason":"CALL_REFUSED")"));
   EXPECT_TRUE(Reaches("provisioning/7", "the undo of 'ledger' was refused"));
+  EXPECT_TRUE(Reaches("provisioning/7", "over the limit"));
   EXPECT_TRUE(Shows("/metrics", R"(process_sagas_stuck{process="provisioning"} 1)"));
   partner_.Set("close ledger", Mode::kWorks);
   EXPECT_TRUE(Reaches("provisioning/7", "PHASE_COMPENSATED"));
   EXPECT_TRUE(Shows("/metrics", R"(process_sagas_stuck{process="provisioning"} 0)"));
   service_.reset();
   EXPECT_THAT(::testing::internal::GetCapturedStderr(),
-              ::testing::AllOf(HasSubstr("an external call was refused"), HasSubstr("a saga is stuck")));
+              ::testing::AllOf(HasSubstr("an external call was refused"), HasSubstr("a saga is stuck"),
+                               ::testing::Not(HasSubstr("over the limit"))));
   EXPECT_THAT(partner_.office().effects, ElementsAre("open ledger", "close ledger"));
+}
+
+TEST_F(SagaServiceTest, AReplacedTokenIsUsed) {
+  std::ofstream(directory_.path() + "/token") << "expired\n";
+  ASSERT_EQ(Restart(), absl::OkStatus());
+  CreateAndEnable("7");
+  ASSERT_TRUE(partner_.AwaitRequests("open ledger", 1));
+  std::ofstream(directory_.path() + "/token") << "sesame\n";
+  EXPECT_TRUE(Reaches("provisioning/7", "PHASE_COMPLETED"));
+}
+
+struct Keyless : Provisioning {
+  static std::vector<SagaStep> Steps(const Data&) { return {{"seat", SagaStep::Send<Plan>("", v1::TakeSeat())}}; }
+};
+
+TEST_F(SagaServiceTest, ACommandToAnEmptyKeyIsRejectedAsSuch) {
+  service_ = MakeAccounts<Keyless>().Start(settings_).value();
+  CreateAndEnable("7");
+  EXPECT_TRUE(Reaches("account/7", R"("reason":"BAD_STREAM_KEY")"));
 }
 
 struct Misreported : Provisioning {

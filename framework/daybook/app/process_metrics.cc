@@ -22,18 +22,18 @@ namespace {
 // again begins the next scrape.
 class Counts {
  public:
-  using Field = std::uint64_t ProcessStatus::*;
+  using Field = std::function<std::uint64_t(const ProcessStatus&)>;
 
   explicit Counts(std::function<std::vector<ProcessStatus>()> count) : count_(std::move(count)) {}
 
-  double Of(const std::string& process, std::string_view figure, Field field) ABSL_LOCKS_EXCLUDED(mu_) {
+  double Of(const std::string& process, std::string_view figure, const Field& field) ABSL_LOCKS_EXCLUDED(mu_) {
     absl::MutexLock lock(&mu_);
     if (all_.empty() || !shown_.emplace(process, figure).second) {
       all_ = count_();
       shown_ = {{process, std::string(figure)}};
     }
     for (const ProcessStatus& one : all_) {
-      if (one.name == process) return static_cast<double>(one.*field);
+      if (one.name == process) return static_cast<double>(field(one));
     }
     return 0;
   }
@@ -44,6 +44,12 @@ class Counts {
   std::vector<ProcessStatus> all_ ABSL_GUARDED_BY(mu_);
   std::set<std::pair<std::string, std::string>> shown_ ABSL_GUARDED_BY(mu_);
 };
+
+std::uint64_t FailingCallsOf(const ProcessStatus& status) {
+  std::uint64_t calls = 0;
+  for (const auto& [name, count] : status.calls_failing) calls += count;
+  return calls;
+}
 
 }  // namespace
 
@@ -56,7 +62,7 @@ void ExposeProcesses(const std::vector<std::string>& names, std::function<std::v
                      observe::Metrics& metrics) {
   const auto counts = std::make_shared<Counts>(std::move(count));
   for (const std::string& process : names) {
-    const auto add = [&](std::string_view name, std::string_view help, Counts::Field field) {
+    const auto add = [&](std::string_view name, std::string_view help, const Counts::Field& field) {
       metrics.AddCallback(name, help, {{"process", process}},
                           [counts, process, name, field] { return counts->Of(process, name, field); });
     };
@@ -69,8 +75,12 @@ void ExposeProcesses(const std::vector<std::string>& names, std::function<std::v
         &ProcessStatus::calls);
     add("process_calls_failed_total", "Attempts at external calls that got no definite response",
         &ProcessStatus::calls_failed);
+    add("process_calls_failing", "External calls whose last attempt has failed, and that are being retried",
+        &FailingCallsOf);
+    add("process_calls_unhandled", "Names that process instances call, but that have no handler",
+        [](const ProcessStatus& status) { return status.calls_unhandled.size(); });
     add("process_calls_refused_total", "External calls that the other service refused", &ProcessStatus::calls_refused);
-    add("process_sagas_stuck", "Sagas that cannot continue, for example because an undo is refused",
+    add("process_sagas_stuck", "Process instances that cannot continue, or whose work keeps failing",
         &ProcessStatus::sagas_stuck);
     add("process_deadlines", "Deadlines that are set", &ProcessStatus::deadlines);
     add("process_events_not_taken",

@@ -30,6 +30,7 @@ add_library(daybook_tool_parts STATIC
   backup_history.cc backup_history.h promote_command.cc promote_command.h source_check.cc source_check.h
   resync_command.cc resync_command.h current_events.cc current_events.h erasures_command.cc erasures_command.h
   console_command.cc console_command.h build_environment.cc build_environment.h
+  sagas_command.cc sagas_command.h terminal_text.cc terminal_text.h
   prune_missing_command.cc prune_missing_command.h state_command.cc state_command.h stored_models.cc stored_models.h
   subcommand.cc subcommand.h template_files.h text_table.cc text_table.h verify_command.cc verify_command.h)
 target_link_libraries(daybook_tool_parts PUBLIC daybook::base daybook::http daybook::proto daybook::rocks

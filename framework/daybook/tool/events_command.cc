@@ -21,6 +21,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/event_codec.h"
+#include "daybook/codec/message_codec.h"
 #include "daybook/codec/schema_compatibility.h"
 #include "daybook/console/internal/source.h"
 #include "daybook/tool/admin_client.h"
@@ -31,6 +32,7 @@
 #include "daybook/tool/event_selection.h"
 #include "daybook/tool/message_reader.h"
 #include "daybook/tool/progress.h"
+#include "daybook/tool/terminal_text.h"
 
 namespace daybook::tool {
 
@@ -54,7 +56,7 @@ of a stopped one, or a backup.
   --first=NUMBER     only the oldest ones, at most this many
   --last=NUMBER      only the newest ones, at most this many
   --follow           then show new events as the service stores them, until it is interrupted (Ctrl-C)
-  --stored           show old events as they were stored, instead of as today's types
+  --stored           show old events as they were stored, instead of as today's types, and process states as base64
   --schemas=PATH     for a directory without schemas.binpb: that file from another one
   --json             one JSON object per line, with everything that is stored about the event
 )";
@@ -128,15 +130,19 @@ struct EventPrinter {
       if (!is_wanted(selected.event.type) && !is_wanted(one.type) && std::ranges::none_of(one.candidates, is_wanted)) {
         continue;
       }
-      const boost::json::value message = messages.ToJson(one.type, one.data);
-      lines +=
-          is_json ? boost::json::serialize(JsonOf(selected, one, message)) : TextOf(selected, one, message, several);
+      boost::json::value message = messages.ToJson(one.type, one.data);
+      if (one.type == codec::TypeName<v1::ProcessAdvanced>() && message.is_object()) {
+        console::internal::DecodeStep(schemas, selected.event, message.as_object());
+      }
+      lines += TerminalText(is_json ? boost::json::serialize(JsonOf(selected, one, message))
+                                    : TextOf(selected, one, message, several));
       lines += '\n';
     }
     return lines;
   }
 
   MessageReader& messages;
+  console::internal::Source schemas;
   CurrentEvents current;
   std::string type;
   bool is_json = false;
@@ -193,6 +199,16 @@ absl::StatusOr<std::unique_ptr<MessageReader>> MessagesOf(const DataSource& sour
   return reader;
 }
 
+// Returns what decodes the messages within the events of process instances.
+console::internal::Source SchemasOf(MessageReader& messages, const Arguments& call) {
+  console::internal::Source schemas;
+  schemas.program = messages.program();
+  schemas.decode = [&messages, is_stored = call.Has("stored")](std::string_view type, std::string_view bytes) {
+    return is_stored ? boost::json::value() : messages.ToJson(type, bytes);
+  };
+  return schemas;
+}
+
 absl::Status RunEvents(const std::vector<std::string>& arguments, std::ostream& out) {
   DAYBOOK_ASSIGN_OR_RETURN(const Arguments call, Arguments::Parse("events", arguments,
                                                                   {"stream=", "type=", "from=", "to=", "first=",
@@ -212,8 +228,11 @@ absl::Status RunEvents(const std::vector<std::string>& arguments, std::ostream& 
   DAYBOOK_ASSIGN_OR_RETURN(const auto messages, MessagesOf(*source, call));
   const std::string address = IsAdminAddress(call.words()[0]) ? call.words()[0] : "";
   EventPrinter printer = {*messages,
+                          SchemasOf(*messages, call),
                           CurrentEvents(call.Has("stored") ? v1::SchemaVersion() : messages->program(), address),
-                          selection.type, call.Has("json"), logs.size() > 1};
+                          selection.type,
+                          call.Has("json"),
+                          logs.size() > 1};
   selection.old_types = printer.current.OldTypesOf(selection.type);
   if (selection.old_types.empty()) selection.last = amount.last.value_or(0);  // an old event may not match after all
   std::uint64_t found = 0;

@@ -12,6 +12,7 @@
 
 DAYBOOK_FLAG(std::string, fault_file, "Test", "", "the audit fails while this file exists");
 DAYBOOK_FLAG(bool, upgraded, "Test", false, "adds audit.v2, and the program's own page at /");
+DAYBOOK_FLAG(bool, payee_down, "Test", false, "fails the calls to payees, and leaves their retries to the process");
 
 namespace {
 
@@ -41,11 +42,20 @@ struct OwnPage final : daybook::app::Extension {
   }
 };
 
+struct PayeeDown final : daybook::app::Extension {
+  absl::Status Start(daybook::app::Engine& engine, daybook::app::Host& /*host*/) override {
+    if (!daybook::FlagValue(FLAGS_payee_down)) return absl::OkStatus();
+    engine.processes().CarryOut("payee", {},
+                                [](const auto&, auto done) { done(absl::UnavailableError("it is down")); });
+    return absl::OkStatus();
+  }
+};
+
 }  // namespace
 
 int main(int argc, char** argv) {
   daybook::App app = transfers::MakeService();
-  app.Project<Audit<1>, transfers::Account>();
+  app.Project<Audit<1>, transfers::Account>().With(std::make_unique<PayeeDown>());
   // Declarations come before the settings are parsed.
   if (std::count(argv, argv + argc, std::string_view("--upgraded")) > 0) {
     app.Project<Audit<2>, transfers::Account>().Replaces<Audit<1>>().With(std::make_unique<OwnPage>());

@@ -98,12 +98,47 @@ class BrowserTest(ConsoleCase):
         self.see(stream, "the undo of 'card' was refused", '"card_id": "card-1"')
         self.partner.faults = Faults()
         self.act("Retry now")
-        self.see("Nothing is waiting for a retry", "compensated")
+        self.see("Nothing is waiting for a retry", "No instance is running")
         self.assertEqual([record.cards for record in self.partner.records().values()], [[]])
         self.service.wait_line(f'"origin":"{self.url[:-1]}"')
         self.open(f"#/stream?name={stream.replace('provisioning', 'account')}&at=1")
         self.see(MARKUP)
         self.assertEqual(self.browser.evaluate("document.images.length"), 0)
+
+    def test_a_failing_step_is_named_and_marked_as_done(self):
+        self.start_accounts()
+        self.fail_calls("/cards/issue", 404, MARKUP)
+        stream = self.enable_account()
+        self.open()
+        self.see('1 call to "issue card" is failing')
+        self.press("provisioning")
+        self.see("step card", "attempt", MARKUP)
+        self.press("Mark done")
+        for name, text in (("note", MARKUP), ("response_type", "accounts.v1.Card"), ("response", '{"id": "c-9"}')):
+            self.browser.evaluate(f"document.querySelector('dialog [name={name}]').focus()")
+            self.browser.call("Input.insertText", text=text)
+        self.press("Mark done", "dialog")
+        self.see("No instance is running")
+        self.open(f"#/stream?name={stream}&at=2999-01-01")
+        self.see("ledger: done", "card: marked as done by an operator", MARKUP, "completed", '"card_id": "c-9"')
+        self.assertEqual(self.browser.evaluate("document.images.length"), 0)
+
+    def test_overview_names_a_call_that_a_process_retries_itself(self):
+        self.start_transfers("--payee_down")
+        key = self.prepare()
+        self.open()
+        self.see('1 call to "payee" is failing')
+        self.press("See the cause")
+        self.see(key, "retrying")
+        self.press(f"clearing/{key}")
+        self.see('the call "payee" failed')
+
+    def test_a_key_with_a_trailing_space_is_opened(self):
+        self.start_transfers()
+        self.send("PUT /accounts/gamma.USD%20", {"net_debit_cap": "1", "endpoint": "127.0.0.1:1"})
+        self.open("#/streams")
+        self.press("account/gamma.USD ")
+        self.see("Changes in revision 1")
 
     def test_a_parked_event_is_repaired(self):
         self.start_transfers()

@@ -127,6 +127,20 @@ class ConsoleCase(unittest.TestCase):
         return self.client.call("POST", "/accounts",
                                 {"client_id": "c1", "holder": MARKUP, "email": f"{uuid.uuid4()}@example.org"})
 
+    def enable_account(self) -> str:
+        """Returns the stream of its saga."""
+        account = self.client.wait_while(self.create_account(), status="STATUS_CREATED")
+        self.client.call("POST", f"/accounts/{account['id']}:enable")
+        self.until(lambda: self.get("/console/processes", name="provisioning", key=account["id"])["instances"])
+        return f"provisioning/{account['id']}"
+
+    def fail_calls(self, path: str, status: int, error: str) -> None:
+        """Replaces the partner's response at this path."""
+        def respond(called: str, key: str, request: dict[str, Any]) -> Any:
+            return (status, {"error": error}) if called == path else Partner.respond(self.partner, called, key, request)
+
+        self.partner.respond = respond  # type: ignore[method-assign, assignment]
+
     def stick_saga(self) -> str:
         """Returns the stream of a saga whose undo is refused, and which would wait an hour for its next attempt."""
         account = self.client.wait_while(self.create_account(), status="STATUS_CREATED")

@@ -121,7 +121,8 @@ class RoutesTest(ConsoleCase):
         rebound = {"Host": "other.example", "Origin": "http://other.example"}
         for line in ("POST /models/accounts.v1:serve", "DELETE /models/x", "POST /models/accounts.v1/parked:drop?all",
                      "POST /dead-letters/1:discard", "POST /dead-letters:resend", "POST /erasures/sweep",
-                     "POST /checkpoints", "PUT /log_level", "POST /console/processes:retry", "PUT /console/rebuilds/x"):
+                     "POST /checkpoints", "PUT /log_level", "POST /console/processes:retry", "PUT /console/rebuilds/x",
+                     "POST /console/processes:resolve"):
             for headers in (rebound, {"Origin": "http://127.0.0.1:1"}, {"Origin": "null"}):
                 self.assertEqual(self.status(line, **headers), 403, line)
             self.assertNotEqual(self.status(line, Origin=self.url[:-1]), 403, line)

@@ -5,7 +5,9 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/console/internal/process_steps.h"
 #include "daybook/console/internal/scan.h"
+#include "daybook/console/internal/step_summary.h"
 #include "daybook/v1/saga.pb.h"
 
 namespace daybook::console::internal {
@@ -15,21 +17,6 @@ namespace json = boost::json;
 namespace {
 
 constexpr std::size_t kShownBytesMax = std::size_t{64} << 10U;
-
-void DecodeStep(const Source& source, const store::EventView& event, json::object& shown) {
-  v1::ProcessAdvanced step;
-  if (!codec::ParseStrictly(event.data, step).ok()) return;
-  shown["state"] = InstanceJson(source, event.stream.substr(0, event.stream.find('/')), step.state());
-  const auto decode = [&](const char* name, const auto& all) {
-    for (std::size_t i = 0; const auto& one : all) {
-      json::value payload = source.decode(one.type(), one.payload());
-      if (!payload.is_null()) shown.at(name).at(i).as_object()["payload"] = std::move(payload);
-      ++i;
-    }
-  };
-  decode("commands", step.commands());
-  decode("calls", step.calls());
-}
 
 void AddUpcast(const Source& source, const store::EventView& event, json::object& shown) {
   const bool is_old = std::ranges::any_of(source.program.types(), [&](const v1::StoredType& known) {
@@ -75,6 +62,9 @@ absl::StatusOr<json::object> ShowEvent(const Source& source, const Entry& entry)
   const store::EventView& event = events->event();
   json::object shown = EventJson(entry.place.partition, event, entry.metadata);
   shown["bytes"] = event.data.size();
+  if (entry.is_step) {
+    DAYBOOK_ASSIGN_OR_RETURN(shown["summary"], SummarizeStep(source, entry));
+  }
   if (event.data.size() > kShownBytesMax) return shown;
   json::value& payload = shown["event"] = source.decode(event.type, event.data);
   if (entry.is_step && payload.is_object()) DecodeStep(source, event, payload.as_object());
@@ -83,7 +73,7 @@ absl::StatusOr<json::object> ShowEvent(const Source& source, const Entry& entry)
 }
 
 json::value DecodeInstance(const Decoder& decode, std::string_view type, const std::string& bytes) {
-  json::value decoded = decode(type, bytes);
+  json::value decoded = type.empty() ? json::value() : decode(type, bytes);
   v1::SagaState saga;
   if (decoded.is_null() || type != codec::TypeName<v1::SagaState>() || !saga.ParseFromString(bytes)) return decoded;
   for (const auto& [name, run] : {std::pair("run", &saga.run()), std::pair("next_run", &saga.next_run())}) {
@@ -93,12 +83,25 @@ json::value DecodeInstance(const Decoder& decode, std::string_view type, const s
   return decoded;
 }
 
+void DecodeStep(const Source& source, const store::EventView& event, json::object& shown) {
+  v1::ProcessAdvanced step;
+  if (!codec::ParseStrictly(event.data, step).ok()) return;
+  json::value state = DecodeInstance(source.decode, InstanceType(source, CategoryOf(event.stream)), step.state());
+  if (!state.is_null()) shown["state"] = std::move(state);
+  const auto decode = [&](const char* name, const auto& all) {
+    for (std::size_t i = 0; const auto& one : all) {
+      json::value payload = source.decode(one.type(), one.payload());
+      if (!payload.is_null()) shown.at(name).at(i).as_object()["payload"] = std::move(payload);
+      ++i;
+    }
+  };
+  decode("commands", step.commands());
+  decode("calls", step.calls());
+}
+
 json::value InstanceJson(const Source& source, std::string_view category, const std::string& bytes) {
-  for (const v1::StoredType& known : source.program.types()) {
-    if (known.category() != category || known.path_size() != 1 || bytes.size() > kShownBytesMax) continue;
-    return DecodeInstance(source.decode, known.parsed_as(), bytes);
-  }
-  return nullptr;
+  if (bytes.size() > kShownBytesMax) return nullptr;
+  return DecodeInstance(source.decode, InstanceType(source, category), bytes);
 }
 
 }  // namespace daybook::console::internal

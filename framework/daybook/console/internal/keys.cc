@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/internal/letter_case.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -13,6 +14,20 @@ using daybook::internal::LowerCase;
 
 std::string Trimmed(const http::Query& query, std::string_view name) {
   return std::string(absl::StripAsciiWhitespace(ToAbsl(query.Last(name).value_or(""))));
+}
+
+absl::StatusOr<TimeRange> TimeRangeOf(const http::Query& query) {
+  TimeRange range;
+  for (const std::string name : {"from", "to"}) {
+    if (Trimmed(query, name).empty()) continue;
+    const absl::StatusOr<Timestamp> time = ParseTimestamp(Trimmed(query, name));
+    if (!time.ok()) return absl::InvalidArgumentError("\"" + name + "\" must be a time, as in 2026-03-01T12:00:00Z.");
+    (name == "from" ? range.from : range.to) = *time;
+  }
+  if (range.from && range.to && *range.from > *range.to) {
+    return absl::InvalidArgumentError(R"("from" is later than "to". Swap them.)");
+  }
+  return range;
 }
 
 std::set<std::string> Spellings(const std::string& key) { return {key, LowerCase(key), absl::AsciiStrToUpper(key)}; }

@@ -3,6 +3,8 @@
 
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
+#include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -23,7 +25,12 @@
 #include "daybook/v1/process.pb.h"
 #include "daybook/v1/stored_schemas.pb.h"
 
-// The data behind the console's views, of a running service or of a stopped one. Thread safety: one thread at a time.
+namespace daybook::process {
+struct ProcessFailure;
+}  // namespace daybook::process
+
+// The data behind the console's views, of a running service or of a stopped one.
+// Thread safety: a running service's source from any thread, and any other from one thread at a time.
 namespace daybook::console::internal {
 
 // One partition's events.
@@ -52,9 +59,12 @@ struct Source {
   std::function<absl::StatusOr<Parts>(const store::EventView&)> upcast;
   std::map<std::string, projection::ReadModel> todo_lists;  // by process manager
   std::function<absl::StatusOr<v1::ProcessState>(const StreamId&)> load_process;
-  // Returns why instances of a process manager wait for a retry, by key. May be empty.
-  std::function<std::map<std::string, std::string>(std::string_view category)> failures;
+  // ProcessRunner::FailuresFrom. It is empty for a stopped service.
+  std::function<std::vector<process::ProcessFailure>(std::string_view, std::string_view, std::size_t)> failures;
 };
+
+// The actor of the retries that operators request.
+inline constexpr std::string_view kConsoleActor = "daybook.console";
 
 // These serve the routes in docs/operate/console.md. Each reads a bounded range, and returns a cursor if there is more.
 absl::StatusOr<boost::json::object> SearchEvents(const Source& source, const http::Query& query);
@@ -68,6 +78,14 @@ void Respond(const http::Request& request,
 
 // Folds a process instance's events.
 absl::StatusOr<v1::ProcessState> ReplayProcess(const Source& source, const StreamId& stream);
+// Returns the deadline at which a saga makes its next attempt; null if it does not wait for one.
+const v1::SetDeadline* FindBackoff(const v1::ProcessState& state);
+// Visits each saga that waits for its next attempt once, until `visit` returns an error.
+absl::Status ForEachBackoff(const Source& source, const std::string& category,
+                            absl::FunctionRef<absl::Status(const StreamId&, const v1::SetDeadline&)> visit);
+// Counts, by name, the failed calls that instances retry with their own deadlines. It reads only the instances that are
+// due next, so these are lower bounds.
+absl::StatusOr<std::map<std::string, std::uint64_t>> CountOwnRetries(const Source& source, const std::string& category);
 // Returns the pairs of a process manager and an aggregate that it has recently sent commands to.
 absl::StatusOr<boost::json::value> RecentSenders(const Source& source);
 
@@ -75,6 +93,8 @@ absl::StatusOr<boost::json::value> RecentSenders(const Source& source);
 boost::json::object EventJson(PartitionId partition, const store::EventView& event, const EventMetadata& metadata);
 // Decodes a process instance's own state, and within it the data of a saga.
 boost::json::value DecodeInstance(const Decoder& decode, std::string_view type, const std::string& bytes);
+// Replaces the bytes in `shown`, which is the JSON of a ProcessAdvanced, with the messages whose types are known.
+void DecodeStep(const Source& source, const store::EventView& event, boost::json::object& shown);
 
 }  // namespace daybook::console::internal
 

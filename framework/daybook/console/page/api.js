@@ -16,9 +16,10 @@ function parseJson(text) {
   return JSON.parse(text.replace(tokens, (token) => isRounded(token) ? `"${token}"` : token));
 }
 
-async function request(target, method = "GET", seconds = 120) {
+async function request(target, method = "GET", seconds = 120, body = undefined) {
   try {
-    const response = await fetch(target, {method, cache: "no-store", signal: AbortSignal.timeout(seconds * 1000)});
+    const signal = AbortSignal.timeout(seconds * 1000);
+    const response = await fetch(target, {method, body, cache: "no-store", signal});
     return {status: response.status, text: await response.text()};
   } catch {
     throw new Error(method === "GET" ? "The service does not respond. Check that it is running."
@@ -26,11 +27,12 @@ async function request(target, method = "GET", seconds = 120) {
   }
 }
 
-async function call(target, method, seconds) {
-  const {status, text} = await request(target, method, seconds);
+async function call(target, method, seconds, body) {
+  const {status, text} = await request(target, method, seconds, body);
   if (status < 300) return parseJson(text);
   const problem = text.startsWith("{") ? parseJson(text) : {};
-  const tunnel = status === 403 ? " From another machine, use an SSH tunnel or kubectl port-forward." : "";
+  const tunnel = status !== 403 ? "" : " From another machine, use an SSH tunnel or kubectl port-forward. A port " +
+    "that a container publishes is not local either: run the daybook command in the container.";
   throw Object.assign(new Error((problem.detail ?? problem.title ?? `The status is ${status}.`) + tunnel), {status});
 }
 

@@ -2,12 +2,7 @@
 
 const callerOf = (event) => event.actor || "an unidentified caller";
 
-function delay(first, event) {
-  const ms = Date.parse(event.recorded_at) - Date.parse(first.recorded_at);
-  const units = [[86_400_000, "d"], [3_600_000, "h"], [60_000, "min"], [1000, "s"]];
-  const [size, unit] = units.find(([one]) => ms >= one) ?? [1, "ms"];
-  return `+${number(ms / size)} ${unit}`;
-}
+const delay = (first, event) => `+${duration(Date.parse(event.recorded_at) - Date.parse(first.recorded_at))}`;
 
 // `events` is in time order.
 function causeTree(nodes, events, chosen) {
@@ -16,7 +11,7 @@ function causeTree(nodes, events, chosen) {
     h("div.row", link(h("b", typeOf(event)), "causes", {event: placeOf(event)}, event === chosen),
       link(`${short(event.stream)} #${event.revision}`, "stream", {name: event.stream, at: event.revision}),
       h("time.muted", {datetime: event.recorded_at, title: event.recorded_at}, delay(events[0], event))),
-    isStep(event) ? h("small.muted", short(describeStep(event.event ?? {}))) : preview(event));
+    isStep(event) ? stepLines(event, short) : preview(event));
   const children = (event) => events.filter((other) => other.parent === placeOf(event) && other !== event);
   // The steps of one process stay on one level, because retries would nest without end.
   const nextSteps = (event) => children(event).filter((other) => isStep(event) && other.stream === event.stream);

@@ -99,14 +99,21 @@ function navigate() {
   refresh();
 }
 
-function confirmed(question, label) {
+const dialogInputs = () => [...document.querySelectorAll("dialog [name]")];
+
+// `fields` names the inputs to show.
+function confirmed(question, label, fields = []) {
   const dialog = $("dialog");
+  // The text is kept for the same question, so that the operator can correct what was refused.
+  if ($("#question").textContent !== question) dialogInputs().forEach((input) => input.value = "");
+  for (const input of dialogInputs()) input.disabled = input.parentElement.hidden = !fields.includes(input.name);
   $("#question").textContent = question;
   $("#confirm").textContent = label;
   dialog.showModal();
+  dialogInputs().find((input) => !input.disabled)?.focus();
   // The close event is of no use: it can arrive after the dialog has opened again.
   return new Promise((resolve) => {
-    $("#confirm").onclick = () => resolve(true);
+    $("#confirm").onclick = () => dialogInputs().every((input) => input.reportValidity()) && resolve(true);
     $("#cancel").onclick = dialog.oncancel = () => resolve(false);
   }).finally(() => dialog.close());
 }
@@ -115,13 +122,21 @@ function report(tone, text) {
   Object.assign($("#result"), {className: `summary ${tone}`, textContent: text, hidden: false}).focus();
 }
 
-async function execute(label, {target, method, question}) {
-  if (!await confirmed(question, label)) return;
+function describeResult(label, {applied, dropped, parked, error, retried}) {
+  if (retried !== undefined) return `${count(retried, "instance")} retried.`;
+  if (applied === undefined) return `${label}: the service has accepted the request.`;
+  return `${count(applied, "event")} applied, ${dropped} dropped, ${parked} still parked. ${error ?? ""}`;
+}
+
+async function execute(label, {target, method, question, fields}) {
+  if (!await confirmed(question, label, fields?.split(" "))) return;
   report("", `${label}: waiting for the service.`);
+  const given = dialogInputs().filter((input) => !input.disabled && input.value.trim());
+  const body = fields && JSON.stringify(Object.fromEntries(given.map((input) => [input.name, input.value.trim()])));
   try {
-    const {applied, dropped, parked, error} = await call(target, method);
-    report(parked ? "warn" : "good", applied === undefined ? `${label}: the service has accepted the request.` :
-      `${count(applied, "event")} applied, ${dropped} dropped, ${parked} still parked. ${error ?? ""}`);
+    const result = await call(target, method, undefined, body);
+    report(result.parked ? "warn" : "good", describeResult(label, result));
+    given.forEach((input) => input.value = "");
   } catch (error) {
     report("bad", `${label}: ${error.message}`);
   }

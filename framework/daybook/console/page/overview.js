@@ -26,7 +26,30 @@ const lostInstances = (cluster) => Object.entries(cluster?.lost ?? {}).map(([add
   summary("warn", h("b", `The instance at ${address} stopped responding`), " at ", time(at),
           ". Restart it, unless you have removed or replaced it."));
 
-function health(checks, metric, cluster) {
+// The metrics have neither the names of calls, nor the calls that a process retries with its own deadlines.
+async function failingCalls(metric) {
+  const signs = ["process_calls_failed_total", "process_calls_failing", "process_calls_unhandled"];
+  return signs.some((name) => total(metric(name)) > 0) ? (await getIfServed("console/calls"))?.calls ?? [] : [];
+}
+
+function describeCall({call: name, failing, has_handler: hasHandler}) {
+  if (!hasHandler) return `The call "${name}" has no handler. `;
+  return `${count(failing, "call")} to "${name}" ${failing === 1 ? "is" : "are"} failing. `;
+}
+
+function processProblems(metric, calls) {
+  const stuck = metric("process_sagas_stuck").filter((one) => one.value > 0);
+  const row = (name, problem, step) => [link(name, "processes", {name}), problem, step];
+  const rows = [
+    ...stuck.map(({process, value}) => row(process, `${count(value, "instance")} ${value === 1 ? "is" : "are"} stuck.`,
+                                           "Fix the cause and retry, or mark the step as done or failed.")),
+    ...calls.map((one) => row(one.process, describeCall(one), one.has_handler ?
+      "Check the partner. The calls are retried." : "Register this name with JsonCalls or AnswerCalls.")),
+  ];
+  return rows.length > 0 && card("Processes that need attention", table(["Process manager", "Problem", "Remedy"], rows));
+}
+
+function health(checks, metric, cluster, calls) {
   const failed = checks.find((check) => check.tone === "bad");
   if (failed) return summary("bad", h("b", "The service is not ready. "), advice(failed));
   if (cluster && !cluster.well) return summary("bad", cluster.summary);
@@ -34,6 +57,10 @@ function health(checks, metric, cluster) {
     return summary("warn", h("b", "The disk is over 90% full. "), "Enlarge it.");
   }
   for (const [name, noun, predicate, step, view] of ALERTS) {
+    if (name === "process_held" && calls.length > 0) {  // their names say more
+      return summary("warn", h("b", calls.slice(0, 3).map(describeCall)),
+                     link("See the cause.", view, {name: calls[0].process}));
+    }
     const value = total(metric(name));
     const sentence = `${count(value, noun)} ${value === 1 ? "is" : "are"} ${predicate}. `;
     if (value > 0) return summary("warn", h("b", sentence), link(step, view));
@@ -71,7 +98,7 @@ async function storedOverview() {
   const rows = log?.newest.split(",").map((end) => end.split(":").map(Number).map(number)) ?? [];
   return [
     summary("", h("b", "This is a read-only view of stored data. "), service.directory), log && partial(log),
-    note("A backup or a restored directory still shows personal data that was erased later."),
+    note("It shows erased personal data, unless a sweep has removed that from these files."),
     card("Partitions", table(["Partition", "Events"], rows, "This directory has no log."),
          facts({"Last event": time(log?.events[0]?.recorded_at)})),
   ];
@@ -81,8 +108,11 @@ async function overviewView() {
   if (service.directory) return storedOverview();
   const [checks, metric, cluster] = await Promise.all([readChecks(), readMetrics(), getIfServed("cluster")]);
   addSample(metric);
+  const calls = await failingCalls(metric).catch((error) => error);
+  const named = calls instanceof Error ? [] : calls;
   return [
-    lostInstances(cluster), health(checks, metric, cluster),
+    lostInstances(cluster), health(checks, metric, cluster, named), processProblems(metric, named),
+    calls instanceof Error && summary("warn", h("b", "The failing calls cannot be listed. "), calls.message),
     h("div.columns",
       has("console/events") &&
         chart("Commands per second", [["errorRate", "rejected or failed", "bad"], ["rate", "all", "accent"]]),

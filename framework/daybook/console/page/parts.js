@@ -16,10 +16,17 @@ const chip = (text, tone = "") => h(`span.chip.${tone}`, text);
 const empty = (...content) => h("p.empty", content);
 const note = (...content) => h("p.muted", content);
 const time = (text) => text && h("time", {datetime: text, title: text}, text.slice(0, 23).replace("T", " "));
+const timeFields = [["from", "From", "2026-03-01 12:00"], ["to", "To", "2026-03-01"]];
 const json = (value) => h("pre", {tabindex: 0}, JSON.stringify(value, null, 2));
 const failure = (error) => h("p.summary.bad", {role: "alert"}, error.message);
 const partial = (response) => response.is_partial && summary("warn", "Partitions on other instances are not shown. ",
   has("cluster") && link("See their leaders.", "cluster"));
+
+function duration(ms) {
+  const units = [[86_400_000, "d"], [3_600_000, "h"], [60_000, "min"], [1000, "s"]];
+  const [size, unit] = units.find(([one]) => ms >= one) ?? [1, "ms"];
+  return `${number(ms / size)} ${unit}`;
+}
 
 function table(headings, rows, ifEmpty) {
   if (rows.length === 0) return ifEmpty && empty(ifEmpty);
@@ -39,10 +46,11 @@ function form(view, parameters, fields, label) {
   return h("form.row", {"data-view": href(view, parameters)}, fields.map(input), h("button.primary", label));
 }
 
-// A button that asks the question, and then sends the request.
-function action(label, target, question, method = "POST") {
+// A button that asks the question, and then sends the request. `fields` names the dialog's inputs for its body.
+function action(label, target, question, method = "POST", fields = []) {
   if (service.directory) return null;
-  return h("button", {type: "button", "data-target": target, "data-method": method, "data-question": question}, label);
+  return h("button", {type: "button", "data-target": target, "data-method": method, "data-question": question,
+                      "data-fields": fields.join(" ")}, label);
 }
 
 function typeOf(event) {
@@ -50,26 +58,18 @@ function typeOf(event) {
   return (event.read_as?.length ? event.read_as : [event]).map((part) => shortName(part.type)).join(", ");
 }
 
-function describeStep(step) {
-  const each = (list, describe) => (list ?? []).map(describe);
-  return [
-    step.reached && `reached the deadline ${step.reached.name}`,
-    step.call_answered && "got a call's result",
-    step.answered && "got a command's outcome",
-    each(step.commands, (command) => `sends ${shortName(command.type)} to ${command.stream}`),
-    each(step.refused, (command) => `${shortName(command.type)} to ${command.stream} was rejected: ${command.reason}`),
-    each(step.calls, (made) => `calls ${made.to}`),
-    each(step.deadlines, (deadline) => `sets the deadline ${deadline.name}`),
-    step.error, step.ignored && "ignored the event", step.ended && "ends",
-  ].flat().filter(isPresent).join("; ") || "handled the event";
-}
+const describeStep = ({summary: items}) => items.map((item) => item.text).join("; ");
+
+// One line for each thing that happened in a process's step.
+const stepLines = ({summary: items}, shorten = (text) => text) => items.map(({text, tone, detail}) =>
+  h(`p.outcome.${tone}`, shorten(text), detail && h("small.muted", h("bdi", detail))));
 
 function preview(event) {
+  if (isStep(event)) return h("span.preview", describeStep(event));
   const payload = event.read_as?.[0]?.event ?? event.event;
   if (!payload) return h("span.preview", count(event.bytes, "byte"),
                          payload === null ? " of an unknown schema" : ", too large to show");
-  return isStep(event) ? h("span.preview", describeStep(payload)) :
-    h("code.preview", JSON.stringify(payload).slice(0, 200));
+  return h("code.preview", JSON.stringify(payload).slice(0, 200));
 }
 
 function payloadOf(event) {

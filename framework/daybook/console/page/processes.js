@@ -9,41 +9,67 @@ function describeWait(wait) {
   return h("p", isBackoff(wait) ? "the next attempt" : name, " at ", time(wait.due_at));
 }
 
-function instanceRow({stream, status, state, waits_for: waits, failure: error}) {
-  const saga = state?.run?.data_type ? state : {};
-  const isFailing = Boolean(error) || waits.some(isBackoff);
-  const word = (saga.phase ?? status).replace(/^[A-Z]+_/, "").toLowerCase().replace("unspecified", "not started");
+function markActions({stream, step, is_undo: isUndo, is_wait: isWait}) {
+  const target = (outcome) => withQuery("console/processes:resolve", {stream, step, undo: isUndo && 1, outcome});
+  const question = (outcome, effect) =>
+    `Mark ${isUndo ? "the undo of" : "the step"} "${step}" of ${stream} as ${outcome}? ${effect} ` +
+    "Daybook cannot check this, and it cannot be taken back.";
+  return [
+    action("Mark done", target("done"), question("done", "The saga continues as if it had taken effect."), "POST",
+           isWait ? ["note"] : ["note", "response_type", "response"]),
+    action("Mark failed", target("failed"),
+           question("failed", isUndo ? "The saga skips it, so the step stays in effect." :
+                                       "The saga undoes the earlier steps, but not this one."), "POST", ["note"]),
+  ];
+}
+
+function problemOf({call: name, error, response}) {
+  return [h("p", name && h("b", `${name}: `), error), response && h("pre.response", {tabindex: 0}, response)];
+}
+
+function instanceRow(one) {
+  const {stream, status, state, step, waits_for: waits} = one;
+  const word = (one.phase || status).replace(/^[A-Z]+_/, "").toLowerCase().replace("unspecified", "not started");
   const retry = withQuery("console/processes:retry", {stream});
   return [
     [streamLink(stream), state && h("details", {"data-target": stream}, h("summary", "State"), json(state))],
-    [saga.stuck ? chip("stuck", "bad") : isFailing ? chip("retrying", "warn") : chip(word),
-     saga.pending && note(`${saga.pending.is_undo ? "undoing" : "step"} ${saga.pending.step}`)],
-    waits.length > 0 ? waits.map(describeWait) : status === "STATUS_RUNNING" && "an event",
-    [saga.stuck, error, saga.failure].filter(isPresent).map((text) => h("p", text)),
-    isFailing && action("Retry now", retry, `Retry ${stream} now? Its pending command or call is sent again.`),
+    [one.is_stuck ? chip("stuck", "bad") : one.is_failing ? chip("retrying", "warn") : chip(word),
+     step && note(`${one.is_undo ? "undo" : "step"} ${step}`)],
+    [h("time", {datetime: one.since, title: one.since}, duration(Math.max(1, one.age_seconds) * 1000)),
+     one.is_failing && h("p.muted.unbroken", count(one.attempts, "attempt"))],
+    [one.is_wait && h("p", "an event"), waits.map(describeWait),
+     waits.length === 0 && !one.is_wait && ["running", "executing"].includes(word) && "an event"],
+    [one.problems.map(problemOf), one.phase && state?.failure && note(`Failed at ${state.failure}`)],
+    h("div.row",
+      one.can_retry && action("Retry now", retry, `Retry ${stream} now? Its pending command or call is sent again.`),
+      step && markActions(one)),
   ];
 }
 
 async function instancesCard(title, query, ifEmpty) {
-  const {instances, next} = await get("console/processes", query);
-  return card(`${title}: ${query.name}`,
-    table(["Instance", "Status", "Waits for", "Problem", ""], instances.map(instanceRow),
-          next ? "None so far." : ifEmpty),
-    query.key && instances.length === 50 && note("These are the first 50. Enter more of the key."),
+  const {instances, next} = await get("console/processes", {...query, ...timeRange(query)});
+  const {name, key, failing} = query;
+  return card(`${title}: ${name}`,
+    failing && instances.some((one) => one.can_retry) &&
+      h("p", action("Retry all", withQuery("console/processes:retry", {all: 1, name}),
+                    `Retry every instance of ${name} that waits for a retry, also those that are not shown?`)),
+    table(["Instance", "Status", "Age", "Waits for", "Problem", ""], instances.map(instanceRow),
+          next ? "None so far." : query.from || query.to ? "There are none in this time range." : ifEmpty),
+    key && instances.length === 50 && note("These are the first 50. Enter more of the key."),
     next && note("There may be more. ", link("Continue", "processes", {...query, cursor: next})));
 }
 
 function noRetries(cursor) {
   if (cursor) return "There are no more.";
-  if (service.directory) return "No saga is stuck. Failed calls are not stored, so only a running service shows them.";
-  return `Nothing is waiting for a retry${has("cluster") ? " in the partitions that this instance leads" : ""}. ` +
-         "A retry that the process schedules itself appears below as a deadline.";
+  if (service.directory) return "No saga is stuck. Only a running service shows all failing calls.";
+  return `Nothing is waiting for a retry${has("cluster") ? " in the partitions that this instance leads" : ""}.`;
 }
 
 async function processesView(parameters, memory) {
   const [{processes}, metric] = await Promise.all([get("console/processes"), !service.directory && readMetrics()]);
   const stalled = !metric ? [] : (await readChecks()).filter(({name}) => /^process\./.test(name));
   const warnings = stalled.map((one) => summary("warn", advice(one)));
+  const calls = metric ? await failingCalls(metric).catch(() => []) : [];
   if (processes.length === 0) return [warnings, empty("No process manager runs here.")];
   const columns = Object.entries(!metric ? {} : {
     "Stuck": "sagas_stuck", "Retrying": "held", "Pending events": "inputs_waiting", "Commands": "commands_waiting",
@@ -52,19 +78,22 @@ async function processesView(parameters, memory) {
   const values = (process) =>
     columns.map(([, name]) => total(metric(`process_${name}`).filter((one) => one.process === process)));
   const name = memory.name ??=
-    parameters.name ?? processes.find((process) => values(process).slice(0, 2).some(Boolean)) ?? processes[0];
+    parameters.name ?? processes.find((process) => values(process).slice(0, 2).some(Boolean)) ?? calls[0]?.process ??
+    processes[0];
   const rows = processes.map((process) => [
     link(process, "processes", {name: process}, process === name),
     ...values(process).map((value) => number(value) + (value === 10_000 ? "+" : "")),
   ]);
-  const {cursor, failing, key} = parameters;
+  const {cursor, failing, key, from, to} = parameters;
+  const query = {name, from, to};
   return [
     warnings, card("Process managers", table(["Name", ...columns.map(([heading]) => heading)], rows),
-      form("processes", {name, key}, [["key", `Key of a ${name} instance, or its beginning`]], "Find"),
+      form("processes", {...query, key}, [["key", `Key of a ${name} instance, or its beginning`], ...timeFields],
+           "Find"),
       has("cluster") && note("Only the leader of a process's partition shows its failed calls and commands.")),
-    await Promise.all(key ? [instancesCard("Instances", {name, key}, "No key starts with this text.")] : [
-      (failing || !cursor) && instancesCard("Stuck or retrying", {name, failing: 1, cursor}, noRetries(cursor)),
-      !failing && instancesCard("Running", {name, cursor}, `No ${cursor ? "further " : ""}instance is running.`),
+    await Promise.all(key ? [instancesCard("Instances", {...query, key}, "No key starts with this text.")] : [
+      (failing || !cursor) && instancesCard("Stuck or retrying", {...query, failing: 1, cursor}, noRetries(cursor)),
+      !failing && instancesCard("Running", {...query, cursor}, `No ${cursor ? "further " : ""}instance is running.`),
     ]),
   ];
 }

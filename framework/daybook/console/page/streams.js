@@ -11,9 +11,11 @@ function fullTime(text = "", defaults) {
   return `${day}T${clock}${defaults.slice(clock.length)}${zone.toUpperCase()}`;
 }
 
+const timeRange = ({from, to}) => ({from: fullTime(from, "00:00:00.000000"), to: fullTime(to, "23:59:59.999999")});
+
 // A tail reads only the new events. If more arrive than one response covers, it drops the older ones.
 async function search({key, type, from, to, cursor}, memory) {
-  const query = {key, type, cursor, from: fullTime(from, "00:00:00.000000"), to: fullTime(to, "23:59:59.999999")};
+  const query = {key, type, cursor, ...timeRange({from, to})};
   const {found: before} = memory;
   memory.found = null;
   const found = await get("console/events", {...query, after: before?.newest});
@@ -43,8 +45,7 @@ function searchResults(found, parameters) {
 
 async function streamsView(parameters, memory) {
   const {cursor, tail, ...filter} = parameters;
-  const fields = [["key", "Key or id", "account/7"], ["type", "Event type", "Opened"],
-                  ["from", "From", "2026-03-01 12:00"], ["to", "To", "2026-03-01"]];
+  const fields = [["key", "Key or id", "account/7"], ["type", "Event type", "Opened"], ...timeFields];
   return [
     card("", form("streams", {...filter, tail}, fields, "Search"),
       !service.directory && h("p", link(tail ? "Stop the live tail" : "Start a live tail", "streams",
@@ -97,10 +98,28 @@ async function stateCards({stream, revision}, parameters) {
           card(`State at revision ${revision}`, json(after))];
 }
 
+// A key may end in a space, so the name is trimmed only if no stream has it as it is.
+async function streamName(text = "") {
+  const isExact = text !== text.trim() &&
+    await get("console/events", {stream: text}).then(({events}) => events.length > 0, () => false);
+  return isExact ? text : text.trim() || "-";
+}
+
+// `text` is a revision or a time. 0 stands for the latest revision.
+async function revisionOf(stream, text = "") {
+  if (!/^\s*\d{4}[-/]/.test(text)) {
+    const revision = Number(text.replace(/[,\s#]/g, ""));
+    if (Number.isSafeInteger(revision) && revision >= 0) return revision;
+    throw new Error("Enter a revision, as in 3, or a time, as in 2026-03-01 12:00.");
+  }
+  const {events} = await get("console/events", {stream, ...timeRange({to: text})});
+  if (events.length === 0) throw new Error(`${stream} had no events at that time. Enter a later one.`);
+  return events[0].revision;
+}
+
 async function streamView(parameters) {
-  const name = parameters.name?.trim() || "-";
-  const at = Number(parameters.at?.replace(/[,\s#]/g, "") ?? 0);
-  if (!Number.isSafeInteger(at) || at < 0) throw new Error("The revision must be a positive number.");
+  const name = await streamName(parameters.name);
+  const at = await revisionOf(name, parameters.at);
   const found = await get("console/events", {stream: name, cursor: Math.ceil(at / 50) * 50});
   const {events, next} = found;
   if (events.length === 0) {
@@ -110,12 +129,13 @@ async function streamView(parameters) {
   const newest = events[0].revision;
   const chosen = at ? events.find((event) => event.revision === at) : events[0];
   const rows = events.map((event) => [
-    event.revision, link(typeOf(event), "stream", {name, at: event.revision}, event === chosen),
+    event.revision,
+    link(isStep(event) ? stepLines(event) : typeOf(event), "stream", {name, at: event.revision}, event === chosen),
     time(event.recorded_at),
   ]);
   const [, category, key] = name.match(/(.*?)\/(.*)/s);
   return h("div.columns",
-    card(name, form("stream", {name, at: parameters.at}, [["at", "Revision", "latest"]], "Show"),
+    card(name, form("stream", {name, at: parameters.at}, [["at", "Revision or time", "latest"]], "Show"),
       h("div.row", link("Latest", "stream", {name}),
         at > 0 && newest % 50 === 0 && link("Newer", "stream", {name, at: newest + 1}),
         next && link("Older", "stream", {name, at: next}),
@@ -123,6 +143,7 @@ async function streamView(parameters) {
         isStep(events[0]) && link("Process", "processes", {name: category, key})),
       table(["Revision", "Event", "Time"], rows)),
     !chosen ? empty(`The stream has only ${count(newest, "event")}.`) : h("div.stack",
-      card(chosen.type, payloadOf(chosen), h("p", link("Causes and effects", "causes", {event: placeOf(chosen)}))),
+      card(chosen.type, chosen.event?.resolution && note(`Marked by ${callerOf(chosen)}.`), payloadOf(chosen),
+           h("p", link("Causes and effects", "causes", {event: placeOf(chosen)}))),
       await stateCards(chosen, parameters).catch(failure)));
 }

@@ -1,7 +1,11 @@
 # The service in one process:                      podman compose --profile single up
 # Its parts as processes, with your own brokers:   KAFKA_BROKERS=kafka-1:9092 podman compose --profile topics up
 #
-# The ports for operators (admin_address) can only be reached from this machine.
+# The ports for operators (admin_address) have no login. This machine and the other services can reach them. A published
+# port is not the container's loopback, so the views with personal data respond with 403 there. Use the daybook command
+# in the container instead (docs/operate/console.md#in-a-container):
+#
+#   podman compose exec beneficiary daybook sagas 127.0.0.1:9091
 #
 # For writes through "query", add --writes_address=0.0.0.0:9097 to "command" and --writes_address=command:9097 to
 # "query". Do not publish that port. Give "command" --write_back_address and --write_back_instance, so that the writes

@@ -249,6 +249,42 @@ groups:
           do: "Look at http://{{ $labels.instance }}/models/{{ $labels.projection }}/parked, and repair the read model."
           runbook_url: examples/beneficiary/docs/alerts.md#eventsparked
 
+      - alert: SagasStuck
+        expr: process_sagas_stuck > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $value }} instances of {{ $labels.process }} at {{ $labels.instance }} are stuck"
+          do: "Run daybook sagas on that machine. Fix the cause and retry them, or mark their steps as done or failed."
+          runbook_url: examples/beneficiary/docs/alerts.md#sagasstuck
+
+      - alert: CallsFail
+        expr: process_calls_failing > 0 or increase(process_calls_failed_total[2m]) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "External calls of {{ $labels.process }} at {{ $labels.instance }} keep failing"
+          do: "Open http://{{ $labels.instance }}/, which names the calls, and check that partner."
+          runbook_url: examples/beneficiary/docs/alerts.md#callsfail
+
+      - alert: CallsWithoutHandler
+        expr: process_calls_unhandled > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.process }} at {{ $labels.instance }} makes calls that have no handler"
+          do: "Open http://{{ $labels.instance }}/, which names the calls. Start a program that handles them."
+          runbook_url: examples/beneficiary/docs/alerts.md#callswithouthandler
+
+      - alert: ProcessOverdue
+        expr: process_overdue_seconds > 60
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "An event or deadline of {{ $labels.process }} has waited for {{ $value | humanizeDuration }}"
+          do: "Run daybook sagas on that machine. In a cluster, check that every instance runs this process manager."
+          runbook_url: examples/beneficiary/docs/alerts.md#processoverdue
+
       - alert: ConnectorSettings
         expr: gateway_setting_problems > 0
         for: 5m
@@ -281,6 +317,6 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} serves no data, because a restore has undone {{ $value }} erasures"
+          summary: "{{ $labels.instance }} withholds data, because a restore has undone {{ $value }} erasures"
           do: "Run daybook erasures on that machine, and repeat the erasure of each stream that it lists."
           runbook_url: examples/beneficiary/docs/alerts.md#erasuresmissing

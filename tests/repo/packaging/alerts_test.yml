@@ -236,3 +236,28 @@ tests:
           - {labels: '{alertname="ErasureFails", instance="blocked:1"}', value: 1}
           - {labels: '{alertname="ErasureFails", instance="failing:1"}', value: 1}
           - {labels: '{alertname="ErasuresMissing", instance="restored:1"}', value: 1}
+
+  - name: processes are reported once their failures last, also if they schedule their own retries
+    interval: 1m
+    input_series:
+      - series: 'process_sagas_stuck{instance="stuck:1"}'
+        values: '1x20'
+      - series: 'process_calls_failing{instance="failing:1"}'
+        values: '3x20'
+      - series: 'process_calls_failed_total{instance="own:1"}'
+        values: '0+2x20'
+      - series: 'process_calls_failed_total{instance="recovered:1"}'
+        values: '0+2x5 10x15'
+      - series: 'process_calls_unhandled{instance="unhandled:1"}'
+        values: '1x20'
+      - series: 'process_overdue_seconds{instance="overdue:1"}'
+        values: '0+60x20'
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertname=~"Sagas.*|Calls.*|ProcessOverdue", alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="SagasStuck", instance="stuck:1"}', value: 1}
+          - {labels: '{alertname="CallsFail", instance="failing:1"}', value: 1}
+          - {labels: '{alertname="CallsFail", instance="own:1"}', value: 1}
+          - {labels: '{alertname="CallsWithoutHandler", instance="unhandled:1"}', value: 1}
+          - {labels: '{alertname="ProcessOverdue", instance="overdue:1"}', value: 1}

@@ -7,7 +7,7 @@ daybook_module(app
           json_fields.h json_text.h lag_board.h local_only.h long_reads.h masked_json.h message_json.h model_pages.h
           operation.h parked_letters.h partition_metrics.h process_metrics.h process_watch.h read_model_status.h
           schemas.h settings.h shared_log.h state_page.h status_json.h tracing.h verify.h write_head.h
-          internal/declaration_checks.h internal/data_copy.h schedule.h ticks.h
+          internal/declaration_checks.h internal/data_copy.h internal/erased_data.h schedule.h ticks.h
   SOURCES admin_server.cc admission.cc answer_metrics.cc answers.cc app.cc app_main.cc batch.cc build_id.cc caller.cc
           canonical_json.cc checkpoints.cc conditions.cc data_directory.cc data_wait.cc dead_letter_pages.cc
           edge_settings.cc edges.cc engine.cc event_page.cc extension.cc first_load.cc health_watch.cc host.cc
@@ -18,13 +18,14 @@ daybook_module(app
           status_json.cc tracing.cc verify.cc write_head.cc internal/api.cc internal/grpc_api.cc internal/grpc_batch.cc
           internal/grpc_command.cc internal/openapi.cc internal/path_template.cc internal/reads.cc
           internal/access_checks.cc internal/access_rules.cc internal/event_history.cc internal/grpc_history.cc
-          internal/list_index.cc internal/row_schemas.cc
+          internal/list_index.cc internal/row_schemas.cc internal/held_saga.cc
           internal/rest_api.cc internal/service_parts.cc internal/writes.cc html_text.cc history.cc pipeline.cc
           internal/cluster_directory.cc internal/model_lineage.cc internal/scratch_copy.cc internal/sealed_cursor.cc
           key_reuse.cc internal/assembly.cc
           internal/schema_check.cc internal/schema_version.cc internal/upcast_page.cc
           internal/command_gate.cc internal/status_registry.cc
-          app_every.cc schedule.cc ticks.cc internal/ticker.cc internal/console_routes.cc internal/model_rebuilds.cc
+          app_every.cc schedule.cc ticks.cc internal/ticker.cc internal/console_routes.cc internal/process_routes.cc
+          internal/model_rebuilds.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe
          daybook::process daybook::projection daybook::rocks daybook::runtime protobuf::libprotobuf
   PRIVATE daybook::console daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json)
@@ -58,13 +59,16 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_access_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS access_test/v1/accounts.proto)
   daybook_test(access_test SOURCES tests/access_test.cc tests/event_history_test.cc tests/indexed_list_test.cc
+                                   tests/held_saga_test.cc
     DEPS daybook::app daybook::http_testing daybook::testing daybook_access_test_proto Boost::json gRPC::grpc++)
   target_include_directories(access_test SYSTEM PRIVATE
     $<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>)
   add_dependencies(access_test daybook_rpc_proto)
   daybook_add_protos(daybook_saga_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
-    PROTOS saga_test/v1/accounts.proto ticks_test/v1/ledger.proto)
-  daybook_test(saga_test SOURCES tests/saga_service_test.cc tests/saga_test.cc tests/ticks_test.cc
+    PROTOS saga_test/v1/accounts.proto saga_test/v1/orders.proto ticks_test/v1/ledger.proto DEPS daybook::proto)
+  daybook_test(saga_test
+    SOURCES tests/saga_commands_test.cc tests/saga_wait_test.cc tests/saga_service_test.cc tests/saga_test.cc
+            tests/ticks_test.cc
     DEPS daybook::app daybook::http_testing daybook::process_testing daybook::testing daybook_saga_test_proto)
   daybook_add_protos(daybook_versioning_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS versioning_test/v1/contacts.proto)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <thread>
 #include <utility>
 
@@ -23,6 +24,7 @@
 #include "daybook/base/rising_clock.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/codec/internal/personal_data.h"
 #include "daybook/runtime/last_recorded_at.h"
 #include "daybook/runtime/partition_set.h"
 #include "daybook/runtime/standing_partition.h"
@@ -143,6 +145,18 @@ std::vector<store::internal::ClaimedLog> WithEpochs(const std::vector<std::uniqu
   return claimed;
 }
 
+void WarnOfUnenforcedErasures(const std::vector<AggregatePart>& aggregates) {
+  for (const AggregatePart& aggregate : aggregates) {
+    for (const internal::EventPart& event : aggregate.events) {
+      if (!codec::internal::IsErasing(*event.type->GetDescriptor())) continue;
+      Log(LogLevel::kWarning,
+          "an event type erases personal data, but histories, subscriptions and sagas will keep it: add "
+          "app.With(daybook::erasure::Sweep())",
+          {{"type", std::string(event.type->GetTypeName())}});
+    }
+  }
+}
+
 // Refuses every command. Its message is for callers, who are not told the paths.
 std::unique_ptr<runtime::Partition> PartitionInConflict(const runtime::PartitionOptions& options,
                                                         store::EventStore& log) {
@@ -165,6 +179,8 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
   engine->aggregates_ = parts.aggregates;
   engine->access_ = std::make_unique<internal::AccessRules>(parts);
   if (options.shared_log != nullptr) options.partitions = options.shared_log->partitions();
+  options.partition.check_load = std::bind_front(&Engine::CheckStream, engine.get());
+  options.partition.check_create = std::bind_front(&Engine::CheckCreate, engine.get());
   DAYBOOK_RETURN_IF_ERROR(has_log ? engine->OpenWithLog(parts, options) : engine->OpenWithoutLog(parts, options));
   for (const AggregatePart& aggregate : parts.aggregates) {
     engine->commanders_.push_back({aggregate.category, aggregate.open(*engine->partition_)});
@@ -192,8 +208,14 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, 
       std::make_unique<process::ProcessRunner>(*engine->partition_, engine->router_, *engine->models_, processes);
   for (const AggregatePart& one : parts.aggregates) engine->processes_->UpcastWith(one.category, one.upcasters);
   for (const auto& add : parts.processes) DAYBOOK_RETURN_IF_ERROR(add(*engine->processes_));
+  for (const auto& prepare : parts.before_processes) DAYBOOK_RETURN_IF_ERROR(prepare(*engine));
   if (has_log && parts.DeclaresLists()) {
     DAYBOOK_RETURN_IF_ERROR(engine->partitions_.front()->AtEachTerm(internal::EnsureCursorSecret));
+  }
+  if (options.prepare_erasure) {
+    DAYBOOK_RETURN_IF_ERROR(options.prepare_erasure(*engine));
+  } else if (options.parts != nullptr && has_log) {
+    WarnOfUnenforcedErasures(parts.aggregates);
   }
   engine->models_->Start();
   engine->processes_->Start();
@@ -455,16 +477,66 @@ std::vector<std::string> Engine::categories() const {
   return all;
 }
 
-absl::Status Engine::CheckReads() const {
-  if (!reads_withheld_.load(std::memory_order_relaxed)) return absl::OkStatus();
+void Engine::HideErased(internal::ErasedData& erased) {
+  filtered_store_ = erased.Filter(partition_->store());
+  for (runtime::Partition* const partition : partitions_) filtered_logs_.push_back(erased.Filter(partition->store()));
+  erased_ = &erased;
+}
+
+store::EventStore& Engine::store() {
+  return erased_ != nullptr && filtered_store_ != nullptr ? *filtered_store_ : partition_->store();
+}
+
+store::EventStore& Engine::log(PartitionId partition) {
+  const bool is_filtered = erased_ != nullptr && filtered_store_ != nullptr;
+  return is_filtered ? *filtered_logs_[partition.value()] : partitions_[partition.value()]->store();
+}
+
+absl::StatusOr<bool> Engine::HidesValuesOf(const StreamId& stream) const {
+  internal::ErasedData* const erased = erased_;
+  return erased != nullptr ? erased->Filters(stream) : false;
+}
+
+std::shared_ptr<const internal::Withheld> Engine::withheld() const {
+  const internal::ErasedData* const erased = reads_withheld_.load(std::memory_order_relaxed) ? erased_.load() : nullptr;
+  return erased != nullptr ? erased->withheld() : nullptr;
+}
+
+absl::Status internal::ErasuresMissing() {
   return WithReason(
-      absl::UnavailableError("The service may hold personal data that was erased. It serves no data until "
-                             "an operator has repeated the erasures."),
+      absl::UnavailableError("The response may hold personal data that was erased before a restore. It is "
+                             "withheld until an operator has repeated the erasures."),
       "ERASURES_MISSING");
 }
 
+absl::Status Engine::CheckReads() const {
+  return reads_withheld_.load(std::memory_order_relaxed) ? internal::ErasuresMissing() : absl::OkStatus();
+}
+
+absl::Status Engine::CheckStream(const StreamId& stream) const {
+  const std::shared_ptr<const internal::Withheld> now = withheld();
+  return now != nullptr && now->streams.contains(stream.text()) ? internal::ErasuresMissing() : absl::OkStatus();
+}
+
+absl::Status Engine::CheckCreate(const StreamId& stream) const {
+  const internal::ErasedData* const erased = erased_;
+  if (erased == nullptr || !erased->IsErasedId(stream)) return absl::OkStatus();
+  return WithReason(
+      absl::FailedPreconditionError("This request has already created a resource, whose personal data was "
+                                    "then erased. Do not send it again."),
+      "RESOURCE_ERASED");
+}
+
+absl::Status internal::CheckNotWithheld(const Engine& engine, const projection::ProjectionRunner& models,
+                                        std::string_view model) {
+  const std::shared_ptr<const Withheld> now = engine.withheld();
+  if (now == nullptr) return absl::OkStatus();
+  const std::string served = models.ServedVersion(model);
+  return now->models.contains(served) || now->rows.contains(served) ? ErasuresMissing() : absl::OkStatus();
+}
+
 absl::Status Engine::CheckModel(std::string_view name) {
-  DAYBOOK_RETURN_IF_ERROR(CheckReads());
+  DAYBOOK_RETURN_IF_ERROR(internal::CheckNotWithheld(*this, *models_, name));
   const std::string served = models_->ServedVersion(name);
   const auto gate = std::find_if(gates_.begin(), gates_.end(), [&](const auto& one) { return one->model == served; });
   DAYBOOK_CHECK(gate != gates_.end(), "the service has such a read model");

@@ -15,6 +15,7 @@
 #include "absl/time/time.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/app/history.h"
+#include "daybook/app/internal/erased_data.h"
 #include "daybook/app/internal/service_parts.h"
 #include "daybook/app/shared_log.h"
 #include "daybook/base/clock.h"
@@ -87,6 +88,8 @@ struct EngineOptions {
   std::function<absl::Status(const DataDirectory&, store::EventStore&)> check_log = {};
   // Called before a shared log is opened. May be empty.
   std::function<void(SharedLog&)> prepare_shared_log = {};
+  // Called before the read models and the process managers start. An error prevents the start. May be empty.
+  std::function<absl::Status(Engine&)> prepare_erasure = {};
 };
 
 // A service's log, aggregates, read models and process managers, without any listener. App::Open creates it.
@@ -115,14 +118,17 @@ class Engine {
   // Returns whether this process stores the events of all partitions. A query service does not, and neither does an
   // instance with --copies.
   bool has_whole_log() const { return sources_.empty() && (!is_shared() || shared_log_->has_all_partitions()); }
-  // Returns the log. With several partitions, this is a read-only view of all streams.
-  store::EventStore& store() { return partition_->store(); }
+  // Returns the log. With several partitions, this is a read-only view of all streams. With erasure::Sweep, its cursors
+  // and snapshots omit erased values. Subscribe does not: like a projection, a follower must handle erasing events.
+  store::EventStore& store();
+  // Like store(), for one partition.
+  store::EventStore& log(PartitionId partition);
   store::KeyValue& read_models() { return *read_models_; }
   // Returns all stores in the data directory; none if the engine is in memory.
   std::vector<store::OpenStore> stores() const;
   // Returns the partition that accepts the commands of all aggregates.
   runtime::Partition& partition() { return *partition_; }
-  // Returns the individual partitions, indexed by number.
+  // Returns the individual partitions, indexed by number. Their stores have erased values until a sweep.
   const std::vector<runtime::Partition*>& partitions() const { return partitions_; }
   // Issues and checks the ETags and consistency tokens of this log.
   History& history() { return history_; }
@@ -151,7 +157,7 @@ class Engine {
   const bus::CommandRouter& router() const { return router_; }
 
   // Returns OK if the read model can be served. Otherwise returns kUnavailable, with the reason CATCHING_UP while it
-  // catches up after a start, or READ_MODEL_STOPPED once it has stopped and lacks changes.
+  // catches up after a start, READ_MODEL_STOPPED once it has stopped and lacks changes, or ERASURES_MISSING.
   absl::Status CheckModel(std::string_view name);
 
   // Internal to this module: App::Open calls it.
@@ -170,13 +176,22 @@ class Engine {
   const std::vector<std::string>& disabled_processes() const { return disabled_processes_; }
   // Internal to the framework: returns whether this is a query service.
   bool has_external_events() const { return !sources_.empty(); }
-  // Internal to the framework: between these calls, the API serves no stored data, because a restore undid erasures.
+  // Internal to the framework: makes all reads respect `erased`, which outlives the engine. Call it at most once.
+  void HideErased(internal::ErasedData& erased);
+  // Internal to the framework: returns whether store() may omit values of this stream.
+  absl::StatusOr<bool> HidesValuesOf(const StreamId& stream) const;
+  // Internal to the framework: between these calls, a restore has undone erasures, and withheld() applies.
   void WithholdReads() { reads_withheld_.store(true, std::memory_order_relaxed); }
   void ResumeReads() { reads_withheld_.store(false, std::memory_order_relaxed); }
-  // Internal to the framework: counts the rewrites of stored events. Caches of past states are keyed by it.
+  // Internal to the framework: null if nothing is withheld. Ask before you read.
+  std::shared_ptr<const internal::Withheld> withheld() const;
+  // Internal to the framework: counts the changes to past events in store(). Caches of past states are keyed by it.
   std::atomic<std::uint64_t>& rewrites() { return rewrites_; }
-  // Call it before you serve data from store(). kUnavailable (reason ERASURES_MISSING): reads are withheld.
+  // Call it before you serve data that does not come from store(), a checked read model or Executor::Load.
+  // kUnavailable (reason ERASURES_MISSING): a restore has undone an erasure.
   absl::Status CheckReads() const;
+  // Like CheckReads, for data that comes from one stream.
+  absl::Status CheckStream(const StreamId& stream) const;
   // Internal to the framework: null without EngineOptions::is_gated, if the log is shared, and after a conflict().
   internal::CommandGate* gate() const { return command_gate_.get(); }
 
@@ -200,6 +215,7 @@ class Engine {
   absl::Status JoinPartitions(const internal::ServiceParts& parts, runtime::PartitionOptions each);
   absl::Status ClaimLogs(const internal::ServiceParts& parts);
   absl::Status FollowTimelines();
+  absl::Status CheckCreate(const StreamId& stream) const;
 
   // Each member depends on the members above it.
   std::vector<internal::AggregatePart> aggregates_;
@@ -215,6 +231,7 @@ class Engine {
   std::unique_ptr<store::KeyValue> read_models_;
   std::vector<std::string> disabled_processes_;
   absl::Status conflict_;
+  std::atomic<internal::ErasedData*> erased_ = nullptr;
   std::atomic<bool> reads_withheld_ = false;
   std::atomic<std::uint64_t> rewrites_ = 0;
   History history_;
@@ -223,6 +240,9 @@ class Engine {
   std::unique_ptr<runtime::Partition> own_partition_;  // a PartitionSet if there are several; null if the log is shared
   runtime::Partition* partition_ = nullptr;
   std::vector<runtime::Partition*> partitions_;
+  // Filtered views of partition_ and partitions_. They are set before erased_, and are null if nothing can be erased.
+  std::unique_ptr<store::EventStore> filtered_store_;
+  std::vector<std::unique_ptr<store::EventStore>> filtered_logs_;
   std::unique_ptr<internal::CommandGate> command_gate_;
   std::vector<Named> commanders_;
   bus::CommandRouter router_;

@@ -67,7 +67,11 @@ absl::Status Host::ServeAdmin(const std::string& address) {
   if (!stores_.empty()) {
     checkpoints_ = std::make_unique<Checkpoints>(data_dir_, stores_);
     checkpoints_->AddPages(pages_);
-    AddEventPage(stores_, pages_);
+    std::vector<store::OpenStore> shown = stores_;
+    for (store::OpenStore& one : shown) {
+      if (const auto view = log_views_.find(one.folder); view != log_views_.end()) one.events = view->second;
+    }
+    AddEventPage(shown, pages_);
   }
   AddDeadLetterPages(dead_letters_, *this);
   AddLogLevel(pages_);

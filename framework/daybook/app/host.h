@@ -94,6 +94,8 @@ class Host {
   const std::vector<store::OpenStore>& stores() const { return stores_; }
   const std::vector<bus::DeadLetterBox*>& dead_letters() const { return dead_letters_; }
   std::vector<internal::DataCopy>& copies() { return copies_; }
+  // Internal to the framework: makes the admin page /events read `view` instead of the log in this folder.
+  void ShowLogAs(const std::string& folder, store::EventStore& view) { log_views_[folder] = &view; }
 
   // Returns the router for additional admin endpoints. Add them before ServeAdmin.
   http::Router& pages() { return pages_; }
@@ -129,6 +131,7 @@ class Host {
   std::vector<std::function<void()>> ends_;
   std::string data_dir_;
   std::vector<store::OpenStore> stores_;
+  std::map<std::string, store::EventStore*> log_views_;  // by folder
   std::vector<bus::DeadLetterBox*> dead_letters_;
   std::vector<internal::DataCopy> copies_;
   std::unique_ptr<Checkpoints> checkpoints_;

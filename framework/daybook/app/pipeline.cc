@@ -257,14 +257,20 @@ void Pipeline::WhenFresh(std::string_view model, const LogPlaces& places, absl::
       {std::string(model)}, places, timeout,
       [self = *this, name = std::string(model), done = std::move(done)](const absl::Status& reached) mutable {
         if (reached.ok() || ReasonOf(reached) == "CHANGES_PARKED") return done(reached);
-        if (absl::Status usable = self.CheckModel(name); !usable.ok()) return done(std::move(usable));
+        if (absl::Status usable = self.CheckCaughtUp(name); !usable.ok()) return done(std::move(usable));
         done(self.impl_->Error(absl::StatusCode::kUnavailable, "NOT_YET_SHOWN",
                                "The read model {} has not caught up with the consistency token. Try again.", name));
       });
 }
 
 absl::Status Pipeline::CheckModel(std::string_view model) const {
-  if (impl_->engine != nullptr) DAYBOOK_RETURN_IF_ERROR(impl_->engine->CheckReads());
+  if (impl_->engine != nullptr) {
+    DAYBOOK_RETURN_IF_ERROR(internal::CheckNotWithheld(*impl_->engine, impl_->models, model));
+  }
+  return CheckCaughtUp(model);
+}
+
+absl::Status Pipeline::CheckCaughtUp(std::string_view model) const {
   const auto flag = impl_->caught_up.find(model);
   const bool has_flag = flag != impl_->caught_up.end();  // a version that was removed has none
   if (has_flag && flag->second.load(std::memory_order_relaxed) && !impl_->models.AnyStopped()) return absl::OkStatus();

@@ -128,8 +128,8 @@ class Pipeline {
   // Calls `done` once `model` has reached `places`. Fails with NOT_YET_SHOWN or CHANGES_PARKED, or like CheckModel.
   void WhenFresh(std::string_view model, const LogPlaces& places, absl::Duration timeout,
                  absl::AnyInvocable<void(absl::Status)> done) const;
-  // Returns CATCHING_UP or READ_MODEL_STOPPED if the read model must not be read. Takes no lock while all is well.
-  // Precondition (checked): the service has this read model.
+  // Returns CATCHING_UP, READ_MODEL_STOPPED or ERASURES_MISSING if the read model must not be read. Takes no lock while
+  // all is well. Precondition (checked): the service has this read model.
   absl::Status CheckModel(std::string_view model) const;
   // Returns UNKNOWN_READ_MODEL unless callers can wait for each of these read models.
   absl::Status CheckModelNames(const std::vector<std::string>& names) const;
@@ -142,6 +142,8 @@ class Pipeline {
   // Internal to this module: Execute without types. `submit` is called more than once only if the write creates.
   using Submit = std::function<void(Engine&, std::string_view id, runtime::CommandOptions, runtime::OutcomeHandler)>;
   void ExecuteWith(std::string_view category, Submit submit, Write write, WriteHandler done) const;
+  // Internal to this module: like CheckModel, for a caller that checks Engine::withheld() itself.
+  absl::Status CheckCaughtUp(std::string_view model) const;
   // Internal to this module: applies the declared access rules to a command.
   absl::StatusOr<internal::StateGuard> GuardOf(const Caller& caller, std::string_view category,
                                                const internal::Message& command) const;

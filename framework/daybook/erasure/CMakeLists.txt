@@ -5,10 +5,12 @@ endif()
 
 daybook_add_protos(daybook_erasure_proto ROOT ${PROJECT_SOURCE_DIR}/proto PROTOS daybook/v1/erasure.proto)
 
-# Removes erased personal data from a service's files, and reports where copies may remain.
+# Removes erased personal data from a service's reads, calls and files, and reports where copies may remain.
 daybook_module(erasure
   HEADERS sweep.h
   SOURCES sweep.cc interval_setting.cc sweep_settings.cc internal/admin_pages.cc internal/erasure_list.cc
+          internal/erased_instance.cc internal/erased_processes.cc internal/exposures.cc internal/filtered_log.cc
+          internal/hidden_events.cc internal/lost_erasures.cc internal/purged_erasures.cc internal/stream_search.cc
           internal/log_sweep.cc internal/process_rewrite.cc internal/register_file.cc internal/report.cc
           internal/restore_guard.cc internal/rules.cc internal/stream_rewrite.cc internal/sweeper.cc
           internal/tracked_log.cc $<TARGET_OBJECTS:daybook_erasure_proto>

@@ -7,6 +7,7 @@
 #include "daybook/base/status.h"
 #include "daybook/erasure/internal/admin_pages.h"
 #include "daybook/erasure/internal/start.h"
+#include "daybook/erasure/internal/stream_search.h"
 #include "daybook/erasure/internal/sweeper.h"
 #include "daybook/erasure/internal/tracked_log.h"
 
@@ -14,7 +15,7 @@ namespace daybook::erasure {
 namespace internal {
 namespace {
 
-void StartSweeper(absl::Duration interval, Sweeper::Sweep sweep, TrackedLog* log, app::Host& host) {
+Sweeper& StartSweeper(absl::Duration interval, Sweeper::Sweep sweep, TrackedLog* log, app::Host& host) {
   Sweeper& sweeper = host.Keep(std::make_unique<Sweeper>(interval, std::move(sweep), host));
   host.BeforeStop([&sweeper] { sweeper.Stop(); });
   const auto error = [&sweeper, log] { return log == nullptr || log->error().ok() ? sweeper.error() : log->error(); };
@@ -22,7 +23,40 @@ void StartSweeper(absl::Duration interval, Sweeper::Sweep sweep, TrackedLog* log
                              [error] { return error().ok() ? 0.0 : 1.0; });
   host.health().AddNote("erasures", [error] { return std::string(error().message()); });
   AddErasurePages(sweeper, log, host);
-  if (log != nullptr) log->Start(sweeper, host);
+  return sweeper;
+}
+
+// Makes the engine hide erased values. Returns null if it lacks the whole log.
+absl::StatusOr<TrackedLog*> HideErased(const SweepOptions& options, app::Engine& engine, const TrackedLog::Parts& parts,
+                                       app::Host& host) {
+  if (engine.has_whole_log()) {
+    TrackedLog& log = host.Keep(std::make_unique<TrackedLog>(engine, parts, options));
+    DAYBOOK_RETURN_IF_ERROR(log.Open());
+    return &log;
+  }
+  if (!engine.has_external_events() &&
+      (options.interval != absl::InfiniteDuration() || !options.register_file.empty())) {
+    return absl::FailedPreconditionError(
+        "--erasure_sweep and --erasure_register need the whole log on each instance. Start the service without "
+        "--copies");
+  }
+  engine.HideErased(host.Keep(NewStreamSearch(parts.aggregates, engine.partition().store())));
+  return nullptr;
+}
+
+absl::Status StartTracking(TrackedLog& log, const app::Engine& engine, app::Host& host) {
+  if (!engine.conflict().ok()) return absl::OkStatus();  // this may be the wrong log, so it is left alone
+  if (engine.stores().empty()) return log.StartFollowing(nullptr, host);  // in memory
+  const bool sweeps = log.options().interval != absl::InfiniteDuration();
+  if (sweeps && !log.has_erasing_types()) {
+    Log(LogLevel::kWarning, "the sweep has nothing to do, because no event type has the option (daybook.v1.erases)");
+  } else if (sweeps && log.options().register_file.empty()) {
+    Log(LogLevel::kWarning, "restoring a backup would undo later erasures unnoticed: set --erasure_register");
+  }
+  Sweeper& sweeper = StartSweeper(
+      log.options().interval, [&log](const SweepContext& context) { return log.Sweep(context); }, &log, host);
+  log.AddMetrics(host.metrics());
+  return log.StartFollowing(&sweeper, host);
 }
 
 class SweepExtension final : public app::Extension {
@@ -32,28 +66,37 @@ class SweepExtension final : public app::Extension {
   absl::Status ReadSettings(const app::Settings& /*settings*/) override { return read_().status(); }
   bool RunsEverywhere() const override { return true; }
 
-  absl::Status Configure(app::EngineOptions& options, app::Host& /*host*/) override {
-    outcome_retention_ = options.outcome_retention;
+  absl::Status Configure(app::EngineOptions& options, app::Host& host) override {
+    DAYBOOK_ASSIGN_OR_RETURN(options_, read_());
+    if (options_.interval <= absl::ZeroDuration()) {
+      return absl::InvalidArgumentError("the sweep interval must be positive");
+    }
+    log_ = nullptr;
+    const auto* const models = options.parts == nullptr ? nullptr : &options.parts->models;
+    // The host gets these parts before the engine, so they outlive it.
+    options.prepare_erasure = [this, &host, models](app::Engine& engine) -> absl::Status {
+      const TrackedLog::Parts parts = {engine.aggregates(), models, engine.partition().options().outcome_retention};
+      DAYBOOK_ASSIGN_OR_RETURN(log_, HideErased(options_, engine, parts, host));
+      return absl::OkStatus();
+    };
     return absl::OkStatus();
   }
 
   absl::Status Start(app::Engine& engine, app::Host& host) override {
-    DAYBOOK_ASSIGN_OR_RETURN(const SweepOptions options, read_());
-    if (options.interval <= absl::ZeroDuration())
-      return absl::InvalidArgumentError("the sweep interval must be positive");
-    if (engine.stores().empty()) return absl::OkStatus();  // in memory
-    if (!engine.has_external_events())
-      return StartSweep(options, engine, engine.aggregates(), outcome_retention_, host);
-    if (!options.register_file.empty()) {
+    if (log_ != nullptr) return StartTracking(*log_, engine, host);
+    if (!engine.has_external_events() || engine.stores().empty()) return absl::OkStatus();
+    if (!options_.register_file.empty()) {
       Log(LogLevel::kWarning, "--erasure_register has no effect, because a query service has no log");
     }
-    StartCompaction(options.interval, host);
+    StartCompaction(options_.interval, host);
     return absl::OkStatus();
   }
 
  private:
   const std::function<absl::StatusOr<SweepOptions>()> read_;
-  absl::Duration outcome_retention_;
+  // From Configure to Start.
+  SweepOptions options_;
+  TrackedLog* log_ = nullptr;
 };
 
 }  // namespace
@@ -61,26 +104,9 @@ class SweepExtension final : public app::Extension {
 absl::Status StartSweep(const SweepOptions& options, app::Engine& engine,
                         const std::vector<app::internal::AggregatePart>& aggregates, absl::Duration outcome_retention,
                         app::Host& host) {
-  const bool sweeps = options.interval != absl::InfiniteDuration();
-  if (!engine.has_whole_log()) {
-    if (!sweeps && options.register_file.empty()) return absl::OkStatus();
-    return absl::FailedPreconditionError(
-        "--erasure_sweep and --erasure_register need the whole log on each instance. Start the service without "
-        "--copies");
-  }
-  if (!engine.conflict().ok()) return absl::OkStatus();  // this may be the wrong log, so it is left alone
-  TrackedLog& log =
-      host.Keep(std::make_unique<TrackedLog>(engine, aggregates, options.register_file, outcome_retention));
-  DAYBOOK_RETURN_IF_ERROR(log.Open());
-  if (options.repeat && !engine.is_shared()) DAYBOOK_RETURN_IF_ERROR(log.RepeatLost(options.repeat));
-  if (sweeps && !log.has_erasing_types()) {
-    Log(LogLevel::kWarning, "the sweep has nothing to do, because no event type has the option (daybook.v1.erases)");
-  } else if (sweeps && options.register_file.empty()) {
-    Log(LogLevel::kWarning, "restoring a backup would undo later erasures unnoticed: set --erasure_register");
-  }
-  StartSweeper(
-      options.interval, [&log](const SweepContext& context) { return log.Sweep(context); }, &log, host);
-  return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(TrackedLog* const log,
+                           HideErased(options, engine, {aggregates, nullptr, outcome_retention}, host));
+  return log == nullptr ? absl::OkStatus() : StartTracking(*log, engine, host);
 }
 
 void StartCompaction(absl::Duration interval, app::Host& host) {

@@ -19,14 +19,17 @@ using RepeatErasure =
 
 // Thread safety: a value type.
 struct SweepOptions {
-  // The time between sweeps. If it is infinite, erasures are listed, but no stored data is rewritten.
+  // The time between sweeps. If it is infinite, erased values are hidden, but stay in the files.
   absl::Duration interval = absl::InfiniteDuration();
   // A file outside the data directory that records each erasure, so that a restore cannot undo it unnoticed; "" = none.
+  // Once data has been opened with a register, it requires one.
   std::string register_file = {};
-  RepeatErasure repeat = {};  // see SweepAndRepeat; may be empty
+  RepeatErasure repeat = {};    // see SweepAndRepeat; may be empty
+  bool drops_register = false;  // lets such data start without a register, and ends the requirement
 };
 
-// Removes personal data from the service's files, in the background, once an event has erased it.
+// Enforces erasing events. Reads omit the erased values at once, sagas lose them, and a sweep removes them from the
+// service's files in the background.
 //
 //   message Registered { string name = 1 [(daybook.v1.personal) = true]; }
 //   message Forgotten { option (daybook.v1.erases) = true; }
@@ -39,7 +42,10 @@ struct SweepOptions {
 // Thread safety: see app::Extension. Invariants:
 //   1. A stream is rewritten only if its state after the erasing event is the same without the personal fields.
 //   2. Positions, revisions, ids and envelopes never change, and neither do the erasing event and later events.
-//   3. An erasure counts as swept only when the files that held its data are gone. A crash repeats the sweep.
+//   3. An erasure counts as swept only when the files and checkpoints that held its data are gone. A crash repeats
+//      the sweep.
+//   4. No cursor of Engine::store that is opened after an erasing event returns the values that it erases, and no saga
+//      starts a call with them. The same holds for an erasure that is only in the register.
 std::unique_ptr<app::Extension> Sweep();
 
 // Like Sweep(), but after a restore it calls `repeat` for each registered erasure that the log lacks, before later

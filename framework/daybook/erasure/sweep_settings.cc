@@ -9,14 +9,24 @@
 #include "daybook/erasure/sweep.h"
 
 DAYBOOK_FLAG(std::string, erasure_register, "Erasure", "",
-             "a file outside the data directory that records each erasure; after a restore, no data is served until "
-             "the log has all of them; empty = none");
+             "a file outside the data directory that records each erasure; after a restore, it keeps erased data "
+             "from being served; once set, the data requires it; empty = none");
+DAYBOOK_FLAG(
+    bool, drop_erasure_register, "Erasure", false,
+    "start without the erasure register that the data requires, and stop requiring it; erasures that a restore "
+    "has undone then go unnoticed; needed once");
 
 namespace daybook::erasure {
 
 absl::StatusOr<SweepOptions> internal::ReadSweepOptions() {
   DAYBOOK_ASSIGN_OR_RETURN(const absl::Duration interval, ReadSweepInterval());
-  return SweepOptions{interval, FlagValue(FLAGS_erasure_register)};
+  SweepOptions options = {.interval = interval,
+                          .register_file = FlagValue(FLAGS_erasure_register),
+                          .drops_register = FlagValue(FLAGS_drop_erasure_register)};
+  if (options.drops_register && !options.register_file.empty()) {
+    return absl::InvalidArgumentError("--drop_erasure_register contradicts --erasure_register. Remove one of them");
+  }
+  return options;
 }
 
 std::unique_ptr<app::Extension> Sweep() { return internal::NewSweepExtension(&internal::ReadSweepOptions); }

@@ -76,7 +76,8 @@ struct CommandOutcome {
 //                        with too many tags, or with one that is empty or too long (BAD_TAG)
 //   kAborted             `expected` or `admits` did not hold (REVISION_MISMATCH)
 //   kFailedPrecondition  of several partitions: the decision asks for tags that others may hold
-//                        (TAGS_IN_SEVERAL_PARTITIONS); or `input` is given (INPUT_NEEDS_ONE_PARTITION)
+//                        (TAGS_IN_SEVERAL_PARTITIONS); or `input` is given (INPUT_NEEDS_ONE_PARTITION). Or it would
+//                        create a stream whose generated id has been erased (RESOURCE_ERASED)
 //   kDeadlineExceeded    the deadline passed while it waited
 //   kResourceExhausted   the queue is full (QUEUE_FULL); RetryAfterOf says when to try again
 //   kUnavailable         stopping (STOPPING), or poisoned (PARTITION_POISONED)

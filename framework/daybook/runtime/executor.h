@@ -97,14 +97,18 @@ class Executor {
 
   // The aggregate's state and revision as of the durable log, folded from its stream (and a snapshot where it is good).
   // Revision 0 and an empty state if it has no events. Errors as command.h's kDataLoss, kInvalidArgument, kInternal.
+  // kUnavailable (reason ERASURES_MISSING): a restore has undone the stream's erasure.
   // For reads at low rates, tests and tools; it does not go through the committer.
   struct Loaded {
     typename A::State state;
     Revision revision;
   };
   absl::StatusOr<Loaded> Load(std::string_view key) {
-    absl::StatusOr<internal::LoadedState> loaded =
-        internal::LoadState(partition_.store(), ops_, StreamId(A::kCategory, key));
+    const StreamId stream(A::kCategory, key);
+    if (const PartitionOptions::StreamCheck& check = partition_.options().check_load) {
+      if (absl::Status allowed = check(stream); !allowed.ok()) return allowed;
+    }
+    absl::StatusOr<internal::LoadedState> loaded = internal::LoadState(partition_.store(), ops_, stream);
     if (!loaded.ok()) return std::move(loaded).status();
     return Loaded{std::move(internal::TypedOps<A>::Of(*loaded->state)), loaded->revision};
   }

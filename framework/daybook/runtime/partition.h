@@ -50,6 +50,11 @@ struct PartitionOptions {
   std::string spill_directory = {};
   std::uint64_t spill_bytes_max = std::uint64_t{1}
                                   << 30;  // on disk, plus 1/32 of it in memory; 0 = as without directory
+
+  // Internal to the framework: they refuse erased streams, do not block, and may be empty.
+  using StreamCheck = std::function<absl::Status(const StreamId&)>;
+  StreamCheck check_load = {};    // asked by Executor::Load
+  StreamCheck check_create = {};  // asked before a command that expects no stream
 };
 
 // Figures since the start; for metrics.

@@ -1,8 +1,10 @@
 #include "daybook/subscriptions/serve.h"
 
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "daybook/app/engine.h"
 #include "daybook/base/reason.h"
 #include "daybook/subscriptions/internal/grpc_events.h"
@@ -27,16 +29,31 @@ absl::Status LogInConflict() {
 
 class ServeExtension final : public app::Extension {
  public:
-  ServeExtension(std::function<bool()> is_enabled, Presenter present)
-      : is_enabled_(std::move(is_enabled)), present_(std::move(present)) {}
+  explicit ServeExtension(ServeOptions options) : options_(std::move(options)) {}
+
+  void AdjustSettings(const App& /*app*/, app::Settings& settings) override {
+    knows_roles_ = settings.edges.open_access || !settings.edges.admission.roles_header.empty();
+  }
+
+  absl::Status Configure(app::EngineOptions& /*options*/, app::Host& /*host*/) override {
+    for (const std::string& role : options_.roles) {
+      if (app::Admission::IsRole(role)) continue;
+      return absl::InvalidArgumentError(
+          absl::StrCat("subscriptions::ServeWith: the roles header cannot list the role \"", role, "\". Rename it"));
+    }
+    if (!IsEnabled() || options_.roles.empty() || knows_roles_) return absl::OkStatus();
+    return absl::InvalidArgumentError(
+        "subscriptions need a role, but the service does not know where callers' roles come from. Set --roles_header. "
+        "For development, --open_access lets every caller do everything");
+  }
 
   absl::Status Start(app::Engine& engine, app::Host& host) override {
-    if (!is_enabled_() || !engine.has_whole_log()) return absl::OkStatus();
+    if (!IsEnabled() || !engine.has_whole_log()) return absl::OkStatus();
     if (!engine.conflict().ok()) {
       hub_ = LogInConflict();
       return absl::OkStatus();
     }
-    internal::Hub& hub = host.Keep(std::make_unique<internal::Hub>(engine, host.metrics(), present_));
+    internal::Hub& hub = host.Keep(std::make_unique<internal::Hub>(engine, host.metrics(), options_.present));
     host.BeforeStop([&hub] { hub.Stop(); });  // the listeners would wait for open subscriptions
     hub_ = &hub;
     return absl::OkStatus();
@@ -44,30 +61,34 @@ class ServeExtension final : public app::Extension {
 
   absl::Status Serve(const app::ApiContext& context, http::Router& router,
                      std::vector<rpc::ServiceEntry>& services) override {
-    if (!is_enabled_()) return absl::OkStatus();
-    const internal::Entrance entrance = {std::exchange(hub_, LogNotHere()), context.admission};
+    if (!IsEnabled()) return absl::OkStatus();
+    const internal::Entrance entrance = {std::exchange(hub_, LogNotHere()), context.admission, options_.roles};
     internal::AddEventsRoute(entrance, router);
     services.push_back(grpc_.emplace_back(std::make_unique<internal::GrpcEvents>(entrance))->entry());
     return absl::OkStatus();
   }
 
  private:
-  const std::function<bool()> is_enabled_;
-  const Presenter present_;
+  bool IsEnabled() const { return !options_.is_enabled || options_.is_enabled(); }
+
+  const ServeOptions options_;
+  bool knows_roles_ = true;
   absl::StatusOr<internal::Hub*> hub_ = LogNotHere();        // from Start to Serve; a query service skips Start
   std::vector<std::unique_ptr<internal::GrpcEvents>> grpc_;  // one per start: gRPC binds a service to one server
 };
 
 }  // namespace
 
-std::unique_ptr<app::Extension> Serve() { return Serve(nullptr); }
+std::unique_ptr<app::Extension> Serve() { return ServeWith({}); }
 
-std::unique_ptr<app::Extension> Serve(Presenter present) {
-  return std::make_unique<ServeExtension>([] { return true; }, std::move(present));
-}
+std::unique_ptr<app::Extension> Serve(Presenter present) { return ServeWith({.present = std::move(present)}); }
 
 std::unique_ptr<app::Extension> ServeIf(std::function<bool()> is_enabled) {
-  return std::make_unique<ServeExtension>(std::move(is_enabled), nullptr);
+  return ServeWith({.is_enabled = std::move(is_enabled)});
+}
+
+std::unique_ptr<app::Extension> ServeWith(ServeOptions options) {
+  return std::make_unique<ServeExtension>(std::move(options));
 }
 
 }  // namespace daybook::subscriptions

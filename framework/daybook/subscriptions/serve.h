@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "daybook/app/extension.h"
@@ -52,6 +53,20 @@ using Presenter = std::function<absl::StatusOr<std::optional<PresentedEvent>>(co
 // Like Serve(), for a service that stores other producers' events. Filters apply to the presented type and subject,
 // and slices to the stored stream. An erasing event passes every filter, because it may be unable to name its subject.
 std::unique_ptr<app::Extension> Serve(Presenter present);
+
+// Thread safety: a value type.
+struct ServeOptions {
+  // A subscriber needs all of these roles, over HTTP and gRPC. As with App::Needs, the service then needs
+  // --roles_header or --open_access.
+  std::vector<std::string> roles = {};
+  std::function<bool()> is_enabled = {};  // as for ServeIf; empty = always
+  Presenter present = {};                 // may be empty
+};
+
+// Like Serve(), with options.
+//
+//   app.With(daybook::subscriptions::ServeWith({.roles = {"support"}}));
+std::unique_ptr<app::Extension> ServeWith(ServeOptions options);
 
 }  // namespace daybook::subscriptions
 

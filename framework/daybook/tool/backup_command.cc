@@ -134,7 +134,8 @@ absl::Status RunRestore(const std::vector<std::string>& arguments, std::ostream&
   out << backup.path.string() << " is restored: " << backup.list.Describe() << ", everything acknowledged before "
       << backup.list.taken_at << "\nStart the service with --data_dir=" << directory;
   if (backup.list.logs.size() > 1) out << " --partitions=" << backup.list.logs.size();
-  out << "\nKeep its other settings. Without --erasure_register, erasures after the backup are undone unnoticed.\n";
+  out << "\nKeep its other settings. If it has no --erasure_register, erasures after the backup are undone "
+         "unnoticed.\n";
   return absl::OkStatus();
 }
 

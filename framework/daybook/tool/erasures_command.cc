@@ -99,7 +99,7 @@ void PrintSweepState(const json::value& report, std::ostream& out) {
   }
   out << "Pending: " << PlainText(report.at("pending")) << ". Blocked: " << PlainText(report.at("blocked")) << ".\n";
   PrintStreams(report.at("missing_streams"),
-               "NO DATA IS SERVED, because a restore has undone these erasures. Send their commands again:", out);
+               "A restore has undone these erasures, so their data is WITHHELD. Send their commands again:", out);
   PrintStreams(report.at("recreated_streams"),
                "A restore lost these erased streams, and they have been written again. Erase each again. If it now "
                "belongs to\nsomebody else, stop the service, and delete its lines from the register:",

@@ -68,11 +68,12 @@ SHARED_INTERNAL = {
     "daybook/store/internal/model_mark.h", "daybook/store/rocks/internal/backup_guard.h",
     "daybook/store/rocks/internal/directory_check.h", "daybook/app/internal/service_parts.h",
     "daybook/codec/internal/personal_data.h", "daybook/app/internal/data_copy.h",
+    "daybook/app/internal/erased_data.h", "daybook/projection/internal/checkpoint.h",
     "daybook/store/rocks/internal/log_rewrite.h", "daybook/erasure/internal/start.h",
     "daybook/process/internal/todo.h", "daybook/process/internal/advance.h", "daybook/process/internal/saga_machine.h",
     "daybook/console/internal/page.h", "daybook/console/internal/source.h", "daybook/app/internal/console_routes.h",
     "daybook/base/internal/letter_case.h", "daybook/process/internal/overdue.h",
-    "daybook/store/rocks/internal/rocksdb_versions.h",
+    "daybook/store/rocks/internal/rocksdb_versions.h", "daybook/app/internal/schema_check.h",
 }
 
 # A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.

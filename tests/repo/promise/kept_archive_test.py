@@ -27,6 +27,10 @@ class ArchiveTest(kept.KeptTest):
 
     def test_searches_subscriptions_and_replays_are_kept_and_erasure_continues(self):
         folder, answers = self.unpack(f"{KEPT}/data.tar.xz"), kept.lines_of(f"{KEPT}/answers.ndjson.gz")
+        for then in answers:  # release 0.3.0 served erased events to subscribers until a sweep
+            if then["request"].startswith("/events"):
+                page = json.loads(then.pop("body"))
+                then["json"] = page | {"events": [one for one in page["events"] if one.get("subject") != "customer/3"]}
         (folder / "register").touch()
         service = self.start(folder)
         self.assert_answers(service, answers, at_least=17)

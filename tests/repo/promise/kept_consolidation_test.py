@@ -39,8 +39,12 @@ class ConsolidationTest(case.ApplyCase, kept.KeptTest):
     def test_the_merge_continues(self):
         keys = set(self.merged(KEY_MAP))
         self.deliver([], collision=1, parent=1)
-        self.assertEqual(kept.lost(kept.lines_of(f"{KEPT}/events.ndjson.gz"), list(self.service.events())), [],
-                         data_fault("the kept events differ"))
+        events = kept.lines_of(f"{KEPT}/events.ndjson.gz")
+        deleted = {event["subject"] for event in events if event["type"] == "tables.v1.RowDeleted"}
+        for event in events:  # release 0.3.0 served erased values until a sweep
+            if event["subject"] in deleted and "cells" in event["data"]:
+                event["data"]["cells"] = []
+        self.assertEqual(kept.lost(events, list(self.service.events())), [], data_fault("the kept events differ"))
         self.assertIn("eu public.client 44 collides with public.client 3", self.service.run("collisions"))
         self.service.run("resolve", "eu", "client", "44", "--set=ref=d2")
         self.settle()

@@ -44,9 +44,9 @@ class ErasureTest(ArchiveCase):
         self.archive.call("/replays/a", "PUT", {"topic": self.target, "per_second": 100})
         self.assertEqual(self.await_replay("a")["sent"], 1)
 
-        self.assertIn("swept", self.run_program(self.given.tool, "erasures", self.archive.admin, "sweep"))
         (notice,) = self.archive.call(f"/events?subject={SECRET}")["events"]
         self.assertEqual((notice["erases"], notice["archivestream"]), ("true", found["archivestream"]))
+        self.assertIn("swept", self.run_program(self.given.tool, "erasures", self.archive.admin, "sweep"))
         self.assertFalse(self.is_on_disk())
         self.verify()
 
@@ -66,4 +66,5 @@ class ErasureTest(ArchiveCase):
             self.until(lambda: "after the erasure" in self.ids())
             self.assertCountEqual(self.ids(), ["from another source", "after the erasure"])
             self.assertNotIn(SECRET, json.dumps(self.archive.call("/events")))
+            self.run_program(self.given.tool, "erasures", self.archive.admin, "sweep")
             self.assertFalse(self.is_on_disk())

@@ -79,10 +79,11 @@ class CompanyTest(TablesCase):
         self.assert_merged()
 
     def erase_and_insert_again(self):
+        self.assertIn("'right'", str(list(self.tables.events())))
         for name in SOURCES:
             self.postgres.sql("DELETE FROM word WHERE meaning = 'right'", name)
         self.assert_merged()
-        self.assertIn("'right'", str(list(self.tables.events())))
+        self.assertNotIn("'right'", str(list(self.tables.events())))
         self.postgres.sql("INSERT INTO word VALUES ('north-stream', 'a,b', 'again')", "north")
         self.assert_merged()
         self.assertIn("Blocked: 0", self.tool("erasures", "sweep"))

@@ -34,7 +34,7 @@ absl::Status CheckHistoryRequest(const Api& api, const HistoryRoute& route, cons
 
 // Returns the stream's last revision, if the caller may read it.
 absl::StatusOr<Revision> ReadableHead(Engine& engine, const StreamId& stream, const Caller& caller) {
-  DAYBOOK_RETURN_IF_ERROR(engine.CheckReads());
+  DAYBOOK_RETURN_IF_ERROR(engine.CheckStream(stream));
   store::StreamHead head;
   if (stream.IsValid()) {
     DAYBOOK_ASSIGN_OR_RETURN(head, engine.store().Head(stream));

@@ -169,6 +169,26 @@ absl::StatusOr<StoredRow> ReadStored(Engine& engine, const ViewPart& view, std::
   }
 }
 
+// The rows of a view that a restore has made unfit to serve.
+class WithheldRows {
+ public:
+  WithheldRows(Engine& engine, const ViewPart& view) : withheld_(engine.withheld()) {
+    if (withheld_ == nullptr) return;
+    const std::string served = engine.models().ServedVersion(view.model);
+    has_all_ = withheld_->models.contains(served);
+    keys_ = withheld_->RowsOf(served);
+  }
+
+  absl::Status CheckModel() const { return has_all_ ? ErasuresMissing() : absl::OkStatus(); }
+  bool Has(std::string_view key) const { return keys_ != nullptr && keys_->contains(key); }
+  std::size_t size() const { return keys_ == nullptr ? 0 : keys_->size(); }
+
+ private:
+  std::shared_ptr<const Withheld> withheld_;
+  bool has_all_ = false;
+  const Withheld::Names* keys_ = nullptr;
+};
+
 // A view does not name its aggregate. If its key is an aggregate's id, each stream with that id is a candidate.
 std::string TagOfRow(Engine& engine, const ViewPart& view, std::string_view key, Revision revision,
                      std::string_view model) {
@@ -192,15 +212,19 @@ absl::Status CheckLimit(std::size_t limit) {
 }
 
 std::uint64_t MissingChanges(const Api& api, const ViewPart& view, const Caller& caller) {
-  const std::uint64_t missing = api.pipeline.MissingChanges(view.model, caller);
-  return missing == 0 || ShowsOneAggregate(view) ? 0 : missing;
+  std::uint64_t missing = api.pipeline.MissingChanges(view.model, caller);
+  if (view.kind == ViewPart::Kind::kList) missing += WithheldRows(api.engine, view).size();
+  if (missing == 0 || ShowsOneAggregate(view)) return 0;
+  return caller.readable.IsAll() ? missing : 1;
 }
 
 absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const Caller& caller, const RowKey& key) {
   DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, route.roles));
   const ViewPart& view = *route.part;
   Engine& engine = api.engine;
-  DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckModel(view.model));
+  const WithheldRows withheld(engine, view);
+  DAYBOOK_RETURN_IF_ERROR(withheld.CheckModel());
+  DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckCaughtUp(view.model));
   const absl::Status parked = api.pipeline.CheckParked(view.model, key.text);
   DAYBOOK_ASSIGN_OR_RETURN(const StoredRow stored, ReadStored(engine, view, key.text));
   ShownRow row;
@@ -211,6 +235,7 @@ absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const C
   // A missing row counts as one without a client.
   if (!IsAllowed(caller.readable, route.owner_field, row.message == nullptr ? *view.type : *row.message))
     return Denied();
+  if (withheld.Has(key.text)) return ErasuresMissing();
   if (!parked.ok() && ShowsOneAggregate(view)) return parked;
   if (row.message == nullptr) return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND");
   if (const auto revision = RevisionOf(*row.message)) {
@@ -224,7 +249,9 @@ absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Call
   DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, route.roles));
   const ViewPart& view = *route.part;
   Engine& engine = api.engine;
-  DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckModel(view.model));
+  const WithheldRows withheld(engine, view);
+  DAYBOOK_RETURN_IF_ERROR(withheld.CheckModel());
+  DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckCaughtUp(view.model));
   DAYBOOK_RETURN_IF_ERROR(CheckLimit(request.limit));
   std::vector<Filter> filters;
   for (const auto& [name, value] : request.filters) {
@@ -247,6 +274,7 @@ absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Call
   for (std::size_t read = 0, bytes = 0, skipped = 0;;) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, rows->Next());
     if (!more || !rows->key().starts_with(request.prefix.text)) return page;
+    if (withheld.Has(rows->key())) continue;
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Message> row, Parse(view, rows->value()));
     if (!IsAllowed(caller.readable, route.owner_field, *row)) {
       skipped += 1 + rows->value().size() / 1024;

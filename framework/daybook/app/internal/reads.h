@@ -22,8 +22,8 @@ namespace daybook::app::internal {
 struct Api;
 struct ViewRoute;
 
-// How many changes may be missing from an answer of this view because the read model has parked them. 0 for a view of
-// one aggregate: ReadRow refuses what is parked. At most 1 for a caller who may not read every client.
+// How many changes may be missing from an answer of this view because the read model has parked them, or rows are
+// withheld. 0 for a view of one aggregate, which ReadRow refuses. At most 1 for a caller who may not read every client.
 std::uint64_t MissingChanges(const Api& api, const ViewPart& view, const Caller& caller);
 
 // A row's key, or the prefix of all keys of a list.

@@ -59,7 +59,6 @@ absl::StatusOr<std::string> NextUpcasts(const std::vector<AggregatePart>& aggreg
 }
 
 absl::StatusOr<http::Response> UpcastPage(Engine& engine, const http::Request& request) {
-  DAYBOOK_RETURN_IF_ERROR(engine.CheckReads());
   DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
                            http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
   std::uint64_t partition = 0;
@@ -69,7 +68,7 @@ absl::StatusOr<http::Response> UpcastPage(Engine& engine, const http::Request& r
     return absl::InvalidArgumentError("Give a partition and a position, as in ?partition=0&from=1.");
   }
   absl::StatusOr<std::string> body =
-      NextUpcasts(engine.aggregates(), engine.partitions()[partition]->store(), Position(from));
+      NextUpcasts(engine.aggregates(), engine.log(PartitionId(static_cast<std::uint32_t>(partition))), Position(from));
   if (!body.ok()) return ForOperators(body.status());
   return http::Response(http::StatusCode::kOk, http::kJson, *std::move(body));
 }

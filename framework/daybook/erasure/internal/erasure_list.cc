@@ -19,7 +19,7 @@ using store::internal::NoteChanges;
 constexpr const char* kScanKey = "erasure/scan";
 constexpr const char* kPendingPrefix = "erasure/pending/";
 constexpr const char* kSweptPrefix = "erasure/swept/";
-constexpr std::uint64_t kScanEventsMax = 100'000;  // in one batch, and between two notes of the position
+constexpr std::uint64_t kScanEventsMax = 100'000;  // between two notes of the position
 
 std::string PendingKey(const ErasureNote& note) {
   return absl::StrCat(kPendingPrefix, absl::Hex(note.position(), absl::kZeroPad16));
@@ -61,12 +61,14 @@ absl::StatusOr<ErasureNote> NoteOf(const store::EventView& event, std::size_t pa
 }  // namespace
 
 absl::Status ErasureList::Load() {
-  const absl::MutexLock lock(&scan_mu_);
-  for (store::EventStore* const log : logs_) DAYBOOK_RETURN_IF_ERROR(LoadLog(*log));
+  if (notes_ == Notes::kNone) return absl::OkStatus();
+  const absl::MutexLock lock(&record_mu_);
+  for (std::size_t partition = 0; partition < logs_.size(); ++partition) DAYBOOK_RETURN_IF_ERROR(LoadLog(partition));
   return absl::OkStatus();
 }
 
-absl::Status ErasureList::LoadLog(store::EventStore& log) {
+absl::Status ErasureList::LoadLog(std::size_t partition) {
+  store::EventStore& log = *logs_[partition];
   std::optional<v1::ErasureScan> scan;
   DAYBOOK_RETURN_IF_ERROR(VisitNotes<v1::ErasureScan>(log, kScanKey, [&](const v1::ErasureScan& stored) {
     scan = stored;
@@ -78,8 +80,8 @@ absl::Status ErasureList::LoadLog(store::EventStore& log) {
     return true;
   }));
   const bool is_current = scan && scan->rules() == rules_.hash();
-  const Position position(is_current ? scan->position() : 0);
-  scans_.push_back({position, position});
+  searched_[partition] = is_current ? scan->position() : 0;
+  noted_[partition] = Position(searched_[partition]);
   if (is_current) AddPending(pending);
   if (is_current || !scan) return absl::OkStatus();
   NoteChanges changes = {{kScanKey, ScanNote(Position(), rules_)}};
@@ -87,42 +89,65 @@ absl::Status ErasureList::LoadLog(store::EventStore& log) {
   return store::internal::WriteNotes(log, changes);
 }
 
-absl::Status ErasureList::CatchUp(const std::stop_token& stop) {
+absl::Status ErasureList::CatchUp() {
   if (!rules_.has_erasing_types()) return absl::OkStatus();
-  const absl::MutexLock lock(&scan_mu_);
   for (std::size_t partition = 0; partition < logs_.size(); ++partition) {
-    for (const Position end = logs_[partition]->DurableWatermark(); scans_[partition].position < end;) {
-      DAYBOOK_RETURN_IF_ERROR(ScanBatch(partition));
-      if (stop.stop_requested()) break;
+    const Position end = logs_[partition]->DurableWatermark();
+    if (searched_[partition] >= end.value()) continue;
+    const absl::MutexLock lock(&search_mu_);
+    DAYBOOK_RETURN_IF_ERROR(Search(partition, end));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ErasureList::Search(std::size_t partition, Position end) {
+  std::atomic<std::uint64_t>& searched = searched_[partition];
+  const PartitionId id(static_cast<std::uint32_t>(partition));
+  const std::unique_ptr<store::Subscription> log = logs_[partition]->Subscribe(Position(searched + 1));
+  while (searched < end.value()) {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::vector<store::EventView> events, log->NextBatch({}, absl::ZeroDuration()));
+    if (events.empty()) return absl::DataLossError(absl::StrCat("the log lacks position ", searched.load() + 1));
+    for (const store::EventView& event : events) {
+      const ErasureNote* erasure = nullptr;
+      if (rules_.Erases(event)) {
+        DAYBOOK_ASSIGN_OR_RETURN(ErasureNote note, NoteOf(event, partition));
+        erasure = &found_[partition].emplace_back(std::move(note));
+      }
+      handlers_.on_event(event, id, erasure);
+      searched.store(event.position.value(), std::memory_order_release);
     }
   }
   return absl::OkStatus();
 }
 
-absl::Status ErasureList::ScanBatch(std::size_t partition) {
-  Scan& scan = scans_[partition];
-  Position position = scan.position;
+absl::Status ErasureList::Record() {
+  absl::Status recorded = CatchUp();  // after an error, the erasures before it are still noted
+  const absl::MutexLock lock(&record_mu_);
+  for (std::size_t partition = 0; partition < logs_.size(); ++partition) recorded.Update(RecordLog(partition));
+  return recorded;
+}
+
+absl::Status ErasureList::RecordLog(std::size_t partition) {
+  Position position;
   std::vector<ErasureNote> found;
-  const std::unique_ptr<store::EventCursor> events = logs_[partition]->ReadAll(position.Next());
-  for (std::uint64_t count = 0; count < kScanEventsMax; ++count) {
-    DAYBOOK_ASSIGN_OR_RETURN(const bool has_event, events->Next());
-    if (!has_event) break;
-    position = events->event().position;
-    if (!rules_.Erases(events->event())) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(found.emplace_back(), NoteOf(events->event(), partition));
+  {
+    const absl::MutexLock lock(&search_mu_);
+    position = Position(searched_[partition]);
+    found = found_[partition];
   }
-  if (!found.empty()) on_found_(found);
-  if (!found.empty() || position.value() - scan.noted.value() >= kScanEventsMax) {
-    NoteChanges changes = {{kScanKey, ScanNote(position, rules_)}};
-    for (const ErasureNote& note : found) {
-      changes[PendingKey(note)] = note.SerializeAsString();
-      changes[SweptKey(note)] = std::nullopt;
-    }
-    DAYBOOK_RETURN_IF_ERROR(store::internal::WriteNotes(*logs_[partition], changes));
-    scan.noted = position;
+  if (found.empty() && position.value() - noted_[partition].value() < kScanEventsMax) return absl::OkStatus();
+  handlers_.on_recording(found);
+  NoteChanges changes = {{kScanKey, ScanNote(position, rules_)}};
+  for (const ErasureNote& note : found) {
+    changes[PendingKey(note)] = note.SerializeAsString();
+    changes[SweptKey(note)] = std::nullopt;
   }
-  scan.position = position;
+  if (notes_ == Notes::kStored) DAYBOOK_RETURN_IF_ERROR(store::internal::WriteNotes(*logs_[partition], changes));
+  noted_[partition] = position;
   AddPending(found);
+  const absl::MutexLock lock(&search_mu_);
+  std::vector<ErasureNote>& left = found_[partition];
+  left.erase(left.begin(), left.begin() + static_cast<std::ptrdiff_t>(found.size()));
   return absl::OkStatus();
 }
 
@@ -170,6 +195,7 @@ void ErasureList::VisitPending(Visitor visit) const {
 }
 
 absl::Status ErasureList::VisitSwept(std::size_t partition, Visitor visit) const {
+  if (notes_ == Notes::kNone) return absl::OkStatus();
   return VisitNotes<ErasureNote>(*logs_[partition], kSweptPrefix,
                                  [&](const ErasureNote& note) { return visit(note, absl::OkStatus()); });
 }

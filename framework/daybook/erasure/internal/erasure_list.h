@@ -1,11 +1,11 @@
 #ifndef DAYBOOK_ERASURE_INTERNAL_ERASURE_LIST_H_
 #define DAYBOOK_ERASURE_INTERNAL_ERASURE_LIST_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <stop_token>
 #include <utility>
 #include <vector>
 
@@ -35,8 +35,14 @@ inline LogPlace PlaceOf(const ErasureNote& note) { return {PartitionId(note.part
 // own files still hold. Thread safety: Load first; everything else from any thread.
 class ErasureList {
  public:
-  // Gets new erasures before they are noted. After an error or a crash, it may get them again.
-  using FoundHandler = std::function<void(const std::vector<ErasureNote>&)>;
+  struct Handlers {
+    // Gets each event that the search reads, with its note if it erases. It must not call the list.
+    std::function<void(const store::EventView&, PartitionId, const ErasureNote*)> on_event;
+    // Gets new erasures before they are noted. After an error or a crash, it may get them again.
+    std::function<void(const std::vector<ErasureNote>&)> on_recording;
+  };
+  // Without notes, the search starts at the beginning, and nothing is written.
+  enum class Notes : bool { kNone, kStored };
   // Gets an erasure, and the reason why the last sweep skipped it. Returns whether to continue.
   using Visitor = absl::FunctionRef<bool(const ErasureNote&, const absl::Status& obstacle)>;
 
@@ -47,13 +53,15 @@ class ErasureList {
   };
 
   // The logs, by partition, and the rules outlive it.
-  ErasureList(std::vector<store::EventStore*> logs, const Rules& rules, FoundHandler on_found)
-      : logs_(std::move(logs)), rules_(rules), on_found_(std::move(on_found)) {}
+  ErasureList(std::vector<store::EventStore*> logs, Notes notes, const Rules& rules, Handlers handlers)
+      : logs_(std::move(logs)), notes_(notes), rules_(rules), handlers_(std::move(handlers)), searched_(logs_.size()) {}
 
   // Reads the notes. If the rules have changed, the logs are searched again, and every erasure becomes pending.
-  absl::Status Load() ABSL_LOCKS_EXCLUDED(scan_mu_, mu_);
-  // Searches the logs up to their current ends. After a stop request, it reads at most one more batch of each.
-  absl::Status CatchUp(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(scan_mu_, mu_);
+  absl::Status Load() ABSL_LOCKS_EXCLUDED(record_mu_, mu_);
+  // Searches the logs up to their current ends. It writes nothing, and takes no lock unless there are new events.
+  absl::Status CatchUp() ABSL_LOCKS_EXCLUDED(search_mu_);
+  // Catches up, notes the new erasures, and makes them pending.
+  absl::Status Record() ABSL_LOCKS_EXCLUDED(record_mu_, search_mu_, mu_);
 
   // kUnavailable means that the erasure is waiting, and any other error that it is blocked.
   void SetObstacle(const ErasureNote& note, const absl::Status& obstacle) ABSL_LOCKS_EXCLUDED(mu_);
@@ -72,24 +80,26 @@ class ErasureList {
     ErasureNote note;
     absl::Status obstacle;
   };
-  struct Scan {
-    Position position;
-    Position noted;  // where a restart continues
-  };
 
   static Key KeyOf(const ErasureNote& note) { return {note.recorded_at_us(), Pack(PlaceOf(note))}; }
-  absl::Status LoadLog(store::EventStore& log) ABSL_EXCLUSIVE_LOCKS_REQUIRED(scan_mu_);
-  absl::Status ScanBatch(std::size_t partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(scan_mu_);
+  absl::Status LoadLog(std::size_t partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(record_mu_);
+  absl::Status Search(std::size_t partition, Position end) ABSL_EXCLUSIVE_LOCKS_REQUIRED(search_mu_);
+  absl::Status RecordLog(std::size_t partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(record_mu_);
   void AddPending(const std::vector<ErasureNote>& notes) ABSL_LOCKS_EXCLUDED(mu_);
 
   const std::vector<store::EventStore*> logs_;
+  const Notes notes_;
   const Rules& rules_;
-  const FoundHandler on_found_;
+  const Handlers handlers_;
 
-  absl::Mutex scan_mu_;
-  std::vector<Scan> scans_ ABSL_GUARDED_BY(scan_mu_);  // by partition
+  absl::Mutex record_mu_;
+  std::vector<Position> noted_ ABSL_GUARDED_BY(record_mu_){logs_.size()};  // where a restart continues
 
-  mutable absl::Mutex mu_ ABSL_ACQUIRED_AFTER(scan_mu_);
+  absl::Mutex search_mu_ ABSL_ACQUIRED_AFTER(record_mu_);
+  std::vector<std::atomic<std::uint64_t>> searched_;  // by partition; advanced after on_event, under search_mu_
+  std::vector<std::vector<ErasureNote>> found_ ABSL_GUARDED_BY(search_mu_){logs_.size()};  // not noted yet
+
+  mutable absl::Mutex mu_ ABSL_ACQUIRED_AFTER(record_mu_);
   std::map<Key, Pending> pending_ ABSL_GUARDED_BY(mu_);
   std::size_t blocked_ ABSL_GUARDED_BY(mu_) = 0;
 };

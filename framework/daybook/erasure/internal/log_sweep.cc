@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -96,13 +97,20 @@ class Readers {
 
 class LogSweep {
  public:
-  LogSweep(app::Engine& engine, const Rules& rules, ErasureList& list, const SweepContext& context)
-      : engine_(engine), rules_(rules), list_(list), context_(context), readers_(engine.models(), context.host) {}
+  LogSweep(const SweptLog& log, const SweepContext& context)
+      : engine_(log.engine),
+        rules_(log.rules),
+        list_(log.list),
+        hidden_(log.hidden),
+        purged_(log.purged),
+        context_(context),
+        readers_(log.engine.models(), context.host) {}
 
   absl::StatusOr<SweepEnd> Run() {
+    const std::set<std::uint64_t> purged = purged_.Waiting();  // first, because they can be marked as swept meanwhile
     std::map<std::string, StreamErasures> streams;
     list_.VisitPending([&](const ErasureNote& note, const absl::Status& /*obstacle*/) {
-      streams[note.stream()].push_back(note);
+      if (!purged.contains(Pack(PlaceOf(note)))) streams[note.stream()].push_back(note);
       return true;
     });
     absl::Notification stopped;
@@ -119,10 +127,6 @@ class LogSweep {
  private:
   using Rewrites = std::vector<std::pair<std::size_t, Rewrite>>;  // each with its partition
 
-  const AggregatePart& AggregateOf(const StreamId& stream) const {
-    return *std::ranges::find(rules_.aggregates(), stream.category(), &AggregatePart::category);
-  }
-
   // Leaves the streams that are waiting.
   absl::Status PlanAll(std::map<std::string, StreamErasures>& streams) {
     context_.set_activity(absl::StrCat("checking streams: ", streams.size(), " left"));
@@ -132,7 +136,8 @@ class LogSweep {
       StreamErasures& erasures = next->second;
       std::ranges::sort(erasures, {}, &ErasureNote::revision);
       absl::StatusOr<Rewrites> rewrites;
-      const absl::Status thrown = runtime::internal::GuardUserCode("the domain", [&] { rewrites = Plan(erasures); });
+      const absl::Status thrown =
+          runtime::internal::GuardUserCode("the domain", [&] { rewrites = Plan(erasures.back()); });
       const absl::Status obstacle = thrown.ok() ? rewrites.status() : thrown;
       for (const ErasureNote& erasure : erasures) list_.SetObstacle(erasure, obstacle);
       if (obstacle.ok()) {
@@ -145,33 +150,36 @@ class LogSweep {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<Rewrites> Plan(const StreamErasures& erasures) const {
-    const ErasureNote& last = erasures.back();
-    const StreamId stream = StreamId::Parse(last.stream()).value_or(StreamId());
-    DAYBOOK_RETURN_IF_ERROR(readers_.CheckAll(last, stream));
+  absl::StatusOr<Rewrites> Plan(const ErasureNote& erasure) {
+    const StreamId stream = StreamId::Parse(erasure.stream()).value_or(StreamId());
+    DAYBOOK_RETURN_IF_ERROR(readers_.CheckAll(erasure, stream));
     Rewrites rewrites;
-    DAYBOOK_ASSIGN_OR_RETURN(Rewrite own, PlanStream(*list_.logs()[last.partition()], AggregateOf(stream), last));
-    rewrites.emplace_back(last.partition(), std::move(own));
-    std::map<StreamId, LogPlace> instances;  // each with the last erasing event that is routed to it
-    for (const ErasureNote& erasure : erasures) {
-      DAYBOOK_ASSIGN_OR_RETURN(const auto routed, ProcessesOf(list_.logs(), rules_, AggregateOf(stream), erasure));
-      for (const StreamId& instance : routed) instances[instance] = PlaceOf(erasure);
+    store::EventStore& log = *list_.logs()[erasure.partition()];
+    DAYBOOK_ASSIGN_OR_RETURN(Rewrite own, PlanStream(log, *rules_.AggregateOf(stream.text()), erasure));
+    rewrites.emplace_back(erasure.partition(), std::move(own));
+    Exposures exposures;
+    DAYBOOK_RETURN_IF_ERROR(
+        finder_.AddStream(stream, PlaceOf(erasure).partition, Revision(erasure.revision()), exposures));
+    for (const auto& [instance, exposure] : exposures) {
+      if (IsAffected(exposure)) DAYBOOK_RETURN_IF_ERROR(PlanInstance(instance, exposure, erasure, rewrites));
     }
-    for (const auto& [instance, erased] : instances) DAYBOOK_RETURN_IF_ERROR(PlanInstance(instance, erased, rewrites));
     return rewrites;
   }
 
-  absl::Status PlanInstance(const StreamId& instance, LogPlace erased, Rewrites& rewrites) const {
-    for (std::uint32_t partition = 0; partition < list_.logs().size(); ++partition) {
-      store::EventStore& log = *list_.logs()[partition];
-      DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, log.Head(instance));
-      if (head.revision == Revision()) continue;
-      DAYBOOK_ASSIGN_OR_RETURN(Rewrite rewrite,
-                               PlanProcess(log, AggregateOf(instance), instance, erased, head, planned_[partition]));
-      // The to-do list has copies of the payloads until it has seen their responses.
-      DAYBOOK_RETURN_IF_ERROR(readers_.CheckModels({PartitionId(partition), head.position}));
-      rewrites.emplace_back(partition, std::move(rewrite));
+  absl::Status PlanInstance(const StreamId& instance, const Exposure& exposure, const ErasureNote& erasure,
+                            Rewrites& rewrites) const {
+    DAYBOOK_ASSIGN_OR_RETURN(const ErasedInstance erased,
+                             InspectInstance(engine_, list_.logs(), instance, exposure, erasure));
+    if (erased.needs_command) {
+      return absl::UnavailableError(absl::StrCat("the saga ", instance.text(), " has not taken the erasure yet"));
     }
+    if (erased.boundary == Revision()) return absl::OkStatus();
+    const std::size_t partition = erased.partition.value();
+    DAYBOOK_ASSIGN_OR_RETURN(Rewrite rewrite,
+                             PlanProcess(*list_.logs()[partition], instance, erased, planned_[partition]));
+    // The to-do list has copies of the payloads until it has seen their responses.
+    DAYBOOK_RETURN_IF_ERROR(readers_.CheckModels({erased.partition, erased.head.position}));
+    rewrites.emplace_back(partition, std::move(rewrite));
     return absl::OkStatus();
   }
 
@@ -196,6 +204,7 @@ class LogSweep {
       DAYBOOK_RETURN_IF_ERROR(store::internal::DeleteSnapshots(log, rewrite.snapshots));
       DAYBOOK_RETURN_IF_ERROR(store::internal::ReplaceEvents(log, std::move(rewrite.events), context_.stop));
       ++engine_.rewrites();
+      for (const auto& [stream, floor] : rewrite.snapshots) rewritten_[stream] = std::max(rewritten_[stream], floor);
     }
     planned_bytes_ = 0;
     return absl::OkStatus();
@@ -205,7 +214,8 @@ class LogSweep {
     DAYBOOK_RETURN_IF_ERROR(Apply());
     DAYBOOK_RETURN_IF_ERROR(PurgeStores(context_));
     ++engine_.rewrites();  // until now, a reader could fill a cache from an old file
-    DAYBOOK_RETURN_IF_ERROR(list_.MarkSwept(accepted_, Clock::System().Now()));
+    hidden_.NoteRewritten(std::move(rewritten_));
+    DAYBOOK_RETURN_IF_ERROR(purged_.Add(accepted_));
     Log(LogLevel::kInfo, "erased data was removed from the files",
         {{"erasures", static_cast<std::int64_t>(accepted_.size())}, {"rewritten_events", events_}});
     return absl::OkStatus();
@@ -214,8 +224,12 @@ class LogSweep {
   app::Engine& engine_;
   const Rules& rules_;
   ErasureList& list_;
+  HiddenEvents& hidden_;
+  PurgedErasures& purged_;
   const SweepContext& context_;
   Readers readers_;
+  ExposureFinder finder_{rules_, list_.logs()};
+  store::internal::StreamRevisions rewritten_;
   std::vector<Rewrite> planned_{list_.logs().size()};  // by partition
   std::size_t planned_bytes_ = 0;
   std::vector<ErasureNote> accepted_;
@@ -224,12 +238,11 @@ class LogSweep {
 
 }  // namespace
 
-absl::StatusOr<SweepEnd> SweepLog(app::Engine& engine, const Rules& rules, ErasureList& list,
-                                  const SweepContext& context) {
+absl::StatusOr<SweepEnd> SweepLog(const SweptLog& log, const SweepContext& context) {
   context.set_activity("searching the log for erasing events");
-  DAYBOOK_RETURN_IF_ERROR(list.CatchUp(context.stop));
-  DAYBOOK_ASSIGN_OR_RETURN(const SweepEnd end, LogSweep(engine, rules, list, context).Run());
-  if (const std::size_t blocked = list.counts().blocked; blocked > 0) {
+  DAYBOOK_RETURN_IF_ERROR(log.list.Record());
+  DAYBOOK_ASSIGN_OR_RETURN(const SweepEnd end, LogSweep(log, context).Run());
+  if (const std::size_t blocked = log.list.counts().blocked; blocked > 0) {
     Log(LogLevel::kError, "erasures are blocked; `daybook erasures` shows why",
         {{"erasures", static_cast<std::int64_t>(blocked)}});
   }

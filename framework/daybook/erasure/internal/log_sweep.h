@@ -10,6 +10,8 @@
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
 #include "daybook/erasure/internal/erasure_list.h"
+#include "daybook/erasure/internal/hidden_events.h"
+#include "daybook/erasure/internal/purged_erasures.h"
 #include "daybook/erasure/internal/rules.h"
 
 // The steps of one sweep. Thread safety: one sweep at a time, after the host has started.
@@ -21,12 +23,19 @@ struct SweepContext {
   std::function<void(std::string)> set_activity;  // for the report
 };
 
+struct SweptLog {
+  app::Engine& engine;
+  const Rules& rules;
+  ErasureList& list;
+  HiddenEvents& hidden;
+  PurgedErasures& purged;
+};
+
 enum class SweepEnd { kDone, kErasuresWait };
 
 // Rewrites the streams of the pending erasures, and purges the host's stores. It skips an erasure that is waiting or
 // blocked, and records the reason in the list.
-absl::StatusOr<SweepEnd> SweepLog(app::Engine& engine, const Rules& rules, ErasureList& list,
-                                  const SweepContext& context);
+absl::StatusOr<SweepEnd> SweepLog(const SweptLog& log, const SweepContext& context);
 
 // Removes deleted, overwritten and replaced data from the files of the host's stores.
 absl::Status PurgeStores(const SweepContext& context);

@@ -84,6 +84,12 @@ absl::StatusOr<std::vector<DataCopy>> CopiesOfEngine(app::Engine& engine, absl::
   if (std::error_code ignored; std::filesystem::exists(superseded, ignored)) {
     copies.push_back(FixedCopy(superseded, absl::InfiniteDuration(), "Delete it once you need none of its changes."));
   }
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(engine.directory().path, error), end; !error && entry != end;
+       entry.increment(error)) {
+    if (!entry->path().filename().string().starts_with("expired-replica-")) continue;
+    copies.push_back(FixedCopy(entry->path(), absl::InfiniteDuration(), "Delete it once the cluster is healthy."));
+  }
   DAYBOOK_ASSIGN_OR_RETURN(const auto marks, projection::internal::ReadModelMarks(engine.read_models()));
   std::set<std::string> unused;
   for (const store::internal::ModelMark& mark : marks) unused.insert(mark.model);

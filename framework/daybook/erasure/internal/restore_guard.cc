@@ -5,9 +5,11 @@
 #include <iterator>
 #include <limits>
 #include <memory>
+#include <string_view>
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
 
@@ -15,6 +17,14 @@ namespace daybook::erasure::internal {
 namespace {
 
 constexpr std::size_t kWatchedPerUpdate = 200;
+constexpr const char* kRegisterKey = "erasure/register";
+
+store::EventStore* FirstLogOnDisk(const app::Engine& engine) {
+  for (const store::OpenStore& store : engine.stores()) {
+    if (store.events != nullptr) return store.events;
+  }
+  return nullptr;
+}
 
 RegisterEntry EntryOf(const ErasureNote& note) { return {note.stream(), note.recorded_at_us()}; }
 
@@ -40,7 +50,7 @@ absl::StatusOr<std::set<RegisterEntry>> NotedEntries(const ErasureList& list) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<RegisterEntry>> RestoreGuard::ReadOrCreate() const {
+absl::StatusOr<std::vector<RegisterEntry>> RestoreGuard::ReadOrCreate(bool is_required) const {
   if (IsInside(path_, engine_.directory().path)) {
     return absl::InvalidArgumentError(absl::StrCat("the erasure register ", path_,
                                                    " is inside the data directory, so a restore would replace it. ",
@@ -51,7 +61,9 @@ absl::StatusOr<std::vector<RegisterEntry>> RestoreGuard::ReadOrCreate() const {
   if (!engine_.directory().is_new && !engine_.is_shared()) {  // a replica gets the later erasures from the journal
     return absl::FailedPreconditionError(absl::StrCat(
         "the erasure register ", path_, " does not exist, so erasures that a restore has undone would go unnoticed. ",
-        "Put the service's register there. If it has never had one, create an empty file"));
+        "Put the service's register there. ",
+        is_required ? "Only if it is lost, create an empty file, and repeat every erasure that the data may lack"
+                    : "If it has never had one, create an empty file"));
   }
   DAYBOOK_RETURN_IF_ERROR(CreateRegister(path_));
   return std::vector<RegisterEntry>();
@@ -59,7 +71,7 @@ absl::StatusOr<std::vector<RegisterEntry>> RestoreGuard::ReadOrCreate() const {
 
 absl::StatusOr<Presence> RestoreGuard::PresenceOf(const RegisterEntry& entry) const {
   const StreamId stream = StreamId::Parse(entry.stream).value_or(StreamId());
-  const auto events = engine_.store().ReadStream(stream, Revision(), store::Direction::kBackwards);
+  const auto events = engine_.partition().store().ReadStream(stream, Revision(), store::Direction::kBackwards);
   for (Presence so_far = Presence::kAbsent;; so_far = Presence::kRecreated) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool has_event, events->Next());
     if (!has_event) return so_far;
@@ -81,18 +93,51 @@ absl::Status RestoreGuard::Watch(const RegisterEntry& entry) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::string> RestoreGuard::RequiredRegister() const {
+  std::string path;
+  store::EventStore* const log = FirstLogOnDisk(engine_);
+  if (log == nullptr) return path;
+  DAYBOOK_RETURN_IF_ERROR(store::internal::ReadNotes(*log, kRegisterKey, [&](std::string_view note) {
+    path = note;
+    return false;
+  }));
+  return path;
+}
+
+absl::Status RestoreGuard::Require(std::optional<std::string> path) const {
+  return store::internal::WriteNotes(*FirstLogOnDisk(engine_), {{kRegisterKey, std::move(path)}});
+}
+
+absl::Status RestoreGuard::DropRequirement() const {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string required, RequiredRegister());
+  if (required.empty()) return absl::OkStatus();
+  Log(LogLevel::kWarning, "the data no longer requires an erasure register, so a restore can undo erasures unnoticed",
+      {{"register", required}});
+  return Require(std::nullopt);
+}
+
 absl::Status RestoreGuard::Open(const ErasureList& list) {
-  if (path_.empty()) return absl::OkStatus();
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<RegisterEntry> lines, ReadOrCreate());
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string required, RequiredRegister());
+  if (path_.empty() && required.empty()) return absl::OkStatus();
+  if (path_.empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the data has an erasure register, last at ", required, ". Without it, data that a restore has brought back ",
+        "would be served. Set --erasure_register. To give the register up, start once with --drop_erasure_register"));
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<RegisterEntry> lines, ReadOrCreate(!required.empty()));
   DAYBOOK_ASSIGN_OR_RETURN(const std::set<RegisterEntry> noted, NotedEntries(list));
   const absl::MutexLock lock(&update_mu_);
   entries_.insert(lines.begin(), lines.end());
   for (const RegisterEntry& entry : entries_) {  // in order, so that a stream's last erasure counts
     if (!noted.contains(entry) || watched_.contains(entry.stream)) DAYBOOK_RETURN_IF_ERROR(Watch(entry));
   }
+  if (!engine_.conflict().ok()) return absl::OkStatus();  // this may be the wrong log
+  std::error_code ignored;
+  const std::string absolute = std::filesystem::absolute(path_, ignored);
   std::ranges::set_difference(noted, entries_, std::back_inserter(unwritten_));
   entries_.insert(noted.begin(), noted.end());
   DAYBOOK_RETURN_IF_ERROR(AppendToRegister(path_, {}));
+  if (required != absolute) DAYBOOK_RETURN_IF_ERROR(Require(absolute));
   return WriteRegister();
 }
 

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -32,12 +33,15 @@ enum class Presence {
 // Thread safety: Open first; everything else from any thread.
 class RestoreGuard {
  public:
-  // With an empty path, it does nothing. The engine and the rules outlive it.
+  // With an empty path, it only checks that none is required. The engine and the rules outlive it.
   RestoreGuard(std::string path, app::Engine& engine, const Rules& rules)
       : path_(std::move(path)), engine_(engine), rules_(rules) {}
 
-  // Compares the register with the log, and adds the erasures that only the log has.
+  // Compares the register with the log, and adds the erasures that only the log has. From then on, the log requires a
+  // register: without one, this fails until DropRequirement is called. It writes nothing during a history conflict.
   absl::Status Open(const ErasureList& list) ABSL_LOCKS_EXCLUDED(update_mu_, mu_);
+  // Call it before Open.
+  absl::Status DropRequirement() const;
   // Queues new erasures for the register.
   void Add(const std::vector<ErasureNote>& notes) ABSL_LOCKS_EXCLUDED(update_mu_);
   // Looks at some of the watched streams again, and writes what the register lacks, also if it has been cut.
@@ -49,7 +53,10 @@ class RestoreGuard {
   std::vector<std::string> Streams(Presence presence, std::size_t limit) const ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
-  absl::StatusOr<std::vector<RegisterEntry>> ReadOrCreate() const;
+  absl::StatusOr<std::vector<RegisterEntry>> ReadOrCreate(bool is_required) const;
+  // Returns the path of the last register that the log was opened with; "" if it requires none.
+  absl::StatusOr<std::string> RequiredRegister() const;
+  absl::Status Require(std::optional<std::string> path) const;
   absl::StatusOr<Presence> PresenceOf(const RegisterEntry& entry) const;
   absl::Status Watch(const RegisterEntry& entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(update_mu_) ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status WriteRegister() ABSL_EXCLUSIVE_LOCKS_REQUIRED(update_mu_);

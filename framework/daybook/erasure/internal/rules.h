@@ -31,12 +31,19 @@ class Rules {
   // Changes whenever a sweep may remove something that earlier sweeps have left.
   std::uint64_t hash() const { return hash_; }
   const std::vector<AggregatePart>& aggregates() const { return aggregates_; }
+  // Returns null if the service has no aggregate with the stream's category.
+  const AggregatePart* AggregateOf(std::string_view stream) const;
+  // Returns whether the stream's aggregate has an erasing type.
+  bool IsErasable(std::string_view stream) const { return erasable_.contains(stream.substr(0, stream.find('/'))); }
 
  private:
   const std::vector<AggregatePart>& aggregates_;
   StringMap<std::vector<std::string>> categories_;  // by erasing type
+  StringSet erasable_;                              // categories
   std::uint64_t hash_ = 0;
 };
+
+inline bool IsSaga(const AggregatePart& process) { return process.fold.saga_data != nullptr; }
 
 // Returns the events that a stored event is read as today.
 absl::StatusOr<std::vector<std::unique_ptr<Message>>> Decode(const AggregatePart& aggregate, std::string_view type,

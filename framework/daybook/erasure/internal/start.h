@@ -17,10 +17,11 @@ namespace daybook::erasure::internal {
 
 // Reads --erasure_sweep. A program that calls it has this setting.
 absl::StatusOr<absl::Duration> ReadSweepInterval();
-// Reads --erasure_sweep and --erasure_register.
+// Reads --erasure_sweep, --erasure_register and --drop_erasure_register.
 absl::StatusOr<SweepOptions> ReadSweepOptions();
 
-// For a program with a log. The engine and the aggregates outlive the host's parts.
+// For a program with a log, but without read models and process managers. The engine and the aggregates outlive the
+// host's parts.
 absl::Status StartSweep(const SweepOptions& options, app::Engine& engine,
                         const std::vector<app::internal::AggregatePart>& aggregates, absl::Duration outcome_retention,
                         app::Host& host);

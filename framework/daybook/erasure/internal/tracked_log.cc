@@ -1,80 +1,161 @@
 #include "daybook/erasure/internal/tracked_log.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <map>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/core/uuid.h"
+#include "daybook/erasure/internal/filtered_log.h"
 
 namespace daybook::erasure::internal {
 namespace {
 
 constexpr absl::Duration kFollowInterval = absl::Milliseconds(200);
+constexpr absl::Duration kCarryInterval = absl::Milliseconds(100);
+constexpr int kGeneratedIdVersion = 5;
 
 std::vector<store::EventStore*> LogsOf(const app::Engine& engine) {
   std::vector<store::EventStore*> logs;
   for (const store::OpenStore& store : engine.stores()) {
     if (store.events != nullptr) logs.push_back(store.events);
   }
+  if (!logs.empty()) return logs;
+  for (runtime::Partition* const partition : engine.partitions()) logs.push_back(&partition->store());  // in memory
   return logs;
+}
+
+// A log in a conflict may be the wrong one, so it is left alone.
+ErasureList::Notes NotesOf(const app::Engine& engine) {
+  return engine.stores().empty() || !engine.conflict().ok() ? ErasureList::Notes::kNone : ErasureList::Notes::kStored;
 }
 
 }  // namespace
 
-TrackedLog::TrackedLog(app::Engine& engine, const std::vector<AggregatePart>& aggregates, std::string register_file,
-                       absl::Duration outcome_retention)
+TrackedLog::TrackedLog(app::Engine& engine, const Parts& parts, SweepOptions options)
     : engine_(engine),
-      outcome_retention_(outcome_retention),
-      rules_(aggregates),
-      guard_(std::move(register_file), engine, rules_),
-      list_(LogsOf(engine), rules_, [this](const std::vector<ErasureNote>& notes) { guard_.Add(notes); }) {}
+      outcome_retention_(parts.outcome_retention),
+      options_(std::move(options)),
+      rules_(parts.aggregates),
+      guard_(engine.stores().empty() ? "" : options_.register_file, engine, rules_),
+      list_(LogsOf(engine), NotesOf(engine), rules_,
+            {[this](const store::EventView& event, PartitionId partition, const ErasureNote* erasure) {
+               if (erasure != nullptr) Hide(*erasure);  // first, because a repeated erasure ends what lost_ hides
+               lost_.OnEvent(event, partition, erasure);
+               if (erasure != nullptr) ++engine_.rewrites();
+             },
+             [this](const std::vector<ErasureNote>& notes) { guard_.Add(notes); }}),
+      processes_(engine, rules_, list_.logs(), hidden_),
+      lost_(engine, rules_, list_.logs(), parts.models, hidden_),
+      purged_(engine.directory().path, list_) {}
 
 absl::Status TrackedLog::Open() {
   DAYBOOK_RETURN_IF_ERROR(list_.Load());
+  if (options_.drops_register && engine_.conflict().ok()) DAYBOOK_RETURN_IF_ERROR(guard_.DropRequirement());
   DAYBOOK_RETURN_IF_ERROR(guard_.Open(list_));
-  if (guard_.Count(Presence::kMissing) == 0) return absl::OkStatus();
-  engine_.WithholdReads();
-  Log(LogLevel::kError, "no data is served", {{"why", std::string(Readiness().message())}});
+  list_.VisitPending([this](const ErasureNote& erasure, const absl::Status& /*obstacle*/) {
+    Hide(erasure);
+    return true;
+  });
+  DAYBOOK_RETURN_IF_ERROR(WithholdLost());
+  if (const absl::Status searched = list_.CatchUp(); !searched.ok()) {  // now, so that the first read need not
+    Log(LogLevel::kError, "the log cannot be searched for erasing events, so its reads fail and calls wait",
+        {{"error", searched.ToString()}});
+  }
+  engine_.HideErased(*this);
+  if (rules_.has_erasing_types()) engine_.processes().WithholdCalls(std::bind_front(&TrackedLog::WithholdsCall, this));
   return absl::OkStatus();
 }
 
-absl::Status TrackedLog::RepeatLost(const RepeatErasure& repeat) {
+absl::Status TrackedLog::WithholdLost() {
+  const std::map<std::string, std::int64_t> lost = guard_.Lost();
+  for (const auto& [stream, erased_at_us] : lost) {
+    const std::optional<Uuid> id = Uuid::Parse(std::string_view(stream).substr(stream.find('/') + 1));
+    if (id && id->version() == kGeneratedIdVersion) erased_ids_.insert(stream);
+  }
+  for (const std::string& stream : guard_.Streams(Presence::kMissing, lost.size())) {
+    DAYBOOK_RETURN_IF_ERROR(lost_.Add(StreamId::Parse(stream).value_or(StreamId()), lost.at(stream)));
+  }
+  if (lost_.is_empty()) return absl::OkStatus();
+  lost_.Update();
+  Log(LogLevel::kError, "data is withheld", {{"why", DescribeLost()}});
+  return absl::OkStatus();
+}
+
+absl::Status TrackedLog::RepeatLost() {
+  lost_.SetStates(LostErasures::States::kLoadable);  // no request is served yet
+  const absl::Cleanup withhold = [this] { lost_.SetStates(LostErasures::States::kWithheld); };
   for (const auto& [stream, erased_at_us] : guard_.Lost()) {
     Log(LogLevel::kWarning, "repeating an erasure from the register", {{"stream", stream}});
     const runtime::CommandOptions options = {.source_time = Timestamp::FromMicros(erased_at_us),
                                              .source_change = kRepeatedErasure};
-    const absl::Status repeated = repeat(engine_, StreamId::Parse(stream).value_or(StreamId()), options);
+    const absl::Status repeated = options_.repeat(engine_, StreamId::Parse(stream).value_or(StreamId()), options);
     DAYBOOK_RETURN_IF_ERROR(Annotate(repeated, "the erasure of " + stream + " cannot be repeated"));
   }
   return absl::OkStatus();
 }
 
-absl::Status TrackedLog::Readiness() const {
-  if (engine_.CheckReads().ok()) return absl::OkStatus();
+void TrackedLog::Hide(const ErasureNote& erasure) {
+  hidden_.Hide(erasure.stream(), Revision(erasure.revision()));
+  processes_.Add(erasure);
+}
+
+std::unique_ptr<store::EventStore> TrackedLog::Filter(store::EventStore& log) {
+  if (!rules_.has_erasing_types() && lost_.is_empty()) return nullptr;
+  return NewFilteredLog(log, rules_, [this]() -> absl::StatusOr<Cutoffs> {
+    DAYBOOK_RETURN_IF_ERROR(list_.CatchUp());
+    return Cutoffs([this](std::string_view stream) { return hidden_.Before(stream); });
+  });
+}
+
+absl::StatusOr<bool> TrackedLog::Filters(const StreamId& stream) {
+  DAYBOOK_RETURN_IF_ERROR(list_.CatchUp());
+  return hidden_.Before(stream.text()) != Revision();
+}
+
+bool TrackedLog::WithholdsCall(const StreamId& process, std::string_view call_id) {
+  return !list_.CatchUp().ok() || lost_.WithholdsCallsOf(process) || processes_.IsStale(process, call_id);
+}
+
+std::string TrackedLog::DescribeLost() const {
+  if (lost_.is_empty()) return "";
   const std::size_t missing = guard_.Count(Presence::kMissing);
-  if (missing == 0) return absl::UnavailableError("the repeated erasures are not swept yet; see `daybook erasures`");
-  return WithReason(absl::FailedPreconditionError(
-                        absl::StrCat("the log lacks erasures that the erasure register names (", missing,
-                                     "). `daybook erasures` lists their streams. Send their erasing commands again")),
-                    "ERASURES_MISSING");
+  if (missing == 0) return "the read models have not applied the repeated erasures yet; see `daybook models`";
+  return absl::StrCat("the log lacks erasures that the erasure register names (", missing,
+                      "). `daybook erasures` lists their streams. Send their erasing commands again");
 }
 
-// Histories and subscriptions show erased values until a sweep.
-void TrackedLog::ResumeReadsIfSafe(Sweeper& sweeper) {
-  if (engine_.CheckReads().ok() || guard_.Count(Presence::kMissing) > 0) return;
-  if (!repeated_by_) repeated_by_ = engine_.LogEnds();
-  if (!engine_.models().Pending(engine_.models().ServedNames(), *repeated_by_).empty()) return;
-  if (awaited_sweeps_ == 0) awaited_sweeps_ = sweeper.Request().value_or(0);
-  if (sweeper.ended() < awaited_sweeps_ || !sweeper.error().ok()) return;
-  engine_.ResumeReads();
-  Log(LogLevel::kInfo, "the log has every erasure in the register, and data is served again");
+absl::Status TrackedLog::StartFollowing(Sweeper* sweeper, app::Host& host) {
+  if (options_.repeat && !engine_.is_shared()) DAYBOOK_RETURN_IF_ERROR(RepeatLost());
+  host.health().AddCheck("erasures", [this] {
+    if (!lost_.AffectsEveryone()) return absl::OkStatus();
+    return WithReason(absl::FailedPreconditionError(DescribeLost()), "ERASURES_MISSING");
+  });
+  host.health().AddNote("erasures.missing", [this] { return lost_.AffectsEveryone() ? "" : DescribeLost(); });
+  follower_.emplace(kFollowInterval, [this, sweeper] {
+    Follow();
+    if (wants_sweep_.exchange(false) && sweeper != nullptr && sweeper->Request().ok()) {  // it may be off
+      Log(LogLevel::kInfo, "a sweep starts for the repeated erasures");
+    }
+  });
+  if (rules_.has_erasing_types()) carrier_.emplace(kCarryInterval, [this] { processes_.Advance(stop_.get_token()); });
+  host.AtStop([this] {
+    stop_.request_stop();
+    carrier_.reset();
+    follower_.reset();
+    Follow();  // registers the last erasures
+  });
+  return absl::OkStatus();
 }
 
-void TrackedLog::Start(Sweeper& sweeper, app::Host& host) {
-  observe::Metrics& metrics = host.metrics();
+void TrackedLog::AddMetrics(observe::Metrics& metrics) {
   metrics.AddCallback("erasures_pending", "Erasures whose data is still in the files of this process", {},
                       [this] { return static_cast<double>(list_.counts().pending); });
   metrics.AddCallback("erasures_blocked", "Pending erasures that the sweep refuses until the domain is corrected", {},
@@ -89,21 +170,16 @@ void TrackedLog::Start(Sweeper& sweeper, app::Host& host) {
                         const std::int64_t age_us = Clock::System().Now().micros() - counts.oldest_recorded_at_us;
                         return counts.pending == 0 ? 0.0 : static_cast<double>(std::max<std::int64_t>(age_us, 0)) / 1e6;
                       });
-  host.health().AddCheck("erasures", [this] { return Readiness(); });
-  task_.emplace(kFollowInterval, [this, &sweeper] {
-    Follow();
-    ResumeReadsIfSafe(sweeper);
-  });
-  host.AtStop([this] {
-    stop_.request_stop();
-    task_.reset();
-    Follow();  // registers the last erasures
-  });
 }
 
 void TrackedLog::Follow() {
-  absl::Status followed = list_.CatchUp(stop_.get_token());
+  absl::Status followed = list_.Record();
   followed.Update(guard_.Update());
+  followed.Update(purged_.Update());
+  if (lost_.Update()) {
+    Log(LogLevel::kInfo, "the log has every erasure in the register, and nothing is withheld any more");
+    wants_sweep_ = true;
+  }
   const absl::MutexLock lock(&mu_);
   if (!followed.ok() && followed != error_) {
     Log(LogLevel::kError, "new erasures cannot be recorded", {{"error", followed.ToString()}});

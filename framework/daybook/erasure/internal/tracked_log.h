@@ -1,10 +1,12 @@
 #ifndef DAYBOOK_ERASURE_INTERNAL_TRACKED_LOG_H_
 #define DAYBOOK_ERASURE_INTERNAL_TRACKED_LOG_H_
 
-#include <cstdint>
+#include <atomic>
+#include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -15,8 +17,12 @@
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
 #include "daybook/base/internal/periodic_task.h"
+#include "daybook/erasure/internal/erased_processes.h"
 #include "daybook/erasure/internal/erasure_list.h"
+#include "daybook/erasure/internal/hidden_events.h"
 #include "daybook/erasure/internal/log_sweep.h"
+#include "daybook/erasure/internal/lost_erasures.h"
+#include "daybook/erasure/internal/purged_erasures.h"
 #include "daybook/erasure/internal/report.h"
 #include "daybook/erasure/internal/restore_guard.h"
 #include "daybook/erasure/internal/rules.h"
@@ -25,47 +31,69 @@
 
 namespace daybook::erasure::internal {
 
-// Follows a service's log, and keeps its list of erasures, its register and its metrics up to date. If a restore has
-// undone erasures, it withholds reads until they have been repeated and swept.
-// Thread safety: Open and Start from the host's thread; everything else from any thread.
-class TrackedLog {
+// Follows a service's log, and keeps its list of erasures, its register and its metrics up to date. It tells the engine
+// which values to hide, and which states, rows and calls to withhold.
+// Thread safety: Open and the Start methods from the host's thread; everything else from any thread.
+class TrackedLog final : public app::internal::ErasedData {
  public:
-  TrackedLog(app::Engine& engine, const std::vector<AggregatePart>& aggregates, std::string register_file,
-             absl::Duration outcome_retention);
+  struct Parts {
+    const std::vector<AggregatePart>& aggregates;
+    const std::vector<app::internal::ModelPart>* models;  // null if other programs serve the reads
+    absl::Duration outcome_retention;
+  };
 
+  // The engine and the parts must be there whenever a method is called.
+  TrackedLog(app::Engine& engine, const Parts& parts, SweepOptions options);
+
+  // From here on, the engine hides erased values. Call it before the engine's process managers start.
   absl::Status Open();
-  // Call it between Open and Start.
-  absl::Status RepeatLost(const RepeatErasure& repeat);
-  // The sweeper is a part of the host.
-  void Start(Sweeper& sweeper, app::Host& host);
+  // Repeats the lost erasures if the options say how, and starts the background work. `sweeper` may be null, and is
+  // otherwise a part of the host.
+  absl::Status StartFollowing(Sweeper* sweeper, app::Host& host);
+  void AddMetrics(observe::Metrics& metrics);
 
-  absl::StatusOr<SweepEnd> Sweep(const SweepContext& context) { return SweepLog(engine_, rules_, list_, context); }
+  std::unique_ptr<store::EventStore> Filter(store::EventStore& log) override;
+  absl::StatusOr<bool> Filters(const StreamId& stream) override;
+  std::shared_ptr<const app::internal::Withheld> withheld() const override { return lost_.withheld(); }
+  bool IsErasedId(const StreamId& stream) const override { return erased_ids_.contains(stream.text()); }
+
+  absl::StatusOr<SweepEnd> Sweep(const SweepContext& context) {
+    return SweepLog({engine_, rules_, list_, hidden_, purged_}, context);
+  }
   absl::Status Describe(std::vector<app::internal::DataCopy> copies, const ReportFilter& filter,
                         v1::ErasureReport& report);
+  const SweepOptions& options() const { return options_; }
   bool has_erasing_types() const { return rules_.has_erasing_types(); }
   // Returns the error of the last search for erasing events, or of the register.
   absl::Status error() const ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
+  absl::Status WithholdLost();
+  absl::Status RepeatLost();
+  void Hide(const ErasureNote& erasure);
+  bool WithholdsCall(const StreamId& process, std::string_view call_id);
   void Follow() ABSL_LOCKS_EXCLUDED(mu_);
-  void ResumeReadsIfSafe(Sweeper& sweeper);
-  absl::Status Readiness() const;
+  std::string DescribeLost() const;
 
   app::Engine& engine_;
   const absl::Duration outcome_retention_;
+  const SweepOptions options_;
   const Rules rules_;
   RestoreGuard guard_;
   ErasureList list_;
+  HiddenEvents hidden_;
+  ErasedProcesses processes_;
+  LostErasures lost_;
+  PurgedErasures purged_;
+  StringSet erased_ids_;                   // constant after Open
+  std::atomic<bool> wants_sweep_ = false;  // the lost erasures have been repeated
   std::stop_source stop_;
-
-  // Set once the missing erasures have been repeated. Only the task uses them.
-  std::optional<LogPlaces> repeated_by_;
-  std::uint64_t awaited_sweeps_ = 0;
 
   mutable absl::Mutex mu_;
   absl::Status error_ ABSL_GUARDED_BY(mu_);
 
-  std::optional<daybook::internal::PeriodicTask> task_;
+  std::optional<daybook::internal::PeriodicTask> follower_;
+  std::optional<daybook::internal::PeriodicTask> carrier_;  // runs processes_
 };
 
 }  // namespace daybook::erasure::internal

@@ -1,8 +1,10 @@
 #include <filesystem>
 #include <fstream>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "daybook/app/answers.h"
 #include "daybook/erasure/internal/register_file.h"
 #include "daybook/erasure/tests/patients.h"
 #include "daybook/subscriptions/serve.h"
@@ -28,32 +30,64 @@ class RestoreTest : public PatientsTest {
   }
 };
 
-TEST_F(RestoreTest, NoDataIsServedUntilALostErasureIsRepeated) {
+// Serves a state that it loads itself.
+class OwnRoute final : public app::Extension {
+ public:
+  absl::Status Serve(const app::ApiContext& context, http::Router& router,
+                     std::vector<rpc::ServiceEntry>& /*services*/) override {
+    const auto name = [engine = context.engine](const http::Request& request) -> absl::StatusOr<http::Response> {
+      const auto loaded = engine->executor<Patient>().Load(request.PathParam("id"));
+      if (!loaded.ok()) return app::RefuseWithProblem(loaded.status(), request);
+      return http::Response(http::StatusCode::kOk, http::kPlainText, loaded->state.name());
+    };
+    router.Add(http::Method::kGet, "/names/{id}", http::Answering(name));
+    return absl::OkStatus();
+  }
+};
+
+TEST_F(RestoreTest, WhatALostErasureMayAffectIsWithheldUntilItIsRepeated) {
   Start();
   ASSERT_TRUE(Admit("a", kName));
+  ASSERT_TRUE(Admit("b", "Bea"));
   BackUp();
   Forget("a");
   Restore();
   App app = PatientApp();
-  app.With(subscriptions::Serve());
+  app.With(subscriptions::Serve()).With(std::make_unique<OwnRoute>());
   ASSERT_EQ(TryStart(std::move(app)), absl::OkStatus());
-  for (const char* const target : {"/patients/a", "/patients/a/history", "/events"}) {
+  // Any row of this read model could have come from the stream.
+  for (const char* const target : {"/patients/a", "/patients/b", "/patients/a/history", "/names/a"}) {
     EXPECT_THAT(Api("GET", target).body, HasSubstr("erasures-missing")) << target;
   }
-  for (const char* const target :
-       {"/state?stream=patient/a", "/events?log=events/0&from=1", "/upcasts?partition=0&from=1", "/console/events"}) {
-    EXPECT_THAT(Admin("GET", target).body, HasSubstr("erasures-missing")) << target;
+  for (const std::string& shown :
+       {Api("GET", "/events").body, Admin("GET", "/console/events").body, Api("GET", "/names/b").body, History("b")}) {
+    EXPECT_THAT(shown, ::testing::AllOf(HasSubstr("Bea"), ::testing::Not(HasSubstr(kName))));
   }
   EXPECT_THAT(Api("DELETE", "/patients/a/stay").body, ::testing::Not(HasSubstr(kName)));
   EXPECT_THAT(Admin("GET", "/readyz").body, HasSubstr("Send their erasing commands again"));
   EXPECT_THAT(Report().missing_streams(), ElementsAre("patient/a"));
 
   Forget("a");
+  ASSERT_TRUE(Admit("a", "Later"));
+  EXPECT_THAT(Api("GET", "/events").body, HasSubstr("Later"));
   EXPECT_TRUE(testing::Eventually([&] { return Admin("GET", "/readyz").status == 200; }));
-  EXPECT_THAT(Api("GET", "/patients/a").body, HasSubstr(R"("name":"")"));
+  EXPECT_THAT(Api("GET", "/patients/a").body, HasSubstr("Later"));
   EXPECT_THAT(History("a"), ::testing::AllOf(HasSubstr("Admitted"), ::testing::Not(HasSubstr(kName))));
   Start();
   EXPECT_EQ(Report().missing(), 0U);
+}
+
+TEST_F(RestoreTest, ALogThatWasRolledBackAloneShowsNoErasedValues) {
+  Start();
+  ASSERT_TRUE(Admit("a", kName));
+  BackUp();
+  Forget("a");
+  Stop();
+  std::filesystem::remove_all(PathOf("data/events"));
+  std::filesystem::rename(PathOf("backup/events"), PathOf("data/events"));
+  ASSERT_EQ(TryStart(PatientApp()), absl::OkStatus());
+  EXPECT_THAT(Api("DELETE", "/patients/a").body, HasSubstr("history-conflict"));
+  EXPECT_THAT(History("a"), HasSubstr("erasures-missing"));
 }
 
 TEST_F(RestoreTest, TheConsoleFindsARestoredKeyInAnyLetterCase) {
@@ -69,6 +103,7 @@ TEST_F(RestoreTest, AServiceCanRepeatLostErasuresItself) {
   std::vector<std::string> repeated;
   options().repeat = [&](app::Engine& engine, const StreamId& stream, const runtime::CommandOptions& command) {
     repeated.push_back(stream.text());
+    EXPECT_TRUE(engine.executor<Patient>().Load(stream.key()).ok());
     return engine.executor<Patient>().ExecuteAndWait(stream.key(), pb::Forget(), command).status();
   };
   Start();

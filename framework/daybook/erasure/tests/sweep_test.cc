@@ -2,8 +2,11 @@
 #include <string>
 #include <variant>
 
+#include "absl/strings/match.h"
 #include "daybook/app/verify.h"
+#include "daybook/erasure/internal/stream_search.h"
 #include "daybook/erasure/tests/patients.h"
+#include "daybook/process/saga.h"
 #include "daybook/subscriptions/serve.h"
 #include "daybook/testing/seeded_bug.h"
 
@@ -24,7 +27,7 @@ TEST_F(SweepTest, RemovesOnlyTheEarlierValuesOfTheErasedStream) {
   Forget("a");
   ASSERT_TRUE(Admit("a", "Later"));
   const std::string other = History("b");
-  EXPECT_THAT(History("a"), HasSubstr(kName));
+  const std::string hidden = History("a");
   EXPECT_EQ(Report().erasures(0).state(), "pending");
   EXPECT_THAT(Admin("GET", "/metrics").body, HasSubstr("\nerasures_pending 1\n"));
   ASSERT_THAT(Traces(), Not(IsEmpty()));
@@ -34,6 +37,7 @@ TEST_F(SweepTest, RemovesOnlyTheEarlierValuesOfTheErasedStream) {
   EXPECT_EQ(report.pending(), 0U);
   EXPECT_EQ(report.erasures(0).state(), "swept");
   EXPECT_THAT(History("a"), ::testing::AllOf(Not(HasSubstr(kName)), HasSubstr("east"), HasSubstr("Later")));
+  EXPECT_EQ(History("a"), hidden);
   EXPECT_EQ(History("b"), other);
   Start();
   EXPECT_EQ(Report().erasures(0).swept_at(), report.erasures(0).swept_at());
@@ -50,11 +54,36 @@ TEST_F(SweepTest, RewritesNothingUntilItIsTurnedOn) {
   Forget("a");
   EXPECT_THAT(Admin("POST", "/erasures/sweep").body, HasSubstr("--erasure_sweep"));
   EXPECT_EQ(Report().erasures(0).copies(0).until(), "indefinitely");
-  EXPECT_THAT(History("a"), HasSubstr(kName));
+  EXPECT_THAT(Traces(), Not(IsEmpty()));
   options().interval = absl::Milliseconds(1);
   Start();
   EXPECT_TRUE(testing::Eventually([&] { return Report().pending() == 0; }));
   EXPECT_THAT(Traces(), IsEmpty());
+}
+
+TEST_F(SweepTest, AServiceInMemoryHidesErasedValuesToo) {
+  settings().data_dir = "";
+  Start();
+  ASSERT_TRUE(Admit("a", kName));
+  Forget("a");
+  EXPECT_THAT(History("a"), ::testing::AllOf(HasSubstr("east"), Not(HasSubstr(kName))));
+}
+
+TEST(StreamSearchTest, HidesErasedValuesWithoutFollowingTheLog) {
+  const std::unique_ptr<app::Engine> engine = PatientApp().Open({}).value();
+  const auto search = internal::NewStreamSearch(engine->aggregates(), engine->store());
+  const auto log = search->Filter(engine->store());
+  const auto admit = [&](const std::string& name) {
+    pb::Admit command;
+    command.set_name(name);
+    ASSERT_TRUE(engine->executor<Patient>().ExecuteAndWait("a", command, {}).ok());
+  };
+  admit(kName);
+  ASSERT_TRUE(engine->executor<Patient>().ExecuteAndWait("a", pb::Forget(), {}).ok());
+  admit("Later");
+  std::string data;
+  for (const auto events = log->ReadAll(Position(1)); events->Next().value();) data += events->event().data;
+  EXPECT_THAT(data, ::testing::AllOf(HasSubstr("Later"), Not(HasSubstr(kName))));
 }
 
 TEST_F(SweepTest, TheReportCanBeFilteredAndLimited) {
@@ -88,7 +117,8 @@ TEST_F(SweepTest, AnErasureThatWouldChangeTheStateIsBlockedUntilTheDomainIsCorre
   EXPECT_THAT(report.erasures(0).reason(), HasSubstr("name in daybook_test.v1.PatientState"));
   EXPECT_EQ(report.erasures(1).state(), "swept");
   EXPECT_THAT(Admin("GET", "/metrics").body, HasSubstr("\nerasures_blocked 1\n"));
-  EXPECT_THAT(History("a"), HasSubstr(kName));
+  EXPECT_THAT(Traces(), Not(IsEmpty()));
+  EXPECT_THAT(History("a") + Admin("GET", "/console/state?stream=patient/a").body, Not(HasSubstr(kName)));
   Start();
   EXPECT_EQ(SweepNow().pending(), 0U);
   EXPECT_THAT(Traces(), IsEmpty());  // also in the snapshot that the faulty Evolve made
@@ -134,9 +164,8 @@ TEST_F(SweepTest, SubscribersDoNotGetErasedValuesFromCachedStates) {
   app.With(subscriptions::Serve());
   Start(std::move(app));
   ASSERT_TRUE(Admit("a", kName));
-  Forget("a");
   ASSERT_THAT(Api("GET", "/events").body, HasSubstr(kName));
-  SweepNow();
+  Forget("a");
   EXPECT_THAT(Api("GET", "/events").body, ::testing::AllOf(HasSubstr("PatientChanged"), Not(HasSubstr(kName))));
 }
 
@@ -214,6 +243,7 @@ TEST_F(OldEventsTest, ASplitEventIsErasedByItsOwnMarks) {
 TEST_F(OldEventsTest, ASplitEventWithoutMarksBlocksTheErasure) {
   const auto erasure = SweepAfterUpgrade(EarlierApp<pb::VisitedUnmarked>(), SplitVisit<pb::VisitedUnmarked>());
   EXPECT_EQ(erasure.state(), "blocked");
+  EXPECT_THAT(History("a"), ::testing::AllOf(HasSubstr("Discharged"), Not(HasSubstr(kName))));
   EXPECT_THAT(erasure.reason(), HasSubstr("Mark the personal fields of daybook_test.v1.VisitedUnmarked"));
 }
 
@@ -283,15 +313,66 @@ TEST_F(ProcessErasureTest, AnInstanceThatHasEndedLosesItsLastState) {
   EXPECT_THAT(Admin("GET", "/metrics").body, ::testing::ContainsRegex("\nprocess_events_not_taken[^ ]* 0\n"));
 }
 
-TEST_F(ProcessErasureTest, ANewRouteRepeatsTheSweepAndWaitsForTheEndOfInstancesThatMissedTheEvent) {
+TEST_F(ProcessErasureTest, AnInstanceThatDoesNotRouteTheErasingEventBlocksTheErasureUntilItEnds) {
   Start(MailingApp<DeafMailing>());
   ASSERT_TRUE(Admit("a", kName));
   Forget("a");
-  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
-  EXPECT_THAT(Traces(), Not(IsEmpty()));
+  EXPECT_THAT(SweepNow().erasures(0).reason(), HasSubstr("mailing/a has personal data in its state"));
+  EXPECT_THAT(Admin("GET", "/state?stream=mailing/a").body, Not(HasSubstr(kName)));
   Start(MailingApp<Mailing>());
   EXPECT_THAT(SweepNow().erasures(0).reason(), HasSubstr("mailing/a has personal data in its state"));
   ASSERT_EQ(Api("DELETE", "/patients/a/stay").status / 100, 2);
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  EXPECT_THAT(Traces(), IsEmpty());
+}
+
+struct Welcome {
+  static constexpr std::string_view kCategory = "welcome";
+  using Data = pb::Letter;
+  using StartsOn = std::variant<pb::Admitted>;
+  using CancelsOn = void;
+
+  static Data Start(const Recorded<pb::Admitted>& admitted) {
+    Data letter;
+    letter.set_name(admitted.event.name());
+    return letter;
+  }
+  static std::vector<process::SagaStep> Steps(const Data& letter) {
+    return {{.name = "post", .action = process::SagaStep::Call("post", letter)}};
+  }
+};
+
+// How a saga had to be erased in release 0.3.0.
+struct ErasableWelcome : process::Saga<Welcome> {
+  using Input = std::variant<pb::Admitted, pb::Forgotten>;
+  using Saga::React;
+  using Saga::RouteOf;
+
+  static Route RouteOf(const Recorded<pb::Forgotten>& forgotten) {
+    return Route::Continue(std::string(forgotten.stream.key()) + "/1");
+  }
+  static void React(State& state, const Recorded<pb::Forgotten>& /*forgotten*/, Reaction& out) {
+    state.Clear();
+    out.End();
+  }
+};
+
+TEST_F(ProcessErasureTest, ASagaIsErasedWithItsStream) {
+  Start(MailingApp<process::Saga<Welcome>>());
+  ASSERT_TRUE(Admit("a", kName));
+  const auto state = [&] { return Admin("GET", "/state?stream=welcome/a/1").body; };
+  ASSERT_TRUE(testing::Eventually([&] { return absl::StrContains(state(), "STATUS_ENDED"); }));
+  ASSERT_THAT(state(), HasSubstr(kName));
+  Forget("a");
+  EXPECT_THAT(state(), Not(HasSubstr(kName)));
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  EXPECT_THAT(Traces(), IsEmpty());
+}
+
+TEST_F(ProcessErasureTest, ASagaThatRoutesTheErasingEventItselfIsStillErased) {
+  Start(MailingApp<ErasableWelcome>(nullptr));
+  ASSERT_TRUE(Admit("a", kName));
+  Forget("a");
   EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
   EXPECT_THAT(Traces(), IsEmpty());
 }

@@ -148,6 +148,9 @@ absl::StatusOr<CommandOutcome> Decider::DecideOne(Request& request, Work& work) 
                                         ", which does not meet the command's precondition")),
         "REVISION_MISMATCH");
   }
+  if (options.expected.kind() == store::ExpectedRevision::Kind::kNoStream && options_.check_create) {
+    DAYBOOK_RETURN_IF_ERROR(options_.check_create(request.stream));
+  }
   absl::StatusOr<CommandOutcome> outcome = DecideOn(request, *state, work);
   if (outcome.ok() && needs_outcome) StageOutcome(request, *outcome, work);
   return outcome;

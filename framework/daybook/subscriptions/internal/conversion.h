@@ -2,6 +2,7 @@
 #define DAYBOOK_SUBSCRIPTIONS_INTERNAL_CONVERSION_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,12 +20,14 @@ struct ConvertedEvent {
 };
 
 // Upcasts an event of `log`, and maps the results to public events if its aggregate has them. Private events are left
-// out. kNotFound: its stream has an event of an unknown type. kInternal: user code threw.
+// out. kNotFound: its stream has an event of an unknown type. kInternal: user code threw. `read_in` is as for
+// StateCache::After.
 //
 // Thread safety: a free function.
 absl::StatusOr<std::vector<ConvertedEvent>> ConvertEvent(const store::EventView& event,
                                                          const Catalog::Aggregate& aggregate, StateCache& states,
-                                                         store::EventStore& log);
+                                                         store::EventStore& log,
+                                                         std::optional<std::uint64_t> read_in = std::nullopt);
 
 }  // namespace daybook::subscriptions::internal
 

@@ -24,18 +24,17 @@ double LagOf(const Progress& progress, const std::vector<runtime::Partition*>& p
 }  // namespace
 
 Hub::Hub(app::Engine& engine, observe::Metrics& metrics, const Presenter& present)
-    : engine_(engine),
-      partitions_(engine.partitions()),
+    : partitions_(engine.partitions()),
       metrics_(metrics),
       catalog_(engine.aggregates(), present),
       states_(&engine.rewrites()),
       scheduler_(catalog_, partitions_) {
+  for (std::uint32_t i = 0; i < partitions_.size(); ++i) logs_.push_back(&engine.log(PartitionId(i)));
   metrics.AddCallback("subscribers", "Open subscriptions: gRPC streams and waiting HTTP requests", {},
                       [this] { return static_cast<double>(scheduler_.size()); });
 }
 
 absl::StatusOr<PageReader> Hub::NewReader(const v1::FollowRequest& request) {
-  DAYBOOK_RETURN_IF_ERROR(engine_.CheckReads());
   if (!request.name().empty() && !IsSubscriberName(request.name())) {
     return BadParameter("name", absl::StrCat("expected ", kNameRule, "."));
   }
@@ -43,7 +42,7 @@ absl::StatusOr<PageReader> Hub::NewReader(const v1::FollowRequest& request) {
   DAYBOOK_ASSIGN_OR_RETURN(Cursor cursor, Cursor::Parse(request.after(), partitions_));
   std::shared_ptr<Progress> progress;
   if (!request.name().empty()) progress = Track({request.name(), filter.SliceText()});
-  return PageReader(catalog_, states_, std::move(filter), std::move(cursor), std::move(progress));
+  return PageReader(catalog_, states_, logs_, std::move(filter), std::move(cursor), std::move(progress));
 }
 
 std::shared_ptr<Progress> Hub::Track(const Name& name) {
@@ -70,6 +69,11 @@ std::shared_ptr<Progress> Hub::Track(const Name& name) {
 }
 
 absl::StatusOr<PageReader> Entrance::NewReader(const app::Caller& caller, const v1::FollowRequest& request) const {
+  for (const std::string& role : roles) {
+    if (caller.roles.Contains(role)) continue;
+    return WithReason(absl::PermissionDeniedError(absl::StrCat("A subscriber needs the role \"", role, "\".")),
+                      "ROLE_REQUIRED");
+  }
   if (!caller.readable.IsAll()) {
     return WithReason(absl::PermissionDeniedError("The log holds the data of all clients, so a subscriber needs the "
                                                   "right to read all of them."),

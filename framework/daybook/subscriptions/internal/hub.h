@@ -28,7 +28,7 @@ class Hub {
  public:
   Hub(app::Engine& engine, observe::Metrics& metrics, const Presenter& present);
 
-  // Validates a request. Errors: BAD_PARAMETER, LOG_REPLACED and ERASURES_MISSING.
+  // Validates a request. Errors: BAD_PARAMETER and LOG_REPLACED.
   absl::StatusOr<PageReader> NewReader(const v1::FollowRequest& request);
   Scheduler& scheduler() { return scheduler_; }
   void Stop() { scheduler_.Stop(); }
@@ -44,8 +44,8 @@ class Hub {
   // The metric stays after the subscriber has gone, so that its lag grows, until the name is evicted.
   std::shared_ptr<Progress> Track(const Name& name) ABSL_LOCKS_EXCLUDED(mu_);
 
-  const app::Engine& engine_;
   const std::vector<runtime::Partition*> partitions_;
+  std::vector<store::EventStore*> logs_;  // by partition, without erased values
   observe::Metrics& metrics_;
   const Catalog catalog_;
   StateCache states_;
@@ -57,11 +57,12 @@ class Hub {
 
 // The checks that gRPC and HTTP have in common.
 struct Entrance {
-  // As Hub::NewReader, and CLIENT_NOT_ALLOWED or the error in `hub`.
+  // As Hub::NewReader, and ROLE_REQUIRED, CLIENT_NOT_ALLOWED or the error in `hub`.
   absl::StatusOr<PageReader> NewReader(const app::Caller& caller, const v1::FollowRequest& request) const;
 
   absl::StatusOr<Hub*> hub;  // or why this instance serves no subscriptions
   std::shared_ptr<app::Admission> admission;
+  std::vector<std::string> roles;  // a subscriber needs all of them
 };
 
 }  // namespace daybook::subscriptions::internal

@@ -54,8 +54,9 @@ struct PageReader::Page {
   bool is_split = false;  // the current event did not fit, and begins the next page
   // The page ends with the command that an earlier page began. Otherwise every page could end without a cursor.
   bool continues_command = false;
-  EventMetadata metadata = {};  // of the current event
-  bool erases = false;          // likewise
+  EventMetadata metadata = {};   // of the current event
+  bool erases = false;           // likewise
+  std::uint64_t generation = 0;  // of the state cache, before the current event was read
 };
 
 absl::StatusOr<PageReader::End> PageReader::Read(Commands commands, Sink sink) {
@@ -71,11 +72,12 @@ absl::StatusOr<PageReader::End> PageReader::Read(Commands commands, Sink sink) {
 }
 
 absl::Status PageReader::ReadPartition(Page& page) {
-  store::EventStore& log = cursor_.log(partition_);
+  store::EventStore& log = *logs_[partition_];
   if (cursor_.position(partition_) >= log.DurableWatermark()) return absl::OkStatus();
   const std::unique_ptr<store::EventCursor> events = log.ReadAll(cursor_.position(partition_).Next());
   page.continues_command = is_inside_command_;
   while (is_inside_command_ || !page.IsFull()) {
+    page.generation = states_.generation();
     DAYBOOK_ASSIGN_OR_RETURN(const bool found, events->Next());
     if (!found) break;
     const store::EventView& event = events->event();
@@ -100,7 +102,7 @@ absl::Status PageReader::Deliver(const store::EventView& event, Page& page) {
     return page.Takes(BytesOf(event, event.type, event.data)) ? Send(event, 0, event.type, event.data, page)
                                                               : absl::OkStatus();
   }
-  auto converted = ConvertEvent(event, *stored->aggregate, states_, cursor_.log(partition_));
+  auto converted = ConvertEvent(event, *stored->aggregate, states_, *logs_[partition_], page.generation);
   if (!converted.ok()) {
     if (absl::IsNotFound(converted.status())) return UnknownEventType(event);  // an earlier event of its stream
     return Annotate(converted.status(), absl::StrCat("partition ", partition_, ", position ", event.position.value()));

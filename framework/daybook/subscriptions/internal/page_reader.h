@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
@@ -35,7 +36,7 @@ using Progress = std::atomic<std::uint64_t>;
 
 // Reads one subscriber's events, page by page. History and new events take the same path.
 //
-// Thread safety: one thread at a time. The catalog and the cache outlive it.
+// Thread safety: one thread at a time. The catalog, the cache and the logs outlive it.
 // Invariants:
 //   1. Each matching event after the cursor is read once, in the order of its partition.
 //   2. A command's events are consecutive, even across pages.
@@ -50,11 +51,12 @@ class PageReader {
   };
   using Sink = absl::FunctionRef<absl::Status(const PublishedEvent&)>;
 
-  // `progress` may be null.
-  PageReader(const Catalog& catalog, StateCache& states, Filter filter, Cursor cursor,
-             std::shared_ptr<Progress> progress)
+  // `logs` has Engine::log of each partition. `progress` may be null.
+  PageReader(const Catalog& catalog, StateCache& states, const std::vector<store::EventStore*>& logs, Filter filter,
+             Cursor cursor, std::shared_ptr<Progress> progress)
       : catalog_(catalog),
         states_(states),
+        logs_(logs),
         filter_(std::move(filter)),
         cursor_(std::move(cursor)),
         progress_(std::move(progress)) {}
@@ -82,6 +84,7 @@ class PageReader {
 
   const Catalog& catalog_;
   StateCache& states_;
+  const std::vector<store::EventStore*>& logs_;
   const Filter filter_;
   Cursor cursor_;
   const std::shared_ptr<Progress> progress_;

@@ -27,27 +27,27 @@ absl::Status FoldBetween(const store::EventView& last, Revision after, const app
 }  // namespace
 
 absl::StatusOr<StateCache::State> StateCache::After(const store::EventView& event, const app::internal::StateFold& fold,
-                                                    store::EventStore& log) {
-  return At(event.revision, event, fold, log);
+                                                    store::EventStore& log, std::uint64_t read_in) {
+  return At(event.revision, event, fold, log, read_in);
 }
 
 absl::StatusOr<StateCache::State> StateCache::Before(const store::EventView& event,
                                                      const app::internal::StateFold& fold, store::EventStore& log) {
   if (event.revision == Revision(1)) return State(fold.empty->New());
-  return At(Revision(event.revision.value() - 1), event, fold, log);
+  return At(Revision(event.revision.value() - 1), event, fold, log, generation());
 }
 
 absl::StatusOr<StateCache::State> StateCache::At(Revision revision, const store::EventView& event,
-                                                 const app::internal::StateFold& fold, store::EventStore& log) {
+                                                 const app::internal::StateFold& fold, store::EventStore& log,
+                                                 std::uint64_t read_in) {
   const Key key(event.stream, revision);
-  const std::uint64_t generation = rewrites_ == nullptr ? 0 : rewrites_->load();
-  const auto [cached, earlier] = Nearest(key, generation);
+  const auto [cached, earlier] = Nearest(key, generation());
   if (cached == revision) return earlier;
   const std::shared_ptr<google::protobuf::Message> state(fold.empty->New());
   if (earlier != nullptr) state->CopyFrom(*earlier);
   DAYBOOK_RETURN_IF_ERROR(FoldBetween(event, cached, fold, log, *state));
   if (revision == event.revision) DAYBOOK_RETURN_IF_ERROR(fold.add(event.type, event.data, *state));
-  Insert(key, state, cached, generation);
+  Insert(key, state, cached, read_in);
   return state;
 }
 

@@ -30,9 +30,12 @@ class StateCache {
   // The cache is emptied whenever `rewrites` (Engine::rewrites) changes. Null: the log is never rewritten.
   explicit StateCache(const std::atomic<std::uint64_t>* rewrites) : rewrites_(rewrites) {}
 
-  // Returns the state after `event`, which is in `log`. The aggregate's Evolve and upcasters may throw.
+  std::uint64_t generation() const { return rewrites_ == nullptr ? 0 : rewrites_->load(); }
+
+  // Returns the state after `event`, which is in `log`. The aggregate's Evolve and upcasters may throw. `read_in` is
+  // the generation before the event was read: if it is over, the event may have erased values, and nothing is cached.
   absl::StatusOr<State> After(const store::EventView& event, const app::internal::StateFold& fold,
-                              store::EventStore& log) ABSL_LOCKS_EXCLUDED(mu_);
+                              store::EventStore& log, std::uint64_t read_in) ABSL_LOCKS_EXCLUDED(mu_);
   // Returns the state before `event`.
   absl::StatusOr<State> Before(const store::EventView& event, const app::internal::StateFold& fold,
                                store::EventStore& log) ABSL_LOCKS_EXCLUDED(mu_);
@@ -53,7 +56,7 @@ class StateCache {
 
   // `revision` is that of `event`, or the one before it.
   absl::StatusOr<State> At(Revision revision, const store::EventView& event, const app::internal::StateFold& fold,
-                           store::EventStore& log) ABSL_LOCKS_EXCLUDED(mu_);
+                           store::EventStore& log, std::uint64_t read_in) ABSL_LOCKS_EXCLUDED(mu_);
   // Returns the latest cached state of the stream up to the key's revision; {0, null} if there is none.
   std::pair<Revision, State> Nearest(const Key& key, std::uint64_t generation) ABSL_LOCKS_EXCLUDED(mu_);
   void Insert(const Key& key, State state, Revision supersedes, std::uint64_t generation) ABSL_LOCKS_EXCLUDED(mu_);

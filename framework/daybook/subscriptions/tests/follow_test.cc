@@ -190,6 +190,20 @@ TEST_F(FollowTest, OnlyACallerWhoMayReadAllClientsSubscribes) {
   EXPECT_EQ(client_->Get("/events", {{"X-Caller-Identity", "c"}, {"X-Read", "ACME"}})->status, 403);
 }
 
+TEST_F(FollowTest, SubscriptionsCanNeedARole) {
+  App app({.name = "tabs", .about = "Tabs.", .version = "1"});
+  app.Add<Tab>().With(ServeWith({.roles = {"audit"}}));
+  settings_.edges.open_access = false;
+  EXPECT_THAT(app.Start(settings_).status().ToString(), ::testing::HasSubstr("--roles_header"));
+  settings_.edges.admission.roles_header = "X-Roles";
+  Start(app);
+  for (const std::string role : {"support", "audit"}) {
+    const http::testing::Headers caller = {{"x-caller-identity", "c"}, {"x-roles", role}};
+    EXPECT_EQ(ReasonOf(Follower(channel_, After(""), caller).Next().status()), role == "audit" ? "" : "ROLE_REQUIRED");
+    EXPECT_EQ(client_->Get("/events?wait=0", caller)->status, role == "audit" ? 200 : 403);
+  }
+}
+
 // Settles each tab as soon as something is ordered.
 struct Waiter {
   static constexpr std::string_view kCategory = "waiter";

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "daybook/core/decision.h"
 
 namespace accounts {
@@ -12,9 +13,10 @@ namespace accounts {
 // Normalizes the fields of a command, and collects their violations so that one response reports them all.
 struct Input {
   std::string ClientId(const std::string& id) {
-    const auto is_allowed = [](char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_'; };
+    const auto is_allowed = [](char c) { return absl::ascii_isalnum(c) || absl::StrContains("-_.:@|+", c); };
     if (id.empty() || id.size() > 64 || !std::all_of(id.begin(), id.end(), is_allowed)) {
-      rejection.violations.push_back({"/client_id", "CLIENT_ID_FORMAT", "Use 1 to 64 ASCII letters, digits, - and _."});
+      rejection.violations.push_back(
+          {"/client_id", "CLIENT_ID_FORMAT", "Use 1 to 64 ASCII letters, digits and -_.:@|+"});
     }
     return id;
   }

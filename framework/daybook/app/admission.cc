@@ -35,13 +35,22 @@ absl::Status Malformed(std::string_view reason, std::string_view header, std::st
                     reason);
 }
 
-// What a header lists, for its errors.
+// Client ids are part of paths and of the keys of rows, so they have no /, % or space.
+bool IsClientId(std::string_view text) {
+  const auto is_allowed = [](char c) { return absl::ascii_isalnum(c) || absl::StrContains("-_.:@|+", c); };
+  return !text.empty() && text.size() <= Admission::kClientIdBytesMax && std::ranges::all_of(text, is_allowed);
+}
+
+// What a header lists.
 struct Listed {
   const char* items;
   std::string_view reason;
+  bool (*is_item)(std::string_view);
 };
-constexpr Listed kListedClients = {"client ids", "CLIENTS_MALFORMED"};
-constexpr Listed kListedRoles = {"roles", "ROLES_MALFORMED"};
+constexpr Listed kListedClients = {"client ids of 1 to 64 ASCII letters, digits and -_.:@|+", "CLIENTS_MALFORMED",
+                                   &IsClientId};
+constexpr Listed kListedRoles = {"roles of 1 to 256 bytes without semicolons or quotes", "ROLES_MALFORMED",
+                                 &Admission::IsRole};
 
 absl::StatusOr<ClientSet> ReadList(const Listed& listed, std::string_view header, Admission::Values values_of) {
   const std::vector<std::string_view> values = values_of(header);
@@ -54,12 +63,12 @@ absl::StatusOr<ClientSet> ReadList(const Listed& listed, std::string_view header
   std::vector<std::string> ids;
   for (const absl::string_view part : absl::StrSplit(ToAbsl(text), ',')) {
     const std::string_view id = ToStd(absl::StripAsciiWhitespace(part));
-    if (!Admission::IsListable(id)) {
-      return Malformed(listed.reason, header, absl::StrCat("is neither * nor a list of ", listed.items));
+    if (!listed.is_item(id)) {
+      return Malformed(listed.reason, header,
+                       absl::StrCat("is neither * nor a comma-separated list of ", listed.items));
     }
     if (ids.size() == Admission::kClientIdsMax) {
-      return Malformed(listed.reason, header,
-                       absl::StrCat("has more than ", Admission::kClientIdsMax, " ", listed.items));
+      return Malformed(listed.reason, header, absl::StrCat("has more than ", Admission::kClientIdsMax, " entries"));
     }
     ids.emplace_back(id);
   }
@@ -89,6 +98,13 @@ std::string CountedAs(const std::vector<std::string_view>& identities, std::stri
 bool Admission::IsListable(std::string_view text) {
   return !text.empty() && text.size() <= kClientIdBytesMax &&
          std::all_of(text.begin(), text.end(), [](char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_'; });
+}
+
+// Roles are only compared. A semicolon or a quote indicates a proxy that writes the list in another syntax.
+bool Admission::IsRole(std::string_view text) {
+  const auto is_refused = [](char c) { return absl::ascii_iscntrl(c) || absl::StrContains(",;\"", c); };
+  return !text.empty() && text.size() <= kRoleBytesMax && text != "*" && text.front() != ' ' && text.back() != ' ' &&
+         std::ranges::none_of(text, is_refused);
 }
 
 absl::Status Admission::Check(const AdmissionOptions& options) {

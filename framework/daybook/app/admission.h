@@ -60,12 +60,15 @@ class Admission {
   static constexpr std::size_t kIdentityBytesMax = 256;
   static constexpr std::size_t kClientIdBytesMax = 64;
   static constexpr std::size_t kClientIdsMax = 1000;
+  static constexpr std::size_t kRoleBytesMax = 256;
 
   // kInvalidArgument: a header's name that is none, one list's header without the other, a limit that is none.
   static absl::Status Check(const AdmissionOptions& options);
 
-  // Returns whether a header can list `text` as a client id or a role.
+  // Returns whether `text` has 1 to 64 ASCII letters, digits, - and _. Every header can list such a name.
   static bool IsListable(std::string_view text);
+  // Returns whether a header can list `text` as a role.
+  static bool IsRole(std::string_view text);
 
   // Precondition (checked): Check(options) is OK.
   explicit Admission(AdmissionOptions options);

@@ -7,6 +7,7 @@
 #include "daybook/app/internal/access_checks.h"
 #include "daybook/app/internal/assembly.h"
 #include "daybook/app/internal/console_routes.h"
+#include "daybook/app/internal/held_saga.h"
 #include "daybook/app/lag_board.h"
 #include "daybook/app/partition_metrics.h"
 #include "daybook/app/process_metrics.h"
@@ -226,7 +227,9 @@ App& App::Needs(std::string_view role) {
   const auto refuse = [&](const char* why) {
     parts_.mistake.Update(absl::InvalidArgumentError(absl::StrCat("App::Needs(\"", ToAbsl(role), "\"): ", why)));
   };
-  if (!app::Admission::IsListable(role)) refuse("a role has 1 to 64 ASCII letters, digits, - and _");
+  if (!app::Admission::IsRole(role)) {
+    refuse("a role has 1 to 256 bytes without commas, semicolons, quotes or outer spaces, and is not *");
+  }
   switch (parts_.last_route) {
     case Kind::kNone:
       refuse("call it after the route that it restricts");
@@ -241,6 +244,11 @@ App& App::Needs(std::string_view role) {
       parts_.histories.back().roles.emplace_back(role);
       break;
   }
+  return *this;
+}
+
+App& App::HeldToOwner() {
+  parts_.before_processes.push_back(app::internal::HoldLastSaga(parts_));
   return *this;
 }
 

@@ -138,6 +138,14 @@ class App {
   template <RunnableProcess P, Aggregate... As>
   App& ProcessIf(std::function<std::optional<process::From>()> from);
 
+  // Holds the commands of the most recently added saga to the client that owns its trigger's aggregate:
+  //
+  //   app.Process<Saga<Enrolling>, From::kNow, Student>().HeldToOwner();
+  //
+  // A command for another client's aggregate is then rejected with CLIENT_NOT_ALLOWED. Without this call, a saga may
+  // change every aggregate. docs/guides/access.md has the rules.
+  App& HeldToOwner();
+
   // Stores one daybook.v1.TimePassed in the stream clock/NAME for each due time, also in a cluster. Process managers
   // and read models take it from the aggregate Ticks (ticks.h). A new name starts with the service, and a known one
   // continues after its last tick. Schedules run under Main and Start, but not under Open.
@@ -299,6 +307,7 @@ App& App::Process() {
   Project<process::TodoList<P, kFrom>, As..., process::ProcessAggregate<P>>();
   parts_.models.back().process = P::kCategory;
   parts_.processes.emplace_back([](process::ProcessRunner& runner) { return runner.Add<P, kFrom, As...>(); });
+  parts_.last_saga = app::internal::SagaPartOf(static_cast<const P*>(nullptr), P::kCategory);
   return *this;
 }
 
@@ -319,6 +328,7 @@ App& App::ProcessIf(std::function<std::optional<process::From>()> from) {
     if (!begins) return absl::OkStatus();
     return *begins == From::kNow ? runner.Add<P, From::kNow, As...>() : runner.Add<P, From::kBeginning, As...>();
   });
+  parts_.last_saga = app::internal::SagaPartOf(static_cast<const P*>(nullptr), P::kCategory);
   return *this;
 }
 

@@ -40,13 +40,13 @@ v1::CommandSource SourceOf(const BusCommand& command, const runtime::CommandOpti
 void CommandRouter::AddType(std::string_view category, std::string_view type, Handler handler) {
   if (const FieldDescriptor* const field = SourceFieldOf(type); field != nullptr) {
     handler = [field, inner = std::move(handler)](const BusCommand& command, runtime::CommandOptions&& options,
-                                                  runtime::OutcomeHandler&& done) {
+                                                  const GuardOf& guard_of, runtime::OutcomeHandler&& done) {
       BusCommand told;
       told.stream = command.stream;
       told.payload = command.payload;  // and the field behind the others
       AppendVarint(told.payload, static_cast<std::uint64_t>(field->number()) << 3U | kLengthDelimited);
       AppendLengthPrefixed(told.payload, SourceOf(command, options).SerializeAsString());
-      return inner(told, std::move(options), std::move(done));
+      return inner(told, std::move(options), guard_of, std::move(done));
     };
   }
   categories_.emplace(category);
@@ -55,13 +55,18 @@ void CommandRouter::AddType(std::string_view category, std::string_view type, Ha
 
 absl::Status CommandRouter::Execute(const BusCommand& command, runtime::CommandOptions options,
                                     runtime::OutcomeHandler done) const {
+  return ExecuteGuarded(command, std::move(options), nullptr, std::move(done));
+}
+
+absl::Status CommandRouter::ExecuteGuarded(const BusCommand& command, runtime::CommandOptions options,
+                                           const GuardOf& guard_of, runtime::OutcomeHandler done) const {
   const auto found = handlers_.find(KeyOf(command.stream.category(), command.type));
   if (found == handlers_.end()) {
     return WithReason(absl::InvalidArgumentError(absl::StrCat("no aggregate accepts a ", TypeNameOrShape(command.type),
                                                               " for a ", ToAbsl(command.stream.category()))),
                       "UNKNOWN_COMMAND_TYPE");
   }
-  const absl::Status taken = found->second(command, std::move(options), std::move(done));
+  const absl::Status taken = found->second(command, std::move(options), guard_of, std::move(done));
   if (taken.ok()) return taken;
   return WithReason(
       absl::InvalidArgumentError(absl::StrCat("its payload is not a ", command.type, ": ", taken.message())),

@@ -1,6 +1,8 @@
 #ifndef DAYBOOK_BUS_COMMAND_ROUTER_H_
 #define DAYBOOK_BUS_COMMAND_ROUTER_H_
 
+#include <google/protobuf/message.h>
+
 #include <functional>
 #include <set>
 #include <string>
@@ -35,20 +37,31 @@ class CommandRouter {
   // (UNREADABLE_COMMAND).
   absl::Status Execute(const BusCommand& command, runtime::CommandOptions options, runtime::OutcomeHandler done) const;
 
+  // Like Execute, under the guard that `guard_of` returns for the parsed command (see Executor::ExecuteGuarded). Both
+  // functions may be null.
+  using Guard = std::function<absl::Status(const google::protobuf::Message& state)>;
+  using GuardOf = std::function<Guard(const google::protobuf::Message& command)>;
+  absl::Status ExecuteGuarded(const BusCommand& command, runtime::CommandOptions options, const GuardOf& guard_of,
+                              runtime::OutcomeHandler done) const;
+
   // Returns whether an aggregate of this category was added.
   bool HasCategory(std::string_view category) const { return categories_.contains(category); }
 
  private:
-  using Handler = std::function<absl::Status(const BusCommand&, runtime::CommandOptions&&, runtime::OutcomeHandler&&)>;
+  using Handler = std::function<absl::Status(const BusCommand&, runtime::CommandOptions&&, const GuardOf&,
+                                             runtime::OutcomeHandler&&)>;
 
   template <class A, class... Messages>
   void AddTypes(runtime::Executor<A>& executor, const std::variant<Messages...>*) {
     (AddType(A::kCategory, codec::TypeName<Messages>(),
-             [&executor](const BusCommand& command, runtime::CommandOptions&& options, runtime::OutcomeHandler&& done) {
+             [&executor](const BusCommand& command, runtime::CommandOptions&& options, const GuardOf& guard_of,
+                         runtime::OutcomeHandler&& done) {
                Messages message;
                absl::Status parsed = codec::ParseStrictly(command.payload, message);
                if (!parsed.ok()) return parsed;
-               executor.Execute(command.stream.key(), std::move(message), std::move(options), std::move(done));
+               Guard guard = guard_of ? guard_of(message) : Guard();
+               executor.ExecuteGuarded(command.stream.key(), std::move(message), std::move(options), std::move(guard),
+                                       std::move(done));
                return absl::OkStatus();
              }),
      ...);

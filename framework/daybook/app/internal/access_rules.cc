@@ -11,12 +11,6 @@ namespace daybook::app::internal {
 
 namespace {
 
-// Returns "" if the message names no client.
-std::string ClientOf(const Message& message, const std::string& owner_field) {
-  const google::protobuf::FieldDescriptor* const field = OwnerFieldOf(*message.GetDescriptor(), owner_field);
-  return field == nullptr ? "" : message.GetReflection()->GetString(message, field);
-}
-
 void AddRoles(const std::vector<std::string>& more, std::vector<std::string>& roles) {
   for (const std::string& role : more) {
     if (std::ranges::count(roles, role) == 0) roles.push_back(role);
@@ -30,6 +24,11 @@ const google::protobuf::FieldDescriptor* OwnerFieldOf(const google::protobuf::De
   using google::protobuf::FieldDescriptor;
   const FieldDescriptor* const field = type.FindFieldByName(name);
   return field != nullptr && field->type() == FieldDescriptor::TYPE_STRING && !field->is_repeated() ? field : nullptr;
+}
+
+std::string ClientOf(const Message& message, const std::string& owner_field) {
+  const google::protobuf::FieldDescriptor* const field = OwnerFieldOf(*message.GetDescriptor(), owner_field);
+  return field == nullptr ? "" : message.GetReflection()->GetString(message, field);
 }
 
 bool IsAllowed(const ClientSet& allowed, const std::string& owner_field, const Message& message) {
@@ -101,20 +100,23 @@ absl::StatusOr<StateGuard> AccessRules::GuardOf(const Caller& caller, std::strin
   const std::vector<std::string> roles = RolesOf(category, command);
   DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, roles));
   if (caller.writable.IsAll()) return StateGuard();
+  // Sharing an aggregate must not let every client change it.
+  if (roles.empty() && OwnerField(category).empty()) return Denied();
+  return OwnerGuardOf(caller.writable, category, command);
+}
+
+StateGuard AccessRules::OwnerGuardOf(const ClientSet& writable, std::string_view category,
+                                     const Message& command) const {
   const std::string field = OwnerField(category);
-  if (field.empty()) {
-    // Sharing an aggregate must not let every client change it.
-    if (roles.empty()) return Denied();
-    return StateGuard();
-  }
-  return StateGuard([writable = caller.writable, field, named = ClientOf(command, field),
-                     is_declared = is_owner_declared_](const Message& state) {
-    const std::string owner = ClientOf(state, field);
-    if (is_declared && owner.empty() && state.ByteSizeLong() > 0) return Denied();  // any client could claim it
-    const bool known = !owner.empty() || !named.empty();
-    const bool allowed = (owner.empty() || writable.Contains(owner)) && (named.empty() || writable.Contains(named));
-    return known && allowed ? absl::OkStatus() : Denied();
-  });
+  if (field.empty()) return nullptr;
+  return StateGuard(
+      [writable, field, named = ClientOf(command, field), is_declared = is_owner_declared_](const Message& state) {
+        const std::string owner = ClientOf(state, field);
+        if (is_declared && owner.empty() && state.ByteSizeLong() > 0) return Denied();  // any client could claim it
+        const bool known = !owner.empty() || !named.empty();
+        const bool allowed = (owner.empty() || writable.Contains(owner)) && (named.empty() || writable.Contains(named));
+        return known && allowed ? absl::OkStatus() : Denied();
+      });
 }
 
 }  // namespace daybook::app::internal

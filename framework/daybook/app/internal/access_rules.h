@@ -19,6 +19,9 @@ namespace daybook::app::internal {
 const google::protobuf::FieldDescriptor* OwnerFieldOf(const google::protobuf::Descriptor& type,
                                                       const std::string& name);
 
+// Returns the client in the message's `owner_field`, or "".
+std::string ClientOf(const Message& message, const std::string& owner_field);
+
 // Returns whether `allowed` has the client in the message's `owner_field`. A message without a client is allowed only
 // for all clients. An empty `owner_field` marks shared data, which is always allowed.
 bool IsAllowed(const ClientSet& allowed, const std::string& owner_field, const Message& message);
@@ -48,6 +51,9 @@ class AccessRules {
   // Checks the caller's roles, and returns a guard that requires the clients of both the state and the command. The
   // guard is null if the state does not matter. Fails with ROLE_REQUIRED or CLIENT_NOT_ALLOWED.
   absl::StatusOr<StateGuard> GuardOf(const Caller& caller, std::string_view category, const Message& command) const;
+
+  // Returns the guard of the owner rule alone; null if the aggregate is shared.
+  StateGuard OwnerGuardOf(const ClientSet& writable, std::string_view category, const Message& command) const;
 
  private:
   std::string owner_field_;

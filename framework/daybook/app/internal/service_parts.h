@@ -30,7 +30,16 @@
 #include "daybook/runtime/stored_tags.h"
 #include "daybook/store/key_value.h"
 
+namespace daybook::process {
+template <class Definition>
+class Saga;
+}  // namespace daybook::process
+
 // What a service is made of, with the user's types behind functions: everything that works on it is compiled once.
+namespace daybook::app {
+class Engine;
+}  // namespace daybook::app
+
 namespace daybook::app::internal {
 
 using google::protobuf::Message;
@@ -208,6 +217,20 @@ struct VersionPart {
   std::string older;
 };
 
+struct SagaPart {
+  std::string category;
+  std::vector<std::string> start_types;
+  bool is_cancellable = false;
+};
+
+template <class Definition>
+std::optional<SagaPart> SagaPartOf(const process::Saga<Definition>*, std::string_view category) {
+  return SagaPart{std::string(category), TypeNamesOf(static_cast<const typename Definition::StartsOn*>(nullptr)),
+                  !std::is_void_v<typename Definition::CancelsOn>};
+}
+// For a process manager that is not a saga.
+inline std::optional<SagaPart> SagaPartOf(const void*, std::string_view) { return std::nullopt; }
+
 struct ServiceParts {
   std::vector<AggregatePart> aggregates;
   std::vector<ModelPart> models;
@@ -216,11 +239,13 @@ struct ServiceParts {
   std::vector<ViewPart> views;
   std::vector<HistoryPart> histories;
   std::vector<std::function<absl::Status(process::ProcessRunner&)>> processes;
-  std::vector<std::string> replaced_models;  // of earlier releases: their tables are removed
-  std::string owner_field;                   // "" = not declared
+  std::vector<std::function<absl::Status(Engine&)>> before_processes;  // run once all are added, before they start
+  std::vector<std::string> replaced_models;                            // of earlier releases: their tables are removed
+  std::string owner_field;                                             // "" = not declared
   std::vector<std::string> shared_categories;
   enum class Route { kNone, kCommand, kView, kHistory };
   Route last_route = Route::kNone;    // the kind of the most recently declared route
+  std::optional<SagaPart> last_saga;  // the most recently added process manager, if it is a saga
   absl::Status mistake;               // the first misuse of a method of App
   std::vector<std::string> warnings;  // possible mistakes in the declarations, logged at startup
 

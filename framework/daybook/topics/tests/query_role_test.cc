@@ -18,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/event_record.h"
+#include "daybook/process/saga.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/forwarding_bus.h"
@@ -55,6 +56,19 @@ struct Ledger : Scales {
   using Scales::React;
   static void React(State& /*state*/, const Recorded<pb::Sent>& /*sent*/, Reaction& out) {
     out.SetDeadline("lost", std::chrono::days(365));
+  }
+};
+
+// Weighs the parcel whose key is a new parcel's address.
+struct Reweighing {
+  static constexpr std::string_view kCategory = "reweighing";
+  using Data = pb::Send;
+  using StartsOn = std::variant<pb::Sent>;
+  using CancelsOn = void;
+
+  static Data Start(const Recorded<pb::Sent>& sent) { return sent.event.parcel(); }
+  static std::vector<process::SagaStep> Steps(const Data& parcel) {
+    return {{"weigh", process::SagaStep::Send<ParcelAggregate>(parcel.to(), pb::Weigh())}};
   }
 };
 
@@ -572,6 +586,33 @@ TEST_F(QueryRoleTest, ProcessManagersRunOnlyOnTheCommandSide) {
   const Node query(reading_processes(EventsFrom::kCommandSide), Path("query"));
   ASSERT_TRUE(query.BecomesReady());
   EXPECT_GT(query.engine().models().Status().back().events, 0U);
+}
+
+TEST_F(QueryRoleTest, ASagaIsHeldToItsOwnerOnEveryInstanceOfACluster) {
+  using Saga = process::Saga<Reweighing>;
+  std::vector<std::unique_ptr<Node>> nodes;
+  std::vector<SideOptions> options = {{.name = "a", .partitions = 4, .journal = bus_.get()},
+                                      {.name = "b", .partitions = 4, .journal = bus_.get()}};
+  for (SideOptions& one : options) {
+    App declared = MakeParcelApp();
+    declared.Process<Saga, process::From::kBeginning, ParcelAggregate>().HeldToOwner();
+    nodes.push_back(StartSide(one, std::move(declared)));
+    ASSERT_TRUE(nodes.back()->BecomesReady());
+  }
+  app::Engine& engine = nodes.front()->engine();
+  auto& sagas = engine.executor<process::ProcessAggregate<Saga>>();
+  for (int i = 0; i < 16; ++i) {
+    pb::Send send = SendOf(i % 2 == 0 ? "ACME" : "OTHER");
+    send.set_to("0");
+    ASSERT_TRUE(engine.executor<ParcelAggregate>().ExecuteAndWait(absl::StrCat(i), send, {}).ok());
+  }
+  for (int i = 0; i < 16; ++i) {
+    const auto load = [&] { return sagas.Load(absl::StrCat(i, "/1"))->state; };
+    ASSERT_TRUE(testing::Eventually([&] { return load().status() == daybook::v1::ProcessState::STATUS_ENDED; }));
+    EXPECT_EQ(load().state().find("CLIENT_NOT_ALLOWED") != std::string::npos, i % 2 == 1) << i;
+  }
+  EXPECT_TRUE(
+      testing::Eventually([&] { return engine.executor<ParcelAggregate>().Load("0")->revision == Revision(9); }));
 }
 
 TEST_F(QueryRoleTest, ItReadsEventsOfTheLargestSize) {

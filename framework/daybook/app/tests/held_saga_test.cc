@@ -1,0 +1,94 @@
+// A saga that is held to the owner of its trigger.
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "daybook/app/tests/owned_accounts.h"
+#include "daybook/process/saga.h"
+
+namespace daybook::app::owned {
+namespace {
+
+struct Counter {
+  static constexpr std::string_view kCategory = "counter";
+  using State = v1::PlanState;
+  using Command = std::variant<v1::Enable>;
+  using Event = std::variant<v1::Offered>;
+
+  static Decision<Event> Decide(const State& /*state*/, const v1::Enable& /*command*/, const Context& /*context*/) {
+    return Emit(v1::Offered());
+  }
+  static void Evolve(State& /*state*/, const v1::Offered& /*event*/) {}
+};
+
+// Changes a shared aggregate, and then enables the account whose key is the new account's name.
+struct Linking {
+  static constexpr std::string_view kCategory = "linking";
+  using Data = v1::Opened;
+  using StartsOn = std::variant<v1::Opened>;
+  using CancelsOn = void;
+
+  static Data Start(const Recorded<v1::Opened>& opened) { return opened.event; }
+  static std::vector<process::SagaStep> Steps(const Data& data) {
+    return {{"count", process::SagaStep::Send<Counter>("all", v1::Enable())},
+            {"enable", process::SagaStep::Send<Account>(data.name(), v1::Enable())}};
+  }
+};
+
+App LinkingApp() {
+  App app = NewApp();
+  app.OwnedBy("tenant").Add<Account>().Add<Counter>().Shared<Counter>();
+  // [held]
+  app.Process<process::Saga<Linking>, process::From::kBeginning, Account>().HeldToOwner();
+  // [held]
+  return app;
+}
+
+class HeldSagaTest : public ::testing::TestWithParam<std::size_t> {
+ protected:
+  // Opens an account, and returns why its saga has failed, or "".
+  std::string Link(const std::string& id, const std::string& tenant, const std::string& target) {
+    v1::Open open;
+    open.set_tenant(tenant);
+    open.set_name(target);
+    EXPECT_TRUE(engine_->executor<Account>().ExecuteAndWait(id, open, {}).ok());
+    auto& sagas = engine_->executor<process::ProcessAggregate<process::Saga<Linking>>>();
+    using daybook::v1::ProcessState;
+    EXPECT_TRUE(
+        testing::Eventually([&] { return sagas.Load(id + "/1")->state.status() == ProcessState::STATUS_ENDED; }));
+    daybook::v1::SagaState saga;
+    EXPECT_TRUE(saga.ParseFromString(sagas.Load(id + "/1")->state.state()));
+    return saga.failure();
+  }
+  Revision RevisionOf(const std::string& id) { return engine_->executor<Account>().Load(id)->revision; }
+
+  const std::unique_ptr<Engine> engine_ = LinkingApp().Open({.partitions = GetParam()}).value();
+};
+
+TEST_P(HeldSagaTest, ItChangesOnlyItsOwnClientsAndSharedAggregates) {
+  EXPECT_EQ(Link("a", "acme", "a"), "");
+  EXPECT_EQ(Link("b", "acme", "a"), "");
+  EXPECT_THAT(Link("c", "other", "a"), HasSubstr("enable: CLIENT_NOT_ALLOWED"));
+  EXPECT_THAT(Link("d", "acme", "missing"), HasSubstr("enable: CLIENT_NOT_ALLOWED"));
+  EXPECT_EQ(RevisionOf("a"), Revision(3));
+  EXPECT_EQ(RevisionOf("missing"), Revision());
+}
+
+TEST_P(HeldSagaTest, ATriggerWithoutAnOwnerReachesOnlySharedAggregates) {
+  EXPECT_THAT(Link("a", "", "a"), HasSubstr("enable: CLIENT_NOT_ALLOWED"));
+  EXPECT_EQ(engine_->executor<Counter>().Load("all")->revision, Revision(1));
+}
+
+INSTANTIATE_TEST_SUITE_P(Partitions, HeldSagaTest, ::testing::Values(1, 3));
+
+TEST(HeldSagaDeclarationTest, MisuseIsRefusedAtStartup) {
+  EXPECT_THAT(BasicApp().HeldToOwner().Open({}).status().ToString(), HasSubstr("must follow the Process"));
+  EXPECT_THAT(LinkingApp().Shared<Account>().Open({}).status().ToString(),
+              HasSubstr("account starts the saga linking"));
+}
+
+}  // namespace
+}  // namespace daybook::app::owned

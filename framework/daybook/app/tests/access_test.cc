@@ -148,6 +148,19 @@ TEST_F(AccessTest, TheRolesHeaderIsReadLikeTheClientHeaders) {
   EXPECT_THAT(Get("/accounts", As("*", "audit", {{"x-roles", "audit"}})).body, HasSubstr("more than once"));
 }
 
+TEST_F(AccessTest, RolesAndClientsMayHaveTheNamesThatIdentityProvidersIssue) {
+  App app = BasicApp();
+  Start(app.OwnedBy("tenant").List<Accounts, v1::AccountState>("/accounts").Needs("reports:read"));
+  Open("a", "example.org");
+  Open("b", "example");
+  const std::string others = "Reports.Read, Domain Admins, https://example.org/roles/admin, reports:*";
+  EXPECT_THAT(Get("/accounts", As("example.org", others)).body, HasSubstr("role-required"));
+  const Reply page = Get("/accounts", As("example.org, auth0|7", others + ",reports:read"));
+  EXPECT_THAT(FieldOfItems(page, "id"), ElementsAre("a"));
+  EXPECT_THAT(Get("/accounts", As("example/a", "reports:read")).body, HasSubstr("clients-malformed"));
+  EXPECT_THAT(Get("/accounts", As("example", "audit,*")).body, HasSubstr("roles-malformed"));
+}
+
 TEST_F(AccessTest, AServiceWithRulesStartsOnlyWithTheirHeadersOrWithOpenAccess) {
   settings_.edges.admission.roles_header = "";
   EXPECT_THAT(Refusal(RestrictedApp()), HasSubstr("Set --roles_header."));
@@ -167,7 +180,7 @@ TEST_F(AccessTest, MistakesInDeclarationsAreRefusedByName) {
   EXPECT_THAT(Refusal(RestrictedApp().View<Accounts, v1::PlanState>("/plans/{id}")),
               HasSubstr("PlanState, the row of /plans/{id}, has no string field tenant"));
   EXPECT_THAT(Refusal(NewApp().Needs("support")), HasSubstr("call it after the route"));
-  EXPECT_THAT(Refusal(BasicApp().Needs("*")), HasSubstr("a role has 1 to 64"));
+  EXPECT_THAT(Refusal(BasicApp().Needs("*")), HasSubstr("a role has 1 to 256"));
   EXPECT_THAT(Refusal(BasicApp().Shared()), HasSubstr("must follow a View or a List"));
   EXPECT_THAT(Refusal(RestrictedApp().OwnedBy("name")), HasSubstr("exactly one owner field"));
 }
@@ -194,6 +207,22 @@ TEST_F(AccessTest, OpenApiNamesTheRolesOfEachRoute) {
   EXPECT_EQ(paths.at("/accounts/{id}/enabled").at("put").at("x-required-roles").at(0), "support");
   EXPECT_EQ(paths.at("/accounts").at("get").at("x-required-roles").at(0), "audit");
   EXPECT_FALSE(paths.at("/accounts/{id}").at("get").as_object().contains("x-required-roles"));
+}
+
+TEST_F(AccessTest, OpenApiDescribesTheHeaders) {
+  Start(RestrictedApp());
+  const boost::json::value paths = boost::json::parse(Get("/openapi.json").body).at("paths");
+  const auto headers = [&](const char* path, const char* method, const char* status) {
+    return boost::json::serialize(paths.at(path).at(method).at("responses").at(status).at("headers"));
+  };
+  EXPECT_THAT(headers("/accounts/{id}", "get", "200"), HasSubstr(R"("ETag":)"));
+  EXPECT_THAT(headers("/accounts", "get", "200"), HasSubstr(R"("Missing-Changes":)"));
+  EXPECT_THAT(headers("/accounts", "get", "default"), HasSubstr(R"("Retry-After":)"));
+  for (const std::string name : {"ETag", "Location", "Consistency-Token", "Preference-Applied"}) {
+    EXPECT_THAT(headers("/accounts/{id}", "put", "201"), HasSubstr('"' + name + "\":"));
+  }
+  EXPECT_EQ(paths.at("/operations:batch").at("post").at("parameters").at(0).at("name"), "Prefer");
+  EXPECT_EQ(paths.at("/operations/{operation_id}").at("get").at("parameters").at(1).at("name"), "Consistency-Token");
 }
 
 TEST(OpenAddressesTest, OnlyUnrestrictedAddressesBeyondLoopbackAreOpen) {

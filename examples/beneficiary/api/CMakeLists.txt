@@ -27,6 +27,7 @@ add_library(beneficiary_api STATIC
   internal/write_exchange.cc
   requirements.cc
   rest.cc
+  roles.cc
   service.cc
   write_body.cc)
 target_link_libraries(beneficiary_api

@@ -102,6 +102,7 @@ std::string Service::TagOf(std::string_view id, daybook::Revision revision) cons
 }
 
 void Service::Write(const app::Caller& caller, Beneficiary::Command command, app::Write write, app::WriteHandler done) {
+  if (const absl::Status role = api::CheckRole(caller, command, options_.roles_from); !role.ok()) return done(role);
   const auto* const registers = std::get_if<commands::v1::RegisterBeneficiary>(&command);
   write.creates = registers != nullptr;
   if (registers != nullptr && !caller.writable.Contains(registers->client_id())) return done(Denied());

@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "beneficiary/api/roles.h"
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/read_models/queries.h"
 #include "beneficiary/write_back/v1/write_back.pb.h"
@@ -49,11 +50,13 @@ using RefusalFinder = std::function<void(const std::string& id, absl::Duration t
 //      kPermissionDenied (reason CLIENT_NOT_ALLOWED). A beneficiary belongs to the client that it has at that moment.
 //   2. To who may not have every client, an id that is not there and one of somebody else's are the same: denied, with
 //      equal words.
+//   3. A privileged command needs its role (roles.h), even if it is a retry.
 class Service {
  public:
   struct Options {
     std::string compat_instance;           // "" = the only BOS instance there is
     RefusalFinder find_refusal = nullptr;  // null = this program cannot write back to BOS
+    api::RolesFrom roles_from = api::RolesFrom::kHeader;
   };
 
   // The objects of the context must outlive the service. Without an engine, it only reads.

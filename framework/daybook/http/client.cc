@@ -125,6 +125,7 @@ std::optional<absl::Duration> RetryAfter(const ClientResponse& response, absl::D
 
 std::string_view FailureReason(const absl::Status& error) {
   if (absl::IsDataLoss(error) || absl::IsOutOfRange(error)) return "WRONG_ANSWER";
+  if (absl::IsDeadlineExceeded(error)) return "NO_ANSWER_IN_TIME";
   return error.GetPayload(internal::kTlsRefusedPayload).has_value() ? "TLS_FAILED" : "NO_ANSWER";
 }
 

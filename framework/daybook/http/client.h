@@ -52,7 +52,7 @@ struct ClientResponse {
 std::optional<absl::Duration> RetryAfter(const ClientResponse& response, absl::Duration max);
 
 // A reason for an error of Client::Send: WRONG_ANSWER if the response was malformed or too large, TLS_FAILED if either
-// end refused the handshake, and otherwise NO_ANSWER.
+// end refused the handshake, NO_ANSWER_IN_TIME after the request's timeout, and otherwise NO_ANSWER.
 std::string_view FailureReason(const absl::Status& error);
 
 // When a client uses the proxy that the environment names in http_proxy or https_proxy. It never does for loopback

@@ -86,7 +86,7 @@ class ScreeningTest(unittest.TestCase):
                                                 "--screening_timeout=2s") as service:
             screened = {"Acme": "clear", "Blocked": "blocked", "Later": "clear", "Twice": "clear"}
             left = {"Undecided": "UNDECIDED", "Nonsense": "WRONG_ANSWER", "Other": "WRONG_ANSWER",
-                    "Broken": "WRONG_STATUS", "Hold": "NO_ANSWER"}
+                    "Broken": "WRONG_STATUS", "Hold": "NO_ANSWER_IN_TIME"}
             ids = {name: self.create(service, name) for name in [*screened, *left]}
             for name, status in screened.items():
                 self.until_status(service, ids[name], status)

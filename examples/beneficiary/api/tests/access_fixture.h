@@ -17,6 +17,7 @@ inline std::shared_ptr<daybook::app::Admission> Restricting() {
   daybook::app::AdmissionOptions options;
   options.read_clients_header = "X-Read-Clients";
   options.write_clients_header = "X-Write-Clients";
+  options.roles_header = "X-Roles";
   return std::make_shared<daybook::app::Admission>(std::move(options));
 }
 

@@ -39,8 +39,8 @@ struct RouteRequest {
 
 class AccessTest : public AccessFixture {
  protected:
-  static Headers May(const std::string& read, const std::string& write) {
-    return {{"X-Caller-Identity", "ebo"}, {"X-Read-Clients", read}, {"X-Write-Clients", write}};
+  static Headers May(const std::string& read, const std::string& write, const std::string& roles = "reviewer") {
+    return {{"X-Caller-Identity", "ebo"}, {"X-Read-Clients", read}, {"X-Write-Clients", write}, {"X-Roles", roles}};
   }
 
   Reply SendAs(Headers caller, const RouteRequest& request) {
@@ -182,6 +182,25 @@ TEST_F(AccessTest, ABatchMayDoWhatEachOfItsWritesMay) {
   const std::string disguised = absl::StrCat(R"({"requests":[)", activate, R"("X-Write-Clients":"*"}}]})");
   EXPECT_EQ(send(May(kOtherClientId, kOtherClientId), disguised).status, 400);
   EXPECT_EQ(At(send(May("", kClientId), body).body, "/responses/0/status"), "202");
+}
+
+TEST_F(AccessTest, AScreeningResultNeedsTheRoleAlsoInABatch) {
+  const std::string path = absl::StrCat("/v1/beneficiaries/", kId, ":screening-result");
+  const std::string batch = absl::StrCat(R"({"requests":[{"method":"POST","path":")", path,
+                                         R"(","headers":{"Idempotency-Key":"k"},"body":{"status":"pending"}}]})");
+  ASSERT_EQ(SendAs(May(kClientId, kClientId), {"POST", "", path, R"({"status":"blocked"})"}).status, 200);
+  const daybook::Revision blocked = RevisionOf(kId);
+  for (const Headers& caller : {May(kClientId, kClientId, ""), May("*", "*", "support")}) {
+    EXPECT_THAT(SendAs(caller, {"POST", "", path, R"({"status":"clear"})"}).body, HasSubstr("role-required"));
+    EXPECT_THAT(Send("POST", "/v1/operations:batch", caller, batch).body, HasSubstr("role-required"));
+  }
+  EXPECT_EQ(RevisionOf(kId), blocked);
+}
+
+TEST(RolesTest, WithoutARolesHeaderOnlyWhoMayWriteEveryClientIsAReviewer) {
+  const commands::v1::RecordScreeningResult result;
+  EXPECT_TRUE(api::CheckRole({.writable = app::ClientSet::All()}, result, api::RolesFrom::kClients).ok());
+  EXPECT_FALSE(api::CheckRole({.writable = app::ClientSet::Of({kClientId})}, result, api::RolesFrom::kClients).ok());
 }
 
 // Ids are derived from BOS's keys: who could tell unknown ones from those of others could count their beneficiaries.

@@ -62,8 +62,8 @@ class GrpcAccessTest : public AccessFixture {
     AccessFixture::TearDown();
   }
 
-  static Metadata May(const std::string& read, const std::string& write) {
-    return {{"x-caller-identity", "ebo"}, {"x-read-clients", read}, {"x-write-clients", write}};
+  static Metadata May(const std::string& read, const std::string& write, const std::string& roles = "reviewer") {
+    return {{"x-caller-identity", "ebo"}, {"x-read-clients", read}, {"x-write-clients", write}, {"x-roles", roles}};
   }
 
   // Calls any method with any message, as a client without generated code does.
@@ -214,6 +214,15 @@ TEST_F(GrpcAccessTest, EveryMethodServesWhoMayHaveItsClient) {
     // Those requests are poor: the aggregate and the rules refuse some, the admission none.
     EXPECT_NE(status.error_code(), ::grpc::StatusCode::PERMISSION_DENIED) << method->full_name();
     EXPECT_NE(status.error_code(), ::grpc::StatusCode::UNAUTHENTICATED) << method->full_name();
+  }
+}
+
+TEST_F(GrpcAccessTest, OnlyAScreeningResultNeedsARole) {
+  const std::string operation = AnOperation();
+  for (const MethodDescriptor* method : EveryMethod()) {
+    const ::grpc::Status status = Call(*method, *RequestFor(*method, operation), May(kClientId, kClientId, "support"));
+    EXPECT_EQ(ReasonOf(status) == "beneficiary.daybook ROLE_REQUIRED", method->name() == "RecordScreeningResult")
+        << method->full_name();
   }
 }
 

@@ -22,6 +22,8 @@ Event EntryOf(const Command& command) {
   return entry;
 }
 
+bool IsOpen(const v1::AccountState& state) { return state.has_opened() && !state.opened().suspended(); }
+
 }  // namespace
 
 Account::Decision Account::Decide(const State& state, const v1::Open& command, const Context&) {
@@ -40,7 +42,7 @@ Account::Decision Account::Decide(const State& state, const v1::Open& command, c
 }
 
 Account::Decision Account::Decide(const State& state, const v1::Reserve& command, const Context&) {
-  if (!state.has_opened() || state.opened().suspended()) {
+  if (!IsOpen(state)) {
     return Reject{
         Code::kNotFound, "PAYER_UNKNOWN", "The payer has no account in this currency, or it is suspended.", {}};
   }
@@ -48,6 +50,11 @@ Account::Decision Account::Decide(const State& state, const v1::Reserve& command
     return Reject{Code::kFailedPrecondition, "PAYER_LIMIT", "The payer would owe more than it may.", {}};
   }
   return Emit(EntryOf<v1::Reserved>(command));
+}
+
+Account::Decision Account::Decide(const State& state, const v1::CheckPayee&, const Context&) {
+  if (IsOpen(state)) return daybook::Unchanged{};
+  return Reject{Code::kNotFound, "PAYEE_UNKNOWN", "The payee has no account in this currency, or it is suspended.", {}};
 }
 
 Account::Decision Account::Decide(const State&, const v1::Release& command, const Context&) {

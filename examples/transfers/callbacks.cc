@@ -1,5 +1,6 @@
 #include "transfers/callbacks.h"
 
+#include <cstddef>
 #include <optional>
 #include <utility>
 
@@ -17,7 +18,12 @@ namespace transfers {
 namespace http = daybook::http;
 using v1::TransferState;
 
-static constexpr daybook::process::CallOptions kLimits = {.in_flight_max = 1024, .time_limit = absl::Seconds(10)};
+static constexpr std::size_t kCallsMax = 1024;  // to one participant as a payer, and as many as a payee
+
+static std::string ParticipantOf(const daybook::process::OutsideCall& call) {
+  v1::Notice notice;
+  return notice.ParseFromString(call.question) ? notice.participant() : "";
+}
 
 static std::string AccountOf(const std::string& participant, const TransferState& transfer) {
   return participant + "." + transfer.terms().currency();
@@ -38,11 +44,15 @@ static absl::StatusOr<State> Find(daybook::app::Engine& engine, const std::strin
   return std::move(loaded.state);
 }
 
-Callbacks::Callbacks(daybook::app::Engine& engine)
-    : engine_(engine), clients_({.waiting_max = 2 * kLimits.in_flight_max}) {  // all may have one address
+Callbacks::Callbacks(daybook::app::Engine& engine) : engine_(engine), clients_({.waiting_max = 2 * kCallsMax}) {
+  const daybook::process::CallOptions options = {
+      .in_flight_max = kCallsMax,
+      .time_limit = absl::Seconds(10),
+      .retry = daybook::process::RetryPolicy{absl::Milliseconds(100), absl::Minutes(1)},
+      .destination_of = ParticipantOf};
   for (const std::string_view whom : {Clearing::kPayer, Clearing::kPayee}) {
     engine.processes().AnswerCalls<v1::Notice, v1::Told>(
-        whom, kLimits, [this, whom](const daybook::process::OutsideCall& call, const v1::Notice& notice, Done done) {
+        whom, options, [this, whom](const daybook::process::OutsideCall& call, const v1::Notice& notice, Done done) {
           Carry(whom, call.process_key, notice.is_request(), std::move(done));
         });
   }
@@ -58,26 +68,26 @@ void Callbacks::Carry(std::string_view whom, const std::string& id, bool is_requ
   const Participant to = is_payer ? Participant{transfer.terms().payer(), transfer.fspiop_version()}
                                   : Participant{transfer.terms().payee(), ""};
   const absl::StatusOr<std::string> endpoint = EndpointOf(AccountOf(to.name, transfer));
-  if (is_request) return Send(endpoint, RequestMessage(transfer), std::move(done));
+  if (is_request) return Send(to, endpoint, RequestMessage(transfer), std::move(done));
   const bool is_patch = !is_payer && transfer.is_notification_requested();
-  Send(endpoint, is_patch ? NotificationMessage(id, transfer) : ResultMessage(to, id, transfer), std::move(done));
+  Send(to, endpoint, is_patch ? NotificationMessage(id, transfer) : ResultMessage(to, id, transfer), std::move(done));
 }
 
 void Callbacks::SendState(const Participant& to, const std::string& id, const TransferState& transfer) {
-  Send(EndpointOf(AccountOf(to.name, transfer)), ResultMessage(to, id, transfer), IgnoreResult);
+  Send(to, EndpointOf(AccountOf(to.name, transfer)), ResultMessage(to, id, transfer), IgnoreResult);
 }
 
 void Callbacks::RepeatResult(const Participant& to, const std::string& id) {
   const auto transfer = Find<Transfers, Transfer>(engine_, id, HasEnded);
   if (!transfer.ok() || !HasEnded(*transfer)) return;
   if (to.name == transfer->terms().payer()) return SendState(to, id, *transfer);
-  Send(EndpointOf(AccountOf(to.name, *transfer)), NotificationMessage(id, *transfer), IgnoreResult);
+  Send(to, EndpointOf(AccountOf(to.name, *transfer)), NotificationMessage(id, *transfer), IgnoreResult);
 }
 
 bool Callbacks::SendError(const Participant& to, const std::string& id, std::string body) {
   const absl::StatusOr<std::string> endpoint = AnyEndpointOf(to.name, id);
   if (!endpoint.ok() || endpoint->empty()) return false;
-  Send(endpoint, ErrorMessage(to, id, std::move(body)), IgnoreResult);
+  Send(to, endpoint, ErrorMessage(to, id, std::move(body)), IgnoreResult);
   return true;
 }
 
@@ -116,17 +126,18 @@ absl::StatusOr<std::string> Callbacks::EndpointOf(const std::string& account) {
   return endpoints_[account] = found.opened().endpoint();
 }
 
-void Callbacks::Send(const absl::StatusOr<std::string>& endpoint, http::ClientRequest request, Done done) {
+void Callbacks::Send(const Participant& to, const absl::StatusOr<std::string>& endpoint, http::ClientRequest request,
+                     Done done) {
   if (!endpoint.ok()) return done(endpoint.status());
   v1::Told told;
   told.set_is_unknown(endpoint->empty());
   if (told.is_unknown()) return done(told);
-  clients_.Send(*endpoint, std::move(request), [done = std::move(done)](const auto& answer) mutable {
+  clients_.SendFor(to.name, *endpoint, std::move(request), [done = std::move(done)](const auto& answer) mutable {
     if (!answer.ok()) return done(answer.status());
     const int status = http::ToInt(answer->status);
-    if (status / 100 != 2)
-      return done(absl::UnavailableError(absl::StrCat("the participant responded with status ", status)));
-    done(v1::Told());
+    if (status / 100 == 2) return done(v1::Told());
+    done(daybook::process::WithResponse(
+        absl::UnavailableError(absl::StrCat("the participant responded with status ", status)), answer->body));
   });
 }
 

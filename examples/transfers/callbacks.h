@@ -45,7 +45,8 @@ class Callbacks {
   absl::StatusOr<std::string> EndpointOf(const std::string& account);
   // Prefers the account in the currency of the transfer `id`. "" = the participant has no open account.
   absl::StatusOr<std::string> AnyEndpointOf(const std::string& participant, const std::string& id);
-  void Send(const absl::StatusOr<std::string>& endpoint, daybook::http::ClientRequest request, Done done);
+  void Send(const Participant& to, const absl::StatusOr<std::string>& endpoint, daybook::http::ClientRequest request,
+            Done done);
 
   daybook::app::Engine& engine_;
   absl::Mutex mu_;

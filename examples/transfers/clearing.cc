@@ -19,8 +19,8 @@ using v1::Error;
 namespace {
 
 constexpr std::string_view kExpiry = "expiry";
-// A participant that cannot be reached is called again after 0.1 s, 0.2 s, …, 51 s, 51 s, …: for half an hour.
-constexpr std::uint32_t kFailuresMax = 42;
+// A handler without a retry policy, such as that of an older instance, reports each failure. The participant is then
+// called again after 0.1 s, 0.2 s, …, 51 s, 51 s, ….
 constexpr std::uint32_t kDoublingsMax = 9;
 
 StreamId TransferOf(const Reaction& out) { return StreamId("transfer", out.process_key()); }
@@ -46,7 +46,9 @@ v1::ClearingState::Call& CallTo(std::string_view whom, v1::ClearingState& state)
 }
 
 void Call(std::string_view whom, const v1::ClearingState& state, Reaction& out) {
+  const std::string& account = whom == Clearing::kPayer ? state.payer_account() : state.payee_account();
   v1::Notice notice;
+  notice.set_participant(account.substr(0, account.rfind('.')));
   notice.set_is_request(!state.is_final());
   out.Call(whom, notice);
 }
@@ -84,6 +86,9 @@ void Clearing::React(State& state, const Recorded<v1::Prepared>& recorded, React
 void Clearing::React(State& state, const daybook::CommandDone& done, Reaction& out) {
   if (done.Is<v1::Reserve>()) {
     state.set_is_reserved(true);
+    // A reserved transfer can be fulfilled at once, even before the payee is asked.
+    out.Send(StreamId("account", state.payee_account()), v1::CheckPayee());
+  } else if (done.Is<v1::CheckPayee>()) {
     out.Send(TransferOf(out), v1::ConfirmReservation());
   } else if (done.Is<v1::ConfirmReservation>()) {
     state.set_is_payee_asked(true);
@@ -92,6 +97,7 @@ void Clearing::React(State& state, const daybook::CommandDone& done, Reaction& o
 }
 
 void Clearing::React(State&, const daybook::CommandRefused& refused, Reaction& out) {
+  if (refused.Is<v1::CheckPayee>()) return Abort(v1::Abort::CAUSE_REFUSED, Error::PAYEE_UNKNOWN, out);
   if (!refused.Is<v1::Reserve>()) return;  // it has expired meanwhile
   Error::Code code = Error::INTERNAL_ERROR;
   Error::Code_Parse(refused.rejection.reason, &code);
@@ -120,12 +126,12 @@ void Clearing::React(State& state, const daybook::DeadlineReached& deadline, Rea
 void Clearing::React(State& state, const daybook::CallAnswered& answered, Reaction& out) {
   const std::optional<v1::Told> told = answered.As<v1::Told>();
   v1::ClearingState::Call& call = CallTo(answered.to, state);
-  if (!told && call.failures() < kFailuresMax) {
+  if (!told) {
     out.SetDeadline(answered.to, std::chrono::milliseconds(100 << std::min(call.failures(), kDoublingsMax)));
     return call.set_failures(call.failures() + 1);
   }
   answered.to == kPayer ? state.clear_payer() : state.clear_payee();
-  if (!state.is_final() && told && told->is_unknown()) Abort(v1::Abort::CAUSE_REFUSED, Error::PAYEE_UNKNOWN, out);
+  if (!state.is_final() && told->is_unknown()) Abort(v1::Abort::CAUSE_REFUSED, Error::PAYEE_UNKNOWN, out);
   if (state.is_final() && !state.has_payer() && !state.has_payee()) out.End();
 }
 

@@ -22,8 +22,9 @@ constexpr std::int64_t kAmount = 11'100;
 
 v1::Reserve Reserve() { return tests::EntryOf<v1::Reserve>(kAmount); }
 v1::Release Release() { return tests::EntryOf<v1::Release>(kAmount); }
-v1::Notice Notice(bool is_request) {
+v1::Notice Notice(const char* participant, bool is_request) {
   v1::Notice notice;
+  notice.set_participant(participant);
   notice.set_is_request(is_request);
   return notice;
 }
@@ -39,6 +40,7 @@ ClearingSpec Asked() {
   return ClearingSpec()
       .Given("transfer/t", Prepared())
       .WhenDone("account/alpha.USD", Reserve())
+      .WhenDone("account/beta.USD", v1::CheckPayee())
       .WhenDone("transfer/t", v1::ConfirmReservation());
 }
 
@@ -48,14 +50,16 @@ TEST(ClearingSpec, MoneyMovesFromThePayerToThePayee) {
       .ThenSends("account/alpha.USD", Reserve())
       .ThenWaits("expiry", std::chrono::minutes(1))
       .WhenDone("account/alpha.USD", Reserve())
+      .ThenSends("account/beta.USD", v1::CheckPayee())
+      .WhenDone("account/beta.USD", v1::CheckPayee())
       .ThenSends("transfer/t", v1::ConfirmReservation())
       .WhenDone("transfer/t", v1::ConfirmReservation())
-      .ThenCalls("payee", Notice(true))
+      .ThenCalls("payee", Notice("beta", true))
       .WhenAnswered("payee", v1::Told())
       .ThenNothing()
       .When("transfer/t", Committed(7))
       .ThenSends("account/beta.USD", tests::EntryOf<v1::Credit>(kAmount))
-      .ThenCalls("payer", Notice(false))
+      .ThenCalls("payer", Notice("alpha", false))
       .WhenAnswered("payer", v1::Told())
       .ThenEnds();
 }
@@ -64,11 +68,11 @@ TEST(ClearingSpec, APayeeThatAsksForANotificationIsCalledUntilItHasIt) {
   Asked()
       .When("transfer/t", tests::Notifying(Committed(7)))
       .ThenSends("account/beta.USD", tests::EntryOf<v1::Credit>(kAmount))
-      .ThenCalls("payer", Notice(false), "payee", Notice(false))
+      .ThenCalls("payer", Notice("alpha", false), "payee", Notice("beta", false))
       .WhenAnswered("payer", v1::Told())
       .WhenCallFails("payee", kNoAnswer)
       .WhenDeadline("payee")
-      .ThenCalls("payee", Notice(false))
+      .ThenCalls("payee", Notice("beta", false))
       .WhenAnswered("payee", v1::Told())
       .ThenEnds();
 }
@@ -81,7 +85,7 @@ TEST(ClearingSpec, ARefusedReservationAbortsTheTransfer) {
       .ThenSends("transfer/t", Abort(v1::Abort::CAUSE_REFUSED, Error::PAYER_LIMIT))
       .When("transfer/t", Aborted(v1::Abort::CAUSE_REFUSED, Error::PAYER_LIMIT))
       .ThenSends()
-      .ThenCalls("payer", Notice(false))
+      .ThenCalls("payer", Notice("alpha", false))
       .WhenAnswered("payer", v1::Told())
       .ThenEnds();
 }
@@ -92,7 +96,7 @@ TEST(ClearingSpec, ExpiryReleasesTheMoneyAndTellsBoth) {
       .ThenSends("transfer/t", Abort(v1::Abort::CAUSE_EXPIRY, Error::TRANSFER_EXPIRED))
       .When("transfer/t", Aborted(v1::Abort::CAUSE_EXPIRY, Error::TRANSFER_EXPIRED))
       .ThenSends("account/alpha.USD", Release())
-      .ThenCalls("payer", Notice(false), "payee", Notice(false))
+      .ThenCalls("payer", Notice("alpha", false), "payee", Notice("beta", false))
       .WhenAnswered("payer", v1::Told())
       .WhenAnswered("payee", v1::Told())
       .ThenEnds();
@@ -104,9 +108,10 @@ TEST(ClearingSpec, AReservationThatComesAfterTheExpiryIsReleased) {
       .Given("transfer/t", Prepared())
       .WhenDeadline("expiry")
       .WhenDone("account/alpha.USD", Reserve())
+      .WhenDone("account/beta.USD", v1::CheckPayee())
       .When("transfer/t", Aborted(v1::Abort::CAUSE_EXPIRY, Error::TRANSFER_EXPIRED))
       .ThenSends("account/alpha.USD", Release())
-      .ThenCalls("payer", Notice(false))
+      .ThenCalls("payer", Notice("alpha", false))
       .WhenRefused("transfer/t", v1::ConfirmReservation(), aborted)
       .ThenNothing()
       .WhenAnswered("payer", v1::Told())
@@ -118,7 +123,7 @@ TEST(ClearingSpec, ARejectionReleasesTheMoneyAndTellsThePayer) {
       .WhenAnswered("payee", v1::Told())
       .When("transfer/t", Aborted(v1::Abort::CAUSE_REJECTED))
       .ThenSends("account/alpha.USD", Release())
-      .ThenCalls("payer", Notice(false));
+      .ThenCalls("payer", Notice("alpha", false));
 }
 
 TEST(ClearingSpec, AnUnknownPayeeAbortsTheTransfer) {
@@ -127,12 +132,29 @@ TEST(ClearingSpec, AnUnknownPayeeAbortsTheTransfer) {
       .ThenSends("transfer/t", Abort(v1::Abort::CAUSE_REFUSED, Error::PAYEE_UNKNOWN));
 }
 
+TEST(ClearingSpec, ATransferToASuspendedPayeeNeverBecomesFulfillable) {
+  ClearingSpec()
+      .Given("transfer/t", Prepared())
+      .WhenDone("account/alpha.USD", Reserve())
+      .WhenRefused("account/beta.USD", v1::CheckPayee(), {daybook::Code::kNotFound, "PAYEE_UNKNOWN", "", {}})
+      .ThenSends("transfer/t", Abort(v1::Abort::CAUSE_REFUSED, Error::PAYEE_UNKNOWN))
+      .When("transfer/t", Aborted(v1::Abort::CAUSE_REFUSED, Error::PAYEE_UNKNOWN))
+      .ThenSends("account/alpha.USD", Release());
+}
+
+TEST(ClearingSpec, ACallbackIsNeverAbandoned) {
+  ClearingSpec spec = Asked();
+  spec.When("transfer/t", Committed(7));
+  for (int i = 0; i < 100; ++i) spec.WhenCallFails("payer", kNoAnswer).WhenDeadline("payer");
+  spec.ThenCalls("payer", Notice("alpha", false));
+}
+
 TEST(ClearingSpec, WhoCannotBeReachedIsCalledAgain) {
   Asked()
       .WhenCallFails("payee", kNoAnswer)
       .ThenWaits("payee", std::chrono::milliseconds(100))
       .WhenDeadline("payee")
-      .ThenCalls("payee", Notice(true))
+      .ThenCalls("payee", Notice("beta", true))
       .WhenCallFails("payee", kNoAnswer)
       .ThenWaits("payee", std::chrono::milliseconds(200));
 }

@@ -185,6 +185,10 @@ TEST_F(TransfersTest, ARestrictedCallerActsOnlyForItsParticipants) {
   EXPECT_EQ(Post(RequestOf("t1"), {{"X-Caller-Identity", "nobody"}}), 403) << last_;
   EXPECT_EQ(Post(RequestOf("t1"), {{"X-Caller-Identity", "beta"}, {"X-Write", "beta"}}), 403) << last_;
   EXPECT_EQ(Post(RequestOf("t1"), {{"X-Caller-Identity", "alpha"}, {"X-Write", "alpha"}}), 202) << last_;
+  const auto raised =
+      client_->Send("PUT", "/accounts/alpha.USD", {{"X-Caller-Identity", "alpha"}, {"X-Write", "alpha"}},
+                    R"({"net_debit_cap":"999.00","endpoint":"127.0.0.1:1"})");
+  EXPECT_EQ(raised->status, 403) << "it must not raise its own cap, or lift its suspension";
 }
 
 TEST_F(TransfersTest, AChangedAccountAppliesToTheNextCall) {
@@ -197,6 +201,15 @@ TEST_F(TransfersTest, AChangedAccountAppliesToTheNextCall) {
       absl::StrCat(R"({"net_debit_cap":"10.00","suspended":true,"endpoint":")", moved.endpoint(), R"("})"));
   ASSERT_EQ(Post(RequestOf("t3")), 202) << last_;
   EXPECT_THAT(alpha_.Take("PUT /transfers/t3/error"), HasSubstr(R"("errorCode":"3203")"));
+}
+
+TEST_F(TransfersTest, ASuspendedPayeeIsNotCreditedHoweverSoonItFulfils) {
+  Put("/accounts/beta.USD",
+      absl::StrCat(R"({"net_debit_cap":"10.00","suspended":true,"endpoint":")", beta_.endpoint(), R"("})"));
+  ASSERT_EQ(Post(RequestOf("t1")), 202) << last_;
+  Fulfil("t1");
+  EXPECT_THAT(alpha_.Take("PUT /transfers/t1"), HasSubstr(R"("errorCode":"3203")"));
+  EXPECT_TRUE(Shows("/ledger/t1", R"("version":2)")) << "it was never reserved";
 }
 
 TEST_F(TransfersTest, ThePayersLimitHolds) {
@@ -227,7 +240,9 @@ TEST(ExpiryTest, AnExpiredTransferReleasesTheMoney) {
   v1::Open open;
   open.set_net_debit_cap("10.00");
   open.set_endpoint("127.0.0.1:1");
-  ASSERT_TRUE(engine->executor<Account>().ExecuteAndWait("alpha.USD", open, {}).ok());
+  for (const char* const account : {"alpha.USD", "beta.USD"}) {
+    ASSERT_TRUE(engine->executor<Account>().ExecuteAndWait(account, open, {}).ok());
+  }
   ASSERT_TRUE(engine->executor<Transfer>().ExecuteAndWait("t1", tests::Prepare(), {}).ok());
   const auto phase = [&] { return engine->executor<Transfer>().Load("t1")->state.phase(); };
   const auto position = [&] { return engine->executor<Account>().Load("alpha.USD")->state.position(); };

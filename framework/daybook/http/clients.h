@@ -36,15 +36,23 @@ class Clients {
   // malformed, kResourceExhausted if kAddressesMax other addresses are in use, or kCancelled after Stop.
   void Send(const std::string& address, ClientRequest request, Client::Callback done);
 
+  // Like Send, over connections that only `tenant` uses. A tenant whose requests hang then delays no other at the
+  // same address, such as a proxy. Once there are kAddressesMax such clients, further tenants share those of Send.
+  void SendFor(const std::string& tenant, const std::string& address, ClientRequest request, Client::Callback done);
+
   // Completes every pending request with kCancelled. Idempotent.
   void Stop();
 
  private:
-  absl::StatusOr<std::shared_ptr<Client>> ClientOf(const std::string& address) ABSL_LOCKS_EXCLUDED(mu_);
+  using Key = std::pair<std::string, std::string>;  // a tenant, or "", and an address
+
+  absl::StatusOr<std::shared_ptr<Client>> ClientOf(const std::string& tenant, const std::string& address)
+      ABSL_LOCKS_EXCLUDED(mu_);
 
   const ClientOptions options_;
   absl::Mutex mu_;
-  std::map<std::string, std::shared_ptr<Client>> clients_ ABSL_GUARDED_BY(mu_);
+  std::map<Key, std::shared_ptr<Client>> clients_ ABSL_GUARDED_BY(mu_);
+  std::size_t tenant_clients_ ABSL_GUARDED_BY(mu_) = 0;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
 };
 

@@ -12,6 +12,10 @@ if(TARGET transfers_banks)
   set_tests_properties(TransfersTest.KillsUnderLoadLoseNoMoney TransfersTest.KillsLoseNoMoneyInSeveralPartitions
                        PROPERTIES TIMEOUT 300 LABELS "system;slow" COST 100)
 
+  add_test(NAME TransfersTest.ParticipantsAreIsolated
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/isolation_test.py $<TARGET_FILE:transfers>)
+  set_tests_properties(TransfersTest.ParticipantsAreIsolated PROPERTIES TIMEOUT 300 LABELS "system;slow")
+
   # The same service, called by Mojaloop's own client.
   add_test(NAME TransfersTest.MojaloopsClientIsServed
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/mojaloop_test.py $<TARGET_FILE:transfers>)

@@ -4,6 +4,8 @@
 
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
@@ -44,6 +46,26 @@ TEST(ClientsTest, EachAddressIsAskedByItsOwnClient) {
   EXPECT_EQ(Ask(clients, "no address"), "INVALID_ARGUMENT");
   clients.Stop();
   EXPECT_EQ(Ask(clients, absl::StrCat("127.0.0.1:", first->port())), "CANCELLED");
+}
+
+TEST(ClientsTest, ATenantWhoseRequestsHangDelaysNoOtherAtTheSameAddress) {
+  std::vector<Responder> unanswered;
+  absl::Notification hangs;
+  Router router;
+  router.Add(Method::kGet, "/hang", [&](const Request&, Responder responder) {
+    unanswered.push_back(std::move(responder));
+    hangs.Notify();
+  });
+  const auto server = *Server::Start(std::move(router), {.address = "127.0.0.1:0"});
+  const std::string address = absl::StrCat("127.0.0.1:", server->port());
+  Clients clients({.connections_max = 1, .request_timeout = absl::Hours(1)});
+  clients.SendFor("slow", address, {.target = "/hang"}, [](const auto& /*response*/) {});
+  hangs.WaitForNotification();
+  absl::Notification done;
+  clients.SendFor("quick", address, {.target = "/"}, [&](const auto& /*response*/) { done.Notify(); });
+  EXPECT_TRUE(done.WaitForNotificationWithTimeout(absl::Minutes(1)));
+  unanswered.front().Send(Response(StatusCode::kOk));
+  clients.Stop();
 }
 
 }  // namespace

@@ -1,0 +1,96 @@
+#!/usr/bin/env python3
+"""A participant that hangs or fails delays no other, even behind the same address, and its failures are visible.
+
+    isolation_test.py TRANSFERS
+"""
+
+from __future__ import annotations
+
+import http.server
+import json
+import pathlib
+import re
+import sys
+import tempfile
+import threading
+import unittest
+
+sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from stack.base import wait_until
+from tests.system.service import Service
+
+TRANSFERS = ""
+
+
+class Proxy(http.server.ThreadingHTTPServer):
+    """All participants. It never responds for `slow`, and responds with 500 for `broken`."""
+
+    request_queue_size = 256
+
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.asked: list[str] = []
+        self.released = threading.Event()
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    server: Proxy
+
+    def do_POST(self) -> None:
+        payee = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["payeeFsp"]
+        self.server.asked.append(payee)
+        if payee == "slow":
+            self.server.released.wait()
+            return
+        self.send_response(500 if payee == "broken" else 202)
+        self.send_header("Content-Length", "0")
+        self.end_headers()
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+
+class IsolationTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.proxy = Proxy()
+        threading.Thread(target=self.proxy.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(self.proxy.server_close)
+        self.addCleanup(self.proxy.shutdown)
+        self.addCleanup(self.proxy.released.set)
+        self.service = self.enterContext(Service(TRANSFERS, self.enterContext(tempfile.TemporaryDirectory())))
+        account = json.dumps({"net_debit_cap": "10000", "endpoint": f"127.0.0.1:{self.proxy.server_port}"})
+        for name in ("payer", "quick", "slow", "broken"):
+            self.assertEqual(self.service.request("PUT", f"/accounts/{name}.EUR", {}, account)[0], 202)
+
+    def prepare(self, name: str, payee: str) -> None:
+        body = {"transferId": name, "payerFsp": "payer", "payeeFsp": payee, "ilpPacket": "AYI", "condition": "A" * 43,
+                "amount": {"currency": "EUR", "amount": "1"}, "expiration": "2100-01-01T00:00:00.000Z"}
+        status = self.service.request("POST", "/transfers", {"FSPIOP-Source": "payer"}, json.dumps(body))[0]
+        self.assertEqual(status, 202)
+
+    def metric(self, name: str) -> float:
+        text = self.service.request("GET", "/metrics", edge="admin")[2].decode()
+        return sum(map(float, re.findall(rf"^{name}(?:{{.*}})? (\S+)$", text, flags=re.MULTILINE)))
+
+    def test_a_hanging_payee_delays_no_other(self) -> None:
+        for number in range(1100):
+            self.prepare(f"t{number}", "slow")
+        self.assertTrue(wait_until(lambda: self.metric("process_calls_waiting") == 1100, 60))
+
+        def overtakes(name: str) -> bool:
+            timeouts, asked = self.metric("process_calls_failed_total"), self.proxy.asked.count("quick")
+            self.prepare(name, "quick")
+            self.assertTrue(wait_until(lambda: self.proxy.asked.count("quick") > asked, 60))
+            return self.metric("process_calls_failed_total") == timeouts
+
+        # On a busy machine, a hanging call can time out by coincidence.
+        self.assertTrue(any(overtakes(name) for name in "abc"), "it waits until hanging calls have timed out")
+
+    def test_a_failing_call_is_reported(self) -> None:
+        self.prepare("t", "broken")
+        self.assertTrue(wait_until(lambda: self.metric("process_calls_failing") == 1, 60))
+
+
+if __name__ == "__main__":
+    TRANSFERS = sys.argv.pop(1)
+    unittest.main(verbosity=2)

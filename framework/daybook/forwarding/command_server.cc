@@ -204,6 +204,7 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
     if (served_.options.describe) {
       served_.options.describe(*answer->mutable_command_side());
       answer->mutable_command_side()->set_session(served_.session);
+      answer->mutable_command_side()->set_has_schemas(!served_.options.schemas.empty());
     }
     ::grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     reactor->Finish(::grpc::Status::OK);
@@ -240,6 +241,10 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
   }
 
   absl::Status ReadReplica(const v1::ReadRequest& question, v1::ReadAnswer& answer) const {
+    if (question.schemas()) {
+      for (const std::string& version : served_.options.schemas) answer.add_schemas(version);
+      return served_.CheckSession(question.session());
+    }
     DAYBOOK_ASSIGN_OR_RETURN(const auto copy, ReplicaFor(question));
     if (question.has_events()) DAYBOOK_RETURN_IF_ERROR(CheckReads());
     DAYBOOK_RETURN_IF_ERROR(ReadCopy(*copy, question, answer));

@@ -48,6 +48,8 @@ struct CommandServerOptions {
   bool relays = false;
   // Unless it returns OK, no events are served. Called from any thread. May be empty.
   std::function<absl::Status()> check_reads = nullptr;
+  // Internal to the framework: the serialized schemas that have written the log, for query services.
+  std::vector<std::string> schemas = {};
 };
 
 // Takes commands that other instances pass on (command_links.h), and gives new ones a copy (folder_copy.h).

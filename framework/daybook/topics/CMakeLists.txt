@@ -7,7 +7,7 @@ daybook_module(topics
           command_metrics.cc command_program.cc command_side.cc copy_folders.cc kafka_settings.cc query_program.cc
           store_folders.cc internal/command_service_watch.cc internal/remote_writes.cc internal/writes_settings.cc
           internal/journal_start.cc internal/leave_cluster.cc internal/publishing.cc
-          internal/followed_history.cc listen.cc
+          internal/followed_history.cc listen.cc internal/checked_events.cc internal/schemas_topic.cc
           internal/query_checks.cc internal/query_role.cc internal/query_settings.cc internal/query_source_file.cc
           internal/query_topics.cc internal/remote_events.cc internal/writes_server.cc
           internal/consuming.cc internal/topic_copies.cc internal/expired_replica.cc internal/refilled_events.cc

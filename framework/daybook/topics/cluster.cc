@@ -31,6 +31,7 @@
 #include "daybook/topics/internal/expired_replica.h"
 #include "daybook/topics/internal/journal_start.h"
 #include "daybook/topics/internal/leave_cluster.h"
+#include "daybook/topics/internal/schemas_topic.h"
 #include "daybook/topics/internal/topic_copies.h"
 #include "daybook/topics/kafka_settings.h"
 #include "daybook/topics/store_folders.h"
@@ -167,6 +168,10 @@ class ClusterExtension final : public app::Extension {
                                         .retention = options_.retention};
     request.Require(partitions_);
     DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, bus));
+    if (!plan.creates_topic && options.parts != nullptr) {
+      DAYBOOK_RETURN_IF_ERROR(internal::CheckNewInstance({options.parts->aggregates, options.accept_schema_changes},
+                                                         options.data_dir, bus, options_.journal));
+    }
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, bus));
     const std::size_t partitions = plan.partitions;
     const bool has_all = options_.copies == 0;
@@ -181,6 +186,7 @@ class ClusterExtension final : public app::Extension {
         "Set --cluster_retention on every instance, and run the kafka-configs.sh command that they then log."));
     auto log = std::make_shared<internal::ClusterLog>(bus, options_, partitions);
     log_ = log.get();
+    bus_ = &bus;
     options.shared_log = std::move(log);
     if (has_all) DAYBOOK_RETURN_IF_ERROR(CopyFromOthers(bus, options, plan));
     internal::AddExpiredReplicaCopies(options.data_dir, host.copies());
@@ -199,6 +205,10 @@ class ClusterExtension final : public app::Extension {
     DAYBOOK_ASSIGN_OR_RETURN(auto links, forwarding::CommandLinks::Open({.tls = options_.tls}));
     ClusterWatch& watch = host.Keep(std::make_unique<ClusterWatch>(instance, std::move(links)));
     host.AtStop([&watch] { watch.Stop(); });
+    host.Keep(std::make_unique<internal::SchemaPublisher>(
+        *bus_, internal::SchemasTopicOf({options_.journal}),
+        app::internal::SchemaHistoryOf(engine.aggregates(), engine.directory().path),
+        internal::SchemaPublisher::IfMissing::kCreate));
     const ClusterLook look = [&watch] { return watch.Look(); };
     ExposeCluster(look, log_->partitions(), host.metrics());
     AddClusterPage(look, host.pages());
@@ -238,6 +248,7 @@ class ClusterExtension final : public app::Extension {
   int replication_ = 3;
   bus::KafkaOptions kafka_;
   const std::shared_ptr<StoreFolders> folders_ = std::make_shared<StoreFolders>();
+  bus::Bus* bus_ = nullptr;
   const internal::ClusterLog* log_ = nullptr;  // the engine's: it needs the bus, which the host keeps
 };
 

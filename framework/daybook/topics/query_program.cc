@@ -21,6 +21,8 @@ DAYBOOK_FLAG(std::string, data_dir, "Data", "",
 DAYBOOK_FLAG(bool, must_exist, "Data", false, "refuse to start if the data directory holds no data");
 DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
              "if another process uses data_dir, wait until it exits instead of failing immediately");
+DAYBOOK_FLAG(std::vector<std::string>, accept_schema_changes, "Data", {},
+             "full names of fields, enum values or event types whose change may misread stored events; needed once");
 
 DAYBOOK_FLAG(std::vector<std::string>, upstream_admin, "Events", {},
              "the admin address of the command service: on its first start, this process is not ready until that one "
@@ -56,6 +58,7 @@ absl::StatusOr<QuerySettings> ReadQuerySettings(const std::string& program, cons
   if (settings.data_dir.empty()) return absl::InvalidArgumentError("--data_dir must not be empty");
   settings.must_exist = FlagValue(FLAGS_must_exist);
   settings.wait_for_data = FlagValue(FLAGS_wait_for_data);
+  settings.accept_schema_changes = FlagValue(FLAGS_accept_schema_changes);
   DAYBOOK_ASSIGN_OR_RETURN(settings.edges, app::ReadEdgeSettings());
   DAYBOOK_ASSIGN_OR_RETURN(settings.role, internal::ReadQueryRoleOptions(program, settings, {}));
   settings.role.upstream_admin = FlagValue(FLAGS_upstream_admin);

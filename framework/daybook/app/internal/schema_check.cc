@@ -128,20 +128,17 @@ absl::StatusOr<std::string> FindAffectedEvent(const std::vector<ParsedVersion>& 
   return "";
 }
 
-absl::Status SchemaRefusal(const std::vector<Suspect>& suspects, const std::string& event) {
+absl::Status SchemaRefusal(const std::vector<Suspect>& suspects, const std::string& events, const char* advice) {
   std::set<std::string> texts;
   std::set<std::string> names;
   for (const Suspect& suspect : suspects) {
     texts.insert(absl::StrCat(suspect.change.name, " ", suspect.change.text));
     names.insert(suspect.change.name);
   }
-  return WithReason(
-      absl::FailedPreconditionError(absl::StrCat(
-          "this program would misread stored events, such as ", event, ". ", absl::StrJoin(texts, ". "),
-          ". No event was changed, so the release that last ran here still starts. If you intend this, start once "
-          "with --accept_schema_changes=",
-          absl::StrJoin(names, ","))),
-      "SCHEMA_INCOMPATIBLE");
+  return WithReason(absl::FailedPreconditionError(absl::StrCat("this program would misread ", events, ". ",
+                                                               absl::StrJoin(texts, ". "), ". ", advice,
+                                                               " --accept_schema_changes=", absl::StrJoin(names, ","))),
+                    "SCHEMA_INCOMPATIBLE");
 }
 
 absl::Status CompareVersions(const std::vector<ParsedVersion>& versions, const SchemaCheck& check) {
@@ -159,7 +156,10 @@ absl::Status CompareVersions(const std::vector<ParsedVersion>& versions, const S
   }
   for (std::size_t i = 0; i + 1 < versions.size(); ++i) {
     DAYBOOK_ASSIGN_OR_RETURN(const std::string event, FindAffectedEvent(versions, i, suspects, check));
-    if (!event.empty()) return SchemaRefusal(suspects, event);
+    if (event.empty()) continue;
+    return SchemaRefusal(
+        suspects, "stored events, such as " + event,
+        "No event was changed, so the release that last ran here still starts. If you intend this, start once with");
   }
   for (const std::string& text : warnings) Log(LogLevel::kWarning, "a stored schema has changed", {{"change", text}});
   return absl::OkStatus();
@@ -174,7 +174,16 @@ absl::StatusOr<std::vector<ParsedVersion>> ParseVersions(const v1::StoredSchemas
   return versions;
 }
 
-std::string SchemasPathOf(const SchemaCheck& check) { return absl::StrCat(check.data_dir, "/", codec::kSchemasFile); }
+std::string SchemasPathOf(const std::string& data_dir) { return absl::StrCat(data_dir, "/", codec::kSchemasFile); }
+
+v1::StoredSchemas ReadableSchemasIn(const std::string& data_dir) {
+  if (data_dir.empty()) return {};
+  return codec::internal::ReadStoredSchemas(SchemasPathOf(data_dir)).value_or(v1::StoredSchemas());
+}
+
+bool ListsAllEvents(const std::vector<AggregatePart>& aggregates) {
+  return std::ranges::none_of(aggregates, [](const AggregatePart& aggregate) { return aggregate.events.empty(); });
+}
 
 v1::StoredSchemas WarnOfUnchecked(const absl::Status& why, v1::StoredSchemas replacement) {
   Log(LogLevel::kWarning,
@@ -187,9 +196,8 @@ v1::StoredSchemas WarnOfUnchecked(const absl::Status& why, v1::StoredSchemas rep
 // Returns the file with the program's version; nullopt if it needs no change.
 absl::StatusOr<std::optional<v1::StoredSchemas>> WithCheckedVersion(const std::vector<AggregatePart>& aggregates,
                                                                     const SchemaCheck& check) {
-  const auto is_unlisted = [](const AggregatePart& aggregate) { return aggregate.events.empty(); };
-  if (check.data_dir.empty() || std::ranges::any_of(aggregates, is_unlisted)) return std::nullopt;
-  absl::StatusOr<v1::StoredSchemas> stored = codec::internal::ReadStoredSchemas(SchemasPathOf(check));
+  if (check.data_dir.empty() || !ListsAllEvents(aggregates)) return std::nullopt;
+  absl::StatusOr<v1::StoredSchemas> stored = codec::internal::ReadStoredSchemas(SchemasPathOf(check.data_dir));
   const v1::SchemaVersion program = SchemaVersionOf(aggregates);
   if (stored.ok() && !stored->versions().empty()) {
     v1::SchemaVersion last = *stored->versions().rbegin();
@@ -219,7 +227,7 @@ absl::Status CheckSchemas(const std::vector<AggregatePart>& aggregates, const Sc
 absl::Status CheckAndRecordSchemas(const std::vector<AggregatePart>& aggregates, const SchemaCheck& check) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<v1::StoredSchemas> changed, WithCheckedVersion(aggregates, check));
   if (changed) {
-    const absl::Status written = codec::internal::WriteStoredSchemas(SchemasPathOf(check), *changed);
+    const absl::Status written = codec::internal::WriteStoredSchemas(SchemasPathOf(check.data_dir), *changed);
     if (written.ok()) return written;
     Log(LogLevel::kWarning, "the schemas cannot be stored, so the next start is not checked against them",
         {{"error", written.ToString()}});
@@ -227,6 +235,49 @@ absl::Status CheckAndRecordSchemas(const std::vector<AggregatePart>& aggregates,
     Log(LogLevel::kWarning, "no schema has changed. Remove --accept_schema_changes, which would hide a later change");
   }
   return absl::OkStatus();
+}
+
+SchemaHistory SchemaHistoryOf(const std::vector<AggregatePart>& aggregates, const std::string& data_dir) {
+  if (!ListsAllEvents(aggregates)) return {};
+  SchemaHistory history;
+  v1::StoredSchemas stored = ReadableSchemasIn(data_dir);
+  for (v1::SchemaVersion& version : *stored.mutable_versions()) {
+    version.clear_log_ends();
+    history.push_back(version.SerializeAsString());
+  }
+  std::string program = SchemaVersionOf(aggregates).SerializeAsString();
+  if (history.empty() || history.back() != program) history.push_back(std::move(program));
+  return history;
+}
+
+bool HasStoredSchemas(const std::string& data_dir) { return ReadableSchemasIn(data_dir).ByteSizeLong() > 0; }
+
+absl::Status CheckAgainstWriters(const SchemaReader& reader, const SchemaHistory& writers, const std::string& source) {
+  if (writers.empty() || !ListsAllEvents(reader.aggregates)) return absl::OkStatus();
+  v1::StoredSchemas all;
+  const bool are_whole =
+      std::ranges::all_of(writers, [&](const std::string& one) { return all.add_versions()->ParseFromString(one); });
+  *all.add_versions() = SchemaVersionOf(reader.aggregates);
+  const absl::StatusOr<std::vector<ParsedVersion>> versions = ParseVersions(all);
+  if (!are_whole || !versions.ok()) {
+    Log(LogLevel::kWarning, "the writers' schemas are damaged, so this program is not checked against them",
+        {{"source", source}});
+    return absl::OkStatus();
+  }
+  std::vector<Suspect> suspects;
+  for (std::size_t i = 0; i < writers.size(); ++i) {
+    for (const v1::StoredType& type : (*versions)[i].stored->types()) {
+      if (reader.reads == SchemaReader::Reads::kOwnTypes && versions->back().MessageOf(type) == nullptr) continue;
+      for (const SchemaChange& change : ChangesOf(type, *versions, i)) {
+        if (!change.misreads || std::ranges::count(reader.accepted, change.name) > 0) continue;
+        suspects.push_back({i, &type, nullptr, change});
+      }
+    }
+  }
+  if (suspects.empty()) return absl::OkStatus();
+  return SchemaRefusal(
+      suspects, "the events that " + source + " describes",
+      "Correct the schema, or run the release that writes these events. If you intend this, start with");
 }
 
 }  // namespace daybook::app::internal

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_APP_INTERNAL_SCHEMA_CHECK_H_
 #define DAYBOOK_APP_INTERNAL_SCHEMA_CHECK_H_
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -43,6 +44,30 @@ absl::Status CheckSchemas(const std::vector<AggregatePart>& aggregates, const Sc
 
 // The same for a program that is about to write. Its version is then added to the file.
 absl::Status CheckAndRecordSchemas(const std::vector<AggregatePart>& aggregates, const SchemaCheck& check);
+
+// The rest is for a program that has not seen the events yet, such as a query service or a new instance of a cluster.
+
+// Serialized daybook.v1.SchemaVersion messages without positions, the oldest first.
+using SchemaHistory = std::vector<std::string>;
+
+// Returns the versions that have run on the directory, which may be "", and then the program's. Returns none if an
+// aggregate does not list its events.
+SchemaHistory SchemaHistoryOf(const std::vector<AggregatePart>& aggregates, const std::string& data_dir);
+
+// Returns whether the directory has schemas that CheckSchemas would compare with.
+bool HasStoredSchemas(const std::string& data_dir);
+
+struct SchemaReader {
+  enum class Reads : std::uint8_t { kAllTypes, kOwnTypes };
+
+  std::vector<AggregatePart> aggregates;
+  std::vector<std::string> accepted;
+  Reads reads = Reads::kAllTypes;
+};
+
+// kFailedPrecondition (reason SCHEMA_INCOMPATIBLE): the reader would misread an event that one of `writers` can store.
+// `source` names where they came from, as in "the topic orders.schemas".
+absl::Status CheckAgainstWriters(const SchemaReader& reader, const SchemaHistory& writers, const std::string& source);
 
 }  // namespace daybook::app::internal
 

@@ -68,6 +68,8 @@ std::uint64_t LogIdOf(const v1::Copies& described) {
   return side.partitions().empty() ? 0 : side.partitions(0).log_id();
 }
 
+bool IsSchemaConflict(const absl::Status& status) { return ReasonOf(status) == "SCHEMA_INCOMPATIBLE"; }
+
 void AppendCause(const absl::Status& cause, std::string& causes) {
   absl::StrAppend(&causes, causes.empty() ? "" : "; ", cause.message());
 }
@@ -124,6 +126,7 @@ struct CommandServiceWatch::Instance {
   // Only its poll uses these. They belong to the session that responded last.
   std::uint64_t session = 0;
   std::vector<bool> is_verified;
+  bool has_compared_schemas = false;
   absl::Status conflict;
   absl::StatusCode logged = absl::StatusCode::kUnknown;
 
@@ -176,7 +179,8 @@ void CommandServiceWatch::Poll(Instance& instance) {
         instance.progress_at[static_cast<std::size_t>(i)] = MonotonicNow();
       }
     }
-    if (described.ok() && absl::IsFailedPrecondition(status)) instance.foreign_log = LogIdOf(*described);
+    if (described.ok() && absl::IsFailedPrecondition(status) && !IsSchemaConflict(status))
+      instance.foreign_log = LogIdOf(*described);
     if (status.ok()) {
       instance.foreign_log = 0;
       instance.accepted = *std::move(described);
@@ -206,8 +210,10 @@ absl::Status CommandServiceWatch::Compare(Instance& instance, const v1::Copies& 
   if (!side.unavailable().empty()) return AcceptsNoCommands(instance.address, side.unavailable());
   if (std::exchange(instance.session, side.session()) != side.session()) {
     instance.is_verified.assign(partitions_, false);
+    instance.has_compared_schemas = false;
     instance.conflict = absl::OkStatus();
   }
+  if (side.has_schemas() && !instance.has_compared_schemas) DAYBOOK_RETURN_IF_ERROR(CompareSchemas(instance));
   if (!instance.conflict.ok() || !side.has_whole_log()) return instance.conflict;
   for (std::uint32_t i = 0; i < partitions_; ++i) {
     // Only a replica can be behind. Any other log that is shorter is a copy that has diverged since it was verified.
@@ -220,6 +226,31 @@ absl::Status CommandServiceWatch::Compare(Instance& instance, const v1::Copies& 
     instance.is_verified[i] = true;
   }
   return absl::OkStatus();
+}
+
+absl::Status CommandServiceWatch::CompareSchemas(Instance& instance) const {
+  const std::string source = "the command service at " + instance.address;
+  v1::ReadRequest request;
+  request.set_session(instance.session);
+  request.set_schemas(true);
+  v1::ReadAnswer response;
+  if (const absl::Status read = links_.Read(instance.address, request, kSilenceMax, response); !read.ok()) {
+    return absl::UnavailableError(absl::StrCat(source, " has not sent its schemas: ", read.message()));
+  }
+  const app::internal::SchemaHistory writers(response.schemas().begin(), response.schemas().end());
+  instance.has_compared_schemas = true;
+  instance.conflict = app::internal::CheckAgainstWriters(expected_.reader, writers, source);
+  return instance.conflict;
+}
+
+absl::Status CommandServiceWatch::SchemaConflict() const {
+  const absl::ReaderMutexLock lock(&mu_);
+  absl::Status conflict;
+  for (const auto& instance : instances_) {
+    if (instance->status.ok()) return absl::OkStatus();
+    if (IsSchemaConflict(instance->status)) conflict = instance->status;
+  }
+  return conflict;
 }
 
 absl::Status CommandServiceWatch::FollowTimelines(const v1::Copies& described) {

@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "daybook/app/internal/schema_check.h"
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/core/uuid.h"
 #include "daybook/forwarding/command_links.h"
@@ -28,6 +29,7 @@ struct ExpectedCommandSide {
   std::vector<std::string> addresses;
   std::vector<std::string> categories;  // of this program's aggregates; the command side must have one of them
   bool supplies_events = false;
+  app::internal::SchemaReader reader = {};  // this program, which must be able to read the command side's events
 };
 
 // An event that a query service holds. A record on a topic lacks the stored bytes, so it has an id instead of a tip.
@@ -45,8 +47,8 @@ absl::StatusOr<std::size_t> PartitionsOfCommandSide(forwarding::CommandLinks& li
 //
 // Thread safety: every method from any thread. The links and the history outlive it.
 // Invariants:
-//   1. An instance is chosen only after its log has been compared with the events that this process holds, and the
-//      history has its timelines.
+//   1. An instance is chosen only after its log has been compared with the events that this process holds, and its
+//      schemas with the program's, and the history has its timelines.
 //   2. Requests name the session that was compared, so an instance refuses them after a restart until it is compared
 //      again.
 class CommandServiceWatch {
@@ -72,6 +74,8 @@ class CommandServiceWatch {
 
   // Returns the instance for events. kFailedPrecondition: the command side has another log. kUnavailable: try again.
   absl::StatusOr<Route> EventsOf(PartitionId partition) const;
+  // Returns SCHEMA_INCOMPATIBLE if that is why no instance is used.
+  absl::Status SchemaConflict() const;
   // Records an event that this process holds.
   void NoteHeld(PartitionId partition, const HeldEvent& event);
   // Returns whether every instance has been polled since the first event of each partition was recorded.
@@ -91,6 +95,7 @@ class CommandServiceWatch {
 
   void Poll(Instance& instance) ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status Compare(Instance& instance, const v1::Copies& described, const std::vector<HeldEvent>& held) const;
+  absl::Status CompareSchemas(Instance& instance) const;
   absl::Status FollowTimelines(const v1::Copies& described);
   std::vector<std::uint64_t> ForeignLogs() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Choose(int partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

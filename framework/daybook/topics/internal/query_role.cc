@@ -22,12 +22,14 @@
 #include "daybook/runtime/partition_set.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/topics/command_metrics.h"
+#include "daybook/topics/internal/checked_events.h"
 #include "daybook/topics/internal/command_service_watch.h"
 #include "daybook/topics/internal/query_checks.h"
 #include "daybook/topics/internal/query_source_file.h"
 #include "daybook/topics/internal/query_topics.h"
 #include "daybook/topics/internal/remote_events.h"
 #include "daybook/topics/internal/remote_writes.h"
+#include "daybook/topics/internal/schemas_topic.h"
 
 namespace daybook::topics::internal {
 namespace {
@@ -131,6 +133,9 @@ absl::Status QueryRole::OpenSources(const app::internal::ServiceParts& parts, ap
     watch_ = &host.Keep(std::make_unique<CommandServiceWatch>(*links_, expected_, partitions_, *history_));
   if (!is_direct()) {
     DAYBOOK_ASSIGN_OR_RETURN(external.sources, OpenTopicSources(options_, partitions_, *bus_, *history_, watch_, host));
+    if (options_.events_topics.empty()) return absl::OkStatus();
+    CheckSchemasBeforeEvents(external.sources, expected_.reader, *bus_, SchemasTopicOf(options_.events_topics), watch_,
+                             host);
     return absl::OkStatus();
   }
   RemoteEventsOptions remote;
@@ -161,6 +166,7 @@ absl::Status QueryRole::Configure(app::EngineOptions& engine, app::Host& host) {
   DAYBOOK_RETURN_IF_ERROR(CheckQueryRole(options_, parts, engine.data_dir));
   expected_.addresses = options_.writes.addresses();
   expected_.supplies_events = is_direct();
+  expected_.reader = {parts.aggregates, engine.accept_schema_changes, app::internal::SchemaReader::Reads::kOwnTypes};
   for (const app::internal::AggregatePart& aggregate : parts.aggregates) {
     if (app::internal::StoresTicks(aggregate)) continue;  // unrelated services have it too
     if (!StoresProcesses(aggregate)) expected_.categories.push_back(aggregate.category);

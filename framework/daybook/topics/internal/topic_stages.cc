@@ -58,6 +58,7 @@ absl::StatusOr<std::unique_ptr<TopicStages>> TopicStages::Start(const TopicStage
   }
   if (options.publishes) {
     DAYBOOK_RETURN_IF_ERROR(stages->StartPublishing(options, bus));
+    stages->PublishSchemas(side, bus);
     const auto published =
         PublishedTopics(side.service.routes, engine.partitions().size(), side.replication, options.retention);
     specs.insert(specs.end(), published.begin(), published.end());
@@ -97,6 +98,17 @@ absl::Status TopicStages::StartPublishing(const TopicStagesOptions& options, bus
   }
   DAYBOOK_ASSIGN_OR_RETURN(publishing_, Publishing::Start(std::move(publishing), bus, engine_.partitions()));
   return absl::OkStatus();
+}
+
+void TopicStages::PublishSchemas(const CommandSideOptions& side, bus::Bus& bus) {
+  std::vector<std::string> topics;
+  for (const bus::EventRoute& route : side.service.routes) topics.push_back(route.events_topic);
+  // No query service can read topics with public events, and the stored events are private.
+  if (topics.empty() || !CheckTopicsHaveStoredEvents(side.service.aggregates.parts).ok()) return;
+  using IfMissing = SchemaPublisher::IfMissing;
+  schemas_ = std::make_unique<SchemaPublisher>(
+      bus, SchemasTopicOf(topics), app::internal::SchemaHistoryOf(engine_.aggregates(), engine_.directory().path),
+      side.topics == CommandSideOptions::Topics::kCreate ? IfMissing::kCreate : IfMissing::kWait);
 }
 
 absl::Status TopicStages::StartConsuming(const CommandSideOptions& side, bus::Bus& bus) {

@@ -17,6 +17,7 @@
 #include "daybook/topics/command_side.h"
 #include "daybook/topics/internal/consuming.h"
 #include "daybook/topics/internal/publishing.h"
+#include "daybook/topics/internal/schemas_topic.h"
 
 namespace daybook::topics::internal {
 
@@ -57,12 +58,14 @@ class TopicStages {
   explicit TopicStages(app::Engine& engine) : engine_(engine) {}
 
   absl::Status StartPublishing(const TopicStagesOptions& options, bus::Bus& bus);
+  void PublishSchemas(const CommandSideOptions& side, bus::Bus& bus);
   absl::Status StartConsuming(const CommandSideOptions& side, bus::Bus& bus);
   void CreateTopics(bus::Admin& admin, const std::vector<bus::TopicSpec>& specs);
 
   app::Engine& engine_;
   std::unique_ptr<Publishing> publishing_;
   std::unique_ptr<Consuming> consuming_;
+  std::unique_ptr<SchemaPublisher> schemas_;
 
   mutable absl::Mutex mu_;
   bool is_stopping_ ABSL_GUARDED_BY(mu_) = false;

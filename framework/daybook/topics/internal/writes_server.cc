@@ -9,6 +9,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/app/internal/schema_check.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -132,6 +133,7 @@ absl::StatusOr<std::string> ServeWrites(const WritesServerOptions& options, app:
   serving.copy_of = [&log](PartitionId partition) { return log.Replica(partition); };
   serving.timelines = [&log] { return log.Timelines(); };
   serving.describe = [&log](v1::CommandSide& side) { log.Describe(side); };
+  serving.schemas = app::internal::SchemaHistoryOf(engine.aggregates(), engine.directory().path);
   serving.relays = engine.is_shared();
   serving.check_reads = [&engine] { return engine.CheckReads(); };
   auto server = forwarding::CommandServer::Start(serving, engine.router(), engine.partition());

@@ -1,0 +1,57 @@
+#ifndef DAYBOOK_TOPICS_INTERNAL_SCHEMAS_TOPIC_H_
+#define DAYBOOK_TOPICS_INTERNAL_SCHEMAS_TOPIC_H_
+
+#include <cstdint>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/notification.h"
+#include "daybook/app/internal/schema_check.h"
+#include "daybook/bus/bus.h"
+
+// The topic on which the writers of a journal, or of event topics, list their schemas for programs that have no log to
+// compare with. Each record is one entry of a SchemaHistory. Earlier releases neither write nor read it, and their
+// operators have granted no rights on it, so nothing depends on it to run.
+namespace daybook::topics::internal {
+
+// Returns the topic that describes a journal, or all event topics of a log. Precondition: there is at least one.
+std::string SchemasTopicOf(const std::vector<std::string>& topics);
+
+// Returns no schemas if the topic does not exist, or if this process may not read it. Errors are kUnavailable.
+absl::StatusOr<app::internal::SchemaHistory> ReadSchemasTopic(bus::Bus& bus, const std::string& topic);
+
+// Checks an instance whose directory has no schemas yet. Fails like CheckAgainstWriters and ReadSchemasTopic.
+absl::Status CheckNewInstance(const app::internal::SchemaReader& reader, const std::string& data_dir, bus::Bus& bus,
+                              const std::string& journal);
+
+// Makes the last of `own` the last record of the topic, in the background. An empty topic gets all of `own`.
+//
+// Thread safety: create and destroy it from any thread. The bus outlives it.
+class SchemaPublisher {
+ public:
+  enum class IfMissing : std::uint8_t { kCreate, kWait };
+
+  SchemaPublisher(bus::Bus& bus, std::string topic, app::internal::SchemaHistory own, IfMissing if_missing);
+  // Waits for an attempt in progress.
+  ~SchemaPublisher();
+  SchemaPublisher(const SchemaPublisher&) = delete;
+  SchemaPublisher& operator=(const SchemaPublisher&) = delete;
+
+ private:
+  absl::Status Publish() const;
+  void Run() const;
+
+  bus::Bus& bus_;
+  const std::string topic_;
+  const app::internal::SchemaHistory own_;
+  const IfMissing if_missing_;
+  absl::Notification stopped_;
+  std::jthread thread_;
+};
+
+}  // namespace daybook::topics::internal
+
+#endif  // DAYBOOK_TOPICS_INTERNAL_SCHEMAS_TOPIC_H_

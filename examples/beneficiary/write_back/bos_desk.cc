@@ -36,10 +36,10 @@ constexpr int kTriesWithoutEcho = 130;
 // After so many, which take a minute, a deletion at BOS should have come here.
 constexpr int kTriesWithoutDeletion = 9;
 // A person has this long to decide. Then the process asks again.
-const daybook::process::CallOptions kPersons = {.in_flight_max = 1'000, .time_limit = absl::Hours(24)};
+constexpr daybook::process::CallOptions kPersons = {.in_flight_max = 1'000, .time_limit = absl::Hours(24)};
 // The longest pause between two tries: of a parked change, and after Retry-After.
 constexpr absl::Duration kLongPause = absl::Minutes(10);
-const daybook::process::CallOptions kOperators = {.in_flight_max = 10'000, .time_limit = kLongPause};
+constexpr daybook::process::CallOptions kOperators = {.in_flight_max = 10'000, .time_limit = kLongPause};
 constexpr char kWrongStatus[] = "WRONG_STATUS";
 
 Answer Without(std::string_view reason, std::string error = "") {

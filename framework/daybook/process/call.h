@@ -66,7 +66,7 @@ struct CallOptions {
   std::optional<RetryPolicy> retry = std::nullopt;  // without one, the process instance gets every failure
   // Names the destination of a call, such as a bank, if the calls to one name have several. A destination that hangs
   // then delays only its own calls. It must not block. Without it, all calls to the name have one destination.
-  std::function<std::string(const OutsideCall& call)> destination_of = nullptr;
+  std::string (*destination_of)(const OutsideCall& call) = nullptr;
 };
 
 }  // namespace daybook::process

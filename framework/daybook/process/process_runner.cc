@@ -86,7 +86,7 @@ absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Call
 }
 
 void ProcessRunner::CarryOut(std::string_view to, CallOptions options, CallHandler handler) {
-  impl_->desk.Add(to, std::move(options), std::move(handler));
+  impl_->desk.Add(to, options, std::move(handler));
   impl_->waker->Wake();
 }
 

@@ -62,7 +62,7 @@ CallDesk::~CallDesk() { Stop(); }
 void CallDesk::Add(std::string_view to, CallOptions options, CallHandler handler) {
   absl::MutexLock lock(&state_->mu);
   State::Callee& callee = state_->callees[std::string(to)];
-  callee.options = std::move(options);
+  callee.options = options;
   callee.handler = std::move(handler);
 }
 

@@ -104,7 +104,7 @@ void ProcessRunner::Impl::QueueCalls(Kind& kind, const std::string& to, Callee& 
     if (kind.busy_calls.contains(row->key)) continue;  // the agenda has begun anew
     QueuedCall call;
     call.number = internal::ReadCallNumber(row->key);
-    if (how.destination_of) call.destination = internal::DestinationOf(how, row->value);
+    if (how.destination_of != nullptr) call.destination = internal::DestinationOf(how, row->value);
     call.row_value = std::move(row->value);
     // A backlog from before a restart may consist of failing calls, so new calls must not wait behind it.
     const bool is_backlog = own.MayBeDone(internal::ReadPlace(row->key));

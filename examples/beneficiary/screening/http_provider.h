@@ -6,11 +6,10 @@
 #include <string>
 #include <string_view>
 
-#include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
-#include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "beneficiary/screening/provider.h"
+#include "daybook/base/secret_file.h"
 #include "daybook/http/client.h"
 
 namespace beneficiary::screening {
@@ -46,15 +45,12 @@ class HttpProvider final : public Provider {
   HttpProvider(std::unique_ptr<daybook::http::Client> client, std::string target, const HttpProviderOptions& options);
 
   // With the token that is in the file now, or else the last one that was.
-  std::string Authorization() ABSL_LOCKS_EXCLUDED(mu_);
+  std::string Authorization();
 
   const std::unique_ptr<daybook::http::Client> client_;
   const std::string target_;
-  const std::string token_file_;
-
-  absl::Mutex mu_;
-  std::string authorization_ ABSL_GUARDED_BY(mu_);
-  bool is_token_stale_ ABSL_GUARDED_BY(mu_) = false;
+  const bool has_token_file_;
+  daybook::RenewedSecret token_;
 };
 
 // What an answer says about the beneficiary with this id. Errors as Ask.

@@ -45,19 +45,20 @@ static daybook::App MakeService() {
   // [routes]
   // [register]
   const daybook::process::RetryPolicy retry = {absl::Milliseconds(200), absl::Seconds(30)};
-  app.Process<Saga<Provisioning>, From::kBeginning, Account>();
+  app.Process<Saga<Provisioning>, From::kBeginning, Account>().HeldToOwner();
   app.With(JsonCalls<v1::Order, Empty>("open ledger", Bank, "/ledgers/open", {.retry = retry}));
   app.With(JsonCalls<v1::Order, Empty>("close ledger", Bank, "/ledgers/close", {.retry = retry}));
   app.With(JsonCalls<v1::Order, v1::Card>("issue card", Bank, "/cards/issue", {.retry = retry, .required = {"id"}}));
   app.With(JsonCalls<v1::Order, Empty>("cancel card", Bank, "/cards/cancel", {.retry = retry}));
   // [register]
-  app.Process<ErasableValidation, From::kBeginning, Account>();
+  app.Process<Saga<Validation>, From::kBeginning, Account>().HeldToOwner();
   const daybook::app::JsonCallOptions options = {.retry = retry, .required = {"valid"}};
   app.With(JsonCalls<v1::Applicant, v1::Verdict>("validate", Validator, "/validations", options));
 
   // Settings decide whether the service sweeps erased data, publishes to Kafka, and runs as a cluster.
   app.With(daybook::erasure::Sweep());
-  app.With(daybook::subscriptions::Serve()).With(daybook::topics::Cluster()).With(daybook::topics::Kafka());
+  app.With(daybook::subscriptions::ServeWith({.roles = {"support"}}));  // as for the history
+  app.With(daybook::topics::Cluster()).With(daybook::topics::Kafka());
   return app;
 }
 

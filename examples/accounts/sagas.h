@@ -49,21 +49,6 @@ struct Validation {
   }
 };
 
-// The saga stores the holder's name, so it must be told of the erasure. The sweep then erases its history, too.
-struct ErasableValidation : daybook::process::Saga<Validation> {
-  using Input = std::variant<v1::AccountCreated, v1::HolderForgotten>;
-  using Saga::React;
-  using Saga::RouteOf;
-
-  static daybook::Route RouteOf(const daybook::Recorded<v1::HolderForgotten>& forgotten) {
-    return daybook::Route::Continue(std::string(forgotten.stream.key()) + "/1");  // AccountCreated has revision 1
-  }
-  static void React(State& state, const daybook::Recorded<v1::HolderForgotten>&, daybook::Reaction& out) {
-    state.Clear();
-    out.End();
-  }
-};
-
 // Gives an account a ledger and a card at the bank while it is enabled.
 // [saga]
 struct Provisioning {

@@ -22,7 +22,7 @@ def serve(deployment: Deployment) -> None:
 Everything keeps running until you press Ctrl-C. gRPC is at {instance.grpc}. Try:
 
   curl {caller} http://{instance.http}/accounts
-  curl {caller} http://{instance.http}/events
+  curl {caller} -H 'X-Roles: support' http://{instance.http}/events
   curl {caller} http://{instance.http}/openapi.json
   curl {deployment.partner.url}/records
   sqlite3 {deployment.legacies[0].database} 'SELECT * FROM accounts'""", flush=True)

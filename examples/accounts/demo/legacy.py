@@ -76,7 +76,8 @@ def apply(db: sqlite3.Connection, subject: str, revision: int, changes: dict[str
 
 
 def follow_subscription(db: sqlite3.Connection, positions: dict[str, str], addresses: list[str]) -> None:
-    caller = {"x-caller-identity": "legacy", "x-read-clients": "*"}  # in production, a proxy sets these
+    # In production, a proxy sets these.
+    caller = {"x-caller-identity": "legacy", "x-read-clients": "*", "x-roles": "support"}
     for page in daybook.follow(addresses, after=positions.get("subscription"), metadata=caller).pages():
         with db:  # one transaction
             for event in page.events:

@@ -37,17 +37,11 @@ TEST(AccountSagasSpec, DisablingWaitsForTheCardAndThenUndoesBothSteps) {
 }
 
 TEST(AccountSagasSpec, AnAccountIsRejectedWithTheValidatorsReason) {
-  ProcessSpec<ErasableValidation>()
+  ProcessSpec<Saga<Validation>>()
       .When("account/7", Make<v1::AccountCreated>("holder: 'Acme Ltd' email: 'pay@acme.example'"))
       .ThenCalls("validate", Make<v1::Applicant>("account_id: '7' holder: 'Acme Ltd'"))
       .WhenAnswered("validate", Make<v1::Verdict>("reason: 'Unknown.'"))
       .ThenSends("account/7", Make<v1::RecordValidation>("reason: 'NOT_VALID: Unknown.'"));
-}
-
-TEST(AccountSagasSpec, AValidationThatStillWaitsEndsWithoutTheForgottenHolder) {
-  ProcessSpec<ErasableValidation> spec;
-  spec.When("account/7", Make<v1::AccountCreated>("holder: 'Ann'")).When("account/7", v1::HolderForgotten()).ThenEnds();
-  EXPECT_FALSE(spec.state().has_run());
 }
 
 // Clients change their accounts at random, while the service crashes, calls are lost, and the partners have an outage.
@@ -60,7 +54,7 @@ class SimulatedService {
                      .lost_calls = 200,
                      .step_max = absl::Seconds(seed % 2 == 0 ? 1 : 100)}),
         outage_(daybook::ToAbslTime(simulation_.now()) + absl::Hours(simulation_.Random(5))) {
-    simulation_.AddProcess<ErasableValidation>();
+    simulation_.AddProcess<Saga<Validation>>();
     simulation_.AnswerCalls<v1::Applicant, v1::Verdict>("validate", [this](const auto&, const auto&) {
       return Make<v1::Verdict>(simulation_.Random(10) == 0 ? "valid: false" : "valid: true");
     });

@@ -35,9 +35,10 @@ class Programs(unittest.TestCase):
         pathlib.Path(self.renumbered).write_bytes(code)
         pathlib.Path(self.renumbered).chmod(0o700)
 
-    def start(self, program: str, *flags: str) -> Service:
+    def start(self, program: str, *flags: str, data: str = "") -> Service:
         nobody = "http://127.0.0.1:1"
-        service = Service(program, str(self.directory / uuid.uuid4().hex), "--open_access", f"--bank_url={nobody}",
+        folder = self.directory / (data or uuid.uuid4().hex)
+        service = Service(program, str(folder), "--open_access", f"--bank_url={nobody}",
                           f"--validator_url={nobody}", *flags, until=Service.SERVING)
         return self.enterContext(service)
 
@@ -77,12 +78,23 @@ class KafkaTest(Programs):
         first = self.start(ACCOUNTS, *cluster)
         for topic in ("journal.schemas", "accounts.account.events.v1.schemas"):
             first.wait_line(f'"the schemas are published","topic":"{topic}"', 120)
-        self.check_query_services(self.create(first), kafka)
+        behind = self.start(ACCOUNTS, *cluster, data="behind")
+        behind.wait_ready(120)
+        behind.stop()
+        running = self.start(ACCOUNTS, "--queries_only", kafka)
+        path = self.create(first)
+        self.check_query_services(path, kafka)
+        self.assertTrue(wait_until(lambda: running.request("GET", path)[0] == 200, 60))
         early.wait_unready(CAUSE)
         with self.assertRaisesRegex(RuntimeError, f"{CAUSE}.*{ACCEPT}"):
             self.start(self.renumbered, *cluster)
         self.start(ACCOUNTS, *cluster).wait_ready(120)
+        with self.subTest("an upgraded instance that lacks the events"), self.assertRaisesRegex(RuntimeError, CAUSE):
+            self.start(self.renumbered, *cluster, data="behind")
         self.start(self.renumbered, ACCEPT, *cluster).wait_ready(120)
+        with self.subTest("a running query service"):
+            running.wait_unready(f"{FIELD} is renumbered from 9 to 3")
+            self.assertEqual(running.request("GET", path)[0], 503)
 
 
 if __name__ == "__main__":

@@ -252,6 +252,17 @@ SchemaHistory SchemaHistoryOf(const std::vector<AggregatePart>& aggregates, cons
 
 bool HasStoredSchemas(const std::string& data_dir) { return ReadableSchemasIn(data_dir).ByteSizeLong() > 0; }
 
+bool HasRunOn(const std::vector<AggregatePart>& aggregates, const std::string& data_dir) {
+  if (!ListsAllEvents(aggregates)) return false;
+  const std::string program = SchemaVersionOf(aggregates).SerializeAsString();
+  v1::StoredSchemas stored = ReadableSchemasIn(data_dir);
+  for (v1::SchemaVersion& version : *stored.mutable_versions()) {
+    version.clear_log_ends();
+    if (version.SerializeAsString() == program) return true;
+  }
+  return false;
+}
+
 absl::Status CheckAgainstWriters(const SchemaReader& reader, const SchemaHistory& writers, const std::string& source) {
   if (writers.empty() || !ListsAllEvents(reader.aggregates)) return absl::OkStatus();
   v1::StoredSchemas all;

@@ -57,6 +57,9 @@ SchemaHistory SchemaHistoryOf(const std::vector<AggregatePart>& aggregates, cons
 // Returns whether the directory has schemas that CheckSchemas would compare with.
 bool HasStoredSchemas(const std::string& data_dir);
 
+// Returns whether a program with these schemas has run on the directory.
+bool HasRunOn(const std::vector<AggregatePart>& aggregates, const std::string& data_dir);
+
 struct SchemaReader {
   enum class Reads : std::uint8_t { kAllTypes, kOwnTypes };
 

@@ -9,6 +9,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/synchronization/notification.h"
+#include "daybook/base/internal/periodic_task.h"
 #include "daybook/base/status.h"
 #include "daybook/topics/internal/schemas_topic.h"
 
@@ -34,7 +35,20 @@ class SchemaVerdict {
     return verdict_;
   }
 
+  // Fails once a writer has started with schemas that this program would misread. It never waits for the brokers.
+  absl::Status SinceFirstEvent() const { return is_outdated_.HasBeenNotified() ? outdated_ : absl::OkStatus(); }
+
  private:
+  void CheckLaterWriters() {
+    if (is_outdated_.HasBeenNotified()) return;
+    const absl::StatusOr<app::internal::SchemaHistory> writers = later_writers_.Poll();
+    if (!writers.ok()) return;  // the feeds report an outage
+    const absl::Status checked = app::internal::CheckAgainstWriters(reader_, *writers, "the topic " + topic_);
+    if (checked.ok()) return;
+    outdated_ = Annotate(checked, "the writers have changed, so rebuild this read model after you correct the program");
+    is_outdated_.Notify();
+  }
+
   const app::internal::SchemaReader reader_;
   bus::Bus& bus_;
   const std::string topic_;
@@ -42,17 +56,22 @@ class SchemaVerdict {
   absl::Mutex mu_;
   Moment settled_until_ ABSL_GUARDED_BY(mu_) = Moment::kNever;
   absl::Status verdict_ ABSL_GUARDED_BY(mu_);
+  SchemasTopicWatch later_writers_{bus_, topic_};
+  absl::Status outdated_;  // constant once is_outdated_ is notified
+  absl::Notification is_outdated_;
+  daybook::internal::PeriodicTask poll_{absl::Seconds(1), [this] { CheckLaterWriters(); }};
 };
 
 class CheckedFeed final : public projection::EventFeed {
  public:
-  CheckedFeed(std::unique_ptr<projection::EventFeed> inner, SchemaVerdict& verdict)
-      : inner_(std::move(inner)), verdict_(verdict) {}
+  CheckedFeed(std::unique_ptr<projection::EventFeed> inner, SchemaVerdict& verdict, bool has_passed)
+      : inner_(std::move(inner)), verdict_(verdict), has_passed_(has_passed) {}
 
   absl::StatusOr<std::vector<store::EventView>> NextBatch(const store::BatchLimits& limits,
                                                           absl::Duration timeout) override {
     if (held_.empty()) {
       auto batch = inner_->NextBatch(limits, timeout);
+      if (has_passed_ && batch.ok()) DAYBOOK_RETURN_IF_ERROR(verdict_.SinceFirstEvent());
       if (has_passed_ || !batch.ok() || batch->empty()) return batch;
       held_ = *std::move(batch);
     }
@@ -62,6 +81,7 @@ class CheckedFeed final : public projection::EventFeed {
       return std::vector<store::EventView>();
     }
     DAYBOOK_RETURN_IF_ERROR(checked);
+    DAYBOOK_RETURN_IF_ERROR(verdict_.SinceFirstEvent());
     has_passed_ = true;
     return std::exchange(held_, {});
   }
@@ -77,7 +97,7 @@ class CheckedFeed final : public projection::EventFeed {
   const std::unique_ptr<projection::EventFeed> inner_;
   SchemaVerdict& verdict_;
   std::vector<store::EventView> held_;  // the first batch, until there is a verdict
-  bool has_passed_ = false;
+  bool has_passed_;
   std::once_flag cancels_;
   absl::Notification cancelled_;
 };
@@ -91,8 +111,7 @@ class CheckedSource final : public projection::EventSource {
     const bool has_events = inner_.end() != Position();
     DAYBOOK_RETURN_IF_ERROR(
         verdict_.At(has_events ? SchemaVerdict::Moment::kFirstEvent : SchemaVerdict::Moment::kOpen));
-    if (has_events) return feed;
-    return std::make_unique<CheckedFeed>(std::move(feed), verdict_);
+    return std::make_unique<CheckedFeed>(std::move(feed), verdict_, has_events);
   }
   Position end() const override { return inner_.end(); }
 

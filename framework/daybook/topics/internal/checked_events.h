@@ -13,8 +13,9 @@
 namespace daybook::topics::internal {
 
 // Wraps the sources of a query service that reads topics. Their feeds fail with SCHEMA_INCOMPATIBLE, before their first
-// event, if `reader` would misread what `schemas_topic` or the command side describes. `watch` may be null. The host
-// keeps the new sources, and the other arguments must outlive them.
+// event, if `reader` would misread what `schemas_topic` or the command side describes. They also fail soon after
+// a later writer adds such schemas to the topic. `watch` may be null.
+// The host keeps the new sources, and the other arguments must outlive them.
 void CheckSchemasBeforeEvents(std::vector<projection::EventSource*>& sources, const app::internal::SchemaReader& reader,
                               bus::Bus& bus, const std::string& schemas_topic, const CommandServiceWatch* watch,
                               app::Host& host);

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/internal/backoff.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -18,6 +19,7 @@ namespace {
 using app::internal::SchemaHistory;
 
 constexpr absl::Duration kSchemasTimeout = absl::Seconds(3);  // short, because a shutdown waits for it
+constexpr absl::Duration kSchemasListingInterval = absl::Seconds(10);
 constexpr absl::Duration kNewInstanceTimeout = absl::Seconds(30);
 
 absl::StatusOr<SchemaHistory> ReadSchemaRecords(bus::Bus& bus, const std::string& topic, absl::Duration timeout) {
@@ -53,12 +55,37 @@ absl::StatusOr<SchemaHistory> ReadSchemasTopic(bus::Bus& bus, const std::string&
   return ReadSchemasIfAny(bus, topic, kSchemasTimeout);
 }
 
-absl::Status CheckNewInstance(const app::internal::SchemaReader& reader, const std::string& data_dir, bus::Bus& bus,
+absl::Status CheckNewInstance(app::internal::SchemaReader reader, const std::string& data_dir, bus::Bus& bus,
                               const std::string& journal) {
-  if (app::internal::HasStoredSchemas(data_dir)) return absl::OkStatus();
+  if (app::internal::HasRunOn(reader.aggregates, data_dir)) return absl::OkStatus();
+  // An upgrade may remove a type that was never stored. An event of an unknown type is not misread.
+  if (app::internal::HasStoredSchemas(data_dir)) reader.reads = app::internal::SchemaReader::Reads::kOwnTypes;
   const std::string topic = SchemasTopicOf({journal});
   DAYBOOK_ASSIGN_OR_RETURN(const SchemaHistory writers, ReadSchemasIfAny(bus, topic, kNewInstanceTimeout));
   return app::internal::CheckAgainstWriters(reader, writers, "the topic " + topic);
+}
+
+SchemasTopicWatch::SchemasTopicWatch(bus::Bus& bus, std::string topic) : bus_(bus), topic_(std::move(topic)) {}
+
+absl::StatusOr<SchemaHistory> SchemasTopicWatch::Poll() {
+  if (consumer_ == nullptr) {
+    if (MonotonicNow() < listing_due_) return SchemaHistory();
+    listing_due_ = MonotonicNow() + kSchemasListingInterval;
+    DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> topics, bus_.admin().ListTopics(kSchemasTimeout));
+    if (std::ranges::count(topics, topic_) == 0) return SchemaHistory();
+    DAYBOOK_ASSIGN_OR_RETURN(consumer_,
+                             bus_.NewConsumer({.name = "schemas", .isolation = bus::Isolation::kReadUncommitted}));
+  }
+  const auto range = consumer_->Offsets({topic_, bus::BusPartition(0)}, kSchemasTimeout);
+  if (!range.ok()) {
+    consumer_.reset();
+    end_ = bus::Offset();  // the topic may be recreated
+    return range.status();
+  }
+  if (range->end == end_) return SchemaHistory();
+  DAYBOOK_ASSIGN_OR_RETURN(SchemaHistory history, ReadSchemasTopic(bus_, topic_));
+  end_ = range->end;
+  return history;
 }
 
 SchemaPublisher::SchemaPublisher(bus::Bus& bus, std::string topic, SchemaHistory own, IfMissing if_missing)

@@ -2,6 +2,7 @@
 #define DAYBOOK_TOPICS_INTERNAL_SCHEMAS_TOPIC_H_
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <thread>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/notification.h"
+#include "absl/time/time.h"
 #include "daybook/app/internal/schema_check.h"
 #include "daybook/bus/bus.h"
 
@@ -23,9 +25,26 @@ std::string SchemasTopicOf(const std::vector<std::string>& topics);
 // Returns no schemas if the topic does not exist, or if this process may not read it. Errors are kUnavailable.
 absl::StatusOr<app::internal::SchemaHistory> ReadSchemasTopic(bus::Bus& bus, const std::string& topic);
 
-// Checks an instance whose directory has no schemas yet. Fails like CheckAgainstWriters and ReadSchemasTopic.
-absl::Status CheckNewInstance(const app::internal::SchemaReader& reader, const std::string& data_dir, bus::Bus& bus,
+// Checks an instance whose schemas are new to its directory, because its replicas may lack the events that it would
+// misread. Fails like CheckAgainstWriters and ReadSchemasTopic.
+absl::Status CheckNewInstance(app::internal::SchemaReader reader, const std::string& data_dir, bus::Bus& bus,
                               const std::string& journal);
+
+// Notices new records on the topic without reading it. Thread safety: one thread at a time. The bus outlives it.
+class SchemasTopicWatch {
+ public:
+  SchemasTopicWatch(bus::Bus& bus, std::string topic);
+
+  // Returns all schemas if the topic has changed since the last call that returned any, and otherwise none.
+  absl::StatusOr<app::internal::SchemaHistory> Poll();
+
+ private:
+  bus::Bus& bus_;
+  const std::string topic_;
+  std::unique_ptr<bus::Consumer> consumer_;  // null while the topic is not known to exist
+  absl::Duration listing_due_;
+  bus::Offset end_;
+};
 
 // Makes the last of `own` the last record of the topic, in the background. An empty topic gets all of `own`.
 //

@@ -1,9 +1,12 @@
 #include <google/protobuf/empty.pb.h>
 
+#include <functional>
+
 #include "accounts/account.h"
 #include "accounts/sagas.h"
 #include "daybook/app/app.h"
 #include "daybook/app/json_calls.h"
+#include "daybook/base/config.h"
 #include "daybook/erasure/sweep.h"
 #include "daybook/projection/states.h"
 #include "daybook/subscriptions/serve.h"
@@ -14,6 +17,7 @@ DAYBOOK_PARTNER(Validator, validator);
 // [partner]
 DAYBOOK_PARTNER(Bank, bank);  // --bank_url, --bank_token_file and --bank_timeout
 // [partner]
+DAYBOOK_FLAG(bool, restrict_subscriptions, "Edges", false, "subscribers need the role support, as the history does");
 
 namespace accounts {
 
@@ -57,7 +61,9 @@ static daybook::App MakeService() {
 
   // Settings decide whether the service sweeps erased data, publishes to Kafka, and runs as a cluster.
   app.With(daybook::erasure::Sweep());
-  app.With(daybook::subscriptions::ServeWith({.roles = {"support"}}));  // as for the history
+  const auto is_restricted = [] { return daybook::FlagValue(FLAGS_restrict_subscriptions); };
+  app.With(daybook::subscriptions::ServeWith({.roles = {"support"}, .is_enabled = is_restricted}));
+  app.With(daybook::subscriptions::ServeIf(std::not_fn(is_restricted)));
   app.With(daybook::topics::Cluster()).With(daybook::topics::Kafka());
   return app;
 }

@@ -13,6 +13,7 @@ sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents
 from examples.accounts.demo.client import Client
 from examples.accounts.demo.deployment import Deployment, enter_environment
 from tests.data_fault import data_fault
+from tests.system.service import Service
 
 
 class ApiTest(unittest.TestCase):
@@ -91,6 +92,19 @@ class ApiTest(unittest.TestCase):
         self.assertEqual(Client([self.instance.http], "other-desk", "other", roles="support").send("GET", path)[0], 403)
         self.assertEqual([(item["type"], item["caller"]) for item in self.support.call("GET", path)["items"]],
                          [("accounts.v1.AccountCreated", "portal"), ("accounts.v1.AccountValidated", "validation")])
+
+    def test_subscribers_need_the_role_only_with_the_setting(self):
+        self.assertEqual(Client([self.instance.http], "dashboard", "*").send("GET", "/events?wait=0")[0], 403)
+        self.assertEqual(self.support.send("GET", "/events?wait=0")[0], 200)
+        flags = ["--read_clients_header=X-Read", "--write_clients_header=X-Write", "--roles_header=X-Roles"]
+        flags += [f"--{partner}_url={self.deployment.partner.url}" for partner in ("bank", "validator")]
+        with tempfile.TemporaryDirectory() as folder, Service(sys.argv[1], folder, *flags) as service:
+            caller = {"X-Caller-Identity": "dashboard", "X-Read": "*"}
+            self.assertEqual(service.request("GET", "/events?wait=0", caller)[0], 200)
+
+    def test_openapi_describes_the_headers_of_errors(self):
+        errors = self.owner.call("GET", "/openapi.json")["paths"]["/accounts"]["post"]["responses"]["default"]
+        self.assertLessEqual({"Consistency-Token", "WWW-Authenticate"}, set(errors["headers"]))
 
     def test_the_list_by_status_follows_changes(self):
         kept, ended = (self.validated(f"{name}.{self.email}")["id"] for name in ("kept", "ended"))

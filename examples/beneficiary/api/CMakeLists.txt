@@ -15,6 +15,7 @@ add_library(beneficiary_api STATIC
   grpc_api.cc
   identifiers.cc
   internal/conflict_page.cc
+  internal/erase_guard.cc
   internal/grpc_commands.cc
   internal/grpc_from_json.cc
   internal/grpc_queries.cc

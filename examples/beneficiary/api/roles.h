@@ -16,7 +16,7 @@ enum class RolesFrom : std::uint8_t {
   kClients,  // there is no --roles_header, so a caller who may write every client has every role
 };
 
-// kPermissionDenied (reason ROLE_REQUIRED): a screening result needs the role `reviewer`.
+// kPermissionDenied (reason ROLE_REQUIRED): a screening result needs the role `reviewer`, and an erasure `eraser`.
 absl::Status CheckRole(const daybook::app::Caller& caller, const Beneficiary::Command& command, RolesFrom roles_from);
 
 }  // namespace beneficiary::api

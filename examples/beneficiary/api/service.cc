@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "beneficiary/api/identifiers.h"
+#include "beneficiary/api/internal/erase_guard.h"
 #include "beneficiary/domain/identity.h"
 #include "beneficiary/read_models/render.h"
 #include "daybook/app/key_reuse.h"
@@ -115,6 +116,14 @@ void Service::Write(const app::Caller& caller, Beneficiary::Command command, app
     write.options.id = *id;
   }
   auto guard = GuardOf(caller.writable, write.creates);
+  if (std::holds_alternative<commands::v1::UndoHere>(command)) {
+    // An erased beneficiary has no client, so no other caller could retry the request or look up its operation.
+    if (!caller.writable.IsAll()) return done(Denied());
+    if (const absl::Status writable = pipeline_.CheckWritable(); !writable.ok()) return done(writable);
+    auto erasable = api::internal::EraseGuardOf(*engine_, write.id);
+    if (!erasable.ok()) return done(erasable.status());
+    guard = *std::move(erasable);
+  }
   pipeline_.ExecuteGuarded<Beneficiary>(std::move(guard), std::move(command), std::move(write), std::move(done));
 }
 

@@ -15,6 +15,8 @@ add_test(NAME ScreeningTest.EachIsScreenedOrLeftToPeopleWhateverTheProviderDoes
 add_test(NAME ProcessTest.ASecondProcessWaitsAndTakesOver
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/takeover_test.py
                  ${PROJECT_BINARY_DIR}/examples/beneficiary)
+add_test(NAME EraseRouteTest.OnlyAnEraserErasesWhatBosLacks
+         COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/erase_route_test.py $<TARGET_FILE:beneficiary>)
 # What no client should send.
 add_test(NAME RubbishTest.RubbishIsNamedAndTheServiceGoesOn
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/rubbish_test.py $<TARGET_FILE:beneficiary>)
@@ -22,6 +24,7 @@ set_tests_properties(ProcessTest.SettingsReadinessOwnershipAndEnd ProcessTest.Ev
                      ProcessTest.NoPersonalValueReachesTheLog RubbishTest.RubbishIsNamedAndTheServiceGoesOn
                      ProcessTest.ASecondProcessWaitsAndTakesOver TracesTest.ShowEachRequestAndDelayNone
                      ScreeningTest.EachIsScreenedOrLeftToPeopleWhateverTheProviderDoes
+                     EraseRouteTest.OnlyAnEraserErasesWhatBosLacks
                      PROPERTIES TIMEOUT 300 LABELS system)
 
 if(TARGET daybook_tool)

@@ -141,6 +141,8 @@ void AddWrites(const SharedContext& context, std::vector<Route>& out) {
            Bare<commands::v1::DeactivateBeneficiary>, out);
   AddWrite(context, {http::Method::kPost, "/v1/beneficiaries/{id}:restore", Success::kBeneficiary}, ReadNothing,
            Bare<commands::v1::RestoreBeneficiary>, out);
+  AddWrite(context, {http::Method::kPost, "/v1/beneficiaries/{id}:erase", Success::kNoContent}, ReadNothing,
+           Bare<commands::v1::UndoHere>, out);  // see erase_guard.h
   AddWrite(
       context, {http::Method::kPost, "/v1/beneficiaries/{id}:screening-result", Success::kBeneficiary},
       ReadScreeningResult,

@@ -39,7 +39,7 @@ struct RouteRequest {
 
 class AccessTest : public AccessFixture {
  protected:
-  static Headers May(const std::string& read, const std::string& write, const std::string& roles = "reviewer") {
+  static Headers May(const std::string& read, const std::string& write, const std::string& roles = "reviewer,eraser") {
     return {{"X-Caller-Identity", "ebo"}, {"X-Read-Clients", read}, {"X-Write-Clients", write}, {"X-Roles", roles}};
   }
 
@@ -160,7 +160,8 @@ TEST_F(AccessTest, EveryRouteOfAClientRefusesWhoMayNotHaveIt) {
 
 TEST_F(AccessTest, EveryRouteServesWhoMayHaveItsClient) {
   for (const RouteRequest& request : EveryRoute()) {
-    if (request.route == "GET /clients") continue;  // only for callers who may read every client
+    if (request.route == "GET /clients") continue;    // only for callers who may read every client
+    if (request.route.ends_with(":erase")) continue;  // or write every client
     const Reply reply = SendAs(May(kClientId, absl::StrCat(kOtherClientId, ",", kClientId)), request);
     // The alias is there only after the PUT, and the account is gone after the DELETE.
     EXPECT_TRUE(reply.status / 100 == 2 || reply.status == 404 || reply.status == 409)
@@ -195,6 +196,14 @@ TEST_F(AccessTest, AScreeningResultNeedsTheRoleAlsoInABatch) {
     EXPECT_THAT(Send("POST", "/v1/operations:batch", caller, batch).body, HasSubstr("role-required"));
   }
   EXPECT_EQ(RevisionOf(kId), blocked);
+}
+
+TEST_F(AccessTest, ABeneficiaryOfBosIsNeitherErasedNorReverted) {
+  const std::string path = absl::StrCat("/v1/beneficiaries/", kId);
+  ASSERT_EQ(SendAs(May("*", "*"), {"DELETE", "", path, ""}).status, 204);
+  const daybook::Revision deleted = RevisionOf(kId);
+  EXPECT_THAT(SendAs(May("*", "*"), {"POST", "", path + ":erase", ""}).body, HasSubstr("kept-by-bos"));
+  EXPECT_EQ(RevisionOf(kId), deleted);
 }
 
 TEST(RolesTest, WithoutARolesHeaderOnlyWhoMayWriteEveryClientIsAReviewer) {

@@ -47,6 +47,21 @@ App LinkingApp() {
   return app;
 }
 
+// The warning is rate-limited within a process, so this test comes first.
+TEST(HeldSagaLogTest, AFailureWithoutOnFailureIsLogged) {
+  ::testing::internal::CaptureStderr();
+  {
+    const std::unique_ptr<Engine> engine = LinkingApp().Open({}).value();
+    v1::Open open;
+    open.set_name("missing");
+    EXPECT_TRUE(engine->executor<Account>().ExecuteAndWait("a", open, {}).ok());
+    auto& sagas = engine->executor<process::ProcessAggregate<process::Saga<Linking>>>();
+    using daybook::v1::ProcessState;
+    EXPECT_TRUE(testing::Eventually([&] { return sagas.Load("a/1")->state.status() == ProcessState::STATUS_ENDED; }));
+  }
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(), HasSubstr("has no OnFailure"));
+}
+
 class HeldSagaTest : public ::testing::TestWithParam<std::size_t> {
  protected:
   // Opens an account, and returns why its saga has failed, or "".

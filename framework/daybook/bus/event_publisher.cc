@@ -84,15 +84,6 @@ void TracePublished(const internal::Deliveries::Sent& sent, const std::string& t
   end(NextSpan(sent.traceparent, SpanKind::kProducer, absl::StrCat("send ", topic), read_at), clock.Now());
 }
 
-// The timelines that had started before `position`. A later fork does not change the event's record.
-std::string TimelinesBefore(const store::internal::Timelines& all, Position position) {
-  store::internal::Timelines before;
-  for (const store::internal::Timelines::Start& start : all.starts()) {
-    if (start.after < position) before.Fork(start.timeline, start.after);
-  }
-  return before.ToString();
-}
-
 }  // namespace
 
 struct EventPublisher::Impl {
@@ -146,7 +137,8 @@ struct EventPublisher::Impl {
   absl::Status CheckFencedTopics();
   void StoreCheckpointIfDue(const store::EventView& last);
   absl::Status StoreReceiptsIfDue();
-  absl::Status Publish(std::span<const store::EventView> events);
+  absl::Status Publish(std::span<store::EventView> events);
+  absl::Status Filter(store::EventView& event);
   absl::Status PrepareEvent(const store::EventView& event);
   absl::Status PrepareState(const store::EventView& event);
   Ready& NextReady();
@@ -346,6 +338,7 @@ absl::Status EventPublisher::Impl::Attempt() {
     watch_at = options.clock->Monotonic() + options.watch_interval;
   }
   DAYBOOK_ASSIGN_OR_RETURN(const Position from, FindWhereToGoOn());
+  if (role.filter != nullptr) DAYBOOK_RETURN_IF_ERROR(role.filter->Resume());
   for (Lane& lane : lanes) {
     lane.types.clear();
     if (lane.states.has_value()) lane.fold = lane.route->state->NewWith(lane.route->upcasters);
@@ -456,10 +449,12 @@ absl::Status EventPublisher::Impl::StoreReceiptsIfDue() {
 }
 
 // Events first, before states are even made: they are waited for. If one cannot be published, all before it is.
-absl::Status EventPublisher::Impl::Publish(std::span<const store::EventView> events) {
+absl::Status EventPublisher::Impl::Publish(std::span<store::EventView> events) {
+  if (role.filter != nullptr) role.filter->BeginBatch();
   absl::Status cannot;
   for (std::size_t i = 0; i < events.size() && cannot.ok(); ++i) {
-    cannot = PrepareEvent(events[i]);
+    cannot = Filter(events[i]);
+    if (cannot.ok()) cannot = PrepareEvent(events[i]);
     if (!cannot.ok()) events = events.first(i);
   }
   if (!fenced) DAYBOOK_RETURN_IF_ERROR(SendReady(TopicKind::kEvents));
@@ -472,6 +467,13 @@ absl::Status EventPublisher::Impl::Publish(std::span<const store::EventView> eve
   DAYBOOK_RETURN_IF_ERROR(fenced ? CommitReady() : SendReady(TopicKind::kStates));
   if (!cannot.ok()) DAYBOOK_RETURN_IF_ERROR(WaitUntilAnswered(all_outputs));
   return cannot;
+}
+
+absl::Status EventPublisher::Impl::Filter(store::EventView& event) {
+  const Lane* const lane = role.filter != nullptr ? LaneOf(event.stream) : nullptr;
+  if (lane == nullptr) return absl::OkStatus();
+  const Position sent = std::min(outputs[lane->events].last, outputs[lane->states.value_or(lane->events)].last);
+  return event.position <= sent ? absl::OkStatus() : role.filter->Apply(event);
 }
 
 Ready& EventPublisher::Impl::NextReady() {
@@ -557,7 +559,7 @@ absl::Status EventPublisher::Impl::PrepareEvent(const store::EventView& event) {
   const EventToSend outgoing = {&shown, options.partition, events.last, role.partitions, is_public, erases};
   DAYBOOK_ASSIGN_OR_RETURN(next.record, EncodeEvent(events.topic, outgoing, next.headers));
   if (timelines.At(event.position) != 0) {
-    next.headers.Add(kTimelinesHeader, TimelinesBefore(timelines, event.position));
+    next.headers.Add(kTimelinesHeader, internal::TimelinesBefore(timelines, event.position));
     next.record.headers = next.headers.view();
   }
   next.sent = {event.position, read_at, metadata.recorded_at};
@@ -573,7 +575,8 @@ absl::Status EventPublisher::Impl::PrepareState(const store::EventView& event) {
   Lane& lane = *found;
   Output& states = outputs[*lane.states];
   if (event.position <= states.last) return absl::OkStatus();  // no state ends inside a command, so neither does `last`
-  DAYBOOK_RETURN_IF_ERROR(Annotate(lane.fold->Apply(event, store), absl::StrCat("position ", event.position.value())));
+  store::EventStore& log = role.filter != nullptr ? role.filter->LogOf(event) : store;
+  DAYBOOK_RETURN_IF_ERROR(Annotate(lane.fold->Apply(event, log), absl::StrCat("position ", event.position.value())));
   if (const codec::Upcasters& upcasters = lane.route->upcasters; upcasters.IsSplit(event.type)) {
     DAYBOOK_ASSIGN_OR_RETURN(const auto parts, upcasters.Apply(event.type, event.data));
     for (const codec::Upcasters::Part& part : parts) lane.types.push_back(part.type);

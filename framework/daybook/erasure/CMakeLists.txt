@@ -13,7 +13,8 @@ daybook_module(erasure
           internal/hidden_events.cc internal/lost_erasures.cc internal/purged_erasures.cc internal/stream_search.cc
           internal/log_sweep.cc internal/process_rewrite.cc internal/register_file.cc internal/report.cc
           internal/restore_guard.cc internal/rules.cc internal/stream_rewrite.cc internal/sweeper.cc
-          internal/tracked_log.cc $<TARGET_OBJECTS:daybook_erasure_proto>
+          internal/erased_calls.cc internal/published_events.cc internal/tracked_log.cc
+          $<TARGET_OBJECTS:daybook_erasure_proto>
   PUBLIC daybook::app
   PRIVATE daybook::proto protobuf::libprotobuf absl::cleanup absl::synchronization)
 get_target_property(missing daybook_erasure DAYBOOK_MISSING)

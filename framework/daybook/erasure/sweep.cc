@@ -103,9 +103,10 @@ class SweepExtension final : public app::Extension {
 
 absl::Status StartSweep(const SweepOptions& options, app::Engine& engine,
                         const std::vector<app::internal::AggregatePart>& aggregates, absl::Duration outcome_retention,
-                        app::Host& host) {
+                        const std::function<absl::Status()>& start_readers, app::Host& host) {
   DAYBOOK_ASSIGN_OR_RETURN(TrackedLog* const log,
                            HideErased(options, engine, {aggregates, nullptr, outcome_retention}, host));
+  DAYBOOK_RETURN_IF_ERROR(start_readers());
   return log == nullptr ? absl::OkStatus() : StartTracking(*log, engine, host);
 }
 

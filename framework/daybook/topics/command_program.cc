@@ -98,10 +98,13 @@ absl::Status Start(const CommandSettings& settings, app::Host& host) {
   app::KeepSchemas(engine.directory().path, side.service.aggregates.schemas);
   app::ExposePartition(engine.partition(), host.metrics());
   host.health().AddCheck("partition", [&engine] { return engine.CommandsReadiness(); });
-  DAYBOOK_RETURN_IF_ERROR(role.Start(engine, host));
-  app::internal::ExposeStorage(engine, host);
+  const auto start_role = [&]() -> absl::Status {
+    DAYBOOK_RETURN_IF_ERROR(role.Start(engine, host));
+    app::internal::ExposeStorage(engine, host);
+    return absl::OkStatus();
+  };
   DAYBOOK_RETURN_IF_ERROR(erasure::internal::StartSweep(settings.sweep, engine, side.service.aggregates.parts,
-                                                        side.outcome_retention, host));
+                                                        side.outcome_retention, start_role, host));
   app::internal::ServiceParts parts;
   parts.aggregates = side.service.aggregates.parts;
   app::internal::AddConsoleRoutes(parts, engine, host);

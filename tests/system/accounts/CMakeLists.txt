@@ -5,15 +5,17 @@ endif()
 
 set(kill_test Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/kill_test.py $<TARGET_FILE:accounts>)
 add_test(NAME accounts.api COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/api_test.py $<TARGET_FILE:accounts>)
-add_test(NAME accounts.erasure COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/erasure_test.py
-         $<TARGET_FILE:accounts> $<TARGET_FILE:daybook_tool>)
+set(erasure_test Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/erasure_test.py $<TARGET_FILE:accounts>
+                 $<TARGET_FILE:daybook_tool>)
+add_test(NAME accounts.erasure COMMAND ${erasure_test} ErasureTest)
+add_test(NAME accounts.erasure_on_topics COMMAND ${erasure_test} TopicsTest)
 add_test(NAME accounts.kills COMMAND ${kill_test})
 add_test(NAME accounts.cluster COMMAND ${kill_test} --instances=3)
 set(schemas_test Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/schemas_test.py $<TARGET_FILE:accounts>)
 add_test(NAME accounts.schemas COMMAND ${schemas_test} CommandSideTest)
 add_test(NAME accounts.schemas_on_topics COMMAND ${schemas_test} KafkaTest)
 set_tests_properties(accounts.schemas PROPERTIES TIMEOUT 300 LABELS system)
-set_tests_properties(accounts.schemas_on_topics PROPERTIES
+set_tests_properties(accounts.schemas_on_topics accounts.erasure_on_topics PROPERTIES
                      TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
 add_test(NAME accounts.demo COMMAND Python3::Interpreter -m examples.accounts.demo --binary $<TARGET_FILE:accounts>
          WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})

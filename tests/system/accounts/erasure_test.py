@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""An erased holder is on no route, in no call and in no file, also after a restore: erasure_test.py ACCOUNTS DAYBOOK"""
+"""An erased holder is on no route, in no call and in no file, also after a restore.
 
-import base64
+    erasure_test.py ACCOUNTS DAYBOOK [ErasureTest | TopicsTest]
+"""
+
 import contextlib
 import json
 import pathlib
@@ -16,21 +18,19 @@ ROOT = next(p for p in pathlib.Path(__file__).resolve().parents if (p / "dev").i
 sys.path.insert(0, str(ROOT))
 from examples.accounts.demo.partner import Partner
 from stack.base import wait_until
+from stack.kafka import Broker
 from tests.data_fault import data_fault
+from tests.system.markers import MARKER, TRACES, grpc_response, recorded_routes, records_of
 from tests.system.service import Service
 from tests.system.traces import files_with
 
 ACCOUNTS = DAYBOOK = ""
-MARKER = "zq7wxk2lmp9v"
-# The marker as text, and in base64 at each alignment.
-TRACES = re.compile("|".join([MARKER, *(re.escape(base64.b64encode(b"." * n + MARKER.encode()).decode()[4:16])
-                                        for n in range(3))]))
+TOPIC = "accounts.account.events.v1"
 STAFF = {"X-Caller-Identity": "staff", "X-Read-Clients": "*", "X-Write-Clients": "*", "X-Roles": "*"}
-RECORDED = (ROOT / "tests/repo/promise/recorded/routes.txt").read_text("utf-8").split()
-RECORDED_ROUTES = [line.split(":", 3)[1:] for line in RECORDED if line.startswith("accounts:")]
+ROUTES = sorted({*recorded_routes("accounts"), ("admin", "GET", "/console/calls")})
 STREAMS = ("stream=account/{id}", "stream=validation/{id}/1")
 QUERIES = {
-    ("http", "/events"): ["wait=0"],
+    ("rest", "/events"): ["wait=0"],
     ("admin", "/events"): [f"log=events/{n}-of-2&from=1" for n in range(2)],
     ("admin", "/upcasts"): [f"partition={n}&from=1" for n in range(2)],
     ("admin", "/state"): [*STREAMS, *(f"{stream}&at=1" for stream in STREAMS)],
@@ -41,29 +41,44 @@ QUERIES = {
 }
 
 
+def key_of(holder):
+    return str(uuid.uuid5(uuid.NAMESPACE_OID, holder))
+
+
+def applicant(holder):
+    return {"client_id": "acme", "holder": holder, "email": f"{holder}@example.com"}
+
+
 class Validator(Partner):
-    """Notes each request. It is down for the marker while `is_down`, and repeats the request in its error."""
+    """Notes each request. It responds to the marker with the status `error`, if set, and repeats the request."""
 
     def __init__(self):
-        self.requests, self.is_down = [], False
+        self.requests, self.error = [], None
         super().__init__()
 
     def respond(self, path, key, request):
         self.requests.append(json.dumps(request))
-        if self.is_down and MARKER in self.requests[-1]:
-            return 503, request
+        if self.error and MARKER in self.requests[-1]:
+            return self.error, request
         return super().respond(path, key, request)
 
 
-class ErasureTest(unittest.TestCase):
+class StubbornBank(Validator):
+    """Does not cancel cards, and names their holder."""
+
+    def respond(self, path, key, request):
+        return (403, {"holder": MARKER}) if path == "/cards/cancel" else super().respond(path, key, request)
+
+
+class Accounts(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="daybook-erasure-")))
         self.register = f"--erasure_register={self.folder}/register"
         self.start("data", self.register)
 
-    def start(self, name, *flags):
+    def start(self, name, *flags, partner=Validator):
         """Each start has its own partner, so that it gets no call from an earlier one."""
-        self.partner = self.enterContext(contextlib.closing(Validator()))
+        self.partner = self.enterContext(contextlib.closing(partner()))
         self.data = self.folder / name
         self.service = self.enterContext(Service(
             ACCOUNTS, self.data, "--partitions=2", f"--validator_url={self.partner.url}",
@@ -80,13 +95,12 @@ class ErasureTest(unittest.TestCase):
         status, _, response = self.service.request(method, path, headers, text, edge=edge)
         return status, response.decode(errors="replace")
 
-    def create(self, holder, key=None):
-        applicant = {"client_id": "acme", "holder": holder, "email": f"{holder}@example.com"}
-        status, body = self.send("POST", "/accounts", applicant, key)
+    def create(self, holder):
+        status, body = self.send("POST", "/accounts", applicant(holder), key=key_of(holder))
         return json.loads(body)["id"] if status == 201 else body
 
-    def validated(self, holder, key=None):
-        account = self.create(holder, key)
+    def validated(self, holder):
+        account = self.create(holder)
         self.until(lambda: "STATUS_VALIDATED" in self.send("GET", f"/accounts/{account}")[1])
         return account
 
@@ -120,31 +134,52 @@ class ErasureTest(unittest.TestCase):
         self.sweep_until(lambda erasure: erasure["state"] == "swept")
         self.assertEqual(files_with(MARKER, self.data), [], data_fault("erased data is left in files"))
 
+    def other_responses(self, account):
+        """Repeats the marker's create in each form, and reads over gRPC."""
+        key, body = {"Idempotency-Key": key_of(MARKER)}, applicant(MARKER)
+        batch = {"requests": [{"method": "POST", "path": "/accounts", "body": body,
+                               "headers": key | {"Prefer": "wait=30"}}]}
+        operation = json.loads(self.service.request("POST", "/accounts", STAFF | key, json.dumps(body))[2])
+        return {
+            "create": self.send("POST", "/accounts", body, key_of(MARKER)),
+            "batch": self.send("POST", "/operations:batch", batch),
+            "operation": (operation, self.send("GET", f"/operations/{operation['id']}")),
+            "Get": grpc_response(self.service, "accounts.v1.Accounts/Get", STAFF, account),
+            "List": grpc_response(self.service, "accounts.v1.Accounts/List", STAFF),
+            "Read": grpc_response(self.service, "daybook.v1.Histories/Read", STAFF, "account", account),
+            "log": self.service.lines,
+        }
+
     def routes_with_marker(self, account):
         """Asks every recorded route, except for operators' actions and for the writes that would erase the account."""
         found, created = [], self.send("GET", f"/console/events?stream=account/{account}", edge="admin")[1]
         place = "{partition}:{position}".format(**min(json.loads(created)["events"], key=lambda one: one["revision"]))
-        for edge, method, route in RECORDED_ROUTES:
-            if method != "GET" and (edge == "admin" or route.endswith((":deactivate", ":forget"))):
+        for edge, method, route in ROUTES:
+            if route.endswith((":deactivate", ":forget")):
                 continue
             for query in QUERIES.get((edge, route), [""]):
                 path = re.sub(r"{\w+}", account, f"{route}?{query.replace('{place}', place)}".removesuffix("?"))
-                status, body = self.send(method, path, edge=edge.replace("http", "rest"))
+                status, body = self.send(method, path, edge=edge)
                 self.assertFalse(query and status >= 400, f"{path}: {body}")
                 if TRACES.search(body):
                     found.append(f"{edge} {method} {route}")
-        return found
+        return found + [name for name, text in self.other_responses(account).items() if TRACES.search(str(text))]
 
     def assert_nowhere(self, account, calls_before=0):
         self.assertEqual(self.routes_with_marker(account), [], data_fault("erased data is served"))
         self.validated(uuid.uuid4().hex)  # a later call has been made, so an earlier one was due too
         self.assertNotIn(MARKER, str(self.partner.requests[calls_before:]), data_fault("erased data is sent"))
 
+
+class ErasureTest(Accounts):
     def test_a_marker_leaves_every_route_call_and_file_also_across_a_restore(self):
-        self.partner.is_down = True
+        self.partner.error = 503
         account = self.create(MARKER)
         self.until(lambda: self.partner.requests)
-        self.assertGreater(len(set(self.routes_with_marker(account))), 7)
+        shown = {"create", "Get", "List", "Read", "rest GET /accounts", "rest GET /accounts/{id}",
+                 "rest GET /accounts/{id}/history", *(f"{edge} GET {route}" for edge, route in QUERIES)}
+        shown.remove("admin GET /upcasts")  # only events of old types are there
+        self.assertEqual(shown - set(self.routes_with_marker(account)), set(), "these requests prove nothing")
         self.back_up()
         self.forget(account)
         self.assertEqual(self.routes_with_marker(account), [], data_fault("erased data is served"))
@@ -162,6 +197,41 @@ class ErasureTest(unittest.TestCase):
         self.assert_nowhere(account)
         self.assert_swept()
         self.assert_nowhere(account)
+
+    def test_a_refusal_that_repeats_the_holder_is_erased_too(self):
+        self.service.stop()
+        self.start("data", self.register, "--erasure_sweep=24h")
+        self.partner.error = 422
+        account = self.create(MARKER)
+        self.until(lambda: "STATUS_REJECTED" in self.send("GET", f"/accounts/{account}")[1])
+        self.forget(account)
+        self.assert_nowhere(account, len(self.partner.requests))
+        self.assert_swept()
+
+    def test_a_partners_errors_stay_hidden_after_the_sweep_and_a_restart(self):
+        self.service.stop()
+        self.start("data", self.register, "--erasure_sweep=24h", partner=StubbornBank)
+        account = self.validated(MARKER)
+        self.send("POST", f"/accounts/{account}:enable")
+        self.until(lambda: "card-1" in self.send("GET", f"/accounts/{account}")[1])
+        self.forget(account)
+        self.assert_swept()
+        self.service.stop()
+        self.start("data", self.register, partner=StubbornBank)
+        failing = "/console/processes?name=provisioning&failing=1"
+        self.until(lambda: account in self.send("GET", failing, edge="admin")[1])
+        self.assertNotIn(MARKER, self.send("GET", failing, edge="admin")[1], data_fault("erased data is served"))
+        self.assert_nowhere(account)
+
+    def test_another_services_register_is_refused_and_an_empty_one_is_reported(self):
+        self.back_up()
+        other = self.folder / "other"
+        other.write_text("order/1\t2026-01-01T00:00:00Z\n")
+        with self.assertRaisesRegex(RuntimeError, "names no stream of this service"):
+            self.restore(f"--erasure_register={other}")
+        other.write_text("")
+        self.start("restored", f"--erasure_register={other}")
+        self.service.wait_line("last opened with another erasure register")
 
     def test_a_restore_withholds_only_the_erased_account(self):
         erased, other = self.validated(MARKER), self.validated("other")
@@ -191,9 +261,9 @@ class ErasureTest(unittest.TestCase):
     def test_a_resent_create_does_not_bring_an_erased_holder_back(self):
         self.validated("other")
         self.back_up()
-        self.forget(self.validated(MARKER, key="order-7"))
+        self.forget(self.validated(MARKER))
         self.restore(self.register)
-        self.assertIn("resource-erased", self.create(MARKER, key="order-7"))
+        self.assertIn("resource-erased", self.create(MARKER))
         self.assertNotIn(MARKER, self.send("GET", "/accounts")[1], data_fault("an erased holder is back"))
 
     def test_an_erasure_waits_for_a_checkpoint_that_has_its_values(self):
@@ -207,6 +277,33 @@ class ErasureTest(unittest.TestCase):
         self.send("DELETE", f"/checkpoints/{pathlib.Path(checkpoint).name}", edge="admin")
         self.until(lambda: self.erasure()["state"] == "swept")
         self.assertEqual(files_with(MARKER, self.data), [], data_fault("erased data is left in files"))
+
+
+class TopicsTest(Accounts):
+    def test_restored_values_reach_neither_a_topic_nor_its_query_service(self):
+        broker = Broker(self.folder / "kafka")
+        self.addCleanup(broker.remove)
+        broker.start()
+        kafka = f"--kafka_brokers={broker.bootstrap}"
+        publishing = (self.register, kafka, "--publish_events", "--replication=1")
+        lost, unswept, other = self.validated(MARKER), self.validated(MARKER + "2"), self.validated("other")
+        self.forget(unswept)
+        self.back_up()
+        self.forget(lost)
+        self.restore(*publishing)
+        self.until(lambda: records_of(broker.bootstrap, TOPIC).count("ce_type=accounts.v1.AccountValidated") == 3)
+        self.service.kill()
+
+        self.start("queries", "--queries_only", kafka)
+        self.until(lambda: other in self.send("GET", "/accounts")[1])
+        self.assertNotIn(MARKER, self.send("GET", "/accounts")[1], data_fault("erased data is served"))
+
+        self.start("restored", *publishing)
+        self.forget(lost)  # which releases the restored address
+        self.until(lambda: records_of(broker.bootstrap, TOPIC).count("ce_type=accounts.v1.HolderForgotten") == 2)
+        records = records_of(broker.bootstrap, TOPIC)
+        self.assertIn("other@example.com", records)
+        self.assertNotIn(MARKER, records, data_fault("erased data is published"))
 
 
 if __name__ == "__main__":

@@ -16,3 +16,9 @@ if(TARGET beneficiary-command AND TARGET beneficiary-query AND TARGET daybook_to
   set_tests_properties(DeadLettersTest.EachIsSentBackOrDiscardedOnce PROPERTIES
                        TIMEOUT 300 LABELS stack RESOURCE_LOCK kafka COST 1000)
 endif()
+if(TARGET beneficiary AND TARGET beneficiary-command AND NOT DAYBOOK_SANITIZE)
+  add_test(NAME command_service.erasure
+           COMMAND Python3::Interpreter ${PROJECT_SOURCE_DIR}/tests/system/beneficiary/erasure_test.py
+                   $<TARGET_FILE:beneficiary> $<TARGET_FILE:beneficiary-command> TopicsTest)
+  set_tests_properties(command_service.erasure PROPERTIES TIMEOUT 300 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
+endif()

@@ -82,3 +82,8 @@ add_test(NAME SchemathesisTest.NoServerErrorAndNoUndocumentedAnswer
                  ${CMAKE_BINARY_DIR}/schemathesis-venv --seconds=30)
 set_tests_properties(SchemathesisTest.NoServerErrorAndNoUndocumentedAnswer
                      PROPERTIES TIMEOUT 900 LABELS "system;slow;costly" COST 500)
+
+add_test(NAME ErasureTest.NoRecordedRouteShowsWhatARestoreBroughtBack
+         COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/erasure_test.py $<TARGET_FILE:beneficiary>
+                 RoutesTest)
+set_tests_properties(ErasureTest.NoRecordedRouteShowsWhatARestoreBroughtBack PROPERTIES TIMEOUT 300 LABELS system)

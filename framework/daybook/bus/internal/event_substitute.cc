@@ -52,4 +52,12 @@ bool HasTipOnTopics(const store::EventView& event, const store::internal::LogTip
   return false;
 }
 
+std::string TimelinesBefore(const store::internal::Timelines& all, Position position) {
+  store::internal::Timelines before;
+  for (const store::internal::Timelines::Start& start : all.starts()) {
+    if (start.after < position) before.Fork(start.timeline, start.after);
+  }
+  return before.ToString();
+}
+
 }  // namespace daybook::bus::internal

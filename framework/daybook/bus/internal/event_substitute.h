@@ -35,6 +35,9 @@ class EventSubstitute {
 // envelope anew, so its tip can differ from the log's.
 bool HasTipOnTopics(const store::EventView& event, const store::internal::LogTip& tip);
 
+// The timelines that had started before `position`. A later fork does not change the event's record.
+std::string TimelinesBefore(const store::internal::Timelines& all, Position position);
+
 }  // namespace daybook::bus::internal
 
 #endif  // DAYBOOK_BUS_INTERNAL_EVENT_SUBSTITUTE_H_

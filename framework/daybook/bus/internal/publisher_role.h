@@ -15,6 +15,20 @@
 
 namespace daybook::bus::internal {
 
+// Keeps erased values off the topics. Thread safety: the publisher's thread.
+class EventFilter {
+ public:
+  virtual ~EventFilter() = default;
+
+  // Called whenever the publisher continues at the ends of the topics.
+  virtual absl::Status Resume() = 0;
+  virtual void BeginBatch() = 0;
+  // Gets each event that a topic lacks, and may replace its type and data. These are valid until the next batch.
+  virtual absl::Status Apply(store::EventView& event) = 0;
+  // Returns the log from which the state at such an event is folded.
+  virtual store::EventStore& LogOf(const store::EventView& event) = 0;
+};
+
 // Adapts an EventPublisher to one partition of a service. The defaults publish a single log as it is stored.
 //
 // Thread safety: the functions are called on the publisher's thread.
@@ -28,6 +42,7 @@ struct PublisherRole {
   // The events of these categories pass through `to_public`, which leaves `type` empty for a private event.
   std::vector<std::string> public_categories = {};
   std::function<absl::Status(const store::EventView& event, std::string& type, std::string& data)> to_public = {};
+  std::shared_ptr<EventFilter> filter = nullptr;  // null = nothing is erased
 
   // Stores a checkpoint (publisher_checkpoint.h) or a receipt in the log, without waiting. May be empty.
   std::function<void(store::InputPosition)> store_checkpoint = {};

@@ -7,6 +7,7 @@
 
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
+#include "daybook/base/status.h"
 #include "daybook/erasure/internal/erased_instance.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/v1/process.pb.h"
@@ -49,20 +50,48 @@ void ErasedProcesses::Advance(const std::stop_token& stop) {
 }
 
 bool ErasedProcesses::Attempt(Task& task) {
-  if (!IsSaga(*task.exposure.process)) {
-    if (!CheckNoInputWaits(engine_, task.instance, task.exposure).ok()) return false;
-    ReleaseCalls(task);  // it may need its calls to end
-  }
   const auto found = InspectInstance(engine_, logs_, task.instance, task.exposure, task.erasure);
+  if (!IsSaga(*task.exposure.process)) {
+    if (absl::IsUnavailable(found.status())) return false;
+    if (!FailErasedCalls(task, found.ok() ? found->boundary : kAllRevisions).value_or(false)) return false;
+  }
   if (!found.ok()) return false;  // the sweep reports the obstacle
   if (found->needs_command) {
-    if (engine_.partitions()[found->partition.value()]->term() != 0) Send(task);  // in a cluster, only the leader does
+    SendErasure(task);
     return false;
   }
   hidden_.Hide(task.instance.text(), found->boundary);
   hidden_.Release(task.instance.text());
   ReleaseCalls(task);
+  const absl::MutexLock lock(&mu_);
+  guards_[task.instance].erase(&task);
+  if (guards_[task.instance].empty()) guards_.erase(task.instance);
   return true;
+}
+
+absl::StatusOr<bool> ErasedProcesses::FailErasedCalls(Task& task, Revision boundary) {
+  DAYBOOK_ASSIGN_OR_RETURN(auto texts, ErasedTexts(*logs_[task.erasure.partition()], rules_, task.erasure));
+  const ErasedCalls erased = {std::move(texts), boundary};
+  {
+    const absl::MutexLock lock(&mu_);
+    guards_[task.instance][&task] = {erased.texts, kAllRevisions};  // a failed call may be repeated at once
+  }
+  ReleaseCalls(task);  // it may need its other calls to end
+  DAYBOOK_ASSIGN_OR_RETURN(const auto state, engine_.commander(task.instance.category()).Load(task.instance.key()));
+  bool has_none = true;
+  for (const v1::SentCall& call : dynamic_cast<const v1::ProcessState&>(*state).calls()) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, erased.Has(engine_.partition().store(), task.instance, call.id()));
+    if (!is_erased) continue;
+    v1::ProcessCallAnswer answer;
+    answer.set_call_id(call.id());
+    answer.set_wall_us(engine_.partition().options().clock->Now().micros());
+    answer.mutable_failure()->set_code(static_cast<int>(Code::kFailedPrecondition));
+    answer.mutable_failure()->set_reason("DATA_ERASED");
+    answer.mutable_failure()->set_message("The request has erased data. An earlier attempt may have taken effect.");
+    Send(task.instance, answer);
+    has_none = false;
+  }
+  return has_none;
 }
 
 void ErasedProcesses::ReleaseCalls(Task& task) {
@@ -71,37 +100,47 @@ void ErasedProcesses::ReleaseCalls(Task& task) {
   held_.erase(held_.find(task.instance));
 }
 
-void ErasedProcesses::Send(const Task& task) {
+void ErasedProcesses::SendErasure(const Task& task) {
   v1::ProcessErasure erasure;
   erasure.set_stream(task.erasure.stream());
   erasure.set_revision(task.erasure.revision());
   erasure.set_wall_us(engine_.partition().options().clock->Now().micros());
+  Send(task.instance, erasure);
+}
+
+void ErasedProcesses::Send(const StreamId& instance, const Message& message) {
+  const absl::StatusOr<PartitionId> partition = engine_.partition().PartitionOf(instance);
+  if (!partition.ok() || engine_.partitions()[partition->value()]->term() == 0) return;
   bus::BusCommand command;
-  command.stream = task.instance;
-  command.type = erasure.GetTypeName();
-  command.payload = erasure.SerializeAsString();
+  command.stream = instance;
+  command.type = message.GetTypeName();
+  command.payload = message.SerializeAsString();
   runtime::CommandOptions options;
   options.actor = "daybook.erasure";
   ++commands_->in_flight;
   const absl::Status sent = engine_.router().Execute(
-      command, std::move(options), [commands = commands_, instance = task.instance](const auto& outcome) {
-        commands->Finish(instance, outcome.status());
-      });
-  if (!sent.ok()) commands_->Finish(task.instance, sent);
+      command, std::move(options),
+      [commands = commands_, instance](const auto& outcome) { commands->Finish(instance, outcome.status()); });
+  if (!sent.ok()) commands_->Finish(instance, sent);
 }
 
 void ErasedProcesses::Commands::Finish(const StreamId& instance, const absl::Status& result) {
   --in_flight;
   if (absl::IsUnavailable(result) || is_failing.exchange(!result.ok()) || result.ok()) return;
-  Log(LogLevel::kWarning, "a saga cannot take an erasure, so its calls wait; retrying",
-      {{"saga", instance.text()}, {"error", result.ToString()}});
+  Log(LogLevel::kWarning, "a process instance cannot take an erasure, so its calls wait; retrying",
+      {{"process", instance.text()}, {"error", result.ToString()}});
 }
 
 bool ErasedProcesses::IsStale(const StreamId& instance, std::string_view call_id) const {
   if (hidden_.Before(instance.text()) == Revision()) return false;
+  std::map<const Task*, ErasedCalls> guards;
   {
     const absl::MutexLock lock(&mu_);
     if (held_.contains(instance)) return true;
+    if (const auto found = guards_.find(instance); found != guards_.end()) guards = found->second;
+  }
+  for (const auto& [task, erased] : guards) {
+    if (erased.Has(engine_.partition().store(), instance, call_id).value_or(true)) return true;
   }
   const auto state = engine_.commander(instance.category()).Load(instance.key());  // the to-do list may be behind it
   return !state.ok() || process::internal::FindCall(dynamic_cast<const v1::ProcessState&>(**state), call_id) == nullptr;

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <list>
+#include <map>
 #include <memory>
 #include <set>
 #include <stop_token>
@@ -14,6 +15,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/app/engine.h"
+#include "daybook/erasure/internal/erased_calls.h"
 #include "daybook/erasure/internal/erasure_list.h"
 #include "daybook/erasure/internal/exposures.h"
 #include "daybook/erasure/internal/hidden_events.h"
@@ -27,12 +29,13 @@ namespace daybook::erasure::internal {
 // Invariants:
 //   1. All events of an instance are hidden from Add until it is known which of them hold erased values.
 //   2. A saga makes no call until it has taken the erasure, and any other instance until it has handled its inputs.
+//   3. After that, such an instance's calls that carry erased values fail with DATA_ERASED, and are not made.
 class ErasedProcesses {
  public:
   // The logs are by partition. All arguments outlive it.
   ErasedProcesses(app::Engine& engine, const Rules& rules, const std::vector<store::EventStore*>& logs,
                   HiddenEvents& hidden)
-      : engine_(engine), logs_(logs), hidden_(hidden), finder_(rules, logs) {}
+      : engine_(engine), rules_(rules), logs_(logs), hidden_(hidden), finder_(rules, logs) {}
 
   void Add(const ErasureNote& erasure) ABSL_LOCKS_EXCLUDED(mu_);
   // Looks at the instances that are due, and sends their commands. It does not wait for outcomes.
@@ -60,9 +63,15 @@ class ErasedProcesses {
   // Returns whether the task is finished.
   bool Attempt(Task& task);
   void ReleaseCalls(Task& task) ABSL_LOCKS_EXCLUDED(mu_);
-  void Send(const Task& task);
+  // Fails the pending calls with erased values from before `boundary`, and lets the other calls pass. Returns whether
+  // there were none to fail.
+  absl::StatusOr<bool> FailErasedCalls(Task& task, Revision boundary) ABSL_LOCKS_EXCLUDED(mu_);
+  void SendErasure(const Task& task);
+  // In a cluster, only the leader of the instance's partition sends the command.
+  void Send(const StreamId& instance, const Message& message);
 
   app::Engine& engine_;
+  const Rules& rules_;
   const std::vector<store::EventStore*> logs_;
   HiddenEvents& hidden_;
   const std::shared_ptr<Commands> commands_ = std::make_shared<Commands>();
@@ -72,6 +81,8 @@ class ErasedProcesses {
   mutable absl::Mutex mu_;
   std::list<Task> added_ ABSL_GUARDED_BY(mu_);
   std::multiset<StreamId> held_ ABSL_GUARDED_BY(mu_);  // the instance of each task that holds calls
+  // By instance, for the unfinished tasks that hold only the calls with erased values.
+  std::map<StreamId, std::map<const Task*, ErasedCalls>> guards_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace daybook::erasure::internal

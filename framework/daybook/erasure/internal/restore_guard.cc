@@ -48,6 +48,22 @@ absl::StatusOr<std::set<RegisterEntry>> NotedEntries(const ErasureList& list) {
   return entries;
 }
 
+// A register can move, but a new path may also be a mistake.
+absl::Status CheckMovedRegister(const std::string& last, const std::string& path,
+                                const std::vector<RegisterEntry>& lines, const Rules& rules) {
+  if (last.empty() || last == path) return absl::OkStatus();
+  const auto is_own = [&](const RegisterEntry& line) { return rules.AggregateOf(line.stream) != nullptr; };
+  if (!lines.empty() && std::ranges::none_of(lines, is_own)) {
+    return absl::FailedPreconditionError(absl::StrCat("the erasure register ", path,
+                                                      " names no stream of this service. ",
+                                                      "Set --erasure_register to the service's own, last at ", last));
+  }
+  Log(LogLevel::kWarning,
+      "the data was last opened with another erasure register; check that this one is a complete copy",
+      {{"last", last}, {"register", path}, {"erasures", static_cast<std::int64_t>(lines.size())}});
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<RegisterEntry>> RestoreGuard::ReadOrCreate(bool is_required) const {
@@ -134,6 +150,7 @@ absl::Status RestoreGuard::Open(const ErasureList& list) {
   if (!engine_.conflict().ok()) return absl::OkStatus();  // this may be the wrong log
   std::error_code ignored;
   const std::string absolute = std::filesystem::absolute(path_, ignored);
+  DAYBOOK_RETURN_IF_ERROR(CheckMovedRegister(required, absolute, lines, rules_));
   std::ranges::set_difference(noted, entries_, std::back_inserter(unwritten_));
   entries_.insert(noted.begin(), noted.end());
   DAYBOOK_RETURN_IF_ERROR(AppendToRegister(path_, {}));

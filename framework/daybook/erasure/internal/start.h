@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
+#include "daybook/bus/internal/publisher_role.h"
 #include "daybook/erasure/sweep.h"
 
 // Adds the sweep to a program. Call the Start functions before Host::ServeAdmin. Thread safety: as app::Host.
@@ -21,13 +22,17 @@ absl::StatusOr<absl::Duration> ReadSweepInterval();
 absl::StatusOr<SweepOptions> ReadSweepOptions();
 
 // For a program with a log, but without read models and process managers. The engine and the aggregates outlive the
-// host's parts.
+// host's parts. `start_readers` is called once erased values are hidden, and before a sweep can run.
 absl::Status StartSweep(const SweepOptions& options, app::Engine& engine,
                         const std::vector<app::internal::AggregatePart>& aggregates, absl::Duration outcome_retention,
-                        app::Host& host);
+                        const std::function<absl::Status()>& start_readers, app::Host& host);
 
 // For a program without a log: each sweep removes deleted and overwritten rows from the files of the host's stores.
 void StartCompaction(absl::Duration interval, app::Host& host);
+
+// For the publisher of a partition. Returns null if the engine hides nothing. The arguments outlive the result.
+std::unique_ptr<bus::internal::EventFilter> NewPublisherFilter(
+    app::Engine& engine, const std::vector<app::internal::AggregatePart>& aggregates, PartitionId partition);
 
 std::unique_ptr<app::Extension> NewSweepExtension(std::function<absl::StatusOr<SweepOptions>()> read_options);
 

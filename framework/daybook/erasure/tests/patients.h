@@ -92,11 +92,23 @@ App PatientApp(codec::Upcasters upcasters = {}) {
   return app;
 }
 
+class EngineFinder final : public app::Extension {
+ public:
+  explicit EngineFinder(app::Engine*& found) : found_(found) {}
+  absl::Status Start(app::Engine& engine, app::Host& /*host*/) override {
+    found_ = &engine;
+    return absl::OkStatus();
+  }
+
+ private:
+  app::Engine*& found_;
+};
+
 class PatientsTest : public ::testing::Test {
  protected:
   absl::Status TryStart(App app) {
     running_.reset();
-    app.With(Sweep(options_));
+    app.With(Sweep(options_)).With(std::make_unique<EngineFinder>(engine_));
     DAYBOOK_ASSIGN_OR_RETURN(running_, app.Start(settings_));
     return absl::OkStatus();
   }
@@ -137,6 +149,7 @@ class PatientsTest : public ::testing::Test {
   std::vector<std::string> Traces(std::string_view text = kName) const {
     return store::FilesWith(text, settings_.data_dir);
   }
+  app::Engine& engine() { return *engine_; }
   void Stop() { running_.reset(); }
 
   std::string PathOf(const std::string& name) const { return directory_.path() + "/" + name; }
@@ -148,6 +161,7 @@ class PatientsTest : public ::testing::Test {
   app::Settings settings_ = app::Settings::ForTests(PathOf("data"));
   SweepOptions options_ = {absl::Hours(24), PathOf("register")};
   std::unique_ptr<RunningApp> running_;
+  app::Engine* engine_ = nullptr;
 };
 
 }  // namespace daybook::erasure

@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "daybook/app/verify.h"
+#include "daybook/erasure/internal/start.h"
 #include "daybook/erasure/internal/stream_search.h"
 #include "daybook/erasure/tests/patients.h"
 #include "daybook/process/saga.h"
@@ -247,6 +248,40 @@ TEST_F(OldEventsTest, ASplitEventWithoutMarksBlocksTheErasure) {
   EXPECT_THAT(erasure.reason(), HasSubstr("Mark the personal fields of daybook_test.v1.VisitedUnmarked"));
 }
 
+class PublisherFilterTest : public OldEventsTest {
+ protected:
+  // Returns the data that a new publisher sends if its topic ends before `from`.
+  absl::StatusOr<std::string> PublishedFrom(Position from) {
+    const auto filter = internal::NewPublisherFilter(engine(), engine().aggregates(), PartitionId());
+    DAYBOOK_RETURN_IF_ERROR(filter->Resume());
+    std::string data;
+    for (const auto events = engine().partition().store().ReadAll(from); events->Next().value();) {
+      store::EventView event = events->event();
+      DAYBOOK_RETURN_IF_ERROR(filter->Apply(event));
+      data += event.data;
+    }
+    return data;
+  }
+};
+
+TEST_F(PublisherFilterTest, AStreamIsPublishedAsItWasBegunAlsoAfterARestart) {
+  Start();
+  ASSERT_TRUE(Admit("a", "First"));
+  ASSERT_TRUE(Admit("a", kName));
+  Forget("a");
+  ASSERT_TRUE(Admit("a", "Later"));
+  EXPECT_THAT(PublishedFrom(Position(2)).value(), HasSubstr(kName));
+  const auto is_filtered = ::testing::AllOf(Not(HasSubstr("First")), Not(HasSubstr(kName)), HasSubstr("Later"));
+  EXPECT_THAT(PublishedFrom(Position(1)).value(), is_filtered);
+  Start();
+  EXPECT_THAT(PublishedFrom(Position(2)).value(), is_filtered);
+}
+
+TEST_F(PublisherFilterTest, AnEventThatCannotBeRewrittenIsNotPublishedEmpty) {
+  SweepAfterUpgrade(EarlierApp<pb::VisitedUnmarked>(), SplitVisit<pb::VisitedUnmarked>());
+  EXPECT_THAT(PublishedFrom(Position(1)).status().ToString(), HasSubstr("Mark the personal fields"));
+}
+
 // Keeps the patient's name, and sends it to the post office.
 struct Mailing {
   static constexpr std::string_view kCategory = "mailing";
@@ -292,14 +327,42 @@ App MailingApp(std::unique_ptr<PostOffice> post = std::make_unique<PostOffice>()
 
 using ProcessErasureTest = PatientsTest;
 
-TEST_F(ProcessErasureTest, APayloadIsRemovedOnlyAfterItsResponse) {
+TEST_F(ProcessErasureTest, APendingCallWithAnErasedValueFailsInsteadOfBeingMade) {
   Start(MailingApp<Mailing>(nullptr));
-  ASSERT_TRUE(Admit("a", kName));
+  ASSERT_TRUE(Admit("a", "Erased Person"));  // whom the post office must not see
   Forget("a");
-  EXPECT_THAT(SweepNow().erasures(0).reason(), HasSubstr("waiting for the response to daybook_test.v1.Letter"));
   Start(MailingApp<Mailing>());
   EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
-  EXPECT_THAT(Traces(), IsEmpty());
+  EXPECT_THAT(Admin("GET", "/console/events?stream=mailing/a").body, HasSubstr("DATA_ERASED"));
+  EXPECT_THAT(Traces("Erased Person"), IsEmpty());
+}
+
+struct StubbornMailing : DeafMailing {
+  using Mailing::React;
+  static void React(State& state, const CallAnswered& /*answered*/, Reaction& out) { out.Call("post", state); }
+};
+
+TEST_F(ProcessErasureTest, AnInstanceThatMissesTheErasingEventCannotSendTheValueAgain) {
+  Start(MailingApp<StubbornMailing>(nullptr));
+  ASSERT_TRUE(Admit("a", "Erased Person"));
+  Forget("a");
+  Start(MailingApp<StubbornMailing>());
+  EXPECT_TRUE(testing::Eventually([&] { return engine().store().Head({"mailing", "a"})->revision > Revision(5); }));
+}
+
+struct SharedMailing : Mailing {
+  static Route RouteOf(const auto& /*recorded*/) { return Route::StartOrContinue("all"); }
+};
+
+TEST_F(ProcessErasureTest, AnotherPersonsCallIsMadeAndItsPayloadIsRemovedOnlyAfterItsResponse) {
+  Start(MailingApp<SharedMailing>(nullptr));
+  ASSERT_TRUE(Admit("a", std::string(kName, 3)));
+  ASSERT_TRUE(Admit("b", kName));
+  Forget("a");
+  EXPECT_THAT(SweepNow().erasures(0).reason(), HasSubstr("waiting for the response to daybook_test.v1.Letter"));
+  Start(MailingApp<SharedMailing>());
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  EXPECT_THAT(Admin("GET", "/console/events?stream=mailing/all").body, Not(HasSubstr("DATA_ERASED")));
 }
 
 TEST_F(ProcessErasureTest, AnInstanceThatHasEndedLosesItsLastState) {

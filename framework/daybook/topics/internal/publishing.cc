@@ -23,6 +23,7 @@
 #include "daybook/bus/internal/stored_events.h"
 #include "daybook/bus/internal/topic_receipt.h"
 #include "daybook/bus/internal/topic_tail.h"
+#include "daybook/erasure/internal/start.h"
 #include "daybook/subscriptions/internal/conversion.h"
 
 namespace daybook::topics::internal {
@@ -185,7 +186,7 @@ struct Publishing::Impl {
   const std::vector<runtime::Partition*> partitions;
   const EventCatalog catalog;
   const std::shared_ptr<bus::internal::OffsetReader> offsets;
-  subscriptions::internal::StateCache states{options.rewrites};
+  subscriptions::internal::StateCache states{options.engine != nullptr ? &options.engine->rewrites() : nullptr};
   std::atomic<bool> is_stopping = false;
 
   absl::Mutex comparisons_mu;
@@ -211,14 +212,20 @@ bus::internal::PublisherRole Publishing::Impl::RoleOf(std::size_t number) {
   }
   role.is_recoverable = partitions.size() == 1 && options.journal.empty() && role.public_categories.empty() &&
                         std::none_of(options.aggregates.begin(), options.aggregates.end(), IsProcessAggregate);
-  role.to_public = [this, partition](const store::EventView& event, std::string& type, std::string& data) {
+  if (options.engine != nullptr) {
+    const PartitionId id(static_cast<std::uint32_t>(number));
+    role.filter = erasure::internal::NewPublisherFilter(*options.engine, options.aggregates, id);
+  }
+  role.to_public = [this, partition, filter = role.filter](const store::EventView& event, std::string& type,
+                                                           std::string& data) {
     const EventCatalog::StoredType* const stored = catalog.Find(event);
     if (stored == nullptr) {
       return WithReason(absl::UnavailableError(absl::StrCat("this release does not know the event type ",
                                                             ToAbsl(event.type), ". Upgrade this instance")),
                         "UNKNOWN_EVENT_TYPE");
     }
-    auto converted = subscriptions::internal::ConvertEvent(event, *stored->aggregate, states, partition->store());
+    store::EventStore& log = filter != nullptr ? filter->LogOf(event) : partition->store();
+    auto converted = subscriptions::internal::ConvertEvent(event, *stored->aggregate, states, log);
     if (!converted.ok()) return converted.status();
     converted->resize(1);  // CheckOneRecordPerEvent allows no more; an empty type means that it is private
     type = std::move(converted->front().type);

@@ -1,7 +1,6 @@
 #ifndef DAYBOOK_TOPICS_INTERNAL_PUBLISHING_H_
 #define DAYBOOK_TOPICS_INTERNAL_PUBLISHING_H_
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -20,6 +19,10 @@
 #include "daybook/runtime/partition.h"
 #include "daybook/topics/internal/topic_retention.h"
 
+namespace daybook::app {
+class Engine;
+}  // namespace daybook::app
+
 namespace daybook::topics::internal {
 
 struct PublishingOptions {
@@ -33,11 +36,11 @@ struct PublishingOptions {
   // Like EventPublisherOptions::on_compared, for all partitions together. It gets a conflict at once, and otherwise the
   // worst result once every partition has one. In a cluster, it gets only conflicts. One call at a time. May be empty.
   std::function<void(const absl::Status&)> on_compared = {};
-  absl::Duration watch_interval = absl::Seconds(1);      // up to five times as long with several partitions
-  absl::Duration stall_timeout = absl::Seconds(30);      // see Publishing::OtherLeaders
-  std::uint64_t checkpoint_events = 10'000;              // a restart or failover rereads about this many events at most
-  bool topics_expire = false;                            // the event topics may have a retention
-  const std::atomic<std::uint64_t>* rewrites = nullptr;  // Engine::rewrites()
+  absl::Duration watch_interval = absl::Seconds(1);  // up to five times as long with several partitions
+  absl::Duration stall_timeout = absl::Seconds(30);  // see Publishing::OtherLeaders
+  std::uint64_t checkpoint_events = 10'000;          // a restart or failover rereads about this many events at most
+  bool topics_expire = false;                        // the event topics may have a retention
+  app::Engine* engine = nullptr;                     // knows what is erased; null = nothing is
 };
 
 // Returns the event topics, their dead-letter topics and the state topics of a log with so many partitions.

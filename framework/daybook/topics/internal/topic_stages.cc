@@ -92,7 +92,7 @@ absl::Status TopicStages::StartPublishing(const TopicStagesOptions& options, bus
   }
   publishing.topics_expire = options.retention.events != absl::InfiniteDuration();
   publishing.on_published = options.side.on_published;
-  publishing.rewrites = &engine_.rewrites();
+  publishing.engine = &engine_;
   if (auto* const gate = engine_.gate()) {
     publishing.on_compared = [gate](const absl::Status& result) { gate->OnCompared(result); };
   }

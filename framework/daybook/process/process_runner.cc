@@ -18,6 +18,7 @@
 #include "daybook/process/internal/list_news.h"
 #include "daybook/process/internal/refusals.h"
 #include "daybook/process/internal/runner_impl.h"
+#include "daybook/process/internal/saga_machine.h"
 #include "daybook/process/internal/took_effect.h"
 #include "daybook/process/internal/trace_of.h"
 #include "daybook/runtime/command_batch.h"
@@ -231,6 +232,7 @@ void ProcessRunner::Impl::Retry(Kind& kind) {
       continue;
     }
     // What fails does not keep a deadline from being reached.
+    std::stable_partition(turn->second.waiting.begin(), turn->second.waiting.end(), IsDeadline);
     if (!turn->second.waiting.empty() && IsDeadline(turn->second.waiting.front())) {
       TodoRow failed = std::move(turn->second.row);
       TakeNext(turn->second);
@@ -289,7 +291,7 @@ void ProcessRunner::Impl::Offer(Kind& kind, Side side, std::string name, TodoRow
     Begin(kind, side, found->first, turn);
   } else if (turn.row.key == row.key) {
     return;  // it is given again
-  } else if (IsDeadline(row)) {
+  } else if (IsDeadline(row) && !row.key.ends_with(internal::kSagaTimeout)) {
     QueueFirst(turn, std::move(row));
   } else {
     if (waiting_bytes + row.value.size() > kWaitingBytesMax) std::string().swap(row.value);

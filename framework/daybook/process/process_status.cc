@@ -89,6 +89,7 @@ ProcessStatus ProcessRunner::Impl::StatusOf(const Kind& kind) const {
   status.commands_misrouted = kind.report.commands_misrouted();
   status.last_error = kind.last_error;
   status.calls_unhandled = kind.unhandled;
+  std::erase_if(status.calls_unhandled, [&](const std::string& to) { return !status.calls_failing.contains(to); });
   return status;
 }
 

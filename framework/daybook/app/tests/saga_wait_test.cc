@@ -45,6 +45,15 @@ TEST_F(SagaWaitTest, AnEarlyEventIsKeptAndARepeatedOneIsIgnored) {
   EXPECT_THAT(spec().reaction().deadlines(), ::testing::IsEmpty());
 }
 
+TEST_F(SagaWaitTest, ARunThatFollowsACompensationKeepsOnlyItsOwnEvent) {
+  spec().When("payment/p", PaidWith("r1"));
+  spec().When("order/7", v1::Withdrawn()).When("order/7", v1::Placed());
+  spec().When("payment/p", PaidWith("r2")).ThenNothing();
+  spec().WhenAnswered("request payment", v1::Done()).ThenCalls("void payment", PurchaseWith("r1"));
+  spec().WhenAnswered("void payment", v1::Done());
+  spec().WhenAnswered("request payment", v1::Done()).ThenCalls("ship", PurchaseWith("r2"));
+}
+
 TEST_F(SagaWaitTest, ARejectedEventFailsTheStep) {
   spec().WhenAnswered("request payment", v1::Done());
   spec().When("payment/p", With<v1::Declined>("7")).ThenCalls("void payment", PurchaseWith(""));

@@ -6,6 +6,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
+#include "daybook/process/internal/saga_machine.h"
 
 namespace daybook::process::internal {
 
@@ -58,6 +59,7 @@ void Agenda::Begin(const LogPlaces& told) {
   commands_.clear();
   calls_.clear();
   cancelled_.clear();
+  timeouts_.clear();
   unread_ = told;
   deadlines_.emplace(told);
   for (std::size_t log = 0; log < own_.logs().size(); ++log) {
@@ -205,9 +207,23 @@ std::optional<TodoRow> Agenda::NextDeadline(Timestamp now) {
   while (true) {
     std::optional<std::string> key = deadlines_->TakeDue(now);
     if (!key) key = timers_.TakeElapsed();
-    if (!key) return std::nullopt;
-    if (own_.Has(category_, ReadDeadlineKey(*key).process_key)) return TodoRow{*std::move(key), ""};
+    if (!key) break;
+    if (!own_.Has(category_, ReadDeadlineKey(*key).process_key)) continue;
+    if (!key->ends_with(kSagaTimeout)) return TodoRow{*std::move(key), ""};
+    timeouts_.emplace_back(*std::move(key), EndsOf(own_.logs()));
   }
+  if (timeouts_.empty() || !HasGivenInputsUpTo(timeouts_.front().second)) return std::nullopt;
+  TodoRow row = {std::move(timeouts_.front().first), ""};
+  timeouts_.pop_front();
+  return row;
+}
+
+bool Agenda::HasGivenInputsUpTo(const LogPlaces& ends) const {
+  return std::all_of(inputs_.begin(), inputs_.end(), [&](const Inputs& inputs) {
+    const Position end = In(inputs.partition, ends);
+    if (const TodoRow* const row = inputs.rows.first()) return ReadPlace(row->key).position > end;
+    return std::max(In(inputs.partition, shown_), In(inputs.partition, stored_)) >= end && inputs.rows.HasAllUpTo(end);
+  });
 }
 
 std::optional<TodoRow> Agenda::NextInput() {

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -54,7 +55,8 @@ class Agenda {
   // The next event for a process, in the order in which they were recorded.
   std::optional<TodoRow> NextInput();
   std::optional<TodoRow> NextCommand();
-  // The row of a deadline that has passed.
+  // The row of a deadline that has passed. A saga step's timeout follows the events that were stored before it was
+  // noticed, because the step may be waiting for one of them.
   std::optional<TodoRow> NextDeadline(Timestamp now);
   // Whom processes call.
   std::vector<std::string> Callees() const;
@@ -93,6 +95,7 @@ class Agenda {
   // The first event that can be given of those whose order among the partitions matters.
   Inputs* FirstInput();
   bool HasMoreInputs();
+  bool HasGivenInputsUpTo(const LogPlaces& ends) const;
   // Moves `given_` on.
   void FindWhatCanBeGiven();
 
@@ -112,6 +115,7 @@ class Agenda {
   std::optional<LogPlaces> unread_;  // names that were told up to there may be missing in `calls_`
   std::optional<DueDeadlines> deadlines_;
   DeadlineTimers timers_;
+  std::deque<std::pair<std::string, LogPlaces>> timeouts_;  // rows that are due, each with the logs' ends at that time
   std::vector<std::string> cancelled_;
   std::size_t turn_ = 0;  // which partition is asked first
 

@@ -4,10 +4,11 @@
 
 namespace daybook::process::internal {
 
-CallQueue::Entry* CallQueue::Insert(QueuedCall call) {
+CallQueue::Entry* CallQueue::Insert(QueuedCall call, Lane lane) {
   const auto [found, is_new] = entries_.try_emplace(call.number);
   if (!is_new) return nullptr;
-  if (value_bytes_ + call.row_value.size() > kValueBytesMax) std::string().swap(call.row_value);
+  const std::size_t bytes_max = lane == Lane::kNew ? 2 * kValueBytesMax : kValueBytesMax;
+  if (value_bytes_ + call.row_value.size() > bytes_max) std::string().swap(call.row_value);
   value_bytes_ += call.row_value.size();
   found->second.call = std::move(call);
   return &found->second;
@@ -20,14 +21,16 @@ void CallQueue::Enqueue(Entry& entry, Lane lane) {
 }
 
 void CallQueue::Add(QueuedCall call, Lane lane) {
-  if (Entry* const entry = Insert(std::move(call))) Enqueue(*entry, lane);
+  if (Entry* const entry = Insert(std::move(call), lane)) Enqueue(*entry, lane);
 }
 
 void CallQueue::AddAt(QueuedCall call, absl::Duration due) {
-  Entry* const entry = Insert(std::move(call));
+  Entry* const entry = Insert(std::move(call), Lane::kRetries);
   if (entry == nullptr) return;
   entry->due = due;
   backoffs_.emplace(due, entry->call.number);
+  const auto waiting = destinations_.find(entry->call.destination);
+  if (waiting != destinations_.end() && entry->call.failures > 0) waiting->second.has_failed = true;
 }
 
 std::optional<QueuedCall> CallQueue::Remove(CallNumber number) {
@@ -61,10 +64,13 @@ void CallQueue::ReleaseUntil(absl::Duration now) {
 std::optional<QueuedCall> CallQueue::TakeFrom(Destination& destination) {
   for (std::size_t tried = 0; tried < destination.lanes.size(); ++tried) {
     std::deque<CallNumber>& lane = destination.lanes.at(destination.next_lane);
+    const bool is_new = static_cast<Lane>(destination.next_lane) == Lane::kNew;
+    const bool takes_newest = is_new && destination.has_failed && !destination.took_newest;
+    if (is_new) destination.took_newest = takes_newest;
     destination.next_lane = 1 - destination.next_lane;
     while (!lane.empty()) {
-      const CallNumber number = lane.front();
-      lane.pop_front();
+      const CallNumber number = takes_newest ? lane.back() : lane.front();
+      takes_newest ? lane.pop_back() : lane.pop_front();
       if (std::optional<QueuedCall> call = Remove(number)) return call;
     }
   }

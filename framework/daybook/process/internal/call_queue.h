@@ -34,7 +34,10 @@ struct QueuedCall {
 // Invariants:
 //   1. A destination without room delays no other destination.
 //   2. Within a destination, new calls and retries take turns, so neither starves the other.
-//   3. The rows' values take at most kValueBytesMax. Beyond that, only their numbers are kept.
+//   3. The rows' values take at most kValueBytesMax. Beyond that, only their numbers are kept. New calls may use as
+//      much again, because the stored list does not have their values yet.
+//   4. New calls are made in order, until one fails while others wait. Those may all run into the timeout too, so the
+//      newest and the oldest then take turns until none waits.
 class CallQueue {
  public:
   static constexpr std::size_t kValueBytesMax = std::size_t{4} << 20U;
@@ -63,10 +66,12 @@ class CallQueue {
   struct Destination {
     std::array<std::deque<CallNumber>, 2> lanes;  // they may still name calls that were removed
     std::size_t next_lane = 0;
+    bool has_failed = false;
+    bool took_newest = false;
   };
 
   // Returns null if the call is already here.
-  Entry* Insert(QueuedCall call);
+  Entry* Insert(QueuedCall call, Lane lane);
   void Enqueue(Entry& entry, Lane lane);
   void ReleaseUntil(absl::Duration now);
   std::optional<QueuedCall> TakeFrom(Destination& destination);

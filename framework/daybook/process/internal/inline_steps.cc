@@ -19,6 +19,7 @@
 #include "daybook/codec/envelope.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/catch_up.h"
+#include "daybook/process/internal/reserved_key.h"
 #include "daybook/process/internal/todo.h"
 #include "daybook/runtime/internal/follow_ups.h"
 
@@ -138,7 +139,7 @@ std::optional<Route> InlineSteps::Listener::RouteOf(const StagedEvent& event, In
 void InlineSteps::Listener::OnInput(const StagedEvent& event, InputSlot& slot, OpenChunk& chunk) {
   const std::optional<Route> route = RouteOf(event, slot);
   if (!route) return RaiseBarrier(event.position);
-  if (route->verb() == Route::Verb::kIgnore) return;
+  if (route->verb() == Route::Verb::kIgnore || IsReservedKey(route->process_key())) return;
   const StreamId stream(setup_.category, route->process_key());
   if (!stream.IsValid() || !IsValidUtf8(stream.text())) return RaiseBarrier(event.position);
   if (!IsLocal(stream) || Handle(slot, route->verb(), stream, chunk)) return;

@@ -127,7 +127,7 @@ void ProcessRunner::Impl::BeginCall(Kind& kind, const std::string& to, QueuedCal
     return waker->Wake();  // its slot is still free
   }
   if (row.value.empty()) {
-    if (read.ok()) return queue.AddAt(std::move(call), now);  // the stored list does not show it yet
+    if (read.ok()) return queue.Add(std::move(call), CallQueue::Lane::kNew);  // the stored list does not show it yet
     if (!kind.report.IsLogLimited("unreadable")) {
       Log(LogLevel::kError, "a to-do list cannot be read; retrying", {{"error", read.status().ToString()}});
     }

@@ -1,6 +1,7 @@
 #include "daybook/process/internal/saga_commands.h"
 
 #include <cstddef>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -29,6 +30,21 @@ std::optional<Reject> CheckVerdict(const v1::ProcessResolution& resolution, cons
     return invalid("Only a call that is marked as done can have a response. Leave the response out.");
   }
   return std::nullopt;
+}
+
+// A step that is marked as done must not fail instead.
+std::optional<Reject> CheckResponse(const SagaDefinition& saga, const v1::ProcessResolution& resolution,
+                                    const v1::SagaState& state) {
+  const std::unique_ptr<google::protobuf::Message> data(saga.empty_data->New());
+  if (resolution.response_type().empty() || !data->ParseFromString(state.run().data())) return std::nullopt;
+  const std::optional<Reject> rejection =
+      saga.on_response(*data, {state.pending().call(), resolution.response_type(), resolution.response(), nullptr});
+  if (!rejection) return std::nullopt;
+  return Reject{Code::kInvalidArgument,
+                "BAD_RESOLUTION",
+                absl::StrCat("The saga rejects this response with ", rejection->reason,
+                             ". Correct it, or mark the step as failed."),
+                {}};
 }
 
 std::optional<Reject> CheckPending(const v1::ProcessResolution& resolution, const v1::ProcessState& process,
@@ -66,6 +82,7 @@ ProcessDecision Resolve(const std::optional<SagaDefinition>& saga, const v1::Pro
   }
   if (std::optional<Reject> refusal = CheckPending(resolution, process, state)) return *std::move(refusal);
   if (std::optional<Reject> refusal = CheckVerdict(resolution, state)) return *std::move(refusal);
+  if (std::optional<Reject> refusal = CheckResponse(*saga, resolution, state)) return *std::move(refusal);
   Reaction reaction(context.stream.key());
   SagaMachine(*saga, state, reaction).Resolve(resolution);
   v1::ProcessAdvanced advanced = Advance(process, reaction, CauseOf(process), resolution.wall_us(), context);

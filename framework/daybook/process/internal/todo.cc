@@ -1,9 +1,11 @@
 #include "daybook/process/internal/todo.h"
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/log.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/process/internal/reserved_key.h"
 #include "daybook/process/internal/trace_of.h"
 
 namespace daybook::process::internal {
@@ -12,6 +14,7 @@ namespace {
 
 constexpr std::string_view kNow = "now";
 constexpr std::string_view kTaken = "x";
+constexpr std::size_t kProcessKeyBytesMax = 255;  // as in StreamId
 
 std::string Number(std::uint64_t value) {
   std::string bytes(8, '\0');
@@ -75,12 +78,21 @@ void Declare(PartitionId partition, ViewWriter& out) { out.Put(NowOf(partition),
 void AddInput(const Route& route, std::string_view category, const google::protobuf::Message& event,
               const StreamId& stream, Revision revision, const LogPlace& place, std::uint32_t partitions,
               const EventMetadata& metadata, ViewWriter& out) {
-  if (!StreamId(category, route.process_key()).IsValid()) {
+  const bool may_start = route.verb() == Route::Verb::kStart || route.verb() == Route::Verb::kStartOrContinue;
+  const std::string& key = route.process_key();
+  // A client can cause these with the id that it chooses, so they must not stop the other instances.
+  if (IsReservedKey(key) || (key.size() > kProcessKeyBytesMax && key.starts_with(stream.key()))) {
+    if (!may_start) return;
+    const std::string why = "an event starts no process instance, because the key is reserved or too long";
+    Log(LogLevel::kError, why, {{"process", std::string(category)}, {"stream", stream.text()}});
+    return out.Put(RowAt(kFailures, Pack(place)), why);
+  }
+  if (!StreamId(category, key).IsValid()) {
     return out.Fail(
         absl::StrCat("RouteOf does not return a valid process key for ", event.GetTypeName(), " of ", stream.text()));
   }
   const std::string known = absl::StrCat("k", route.process_key());
-  if (route.verb() == Route::Verb::kStart || route.verb() == Route::Verb::kStartOrContinue) {
+  if (may_start) {
     out.Put(known, "1");
   } else if (partitions == 1 && !out.Get(known)) {
     return;  // of a process that began before this manager did, or never. Of several, the start may still come

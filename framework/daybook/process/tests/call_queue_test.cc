@@ -32,6 +32,25 @@ TEST(CallQueueTest, NewCallsAndRetriesTakeTurns) {
   EXPECT_EQ(order, (std::vector<std::uint64_t>{11, 1, 12, 3, 4}));
 }
 
+TEST(CallQueueTest, ANewCallDoesNotWaitForABacklogThatFails) {
+  CallQueue queue;
+  for (std::uint64_t number = 1; number < 100; ++number) queue.Add(Numbered(number), CallQueue::Lane::kNew);
+  QueuedCall failed = TakeUpTo(queue, 1).at(0);
+  failed.failures = 1;
+  queue.AddAt(failed, absl::Seconds(1));
+  queue.Add(Numbered(100), CallQueue::Lane::kNew);
+  std::vector<std::uint64_t> order;
+  for (const QueuedCall& call : TakeUpTo(queue, 3)) order.push_back(call.number.first);
+  EXPECT_EQ(order, (std::vector<std::uint64_t>{1, 100, 2}));
+}
+
+TEST(CallQueueTest, RetriesLeaveRoomForANewCallsPayload) {
+  CallQueue queue;
+  queue.AddAt(Numbered(1, CallQueue::kValueBytesMax), absl::Hours(1));
+  queue.Add(Numbered(2), CallQueue::Lane::kNew);
+  EXPECT_EQ(TakeUpTo(queue, 1).at(0).row_value, "x");
+}
+
 TEST(CallQueueTest, PayloadsBeyondTheBudgetStayOnDisk) {
   constexpr std::size_t kCalls = 100'000;
   CallQueue queue;

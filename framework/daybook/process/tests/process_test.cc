@@ -129,6 +129,16 @@ TEST_F(ProcessTest, ARefusalIsAnInputAndAnEndCancelsDeadlines) {
   EXPECT_EQ(bank.Balance("ada"), 0);
 }
 
+TEST_F(ProcessTest, AnEventForTheReservedKeyDoesNotPreventARestart) {
+  for (const std::string key : {"ada", "bob"}) {
+    Bank<From::kBeginning> bank(*events_, *models_, clock_);
+    ASSERT_FALSE(HasFailure());
+    if (key == "ada") bank.Do("~from", Open());
+    bank.Do(key, Open());
+    ASSERT_TRUE(Eventually([&] { return bank.Balance(key) == 10; }));
+  }
+}
+
 TEST_F(ProcessTest, OneThatBeginsNowLeavesOldEventsAlone) {
   {
     Bank<From::kNow> bank(*events_, *models_, clock_);

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <cstdint>
+#include <iostream>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -47,8 +49,8 @@ compensates, or skips this undo. Ask the partner first, because Daybook cannot c
   --all                 retry: all instances that wait for a retry
   --undo                done, failed: the pending action is the step's undo
   --note=TEXT           done, failed: why; required, and at most 1,000 bytes
-  --response=JSON       done: the partner's response, if later steps need it
-  --response-type=NAME  done: the full name of the response's message, as in accounts.v1.Card
+  --response=JSON       done: the partner's response, if the call has one
+  --response-type=NAME  done: the full name of the response's message, unless the call uses JsonCalls
   --yes                 done, failed: confirm it; without this, nothing is changed
   --json                print JSON; a list has one object per line
 )";
@@ -72,6 +74,27 @@ absl::StatusOr<std::vector<std::string>> ProcessNames(const Arguments& call) {
   if (std::ranges::count(names, *name) > 0) return std::vector{*name};
   return absl::NotFoundError(absl::StrCat(
       "--name=", *name, ": the service has only these: ", names.empty() ? "none" : absl::StrJoin(names, ", ")));
+}
+
+// Without this warning, an instance that leads nothing would seem to report a healthy cluster.
+absl::Status WarnOfOtherLeaders(const Arguments& call) {
+  const absl::StatusOr<json::value> cluster = AskAdminForJson(call.words()[0], http::Method::kGet, "/cluster");
+  if (absl::IsNotFound(cluster.status())) return absl::OkStatus();
+  DAYBOOK_RETURN_IF_ERROR(cluster.status());
+  const json::array& partitions = cluster->at("partitions").as_array();
+  std::size_t elsewhere = 0;
+  std::set<std::string> leaders;
+  for (const json::value& partition : partitions) {
+    if (partition.at("here").as_bool()) continue;
+    ++elsewhere;
+    const json::string* const leader = partition.at("owner").if_string();
+    if (leader != nullptr && !leader->empty()) leaders.insert(TerminalText(std::string(*leader)));
+  }
+  if (elsewhere == 0) return absl::OkStatus();
+  std::cerr << "This omits the failing calls of " << elsewhere << " of " << partitions.size()
+            << " partitions. Repeat the command on their leaders: "
+            << (leaders.empty() ? "none yet" : absl::StrJoin(leaders, ", ")) << "\n";
+  return absl::OkStatus();
 }
 
 void PrintInstance(const json::value& one, std::ostream& out) {
@@ -129,9 +152,8 @@ absl::Status ListSagas(const Arguments& call, std::ostream& out) {
       cursor = page.at("next");
     }
   }
-  if (call.Has("json")) return absl::OkStatus();
-  out << listed << (call.Has("running") ? " running\n" : " failing or stuck\n");
-  return absl::OkStatus();
+  if (!call.Has("json")) out << listed << (call.Has("running") ? " running\n" : " failing or stuck\n");
+  return WarnOfOtherLeaders(call);
 }
 
 absl::Status RetrySagas(const Arguments& call, std::ostream& out) {
@@ -152,7 +174,7 @@ absl::Status RetrySagas(const Arguments& call, std::ostream& out) {
   } else {
     out << retried << " retried\n";
   }
-  return absl::OkStatus();
+  return call.Has("all") ? WarnOfOtherLeaders(call) : absl::OkStatus();
 }
 
 absl::Status ResolveSaga(const Arguments& call, std::ostream& out) {

@@ -4,7 +4,26 @@ import json
 import subprocess
 
 from examples.accounts.demo.partner import Faults
-from tests.system.console.case import TOOL, ConsoleCase
+from tests.system.console.case import TOOL, Bank, ConsoleCase
+
+
+class BusyBank(Bank):
+    def send_response(self, *_):
+        super().send_response(429)
+        self.send_header("Retry-After", "3600")
+
+
+class Follower(Bank):
+    """The admin address of an instance that leads only one of its cluster's partitions."""
+
+    def do_GET(self):
+        partitions = [{"here": True, "owner": "first:7000"}, {"here": False, "owner": "second:7000"}]
+        body = json.dumps({"partitions": partitions} if self.path == "/cluster" else {"processes": []}).encode()
+        self.send_response(200)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
 
 
 class SagasTest(ConsoleCase):
@@ -67,6 +86,73 @@ class SagasTest(ConsoleCase):
         events = self.tool("events", f"--stream={stream}")
         self.assertIn('"card_id":"c-9"', events)
         self.assertIn(r"by phone \u001b[2J\u009b\u202e", events)
+
+    def fail_card(self, *flags):
+        self.start_accounts(*flags)
+        self.fail_calls("/cards/issue", 404, "no such ledger")
+        stream = self.enable_account()
+        self.until(self.listed)
+        return stream
+
+    def test_an_operators_response_is_checked_like_the_partners(self):
+        stream = self.fail_card()
+        mark = ("sagas", "done", stream, "card", "--note=by phone", "--yes")
+        self.assertIn("accounts.v1.Card", self.tool(*mark, code=1))
+        self.assertIn("accounts.v1.Card",
+                      self.tool(*mark, "--response-type=accounts.v1.Order", "--response={}", code=1))
+        self.assertIn("REQUIRED at '/id'", self.tool(*mark, "--response={}", code=1))
+        self.tool(*mark, '--response={"id": "c-9"}')
+        self.await_phase(stream, "PHASE_COMPLETED")
+        self.assertIn('"card_id":"c-9"', self.tool("events", "--type=AccountProvisioned"))
+
+    def test_a_step_is_not_done_with_a_response_that_would_fail_it(self):
+        self.start_accounts()
+        self.fail_calls("/validations", 503, "down")
+        stream = f"validation/{self.create_account()['id']}/1"
+        self.until(self.listed)
+        self.assertIn("NOT_VALID", self.tool("sagas", "done", stream, "check", "--note=by phone", "--yes",
+                                             "--response-type=accounts.v1.Verdict", '--response={"valid": false}',
+                                             code=1))
+        self.assertEqual(self.instance(stream)["step"], "check")
+
+    def test_an_operators_note_does_not_reach_the_client(self):
+        stream = self.fail_card()
+        self.tool("sagas", "failed", stream, "card", "--note=suspected fraud", "--yes")
+        self.await_phase(stream, "PHASE_COMPENSATED")
+        self.assertIn("fraud", self.tool("events", f"--stream={stream}"))
+        self.assertNotIn("fraud", self.tool("events", "--stream=account"))
+
+    def test_undo_false_names_the_step_itself(self):
+        target = f"/console/processes:resolve?stream={self.fail_card()}&step=card&outcome=failed&undo="
+        for undo, status in (("false", 200), ("perhaps", 400)):
+            self.assertEqual(self.service.request("POST", target + undo, {}, '{"note": "n"}', edge="admin")[0], status)
+
+    def test_a_long_retry_after_is_shown_and_can_be_skipped(self):
+        self.bank.RequestHandlerClass = BusyBank
+        self.start_accounts(f"--bank_url=http://127.0.0.1:{self.bank.server_port}")
+        stream = self.enable_account()
+        self.until(self.listed)
+        self.assertIn("status 429, and asked for a pause of 1h", self.tool("sagas"))
+        self.tool("sagas", "retry", stream)
+        self.until(lambda: self.instance(stream)["attempts"] == 2)
+
+    def test_an_erased_saga_shows_no_response_after_the_sweep(self):
+        stream = self.fail_card("--erasure_sweep=24h")
+        for verb in ("deactivate", "forget"):
+            self.client.call("POST", f"/accounts/{stream.split('/')[1]}:{verb}")
+        self.until(lambda: (self.instance(stream)["state"]["run"] or {}).get("is_erased"))
+        wanted = json.loads(self.service.request("POST", "/erasures/sweep", edge="admin")[2])["sweeps"]
+        self.until(lambda: self.get("/erasures/sweep")["sweeps"] >= wanted)
+        self.service.stop()
+        self.start_accounts("--erasure_sweep=24h", f"--bank_url={self.partner.url}")
+        self.until(self.listed)
+        self.assertNotIn("no such ledger", self.tool("sagas"))
+
+    def test_the_command_names_the_leaders_that_it_has_not_asked(self):
+        self.bank.RequestHandlerClass = Follower
+        self.url = f"http://127.0.0.1:{self.bank.server_port}/"
+        for arguments in ((), ("--json",), ("retry", "--all")):
+            self.assertRegex(self.tool("sagas", *arguments), "1 of 2 partitions.*second:7000")
 
     def test_a_timeline_tells_a_refusal_from_a_success(self):
         self.start_accounts()

@@ -17,6 +17,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/json_responses.h"
 #include "daybook/app/local_only.h"
 #include "daybook/app/long_reads.h"
 #include "daybook/app/message_json.h"
@@ -26,6 +27,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/console/internal/page.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
+#include "daybook/v1/saga.pb.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -35,21 +37,38 @@ constexpr std::size_t kRetriesInFlightMax = 256;
 
 using ProcessOutcome = absl::StatusOr<runtime::CommandOutcome>;
 
-absl::Status ReadVerdictResponse(const std::string& type, const boost::json::value& response,
+// `endpoint` is null if the response's type is not known.
+absl::Status ReadVerdictResponse(std::string type, const boost::json::value& response, const JsonEndpoint* endpoint,
                                  v1::ProcessResolution& verdict) {
+  const bool is_needed = verdict.outcome() == v1::ProcessResolution::OUTCOME_DONE && endpoint != nullptr &&
+                         endpoint->response->GetDescriptor()->field_count() > 0;
+  if (type.empty() && response.is_null() && !is_needed) return absl::OkStatus();
   if (verdict.outcome() != v1::ProcessResolution::OUTCOME_DONE) {
     return absl::InvalidArgumentError("Only a step that is done has a response. Leave it out.");
+  }
+  if (endpoint != nullptr) {
+    if (type.empty()) type = endpoint->response->GetTypeName();
+    if (response.is_null() || type != endpoint->response->GetTypeName()) {
+      std::string empty;
+      AppendJson(*endpoint->response, empty);
+      return absl::InvalidArgumentError(absl::StrCat("The call '", endpoint->to, "' needs a response of the type ",
+                                                     endpoint->response->GetTypeName(), ". Give it in the form ", empty,
+                                                     "."));
+    }
   }
   const auto* const descriptor = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(type);
   if (descriptor == nullptr || response.is_null()) {
     return absl::InvalidArgumentError(
-        "Give the response together with the full name of a message that this service has, as in accounts.v1.Card.");
+        "Check that this step is pending. If it is, give the response together with the full name of its message, as "
+        "in accounts.v1.Card.");
   }
   const std::unique_ptr<google::protobuf::Message> message(
       google::protobuf::MessageFactory::generated_factory()->GetPrototype(descriptor)->New());
   std::vector<Violation> violations;
-  if (!ReadJson(response.is_string() ? std::string(response.as_string()) : boost::json::serialize(response), *message,
-                violations)) {
+  ReadJson(response.is_string() ? std::string(response.as_string()) : boost::json::serialize(response), *message,
+           violations);
+  if (endpoint != nullptr) CheckRequiredFields(*endpoint, *message, violations);
+  if (!violations.empty()) {
     return absl::InvalidArgumentError(absl::StrCat("The response is not a ", type, ": ", violations.front().code,
                                                    " at '", violations.front().pointer, "'. Correct its JSON."));
   }
@@ -58,17 +77,25 @@ absl::Status ReadVerdictResponse(const std::string& type, const boost::json::val
   return absl::OkStatus();
 }
 
-// The note and the response are in the body, because the target is logged.
-absl::StatusOr<v1::ProcessResolution> ReadVerdict(const http::Query& query, std::string_view text) {
+absl::StatusOr<v1::ProcessResolution> ReadVerdict(const http::Query& query) {
   v1::ProcessResolution verdict;
   verdict.set_step(std::string(query.Last("step").value_or("")));
-  verdict.set_is_undo(query.Has("undo"));
+  const std::string_view undo = query.Last("undo").value_or("false");
+  verdict.set_is_undo(undo.empty() || undo == "true" || undo == "1");
+  if (!verdict.is_undo() && undo != "false" && undo != "0")
+    return absl::InvalidArgumentError(R"("undo" must be true or false.)");
   const std::string_view outcome = query.Last("outcome").value_or("");
   if (verdict.step().empty() || (outcome != "done" && outcome != "failed")) {
     return absl::InvalidArgumentError(
         "Name the step and its outcome, as in &step=card&outcome=done or outcome=failed.");
   }
   verdict.set_outcome(outcome == "done" ? v1::ProcessResolution::OUTCOME_DONE : v1::ProcessResolution::OUTCOME_FAILED);
+  verdict.set_wall_us(Clock::System().Now().micros());
+  return verdict;
+}
+
+// The note and the response are in the body, because the target is logged.
+absl::Status ReadVerdictBody(std::string_view text, const JsonEndpoint* endpoint, v1::ProcessResolution& verdict) {
   boost::system::error_code error;
   boost::json::value parsed = boost::json::parse(text, error);
   boost::json::object body = parsed.is_object() ? std::move(parsed.as_object()) : boost::json::object();
@@ -82,9 +109,7 @@ absl::StatusOr<v1::ProcessResolution> ReadVerdict(const http::Query& query, std:
     return absl::InvalidArgumentError(
         R"(Say why in a note. The body is a JSON object with "note", and optionally "response_type" and "response".)");
   }
-  if (!type.empty() || !response.is_null()) DAYBOOK_RETURN_IF_ERROR(ReadVerdictResponse(type, response, verdict));
-  verdict.set_wall_us(Clock::System().Now().micros());
-  return verdict;
+  return ReadVerdictResponse(type, response, endpoint, verdict);
 }
 
 class ProcessRoutes {
@@ -212,7 +237,13 @@ class ProcessRoutes {
 
   Result Resolve(const http::Request& request, const http::Query& query) {
     DAYBOOK_ASSIGN_OR_RETURN(const StreamId stream, InstanceOf(query));
-    DAYBOOK_ASSIGN_OR_RETURN(const v1::ProcessResolution verdict, ReadVerdict(query, request.body()));
+    DAYBOOK_ASSIGN_OR_RETURN(v1::ProcessResolution verdict, ReadVerdict(query));
+    DAYBOOK_ASSIGN_OR_RETURN(const v1::ProcessState state, source_.load_process(stream));
+    v1::SagaState saga;
+    const bool is_pending = saga.ParseFromString(state.state()) && saga.pending().step() == verdict.step() &&
+                            saga.pending().is_undo() == verdict.is_undo();
+    const auto endpoint = is_pending ? FindJsonEndpoint(engine_, saga.pending().call()) : nullptr;
+    DAYBOOK_RETURN_IF_ERROR(ReadVerdictBody(request.body(), endpoint.get(), verdict));
     DAYBOOK_ASSIGN_OR_RETURN(const runtime::CommandOutcome outcome,
                              Send(stream, verdict, absl::StrCat("an operator at ", ToAbsl(request.peer()))).get());
     if (const std::optional<Reject>& rejection = outcome.rejection) {

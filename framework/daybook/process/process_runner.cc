@@ -71,6 +71,7 @@ absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Call
   DAYBOOK_ASSIGN_OR_RETURN(kind->model, impl_->models.Model(todo));
   auto news = std::make_shared<internal::ListNews>(impl_->waker);
   DAYBOOK_RETURN_IF_ERROR(impl_->models.Follow(todo, news));
+  kind->todo = todo;
   kind->agenda.emplace(category, *kind->model, std::move(news), impl_->own, *impl_->options.clock,
                        code.has_local_inputs ? Impl::Agenda::Order::kPerPartition : Impl::Agenda::Order::kCausal);
   // Only a request tells the operations of the process's aggregate.

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/log.h"
 #include "daybook/codec/envelope.h"
+#include "daybook/process/internal/catch_up.h"
 #include "daybook/process/internal/refusals.h"
 #include "daybook/process/internal/runner_impl.h"
 #include "daybook/process/internal/saga_machine.h"
@@ -12,6 +13,7 @@
 namespace daybook::process {
 
 constexpr std::uint64_t kCountedAtMost = 10'000;
+constexpr absl::Duration kStoredListsWait = absl::Milliseconds(500);
 
 ProcessRunner::Impl::Kind* ProcessRunner::Impl::Find(std::string_view category) const {
   for (const auto& kind : kinds) {
@@ -100,6 +102,12 @@ std::vector<std::string> ProcessRunner::Names() const {
 }
 
 std::vector<ProcessStatus> ProcessRunner::Status() const {
+  // A list postpones storing its rows until somebody waits for them. One that is far behind is counted as it is.
+  std::vector<std::string> lists;
+  for (const auto& kind : impl_->kinds) lists.push_back(kind->todo);
+  if (lists.empty()) return {};
+  const absl::Status stored = impl_->models.WaitUntil(lists, internal::EndsOf(impl_->own.logs()), kStoredListsWait);
+  if (!stored.ok()) Log(LogLevel::kDebug, "counting to-do lists that are behind", {{"why", stored.ToString()}});
   std::vector<ProcessStatus> all;
   for (const auto& kind : impl_->kinds) all.push_back(impl_->StatusOf(*kind));
   return all;

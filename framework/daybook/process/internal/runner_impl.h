@@ -60,6 +60,7 @@ struct ProcessRunner::Impl {
 
   struct Kind {
     std::string category;
+    std::string todo;  // the name of its to-do list
     Calls calls = Calls::kNone;
     Take take;
     CommandSender send;  // null: the router

@@ -156,6 +156,15 @@ TEST_F(CallTest, TheAnswerIsAnInput) {
   EXPECT_EQ(bank.Balance("ada"), 7);
 }
 
+TEST_F(CallTest, TheStatusCountsCallsThatWereJustStarted) {
+  constexpr std::uint64_t kCalls = 200;  // enough for the to-do list to postpone storing them
+  Bank bank(*events_, *models_, clock_);
+  bureau_.AnswerThe(bank.processes(), {.in_flight_max = kCalls});
+  for (std::uint64_t i = 0; i < kCalls; ++i) bank.Do(std::to_string(i), Open());
+  ASSERT_TRUE(Eventually([&] { return bureau_.asked() == kCalls; }));
+  EXPECT_EQ(bank.Status().calls, kCalls);
+}
+
 TEST_F(CallTest, ARetryPolicyBacksOffAndStoresOnlyTheDefiniteResult) {
   Bank bank(*events_, *models_, clock_);
   bureau_.AnswerThe(bank.processes(), {.time_limit = absl::InfiniteDuration(), .retry = RetryPolicy()});

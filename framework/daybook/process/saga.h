@@ -97,7 +97,8 @@ class Saga {
 
   // Internal to the framework.
   static internal::SagaDefinition SagaDefinition() {
-    return {&Data::default_instance(), kCancellable, &Steps, &OnResponse, &OnFailure};
+    const auto is_awaited = &internal::EventTypes<Awaited>::Contains;
+    return {&Data::default_instance(), kCancellable, is_awaited, &Steps, &OnResponse, &OnFailure};
   }
 
  private:

@@ -10,6 +10,7 @@
 #include <type_traits>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "daybook/core/aggregate.h"
@@ -28,6 +29,7 @@ struct StepCall {
   std::function<void(std::string_view to, std::string_view key, Reaction& out)> make;
 };
 struct StepWait {
+  std::vector<const google::protobuf::Descriptor*> types;
   std::function<bool(const google::protobuf::Message& event)> matches;
 };
 
@@ -67,9 +69,10 @@ struct SagaStep {
   template <class... Events, class Matches>
   static Action WaitFor(Matches matches) {
     static_assert(sizeof...(Events) > 0, "name the events to wait for, as in WaitFor<v1::Paid>()");
-    return internal::StepWait{[matches = std::move(matches)](const google::protobuf::Message& event) {
+    auto is_awaited = [matches = std::move(matches)](const google::protobuf::Message& event) {
       return ((event.GetDescriptor() == Events::descriptor() && matches(static_cast<const Events&>(event))) || ...);
-    }};
+    };
+    return internal::StepWait{{Events::descriptor()...}, std::move(is_awaited)};
   }
   template <class... Events>
   static Action WaitFor() {

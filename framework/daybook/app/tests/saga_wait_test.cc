@@ -3,6 +3,8 @@
 
 #include <chrono>
 #include <string>
+#include <type_traits>
+#include <variant>
 
 #include "daybook/app/tests/account_sagas.h"
 #include "daybook/app/tests/order_saga.h"
@@ -69,6 +71,28 @@ TEST_F(SagaWaitTest, ATimeoutCompensatesAndALateEventIsIgnored) {
 TEST_F(SagaWaitTest, ACancellationDoesNotWaitForTheEvent) {
   spec().WhenAnswered("request payment", v1::Done());
   spec().When("order/7", v1::Withdrawn()).ThenCalls("void payment", PurchaseWith(""));
+}
+
+// The promise test cannot evaluate Input, so these assertions pin its meaning for sagas of release 0.3.0.
+template <class Cancels>
+struct SagaWithoutWaits {
+  using Data = v1::Purchase;
+  using StartsOn = std::variant<v1::Placed>;
+  using CancelsOn = Cancels;
+};
+static_assert(std::is_same_v<Saga<SagaWithoutWaits<void>>::Input, std::variant<v1::Placed>>);
+static_assert(std::is_same_v<Saga<SagaWithoutWaits<std::variant<v1::Withdrawn>>>::Input,
+                             std::variant<v1::Placed, v1::Withdrawn>>);
+
+struct CheckoutWithoutDeclined : Checkout {
+  using WaitsFor = std::variant<v1::Paid>;
+};
+
+TEST(SagaWaitMistakeTest, AnEventThatWaitsForLacksMakesTheSagaStuckBeforeItsFirstStep) {
+  daybook::testing::ProcessSpec<Saga<CheckoutWithoutDeclined>> spec;
+  spec.When("order/7", v1::Placed());
+  EXPECT_THAT(spec.reaction().calls(), ::testing::IsEmpty());
+  EXPECT_EQ(spec.state().stuck(), "the step 'payment' waits for saga_test.v1.Declined; add that event to WaitsFor");
 }
 
 }  // namespace

@@ -59,6 +59,15 @@ struct AwaitedEvents<D> {
   using Type = EventsOrNone<typename D::WaitsFor>;
 };
 
+template <class Events>
+struct EventTypes;
+template <class... Events>
+struct EventTypes<std::variant<Events...>> {
+  static bool Contains([[maybe_unused]] const google::protobuf::Descriptor* type) {
+    return ((type == Events::descriptor()) || ...);
+  }
+};
+
 // The optional functions are also detected by name, so that a wrong signature is a compile error.
 template <class D>
 concept HasOnResponse = (requires { &D::OnResponse; }) ||
@@ -68,13 +77,10 @@ concept HasOnFailure = (requires { &D::OnFailure; }) ||
                        (requires(typename D::Data data, Reject why) { D::OnFailure(data, why); });
 
 template <class D, class E>
-concept HasOnEvent = requires(typename D::Data data, Recorded<E> recorded) {
-  D::OnEvent(data, recorded);
-};
+concept HasOnEvent = (requires(typename D::Data data, Recorded<E> recorded) { D::OnEvent(data, recorded); }) ||
+                     (requires(typename D::Data data, E event) { D::OnEvent(data, event); });
 template <class D, class E>
-concept HasKeyOf = requires(Recorded<E> recorded) {
-  D::KeyOf(recorded);
-};
+concept HasKeyOf = (requires(Recorded<E> recorded) { D::KeyOf(recorded); }) || (requires(E event) { D::KeyOf(event); });
 
 // An event that starts a saga, or that it waits for.
 struct SagaEvent {
@@ -91,6 +97,7 @@ struct SagaEvent {
 struct SagaDefinition {
   const google::protobuf::Message* empty_data;
   bool is_cancellable;
+  bool (*is_awaited)(const google::protobuf::Descriptor* type);  // whether WaitsFor lists it
   std::vector<SagaStep> (*steps)(const google::protobuf::Message& data);
   std::optional<Reject> (*on_response)(google::protobuf::Message& data, const CallAnswered& response);
   std::optional<SagaStep::Command> (*on_failure)(const google::protobuf::Message& data, const Reject& why);

@@ -129,9 +129,6 @@ class InstanceList {
     if (source_.failures) one.failures = source_.failures(category_, key, 1);
     std::erase_if(one.failures, [&](const process::ProcessFailure& failure) { return failure.process_key != key; });
     one.is_held = !one.failures.empty();
-    for (process::ProcessFailure& failure : one.failures) {
-      if (one.saga.run().is_erased()) failure.response.clear();  // it can repeat erased values, even after the sweep
-    }
     return one;
   }
 

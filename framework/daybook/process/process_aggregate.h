@@ -31,11 +31,14 @@ struct ProcessAggregate {
   using InstanceState = typename P::State;  // the message in State::state
   using Manager = P;
   using Command = std::variant<v1::ProcessInput, v1::ProcessAnswer, v1::ProcessDeadline, v1::ProcessDeclared,
-                               v1::ProcessCallAnswer, v1::ProcessResolution, v1::ProcessErasure>;
+                               v1::ProcessCallAnswer>;
   using Event = std::variant<v1::ProcessAdvanced, v1::ProcessDeclared>;
   using Decision = daybook::Decision<Event>;
 
   static Decision Decide(const State& process, const v1::ProcessInput& input, const Context& context) {
+    if (internal::IsSagaCommand(input)) {
+      return internal::DecideSagaCommand(internal::SagaDefinitionOf<P>(), process, input, context);
+    }
     if (internal::IsTaken(process, input.position())) return Unchanged{};
     if (internal::ConcernsNone(process, input)) return Emit(internal::Ignored(input));
     if (const std::string error = internal::WhyNotTaken(process, input, context.stream); !error.empty()) {
@@ -100,14 +103,6 @@ struct ProcessAggregate {
     advanced.set_failure_reason(answer.failure().reason());
     advanced.set_state(state.SerializeAsString());
     return Emit(std::move(advanced));
-  }
-
-  static Decision Decide(const State& process, const v1::ProcessResolution& resolution, const Context& context) {
-    return internal::Resolve(internal::SagaDefinitionOf<P>(), process, resolution, context);
-  }
-
-  static Decision Decide(const State& process, const v1::ProcessErasure& erasure, const Context& context) {
-    return internal::Erase(internal::SagaDefinitionOf<P>(), process, erasure, context);
   }
 
   // Marks the log position at which a process manager with From::kNow starts.

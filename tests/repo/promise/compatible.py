@@ -6,6 +6,7 @@ what had to be implemented.
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 
@@ -28,9 +29,19 @@ def extended(old: list[str], new: list[str]) -> bool:
     return new[: len(old)] == old and all(" = " in parameter for parameter in new[len(old) :])
 
 
+def meaning_of(entry: Entry) -> str:
+    """An alias's target, without the internal parts that a program cannot name.
+
+    These are the arguments of an internal type function, and the internal alternatives at the end of a variant.
+    """
+    means = re.sub(r"^(= typename internal::\w+)<.*>(::\w+)$", r"\1\2", entry.get("means", ""))
+    return re.sub(r"^(= std::variant<.*?)(, internal::\w+)+>$", r"\1, internal>", means)
+
+
 def fits(old: Entry, new: Entry) -> bool:
     """Whether today's declaration can stand in for the recorded one."""
-    same = all(old.get(key) == new.get(key) for key in ("returns", "type", "default", "means", "value"))
+    same = all(old.get(key) == new.get(key) for key in ("returns", "type", "default", "value"))
+    same = same and meaning_of(old) == meaning_of(new)
     lost, gained = marks(old) - marks(new), marks(new) - marks(old)
     if "virtual" in marks(old) and new.get("takes", []) != old.get("takes", []):
         return False  # users override it

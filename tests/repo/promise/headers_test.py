@@ -91,6 +91,13 @@ class RulesTest(unittest.TestCase):
         ]:
             self.assertIn(name, self.broken_by((before, after)), before)
 
+    def test_a_variant_may_gain_only_internal_alternatives_after_an_internal_one(self):
+        for old, new, fits in [("A, internal::B", "A, internal::B, internal::C", True), ("A", "A, internal::B", False),
+                               ("A, internal::B", "A, internal::B, C", False), ("A", "A, B", False),
+                               ("A, internal::B", "C, internal::B", False)]:
+            aliases = ({"means": f"= std::variant<{types}>"} for types in (old, new))
+            self.assertEqual(compatible.fits(*aliases), fits, new)
+
     def test_a_member_template_is_recorded_once(self):
         self.assertEqual(self.broken_by(("Add(", "Insert(")), ["daybook::Store::Add"])
 

@@ -26,6 +26,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/console/internal/page.h"
+#include "daybook/process/internal/advance.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/v1/saga.pb.h"
 
@@ -244,12 +245,16 @@ class ProcessRoutes {
                             saga.pending().is_undo() == verdict.is_undo();
     const auto endpoint = is_pending ? FindJsonEndpoint(engine_, saga.pending().call()) : nullptr;
     DAYBOOK_RETURN_IF_ERROR(ReadVerdictBody(request.body(), endpoint.get(), verdict));
+    const v1::ProcessInput command = process::internal::AsSagaCommand(verdict);
     DAYBOOK_ASSIGN_OR_RETURN(const runtime::CommandOutcome outcome,
-                             Send(stream, verdict, absl::StrCat("an operator at ", ToAbsl(request.peer()))).get());
+                             Send(stream, command, absl::StrCat("an operator at ", ToAbsl(request.peer()))).get());
     if (const std::optional<Reject>& rejection = outcome.rejection) {
       const absl::StatusCode code = rejection->code == Code::kInvalidArgument ? absl::StatusCode::kInvalidArgument
                                                                               : absl::StatusCode::kFailedPrecondition;
       return WithReason(absl::Status(code, rejection->message), rejection->reason);
+    }
+    if (outcome.result == runtime::CommandOutcome::Result::kUnchanged) {
+      return absl::FailedPreconditionError("The partition's leader is too old to mark steps. Upgrade all instances.");
     }
     return boost::json::object{{"done", true}, {"revision", outcome.revision.value()}};
   }

@@ -67,13 +67,13 @@ class SagaCommandsTest : public ::testing::Test {
     resolution.set_step(std::string(step.substr(resolution.is_undo() ? step.find(' ') + 1 : 0)));
     resolution.set_outcome(outcome);
     resolution.set_note("checked");
-    return Execute(resolution);
+    return Execute(daybook::process::internal::AsSagaCommand(resolution));
   }
   std::string Erase(const std::string& stream = "order/7") {
     daybook::v1::ProcessErasure erasure;
     erasure.set_stream(stream);
     erasure.set_revision(3);
-    return Execute(erasure);
+    return Execute(daybook::process::internal::AsSagaCommand(erasure));
   }
 
   State state() const {

@@ -105,7 +105,7 @@ void ErasedProcesses::SendErasure(const Task& task) {
   erasure.set_stream(task.erasure.stream());
   erasure.set_revision(task.erasure.revision());
   erasure.set_wall_us(engine_.partition().options().clock->Now().micros());
-  Send(task.instance, erasure);
+  Send(task.instance, process::internal::AsSagaCommand(erasure));
 }
 
 void ErasedProcesses::Send(const StreamId& instance, const Message& message) {

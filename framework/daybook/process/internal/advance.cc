@@ -10,6 +10,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/internal/personal_data.h"
+#include "daybook/codec/message_codec.h"
 #include "daybook/core/log_place.h"
 
 namespace daybook::process::internal {
@@ -270,6 +271,18 @@ void Evolve(ProcessState& process, const v1::ProcessAdvanced& event) {
   for (const v1::SetDeadline& gone : event.cancelled()) drop(gone);
   for (const v1::SetDeadline& set : event.deadlines()) *process.add_deadlines() = set;
   if (event.ended()) process.set_status(ProcessState::STATUS_ENDED);
+}
+
+v1::ProcessInput AsSagaCommand(const google::protobuf::Message& command) {
+  v1::ProcessInput input;
+  input.set_type(std::string(command.GetTypeName()));
+  input.set_event(command.SerializeAsString());
+  return input;
+}
+
+bool IsSagaCommand(const v1::ProcessInput& input) {
+  return input.position() == 0 && (input.type() == codec::TypeName<v1::ProcessResolution>() ||
+                                   input.type() == codec::TypeName<v1::ProcessErasure>());
 }
 
 }  // namespace daybook::process::internal

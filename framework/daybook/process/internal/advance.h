@@ -88,6 +88,11 @@ Reject RejectOf(const v1::Refusal& refusal);
 
 void Evolve(v1::ProcessState& process, const v1::ProcessAdvanced& event);
 
+// Wraps a ProcessResolution or a ProcessErasure in an input without a position, because users may rely on the
+// alternatives of ProcessAggregate::Command. A leader of release 0.3.0 responds with "unchanged".
+v1::ProcessInput AsSagaCommand(const google::protobuf::Message& command);
+bool IsSagaCommand(const v1::ProcessInput& input);
+
 }  // namespace daybook::process::internal
 
 #endif  // DAYBOOK_PROCESS_INTERNAL_ADVANCE_H_

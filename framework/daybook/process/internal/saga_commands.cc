@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/codec/message_codec.h"
 #include "daybook/process/internal/advance.h"
 
 namespace daybook::process::internal {
@@ -71,10 +72,8 @@ std::optional<Reject> CheckPending(const v1::ProcessResolution& resolution, cons
   return std::nullopt;
 }
 
-}  // namespace
-
-ProcessDecision Resolve(const std::optional<SagaDefinition>& saga, const v1::ProcessState& process,
-                        const v1::ProcessResolution& resolution, const Context& context) {
+ProcessDecision DecideVerdict(const std::optional<SagaDefinition>& saga, const v1::ProcessState& process,
+                              const v1::ProcessResolution& resolution, const Context& context) {
   v1::SagaState state;
   if (!saga || !state.ParseFromString(process.state())) {
     return Reject{
@@ -94,8 +93,8 @@ ProcessDecision Resolve(const std::optional<SagaDefinition>& saga, const v1::Pro
   return Emit(std::move(advanced));
 }
 
-ProcessDecision Erase(const std::optional<SagaDefinition>& saga, const v1::ProcessState& process,
-                      const v1::ProcessErasure& erasure, const Context& context) {
+ProcessDecision DecideErasure(const std::optional<SagaDefinition>& saga, const v1::ProcessState& process,
+                              const v1::ProcessErasure& erasure, const Context& context) {
   if (!saga || process.status() == v1::ProcessState::STATUS_UNSPECIFIED ||
       HasTakenErasure(process, erasure.stream(), erasure.revision())) {
     return Unchanged{};
@@ -112,6 +111,20 @@ ProcessDecision Erase(const std::optional<SagaDefinition>& saga, const v1::Proce
   *advanced.mutable_erasure() = erasure;
   advanced.mutable_erasure()->clear_wall_us();
   return Emit(std::move(advanced));
+}
+
+}  // namespace
+
+ProcessDecision DecideSagaCommand(const std::optional<SagaDefinition>& saga, const v1::ProcessState& process,
+                                  const v1::ProcessInput& input, const Context& context) {
+  if (input.type() == codec::TypeName<v1::ProcessErasure>()) {
+    v1::ProcessErasure erasure;
+    if (erasure.ParseFromString(input.event())) return DecideErasure(saga, process, erasure, context);
+  } else {
+    v1::ProcessResolution verdict;
+    if (verdict.ParseFromString(input.event())) return DecideVerdict(saga, process, verdict, context);
+  }
+  return Reject{Code::kInvalidArgument, "BAD_RESOLUTION", absl::StrCat("This is not a valid ", input.type(), "."), {}};
 }
 
 }  // namespace daybook::process::internal

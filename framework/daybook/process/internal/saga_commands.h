@@ -21,13 +21,10 @@ std::optional<SagaDefinition> SagaDefinitionOf() {
   return std::nullopt;
 }
 
-// Rejects a verdict unless it names the pending action of a running saga.
-ProcessDecision Resolve(const std::optional<SagaDefinition>& saga, const v1::ProcessState& process,
-                        const v1::ProcessResolution& resolution, const Context& context);
-
-// Changes nothing unless the process is a saga that has been started, and has not taken this erasure.
-ProcessDecision Erase(const std::optional<SagaDefinition>& saga, const v1::ProcessState& process,
-                      const v1::ProcessErasure& erasure, const Context& context);
+// A verdict is rejected unless it names the pending action of a running saga. An erasure changes nothing unless the
+// process is a saga that has been started, and has not taken it.
+ProcessDecision DecideSagaCommand(const std::optional<SagaDefinition>& saga, const v1::ProcessState& process,
+                                  const v1::ProcessInput& input, const Context& context);
 
 }  // namespace daybook::process::internal
 

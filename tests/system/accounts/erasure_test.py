@@ -14,8 +14,7 @@ import tempfile
 import unittest
 import uuid
 
-ROOT = next(p for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file())
-sys.path.insert(0, str(ROOT))
+sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from examples.accounts.demo.partner import Partner
 from stack.base import wait_until
 from stack.kafka import Broker

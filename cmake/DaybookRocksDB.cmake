@@ -9,7 +9,8 @@ function(daybook_check_rocksdb_version version)
   list(JOIN tested ", " tested)
   if(DEFINED PROJECT_IS_TOP_LEVEL AND NOT PROJECT_IS_TOP_LEVEL AND NOT DAYBOOK_ALLOW_UNTESTED_ROCKSDB)
     # A project that builds Daybook may not link the store at all. daybook_module then treats RocksDB as missing.
-    string(CONCAT wanted "RocksDB in a tested version (${tested} are tested, '${version}' was found, "
+    # The text is linked like a target, and CMake refuses a missing one only if its name contains "::".
+    string(CONCAT wanted "RocksDB::rocksdb in a tested version (${tested} are tested, '${version}' was found, "
                          "and -DDAYBOOK_ALLOW_UNTESTED_ROCKSDB=ON accepts it)")
     set(daybook_missing_rocksdb "${wanted}" PARENT_SCOPE)
     return()

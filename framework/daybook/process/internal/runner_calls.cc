@@ -101,7 +101,7 @@ void ProcessRunner::Impl::QueueCalls(Kind& kind, const std::string& to, Callee& 
     if (rows == kCallsAtOnce) return waker->Wake();
     std::optional<TodoRow> row = kind.agenda->NextCall(to);
     if (!row) return;
-    if (kind.busy_calls.contains(row->key)) continue;  // the agenda has begun anew
+    if (kind.busy_calls.contains(row->key)) continue;  // the agenda has restarted
     QueuedCall call;
     call.number = internal::ReadCallNumber(row->key);
     if (how.destination_of != nullptr) call.destination = internal::DestinationOf(how, row->value);
@@ -119,7 +119,7 @@ void ProcessRunner::Impl::BeginCall(Kind& kind, const std::string& to, QueuedCal
   const absl::Duration now = options.clock->Monotonic();
   CallQueue& queue = kind.callees[to].queue;
   TodoRow row = {internal::CallRow(to, call.number), std::move(call.row_value)};
-  // The agenda forgets cancellations when it begins anew, so a retry checks that its call is still listed.
+  // The agenda forgets cancellations when it restarts, so a retry checks that its call is still listed.
   const absl::StatusOr<Agenda::Reading> read =
       row.value.empty() || call.failures > 0 ? kind.agenda->Read(row) : Agenda::Reading::kFound;
   if (read.ok() && *read == Agenda::Reading::kGone) {

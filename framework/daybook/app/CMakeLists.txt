@@ -8,24 +8,25 @@ daybook_module(app
           operation.h parked_letters.h partition_metrics.h process_metrics.h process_watch.h read_model_status.h
           schemas.h settings.h shared_log.h state_page.h status_json.h tracing.h verify.h write_head.h
           internal/declaration_checks.h internal/data_copy.h internal/erased_data.h schedule.h ticks.h
-  SOURCES admin_server.cc admission.cc answer_metrics.cc answers.cc app.cc app_main.cc batch.cc build_id.cc caller.cc
-          canonical_json.cc checkpoints.cc conditions.cc data_directory.cc data_wait.cc dead_letter_pages.cc
-          edge_settings.cc edges.cc engine.cc event_page.cc extension.cc first_load.cc health_watch.cc host.cc
-          json_calls.cc
-          identifiers.cc json_fields.cc json_text.cc lag_board.cc local_only.cc long_reads.cc masked_json.cc
-          message_json.cc model_pages.cc operation.cc parked_letters.cc partition_metrics.cc process_metrics.cc
-          process_watch.cc read_model_status.cc schemas.cc settings.cc settings_for_tests.cc state_page.cc
-          status_json.cc tracing.cc verify.cc write_head.cc internal/api.cc internal/grpc_api.cc internal/grpc_batch.cc
-          internal/grpc_command.cc internal/openapi.cc internal/path_template.cc internal/reads.cc
-          internal/access_checks.cc internal/access_rules.cc internal/event_history.cc internal/grpc_history.cc
-          internal/list_index.cc internal/row_schemas.cc internal/held_saga.cc
-          internal/rest_api.cc internal/service_parts.cc internal/writes.cc html_text.cc history.cc pipeline.cc
-          internal/cluster_directory.cc internal/model_lineage.cc internal/scratch_copy.cc internal/sealed_cursor.cc
-          key_reuse.cc internal/assembly.cc
-          internal/schema_check.cc internal/schema_version.cc internal/upcast_page.cc
-          internal/command_gate.cc internal/status_registry.cc
-          app_every.cc schedule.cc ticks.cc internal/ticker.cc internal/console_routes.cc internal/process_routes.cc
-          internal/model_rebuilds.cc
+  SOURCES admin_server.cc admission.cc answer_metrics.cc answers.cc app.cc app_every.cc app_main.cc batch.cc build_id.cc
+          caller.cc canonical_json.cc checkpoints.cc conditions.cc data_directory.cc data_wait.cc dead_letter_pages.cc
+          edge_settings.cc edges.cc engine.cc event_page.cc extension.cc first_load.cc health_watch.cc history.cc
+          host.cc html_text.cc identifiers.cc json_calls.cc json_fields.cc json_text.cc key_reuse.cc lag_board.cc
+          local_only.cc long_reads.cc masked_json.cc message_json.cc model_pages.cc operation.cc parked_letters.cc
+          partition_metrics.cc pipeline.cc process_metrics.cc process_watch.cc read_model_status.cc schedule.cc
+          schemas.cc settings.cc settings_for_tests.cc state_page.cc status_json.cc ticks.cc tracing.cc verify.cc
+          write_head.cc
+          internal/service_parts.cc
+          internal/admin/console_routes.cc internal/admin/process_routes.cc internal/admin/status_registry.cc
+          internal/admin/upcast_page.cc
+          internal/api/access_checks.cc internal/api/access_rules.cc internal/api/api.cc internal/api/event_history.cc
+          internal/api/grpc_api.cc internal/api/grpc_batch.cc internal/api/grpc_command.cc internal/api/grpc_history.cc
+          internal/api/list_index.cc internal/api/openapi.cc internal/api/path_template.cc internal/api/reads.cc
+          internal/api/rest_api.cc internal/api/sealed_cursor.cc internal/api/writes.cc
+          internal/engine/command_gate.cc internal/engine/held_saga.cc internal/engine/ticker.cc
+          internal/startup/assembly.cc internal/startup/cluster_directory.cc internal/startup/model_lineage.cc
+          internal/startup/model_rebuilds.cc internal/startup/row_schemas.cc internal/startup/schema_check.cc
+          internal/startup/schema_version.cc internal/startup/scratch_copy.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe
          daybook::process daybook::projection daybook::rocks daybook::runtime protobuf::libprotobuf
   PRIVATE daybook::console daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json)

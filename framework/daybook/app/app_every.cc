@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
-#include "daybook/app/internal/ticker.h"
+#include "daybook/app/internal/engine/ticker.h"
 #include "daybook/app/ticks.h"
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/base/strings.h"

@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "daybook/app/identifiers.h"
-#include "daybook/app/internal/gathered.h"
+#include "daybook/app/internal/api/gathered.h"
 #include "daybook/app/json_fields.h"
 #include "daybook/app/json_text.h"
 #include "daybook/base/strings.h"

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/dead_letter_pages.h"
 #include "daybook/app/event_page.h"
-#include "daybook/app/internal/status_registry.h"
+#include "daybook/app/internal/admin/status_registry.h"
 #include "daybook/app/local_only.h"
 #include "daybook/app/tracing.h"
 #include "daybook/base/log.h"

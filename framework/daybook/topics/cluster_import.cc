@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/data_directory.h"
-#include "daybook/app/internal/cluster_directory.h"
+#include "daybook/app/internal/startup/cluster_directory.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/journal_import.h"

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "daybook/app/host.h"
-#include "daybook/app/internal/assembly.h"
-#include "daybook/app/internal/console_routes.h"
+#include "daybook/app/internal/admin/console_routes.h"
+#include "daybook/app/internal/startup/assembly.h"
 #include "daybook/app/partition_metrics.h"
 #include "daybook/app/schemas.h"
 #include "daybook/base/log.h"

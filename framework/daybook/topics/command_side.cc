@@ -5,7 +5,7 @@
 
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/app.h"
-#include "daybook/app/internal/command_gate.h"
+#include "daybook/app/internal/engine/command_gate.h"
 #include "daybook/base/check.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/log_recovery.h"

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_join.h"
 #include "daybook/app/host.h"
-#include "daybook/app/internal/assembly.h"
+#include "daybook/app/internal/startup/assembly.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/kafka/kafka_bus.h"

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/conditions.h"
-#include "daybook/app/internal/list_index.h"
+#include "daybook/app/internal/api/list_index.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 

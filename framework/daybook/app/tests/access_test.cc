@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "daybook/app/internal/access_checks.h"
+#include "daybook/app/internal/api/access_checks.h"
 #include "daybook/app/pipeline.h"
 #include "daybook/app/tests/owned_accounts.h"
 #include "daybook/base/reason.h"

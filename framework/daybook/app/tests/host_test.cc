@@ -5,7 +5,7 @@
 
 #include <limits>
 
-#include "daybook/app/internal/status_registry.h"
+#include "daybook/app/internal/admin/status_registry.h"
 
 namespace daybook::app {
 namespace {

@@ -15,7 +15,7 @@
 
 #include "absl/strings/match.h"
 #include "daybook/app/app.h"
-#include "daybook/app/internal/command_gate.h"
+#include "daybook/app/internal/engine/command_gate.h"
 #include "daybook/app/verify.h"
 #include "daybook/base/reason.h"
 #include "daybook/core/projection.h"

@@ -18,7 +18,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
-#include "daybook/app/internal/schema_check.h"
+#include "daybook/app/internal/startup/schema_check.h"
 #include "daybook/app/schemas.h"
 #include "daybook/app/state_page.h"
 #include "daybook/app/verify.h"

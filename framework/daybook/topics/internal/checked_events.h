@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "daybook/app/host.h"
-#include "daybook/app/internal/schema_check.h"
+#include "daybook/app/internal/startup/schema_check.h"
 #include "daybook/bus/bus.h"
 #include "daybook/projection/event_source.h"
 #include "daybook/topics/internal/command_service_watch.h"

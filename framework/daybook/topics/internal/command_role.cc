@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "daybook/app/first_load.h"
-#include "daybook/app/internal/command_gate.h"
+#include "daybook/app/internal/engine/command_gate.h"
 #include "daybook/app/status_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"

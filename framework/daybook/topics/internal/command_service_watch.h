@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/app/internal/schema_check.h"
+#include "daybook/app/internal/startup/schema_check.h"
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/core/uuid.h"
 #include "daybook/forwarding/command_links.h"

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "daybook/app/data_directory.h"
-#include "daybook/app/internal/cluster_directory.h"
+#include "daybook/app/internal/startup/cluster_directory.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/topic_setup.h"

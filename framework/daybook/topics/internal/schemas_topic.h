@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
-#include "daybook/app/internal/schema_check.h"
+#include "daybook/app/internal/startup/schema_check.h"
 #include "daybook/bus/bus.h"
 
 // The topic on which the writers of a journal, or of event topics, list their schemas for programs that have no log to

@@ -1,7 +1,7 @@
 #ifndef DAYBOOK_TOPICS_INTERNAL_STAGE_STATUS_H_
 #define DAYBOOK_TOPICS_INTERNAL_STAGE_STATUS_H_
 
-#include "daybook/app/internal/status_registry.h"
+#include "daybook/app/internal/admin/status_registry.h"
 #include "daybook/bus/dead_letter_box.h"
 #include "daybook/observe/metrics.h"
 #include "daybook/topics/internal/topic_stages.h"

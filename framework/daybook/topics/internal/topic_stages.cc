@@ -4,7 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/command_gate.h"
+#include "daybook/app/internal/engine/command_gate.h"
 #include "daybook/base/internal/backoff.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"

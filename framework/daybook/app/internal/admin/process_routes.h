@@ -1,0 +1,20 @@
+#ifndef DAYBOOK_APP_INTERNAL_ADMIN_PROCESS_ROUTES_H_
+#define DAYBOOK_APP_INTERNAL_ADMIN_PROCESS_ROUTES_H_
+
+#include "daybook/app/engine.h"
+#include "daybook/app/host.h"
+#include "daybook/console/internal/source.h"
+
+// What operators see of running process managers, and their actions on them. Thread safety: call both during startup.
+namespace daybook::app::internal {
+
+// Lets `source` read the engine's process instances and their failures.
+void AddRunningProcesses(Engine& engine, console::internal::Source& source);
+
+// Adds the admin routes that name failing calls and act on process instances. `source` and `engine` belong to
+// earlier parts of the host.
+void AddProcessActions(const console::internal::Source& source, Engine& engine, Host& host);
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_ADMIN_PROCESS_ROUTES_H_

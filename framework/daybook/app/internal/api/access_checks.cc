@@ -1,0 +1,76 @@
+#include "daybook/app/internal/api/access_checks.h"
+
+#include <google/protobuf/descriptor.h>
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/app/internal/api/access_rules.h"
+#include "daybook/app/local_only.h"
+#include "daybook/app/ticks.h"
+#include "daybook/base/status.h"
+
+namespace daybook::app::internal {
+
+namespace {
+
+bool DeclaresRoles(const ServiceParts& parts) {
+  const auto has_roles = [](const auto& route) { return !route.roles.empty(); };
+  return std::ranges::any_of(parts.commands, has_roles) || std::ranges::any_of(parts.views, has_roles) ||
+         std::ranges::any_of(parts.histories, has_roles);
+}
+
+absl::Status CheckOwnerFields(const ServiceParts& parts) {
+  const auto check = [&](const Message& type, const std::string& use, const std::string& sharing) {
+    if (OwnerFieldOf(*type.GetDescriptor(), parts.owner_field) != nullptr) return absl::OkStatus();
+    return absl::InvalidArgumentError(absl::StrCat("App::OwnedBy: ", type.GetTypeName(), ", ", use,
+                                                   ", has no string field ", parts.owner_field,
+                                                   ". Add the field. If every client may read this data, ", sharing));
+  };
+  for (const AggregatePart& aggregate : parts.aggregates) {
+    const bool is_process = aggregate.fold.empty->GetTypeName() == "daybook.v1.ProcessState";
+    if (is_process || StoresTicks(aggregate)) continue;
+    if (std::ranges::count(parts.shared_categories, aggregate.category) > 0) continue;
+    DAYBOOK_RETURN_IF_ERROR(check(*aggregate.fold.empty, "the state of the aggregate " + aggregate.category,
+                                  "call App::Shared<Aggregate>() instead"));
+  }
+  for (const ViewPart& view : parts.views) {
+    if (view.is_shared) continue;
+    DAYBOOK_RETURN_IF_ERROR(check(*view.type, "the row of " + view.path, "call Shared() after the route instead"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status CheckAccess(const ServiceParts& parts, const EdgeSettings& edges) {
+  if (!parts.owner_field.empty()) DAYBOOK_RETURN_IF_ERROR(CheckOwnerFields(parts));
+  DAYBOOK_RETURN_IF_ERROR(Admission::Check(edges.admission));
+  const bool has_clients = !edges.admission.read_clients_header.empty();
+  const bool has_roles = !edges.admission.roles_header.empty();
+  if (edges.open_access) {
+    if (!has_clients && !has_roles) return absl::OkStatus();
+    return absl::InvalidArgumentError(
+        "--open_access contradicts --roles_header, --read_clients_header and --write_clients_header. Remove "
+        "--open_access to restrict callers");
+  }
+  std::string missing;
+  if (!parts.owner_field.empty() && !has_clients) missing = "--read_clients_header and --write_clients_header";
+  if (DeclaresRoles(parts) && !has_roles) absl::StrAppend(&missing, missing.empty() ? "" : " and ", "--roles_header");
+  if (missing.empty()) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("this service declares access rules, but does not know where callers' rights come from. Set ",
+                   missing, ". For development, --open_access lets every caller do everything"));
+}
+
+std::vector<std::string> OpenAddresses(const ServiceParts& parts, const EdgeSettings& edges) {
+  const bool checks_roles = !edges.admission.roles_header.empty() && DeclaresRoles(parts);
+  const bool checks_certificates = edges.tls && !edges.tls->client_authority.empty();
+  if (checks_roles || checks_certificates || !edges.admission.read_clients_header.empty()) return {};
+  std::vector<std::string> open = {edges.http_address, edges.grpc_address};
+  std::erase_if(open,
+                [](const std::string& address) { return address.empty() || CheckLocal(address, address, "").ok(); });
+  return open;
+}
+
+}  // namespace daybook::app::internal

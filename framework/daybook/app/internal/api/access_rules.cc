@@ -1,0 +1,122 @@
+#include "daybook/app/internal/api/access_rules.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/app/internal/api/path_template.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+
+namespace daybook::app::internal {
+
+namespace {
+
+void AddRoles(const std::vector<std::string>& more, std::vector<std::string>& roles) {
+  for (const std::string& role : more) {
+    if (std::ranges::count(roles, role) == 0) roles.push_back(role);
+  }
+}
+
+}  // namespace
+
+const google::protobuf::FieldDescriptor* OwnerFieldOf(const google::protobuf::Descriptor& type,
+                                                      const std::string& name) {
+  using google::protobuf::FieldDescriptor;
+  const FieldDescriptor* const field = type.FindFieldByName(name);
+  return field != nullptr && field->type() == FieldDescriptor::TYPE_STRING && !field->is_repeated() ? field : nullptr;
+}
+
+std::string ClientOf(const Message& message, const std::string& owner_field) {
+  const google::protobuf::FieldDescriptor* const field = OwnerFieldOf(*message.GetDescriptor(), owner_field);
+  return field == nullptr ? "" : message.GetReflection()->GetString(message, field);
+}
+
+bool IsAllowed(const ClientSet& allowed, const std::string& owner_field, const Message& message) {
+  if (allowed.IsAll() || owner_field.empty()) return true;
+  const std::string client = ClientOf(message, owner_field);
+  return !client.empty() && allowed.Contains(client);
+}
+
+absl::Status Denied() {
+  return WithReason(absl::PermissionDeniedError("The caller may not access this client's data, or it does not exist."),
+                    "CLIENT_NOT_ALLOWED");
+}
+
+absl::Status CheckRoles(const Caller& caller, const std::vector<std::string>& roles) {
+  for (const std::string& role : roles) {
+    if (caller.roles.Contains(role)) continue;
+    return WithReason(
+        absl::PermissionDeniedError(absl::StrCat("This request needs the role ", role, ", which the caller lacks.")),
+        "ROLE_REQUIRED");
+  }
+  return absl::OkStatus();
+}
+
+std::vector<std::string> RolesOf(const ServiceParts& parts, const ViewPart& view) {
+  const auto key_parts = [](const ViewPart& of) { return PathTemplate(of.path).variables().size(); };
+  std::vector<std::string> roles;
+  for (const ViewPart& other : parts.views) {
+    if (other.kind == view.kind && other.type == view.type && key_parts(other) == key_parts(view) &&
+        parts.FirstVersionOf(other.model) == parts.FirstVersionOf(view.model)) {
+      AddRoles(other.roles, roles);
+    }
+  }
+  return roles;
+}
+
+std::vector<std::string> RolesOf(const ServiceParts& parts, const HistoryPart& history) {
+  std::vector<std::string> roles;
+  for (const HistoryPart& other : parts.histories) {
+    if (other.category == history.category) AddRoles(other.roles, roles);
+  }
+  return roles;
+}
+
+AccessRules::AccessRules(const ServiceParts& parts)
+    : owner_field_(parts.OwnerField()),
+      is_owner_declared_(!parts.owner_field.empty()),
+      shared_categories_(parts.shared_categories) {
+  for (const CommandPart& command : parts.commands) {
+    if (!command.roles.empty()) commands_with_roles_.push_back(command);
+  }
+}
+
+std::string AccessRules::OwnerField(std::string_view category) const {
+  return std::ranges::count(shared_categories_, category) > 0 ? "" : owner_field_;
+}
+
+std::vector<std::string> AccessRules::RolesOf(std::string_view category, const Message& command) const {
+  std::vector<std::string> roles;
+  for (const CommandPart& route : commands_with_roles_) {
+    if (route.category == category && route.type->GetDescriptor() == command.GetDescriptor()) {
+      AddRoles(route.roles, roles);
+    }
+  }
+  return roles;
+}
+
+absl::StatusOr<StateGuard> AccessRules::GuardOf(const Caller& caller, std::string_view category,
+                                                const Message& command) const {
+  const std::vector<std::string> roles = RolesOf(category, command);
+  DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, roles));
+  if (caller.writable.IsAll()) return StateGuard();
+  // Sharing an aggregate must not let every client change it.
+  if (roles.empty() && OwnerField(category).empty()) return Denied();
+  return OwnerGuardOf(caller.writable, category, command);
+}
+
+StateGuard AccessRules::OwnerGuardOf(const ClientSet& writable, std::string_view category,
+                                     const Message& command) const {
+  const std::string field = OwnerField(category);
+  if (field.empty()) return nullptr;
+  return StateGuard(
+      [writable, field, named = ClientOf(command, field), is_declared = is_owner_declared_](const Message& state) {
+        const std::string owner = ClientOf(state, field);
+        if (is_declared && owner.empty() && state.ByteSizeLong() > 0) return Denied();  // any client could claim it
+        const bool known = !owner.empty() || !named.empty();
+        const bool allowed = (owner.empty() || writable.Contains(owner)) && (named.empty() || writable.Contains(named));
+        return known && allowed ? absl::OkStatus() : Denied();
+      });
+}
+
+}  // namespace daybook::app::internal

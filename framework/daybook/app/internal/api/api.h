@@ -1,0 +1,80 @@
+#ifndef DAYBOOK_APP_INTERNAL_API_API_H_
+#define DAYBOOK_APP_INTERNAL_API_API_H_
+
+#include <google/protobuf/descriptor.h>
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "daybook/app/admission.h"
+#include "daybook/app/engine.h"
+#include "daybook/app/internal/api/path_template.h"
+#include "daybook/app/internal/api/reads.h"
+#include "daybook/app/internal/service_parts.h"
+#include "daybook/app/long_reads.h"
+#include "daybook/app/operation.h"
+#include "daybook/app/pipeline.h"
+
+namespace daybook::app::internal {
+
+// The value of a path's variable in a request.
+using VariableValue = std::function<std::string(std::string_view variable)>;
+
+struct CommandRoute {
+  const CommandPart* part;
+  PathTemplate path;
+  const struct ViewRoute* shows = nullptr;  // what a successful write answers with; null = its operation
+  std::vector<std::string> key_parts = {};  // its variables that views or lists join with others to a key
+
+  // The first of them whose value has a slash; "" = none.
+  std::string AmbiguousVariable(const VariableValue& value) const;
+};
+struct ViewRoute {
+  const ViewPart* part;
+  PathTemplate path;
+  std::vector<std::string> roles;
+  std::string owner_field;  // "" = its rows are shared
+  std::vector<const google::protobuf::FieldDescriptor*> indexed;
+
+  RowKey KeyOf(const VariableValue& value) const;
+};
+struct HistoryRoute {
+  const HistoryPart* part;
+  std::vector<std::string> roles;
+  EventDecoder decode;
+};
+
+// The routes of a service and what their handlers work with, the same for REST and gRPC.
+//
+// Thread safety: const after Make, from any thread. The engine, the parts and `history_reads` outlive its use.
+struct Api {
+  // kInvalidArgument: a route that cannot work, with what to change.
+  static absl::StatusOr<std::shared_ptr<const Api>> Make(std::string service, const ServiceParts& parts, Engine& engine,
+                                                         std::shared_ptr<Admission> admission,
+                                                         absl::Status write_refusal, LongReads* history_reads);
+
+  // Links of what a write changed.
+  OperationLinks LinksOf(const WriteResult& result) const;
+
+  std::string service;
+  Pipeline pipeline;
+  Engine& engine;
+  std::shared_ptr<Admission> admission;
+  absl::Status write_refusal;  // OK, or the response to every write and operation lookup
+  LongReads* history_reads;    // null if there are no histories
+  std::vector<std::unique_ptr<ViewRoute>> views = {};
+  std::vector<CommandRoute> commands = {};
+  std::vector<HistoryRoute> histories = {};
+};
+
+// Where many writes are sent in one request.
+inline constexpr char kBatchPath[] = "/operations:batch";
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_API_API_H_

@@ -1,0 +1,245 @@
+#include "daybook/app/internal/api/grpc_api.h"
+
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/dynamic_message.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "daybook/app/answers.h"
+#include "daybook/app/conditions.h"
+#include "daybook/app/internal/api/grpc_batch.h"
+#include "daybook/app/internal/api/grpc_command.h"
+#include "daybook/app/internal/api/grpc_history.h"
+#include "daybook/app/internal/api/reads.h"
+#include "daybook/app/internal/api/writes.h"
+#include "daybook/base/log.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+
+namespace daybook::app::internal {
+
+namespace pb = google::protobuf;
+
+namespace {
+
+using SharedApi = std::shared_ptr<const Api>;
+using Handle = std::function<void(std::string request, rpc::BytesCall call)>;
+
+constexpr absl::Duration kShownWithin = absl::Seconds(5);  // without a Prefer: wait
+
+absl::Status NotOfType(const pb::Descriptor& type) {
+  return WithReason(absl::InvalidArgumentError(absl::StrCat("the request is not a ", type.full_name())),
+                    "MALFORMED_BODY");
+}
+
+// Admits the caller of a call and runs `serve` for it, or ends the call.
+template <class F>
+void Admitted(const Api& api, rpc::BytesCall& call, F serve) {
+  const absl::StatusOr<Caller> caller = api.admission->Admit(
+      "grpc", [&](std::string_view header) { return call.call().MetadataAll(header); }, call.call().peer());
+  if (!caller.ok()) return call.Refuse(caller.status(), api.service);
+  serve(*caller);
+}
+
+// --- Writes ----------------------------------------------------------------------------------------------------------
+
+absl::StatusOr<WriteRequest> ReadWrite(const CommandRoute& route, const Caller& caller, const std::string& bytes,
+                                       const rpc::UnaryCall& call) {
+  std::unique_ptr<Message> command(route.part->type->New());
+  if (!command->ParseFromString(bytes)) return NotOfType(*command->GetDescriptor());
+  const auto values = [&](std::string_view name) { return call.MetadataAll(name); };
+  absl::StatusOr<WriteRequest> write = ReadCommand(route, caller, std::move(command), values, call.deadline());
+  if (!write.ok()) return write;
+  if (!write->head.prefer.wait) write->head.prefer.wait = kShownWithin;
+  if (route.shows != nullptr) write->shown_by = route.shows->part->model;
+  return write;
+}
+
+void RespondTo(const Api& api, const CommandRoute& route, const Caller& caller, const Message& command, bool empty,
+               const absl::StatusOr<WriteResult>& reply, rpc::BytesCall call) {
+  if (!reply.ok()) return call.Refuse(reply.status(), api.service);
+  const runtime::CommandOutcome& outcome = reply->outcome;
+  call.call().AddTrailing("consistency-token", reply->token);
+  if (outcome.rejection) return call.Refuse(*outcome.rejection, api.service);
+  if (empty) return call.Respond("");
+  const auto value = [&](std::string_view variable) {
+    return variable == "id" ? std::string(outcome.stream.key()) : TextOf(command, variable);
+  };
+  if (!reply->visible) {
+    return call.Refuse(
+        WithReason(absl::UnavailableError("The command was executed, but the read model does not show it "
+                                          "yet. Read it later, or send the same idempotency-key again."),
+                   "NOT_YET_SHOWN"),
+        api.service);
+  }
+  const absl::StatusOr<ShownRow> row = ReadRow(api, *route.shows, caller, route.shows->KeyOf(value));
+  if (!row.ok()) {
+    return call.Refuse(Annotate(row.status(), "The command was executed, but its row cannot be returned"), api.service);
+  }
+  if (!row->tag.empty()) call.call().AddTrailing("etag", row->tag);
+  call.Respond(row->message->SerializeAsString());
+}
+
+Handle HandlerOf(const SharedApi& api, const CommandRoute& route, bool empty) {
+  return [api, &route, empty](const std::string& request, rpc::BytesCall call) {
+    Admitted(*api, call, [&](const Caller& caller) {
+      if (!api->write_refusal.ok()) return call.Refuse(api->write_refusal, api->service);
+      absl::StatusOr<WriteRequest> write = ReadWrite(route, caller, request, call.call());
+      if (!write.ok()) return call.Refuse(write.status(), api->service);
+      std::shared_ptr<Message> command(write->command->New());
+      command->CopyFrom(*write->command);
+      ExecuteWrite(api->pipeline, caller, *std::move(write),
+                   [api, &route, caller, command, empty,
+                    call = std::move(call)](const absl::StatusOr<WriteResult>& reply) mutable {
+                     RespondTo(*api, route, caller, *command, empty, reply, std::move(call));
+                   });
+    });
+  };
+}
+
+// --- Reads -----------------------------------------------------------------------------------------------------------
+
+using Read = std::function<absl::StatusOr<std::string>(const Caller&, const Message& request)>;
+
+Handle HandlerOf(const SharedApi& api, const ViewPart& view, const Message& request_type, Read read) {
+  return [api, &view, &request_type, read = std::move(read)](const std::string& bytes, rpc::BytesCall call) {
+    Admitted(*api, call, [&](const Caller& caller) {
+      std::shared_ptr<Message> request(request_type.New());
+      if (!request->ParseFromString(bytes)) return call.Refuse(NotOfType(*request->GetDescriptor()), api->service);
+      const absl::StatusOr<LogPlaces> places = api->pipeline.PlacesOf(call.call().MetadataAll("consistency-token"));
+      if (!places.ok()) return call.Refuse(places.status(), api->service);
+      api->pipeline.WhenFresh(
+          view.model, *places, Pipeline::kTokenWait,
+          [api, &view, caller, request, read, call = std::move(call)](const absl::Status& fresh) mutable {
+            const std::uint64_t missing = MissingChanges(*api, view, caller);
+            const absl::StatusOr<std::string> response = fresh.ok() ? read(caller, *request) : fresh;
+            if (!response.ok()) return call.Refuse(response.status(), api->service);
+            if (missing > 0) call.call().AddTrailing("missing-changes", absl::StrCat(missing));
+            call.Respond(*response);
+          });
+    });
+  };
+}
+
+absl::StatusOr<std::string> RowFor(const Api& api, const ViewRoute& route, const Caller& caller,
+                                   const Message& request) {
+  DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, request));
+  const RowKey key = route.KeyOf([&](std::string_view variable) { return TextOf(request, variable); });
+  DAYBOOK_ASSIGN_OR_RETURN(const ShownRow row, ReadRow(api, route, caller, key));
+  return row.message->SerializeAsString();
+}
+
+// What a request for a page says: `cursor`, `limit`, the path's variables, and in its other fields, if set, filters.
+PageRequest PageRequestOf(const ViewRoute& route, const Message& request) {
+  PageRequest asked;
+  asked.prefix = route.KeyOf([&](std::string_view variable) { return TextOf(request, variable); });
+  const std::vector<std::string>& variables = route.path.variables();
+  const std::unique_ptr<Message> unset(request.New());
+  for (int i = 0; i < request.GetDescriptor()->field_count(); ++i) {
+    const std::string name(request.GetDescriptor()->field(i)->name());
+    std::string value = TextOf(request, name);
+    if (value == TextOf(*unset, name)) continue;
+    if (std::find(variables.begin(), variables.end(), name) != variables.end()) continue;
+    if (name == "cursor") {
+      asked.cursor = std::move(value);
+    } else if (name == "limit") {
+      if (!absl::SimpleAtoi(value, &asked.limit)) asked.limit = 0;  // refused with the others out of range
+    } else {
+      asked.filters.emplace_back(name, std::move(value));
+    }
+  }
+  return asked;
+}
+
+absl::StatusOr<std::string> PageFor(const Api& api, const ViewRoute& route, const Message& response_type,
+                                    const Caller& caller, const Message& request) {
+  DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, request));
+  DAYBOOK_ASSIGN_OR_RETURN(const Page page, ReadPage(api, route, caller, PageRequestOf(route, request)));
+  const std::unique_ptr<Message> response(response_type.New());
+  const pb::FieldDescriptor* const items = response->GetDescriptor()->FindFieldByName("items");
+  for (const std::unique_ptr<Message>& item : page.items) {
+    response->GetReflection()->AddMessage(response.get(), items)->CopyFrom(*item);
+  }
+  response->GetReflection()->SetString(response.get(), response->GetDescriptor()->FindFieldByName("next_cursor"),
+                                       page.next_cursor);
+  return response->SerializeAsString();
+}
+
+// --- Which method is which route -------------------------------------------------------------------------------------
+
+bool IsPageOf(const pb::Descriptor& type, const pb::Descriptor& row) {
+  const pb::FieldDescriptor* const items = type.FindFieldByName("items");
+  const pb::FieldDescriptor* const cursor = type.FindFieldByName("next_cursor");
+  return items != nullptr && items->is_repeated() && items->message_type() == &row && cursor != nullptr &&
+         cursor->type() == pb::FieldDescriptor::TYPE_STRING && !cursor->is_repeated();
+}
+
+Handle FindRoute(const SharedApi& api, const pb::MethodDescriptor& method) {
+  const pb::Descriptor& takes = *method.input_type();
+  const pb::Descriptor& gives = *method.output_type();
+  pb::MessageFactory& messages = *pb::MessageFactory::generated_factory();
+  for (const CommandRoute& route : api->commands) {
+    if (route.part->type->GetDescriptor() != &takes || !HasAll(takes, route.path.variables())) continue;
+    const bool empty = gives.full_name() == "google.protobuf.Empty";
+    if (empty || (route.shows != nullptr && route.shows->part->type->GetDescriptor() == &gives)) {
+      return HandlerOf(api, route, empty);
+    }
+  }
+  for (const std::unique_ptr<ViewRoute>& route : api->views) {
+    if (!HasAll(takes, route->path.variables())) continue;
+    const pb::Descriptor& row = *route->part->type->GetDescriptor();
+    const Message& request_type = *messages.GetPrototype(&takes);
+    if (route->part->kind == ViewPart::Kind::kOne && &row == &gives) {
+      return HandlerOf(api, *route->part, request_type,
+                       [api, &route = *route](const Caller& c, const Message& r) { return RowFor(*api, route, c, r); });
+    }
+    if (route->part->kind == ViewPart::Kind::kList && IsPageOf(gives, row)) {
+      const Message& response_type = *messages.GetPrototype(&gives);
+      return HandlerOf(api, *route->part, request_type,
+                       [api, &route = *route, &response_type](const Caller& c, const Message& r) {
+                         return PageFor(*api, route, response_type, c, r);
+                       });
+    }
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+std::vector<std::unique_ptr<rpc::NamedMethods>> MakeServices(const SharedApi& api) {
+  std::vector<const pb::FileDescriptor*> files;
+  const auto note = [&](const Message& type) {
+    const pb::FileDescriptor* const file = type.GetDescriptor()->file();
+    if (std::find(files.begin(), files.end(), file) == files.end()) files.push_back(file);
+  };
+  for (const CommandRoute& route : api->commands) note(*route.part->type);
+  for (const auto& route : api->views) note(*route->part->type);
+  std::vector<std::unique_ptr<rpc::NamedMethods>> services;
+  if (!api->commands.empty()) services.push_back(MakeBatchService(api));
+  if (!api->histories.empty()) services.push_back(MakeHistoryService(api));
+  for (const pb::FileDescriptor* file : files) {
+    for (int i = 0; i < file->service_count(); ++i) {
+      const pb::ServiceDescriptor& service = *file->service(i);
+      std::vector<rpc::NamedMethods::Method> methods;
+      for (int m = 0; m < service.method_count(); ++m) {
+        if (Handle handle = FindRoute(api, *service.method(m))) {
+          methods.push_back({std::string(service.method(m)->name()), std::move(handle)});
+        } else {
+          Log(LogLevel::kWarning, "this gRPC method is not served: no route has its request and response types",
+              {{"method", std::string(service.method(m)->full_name())}});
+        }
+      }
+      services.push_back(std::make_unique<rpc::NamedMethods>(std::string(service.full_name()), std::move(methods)));
+    }
+  }
+  return services;
+}
+
+}  // namespace daybook::app::internal

@@ -1,0 +1,15 @@
+#ifndef DAYBOOK_APP_INTERNAL_API_OPENAPI_H_
+#define DAYBOOK_APP_INTERNAL_API_OPENAPI_H_
+
+#include <string>
+
+#include "daybook/app/internal/api/api.h"
+
+namespace daybook::app::internal {
+
+// The OpenAPI 3.1 description of the service's REST routes.
+std::string DescribeApi(const Api& api, const std::string& about, const std::string& version);
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_API_OPENAPI_H_

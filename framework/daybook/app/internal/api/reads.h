@@ -1,0 +1,71 @@
+#ifndef DAYBOOK_APP_INTERNAL_API_READS_H_
+#define DAYBOOK_APP_INTERNAL_API_READS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "daybook/app/caller.h"
+#include "daybook/app/internal/service_parts.h"
+
+namespace daybook::app::internal {
+
+// Reads the declared views and lists, for REST and gRPC.
+
+struct Api;
+struct ViewRoute;
+
+// How many changes may be missing from an answer of this view because the read model has parked them, or rows are
+// withheld. 0 for a view of one aggregate, which ReadRow refuses. At most 1 for a caller who may not read every client.
+std::uint64_t MissingChanges(const Api& api, const ViewPart& view, const Caller& caller);
+
+// A row's key, or the prefix of all keys of a list.
+struct RowKey {
+  std::string text;
+  std::vector<std::pair<std::string, std::string>> parts;  // the path's variables and their values
+};
+
+// A row as it is shown.
+struct ShownRow {
+  std::unique_ptr<Message> message;
+  // Its ETag, made of the revision of the aggregate that it shows: the message's field `version`. "" if it has none.
+  std::string tag;
+};
+
+// The row with this key. kNotFound NOT_FOUND; ROLE_REQUIRED; CLIENT_NOT_ALLOWED; as Pipeline::CheckModel.
+// kUnavailable CHANGES_PARKED: the view's path names the aggregate, and events of it are parked.
+absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const Caller& caller, const RowKey& key);
+
+struct PageRequest {
+  RowKey prefix;
+  std::size_t limit = 50;
+  std::string cursor;                                        // "" = from the start
+  std::vector<std::pair<std::string, std::string>> filters;  // a field and its value as text
+};
+inline constexpr std::size_t kPageLimitMax = 200;
+
+// Returns BAD_PARAMETER, naming the parameter.
+absl::Status BadParameter(std::string_view name, std::string_view what);
+// Returns BAD_PARAMETER unless a page can have this limit.
+absl::Status CheckLimit(std::size_t limit);
+
+struct Page {
+  std::vector<std::unique_ptr<Message>> items;
+  std::string next_cursor;  // "" = there is no more
+};
+
+// The next rows that the caller may see and that meet the filters. A page may be shorter than its limit, also empty,
+// before the last one: each reads a bounded part of the model. Rows that the caller may not read do not affect a page,
+// unless it has to skip tens of thousands. kInvalidArgument BAD_PARAMETER; ROLE_REQUIRED; as Pipeline::CheckModel.
+absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Caller& caller, const PageRequest& request);
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_API_READS_H_

@@ -1,0 +1,50 @@
+#include "daybook/app/internal/api/writes.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/base/reason.h"
+#include "daybook/codec/message_codec.h"
+
+namespace daybook::app::internal {
+
+namespace {
+
+absl::Status AmbiguousKey(const std::string& variable) {
+  return WithReason(absl::InvalidArgumentError(absl::StrCat(
+                        "Parameter ", variable, ": it must not contain a /, which separates the parts of a key.")),
+                    "BAD_PARAMETER");
+}
+
+}  // namespace
+
+void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest request, WriteHandler done) {
+  absl::StatusOr<StateGuard> guard = pipeline.GuardOf(caller, request.part->category, *request.command);
+  if (!guard.ok()) return done(guard.status());
+  // The fingerprint covers the command, not its spelling, because a retry may use the other protocol.
+  std::string content;
+  codec::AppendDeterministically(*request.command, content);
+  const std::string resource = request.head.resource;
+  Write write = pipeline.WriteOf(std::move(request.head), request.command->GetTypeName(), resource, content);
+  write.options.deadline = std::min(write.options.deadline, request.deadline);
+  write.creates = request.id.empty();
+  write.id = std::move(request.id);
+  write.response_model = std::move(request.shown_by);
+  if (!request.ambiguous.empty()) {
+    write.options.admits = [](Revision now) { return now != Revision(); };
+    done = [variable = request.ambiguous, done = std::move(done)](absl::StatusOr<WriteResult> result) mutable {
+      if (ReasonOf(result.status()) == "REVISION_MISMATCH") return done(AmbiguousKey(variable));
+      done(std::move(result));
+    };
+  }
+  auto submit = [part = request.part, command = std::shared_ptr<Message>(std::move(request.command)),
+                 guard = *std::move(guard)](Engine& engine, std::string_view id, runtime::CommandOptions options,
+                                            runtime::OutcomeHandler decided) {
+    part->execute(engine.commander(part->category), id, *command, std::move(options), guard, std::move(decided));
+  };
+  pipeline.ExecuteWith(request.part->category, std::move(submit), std::move(write), std::move(done));
+}
+
+}  // namespace daybook::app::internal

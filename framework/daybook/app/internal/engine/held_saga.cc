@@ -1,0 +1,151 @@
+#include "daybook/app/internal/engine/held_saga.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/app/engine.h"
+#include "daybook/app/internal/api/access_rules.h"
+#include "daybook/base/log.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+#include "daybook/v1/process.pb.h"
+#include "daybook/v1/saga.pb.h"
+
+namespace daybook::app::internal {
+namespace {
+
+// The saga must not take such an error for a rejection.
+absl::Status HeldCommandWaits(const absl::Status& cause) {
+  return absl::UnavailableError(absl::StrCat("the saga's client cannot be checked yet: ", cause.message()));
+}
+
+// A guard is asked before the command's id is looked up. If an owner has changed since an earlier attempt, the guard
+// therefore refuses a command that has taken effect.
+absl::StatusOr<runtime::CommandOutcome> EarlierOutcomeOrRefusal(Engine& engine, const StreamId& saga,
+                                                                const StreamId& target, CommandId id) {
+  const absl::StatusOr<PartitionId> partition = engine.partition().PartitionOf(target);
+  if (!partition.ok()) return HeldCommandWaits(partition.status());
+  absl::StatusOr<runtime::CommandOutcome> earlier = engine.FindOutcome(*partition, id);
+  if (earlier.ok()) return earlier;
+  if (!absl::IsNotFound(earlier.status())) return HeldCommandWaits(earlier.status());
+  Log(LogLevel::kWarning,
+      "a saga's command is rejected, because its aggregate does not belong to the client that started the saga",
+      {{"saga", saga.text()}, {"aggregate", target.text()}});
+  return WithReason(absl::PermissionDeniedError("The aggregate belongs to another client, or it does not exist."),
+                    "CLIENT_NOT_ALLOWED");
+}
+
+// A ProcessRunner::CommandSender.
+class HeldSender {
+ public:
+  HeldSender(Engine& engine, SagaPart saga, std::vector<std::string> starters)
+      : engine_(engine), saga_(std::move(saga)), starters_(std::move(starters)) {}
+
+  absl::Status operator()(const StreamId& process, const bus::BusCommand& command, runtime::CommandOptions options,
+                          runtime::OutcomeHandler done) const {
+    const absl::StatusOr<ClientSet> client = ClientOfRun(process);
+    if (!client.ok()) {
+      done(HeldCommandWaits(client.status()));
+      return absl::OkStatus();
+    }
+    const auto guard_of = [&](const Message& parsed) {
+      return engine_.access().OwnerGuardOf(*client, command.stream.category(), parsed);
+    };
+    auto decided = [&engine = engine_, process, target = command.stream, id = options.id,
+                    done = std::move(done)](absl::StatusOr<runtime::CommandOutcome> outcome) mutable {
+      if (ReasonOf(outcome.status()) != "CLIENT_NOT_ALLOWED") return done(std::move(outcome));
+      done(EarlierOutcomeOrRefusal(engine, process, target, id));
+    };
+    return engine_.router().ExecuteGuarded(command, std::move(options), guard_of, std::move(decided));
+  }
+
+ private:
+  struct Trigger {
+    StreamId stream;
+    Revision revision;
+  };
+
+  // Returns the aggregates that may have started the run: exactly one, unless release 0.3.0 began it.
+  absl::StatusOr<std::vector<Trigger>> TriggersOf(const StreamId& process) const {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto instance, engine_.commander(saga_.category).Load(process.key()));
+    v1::SagaState state;
+    if (!state.ParseFromString(static_cast<const v1::ProcessState&>(*instance).state())) {
+      return absl::DataLossError("its state is damaged");
+    }
+    std::string_view key = process.key();
+    if (!saga_.is_cancellable) key = key.substr(0, key.rfind('/'));
+    std::vector<Trigger> triggers;
+    for (const std::string& category : starters_) {
+      if (state.run().sources().empty()) {
+        triggers.push_back({StreamId(category, key), Revision(1)});
+      } else if (const auto& source = state.run().sources(0); source.stream().starts_with(category + "/")) {
+        triggers.push_back(
+            {StreamId(category, source.stream().substr(category.size() + 1)), Revision(source.revision())});
+      }
+    }
+    return triggers;
+  }
+
+  // Returns no client if the trigger has no owner, or if its owner is ambiguous.
+  absl::StatusOr<ClientSet> ClientOfRun(const StreamId& process) const {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Trigger> triggers, TriggersOf(process));
+    std::set<std::string> owners;
+    for (const auto& [stream, revision] : triggers) {
+      DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, engine_.store().Head(stream));
+      if (head.revision < revision) continue;
+      DAYBOOK_ASSIGN_OR_RETURN(const auto state, engine_.commander(stream.category()).Load(stream.key()));
+      owners.insert(ClientOf(*state, engine_.access().OwnerField(stream.category())));
+    }
+    if (owners.empty() && !triggers.empty()) return absl::UnavailableError("this replica lacks the saga's trigger");
+    if (owners.size() != 1 || owners.contains("")) return ClientSet();
+    return ClientSet::Of({*owners.begin()});
+  }
+
+  Engine& engine_;
+  SagaPart saga_;
+  std::vector<std::string> starters_;
+};
+
+// Returns the categories, out of those that the saga follows, whose events start it.
+absl::StatusOr<std::vector<std::string>> StartersOf(const SagaPart& saga, const std::vector<std::string>& followed,
+                                                    const Engine& engine) {
+  const auto starts = [&](const EventPart& event) {
+    return std::ranges::count(saga.start_types, event.type->GetTypeName()) > 0;
+  };
+  std::vector<std::string> starters;
+  for (const AggregatePart& aggregate : engine.aggregates()) {
+    if (std::ranges::count(followed, aggregate.category) == 0 || std::ranges::none_of(aggregate.events, starts))
+      continue;
+    if (OwnerFieldOf(*aggregate.fold.empty->GetDescriptor(), engine.access().OwnerField(aggregate.category)) ==
+        nullptr) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("App::HeldToOwner: the aggregate ", aggregate.category, " starts the saga ", saga.category,
+                       ", but it is shared or has no owner field. Give it an owner, or remove HeldToOwner"));
+    }
+    starters.push_back(aggregate.category);
+  }
+  return starters;
+}
+
+}  // namespace
+
+std::function<absl::Status(Engine&)> HoldLastSaga(const ServiceParts& parts) {
+  std::vector<std::string> followed;
+  for (const ModelPart& model : parts.models) {
+    if (parts.last_saga && model.process == parts.last_saga->category) followed = model.categories;
+  }
+  return [saga = parts.last_saga, followed](Engine& engine) -> absl::Status {
+    if (!saga) return absl::InvalidArgumentError("App::HeldToOwner must follow the Process or ProcessIf of a Saga");
+    DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> starters, StartersOf(*saga, followed, engine));
+    engine.processes().SendCommandsThrough(saga->category, HeldSender(engine, *saga, std::move(starters)));
+    return absl::OkStatus();
+  };
+}
+
+}  // namespace daybook::app::internal

@@ -1,0 +1,23 @@
+#ifndef DAYBOOK_APP_INTERNAL_ENGINE_HELD_SAGA_H_
+#define DAYBOOK_APP_INTERNAL_ENGINE_HELD_SAGA_H_
+
+#include <functional>
+
+#include "absl/status/status.h"
+#include "daybook/app/internal/service_parts.h"
+
+// Holds a saga's commands to the client that owns its trigger's aggregate (App::HeldToOwner).
+//
+// Thread safety: a free function.
+// Invariants:
+//   1. The owner rule is checked atomically with the decision, like that of a caller.
+//   2. A command is refused only if it has never been executed. While the owner cannot be read, it is retried.
+namespace daybook::app::internal {
+
+// Returns an entry of ServiceParts::before_processes for the most recently added process manager. It fails with
+// kInvalidArgument if that is not a saga, or if an aggregate that starts the saga cannot have an owner.
+std::function<absl::Status(Engine&)> HoldLastSaga(const ServiceParts& parts);
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_ENGINE_HELD_SAGA_H_

@@ -1,0 +1,109 @@
+#include "daybook/app/internal/engine/ticker.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/app/ticks.h"
+#include "daybook/base/status.h"
+
+namespace daybook::app::internal {
+namespace {
+
+constexpr int kTicksPerCommandMax = 100;
+constexpr absl::Duration kScheduleStalledAfter = absl::Seconds(30);  // longer than a failover
+
+}  // namespace
+
+Ticker::Ticker(NamedSchedule declared, Engine& engine)
+    : declared_(std::move(declared)),
+      engine_(engine),
+      stream_(Ticks::kCategory, declared_.name),
+      started_(Now()),
+      last_(started_) {}
+
+void Ticker::Poll() {
+  const absl::Status advanced = Advance();
+  if (advanced.ok()) return;
+  const absl::MutexLock lock(&mu_);
+  error_ = advanced;
+  last_ = last_.value_or(started_);
+}
+
+absl::Status Ticker::Advance() {
+  DAYBOOK_ASSIGN_OR_RETURN(const PartitionId number, engine_.partition().PartitionOf(stream_));
+  runtime::Partition& partition = *engine_.partitions()[number.value()];
+  const bool leads = partition.term() != 0;
+  if (!leads && !engine_.has_whole_log()) {
+    const absl::MutexLock lock(&mu_);
+    last_.reset();
+    return absl::OkStatus();
+  }
+  const bool may_send = leads && !is_sending_;  // before the read, which then includes the previous command
+  DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, partition.store().Head(stream_));
+  DAYBOOK_ASSIGN_OR_RETURN(const absl::Time last, TimeAt(partition.store(), head.revision));
+  {
+    const absl::MutexLock lock(&mu_);
+    if (std::exchange(last_, last) != last) error_ = absl::OkStatus();
+  }
+  if (may_send) Send(head.revision, last);
+  if (leads) return absl::OkStatus();
+  DAYBOOK_RETURN_IF_ERROR(engine_.CommandsReadiness());
+  return absl::UnavailableError(absl::StrCat("check that the leader of partition ", number.value(),
+                                             " has this schedule, and that the instances' clocks agree"));
+}
+
+// Executor::Load would replay the stream since its last snapshot.
+absl::StatusOr<absl::Time> Ticker::TimeAt(store::EventStore& log, Revision revision) const {
+  if (revision == Revision()) return started_;
+  const auto cursor = log.ReadStream(stream_, revision, store::Direction::kForwards);
+  DAYBOOK_ASSIGN_OR_RETURN(const bool found, cursor->Next());
+  if (!found) return absl::UnavailableError("this replica lacks the last tick");
+  DAYBOOK_ASSIGN_OR_RETURN(const Ticks::Event event,
+                           engine_.executor<Ticks>().codec().Decode(cursor->event().type, cursor->event().data));
+  Ticks::State state;
+  std::visit([&](const auto& message) { Ticks::Evolve(state, message); }, event);
+  return absl::FromUnixMicros(state.last_us());
+}
+
+void Ticker::Send(Revision revision, absl::Time last) {
+  const Schedule& schedule = declared_.schedule;
+  const absl::Time latest = schedule.LastUpTo(Now());
+  const bool is_new = revision == Revision();
+  if (latest <= last && !is_new) return;
+  v1::Tick tick;
+  tick.set_started_us(absl::ToUnixMicros(started_));
+  for (absl::Time due = declared_.missed == Missed::kLatest ? latest : schedule.FirstAfter(last);
+       due <= latest && tick.due_us_size() < kTicksPerCommandMax; due = schedule.FirstAfter(due)) {
+    tick.add_due_us(absl::ToUnixMicros(due));
+  }
+  runtime::CommandOptions options;
+  options.expected = is_new ? store::ExpectedRevision::NoStream() : store::ExpectedRevision::Exactly(revision);
+  options.passed_on = runtime::PassedOn::kToDecide;  // never forwarded: the next leader sends its own
+  is_sending_ = true;
+  engine_.executor<Ticks>().Execute(declared_.name, std::move(tick), std::move(options), [this](const auto& outcome) {
+    const absl::MutexLock lock(&mu_);
+    error_ = outcome.status();
+    is_sending_ = false;
+  });
+}
+
+absl::Duration Ticker::Lag() const {
+  const absl::Time now = Now();
+  const absl::MutexLock lock(&mu_);
+  return std::max(now - declared_.schedule.FirstAfter(last_.value_or(now)), absl::ZeroDuration());
+}
+
+std::string Ticker::Problem() const {
+  const bool is_late = Lag() > kScheduleStalledAfter;
+  const absl::Time now = Now();
+  const absl::MutexLock lock(&mu_);
+  if (is_late) return absl::StrCat("ticks are overdue: ", error_.ok() ? "they are being stored" : error_.message());
+  if (last_.value_or(now) - now <= kScheduleStalledAfter) return "";
+  return absl::StrCat("no tick follows until the wall clock passes ", FormatTimestamp(FromAbslTime(*last_)),
+                      ", which the schedule has already reached. Correct the clock. If it is right, wait, or rename "
+                      "the schedule to start again");
+}
+
+}  // namespace daybook::app::internal

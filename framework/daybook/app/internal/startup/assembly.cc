@@ -1,0 +1,122 @@
+#include "daybook/app/internal/startup/assembly.h"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/app/internal/admin/upcast_page.h"
+#include "daybook/app/internal/api/api.h"
+#include "daybook/app/internal/api/grpc_api.h"
+#include "daybook/app/internal/api/openapi.h"
+#include "daybook/app/internal/api/rest_api.h"
+#include "daybook/app/model_pages.h"
+#include "daybook/app/parked_letters.h"
+#include "daybook/app/read_model_status.h"
+#include "daybook/base/log.h"
+#include "daybook/base/status.h"
+#include "daybook/base/strings.h"
+#include "daybook/process/internal/overdue.h"
+
+namespace daybook::app::internal {
+namespace {
+
+// "/payees/{id}" becomes "/payees/{}". The router ignores these names when it compares two routes.
+std::string WithoutVariableNames(std::string_view path_template) {
+  std::string shape;
+  for (const char c : path_template) {
+    if (!shape.ends_with('{') || c == '}') shape.push_back(c);
+  }
+  return shape;
+}
+
+bool HasSameRoute(const http::Router& router, const http::Router::Route& route) {
+  // As a path, a template leads to the route of its own shape, because no literal segment has braces.
+  const http::Router::Route* const found = router.Find(route.method, route.path_template).route;
+  return found != nullptr && WithoutVariableNames(found->path_template) == WithoutVariableNames(route.path_template);
+}
+
+void LogOverriddenRoute(const std::string& route) {
+  Log(LogLevel::kInfo, "an extension serves this route instead of the declared one", {{"route", route}});
+}
+
+void AddRestRoutes(std::vector<http::Router::Route> declared, http::Router& router) {
+  // All are compared before any is added, so that the router still reports a route that was declared twice.
+  std::erase_if(declared, [&](const http::Router::Route& route) {
+    if (!HasSameRoute(router, route)) return false;
+    LogOverriddenRoute(absl::StrCat(ToAbsl(http::MethodName(route.method)), " ", route.path_template));
+    return true;
+  });
+  for (http::Router::Route& route : declared) router.Add(route.method, route.path_template, std::move(route.handler));
+}
+
+void AddGrpcServices(std::vector<std::unique_ptr<rpc::NamedMethods>> declared, std::vector<rpc::ServiceEntry>& services,
+                     Host& host) {
+  for (std::unique_ptr<rpc::NamedMethods>& service : declared) {
+    const std::string name = service->entry().name;
+    if (std::any_of(services.begin(), services.end(), [&](const auto& other) { return other.name == name; })) {
+      LogOverriddenRoute(name);
+    } else {
+      services.push_back(host.Keep(std::move(service)).entry());
+    }
+  }
+}
+
+}  // namespace
+
+void ExposeStorage(Engine& engine, Host& host) {
+  ExposeDataDirectory(engine.directory(), host.metrics());
+  for (store::OpenStore& store : engine.stores()) host.AddStore(engine.directory().path, std::move(store));
+  host.AddStatus("data_dir", [&engine] { return ToJson(engine.directory()); });
+  if (std::ranges::any_of(engine.stores(), &store::OpenStore::events)) AddUpcastPage(engine, host.pages());
+}
+
+void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host) {
+  projection::ProjectionRunner& models = engine.models();
+  ExposeReadModels(models, host.metrics());
+  host.health().AddCheck("read_models", [&models] { return ReadinessForCallers(models); });
+  host.health().AddNote("read_models", [&models] { return DescribeParked(models); });
+  AddModelPages(models, host.pages());
+  host.AddDeadLetters(host.Keep(std::make_unique<ParkedLetters>(models)));
+  AddModelStatus(models, lags, Clock::System(), host.status());
+  ExposeStorage(engine, host);
+}
+
+void ExposeStalledProcesses(const ServiceParts& parts, Engine& engine, Host& host) {
+  for (const std::string& name : engine.disabled_processes()) {
+    host.health().AddNote("process." + name, [] {
+      return "it has run on this log, but the settings disable it. Its work waits until you enable it again.";
+    });
+  }
+  for (const ModelPart& model : parts.models) {
+    const auto list = engine.models().Model(model.name);
+    if (model.process.empty() || !list.ok()) continue;
+    const auto overdue = [list = *list] { return process::internal::Overdue(list, Clock::System().Now()); };
+    host.metrics().AddCallback("process_overdue_seconds",
+                               "How long the oldest pending event or due deadline has waited",
+                               {{"process", model.process}}, [overdue] { return absl::ToDoubleSeconds(overdue()); });
+    host.health().AddNote("process." + model.process, [overdue] {
+      if (overdue() < absl::Minutes(1)) return "";
+      return "an event or deadline has waited for over a minute. Look for failing calls and commands. In a cluster, "
+             "check that every instance runs this process manager.";
+    });
+  }
+}
+
+absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, Engine& engine,
+                               const absl::Status& write_refusal, Routes& routes, Host& host) {
+  if (!parts.DeclaresRoutes()) return absl::OkStatus();
+  LongReads* history_reads = nullptr;
+  if (!parts.histories.empty()) {
+    history_reads = &host.Keep(std::make_unique<LongReads>());
+    host.AtStop([history_reads] { history_reads->End(); });
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const auto api,
+                           Api::Make(info.name, parts, engine, routes.admission, write_refusal, history_reads));
+  AddRestRoutes(MakeRoutes(api, DescribeApi(*api, info.about, info.version)), routes.rest);
+  AddGrpcServices(MakeServices(api), routes.grpc, host);
+  return absl::OkStatus();
+}
+
+}  // namespace daybook::app::internal

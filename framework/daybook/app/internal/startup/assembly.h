@@ -1,0 +1,50 @@
+#ifndef DAYBOOK_APP_INTERNAL_STARTUP_ASSEMBLY_H_
+#define DAYBOOK_APP_INTERNAL_STARTUP_ASSEMBLY_H_
+
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "daybook/app/admission.h"
+#include "daybook/app/app.h"
+#include "daybook/app/edges.h"
+#include "daybook/app/engine.h"
+#include "daybook/app/host.h"
+#include "daybook/app/lag_board.h"
+#include "daybook/grpc/server.h"
+#include "daybook/http/router.h"
+
+// The steps that every program takes to serve an engine, whether or not it holds the log.
+// Thread safety: call them from the thread that starts the host.
+namespace daybook::app::internal {
+
+// Like App::Start, but in the caller's host, and with `extensions` instead of the app's. Returns the listeners.
+absl::StatusOr<const Edges*> StartService(const App& app, const Settings& settings,
+                                          std::vector<std::shared_ptr<Extension>> extensions, Host& host);
+
+// Adds the metrics, backups and status of the engine's data directory.
+void ExposeStorage(Engine& engine, Host& host);
+
+// Adds the metrics, backups, readiness check and admin pages of the engine's data directory and read models. The host
+// must keep `engine` and `lags`.
+void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host);
+
+// Warns of process managers that are disabled, or whose work is overdue.
+void ExposeStalledProcesses(const ServiceParts& parts, Engine& engine, Host& host);
+
+// The public routes of a program, before its listeners start.
+struct Routes {
+  std::shared_ptr<Admission> admission;
+  http::Router rest = {};
+  std::vector<rpc::ServiceEntry> grpc = {};
+};
+
+// Adds the routes that an App declares, with batches, operations and /openapi.json. A REST route or gRPC
+// service that `routes` already has stays as it is. Unless `write_refusal` is OK, it is the response to every write and
+// operation lookup. `info` and `parts` must outlive the host. kInvalidArgument: a declaration error.
+absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, Engine& engine,
+                               const absl::Status& write_refusal, Routes& routes, Host& host);
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_STARTUP_ASSEMBLY_H_

@@ -7,7 +7,7 @@ daybook_module(app
           json_fields.h json_text.h lag_board.h local_only.h long_reads.h masked_json.h message_json.h model_pages.h
           operation.h parked_letters.h partition_metrics.h process_metrics.h process_watch.h read_model_status.h
           schemas.h settings.h shared_log.h state_page.h status_json.h tracing.h verify.h write_head.h
-          internal/declaration_checks.h internal/data_copy.h internal/erased_data.h schedule.h ticks.h
+          internal/declaration_checks.h internal/data_copy.h internal/erased_data.h internal/roles.h schedule.h ticks.h
   SOURCES admin_server.cc admission.cc answer_metrics.cc answers.cc app.cc app_every.cc app_main.cc batch.cc build_id.cc
           caller.cc canonical_json.cc checkpoints.cc conditions.cc data_directory.cc data_wait.cc dead_letter_pages.cc
           edge_settings.cc edges.cc engine.cc event_page.cc extension.cc first_load.cc health_watch.cc history.cc
@@ -16,7 +16,7 @@ daybook_module(app
           partition_metrics.cc pipeline.cc process_metrics.cc process_watch.cc read_model_status.cc schedule.cc
           schemas.cc settings.cc settings_for_tests.cc state_page.cc status_json.cc ticks.cc tracing.cc verify.cc
           write_head.cc
-          internal/service_parts.cc
+          internal/role_settings.cc internal/roles.cc internal/service_parts.cc
           internal/admin/console_routes.cc internal/admin/process_routes.cc internal/admin/status_registry.cc
           internal/admin/upcast_page.cc
           internal/api/access_checks.cc internal/api/access_rules.cc internal/api/api.cc internal/api/event_history.cc
@@ -39,7 +39,8 @@ target_include_directories(daybook_app SYSTEM PRIVATE
 add_dependencies(daybook_app daybook_rpc_proto)
 # A program has the settings of the objects that it links. Each of these is an object of its own, so that a program can
 # have other settings under the same names.
-set_source_files_properties(app_main.cc edge_settings.cc settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(app_main.cc edge_settings.cc settings.cc internal/role_settings.cc
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 target_link_options(daybook_app INTERFACE LINKER:--build-id)  # /version reports it, and not every linker adds one
 

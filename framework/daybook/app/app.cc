@@ -41,6 +41,8 @@ app::EngineOptions EngineOptionsOf(const app::Settings& settings) {
 
 app::Settings AdjustedSettings(const App& app, const Extensions& extensions, app::Settings settings) {
   for (const auto& extension : extensions) extension->AdjustSettings(app, settings);
+  if (settings.verify) settings.roles.Declare(app::internal::ProcessRole::kVerify, "verify");
+  if (!settings.show_state.empty()) settings.roles.Declare(app::internal::ProcessRole::kShowState, "show_state");
   return settings;
 }
 
@@ -54,6 +56,7 @@ absl::Status ServeAll(const Extensions& extensions, const app::ApiContext& conte
 struct Assembly {
   absl::Status Start();
   absl::Status StartEngine(const Extensions& active);
+  absl::Status OpenEngine(app::EngineOptions options, const Extensions& active);
   void ExposeLog() const;
   void KeepSchemas() const;
   absl::Status StartEdges();
@@ -64,6 +67,7 @@ struct Assembly {
   const app::internal::ServiceParts parts;
   const Extensions extensions;
   app::Host& host;
+  const app::internal::LogOpener open_log = {};  // set in a service that has only a log
   app::ExternalEvents external = {};
   app::Engine* engine = nullptr;
   const app::Edges* edges = nullptr;
@@ -78,16 +82,29 @@ void Assembly::KeepSchemas() const {
   app::KeepSchemas(engine->directory().path, files);
 }
 
-absl::Status Assembly::StartEngine(const Extensions& active) {
-  app::LagBoard& lags = host.Keep(std::make_unique<app::LagBoard>(host.metrics(), info.captures));
-  app::EngineOptions options = EngineOptionsOf(settings);
-  options.on_shown = lags.handler();
+absl::Status Assembly::OpenEngine(app::EngineOptions options, const Extensions& active) {
   options.parts = &parts;
   for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Configure(options, host));
   external = options.external_events;
-  DAYBOOK_ASSIGN_OR_RETURN(auto opened, app::Engine::Open(parts, std::move(options)));
+  DAYBOOK_ASSIGN_OR_RETURN(auto opened,
+                           open_log ? open_log(std::move(options)) : app::Engine::Open(parts, std::move(options)));
   engine = &host.Keep(std::move(opened));
   host.AtStop([this] { engine->Stop(settings.edges.drain_timeout); });
+  return absl::OkStatus();
+}
+
+absl::Status Assembly::StartEngine(const Extensions& active) {
+  app::EngineOptions options = EngineOptionsOf(settings);
+  if (open_log) {
+    options.log_only = true;
+    DAYBOOK_RETURN_IF_ERROR(OpenEngine(std::move(options), active));
+    app::internal::ExposeStorage(*engine, host);
+    ExposeLog();
+    return absl::OkStatus();
+  }
+  app::LagBoard& lags = host.Keep(std::make_unique<app::LagBoard>(host.metrics(), info.captures));
+  options.on_shown = lags.handler();
+  DAYBOOK_RETURN_IF_ERROR(OpenEngine(std::move(options), active));
   app::internal::ExposeEngine(*engine, lags, host);
   if (is_query_service()) {
     host.health().AddCheck("follows", [this, &lags, lag = std::make_shared<observe::LagWatch>("events")] {
@@ -96,6 +113,8 @@ absl::Status Assembly::StartEngine(const Extensions& active) {
   } else {
     KeepSchemas();
     ExposeLog();
+    app::ExposeProcesses(engine->processes(), host.metrics());
+    app::internal::ExposeStalledProcesses(parts, *engine, host);
   }
   return absl::OkStatus();
 }
@@ -106,8 +125,6 @@ void Assembly::ExposeLog() const {
     if (engine->partitions().size() > 1) labels.emplace_back("partition", std::to_string(i));
     app::ExposePartition(*engine->partitions()[i], host.metrics(), labels);
   }
-  app::ExposeProcesses(engine->processes(), host.metrics());
-  app::internal::ExposeStalledProcesses(parts, *engine, host);
   host.health().AddCheck("partition", [this] { return engine->CommandsReadiness(); });
 }
 
@@ -139,6 +156,7 @@ absl::Status Assembly::Start() {
   for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Start(*engine, host));
   app::internal::AddConsoleRoutes(parts, *engine, host);
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.edges.admin_address));
+  if (open_log) return absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(StartEdges());
   for (const std::string& address : app::internal::OpenAddresses(parts, settings.edges)) {
     Log(LogLevel::kWarning,
@@ -165,6 +183,12 @@ absl::StatusOr<const app::Edges*> app::internal::StartService(const App& app, co
       host.Keep(std::make_unique<Assembly>(Assembly{app.info(), settings, app.parts(), std::move(extensions), host}));
   DAYBOOK_RETURN_IF_ERROR(assembly.Start());
   return assembly.edges;
+}
+
+absl::Status app::internal::StartService(ServiceParts parts, LogOpener open_log, const Settings& settings,
+                                         Extensions extensions, Host& host) {
+  Assembly assembly = {{}, settings, std::move(parts), std::move(extensions), host, std::move(open_log)};
+  return host.Keep(std::make_unique<Assembly>(std::move(assembly))).Start();
 }
 
 struct RunningApp::Impl {
@@ -327,6 +351,7 @@ absl::Status App::ServeExtensions(const app::ApiContext& context, http::Router& 
 
 absl::Status App::ReadExtensionSettings(const app::Settings& settings) const {
   const app::Settings adjusted = AdjustedSettings(*this, extensions_, settings);
+  DAYBOOK_RETURN_IF_ERROR(adjusted.roles.Check(info_.name));
   for (const auto& extension : extensions_) DAYBOOK_RETURN_IF_ERROR(extension->ReadSettings(adjusted));
   return absl::OkStatus();
 }

@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/app/edge_settings.h"
+#include "daybook/app/internal/roles.h"
 
 namespace daybook::app {
 
@@ -32,6 +33,7 @@ struct Settings {
   std::size_t state_cache_bytes_max = std::size_t{256} << 20;
   std::size_t stream_directory_bytes_max = std::size_t{256} << 20;
   std::size_t spill_bytes_max = std::size_t{1} << 30;
+  internal::ProcessRoles roles = {};  // internal to the framework
 
   // Returns settings for tests, with the given directory and free local ports.
   static Settings ForTests(std::string data_dir);

@@ -42,12 +42,6 @@ constexpr absl::Duration kDirectCaptureInterval = absl::Seconds(5);
 
 std::string Setting(std::string_view name) { return "--" + SettingName(name); }
 
-// For the settings of other extensions, which a program may lack.
-bool IsSwitchedOn(std::string_view name) {
-  const std::string value = SettingText(SettingName(name)).value_or("");
-  return !value.empty() && value != "false";
-}
-
 // Lets a later command consumer recognise the commands that are older than this log's data.
 void RecordDirectCapture(const Database& database, app::Engine& engine, app::Host& host) {
   const auto record = [&engine, actor = std::string(database.actor())] {
@@ -63,14 +57,14 @@ class CaptureInApp final : public app::Extension {
  public:
   explicit CaptureInApp(const Database& database) : database_(database) {}
 
+  void AdjustSettings(const App& app, app::Settings& settings) override;
   absl::Status ReadSettings(const app::Settings& settings) override;
   std::optional<absl::Status> RunInstead(const App& app, const app::Settings& settings) override;
   absl::Status Start(app::Engine& engine, app::Host& host) override;
 
  private:
-  absl::Status Check(const app::Settings& settings) const;
+  absl::Status Check() const;
   absl::Status NeedsBoth() const;
-  absl::Status NeedsGateway(const std::string& who) const;
   bool captures() const { return !instance_.empty() || !live_.sources.empty(); }
   absl::Status StartFile(app::Engine& engine, app::Host& host) const;
   absl::Status StartLive(app::Engine& engine, app::Host& host) const;
@@ -82,8 +76,16 @@ class CaptureInApp final : public app::Extension {
   MissingRowsAction missing_rows_ = MissingRowsAction::kNone;
   LiveGatewayOptions live_;
   bus::KafkaOptions kafka_;  // without brokers: no live topics
+  bool others_use_brokers_ = false;
   absl::Duration drain_timeout_;
 };
+
+void CaptureInApp::AdjustSettings(const App& /*app*/, app::Settings& settings) {
+  using enum app::internal::ProcessRole;
+  for (const char* const setting : {"sources", "records", "instance"}) settings.roles.DeclareIfSet(kCapture, setting);
+  settings.roles.DeclareIfSet(kDryRun, "dry_run");
+  settings.roles.DeclareIfSet(kMissingRows, "missing_rows");
+}
 
 absl::Status CaptureInApp::ReadSettings(const app::Settings& settings) {
   records_ = FlagValue(FLAGS_records);
@@ -94,10 +96,12 @@ absl::Status CaptureInApp::ReadSettings(const app::Settings& settings) {
   DAYBOOK_ASSIGN_OR_RETURN(kafka_, topics::ReadKafkaSettings(database_.service));
   DAYBOOK_ASSIGN_OR_RETURN(live_, ReadLiveSettings(database_));
   live_.data_dir = settings.data_dir;
-  return Check(settings);
+  using enum app::internal::ProcessRole;
+  others_use_brokers_ = settings.roles.Has(kConsumer) || settings.roles.Has(kPublisher);
+  return Check();
 }
 
-absl::Status CaptureInApp::Check(const app::Settings& settings) const {
+absl::Status CaptureInApp::Check() const {
   const bool live = !live_.sources.empty();
   if (!records_.empty() && instance_.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(Setting("records"), " needs ", Setting("instance"),
@@ -106,18 +110,9 @@ absl::Status CaptureInApp::Check(const app::Settings& settings) const {
   if (dry_run_ && records_.empty()) {
     return absl::InvalidArgumentError(absl::StrCat("--dry_run needs ", Setting("records")));
   }
-  if (dry_run_ + settings.verify + (missing_rows_ != MissingRowsAction::kNone) > 1) {
-    return absl::InvalidArgumentError("--dry_run, --verify and --missing_rows are mutually exclusive");
-  }
   if (missing_rows_ != MissingRowsAction::kNone && instance_.empty() && !live) {
     return absl::InvalidArgumentError(absl::StrCat("--missing_rows needs ", Setting("instance"), " or ",
                                                    Setting("sources"), ", with the same value as the service"));
-  }
-  if (captures() && !dry_run_) {
-    // An import only copies the log, so it may run with the settings of the old service.
-    if (IsSwitchedOn("cluster") && !IsSwitchedOn("cluster_import")) return NeedsGateway("a cluster");
-    if (IsSwitchedOn("consume_commands")) return NeedsGateway("a service with --consume_commands");
-    if (IsSwitchedOn("queries_only")) return NeedsGateway("a query service");
   }
   if (live && kafka_.brokers.empty()) return NeedsBoth();
   if (live && !instance_.empty()) {
@@ -142,19 +137,15 @@ absl::Status CaptureInApp::NeedsBoth() const {
   return absl::InvalidArgumentError(absl::StrCat("live topics need both --kafka_brokers and ", Setting("sources")));
 }
 
-absl::Status CaptureInApp::NeedsGateway(const std::string& who) const {
-  return absl::InvalidArgumentError(absl::StrCat(
-      who, " cannot capture a database: leave out ", Setting("sources"), " and ", Setting("instance"), ". Run ",
-      database_.service, "-gateway with ", Setting("sources"), ", and the command side with --consume_commands"));
-}
-
 absl::Status CaptureInApp::Start(app::Engine& engine, app::Host& host) {
-  if (engine.is_shared()) return captures() ? NeedsGateway("a cluster") : absl::OkStatus();
-  const bool uses_brokers = captures() || IsSwitchedOn("consume_commands") || IsSwitchedOn("publish_events");
-  if (!uses_brokers && !kafka_.brokers.empty()) return NeedsBoth();
+  if (!captures())
+    return engine.is_shared() || others_use_brokers_ || kafka_.brokers.empty() ? absl::OkStatus() : NeedsBoth();
+  if (engine.is_shared()) {  // through a program's own SharedLog, which declares no role
+    return absl::InvalidArgumentError(
+        absl::StrCat("a cluster cannot capture a database: run ", database_.service, "-gateway"));
+  }
   // The engine refuses every command and is not ready. The changes stay in their topics or file until that is resolved.
   if (!engine.conflict().ok()) return absl::OkStatus();
-  if (!captures()) return absl::OkStatus();
   RecordDirectCapture(database_, engine, host);  // first, so that it stops after the capture
   return instance_.empty() ? StartLive(engine, host) : StartFile(engine, host);
 }

@@ -72,10 +72,12 @@ class SweepExtension final : public app::Extension {
       return absl::InvalidArgumentError("the sweep interval must be positive");
     }
     log_ = nullptr;
-    const auto* const models = options.parts == nullptr ? nullptr : &options.parts->models;
+    const auto* const declared = options.parts;
+    const auto* const models = declared == nullptr || options.log_only ? nullptr : &declared->models;
     // The host gets these parts before the engine, so they outlive it.
-    options.prepare_erasure = [this, &host, models](app::Engine& engine) -> absl::Status {
-      const TrackedLog::Parts parts = {engine.aggregates(), models, engine.partition().options().outcome_retention};
+    options.prepare_erasure = [this, &host, declared, models](app::Engine& engine) -> absl::Status {
+      const TrackedLog::Parts parts = {declared == nullptr ? engine.aggregates() : declared->aggregates, models,
+                                       engine.partition().options().outcome_retention};
       DAYBOOK_ASSIGN_OR_RETURN(log_, HideErased(options_, engine, parts, host));
       return absl::OkStatus();
     };
@@ -100,15 +102,6 @@ class SweepExtension final : public app::Extension {
 };
 
 }  // namespace
-
-absl::Status StartSweep(const SweepOptions& options, app::Engine& engine,
-                        const std::vector<app::internal::AggregatePart>& aggregates, absl::Duration outcome_retention,
-                        const std::function<absl::Status()>& start_readers, app::Host& host) {
-  DAYBOOK_ASSIGN_OR_RETURN(TrackedLog* const log,
-                           HideErased(options, engine, {aggregates, nullptr, outcome_retention}, host));
-  DAYBOOK_RETURN_IF_ERROR(start_readers());
-  return log == nullptr ? absl::OkStatus() : StartTracking(*log, engine, host);
-}
 
 void StartCompaction(absl::Duration interval, app::Host& host) {
   const auto compact = [](const SweepContext& context) -> absl::StatusOr<SweepEnd> {

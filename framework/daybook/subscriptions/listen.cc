@@ -28,8 +28,12 @@ absl::StatusOr<http::Response> ResumeListener(Listener& listener, const http::Re
 
 class ListenerExtension final : public app::Extension {
  public:
-  ListenerExtension(ListenerPart part, ConnectorFactory factory, SettingsCheck check)
-      : part_(std::move(part)), factory_(std::move(factory)), check_(check) {}
+  ListenerExtension(ListenerPart part, ConnectorFactory factory, SettingsCheck check, RoleDeclaration declare)
+      : part_(std::move(part)), factory_(std::move(factory)), check_(check), declare_(declare) {}
+
+  void AdjustSettings(const App& /*app*/, app::Settings& settings) override {
+    if (declare_ != nullptr) declare_(settings.roles);
+  }
 
   absl::Status ReadSettings(const app::Settings& /*settings*/) override {
     return check_ == nullptr ? absl::OkStatus() : Annotate(check_(part_), absl::StrCat("listener ", part_.name));
@@ -66,13 +70,14 @@ class ListenerExtension final : public app::Extension {
   const ListenerPart part_;
   const ConnectorFactory factory_;
   const SettingsCheck check_;
+  const RoleDeclaration declare_;
 };
 
 }  // namespace
 
 std::unique_ptr<app::Extension> MakeListenerExtension(ListenerPart listener, ConnectorFactory factory,
-                                                      SettingsCheck check) {
-  return std::make_unique<ListenerExtension>(std::move(listener), std::move(factory), check);
+                                                      SettingsCheck check, RoleDeclaration declare) {
+  return std::make_unique<ListenerExtension>(std::move(listener), std::move(factory), check, declare);
 }
 
 std::unique_ptr<app::Extension> ListenTo(ListenerPart listener, Source source) {

@@ -64,9 +64,14 @@ absl::Status CheckListenSettings(const ListenerPart& listener) {
   return addresses.empty() ? absl::OkStatus() : ConnectorBySettings(listener).status();
 }
 
+void DeclareListenRoles(app::internal::ProcessRoles& roles) {
+  roles.DeclareIfSet(app::internal::ProcessRole::kListener, "listen");
+  roles.DeclareIfSet(app::internal::ProcessRole::kTopicListener, "listen_topics");
+}
+
 std::unique_ptr<app::Extension> ListenBySettings(ListenerPart listener) {
   const auto factory = [](const ListenerPart& part, app::Host&) { return ConnectorBySettings(part); };
-  return MakeListenerExtension(std::move(listener), factory, CheckListenSettings);
+  return MakeListenerExtension(std::move(listener), factory, CheckListenSettings, DeclareListenRoles);
 }
 
 }  // namespace daybook::subscriptions::internal

@@ -99,13 +99,18 @@ absl::StatusOr<std::size_t> ReadJournalPartitions(const app::Settings& settings)
 
 class ClusterExtension final : public app::Extension {
  public:
+  void AdjustSettings(const App& /*app*/, app::Settings& settings) override {
+    using enum app::internal::ProcessRole;
+    settings.roles.DeclareIfSet(kCluster, "cluster");
+    settings.roles.DeclareIfSet(kImport, "cluster_import");
+    settings.roles.DeclareIfSet(kLeavesCluster, "leave_cluster");
+  }
+
   absl::Status ReadSettings(const app::Settings& settings) override {
     options_.journal = FlagValue(FLAGS_cluster);
     import_from_ = FlagValue(FLAGS_cluster_import);
     leaves_cluster_ = FlagValue(FLAGS_leave_cluster);
-    if (leaves_cluster_ && !options_.journal.empty()) {
-      return absl::InvalidArgumentError("--leave_cluster cannot be combined with --cluster");
-    }
+    is_published_ = settings.roles.Has(app::internal::ProcessRole::kPublisher);
     if (options_.journal.empty()) {
       if (FlagValue(FLAGS_copies) != 0) return absl::InvalidArgumentError("--copies needs --cluster");
       if (FlagValue(FLAGS_cluster_partitions) != 0) {
@@ -114,8 +119,7 @@ class ClusterExtension final : public app::Extension {
       if (!FlagValue(FLAGS_cluster_retention).empty()) {
         return absl::InvalidArgumentError("--cluster_retention needs --cluster");
       }
-      if (import_from_.empty()) return absl::OkStatus();
-      return absl::InvalidArgumentError("--cluster_import needs --cluster, the topic to copy to");
+      return absl::OkStatus();
     }
     DAYBOOK_ASSIGN_OR_RETURN(partitions_, ReadJournalPartitions(settings));
     options_.address = FlagValue(FLAGS_cluster_address);
@@ -220,8 +224,7 @@ class ClusterExtension final : public app::Extension {
  private:
   absl::Status Import(const App& app, const app::Settings& settings) const {
     DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<bus::Bus> bus, bus::OpenKafkaBus(kafka_));
-    const bool is_published = SettingText(SettingName("publish_events")) == "true";
-    return ImportIntoCluster({import_from_, options_.journal, partitions_, replication_, is_published}, app, settings,
+    return ImportIntoCluster({import_from_, options_.journal, partitions_, replication_, is_published_}, app, settings,
                              *bus);
   }
 
@@ -243,6 +246,7 @@ class ClusterExtension final : public app::Extension {
 
   std::string import_from_;
   bool leaves_cluster_ = false;
+  bool is_published_ = false;
   cluster::InstanceOptions options_;  // without a journal: this is the only instance
   std::size_t partitions_ = 0;        // 0 = not given
   int replication_ = 3;

@@ -8,9 +8,7 @@
 #include <vector>
 
 #include "daybook/app/host.h"
-#include "daybook/app/internal/admin/console_routes.h"
 #include "daybook/app/internal/startup/assembly.h"
-#include "daybook/app/partition_metrics.h"
 #include "daybook/app/schemas.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -41,11 +39,9 @@ namespace daybook::topics {
 
 namespace {
 
-struct CommandSettings {
+struct CommandSettings : app::Settings {
   internal::TopicSettings topics;
-  bool must_exist = false;
   app::DataWait wait;
-  std::string admin_address;
   erasure::SweepOptions sweep;
 };
 
@@ -65,10 +61,12 @@ absl::StatusOr<CommandSettings> ReadCommandSettings(const std::string& program, 
   side.data_dir = FlagValue(FLAGS_data_dir);
   side.outcome_retention = FlagValue(FLAGS_outcome_retention);
   settings.must_exist = FlagValue(FLAGS_must_exist);
-  settings.admin_address = FlagValue(FLAGS_admin_address);
-  settings.wait = {FlagValue(FLAGS_wait_for_data) ? side.data_dir : "", settings.admin_address, {}};
+  settings.accept_schema_changes = FlagValue(FLAGS_accept_schema_changes);
+  settings.edges.drain_timeout = role.drain_timeout;
+  settings.edges.admin_address = FlagValue(FLAGS_admin_address);
+  settings.wait = {FlagValue(FLAGS_wait_for_data) ? side.data_dir : "", settings.edges.admin_address, {}};
   if (side.data_dir.empty()) return absl::InvalidArgumentError("--data_dir must not be empty");
-  if (settings.admin_address.empty()) return absl::InvalidArgumentError("--admin_address must not be empty");
+  if (settings.edges.admin_address.empty()) return absl::InvalidArgumentError("--admin_address must not be empty");
   if (settings.topics.kafka.brokers.empty()) return absl::InvalidArgumentError("--kafka_brokers is missing");
   if (side.outcome_retention <= absl::ZeroDuration()) {
     return absl::InvalidArgumentError("--outcome_retention must be positive");
@@ -87,28 +85,17 @@ absl::Status Start(const CommandSettings& settings, app::Host& host) {
   bus::KafkaOptions kafka = settings.topics.kafka;
   kafka.figures = BusFigures(host.metrics());
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<bus::Bus> brokers, bus::OpenKafkaBus(kafka));
-  app::Extension& role = host.Keep(internal::NewCommandRole(settings.topics.role, &host.Keep(std::move(brokers))));
-  app::EngineOptions options;
-  options.must_exist = settings.must_exist;
-  options.accept_schema_changes = FlagValue(FLAGS_accept_schema_changes);
-  DAYBOOK_RETURN_IF_ERROR(role.Configure(options, host));
-  DAYBOOK_ASSIGN_OR_RETURN(auto opened, internal::OpenCommandEngine(side, std::move(options)));
-  app::Engine& engine = host.Keep(std::move(opened));
-  host.AtStop([&engine, grace = settings.topics.role.drain_timeout] { engine.Stop(grace); });
-  app::KeepSchemas(engine.directory().path, side.service.aggregates.schemas);
-  app::ExposePartition(engine.partition(), host.metrics());
-  host.health().AddCheck("partition", [&engine] { return engine.CommandsReadiness(); });
-  const auto start_role = [&]() -> absl::Status {
-    DAYBOOK_RETURN_IF_ERROR(role.Start(engine, host));
-    app::internal::ExposeStorage(engine, host);
-    return absl::OkStatus();
-  };
-  DAYBOOK_RETURN_IF_ERROR(erasure::internal::StartSweep(settings.sweep, engine, side.service.aggregates.parts,
-                                                        side.outcome_retention, start_role, host));
+  bus::Bus& topics = host.Keep(std::move(brokers));
   app::internal::ServiceParts parts;
   parts.aggregates = side.service.aggregates.parts;
-  app::internal::AddConsoleRoutes(parts, engine, host);
-  DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.admin_address));
+  const auto open_log = [&side](app::EngineOptions options) {
+    auto engine = internal::OpenCommandEngine(side, std::move(options));
+    if (engine.ok()) app::KeepSchemas((*engine)->directory().path, side.service.aggregates.schemas);
+    return engine;
+  };
+  DAYBOOK_RETURN_IF_ERROR(app::internal::StartService(
+      std::move(parts), open_log, settings,
+      {internal::NewCommandRole(settings.topics.role, &topics), erasure::Sweep(settings.sweep)}, host));
   Log(LogLevel::kInfo, "serving",
       {{"admin", host.admin_address()}, {"brokers", kafka.brokers}, {"data_dir", side.data_dir}});
   return absl::OkStatus();

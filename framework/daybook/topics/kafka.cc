@@ -1,10 +1,8 @@
 #include "daybook/topics/kafka.h"
 
 #include <algorithm>
-#include <initializer_list>
 #include <iostream>
 #include <optional>
-#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -26,21 +24,24 @@ DAYBOOK_FLAG(bool, publish_events, "Topics", false, "publish the log to the even
 DAYBOOK_FLAG(bool, consume_commands, "Topics", false, "execute the commands on the command topics");
 DAYBOOK_FLAG(bool, queries_only, "Events", false,
              "run as a query service, which stores only read models, and forwards writes to writes_address");
+DAYBOOK_DECLARE_FLAG(std::string, events_from);
 
 namespace daybook::topics {
 namespace {
 
-// Returns "" if the program does not have the setting.
-std::string ValueOfSetting(std::string_view name) { return SettingText(SettingName(name)).value_or(""); }
-
-// The settings are empty or false by default, and may belong to other extensions.
-absl::Status RefuseSettings(std::initializer_list<const char*> names, const char* because) {
-  for (const char* const name : names) {
-    const std::string value = ValueOfSetting(name);
-    if (value.empty() || value == "false") continue;
-    return absl::InvalidArgumentError(absl::StrCat("--", SettingName(name), " ", because));
-  }
-  return absl::OkStatus();
+void DeclareKafkaRoles(app::internal::ProcessRoles& roles) {
+  using enum app::internal::ProcessRole;
+  roles.DeclareIfSet(kKafkaClient, "kafka_brokers");
+  roles.DeclareIfSet(kQueryService, "queries_only");
+  roles.DeclareIfSet(kPublisher, "publish_events");
+  roles.DeclareIfSet(kConsumer, "consume_commands");
+  roles.DeclareIfSet(kTopicTask, "recover_from_topics");
+  roles.DeclareIfSet(kTopicTask, "replay_dead_letters");
+  roles.DeclareIfSet(kCommandSideOption, "forget_positions");
+  roles.DeclareIfSet(kWaitsForUpstream, "upstream_admin");
+  if (FlagValue(FLAGS_events_from) != "topics") roles.Declare(kQueryOption, SettingName("events_from"));
+  roles.DeclareIfSet(kQueryOption, "events_topics");
+  roles.DeclareIfSet(kQueryOption, "cursor_secret_file");
 }
 
 CommandService CommandServiceOf(const App& app, const KafkaTopics& topics) {
@@ -66,6 +67,7 @@ class KafkaExtension final : public app::Extension {
     service_ = CommandServiceOf(app, topics_);
     captured_ = app.info().captures;
     settings.queries_only = FlagValue(FLAGS_queries_only);
+    DeclareKafkaRoles(settings.roles);
   }
 
   absl::Status ReadSettings(const app::Settings& settings) override {
@@ -106,11 +108,6 @@ class KafkaExtension final : public app::Extension {
   }
 
   absl::Status ReadQuerySide(const app::Settings& settings) {
-    DAYBOOK_RETURN_IF_ERROR(RefuseSettings(
-        {"publish_events", "consume_commands", "recover_from_topics", "replay_dead_letters", "forget_positions",
-         "verify", "show_state", "cluster", "leave_cluster", "listen", "listen_topics", "sources", "records",
-         "missing_rows"},
-        "cannot be combined with --queries_only, because a query service has no log. Set it on the command side"));
     std::vector<std::string> events_topics;
     for (const bus::EventRoute& route : service_.routes) {
       if (std::find(events_topics.begin(), events_topics.end(), route.events_topic) != events_topics.end()) continue;
@@ -131,33 +128,16 @@ class KafkaExtension final : public app::Extension {
     role.stages.side.outcome_retention = settings.outcome_retention;
     role.stages.publishes = FlagValue(FLAGS_publish_events);
     role.stages.consumes = FlagValue(FLAGS_consume_commands);
-    role.stages.journal = ValueOfSetting("cluster");
+    role.stages.journal = settings.roles.ValueOf(app::internal::ProcessRole::kCluster);
     return CheckCommandSide(settings);
   }
 
   absl::Status CheckCommandSide(const app::Settings& settings) const {
     const internal::TopicStagesOptions& stages = settings_.role.stages;
-    // Without this check, a query service that lacks its flag would accept writes into a new log.
-    if (ValueOfSetting("events_from") != "topics")
-      return absl::InvalidArgumentError("--events_from needs --queries_only");
-    DAYBOOK_RETURN_IF_ERROR(RefuseSettings({"events_topics", "cursor_secret_file"}, "needs --queries_only"));
     if (!settings.data_dir.empty() && app::PartitionsIn(settings.data_dir) == 0 &&
         internal::QuerySourceFile::Read(settings.data_dir)) {
       return absl::InvalidArgumentError(
           settings.data_dir + " belongs to a query service. Add --queries_only, or choose another --data_dir");
-    }
-    if (settings_.recover_from_topics || !settings_.replay_dead_letters.empty()) {
-      DAYBOOK_RETURN_IF_ERROR(RefuseSettings(
-          {"verify", "show_state", "cluster_import", "dry_run", "missing_rows"},
-          "cannot be combined with --recover_from_topics or --replay_dead_letters. Run one task at a time"));
-    }
-    if (!stages.consumes) {
-      DAYBOOK_RETURN_IF_ERROR(RefuseSettings({"upstream_admin"}, "needs --consume_commands or --queries_only"));
-    }
-    if (settings_.kafka.brokers.empty()) {
-      DAYBOOK_RETURN_IF_ERROR(
-          RefuseSettings({"publish_events", "consume_commands", "recover_from_topics", "replay_dead_letters"},
-                         "needs --kafka_brokers"));
     }
     if (settings_.recover_from_topics && (settings.partitions > 1 || !stages.journal.empty())) {
       return absl::InvalidArgumentError(

@@ -205,7 +205,8 @@ absl::StatusOr<Connector> KafkaConnectorBySettings(const ListenerPart& listener,
 
 std::unique_ptr<app::Extension> ListenBySettings(ListenerPart listener) {
   return subscriptions::internal::MakeListenerExtension(std::move(listener), KafkaConnectorBySettings,
-                                                        subscriptions::internal::CheckListenSettings);
+                                                        subscriptions::internal::CheckListenSettings,
+                                                        subscriptions::internal::DeclareListenRoles);
 }
 
 std::unique_ptr<app::Extension> ListenTo(ListenerPart listener, bus::Bus& bus, std::vector<std::string> topics) {

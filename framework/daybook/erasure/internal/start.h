@@ -13,19 +13,13 @@
 #include "daybook/bus/internal/publisher_role.h"
 #include "daybook/erasure/sweep.h"
 
-// Adds the sweep to a program. Call the Start functions before Host::ServeAdmin. Thread safety: as app::Host.
+// Adds the sweep to a program. Call StartCompaction before Host::ServeAdmin. Thread safety: as app::Host.
 namespace daybook::erasure::internal {
 
 // Reads --erasure_sweep. A program that calls it has this setting.
 absl::StatusOr<absl::Duration> ReadSweepInterval();
 // Reads --erasure_sweep, --erasure_register and --drop_erasure_register.
 absl::StatusOr<SweepOptions> ReadSweepOptions();
-
-// For a program with a log, but without read models and process managers. The engine and the aggregates outlive the
-// host's parts. `start_readers` is called once erased values are hidden, and before a sweep can run.
-absl::Status StartSweep(const SweepOptions& options, app::Engine& engine,
-                        const std::vector<app::internal::AggregatePart>& aggregates, absl::Duration outcome_retention,
-                        const std::function<absl::Status()>& start_readers, app::Host& host);
 
 // For a program without a log: each sweep removes deleted and overwritten rows from the files of the host's stores.
 void StartCompaction(absl::Duration interval, app::Host& host);

@@ -61,9 +61,10 @@ using ConnectorFactory = std::function<absl::StatusOr<Connector>(const ListenerP
 
 // Called when the settings are read, so that an invalid one is a usage error, before any file is created.
 using SettingsCheck = absl::Status (*)(const ListenerPart& listener);
+using RoleDeclaration = void (*)(app::internal::ProcessRoles& roles);
 
 std::unique_ptr<app::Extension> MakeListenerExtension(ListenerPart listener, ConnectorFactory factory,
-                                                      SettingsCheck check = nullptr);
+                                                      SettingsCheck check = nullptr, RoleDeclaration declare = nullptr);
 
 // kInvalidArgument: an address, a file or the metadata is invalid.
 absl::StatusOr<Connector> SubscriptionConnector(const ListenerPart& listener, Source source);
@@ -73,6 +74,7 @@ absl::StatusOr<Connector> ConnectorBySettings(const ListenerPart& listener);
 
 // Checks the values that are set. A source may be missing, because tasks such as --verify need none.
 absl::Status CheckListenSettings(const ListenerPart& listener);
+void DeclareListenRoles(app::internal::ProcessRoles& roles);
 
 // Returns a listener's values in a setting of the form LISTENER=VALUE,LISTENER=VALUE.
 absl::StatusOr<std::vector<std::string>> ValuesForListener(std::string_view setting, const std::string& listener);

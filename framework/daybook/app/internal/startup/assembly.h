@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_APP_INTERNAL_STARTUP_ASSEMBLY_H_
 #define DAYBOOK_APP_INTERNAL_STARTUP_ASSEMBLY_H_
 
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -21,6 +22,11 @@ namespace daybook::app::internal {
 // Like App::Start, but in the caller's host, and with `extensions` instead of the app's. Returns the listeners.
 absl::StatusOr<const Edges*> StartService(const App& app, const Settings& settings,
                                           std::vector<std::shared_ptr<Extension>> extensions, Host& host);
+
+// Like the overload above, for a service without read models, process managers and public listeners.
+using LogOpener = std::function<absl::StatusOr<std::unique_ptr<Engine>>(EngineOptions)>;
+absl::Status StartService(ServiceParts parts, LogOpener open_log, const Settings& settings,
+                          std::vector<std::shared_ptr<Extension>> extensions, Host& host);
 
 // Adds the metrics, backups and status of the engine's data directory.
 void ExposeStorage(Engine& engine, Host& host);

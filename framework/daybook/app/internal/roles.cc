@@ -1,0 +1,67 @@
+#include "daybook/app/internal/roles.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/str_replace.h"
+
+namespace daybook::app::internal {
+namespace {
+
+// Refuses any of `roles` together with any of `with`, or always if that is empty, unless there is one of `unless`.
+struct RoleRule {
+  std::vector<ProcessRole> roles;
+  std::vector<ProcessRole> with = {};
+  std::vector<ProcessRole> unless = {};
+  const char* message;
+};
+
+std::vector<RoleRule> RoleRules() {
+  using enum ProcessRole;
+  const char* const one_task = "$role cannot be combined with $with. Run one task at a time";
+  const char* const needs_gateway =
+      "$role cannot be combined with $with, because only a standalone service can capture a database. Leave the "
+      "capture to $service-gateway, and run the command side with --consume_commands";
+  return {
+      {.roles = {kPublisher, kConsumer, kTopicTask, kCommandSideOption, kVerify, kShowState, kCluster, kLeavesCluster,
+                 kListener, kTopicListener, kCapture, kMissingRows, kDryRun},
+       .with = {kQueryService},
+       .message =
+           "$role cannot be combined with $with, because a query service has no log. Set it on the command side"},
+      {.roles = {kLeavesCluster}, .with = {kCluster}, .message = "$role cannot be combined with $with"},
+      {.roles = {kVerify, kShowState, kImport, kDryRun, kMissingRows}, .with = {kTopicTask}, .message = one_task},
+      {.roles = {kDryRun, kMissingRows}, .with = {kVerify}, .message = one_task},
+      {.roles = {kDryRun}, .with = {kMissingRows}, .message = one_task},
+      // An import only copies the log, so it may run with the settings of the old service.
+      {.roles = {kCapture}, .with = {kCluster}, .unless = {kDryRun, kImport}, .message = needs_gateway},
+      {.roles = {kCapture}, .with = {kConsumer}, .unless = {kDryRun}, .message = needs_gateway},
+      // Without this rule, a query service that lacks its flag would accept writes into a new log.
+      {.roles = {kQueryOption}, .unless = {kQueryService}, .message = "$role needs --queries_only"},
+      {.roles = {kWaitsForUpstream},
+       .unless = {kConsumer, kQueryService},
+       .message = "$role needs --consume_commands or --queries_only"},
+      {.roles = {kImport}, .unless = {kCluster}, .message = "$role needs --cluster, the topic to copy to"},
+      {.roles = {kPublisher, kConsumer, kTopicTask},
+       .unless = {kKafkaClient},
+       .message = "$role needs --kafka_brokers"},
+  };
+}
+
+}  // namespace
+
+absl::Status ProcessRoles::Check(const std::string& service) const {
+  const auto first_setting = [this](const std::vector<ProcessRole>& roles) -> std::string {
+    const auto found = std::ranges::find_if(roles, [this](ProcessRole role) { return Has(role); });
+    return found == roles.end() ? "" : "--" + declared_.at(*found).setting;
+  };
+  for (const RoleRule& rule : RoleRules()) {
+    const std::string role = first_setting(rule.roles);
+    const std::string with = first_setting(rule.with);
+    if (role.empty() || (with.empty() && !rule.with.empty()) || !first_setting(rule.unless).empty()) continue;
+    return absl::InvalidArgumentError(
+        absl::StrReplaceAll(rule.message, {{"$role", role}, {"$with", with}, {"$service", service}}));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace daybook::app::internal

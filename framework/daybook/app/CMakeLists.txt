@@ -24,6 +24,8 @@ daybook_module(app
           internal/api/list_index.cc internal/api/openapi.cc internal/api/path_template.cc internal/api/reads.cc
           internal/api/rest_api.cc internal/api/sealed_cursor.cc internal/api/writes.cc
           internal/engine/command_gate.cc internal/engine/held_saga.cc internal/engine/ticker.cc
+          internal/engine/local_log.cc internal/engine/log_backend.cc internal/engine/remote_log.cc
+          internal/engine/replicated_log.cc internal/engine/stored_log.cc
           internal/startup/assembly.cc internal/startup/cluster_directory.cc internal/startup/model_lineage.cc
           internal/startup/model_rebuilds.cc internal/startup/row_schemas.cc internal/startup/schema_check.cc
           internal/startup/schema_version.cc internal/startup/scratch_copy.cc

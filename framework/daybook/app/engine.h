@@ -37,6 +37,7 @@ namespace daybook::app {
 namespace internal {
 class AccessRules;
 class CommandGate;
+class LogBackend;
 }  // namespace internal
 
 // The events of a log that another process holds, as in a query service.
@@ -112,18 +113,18 @@ class Engine {
   // models. Idempotent.
   void Stop(absl::Duration grace);
 
-  const DataDirectory& directory() const { return directory_; }
+  const DataDirectory& directory() const;
   // Returns whether other instances also write to the log. Each of them then runs the same code as this one.
-  bool is_shared() const { return shared_log_ != nullptr; }
+  bool is_shared() const;
   // Returns whether this process stores the events of all partitions. A query service does not, and neither does an
   // instance with --copies.
-  bool has_whole_log() const { return sources_.empty() && (!is_shared() || shared_log_->has_all_partitions()); }
+  bool has_whole_log() const;
   // Returns the log. With several partitions, this is a read-only view of all streams. With erasure::Sweep, its cursors
   // and snapshots omit erased values. Subscribe does not: like a projection, a follower must handle erasing events.
   store::EventStore& store();
   // Like store(), for one partition.
   store::EventStore& log(PartitionId partition);
-  store::KeyValue& read_models() { return *read_models_; }
+  store::KeyValue& read_models();
   // Returns all stores in the data directory; none if the engine is in memory.
   std::vector<store::OpenStore> stores() const;
   // Returns the partition that accepts the commands of all aggregates.
@@ -134,7 +135,7 @@ class Engine {
   History& history() { return history_; }
   // Returns OK, or kFailedPrecondition (reason HISTORY_CONFLICT) if the read models have changes that the log lacks.
   // All commands are then refused, and the message tells the operator what to do.
-  const absl::Status& conflict() const { return conflict_; }
+  const absl::Status& conflict() const;
   // Returns OK while commands are executed, and otherwise the cause, for operators.
   absl::Status CommandsReadiness() const;
   // Returns whether history() may still start a new timeline, because the log is not known to continue the last run.
@@ -167,15 +168,15 @@ class Engine {
   // Internal to this module: returns the categories of all aggregates.
   std::vector<std::string> categories() const;
   // Internal to this module: returns the secret of list cursors, or "" if the log has it.
-  const std::string& cursor_secret() const { return cursor_secret_; }
+  const std::string& cursor_secret() const;
   // Internal to this module: returns the owner and role rules of the aggregates.
   const internal::AccessRules& access() const { return *access_; }
   // Internal to the framework: returns the aggregates that were added.
   const std::vector<internal::AggregatePart>& aggregates() const { return aggregates_; }
   // Internal to the framework: returns the process managers that have run on this log, but are disabled now.
-  const std::vector<std::string>& disabled_processes() const { return disabled_processes_; }
+  const std::vector<std::string>& disabled_processes() const;
   // Internal to the framework: returns whether this is a query service.
-  bool has_external_events() const { return !sources_.empty(); }
+  bool has_external_events() const;
   // Internal to the framework: makes all reads respect `erased`, which outlives the engine. Call it at most once.
   void HideErased(internal::ErasedData& erased);
   // Internal to the framework: returns whether store() may omit values of this stream.
@@ -193,7 +194,7 @@ class Engine {
   // Like CheckReads, for data that comes from one stream.
   absl::Status CheckStream(const StreamId& stream) const;
   // Internal to the framework: null without EngineOptions::is_gated, if the log is shared, and after a conflict().
-  internal::CommandGate* gate() const { return command_gate_.get(); }
+  internal::CommandGate* gate() const;
 
  private:
   struct Named {
@@ -205,45 +206,23 @@ class Engine {
     std::atomic<bool> open = false;  // has caught up since the start
   };
 
-  Engine();
-  absl::Status OpenWithLog(const internal::ServiceParts& parts, EngineOptions& options);
-  absl::Status OpenWithoutLog(const internal::ServiceParts& parts, EngineOptions& options);
-  absl::Status OpenStores(const EngineOptions& options);
-  absl::Status OpenReadModels();
-  absl::Status OpenLogs(const EngineOptions& options, const std::vector<std::string>& logs);
-  absl::Status StartPartitions(const internal::ServiceParts& parts, const EngineOptions& options);
-  absl::Status JoinPartitions(const internal::ServiceParts& parts, runtime::PartitionOptions each);
-  absl::Status ClaimLogs(const internal::ServiceParts& parts);
-  absl::Status FollowTimelines();
+  explicit Engine(std::unique_ptr<internal::LogBackend> backend);
+  absl::Status Start(internal::ServiceParts parts, EngineOptions& options);
   absl::Status CheckCreate(const StreamId& stream) const;
 
   // Each member depends on the members above it.
   std::vector<internal::AggregatePart> aggregates_;
   std::unique_ptr<const internal::AccessRules> access_;
-  bool is_gated_ = false;
-  bool log_only_ = false;
-  DataDirectory directory_;
-  std::vector<std::string> folders_;                        // of the logs, by partition; none in memory
-  std::vector<std::unique_ptr<store::EventStore>> events_;  // by partition
-  std::vector<WriterEpoch> epochs_;                         // by partition, while this process is the only writer
-  std::vector<projection::EventSource*> sources_;           // by partition, instead of events_
-  std::string cursor_secret_;                               // set together with sources_
-  std::unique_ptr<store::KeyValue> read_models_;
-  std::vector<std::string> disabled_processes_;
-  absl::Status conflict_;
   std::atomic<internal::ErasedData*> erased_ = nullptr;
   std::atomic<bool> reads_withheld_ = false;
   std::atomic<std::uint64_t> rewrites_ = 0;
   History history_;
-  std::unique_ptr<const Clock> clock_;  // shared by several partitions
-  std::shared_ptr<SharedLog> shared_log_;
-  std::unique_ptr<runtime::Partition> own_partition_;  // a PartitionSet if there are several; null if the log is shared
+  const std::unique_ptr<internal::LogBackend> backend_;
   runtime::Partition* partition_ = nullptr;
   std::vector<runtime::Partition*> partitions_;
   // Filtered views of partition_ and partitions_. They are set before erased_, and are null if nothing can be erased.
   std::unique_ptr<store::EventStore> filtered_store_;
   std::vector<std::unique_ptr<store::EventStore>> filtered_logs_;
-  std::unique_ptr<internal::CommandGate> command_gate_;
   std::vector<Named> commanders_;
   bus::CommandRouter router_;
   std::unique_ptr<projection::ProjectionRunner> models_;

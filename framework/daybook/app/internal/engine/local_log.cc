@@ -1,0 +1,126 @@
+#include <cstdint>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/app/internal/engine/command_gate.h"
+#include "daybook/app/internal/engine/stored_log.h"
+#include "daybook/app/internal/startup/cluster_directory.h"
+#include "daybook/app/internal/startup/model_lineage.h"
+#include "daybook/base/log.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+#include "daybook/runtime/partition_set.h"
+#include "daybook/runtime/standing_partition.h"
+#include "daybook/runtime/stored_tags.h"
+#include "daybook/store/internal/history_file.h"
+
+namespace daybook::app::internal {
+namespace {
+
+// Refuses every command. Its message is for callers, who are not told the paths.
+std::unique_ptr<runtime::Partition> PartitionInConflict(const runtime::PartitionOptions& options,
+                                                        store::EventStore& log) {
+  auto partition = std::make_unique<runtime::StandingPartition>(options, log);
+  partition->Refuse(WithReason(absl::UnavailableError("The service's log lacks changes that its read models have. It "
+                                                      "accepts no writes until an operator has resolved this."),
+                               "HISTORY_CONFLICT"));
+  return partition;
+}
+
+class LocalLog final : public StoredLog {
+ public:
+  Kind kind() const override { return Kind::kLocal; }
+  bool has_whole_log() const override { return true; }
+  CommandGate* gate() const override { return gate_.get(); }
+
+  absl::Status Readiness() const override {
+    DAYBOOK_RETURN_IF_ERROR(opened_.conflict);
+    if (gate_ != nullptr) DAYBOOK_RETURN_IF_ERROR(gate_->Readiness());
+    return all_->health();
+  }
+
+  void Stop(absl::Duration grace) override {
+    if (all_ != nullptr && gate_ != nullptr) return gate_->Stop(*all_, grace);
+    if (all_ != nullptr) all_->Stop(grace);
+    if (claimed_.empty() || folders_.empty()) return;
+    const absl::Status recorded = store::internal::RecordLogEnds(opened_.directory.path, std::exchange(claimed_, {}));
+    if (recorded.ok()) return;
+    Log(LogLevel::kWarning, "the end of the log was not recorded", {{"error", recorded.ToString()}});
+  }
+
+ private:
+  absl::Status OpenDirectory(const EngineOptions& options) override {
+    DAYBOOK_ASSIGN_OR_RETURN(folders_, StandaloneLogsIn(options.data_dir, options.partitions));
+    DAYBOOK_ASSIGN_OR_RETURN(opened_.directory, OpenDataDirectory(options.data_dir, folders_, IfNew(options)));
+    DAYBOOK_RETURN_IF_ERROR(OpenLogs(Logs::kExisting, store::Durability::kSynced, options));
+    DAYBOOK_RETURN_IF_ERROR(CheckNotInCluster(opened_.directory.path, opened_.events));
+    for (std::size_t i = 0; i < folders_.size(); ++i) {
+      if (opened_.events[i] != nullptr || LongestEnd() == Position()) continue;
+      return absl::DataLossError(
+          absl::StrCat("the log ", folders_[i], " of ", opened_.directory.path,
+                       " is missing, and others have events: put that folder back. Otherwise restore a backup into a "
+                       "new directory, and keep this one, whose other logs may be newer"));
+    }
+    DAYBOOK_RETURN_IF_ERROR(OpenLogs(Logs::kMissing, store::Durability::kSynced, options));
+    return CheckLog(LongestEnd(), IfNew(options), opened_.directory);
+  }
+
+  absl::StatusOr<runtime::Partition*> StartPartitions(const ServiceParts& parts, const EngineOptions& options,
+                                                      runtime::PartitionOptions each, History& history) override {
+    DAYBOOK_RETURN_IF_ERROR(Claim(parts, options, history));
+    std::vector<std::unique_ptr<runtime::Partition>> started;
+    for (const auto& log : opened_.events) {
+      each.partition = PartitionId(static_cast<std::uint32_t>(started.size()));
+      DAYBOOK_ASSIGN_OR_RETURN(started.emplace_back(), StartPartition(each, *log));
+    }
+    if (started.size() == 1) {
+      all_ = std::move(started.front());
+    } else {
+      DAYBOOK_ASSIGN_OR_RETURN(all_, runtime::PartitionSet::Join(std::move(started)));
+    }
+    return all_.get();
+  }
+
+  absl::StatusOr<std::unique_ptr<runtime::Partition>> StartPartition(runtime::PartitionOptions options,
+                                                                     store::EventStore& log) {
+    if (!opened_.conflict.ok()) return PartitionInConflict(options, log);
+    if (gate_ != nullptr) return gate_->NewPartition(options);
+    options.epoch = claimed_[options.partition.value()].epoch;
+    return runtime::Partition::Start(options, log);
+  }
+
+  // Writes nothing to logs that conflict with their read models.
+  absl::Status Claim(const ServiceParts& parts, const EngineOptions& options, History& history) {
+    const std::string& path = opened_.directory.path;
+    opened_.conflict = CheckModelLineage(parts, *opened_.read_models, opened_.events, path);
+    if (ReasonOf(opened_.conflict) == "HISTORY_CONFLICT") {
+      Log(LogLevel::kError, "the log and the read models do not share a history",
+          {{"error", opened_.conflict.ToString()}});
+      return absl::OkStatus();
+    }
+    DAYBOOK_RETURN_IF_ERROR(opened_.conflict);
+    const std::vector<runtime::TaggedCategory> tagged = TaggedCategoriesOf(parts);
+    CommandGate::Logs claimed;
+    for (const auto& log : opened_.events) {
+      DAYBOOK_ASSIGN_OR_RETURN(const WriterEpoch epoch, runtime::TagStoredEvents(*log, tagged));
+      claimed.push_back({log.get(), epoch});
+    }
+    if (options.is_gated) {  // the gate resumes the history, and records the ends of the logs
+      DAYBOOK_ASSIGN_OR_RETURN(gate_, CommandGate::Create(path, std::move(claimed), history));
+      return absl::OkStatus();
+    }
+    if (!folders_.empty()) DAYBOOK_RETURN_IF_ERROR(store::internal::ResumeHistory(path, claimed));
+    claimed_ = std::move(claimed);
+    return absl::OkStatus();
+  }
+
+  CommandGate::Logs claimed_;                // empty if the gate has them
+  std::unique_ptr<runtime::Partition> all_;  // a PartitionSet if there are several
+  std::unique_ptr<CommandGate> gate_;
+};
+
+}  // namespace
+
+std::unique_ptr<LogBackend> NewLocalLog() { return std::make_unique<LocalLog>(); }
+
+}  // namespace daybook::app::internal

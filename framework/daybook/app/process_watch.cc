@@ -6,11 +6,11 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/ascii.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/synchronization/notification.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/http/client.h"
 
@@ -29,7 +29,6 @@ struct ProcessWatch::Impl {
   std::string status_path;
   std::vector<Other> others;
   mutable absl::Mutex mu;
-  bool stopping ABSL_GUARDED_BY(mu) = false;
   std::vector<ProcessReport> reports ABSL_GUARDED_BY(mu);
   std::jthread thread;  // last: it uses all of the above
 };
@@ -69,7 +68,7 @@ ProcessReport ReportOf(const std::string& address, http::Client& client, const s
 }  // namespace
 
 void ProcessWatch::Impl::Run(const std::stop_token& stop) {
-  while (!stop.stop_requested()) {
+  do {
     std::vector<ProcessReport> now;
     now.reserve(others.size());
     for (Other& other : others) {
@@ -80,8 +79,7 @@ void ProcessWatch::Impl::Run(const std::stop_token& stop) {
     if (stop.stop_requested()) return;
     absl::MutexLock lock(&mu);
     reports = std::move(now);
-    mu.AwaitWithTimeout(absl::Condition(&stopping), interval);
-  }
+  } while (!daybook::internal::WaitForStop(stop, interval));
 }
 
 absl::StatusOr<std::unique_ptr<ProcessWatch>> ProcessWatch::Start(ProcessWatchOptions options) {
@@ -106,12 +104,7 @@ ProcessWatch::ProcessWatch(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) 
 
 ProcessWatch::~ProcessWatch() {
   impl_->thread.request_stop();
-  {
-    absl::MutexLock lock(&impl_->mu);
-    impl_->stopping = true;
-  }
   for (Impl::Other& other : impl_->others) other.client->Stop();  // ends a question that has no answer yet
-  if (impl_->thread.joinable()) impl_->thread.join();
 }
 
 std::vector<ProcessReport> ProcessWatch::reports() const {

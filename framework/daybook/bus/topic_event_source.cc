@@ -6,7 +6,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
-#include "absl/synchronization/notification.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -246,7 +246,7 @@ class TopicEventSource::Feed final : public projection::EventFeed {
     }
     const std::vector<Start> starts = log_.Starts(which);
     const absl::Status assigned = consumer_->Assign(starts, source_.options_.answer_timeout);
-    if (absl::IsPermissionDenied(assigned)) absl::Notification().WaitForNotificationWithTimeout(kPollMax);
+    if (absl::IsPermissionDenied(assigned)) daybook::internal::Sleep(kPollMax);
     if (absl::IsUnavailable(assigned) || absl::IsPermissionDenied(assigned)) return absl::OkStatus();
     if (!assigned.ok()) return Explain(assigned);
     StartFrom(starts);

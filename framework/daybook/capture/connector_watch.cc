@@ -14,8 +14,10 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/synchronization/notification.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/config.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/url.h"
@@ -158,30 +160,19 @@ struct ConnectorWatch::Impl {
   std::vector<std::string> told;  // per source, what was last logged
 
   mutable absl::Mutex mu;
-  bool stopping ABSL_GUARDED_BY(mu) = false;
-  bool answered ABSL_GUARDED_BY(mu) = false;
-  absl::StatusOr<http::ClientResponse> answer ABSL_GUARDED_BY(mu) = absl::UnknownError("");
   std::vector<ConnectorReport> reports ABSL_GUARDED_BY(mu);
 
   std::jthread thread;  // last: it uses all of the above
 };
 
 std::vector<ConnectorReport> ConnectorWatch::Impl::Ask() {
-  {
-    absl::MutexLock lock(&mu);
-    answered = false;
-  }
-  client->Send({.target = absl::StrCat(path, kQuestion, query)}, [this](absl::StatusOr<http::ClientResponse> response) {
-    absl::MutexLock lock(&mu);
-    answer = std::move(response);
-    answered = true;
+  absl::StatusOr<http::ClientResponse> response;
+  absl::Notification done;
+  client->Send({.target = absl::StrCat(path, kQuestion, query)}, [&](absl::StatusOr<http::ClientResponse> result) {
+    response = std::move(result);
+    done.Notify();
   });
-  absl::StatusOr<http::ClientResponse> response = absl::UnknownError("");
-  {
-    absl::MutexLock lock(&mu);
-    mu.Await(absl::Condition(&answered));
-    response = std::move(answer);
-  }
+  done.WaitForNotification();
   retry_after = absl::ZeroDuration();
   if (response.ok()) retry_after = http::RetryAfter(*response, absl::Minutes(1)).value_or(retry_after);
   absl::Status failed = response.status();
@@ -230,7 +221,7 @@ void ConnectorWatch::Impl::Tell(const std::vector<ConnectorReport>& now) {
 }
 
 void ConnectorWatch::Impl::Run(const std::stop_token& stop) {
-  while (!stop.stop_requested()) {
+  do {
     const absl::Duration asked_at = MonotonicNow();
     std::vector<ConnectorReport> now = Ask();
     if (stop.stop_requested()) return;
@@ -238,8 +229,7 @@ void ConnectorWatch::Impl::Run(const std::stop_token& stop) {
     Tell(now);
     absl::MutexLock lock(&mu);
     reports = std::move(now);
-    mu.AwaitWithTimeout(absl::Condition(&stopping), std::max(options.interval, retry_after));
-  }
+  } while (!daybook::internal::WaitForStop(stop, std::max(options.interval, retry_after)));
 }
 
 absl::StatusOr<std::unique_ptr<ConnectorWatch>> ConnectorWatch::Start(ConnectorWatchOptions options) {
@@ -259,12 +249,7 @@ ConnectorWatch::ConnectorWatch(std::unique_ptr<Impl> impl) : impl_(std::move(imp
 
 ConnectorWatch::~ConnectorWatch() {
   impl_->thread.request_stop();
-  {
-    absl::MutexLock lock(&impl_->mu);
-    impl_->stopping = true;
-  }
   impl_->client->Stop();  // ends a question that has no answer yet
-  if (impl_->thread.joinable()) impl_->thread.join();
 }
 
 std::vector<ConnectorReport> ConnectorWatch::reports() const {

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/capture/executor_sink.h"
@@ -78,7 +79,6 @@ struct FileFeed::Impl {
   std::unique_ptr<InstanceGateway> gateway;
 
   absl::Mutex mu;
-  bool stopping ABSL_GUARDED_BY(mu) = false;
   bool ingested ABSL_GUARDED_BY(mu) = false;
   absl::Status status ABSL_GUARDED_BY(mu);     // why the gateway has stopped
   LogPlaces visible_from ABSL_GUARDED_BY(mu);  // a read model that is past it shows all that was ingested
@@ -119,12 +119,8 @@ void FileFeed::Impl::Run(const std::stop_token& stop) {
   } else {
     Ingest();
   }
-  while (!stop.stop_requested()) {
-    {
-      absl::MutexLock lock(&mu);
-      mu.AwaitWithTimeout(absl::Condition(&stopping), kTick);
-      if (stopping || !status.ok()) return;
-    }
+  while (!daybook::internal::WaitForStop(stop, kTick)) {
+    if (absl::MutexLock lock(&mu); !status.ok()) return;
     if (absl::Status ticked = Step(); !ticked.ok()) {
       Log(LogLevel::kError, "the gateway has stopped", {{"error", ticked.ToString()}});
       absl::MutexLock lock(&mu);
@@ -164,12 +160,8 @@ FileFeed::FileFeed(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 FileFeed::~FileFeed() { Stop(); }
 
 void FileFeed::Stop() {
-  {
-    absl::MutexLock lock(&impl_->mu);
-    impl_->stopping = true;
-  }
-  impl_->gateway->Cancel();
   impl_->thread.request_stop();
+  impl_->gateway->Cancel();
   if (impl_->thread.joinable()) impl_->thread.join();
 }
 

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -73,7 +74,6 @@ struct SourceWatch::Impl {
   bus::Bus& topics;
   const SourceWatchOptions options;
   mutable absl::Mutex mu;
-  bool stopping ABSL_GUARDED_BY(mu) = false;
   std::vector<Pulse> pulses ABSL_GUARDED_BY(mu);  // by source
   absl::Status refusal ABSL_GUARDED_BY(mu);       // of a heartbeat topic by the brokers
   std::jthread thread;                            // last: it uses all of the above
@@ -163,8 +163,7 @@ void SourceWatch::Impl::Run(const std::stop_token& stop) {
       for (const bus::Record& record : batch->records()) Note(record, is_new);
       if (!batch->empty()) continue;
     }
-    absl::MutexLock lock(&mu);
-    mu.AwaitWithTimeout(absl::Condition(&stopping), kListen);
+    daybook::internal::WaitForStop(stop, kListen);
   }
 }
 
@@ -208,14 +207,7 @@ std::unique_ptr<SourceWatch> SourceWatch::Start(bus::Bus& bus, SourceWatchOption
 
 SourceWatch::SourceWatch(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
-SourceWatch::~SourceWatch() {
-  impl_->thread.request_stop();
-  {
-    absl::MutexLock lock(&impl_->mu);
-    impl_->stopping = true;
-  }
-  if (impl_->thread.joinable()) impl_->thread.join();
-}
+SourceWatch::~SourceWatch() = default;
 
 absl::Status SourceWatch::Check(const LiveGatewayStatus& status) {
   absl::MutexLock lock(&impl_->mu);

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/notification.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -60,7 +60,7 @@ absl::Status CheckComplete(bus::Bus& bus, const std::string& topic, std::size_t 
     const bus::TopicPartition journal = {topic, bus::BusPartition(static_cast<std::int32_t>(partition))};
     absl::StatusOr<Term> term = search->Find(journal, kBrokerTimeout);
     while (!term.ok() && !absl::IsDataLoss(term.status()) && MonotonicNow() < until) {  // it may have no leader yet
-      absl::Notification().WaitForNotificationWithTimeout(kSearchAgain);
+      daybook::internal::Sleep(kSearchAgain);
       term = search->Find(journal, kBrokerTimeout);
     }
     if (!term.ok()) return Annotate(term.status(), absl::StrCat("journal ", journal.ToString()));

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/synchronization/notification.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/runtime/last_recorded_at.h"
@@ -270,8 +270,7 @@ absl::Status MovingCopy::Remove() {
 void MovingCopy::Close(std::shared_ptr<Copy> copy) {
   copy->replica->Stop(absl::ZeroDuration());
   // Its threads must not end it themselves.
-  absl::Notification never;
-  while (copy.use_count() > 1) never.WaitForNotificationWithTimeout(kWhileReading);
+  while (copy.use_count() > 1) daybook::internal::Sleep(kWhileReading);
 }
 
 void MovingCopy::Stop(absl::Duration grace) {

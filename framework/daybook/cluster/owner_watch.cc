@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/record.h"
 
@@ -77,16 +78,16 @@ std::optional<std::size_t> OwnerWatch::TakeDue() {
 }
 
 void OwnerWatch::Run(const std::stop_token& stop) {
-  const std::stop_callback wake(stop, [this] { absl::MutexLock lock(&mu_); });  // re-evaluates the condition
-  const auto is_stopped = [&stop] { return stop.stop_requested(); };
   while (!stop.stop_requested()) {
     std::optional<std::size_t> due;
     {
       absl::MutexLock lock(&mu_);
       due = TakeDue();
-      if (!due) mu_.AwaitWithTimeout(absl::Condition(&is_stopped), kLookPause);
     }
-    if (!due) continue;
+    if (!due) {
+      daybook::internal::WaitForStop(stop, kLookPause);
+      continue;
+    }
     const bus::BusPartition partition(static_cast<std::int32_t>(*due));
     absl::StatusOr<Term> found = search_->Find({journal_, partition}, kLookTimeout);
     absl::MutexLock lock(&mu_);

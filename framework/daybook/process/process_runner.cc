@@ -383,7 +383,7 @@ void ProcessRunner::Impl::Return(Result result) {
 }
 
 void ProcessRunner::Impl::Finish(Result result) {
-  const std::shared_ptr<internal::Waker> sleeper = waker;
+  const std::shared_ptr<daybook::internal::Waker> sleeper = waker;
   {
     absl::MutexLock lock(&mu);
     results.push_back(std::move(result));

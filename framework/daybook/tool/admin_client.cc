@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/notification.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/http/client.h"
 
@@ -53,7 +53,7 @@ absl::StatusOr<http::ClientResponse> Send(http::Client& client, const http::Clie
     const bool is_safe = request.method == http::Method::kGet || response->status == http::StatusCode::kTooManyRequests;
     if (!pause || *pause > left || !is_safe) return response;
     left -= *pause;
-    absl::Notification().WaitForNotificationWithTimeout(*pause);
+    daybook::internal::Sleep(*pause);
   }
 }
 

@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/http/query.h"
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/arguments.h"
-#include "daybook/tool/pause.h"
 #include "daybook/tool/plain_text.h"
 
 namespace daybook::tool {
@@ -64,7 +64,7 @@ absl::Status AwaitSweep(const std::string& service) {
     const json::value& activity = sweep.at("activity");
     if (activity != shown && !activity.is_null()) std::cerr << PlainText(activity) << "\n";
     shown = activity;
-    Pause(absl::Milliseconds(100));
+    daybook::internal::Sleep(absl::Milliseconds(100));
   }
   return absl::OkStatus();
 }

@@ -7,11 +7,11 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/http/query.h"
 #include "daybook/tool/admin_client.h"
-#include "daybook/tool/pause.h"
 
 namespace daybook::tool {
 
@@ -88,7 +88,7 @@ absl::Status FollowEvents(const std::string& address, std::vector<FollowedLog> l
       const SelectedEvent selected = {event.partition, view, event.metadata};
       if (IsSelected(selection, selected) && !show(selected)) return absl::OkStatus();
     }
-    if (events.empty()) Pause(kBetweenQuestions);
+    if (events.empty()) daybook::internal::Sleep(kBetweenQuestions);
   }
 }
 

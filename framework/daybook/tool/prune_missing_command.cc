@@ -10,11 +10,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/http/query.h"
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/arguments.h"
-#include "daybook/tool/pause.h"
 #include "daybook/tool/plain_text.h"
 #include "daybook/tool/progress.h"
 
@@ -109,7 +109,7 @@ absl::StatusOr<json::value> AfterForgetting(const json::value& sent, const Wante
         return source;
       }
     }
-    Pause(kPause);
+    daybook::internal::Sleep(kPause);
   }
   return absl::DeadlineExceededError(
       "the deletions were sent, but the gateway has not applied them yet. See its /readyz?verbose, and run this "

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/arguments.h"
-#include "daybook/tool/pause.h"
 
 namespace daybook::tool {
 
@@ -50,7 +50,7 @@ absl::StatusOr<boost::json::value> AwaitResync(const std::string& address) {
       if (waiting == 0 || (last_command && commands >= *last_command + waiting)) return progress;
       if (!last_command) last_command = commands + waiting;
     }
-    Pause(absl::Milliseconds(200));
+    daybook::internal::Sleep(absl::Milliseconds(200));
   }
 }
 

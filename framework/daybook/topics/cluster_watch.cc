@@ -5,6 +5,7 @@
 
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 
 namespace daybook::topics {
 namespace {
@@ -38,15 +39,12 @@ void ClusterWatch::TrackLost(const std::map<std::string, OtherCopies>& responses
 }
 
 void ClusterWatch::Run(const std::stop_token& stop) {
-  const auto is_over = [&stop] { return stop.stop_requested(); };
-  const std::stop_callback wake(stop, [this] { absl::MutexLock lock(&mu_); });  // re-evaluates the condition
-  while (!stop.stop_requested()) {
+  do {
     std::map<std::string, OtherCopies> answers = Ask();
     absl::MutexLock lock(&mu_);
     TrackLost(answers);
     others_ = std::move(answers);
-    mu_.AwaitWithTimeout(absl::Condition(&is_over), kInterval);
-  }
+  } while (!daybook::internal::WaitForStop(stop, kInterval));
 }
 
 std::map<std::string, OtherCopies> ClusterWatch::Ask() const {

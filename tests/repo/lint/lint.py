@@ -32,7 +32,7 @@ ALLOWED = [
     ("printf", "framework/daybook/store/rocks/internal/*.cc", "RocksDB hands its log lines over as a va_list"),
     ("exit", "framework/daybook/base/check.cc", "a broken invariant of the program ends it: DAYBOOK_CHECK"),
     ("clock", "framework/daybook/base/clock.cc", "the one place that reads the machine's clock"),
-    ("mutex", "framework/daybook/process/internal/waker.h", "its timeout must follow the monotonic clock"),
+    ("mutex", "framework/daybook/base/internal/wait.h", "its timeout must follow the monotonic clock"),
     ("example_words", "framework/daybook/app/identifiers.h", "the default of a released struct must stay"),
     ("raw_id", "framework/daybook/cdc/*.h", "Kafka's partitions are not ours, and are signed 32-bit numbers there"),
 ]

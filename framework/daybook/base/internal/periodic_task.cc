@@ -3,16 +3,15 @@
 #include <utility>
 
 #include "daybook/base/check.h"
+#include "daybook/base/internal/wait.h"
 
 namespace daybook::internal {
 
 PeriodicTask::PeriodicTask(absl::Duration interval, absl::AnyInvocable<void()> run) {
   DAYBOOK_CHECK(interval > absl::ZeroDuration(), "the interval of a periodic task is positive");
-  thread_ = std::jthread([this, interval, run = std::move(run)]() mutable {
-    while (!stopped_.WaitForNotificationWithTimeout(interval)) run();
+  thread_ = std::jthread([interval, run = std::move(run)](const std::stop_token& stop) mutable {
+    while (!WaitForStop(stop, interval)) run();
   });
 }
-
-PeriodicTask::~PeriodicTask() { stopped_.Notify(); }
 
 }  // namespace daybook::internal

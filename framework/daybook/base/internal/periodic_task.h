@@ -4,7 +4,6 @@
 #include <thread>
 
 #include "absl/functional/any_invocable.h"
-#include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
 
 namespace daybook::internal {
@@ -20,12 +19,11 @@ class PeriodicTask {
   // Precondition (checked): the interval is positive.
   PeriodicTask(absl::Duration interval, absl::AnyInvocable<void()> run);
   // Waits for a run in progress, but not for the rest of a pause.
-  ~PeriodicTask();
+  ~PeriodicTask() = default;
   PeriodicTask(const PeriodicTask&) = delete;
   PeriodicTask& operator=(const PeriodicTask&) = delete;
 
  private:
-  absl::Notification stopped_;
   std::jthread thread_;
 };
 

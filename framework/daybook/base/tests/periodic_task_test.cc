@@ -4,6 +4,9 @@
 
 #include <atomic>
 
+#include "absl/synchronization/notification.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/testing/eventually.h"
 
 namespace daybook::internal {
@@ -37,6 +40,19 @@ TEST(PeriodicTaskTest, TheDestructorWaitsForARunInProgress) {
     may_finish.Notify();
   }
   EXPECT_EQ(finished.load(), begun.load());
+}
+
+TEST(WaitForStopTest, WithoutAStopItLastsTheWholeTimeout) {
+  const absl::Duration start = MonotonicNow();
+  EXPECT_FALSE(WaitForStop({}, absl::Milliseconds(5)));
+  EXPECT_GE(MonotonicNow() - start, absl::Milliseconds(5));
+}
+
+TEST(WaitForStopTest, AStopEndsAnInfiniteWaitAndEveryLaterOne) {
+  std::stop_source source;
+  const PeriodicTask stopper(absl::Milliseconds(5), [&] { source.request_stop(); });
+  EXPECT_TRUE(WaitForStop(source.get_token(), absl::InfiniteDuration()));
+  EXPECT_TRUE(WaitForStop(source.get_token(), absl::InfiniteDuration()));
 }
 
 }  // namespace

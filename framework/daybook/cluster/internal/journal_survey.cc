@@ -10,8 +10,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/notification.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/cluster/internal/journal_checks.h"
@@ -45,7 +45,7 @@ class JournalEnds {
       // Brokers learn of a new topic one by one.
       const bool may_pass = absl::IsNotFound(range.status()) || absl::IsUnavailable(range.status());
       if (!may_pass || left() == absl::ZeroDuration()) return range.status();
-      absl::Notification().WaitForNotificationWithTimeout(absl::Milliseconds(100));
+      daybook::internal::Sleep(absl::Milliseconds(100));
     }
     return absl::OkStatus();
   }

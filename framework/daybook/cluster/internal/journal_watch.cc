@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -62,8 +63,6 @@ void JournalWatch::Announce(std::string address) {
 }
 
 void JournalWatch::Run(const std::stop_token& stop) {
-  const std::stop_callback wake(stop, [this] { absl::MutexLock lock(&mu_); });  // re-evaluates the condition
-  const auto is_stopped = [&stop] { return stop.stop_requested(); };
   absl::Duration next_check = MonotonicNow();
   while (!stop.stop_requested()) {
     const std::vector<PartitionState> replicas = options_.replicas();  // first: the journal cannot be behind them later
@@ -86,8 +85,7 @@ void JournalWatch::Run(const std::stop_token& stop) {
     if (MonotonicNow() >= marker_at_ && !is_empty && !stop.stop_requested()) TendMarker();
     // It has no records, but its events would pile up.
     [[maybe_unused]] const auto events = consumer_->Poll({.timeout = absl::ZeroDuration()});
-    absl::MutexLock lock(&mu_);
-    mu_.AwaitWithTimeout(absl::Condition(&is_stopped), is_empty ? kUntilFirstRecord : options_.interval);
+    daybook::internal::WaitForStop(stop, is_empty ? kUntilFirstRecord : options_.interval);
   }
 }
 

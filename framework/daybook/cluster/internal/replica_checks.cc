@@ -6,9 +6,9 @@
 #include <thread>
 #include <utility>
 
-#include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 
 namespace daybook::cluster::internal {
@@ -48,7 +48,7 @@ absl::Status ReplicaChecks::CatchUp(HostedPartition& partition) const {
   const absl::Duration deadline = MonotonicNow() + kReplicaCatchUpTimeout;
   for (const std::uint64_t asked = partition.AskForAll(); !partition.HasArrived(asked);) {
     if (is_over_ || MonotonicNow() > deadline) break;
-    absl::Notification().WaitForNotificationWithTimeout(absl::Milliseconds(5));  // a barrier can only be polled
+    daybook::internal::Sleep(absl::Milliseconds(5));  // a barrier can only be polled
   }
   // Without a replica, every barrier counts as passed.
   const bool is_current = !is_over_ && MonotonicNow() <= deadline && partition.copy() != nullptr;

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/notification.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/topic_tail.h"
@@ -142,7 +142,7 @@ absl::Status AwaitReplication(runtime::Partition& partition) {
   const std::uint64_t barrier = partition.AskForAll();
   while (!partition.HasArrived(barrier)) {
     if (MonotonicNow() >= deadline) return absl::UnavailableError("its replica has not caught up with the journal");
-    absl::Notification().WaitForNotificationWithTimeout(absl::Milliseconds(2));  // a barrier can only be polled
+    daybook::internal::Sleep(absl::Milliseconds(2));  // a barrier can only be polled
   }
   return absl::OkStatus();
 }

@@ -11,9 +11,9 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/core/log_place.h"
 #include "daybook/process/internal/todo.h"
-#include "daybook/process/internal/waker.h"
 #include "daybook/projection/follower.h"
 
 namespace daybook::process::internal {
@@ -35,7 +35,7 @@ class ListNews final : public projection::RowFollower {
     LogPlaces missed;  // there was too much to keep: what was told up to there is lost. Else empty
   };
 
-  explicit ListNews(std::shared_ptr<Waker> waker) : waker_(std::move(waker)) {}
+  explicit ListNews(std::shared_ptr<daybook::internal::Waker> waker) : waker_(std::move(waker)) {}
 
   News Take();
 
@@ -49,7 +49,7 @@ class ListNews final : public projection::RowFollower {
   bool IsWaiting() const override { return is_waiting_; }
 
  private:
-  const std::shared_ptr<Waker> waker_;
+  const std::shared_ptr<daybook::internal::Waker> waker_;
   Batch told_;  // only the projection's threads use it, one at a time
   std::atomic<bool> is_waiting_ = false;
 

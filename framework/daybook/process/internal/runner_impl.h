@@ -10,6 +10,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/strings.h"
 #include "daybook/process/internal/agenda.h"
 #include "daybook/process/internal/call_desk.h"
@@ -19,7 +20,6 @@
 #include "daybook/process/internal/held_work.h"
 #include "daybook/process/internal/inline_steps.h"
 #include "daybook/process/internal/own_processes.h"
-#include "daybook/process/internal/waker.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/runtime/command_batch.h"
 #include "daybook/runtime/internal/state_copies.h"
@@ -160,7 +160,7 @@ struct ProcessRunner::Impl {
   const ProcessRunnerOptions options;
   internal::OwnProcesses own;
   internal::ClockWatch clock_watch;
-  const std::shared_ptr<internal::Waker> waker = std::make_shared<internal::Waker>();
+  const std::shared_ptr<daybook::internal::Waker> waker = std::make_shared<daybook::internal::Waker>();
   internal::CallDesk desk;
   std::vector<std::unique_ptr<Kind>> kinds;  // fixed once it runs
   // The thread's.

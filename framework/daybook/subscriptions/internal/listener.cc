@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
@@ -61,6 +62,13 @@ absl::Status NotePartitions(std::uint32_t partitions, Checkpoint& checkpoint) {
   return absl::OkStatus();
 }
 
+bool IsCursorRefused(const absl::Status& problem) { return ReasonOf(problem) == "LOG_REPLACED"; }
+
+std::string ProblemText(const absl::Status& problem) {
+  const std::string reason = ReasonOf(problem);
+  return absl::StrCat(reason, reason.empty() ? "" : ": ", problem.message());
+}
+
 }  // namespace
 
 Listener::Listener(const ListenerPart& part, Connector connector, app::Engine& engine, observe::Metrics& metrics)
@@ -78,43 +86,34 @@ Listener::Listener(const ListenerPart& part, Connector connector, app::Engine& e
       connector_(std::move(connector)) {}
 
 void Listener::Start() {
-  thread_ = std::jthread([this] { Run(); });
+  thread_ = std::jthread([this](const std::stop_token& stop) { Run(stop); });
 }
 
 void Listener::Stop() {
   store_.Close(kListenerStopGrace);
-  {
-    absl::MutexLock lock(&mu_);
-    is_stopping_ = true;
-  }
+  thread_.request_stop();
   thread_.join();
   store_.Close(absl::ZeroDuration());
 }
 
-bool Listener::IsStopping() const {
-  absl::MutexLock lock(&mu_);
-  return is_stopping_;
-}
-
-void Listener::Run() {
+void Listener::Run(const std::stop_token& stop) {
   while (true) {
     Session session;
     session.term = store_.term();
-    const absl::Status ended = session.term == 0 ? absl::OkStatus() : Follow(session);
-    if (IsStopping()) return;
+    const absl::Status ended = session.term == 0 ? absl::OkStatus() : Follow(session, stop);
+    if (stop.stop_requested()) return;
     const bool has_failed = !ended.ok() && store_.CheckTerm(session.term).ok();
     if (has_failed) {
       ReportFailure(ended, session);
     } else {
-      SetProblem("");
+      SetProblem(absl::OkStatus());
       lag_.Set(0);
     }
-    absl::MutexLock lock(&mu_);
-    if (mu_.AwaitWithTimeout(absl::Condition(&is_stopping_), has_failed ? backoff_.Next() : kListenerPoll)) return;
+    if (daybook::internal::WaitForStop(stop, has_failed ? backoff_.Next() : kListenerPoll)) return;
   }
 }
 
-absl::Status Listener::Follow(Session& session) {
+absl::Status Listener::Follow(Session& session, const std::stop_token& stop) {
   {
     absl::MutexLock lock(&store_.mutex());
     session.resumes = resumes_;
@@ -124,7 +123,7 @@ absl::Status Listener::Follow(Session& session) {
   const bool is_resumed = session.stored_cursor == kResumedCursor;
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<SourceReader> reader,
                            connector_(is_resumed ? "" : session.stored_cursor));
-  while (!IsStopping()) {
+  while (!stop.stop_requested()) {
     DAYBOOK_RETURN_IF_ERROR(store_.CheckTerm(session.term));
     DAYBOOK_ASSIGN_OR_RETURN(std::optional<ReceivedBatch> batch, reader->Read());
     if (!batch) continue;
@@ -162,7 +161,7 @@ absl::Status Listener::Handle(ReceivedBatch batch, Session& session) {
     lag_.Set(std::max(0.0, absl::ToDoubleSeconds(ToAbslTime(store_.options().clock->Now()) - recorded)));
   }
   backoff_.Reset();
-  SetProblem(batch.warning);
+  SetProblem(batch.warning.empty() ? absl::OkStatus() : absl::UnavailableError(batch.warning));
   return absl::OkStatus();
 }
 
@@ -213,7 +212,7 @@ absl::Status Listener::StoreCheckpoint(Session& session) {
 absl::Status Listener::Resume(std::optional<Timestamp> after) {
   const std::uint64_t term = store_.term();
   DAYBOOK_RETURN_IF_ERROR(store_.CheckTerm(term));
-  if (absl::MutexLock lock(&mu_); !is_cursor_refused_) {
+  if (absl::MutexLock lock(&mu_); !IsCursorRefused(problem_)) {
     return absl::FailedPreconditionError("The source has not refused this listener's cursor. Nothing was changed.");
   }
   if (after && *after > store_.options().clock->Now()) {
@@ -234,12 +233,11 @@ absl::Status Listener::Resume(std::optional<Timestamp> after) {
 }
 
 void Listener::ReportFailure(const absl::Status& error, const Session& session) {
-  const std::string reason = ReasonOf(error);
-  if (reason != "LOG_REPLACED") return SetProblem(absl::StrCat(reason, reason.empty() ? "" : ": ", error.message()));
+  if (!IsCursorRefused(error)) return SetProblem(error);
   std::int64_t latest_us = session.checkpoint.skip_until_us();
   for (const auto& entry : session.checkpoint.latest()) latest_us = std::max(latest_us, entry.second.recorded_us());
-  SetProblem(absl::StrCat(
-      "LOG_REPLACED: stopped, because the source cannot continue from the cursor (", error.message(),
+  const std::string message = absl::StrCat(
+      "stopped, because the source cannot continue from the cursor (", error.message(),
       "). If unread records of a topic have expired, republish it first or read them through a subscription "
       "(--listen), or they are lost. If it is the right "
       "source, POST /listeners/",
@@ -248,23 +246,23 @@ void Listener::ReportFailure(const absl::Status& error, const Session& session) 
       "seen is from ",
       FormatTimestamp(Timestamp::FromMicros(latest_us)),
       ", but other partitions may have been read less far. The commands of lost events are not undone, and a lost "
-      "write that is executed again may be handled twice"));
+      "write that is executed again may be handled twice");
+  SetProblem(WithReason(absl::FailedPreconditionError(message), "LOG_REPLACED"));
 }
 
-void Listener::SetProblem(const std::string& problem) {
+void Listener::SetProblem(const absl::Status& problem) {
   absl::MutexLock lock(&mu_);
-  if (problem == problem_) return;
+  if (ProblemText(problem) == ProblemText(problem_)) return;
   problem_ = problem;
-  is_cursor_refused_ = problem.starts_with("LOG_REPLACED");
-  has_problem_.Set(problem.empty() ? 0 : 1);
-  if (problem.empty()) return Log(LogLevel::kInfo, "a listener's problem has ended", {{"listener", name_}});
-  Log(is_cursor_refused_ ? LogLevel::kError : LogLevel::kWarning, "a listener has a problem",
-      {{"listener", name_}, {"problem", problem}});
+  has_problem_.Set(problem.ok() ? 0 : 1);
+  if (problem.ok()) return Log(LogLevel::kInfo, "a listener's problem has ended", {{"listener", name_}});
+  Log(IsCursorRefused(problem_) ? LogLevel::kError : LogLevel::kWarning, "a listener has a problem",
+      {{"listener", name_}, {"problem", ProblemText(problem)}});
 }
 
 std::string Listener::problem() const {
   absl::MutexLock lock(&mu_);
-  return problem_;
+  return ProblemText(problem_);
 }
 
 }  // namespace daybook::subscriptions::internal

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
@@ -57,15 +58,14 @@ class Listener {
     absl::Duration next_idle_write;
   };
 
-  void Run();
-  absl::Status Follow(Session& session);
+  void Run(const std::stop_token& stop);
+  absl::Status Follow(Session& session, const std::stop_token& stop);
   absl::Status Handle(ReceivedBatch batch, Session& session);
   absl::Status Process(std::vector<EventJob>& jobs, Session& session);
   bool NoteStarted(std::vector<EventJob>& jobs, v1::ListenerCheckpoint& checkpoint) const;
   absl::Status StoreCheckpoint(Session& session);
   void ReportFailure(const absl::Status& error, const Session& session);
-  void SetProblem(const std::string& problem);
-  bool IsStopping() const;
+  void SetProblem(const absl::Status& problem);
 
   // Constant, or with their own synchronization.
   const std::string name_;
@@ -85,9 +85,7 @@ class Listener {
   daybook::internal::Backoff backoff_{absl::Milliseconds(50), absl::Seconds(3)};
 
   mutable absl::Mutex mu_;
-  bool is_stopping_ ABSL_GUARDED_BY(mu_) = false;
-  bool is_cursor_refused_ ABSL_GUARDED_BY(mu_) = false;
-  std::string problem_ ABSL_GUARDED_BY(mu_);
+  absl::Status problem_ ABSL_GUARDED_BY(mu_);
 
   std::jthread thread_;
 };

@@ -9,13 +9,13 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/notification.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/first_load.h"
 #include "daybook/app/ticks.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/backoff.h"
 #include "daybook/base/internal/periodic_task.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/topic_event_source.h"
@@ -117,7 +117,7 @@ absl::StatusOr<std::size_t> QueryRole::FindPartitions(const app::EngineOptions& 
   daybook::internal::Backoff backoff(absl::Milliseconds(50), absl::Seconds(1));
   for (; absl::IsUnavailable(found.status()); found = DiscoverPartitions()) {
     waiting.health().Set("starting", Annotate(found.status(), "the number of partitions is not known yet"));
-    absl::Notification().WaitForNotificationWithTimeout(backoff.Next());  // observe::LongStart handles signals
+    daybook::internal::Sleep(backoff.Next());  // observe::LongStart handles signals
   }
   return found;
 }

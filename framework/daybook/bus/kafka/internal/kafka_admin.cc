@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/topic_setup.h"
@@ -129,7 +130,6 @@ absl::StatusOr<MetadataHandle> KafkaAdmin::Metadata(std::string_view topic, absl
 // Until every partition has a leader, as seen by the broker that answers us.
 absl::Status KafkaAdmin::AwaitPartitions(std::string_view topic, std::int32_t partitions, absl::Duration timeout) {
   const absl::Duration deadline = MonotonicNow() + timeout;
-  absl::Mutex never;
   while (true) {
     absl::StatusOr<MetadataHandle> metadata = Metadata(topic, deadline - MonotonicNow());
     if (metadata.ok() && (*metadata)->topic_cnt == 1) {
@@ -146,9 +146,7 @@ absl::Status KafkaAdmin::AwaitPartitions(std::string_view topic, std::int32_t pa
     if (MonotonicNow() > deadline) {
       return absl::UnavailableError(absl::StrCat("topic ", ToAbsl(topic), " did not become ready in time"));
     }
-    absl::MutexLock lock(&never);
-    const auto no = [] { return false; };
-    never.AwaitWithTimeout(absl::Condition(&no), absl::Milliseconds(10));
+    daybook::internal::Sleep(absl::Milliseconds(10));
   }
 }
 

@@ -5,8 +5,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -102,13 +102,10 @@ absl::Status TransactionStatus(const rd_kafka_error_t* error, std::string_view w
 absl::Status AskAgain(absl::Duration timeout, absl::FunctionRef<absl::Status(absl::Duration)> ask) {
   constexpr absl::Duration kPause = absl::Milliseconds(20);
   const absl::Duration deadline = MonotonicNow() + timeout;
-  absl::Mutex mu;
-  absl::CondVar never;
   while (true) {
     const absl::Status status = ask(deadline - MonotonicNow());
     if (!absl::IsUnavailable(status) || MonotonicNow() + kPause > deadline) return status;
-    absl::MutexLock lock(&mu);
-    never.WaitWithTimeout(&mu, kPause);
+    daybook::internal::Sleep(kPause);
   }
 }
 

@@ -5,7 +5,7 @@ daybook_module(bus
           memory/memory_bus.h new_topic.h producer.h record.h send_and_wait.h transaction.h
   SOURCES admin.cc command_record.cc dead_letter.cc dead_letter_mark.cc dead_letter_replay.cc dead_letter_topics.cc
           dead_letter_writer.cc event_record.cc internal/record_context.cc internal/sending.cc
-          internal/retention.cc internal/topic_setup.cc
+          internal/dead_letter_sender.cc internal/partition_reader.cc internal/retention.cc internal/topic_setup.cc
           kept_topic.cc memory/internal/broker.cc memory/internal/groups.cc
           memory/internal/memory_consumer.cc memory/internal/memory_producer.cc memory/internal/topics.cc
           memory/memory_bus.cc new_topic.cc record.cc send_and_wait.cc tail.cc transaction.cc
@@ -23,12 +23,12 @@ daybook_module(topic_source
 daybook_module(bus_runtime
   HEADERS command_consumer.h command_router.h event_publisher.h source_owner.h state_fold.h
   SOURCES command_consumer.cc command_router.cc event_publisher.cc internal/answered_offsets.cc
-          internal/decided_commands.cc internal/log_recovery.cc internal/partition_reader.cc internal/state_record.cc
+          internal/decided_commands.cc internal/log_recovery.cc internal/state_record.cc
           internal/topic_tail.cc internal/topic_watch.cc source_owner.cc
           internal/event_substitute.cc internal/fenced_writer.cc internal/offset_reader.cc
           internal/publisher_checkpoint.cc internal/command_positions.cc
           internal/offset_gaps.cc internal/direct_capture.cc
-          internal/erasing_types.cc internal/route_checks.cc internal/topic_receipt.cc
+          internal/erasing_types.cc internal/route_checks.cc
   PUBLIC daybook::bus daybook::codec daybook::runtime absl::flat_hash_map
   PRIVATE daybook::proto absl::flat_hash_set absl::synchronization)
 

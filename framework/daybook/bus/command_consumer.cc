@@ -1,7 +1,6 @@
 #include "daybook/bus/command_consumer.h"
 
 #include <algorithm>
-#include <deque>
 #include <thread>
 #include <utility>
 
@@ -15,9 +14,9 @@
 #include "daybook/base/status.h"
 #include "daybook/base/trace.h"
 #include "daybook/bus/command_record.h"
-#include "daybook/bus/dead_letter.h"
 #include "daybook/bus/internal/answered_offsets.h"
 #include "daybook/bus/internal/command_positions.h"
+#include "daybook/bus/internal/dead_letter_sender.h"
 #include "daybook/bus/internal/direct_capture.h"
 #include "daybook/bus/internal/offset_gaps.h"
 
@@ -29,8 +28,6 @@ using internal::AnsweredOffsets;
 constexpr absl::Duration kPatience = absl::Milliseconds(100);      // how soon the end is noticed
 constexpr absl::Duration kQueueFullDelay = absl::Milliseconds(5);  // it is the only one that waits, and in order
 constexpr absl::Duration kStoreInterval = absl::Seconds(1);        // for positions that moved without a command
-constexpr absl::Duration kLetterTimeout = absl::Seconds(5);
-constexpr std::size_t kLettersAtOnce = 256;
 // A topic that is not there does not say how many partitions it had.
 constexpr std::int32_t kPartitionsLookedFor = 1024;
 
@@ -47,16 +44,6 @@ struct Place {
   internal::CommandPositions::Inputs all_offsets = {};  // if its log is unknown: these wait for its dead letter too
 
   const Record& record() const { return batch->records()[index]; }
-};
-
-// The status in parts: its representation is shared by reference count, here between threads, and ThreadSanitizer does
-// not see the counting inside the library.
-struct Letter {
-  Place place;
-  std::string_view stage;
-  absl::StatusCode code = absl::StatusCode::kUnknown;
-  std::string reason;
-  std::string message;
 };
 
 // Why a partition executes no more commands in a term.
@@ -91,29 +78,6 @@ std::string TraceArrival(const std::string& traceparent, const Record& record) {
   return next;
 }
 
-// Answers of one round of dead letters, shared with the handlers.
-struct Round {
-  explicit Round(std::size_t count) : answers(count, absl::UnknownError("")), left(count) {}
-
-  void Answer(std::size_t index, absl::Status status) {
-    absl::MutexLock lock(&mu);
-    answers[index] = std::move(status);
-    --left;
-  }
-  void WaitForAll() {
-    absl::MutexLock lock(&mu);
-    const auto none_left = [this] {
-      mu.AssertReaderHeld();
-      return left == 0;
-    };
-    mu.Await(absl::Condition(&none_left));
-  }
-
-  absl::Mutex mu;
-  std::vector<absl::Status> answers;
-  std::size_t left ABSL_GUARDED_BY(mu);
-};
-
 }  // namespace
 
 struct CommandConsumer::Impl {
@@ -123,7 +87,8 @@ struct CommandConsumer::Impl {
         partition(partition),
         router(router),
         logs(partition.parts()),
-        failures(logs.size()) {}
+        failures(logs.size()),
+        letters({options.name, options.topics, {options.retry_delay_min, options.retry_delay_max}}, bus) {}
 
   // The reader's thread.
   void Read();
@@ -147,12 +112,10 @@ struct CommandConsumer::Impl {
   void OnOutcome(const Place& place, absl::StatusOr<runtime::CommandOutcome> outcome);
   void OnError(const Place& place, const absl::Status& error);
   void FailTerm(const AnsweredOffsets& input, const absl::Status& why) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu);
-  void SetAside(Place place, std::string_view stage, const absl::Status& why);
+  void SetAside(const Place& place, std::string_view stage, const absl::Status& why);
 
   // The thread of dead letters.
-  void SendLetters();
-  std::size_t SendRound(Producer& producer, std::vector<Letter>& letters);
-  void SendOne(Producer& producer, const Letter& letter, const std::shared_ptr<Round>& round, std::size_t index);
+  void OnLetterDurable(const Place& place);
 
   absl::Status MayRead() const { return options.may_read ? options.may_read() : absl::OkStatus(); }
 
@@ -172,26 +135,22 @@ struct CommandConsumer::Impl {
   std::optional<std::uint64_t> catch_up_end;  // the ends of the topics when they were first reached
   bool only_watches = false;                  // may_read has refused for good
   bool has_forgotten = false;
-  HeaderList letter_headers;  // the thread of dead letters only
 
   mutable absl::Mutex mu;
   bool stopping ABSL_GUARDED_BY(mu) = false;
-  bool letters_end ABSL_GUARDED_BY(mu) = false;
-  std::size_t awaiting ABSL_GUARDED_BY(mu) = 0;       // answers of the partition
-  std::size_t setting_aside ABSL_GUARDED_BY(mu) = 0;  // letters that are not durable yet
-  std::deque<Letter> letters ABSL_GUARDED_BY(mu);
+  std::size_t awaiting ABSL_GUARDED_BY(mu) = 0;                  // answers of the partition
+  std::size_t setting_aside ABSL_GUARDED_BY(mu) = 0;             // letters that are not durable yet
   std::optional<absl::Duration> queue_full ABSL_GUARDED_BY(mu);  // said by the answer to the command being handed over
   absl::Status assignment ABSL_GUARDED_BY(mu) = absl::UnavailableError("the command consumer is starting");
   std::thread::id reader_id ABSL_GUARDED_BY(mu);
   std::vector<TermFailure> failures ABSL_GUARDED_BY(mu);  // by log
   bool must_reload ABSL_GUARDED_BY(mu) = false;           // a term has failed since the positions were loaded
-  absl::Status lettering ABSL_GUARDED_BY(mu);             // why dead letters wait
   absl::Status connection ABSL_GUARDED_BY(mu);
-  CommandConsumerStats figures ABSL_GUARDED_BY(mu);
+  CommandConsumerStats counts ABSL_GUARDED_BY(mu);
 
+  internal::DeadLetterSender letters;
   absl::Mutex join_mu;
   std::jthread reader ABSL_GUARDED_BY(join_mu);
-  std::jthread letter_writer ABSL_GUARDED_BY(join_mu);
 };
 
 // ---- The reader's thread ----
@@ -210,7 +169,7 @@ void CommandConsumer::Impl::Read() {
       if (!allowed.ok() || failed.ok()) continue;
       if (assignment.ok()) backoff.Reset();
       assignment = failed;
-      ++figures.retries;
+      ++counts.retries;
     }
     const absl::Duration delay = backoff.Next();
     Log(absl::IsUnavailable(failed) ? LogLevel::kWarning : LogLevel::kError, "commands cannot be read",
@@ -362,10 +321,10 @@ void CommandConsumer::Impl::Execute(Place place) {
   if (place.offsets == nullptr) return;
   {
     absl::MutexLock lock(&mu);
-    ++figures.commands;
+    ++counts.commands;
   }
-  if (!command.ok()) return SetAside(std::move(place), kUndecodable, command.status());
-  if (!log.ok()) return SetAside(std::move(place), kNotCarriedOut, log.status());
+  if (!command.ok()) return SetAside(place, kUndecodable, command.status());
+  if (!log.ok()) return SetAside(place, kNotCarriedOut, log.status());
   if (const absl::Status stale = direct_capture.Check(*command, place.record()); !stale.ok()) {
     Log(LogLevel::kError, "commands are not executed", {{"consumer", options.name}, {"error", stale.ToString()}});
     absl::MutexLock lock(&mu);
@@ -377,7 +336,7 @@ void CommandConsumer::Impl::Execute(Place place) {
     Wait(*delay);
     absl::MutexLock lock(&mu);
     if (stopping || must_reload) return;  // not answered, so read again by the next one
-    ++figures.retries;
+    ++counts.retries;
   }
 }
 
@@ -451,11 +410,11 @@ void CommandConsumer::Impl::NoteLag(const Consumer& consumer) {
   const internal::CommandPositions::Backlog backlog = positions->Measure(consumer.Progress());
   if (is_read && !catch_up_end) catch_up_end = backlog.end - backlog.unread;
   absl::MutexLock lock(&mu);
-  figures.lag_records = backlog.unread + backlog.watched;
-  figures.offsets_reached = backlog.reached;
-  figures.offsets_end = backlog.end;
-  if (options.log_is_shared) figures.awaited = backlog.awaited;
-  figures.has_caught_up = figures.has_caught_up || (catch_up_end && backlog.reached >= *catch_up_end);
+  counts.lag_records = backlog.unread + backlog.watched;
+  counts.offsets_reached = backlog.reached;
+  counts.offsets_end = backlog.end;
+  if (options.log_is_shared) counts.awaited = backlog.awaited;
+  counts.has_caught_up = counts.has_caught_up || (catch_up_end && backlog.reached >= *catch_up_end);
 }
 
 void CommandConsumer::Impl::Wait(absl::Duration delay) {
@@ -481,8 +440,8 @@ void CommandConsumer::Impl::OnOutcome(const Place& place, absl::StatusOr<runtime
   absl::MutexLock lock(&mu);
   --awaiting;
   if (outcome.ok()) {
-    ++figures.answered;
-    if (outcome->duplicate) ++figures.duplicates;
+    ++counts.answered;
+    if (outcome->duplicate) ++counts.duplicates;
   }
 }
 
@@ -509,7 +468,7 @@ void CommandConsumer::Impl::FailTerm(const AnsweredOffsets& input, const absl::S
   must_reload = true;
 }
 
-void CommandConsumer::Impl::SetAside(Place place, std::string_view stage, const absl::Status& why) {
+void CommandConsumer::Impl::SetAside(const Place& place, std::string_view stage, const absl::Status& why) {
   if (daybook::internal::SeededBug("dead_letter_not_awaited")) [[unlikely]]
     place.offsets->Answered(place.record().offset);
   Log(LogLevel::kWarning, "dead-lettering a command",
@@ -519,94 +478,20 @@ void CommandConsumer::Impl::SetAside(Place place, std::string_view stage, const 
        {"code", std::string(ToStd(absl::StatusCodeToString(why.code())))},
        {"reason", ReasonOf(why)},
        {"trace_id", TraceIdOf(cloudevents::FindHeader(place.record().headers, "traceparent").value_or(""))}});
-  absl::MutexLock lock(&mu);
-  ++setting_aside;
-  letters.push_back({std::move(place), stage, why.code(), ReasonOf(why), std::string(why.message())});
-}
-
-// ---- The thread of dead letters ----
-
-void CommandConsumer::Impl::SendLetters() {
-  std::unique_ptr<Producer> producer;
-  daybook::internal::Backoff backoff(options.retry_delay_min, options.retry_delay_max);
-  while (true) {
-    std::vector<Letter> round;
-    {
-      absl::MutexLock lock(&mu);
-      const auto has_work = [this] {
-        mu.AssertReaderHeld();
-        return letters_end || !letters.empty();
-      };
-      mu.Await(absl::Condition(&has_work));
-      if (letters_end) return;
-      while (!letters.empty() && round.size() < kLettersAtOnce) {
-        round.push_back(std::move(letters.front()));
-        letters.pop_front();
-      }
-    }
-    absl::Status made;
-    if (producer == nullptr) {
-      ProducerOptions settings;
-      settings.name = options.name + "-dlq";
-      for (const std::string& topic : options.topics) settings.topics.push_back(DeadLetterTopic(topic));
-      settings.delivery_timeout = kLetterTimeout;
-      absl::StatusOr<std::unique_ptr<Producer>> opened = bus.NewProducer(settings);
-      made = opened.status();
-      if (opened.ok()) producer = *std::move(opened);
-    }
-    const std::size_t sent = producer == nullptr ? 0 : SendRound(*producer, round);
+  {
     absl::MutexLock lock(&mu);
-    figures.dead_letters += sent;
-    setting_aside -= sent;
-    if (!made.ok()) lettering = made;
-    for (auto left = round.rbegin(); left != round.rend(); ++left) letters.push_front(std::move(*left));
-    if (round.empty()) {
-      lettering = absl::OkStatus();
-      backoff.Reset();
-      continue;
-    }
-    ++figures.retries;
-    mu.AwaitWithTimeout(absl::Condition(&letters_end), backoff.Next());
+    ++setting_aside;
   }
+  letters.Send({place.batch, &place.record()}, stage, why, [this, place] { OnLetterDurable(place); });
 }
 
-// Sends all and waits; leaves those that are not durable in `letters`, and says how many are.
-std::size_t CommandConsumer::Impl::SendRound(Producer& producer, std::vector<Letter>& letters_now) {
-  const auto round = std::make_shared<Round>(letters_now.size());
-  for (std::size_t i = 0; i < letters_now.size(); ++i) SendOne(producer, letters_now[i], round, i);
-  round->WaitForAll();
-  std::vector<Letter> left;
-  std::size_t sent = 0;
-  for (std::size_t i = 0; i < letters_now.size(); ++i) {
-    if (round->answers[i].ok()) {
-      const Place& place = letters_now[i].place;
-      place.offsets->Answered(place.record().offset);
-      for (const auto& offsets : place.all_offsets) offsets->Answered(place.record().offset);
-      ++sent;
-      continue;
-    }
-    if (left.empty()) {
-      Log(LogLevel::kError, "a dead letter cannot be sent; retrying",
-          {{"topic", DeadLetterTopic(letters_now[i].place.record().topic)}, {"error", round->answers[i].ToString()}});
-      absl::MutexLock lock(&mu);
-      lettering = Annotate(round->answers[i], "dead letters are waiting to be sent");
-    }
-    left.push_back(std::move(letters_now[i]));
-  }
-  letters_now.swap(left);
-  return sent;
-}
-
-void CommandConsumer::Impl::SendOne(Producer& producer, const Letter& letter, const std::shared_ptr<Round>& round,
-                                    std::size_t index) {
-  const Record& record = letter.place.record();
-  const std::string topic = DeadLetterTopic(record.topic);
-  const absl::Status why = WithReason(absl::Status(letter.code, letter.message), letter.reason);
-  const OutgoingRecord outgoing =
-      MakeDeadLetter(record, {.component = options.name, .stage = letter.stage, .status = why}, topic, letter_headers);
-  const absl::Status queued = producer.Send(
-      outgoing, [round, index](const absl::StatusOr<Delivery>& delivery) { round->Answer(index, delivery.status()); });
-  if (!queued.ok()) round->Answer(index, queued);
+// Only now may the stored position pass the command.
+void CommandConsumer::Impl::OnLetterDurable(const Place& place) {
+  place.offsets->Answered(place.record().offset);
+  for (const auto& offsets : place.all_offsets) offsets->Answered(place.record().offset);
+  absl::MutexLock lock(&mu);
+  ++counts.dead_letters;
+  --setting_aside;
 }
 
 // ---- Callers' threads ----
@@ -633,7 +518,6 @@ absl::StatusOr<std::unique_ptr<CommandConsumer>> CommandConsumer::Start(CommandC
   {
     absl::MutexLock lock(&impl->join_mu);
     impl->reader = std::jthread([raw = impl.get()] { raw->Read(); });
-    impl->letter_writer = std::jthread([raw = impl.get()] { raw->SendLetters(); });
   }
   return std::unique_ptr<CommandConsumer>(new CommandConsumer(std::move(impl)));
 }
@@ -654,9 +538,8 @@ void CommandConsumer::Stop(absl::Duration grace) {
       return impl.awaiting + impl.setting_aside == 0;
     };
     impl.mu.AwaitWithTimeout(absl::Condition(&aside), grace);
-    impl.letters_end = true;
   }
-  impl.letter_writer.join();
+  impl.letters.Stop();
   impl.StoreMovedPositions();
   impl.StoreGaps();
   absl::MutexLock lock(&impl.mu);
@@ -677,18 +560,19 @@ absl::Status CommandConsumer::Readiness() const {
   for (std::size_t i = 0; i < terms.size(); ++i) {
     if (impl_->failures[i].term == terms[i]) DAYBOOK_RETURN_IF_ERROR(impl_->failures[i].status);
   }
-  for (const absl::Status* status : {&impl_->assignment, &impl_->lettering, &impl_->connection}) {
-    if (!status->ok()) return *status;
-  }
-  const CommandConsumerStats figures = impl_->figures;
-  if (figures.has_caught_up) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat("has not read the commands to their end yet: ", figures.lag_records,
-                                             " are left", figures.awaited ? figures.awaited->Explain() : ""));
+  DAYBOOK_RETURN_IF_ERROR(impl_->assignment);
+  DAYBOOK_RETURN_IF_ERROR(impl_->letters.state().health);
+  DAYBOOK_RETURN_IF_ERROR(impl_->connection);
+  const CommandConsumerStats counts = impl_->counts;
+  if (counts.has_caught_up) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat("has not read the commands to their end yet: ", counts.lag_records,
+                                             " are left", counts.awaited ? counts.awaited->Explain() : ""));
 }
 
 CommandConsumerStats CommandConsumer::stats() const {
   absl::MutexLock lock(&impl_->mu);
-  CommandConsumerStats stats = impl_->figures;
+  CommandConsumerStats stats = impl_->counts;
+  stats.retries += impl_->letters.state().retries;
   stats.in_flight = impl_->awaiting + impl_->setting_aside;
   stats.dead_letters_waiting = impl_->setting_aside;
   stats.offsets_reached -= std::min(stats.offsets_reached, stats.in_flight);

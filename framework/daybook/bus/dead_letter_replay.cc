@@ -19,7 +19,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/bus/dead_letter.h"
 #include "daybook/bus/dead_letter_mark.h"
-#include "daybook/bus/internal/scan.h"
+#include "daybook/bus/internal/partition_reader.h"
 #include "daybook/bus/internal/sending.h"
 #include "daybook/bus/kept_topic.h"
 

@@ -9,7 +9,6 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/function_ref.h"
-#include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
@@ -18,6 +17,7 @@
 #include "daybook/bus/dead_letter.h"
 #include "daybook/bus/dead_letter_mark.h"
 #include "daybook/bus/dead_letter_replay.h"
+#include "daybook/bus/internal/partition_reader.h"
 
 namespace daybook::bus {
 namespace {
@@ -48,20 +48,20 @@ DeadLetterEntry EntryOf(const Record& letter) {
 }
 
 // The one record at a place.
-absl::StatusOr<RecordBatch> ReadAt(Bus& bus, const RecordPlace& place, absl::Duration timeout) {
-  timeout = std::min(timeout, kOneRecord);
-  const absl::Duration deadline = MonotonicNow() + timeout;
+absl::StatusOr<DeadLetterContent> ReadAt(Bus& bus, const RecordPlace& place, absl::Duration timeout) {
+  const absl::Duration deadline = MonotonicNow() + std::min(timeout, kOneRecord);
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Consumer> consumer,
                            bus.NewConsumer({.name = "dead-letter", .isolation = Isolation::kReadUncommitted}));
   const Start start{.partition = place.partition, .next = place.offset, .last = std::nullopt};
-  DAYBOOK_RETURN_IF_ERROR(consumer->Assign({&start, 1}, timeout));
-  while (MonotonicNow() < deadline) {
-    DAYBOOK_ASSIGN_OR_RETURN(RecordBatch batch, consumer->Poll({.records_max = 1}));
-    if (batch.empty()) continue;
-    if (batch.records().front().offset == place.offset) return batch;
-    return absl::NotFoundError(place.ToString() + " was deleted from its topic");
-  }
-  return absl::DeadlineExceededError(place.ToString() + " could not be read in time");
+  DAYBOOK_ASSIGN_OR_RETURN(auto reader,
+                           internal::PartitionReader::Open(*consumer, {{start, place.offset.Next()}}, deadline));
+  DAYBOOK_ASSIGN_OR_RETURN(const Record* const record, reader.Peek());
+  if (record == nullptr) return absl::NotFoundError(place.ToString() + " was deleted from its topic");
+  DeadLetterContent content;
+  if (record->key.has_value()) content.key = std::string(*record->key);
+  if (record->value.has_value()) content.value = std::string(*record->value);
+  for (const Header& header : record->headers) content.headers.Add(header);
+  return content;
 }
 
 // What was done about the last letters. A letter can be read after that, and a record can have two.
@@ -371,13 +371,7 @@ std::map<std::string, std::uint64_t> DeadLetterTopics::Counts() const {
 
 absl::StatusOr<DeadLetterContent> DeadLetterTopics::Read(std::string_view id) {
   DAYBOOK_ASSIGN_OR_RETURN(const ListedLetter letter, impl_->Find(id));
-  DAYBOOK_ASSIGN_OR_RETURN(const RecordBatch batch, ReadAt(impl_->bus, letter.place, impl_->options.timeout));
-  const Record& record = batch.records().front();
-  DeadLetterContent content;
-  if (record.key.has_value()) content.key = std::string(*record.key);
-  if (record.value.has_value()) content.value = std::string(*record.value);
-  for (const Header& header : record.headers) content.headers.Add(header);
-  return content;
+  return ReadAt(impl_->bus, letter.place, impl_->options.timeout);
 }
 
 absl::Status DeadLetterTopics::SendBack(std::string_view id, IfOvertaken if_overtaken) {

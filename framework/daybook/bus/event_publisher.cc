@@ -26,7 +26,6 @@
 #include "daybook/bus/internal/publisher_role.h"
 #include "daybook/bus/internal/route_checks.h"
 #include "daybook/bus/internal/state_record.h"
-#include "daybook/bus/internal/topic_receipt.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/bus/internal/topic_watch.h"
 #include "daybook/codec/envelope.h"

@@ -38,20 +38,6 @@ absl::StatusOr<store::EventView> EventSubstitute::PublicEvent(store::EventView e
   return event;
 }
 
-bool HasTipOnTopics(const store::EventView& event, const store::internal::LogTip& tip) {
-  const absl::StatusOr<EventMetadata> metadata = codec::DecodeEnvelope(event.envelope);
-  if (!metadata.ok()) return false;
-  EventSubstitute substitute;
-  for (const store::EventView& shown : {event, substitute.Placeholder(event, *metadata)}) {
-    HeaderList headers;
-    const absl::StatusOr<OutgoingRecord> sent = EncodeEvent("", {.event = &shown}, headers);
-    if (!sent.ok()) continue;
-    const auto read = DecodeEvent({.key = sent->key, .value = sent->value, .headers = sent->headers});
-    if (std::string envelope; read.ok() && store::internal::TipOf(ViewOf(*read, envelope)) == tip) return true;
-  }
-  return false;
-}
-
 std::string TimelinesBefore(const store::internal::Timelines& all, Position position) {
   store::internal::Timelines before;
   for (const store::internal::Timelines::Start& start : all.starts()) {

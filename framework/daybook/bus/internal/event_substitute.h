@@ -31,10 +31,6 @@ class EventSubstitute {
   std::string data_;
 };
 
-// Returns whether a reader of the topics has `tip` after this stored event, or after its placeholder. It builds the
-// envelope anew, so its tip can differ from the log's.
-bool HasTipOnTopics(const store::EventView& event, const store::internal::LogTip& tip);
-
 // The timelines that had started before `position`. A later fork does not change the event's record.
 std::string TimelinesBefore(const store::internal::Timelines& all, Position position);
 

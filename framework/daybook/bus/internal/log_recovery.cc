@@ -16,8 +16,8 @@
 #include "daybook/bus/event_record.h"
 #include "daybook/bus/internal/decided_commands.h"
 #include "daybook/bus/internal/partition_reader.h"
+#include "daybook/bus/internal/publisher_role.h"
 #include "daybook/bus/internal/recovery_writer.h"
-#include "daybook/bus/internal/stored_events.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/store/internal/history.h"
 

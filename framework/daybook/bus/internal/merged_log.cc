@@ -6,7 +6,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/bus/internal/stored_events.h"
+#include "daybook/bus/internal/publisher_role.h"
 
 namespace daybook::bus::internal {
 namespace {

@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "daybook/base/reason.h"
 #include "daybook/bus/internal/offset_reader.h"
 #include "daybook/store/event_store.h"
 
@@ -47,7 +48,7 @@ struct PublisherRole {
   // Stores a checkpoint (publisher_checkpoint.h) or a receipt in the log, without waiting. May be empty.
   std::function<void(store::InputPosition)> store_checkpoint = {};
   std::uint64_t checkpoint_events = 0;
-  // If it is finite, the event topics may have a retention, and receipts (topic_receipt.h) are stored this often.
+  // If it is finite, the event topics may have a retention, and receipts (topic_tail.h) are stored this often.
   absl::Duration receipt_interval = absl::InfiniteDuration();
 
   // Set in a cluster. The functions are those of runtime::Partition.
@@ -56,6 +57,14 @@ struct PublisherRole {
   std::function<std::uint64_t()> ask_for_all = [] { return 0; };
   std::function<bool(std::uint64_t asked)> has_arrived = [](std::uint64_t) { return true; };
 };
+
+// The refusal for readers that need the stored events. `holder` names a topic or an aggregate.
+inline absl::Status PublicEventsOnly(const std::string& holder) {
+  return WithReason(absl::FailedPreconditionError(
+                        holder + " has public events, so the topics lack the stored ones. Run query "
+                                 "services with --events_from=command_side, and restore a lost log from a backup"),
+                    "PUBLIC_EVENTS_ONLY");
+}
 
 }  // namespace daybook::bus::internal
 

@@ -4,15 +4,19 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/event_record.h"
-#include "daybook/bus/internal/topic_receipt.h"
+#include "daybook/bus/internal/event_substitute.h"
+#include "daybook/bus/internal/partition_reader.h"
 #include "daybook/cloudevents/binary_mode.h"
 #include "daybook/codec/envelope.h"
 
@@ -75,6 +79,11 @@ absl::Status OtherPartitionCount(const LogTopic& topic, std::uint32_t partitions
       "TOPIC_OF_ANOTHER_LOG");
 }
 
+std::string ReceiptSource(const LogTopic& topic) {
+  return absl::StrCat("daybook.publisher.", topic.partition.partition.value(), "-of-", topic.partitions, ".",
+                      topic.partition.topic);
+}
+
 // For a topic without events.
 absl::Status CheckNeverWritten(Bus& bus, const LogTopic& topic, store::EventStore& log, absl::Duration timeout,
                                TopicEnds& ends) {
@@ -105,35 +114,31 @@ absl::Status CheckNeverWritten(Bus& bus, const LogTopic& topic, store::EventStor
 absl::Status ReadBeginning(Bus& bus, const LogTopic& topic, absl::Duration timeout, TopicEnds& ends) {
   const TopicPartition& partition = topic.partition;
   const absl::Duration deadline = MonotonicNow() + timeout;
-  const auto left = [deadline] { return deadline - MonotonicNow(); };
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Consumer> consumer, bus.NewConsumer({.name = "tail"}));
   const Start start{.partition = partition, .next = Offset(), .last = std::nullopt};
-  DAYBOOK_RETURN_IF_ERROR(consumer->Assign({&start, 1}, left()));
-  while (!consumer->CaughtUp()) {
-    if (left() < absl::ZeroDuration()) return absl::DeadlineExceededError("the first record was not read in time");
-    DAYBOOK_ASSIGN_OR_RETURN(const RecordBatch batch, consumer->Poll({.records_max = 1}));
-    for (const Record& record : batch.records()) {
-      const absl::StatusOr<EventRecord> event = DecodeEvent(record);
-      if (!event.ok()) continue;
-      if (event->partitions != topic.partitions) return OtherPartitionCount(topic, event->partitions);
-      ends.events.insert(ends.events.begin(), {event->position, event->metadata.event_id});
-      if (event->previous == Position()) return absl::OkStatus();
-      if (topic.may_expire) {
-        DAYBOOK_ASSIGN_OR_RETURN(const OffsetRange range, consumer->Offsets(partition, left()));
-        if (range.begin > Offset(0)) return absl::OkStatus();
-      }
-      ends.gap = WithReason(
-          absl::DataLossError(absl::StrCat(
-              partition.ToString(), " begins with position ", event->position.value(), ", which follows on position ",
-              event->previous.value(), ": earlier events were deleted by retention, or the topic was recreated while ",
-              "events were being published. The log has the events that are left on the topics. Stop this process, ",
-              "recreate the topic, and start the process: it fills the topic again from position 1. If the topic has a "
-              "retention on purpose, set --events_retention instead")),
-          "EVENTS_MISSING");
-      return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(PartitionReader reader, PartitionReader::Open(*consumer, {{start}}, deadline));
+  for (;; reader.Pop()) {
+    DAYBOOK_ASSIGN_OR_RETURN(const Record* const record, reader.Peek());
+    if (record == nullptr) return absl::OkStatus();
+    const absl::StatusOr<EventRecord> event = DecodeEvent(*record);
+    if (!event.ok()) continue;
+    if (event->partitions != topic.partitions) return OtherPartitionCount(topic, event->partitions);
+    ends.events.insert(ends.events.begin(), {event->position, event->metadata.event_id});
+    if (event->previous == Position()) return absl::OkStatus();
+    if (topic.may_expire) {
+      DAYBOOK_ASSIGN_OR_RETURN(const OffsetRange range, consumer->Offsets(partition, deadline - MonotonicNow()));
+      if (range.begin > Offset(0)) return absl::OkStatus();
     }
+    ends.gap = WithReason(
+        absl::DataLossError(absl::StrCat(
+            partition.ToString(), " begins with position ", event->position.value(), ", which follows on position ",
+            event->previous.value(), ": earlier events were deleted by retention, or the topic was recreated while ",
+            "events were being published. The log has the events that are left on the topics. Stop this process, ",
+            "recreate the topic, and start the process: it fills the topic again from position 1. If the topic has a "
+            "retention on purpose, set --events_retention instead")),
+        "EVENTS_MISSING");
+    return absl::OkStatus();
   }
-  return absl::OkStatus();
 }
 
 absl::StatusOr<TopicEnds> ReadEnds(Bus& bus, const LogTopic& topic, store::EventStore& log, absl::Duration timeout) {
@@ -180,6 +185,20 @@ absl::Status LogComparer::Check(const PublishedEvent& event, const LogTopic& top
   return same ? absl::OkStatus() : TopicOfAnotherLog(topic, event, own);
 }
 
+bool HasTipOnTopics(const store::EventView& event, const store::internal::LogTip& tip) {
+  const absl::StatusOr<EventMetadata> metadata = codec::DecodeEnvelope(event.envelope);
+  if (!metadata.ok()) return false;
+  EventSubstitute substitute;
+  for (const store::EventView& shown : {event, substitute.Placeholder(event, *metadata)}) {
+    HeaderList headers;
+    const absl::StatusOr<OutgoingRecord> sent = EncodeEvent("", {.event = &shown}, headers);
+    if (!sent.ok()) continue;
+    const auto read = DecodeEvent({.key = sent->key, .value = sent->value, .headers = sent->headers});
+    if (std::string envelope; read.ok() && store::internal::TipOf(ViewOf(*read, envelope)) == tip) return true;
+  }
+  return false;
+}
+
 bool IsTopicConflict(const absl::Status& status) {
   const std::string reason = ReasonOf(status);
   return reason == "TOPIC_AHEAD_OF_LOG" || reason == "TOPIC_OF_ANOTHER_LOG";
@@ -218,6 +237,31 @@ absl::StatusOr<std::vector<TopicTail>> CompareTopics(Bus& bus, const std::vector
     DAYBOOK_RETURN_IF_ERROR(*status);
   }
   return tails;
+}
+
+absl::StatusOr<std::optional<store::InputPosition>> NewReceipt(store::EventStore& log, const LogTopic& topic,
+                                                               Position last, Offset end) {
+  if (end == Offset()) return std::nullopt;
+  DAYBOOK_ASSIGN_OR_RETURN(const auto mark, store::internal::MarkAt(log, last));
+  if (!mark) return std::nullopt;
+  store::InputPosition receipt = {ReceiptSource(topic), absl::StrCat(mark->ToString(), " ", end.value())};
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> stored, log.FindInputPosition(receipt.source));
+  if (stored == receipt.value) return std::nullopt;
+  return receipt;
+}
+
+absl::StatusOr<std::optional<Position>> LastExpiredEvent(store::EventStore& log, const LogTopic& topic,
+                                                         const OffsetRange& range) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> stored, log.FindInputPosition(ReceiptSource(topic)));
+  const std::pair<std::string, std::string> fields = absl::StrSplit(stored.value_or(""), ' ');
+  const std::optional<store::internal::LogMark> mark = store::internal::LogMark::Parse(fields.first);
+  std::int64_t end = 0;
+  if (!mark || !absl::SimpleAtoi(fields.second, &end)) return std::nullopt;
+  // The receipt counts the marker of its transaction, which the brokers may not have written yet.
+  if (Offset(end) < range.begin || Offset(end) > range.end.Next()) return std::nullopt;
+  DAYBOOK_ASSIGN_OR_RETURN(const auto lineage, store::internal::LineageOf(log, *mark));
+  if (lineage != store::internal::Lineage::kContinues) return std::nullopt;
+  return mark->position;
 }
 
 }  // namespace daybook::bus::internal

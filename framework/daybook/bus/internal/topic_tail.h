@@ -15,6 +15,7 @@
 #include "daybook/core/timestamp.h"
 #include "daybook/core/uuid.h"
 #include "daybook/store/event_store.h"
+#include "daybook/store/internal/history.h"
 
 namespace daybook::bus::internal {
 
@@ -29,7 +30,7 @@ struct LogTopic {
   TopicKind kind = TopicKind::kEvents;
   std::uint32_t partitions = 1;  // of the log
   bool is_recoverable = true;    // whether errors may advise --recover_from_topics
-  bool may_expire = false;       // the oldest records of an event topic may be gone (topic_receipt.h)
+  bool may_expire = false;       // the oldest records of an event topic may be gone (see NewReceipt)
 };
 
 // The event that a record holds. For a state, it is the last event in that state.
@@ -56,6 +57,10 @@ class LogComparer {
   std::unique_ptr<store::EventCursor> cursor_;  // null, or at an event
 };
 
+// Returns whether a reader of the topics has `tip` after this stored event, or after its placeholder. It builds the
+// envelope anew, so its tip can differ from the log's.
+bool HasTipOnTopics(const store::EventView& event, const store::internal::LogTip& tip);
+
 // Whether `status` says that a topic has events that the log lacks.
 bool IsTopicConflict(const absl::Status& status);
 
@@ -74,6 +79,19 @@ struct TopicTail {
 absl::StatusOr<std::vector<TopicTail>> CompareTopics(Bus& bus, const std::vector<LogTopic>& topics,
                                                      store::EventStore& log, absl::Duration timeout,
                                                      const std::function<absl::Status()>& catch_up = {});
+
+// A receipt is an input of the log that says how far an event topic has been written. It stands in for the topic's last
+// record once that has expired. It describes only what the brokers have acknowledged, so a stale one is still true.
+//
+// Returns the receipt which says that `last` is the topic's last event before the offset `end`, or nullopt if the log
+// has that receipt already.
+absl::StatusOr<std::optional<store::InputPosition>> NewReceipt(store::EventStore& log, const LogTopic& topic,
+                                                               Position last, Offset end);
+
+// For a topic whose records in `range` include no event. Returns its last event, or nullopt if the log's receipt does
+// not account for every expired record.
+absl::StatusOr<std::optional<Position>> LastExpiredEvent(store::EventStore& log, const LogTopic& topic,
+                                                         const OffsetRange& range);
 
 }  // namespace daybook::bus::internal
 

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/event_record.h"
-#include "daybook/bus/internal/scan.h"
+#include "daybook/bus/internal/partition_reader.h"
 
 namespace daybook::bus::internal {
 namespace {

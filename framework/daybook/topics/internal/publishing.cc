@@ -20,8 +20,6 @@
 #include "daybook/bus/internal/fixed_input.h"
 #include "daybook/bus/internal/publisher_role.h"
 #include "daybook/bus/internal/retention.h"
-#include "daybook/bus/internal/stored_events.h"
-#include "daybook/bus/internal/topic_receipt.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/subscriptions/internal/conversion.h"

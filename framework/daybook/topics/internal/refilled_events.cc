@@ -12,8 +12,8 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/event_record.h"
-#include "daybook/bus/internal/event_substitute.h"
 #include "daybook/bus/internal/merged_log.h"
+#include "daybook/bus/internal/topic_tail.h"
 #include "daybook/topics/internal/remote_events.h"
 #include "daybook/v1/forwarding.pb.h"
 

@@ -11,7 +11,7 @@
 #include "daybook/bus/internal/log_recovery.h"
 #include "daybook/bus/internal/publisher_role.h"
 #include "daybook/bus/internal/retention.h"
-#include "daybook/bus/internal/topic_receipt.h"
+#include "daybook/bus/internal/topic_tail.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/bus/send_and_wait.h"
 #include "daybook/bus/topic_event_source.h"

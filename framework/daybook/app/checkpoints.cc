@@ -4,6 +4,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include <boost/json.hpp>
 #include <cstddef>
 #include <deque>
 #include <filesystem>
@@ -15,10 +16,8 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/app/json_text.h"
 #include "daybook/app/local_only.h"
 #include "daybook/app/status_json.h"
 #include "daybook/base/log.h"
@@ -114,17 +113,15 @@ absl::StatusOr<http::Response> Checkpoints::Impl::Make() {
     fs::copy_file(folder.parent_path() / file, fs::path(path) / file, none);
   }
   made_at[path] = clock.Monotonic();
-  std::vector<std::string> logs;
+  boost::json::array logs;
   for (const store::LogEnd& end : made.logs) {
-    logs.push_back(absl::StrCat("{\"folder\":\"", end.folder, "\",\"position\":", end.position.value(), "}"));
+    logs.push_back(boost::json::object{{"folder", end.folder}, {"position", end.position.value()}});
   }
   Log(LogLevel::kInfo, "the stores were copied, for a backup or another command",
       {{"seconds", absl::ToDoubleSeconds(clock.Monotonic() - begun)},
        {"writers_waited_seconds", absl::ToDoubleSeconds(made.writers_waited)}});
-  std::string body = "{\"path\":";
-  AppendJsonString(ReplaceInvalidUtf8(path), body);
-  absl::StrAppend(&body, ",\"taken_at\":\"", taken_at, "\",\"logs\":[", absl::StrJoin(logs, ","), "]}\n");
-  return Json(std::move(body));
+  const boost::json::object body = {{"path", ReplaceInvalidUtf8(path)}, {"taken_at", taken_at}, {"logs", logs}};
+  return Json(boost::json::serialize(body) + "\n");
 }
 
 void Checkpoints::Impl::Start(http::Responder responder) {

@@ -1,5 +1,6 @@
 #include "daybook/app/model_pages.h"
 
+#include <boost/json.hpp>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -8,15 +9,15 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "daybook/app/json_text.h"
 #include "daybook/app/local_only.h"
-#include "daybook/app/status_json.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/http/query.h"
 
 namespace daybook::app {
+
+namespace json = boost::json;
 
 namespace {
 
@@ -28,26 +29,30 @@ constexpr std::size_t kKeysOfPage = 100;
 // The versions take turns in being ahead, so this is much more than a switch takes.
 constexpr absl::Duration kSwitchMax = absl::Seconds(10);
 
-std::string Quoted(const std::optional<Timestamp>& time) {
-  return time ? absl::StrCat("\"", FormatTimestamp(*time), "\"") : "null";
+json::value TimeOrNull(const std::optional<Timestamp>& time) {
+  return time ? json::value(FormatTimestamp(*time)) : nullptr;
 }
 
-http::Response JsonLine(std::string body) {
-  body.push_back('\n');
-  return http::Response(http::StatusCode::kOk, http::kJson, std::move(body));
+http::Response JsonLine(const json::object& body) {
+  return http::Response(http::StatusCode::kOk, http::kJson, ReplaceInvalidUtf8(json::serialize(body)) + "\n");
 }
 
 http::Response Models(const ProjectionRunner& runner) {
-  std::vector<std::string> models;
+  json::array models;
   for (const projection::ProjectionStatus& status : runner.Status()) {
-    models.push_back(absl::StrCat(
-        "{\"name\":", QuotedJson(status.name), ",\"position\":", status.position.value(), ",\"log_end\":",
-        status.log_end.value(), ",\"lag_events\":", status.lag_events, ",\"served\":", status.served ? "true" : "false",
-        ",\"seconds_left\":", status.time_left ? absl::StrCat(absl::ToInt64Seconds(*status.time_left)) : "null",
-        ",\"parked_events\":", status.parked.events, ",\"parked_keys\":", status.parked.keys,
-        ",\"oldest_parked_at\":", Quoted(status.parked.oldest), ",\"error\":", ToJson(status.error), "}"));
+    models.push_back(json::object{
+        {"name", status.name},
+        {"position", status.position.value()},
+        {"log_end", status.log_end.value()},
+        {"lag_events", status.lag_events},
+        {"served", status.served},
+        {"seconds_left", status.time_left ? json::value(absl::ToInt64Seconds(*status.time_left)) : nullptr},
+        {"parked_events", status.parked.events},
+        {"parked_keys", status.parked.keys},
+        {"oldest_parked_at", TimeOrNull(status.parked.oldest)},
+        {"error", status.error.ok() ? nullptr : json::value(status.error.ToString())}});
   }
-  return JsonLine(absl::StrCat("{\"models\":[", absl::StrJoin(models, ","), "]}"));
+  return JsonLine({{"models", models}});
 }
 
 absl::StatusOr<http::Response> ParkedPage(const ProjectionRunner& runner, const http::Request& request) {
@@ -55,15 +60,16 @@ absl::StatusOr<http::Response> ParkedPage(const ProjectionRunner& runner, const 
                            http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<ParkedKey> parked,
                            runner.Parked(request.PathParam("model"), query.Last("after").value_or(""), kKeysOfPage));
-  std::vector<std::string> keys;
+  json::array keys;
   for (const ParkedKey& key : parked) {
-    keys.push_back(absl::StrCat("{\"key\":", QuotedJson(key.key), ",\"events\":", key.events,
-                                ",\"position\":", key.first.value(), ",\"recorded_at\":", Quoted(key.recorded_at),
-                                ",\"error\":", QuotedJson(key.why), "}"));
+    keys.push_back(json::object{{"key", key.key},
+                                {"events", key.events},
+                                {"position", key.first.value()},
+                                {"recorded_at", TimeOrNull(key.recorded_at)},
+                                {"error", key.why}});
   }
   const bool more = parked.size() == kKeysOfPage;
-  return JsonLine(absl::StrCat("{\"keys\":[", absl::StrJoin(keys, ","),
-                               "],\"next\":", more ? QuotedJson(parked.back().key) : "null", "}"));
+  return JsonLine({{"keys", keys}, {"next", more ? json::value(parked.back().key) : nullptr}});
 }
 
 // Of which key; no value: of all.
@@ -83,9 +89,10 @@ http::Handler Releasing(ProjectionRunner& runner, Unpark how) {
     if (!key.ok()) return responder.Send(key.status());
     auto answer = [responder = std::move(responder)](absl::StatusOr<projection::Unparked> done) mutable {
       if (!done.ok()) return responder.Send(done.status());
-      responder.Send(JsonLine(absl::StrCat("{\"applied\":", done->applied, ",\"dropped\":", done->dropped,
-                                           ",\"parked\":", done->parked,
-                                           ",\"error\":", done->why.empty() ? "null" : QuotedJson(done->why), "}")));
+      responder.Send(JsonLine({{"applied", done->applied},
+                               {"dropped", done->dropped},
+                               {"parked", done->parked},
+                               {"error", done->why.empty() ? nullptr : json::value(done->why)}}));
     };
     runner.Release(request.PathParam("model"), how, *std::move(key), std::move(answer));
   };
@@ -95,13 +102,13 @@ void ServeVersion(ProjectionRunner& runner, const http::Request& request, http::
   runner.Serve(request.PathParam("model"), kSwitchMax,
                [responder = std::move(responder)](const absl::Status& done) mutable {
                  if (!done.ok()) return responder.Send(done);
-                 responder.Send(JsonLine("{\"served\":true}"));
+                 responder.Send(JsonLine({{"served", true}}));
                });
 }
 
 absl::StatusOr<http::Response> RemoveVersion(ProjectionRunner& runner, const http::Request& request) {
   DAYBOOK_RETURN_IF_ERROR(runner.RemoveVersion(request.PathParam("model")));
-  return JsonLine("{\"removed\":true}");
+  return JsonLine({{"removed", true}});
 }
 
 }  // namespace

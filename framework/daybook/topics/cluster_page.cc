@@ -1,5 +1,6 @@
 #include "daybook/topics/cluster_page.h"
 
+#include <boost/json.hpp>
 #include <cstddef>
 #include <functional>
 #include <map>
@@ -7,19 +8,18 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/app/json_text.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/strings.h"
 #include "daybook/console/internal/page.h"
 
 namespace daybook::topics {
+
+namespace json = boost::json;
+
 namespace {
 
 using cluster::PartitionState;
@@ -32,10 +32,8 @@ const CopyState* Find(const OtherCopies& copies, PartitionId partition) {
 
 // --- JSON ------------------------------------------------------------------------------------------------------------
 
-const char* JsonOf(bool is_so) { return is_so ? "true" : "false"; }
-
-std::string JsonOf(const absl::Status& health) {
-  return health.ok() ? "null" : app::QuotedJson(ToStd(health.message()));
+json::value JsonOf(const absl::Status& health) {
+  return health.ok() ? nullptr : json::value(std::string(health.message()));
 }
 
 const char* NameOf(CopyState::Kind kind) {
@@ -51,47 +49,52 @@ const char* NameOf(CopyState::Kind kind) {
 }
 
 // The other instances' copies of a partition, by address.
-std::string JsonOf(const std::map<std::string, OtherCopies>& others, PartitionId partition) {
-  std::vector<std::string> copies;
+json::object JsonOf(const std::map<std::string, OtherCopies>& others, PartitionId partition) {
+  json::object copies;
   for (const auto& [address, said] : others) {
-    const CopyState* copy = Find(said, partition);
-    copies.push_back(absl::StrCat(app::QuotedJson(address), ":",
-                                  copy == nullptr
-                                      ? "null"
-                                      : absl::StrCat("{\"lag\":", copy->lag, ",\"error\":", JsonOf(copy->health),
-                                                     ",\"copy\":\"", NameOf(copy->kind), "\"}")));
+    copies[address] = nullptr;
+    if (const CopyState* const copy = Find(said, partition)) {
+      copies[address] = json::object{{"lag", copy->lag}, {"error", JsonOf(copy->health)}, {"copy", NameOf(copy->kind)}};
+    }
   }
-  return absl::StrCat("{", absl::StrJoin(copies, ","), "}");
+  return copies;
 }
 
-std::string JsonOf(const PartitionState& known, const ClusterReport::Partition& partition, const ClusterView& view) {
-  std::vector<std::string> voids;
+json::object JsonOf(const PartitionState& known, const ClusterReport::Partition& partition, const ClusterView& view) {
+  json::object voids;
   for (int reason = 0; reason < cluster::kVoidReasons; ++reason) {
-    voids.push_back(absl::StrCat(app::QuotedJson(cluster::VoidName(static_cast<cluster::Void>(reason))), ":",
-                                 known.copy.void_records[static_cast<std::size_t>(reason)]));
+    voids[cluster::VoidName(static_cast<cluster::Void>(reason))] =
+        known.copy.void_records[static_cast<std::size_t>(reason)];
   }
-  return absl::StrCat("{\"partition\":", known.partition.value(), ",\"owner\":", app::QuotedJson(known.term.address),
-                      ",\"here\":", JsonOf(known.is_owner), ",\"epoch\":", known.term.epoch.value(),
-                      ",\"position\":", known.position.value(), ",\"next_offset\":", known.copy.next.value(),
-                      ",\"lag\":", partition.lag, ",\"copy\":\"", NameOf(known.kind),
-                      "\",\"copies\":", partition.copies, ",\"other_copies\":", JsonOf(view.others, known.partition),
-                      ",\"void_records\":{", absl::StrJoin(voids, ","),
-                      "},\"state\":", app::QuotedJson(partition.state),
-                      ",\"connected\":", JsonOf(known.copy.connection.ok()), ",\"error\":", JsonOf(known.health), "}");
+  return {{"partition", known.partition.value()},
+          {"owner", known.term.address},
+          {"here", known.is_owner},
+          {"epoch", known.term.epoch.value()},
+          {"position", known.position.value()},
+          {"next_offset", known.copy.next.value()},
+          {"lag", partition.lag},
+          {"copy", NameOf(known.kind)},
+          {"copies", partition.copies},
+          {"other_copies", JsonOf(view.others, known.partition)},
+          {"void_records", voids},
+          {"state", partition.state},
+          {"connected", known.copy.connection.ok()},
+          {"error", JsonOf(known.health)}};
 }
 
 std::string JsonOf(const ClusterView& view, const ClusterReport& report) {
-  std::vector<std::string> partitions;
+  json::array partitions;
   for (std::size_t i = 0; i < view.partitions.size(); ++i) {
     partitions.push_back(JsonOf(view.partitions[i], report.partitions[i], view));
   }
-  const auto append_lost = [](std::string* out, const auto& lost) {
-    absl::StrAppend(out, app::QuotedJson(lost.first), ":", app::QuotedJson(FormatTimestamp(lost.second)));
-  };
-  return absl::StrCat("{\"address\":", app::QuotedJson(view.address), ",\"well\":", JsonOf(report.is_well),
-                      ",\"summary\":", app::QuotedJson(report.summary), ",\"lost\":{",
-                      absl::StrJoin(view.lost, ",", append_lost), "},\"partitions\":[", absl::StrJoin(partitions, ","),
-                      "]}\n");
+  json::object lost;
+  for (const auto& [address, since] : view.lost) lost[address] = FormatTimestamp(since);
+  const json::object page = {{"address", view.address},
+                             {"well", report.is_well},
+                             {"summary", report.summary},
+                             {"lost", lost},
+                             {"partitions", partitions}};
+  return ReplaceInvalidUtf8(json::serialize(page)) + "\n";
 }
 
 // --- Metrics ---------------------------------------------------------------------------------------------------------

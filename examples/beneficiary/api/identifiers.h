@@ -10,9 +10,6 @@ namespace beneficiary::api {
 // Lower-case canonical text of a UUID written in any case; nullopt if it is none.
 std::optional<std::string> CanonicalUuid(std::string_view text);
 
-// True for "EBPCLI" and six digits.
-bool LooksLikeClientId(std::string_view text);
-
 }  // namespace beneficiary::api
 
 #endif  // BENEFICIARY_API_IDENTIFIERS_H_

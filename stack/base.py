@@ -74,10 +74,10 @@ def accepts(port):
 
 
 def wait_until(is_so, seconds, step=0.05):
-    """True as soon as is_so() is true, False when the time is over."""
+    """Returns the first true result of is_so(), or False when the time is over."""
     deadline = time.monotonic() + seconds
-    while not is_so():
+    while not (result := is_so()):
         if time.monotonic() > deadline:
             return False
         time.sleep(step)
-    return True
+    return result

@@ -43,6 +43,11 @@ def started_at(pid):
     return None if is_over else int(fields[19])
 
 
+def memory_bytes(pid, field="VmRSS"):
+    """Returns a size from /proc/PID/status."""
+    return 1024 * int(pathlib.Path(f"/proc/{pid}/status").read_text("utf-8").split(f"\n{field}:")[1].split()[0])
+
+
 def reap(pid):
     """Clears a child of ours that has ended, so that it is seen to be gone."""
     try:

@@ -3,102 +3,47 @@
 import http.client
 import json
 import os
-import re
 import signal
 import subprocess
 import threading
-import time
 
+from stack.base import wait_until
+from stack.process import memory_bytes
 from tests.data_fault import print_crash
 
 
-class Service:
-    """One process of the Beneficiary service on `data_dir`.
+def wait_for(condition, what, seconds=120):
+    """Returns the first true result of condition(), or fails the test."""
+    result = wait_until(condition, seconds, 0.02)
+    assert result, f"not true after {seconds} s: {what}"
+    return result
 
-    with Service(binary, data_dir) as service:
-        status, headers, body = service.request("GET", "/v1/beneficiaries/x")
-    """
 
-    SERVING, READY = "serving", "ready"
+class Program:
+    """One process, and the end of its log."""
 
-    def __init__(self, binary, data_dir, *flags, until=READY, ready_seconds=120, edges=("rest", "grpc", "admin")):
-        self.binary = binary
-        self.data_dir = data_dir
-        self.edges = edges
-        addresses = [f"--{edge.replace('rest', 'http')}_address=127.0.0.1:0" for edge in edges]
-        self.process = subprocess.Popen(
-            [binary, f"--data_dir={data_dir}", *addresses, *flags],
-            stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True)
-        self.ports = {}
-        self.serving = threading.Event()
+    lines_max = 2000
+
+    def __init__(self, *argv):
+        self.process = subprocess.Popen(list(argv), stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True)
         self.lines = []
         self.reader = threading.Thread(target=self._read, daemon=True)
         self.reader.start()
-        if not self.serving.wait(ready_seconds) or not self.ports:
-            self.kill()
-            raise RuntimeError("the service did not start:\n" + "".join(self.lines[-20:]))
-        try:
-            if until == self.READY:
-                self.wait_ready(ready_seconds)
-        except RuntimeError:
-            self.kill()
-            raise
 
     def _read(self):
         for line in self.process.stderr:
-            self.lines.append(line)
-            del self.lines[:-2000]
-            if '"message":"serving"' in line:
-                fields = json.loads(line)
-                for edge in self.edges:
-                    self.ports[edge] = int(fields[edge].rsplit(":", 1)[1])
-                self.serving.set()
-        self.serving.set()
+            self._take(line)
 
-    def wait_ready(self, seconds):
-        end = time.monotonic() + seconds
-        while True:
-            status, _, body = self.request("GET", "/readyz?verbose", edge="admin")
-            if status == 200:
-                return
-            if time.monotonic() > end:
-                raise RuntimeError(f"not ready after {seconds} s: {body.decode()}")
-            threading.Event().wait(0.05)
-
-    def wait_unready(self, text, seconds=60):
-        """Until it says that it is not ready, with `text` among the reasons."""
-        end = time.monotonic() + seconds
-        while True:
-            status, _, body = self.request("GET", "/readyz?verbose", edge="admin")
-            if status == 503 and text in body.decode():
-                return
-            if time.monotonic() > end:
-                raise RuntimeError(f"{text} is no reason not to be ready after {seconds} s: {body.decode()}")
-            threading.Event().wait(0.05)
+    def _take(self, line):
+        self.lines.append(line)
+        del self.lines[:-self.lines_max]
 
     def wait_line(self, text, seconds=30):
         """The first line of the log that holds `text`, as the object that it is."""
-        end = time.monotonic() + seconds
-        while True:
-            for line in list(self.lines):
-                if text in line:
-                    return json.loads(line)
-            if time.monotonic() > end:
-                raise RuntimeError(f"no such line after {seconds} s: {text}")
-            threading.Event().wait(0.05)
-
-    def request(self, method, target, headers=None, body=None, edge="rest", timeout=30):
-        connection = http.client.HTTPConnection("127.0.0.1", self.ports[edge], timeout=timeout)
-        try:
-            connection.request(method, target, body=body, headers=headers or {})
-            reply = connection.getresponse()
-            return reply.status, dict(reply.getheaders()), reply.read()
-        finally:
-            connection.close()
-
-    def resident_bytes(self):
-        with open(f"/proc/{self.process.pid}/status") as status:
-            return int(re.search(r"VmRSS:\s+(\d+) kB", status.read()).group(1)) * 1024
+        found = wait_until(lambda: [line for line in list(self.lines) if text in line], seconds)
+        if not found:
+            raise RuntimeError(f"no such line after {seconds} s: {text}\n" + "".join(self.lines[-20:]))
+        return json.loads(found[0])
 
     def kill(self):
         self.process.send_signal(signal.SIGKILL)
@@ -124,6 +69,70 @@ class Service:
         if self.process.poll() is None:
             self.kill()
         self._close()
+
+
+class Service(Program):
+    """One process of the Beneficiary service on `data_dir`.
+
+    with Service(binary, data_dir) as service:
+        status, headers, body = service.request("GET", "/v1/beneficiaries/x")
+    """
+
+    SERVING, READY = "serving", "ready"
+
+    def __init__(self, binary, data_dir, *flags, until=READY, ready_seconds=120, edges=("rest", "grpc", "admin")):
+        self.binary = binary
+        self.data_dir = data_dir
+        self.edges = edges
+        addresses = [f"--{edge.replace('rest', 'http')}_address=127.0.0.1:0" for edge in edges]
+        self.ports = {}
+        self.serving = threading.Event()
+        super().__init__(binary, f"--data_dir={data_dir}", *addresses, *flags)
+        if not self.serving.wait(ready_seconds) or not self.ports:
+            self.kill()
+            raise RuntimeError("the service did not start:\n" + "".join(self.lines[-20:]))
+        try:
+            if until == self.READY:
+                self.wait_ready(ready_seconds)
+        except BaseException:
+            self.kill()
+            raise
+
+    def _read(self):
+        super()._read()
+        self.serving.set()
+
+    def _take(self, line):
+        super()._take(line)
+        if '"message":"serving"' in line:
+            fields = json.loads(line)
+            self.ports = {edge: int(fields[edge].rsplit(":", 1)[1]) for edge in self.edges}
+            self.serving.set()
+
+    def _readyz(self):
+        status, _, body = self.request("GET", "/readyz?verbose", edge="admin")
+        return status, body.decode()
+
+    def wait_ready(self, seconds=120):
+        if not wait_until(lambda: self._readyz()[0] == 200, seconds):
+            raise RuntimeError(f"not ready after {seconds} s: {self._readyz()[1]}")
+
+    def wait_unready(self, text, seconds=60):
+        """Until it says that it is not ready, with `text` among the reasons."""
+        if not wait_until(lambda: (found := self._readyz())[0] == 503 and text in found[1], seconds):
+            raise RuntimeError(f"{text} is no reason not to be ready after {seconds} s: {self._readyz()[1]}")
+
+    def request(self, method, target, headers=None, body=None, edge="rest", timeout=30):
+        connection = http.client.HTTPConnection("127.0.0.1", self.ports[edge], timeout=timeout)
+        try:
+            connection.request(method, target, body=body, headers=headers or {})
+            reply = connection.getresponse()
+            return reply.status, dict(reply.getheaders()), reply.read()
+        finally:
+            connection.close()
+
+    def resident_bytes(self):
+        return memory_bytes(self.process.pid)
 
 
 def verify(binary, data_dir):

@@ -15,58 +15,35 @@ import sys
 import tempfile
 import threading
 import time
-import urllib.error
-import urllib.request
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import python, records
-from stack.base import Problem
+from stack.base import Problem, wait_until
 from stack.kafka import Broker, Options
 from tests import ROOT
-from tests.data_fault import data_fault, print_crash
+from tests.data_fault import data_fault
+from tests.system.service import Service
 
 PREFIX = "beneficiary.client"
 
 
-class Command:
+class Command(Service):
     """One process of beneficiary-command, or another one that reads topics."""
 
-    def __init__(self, binary, data_dir, bootstrap, *flags):
-        self.process = subprocess.Popen(
-            [binary, f"--data_dir={data_dir}", "--admin_address=127.0.0.1:0", f"--kafka_brokers={bootstrap}", *flags],
-            stderr=subprocess.PIPE, text=True)
-        self.lines, self.admin, self.serving = [], "", threading.Event()
-        self.reader = threading.Thread(target=self._read, daemon=True)
-        self.reader.start()
-        if not self.serving.wait(120) or not self.admin:
-            self.end(signal.SIGKILL)
-            raise RuntimeError("it did not start:\n" + "".join(self.lines[-20:]))
+    lines_max = sys.maxsize
 
-    def _read(self):
-        for line in self.process.stderr:
-            self.lines.append(line)
-            if '"message":"serving"' in line:
-                self.admin = json.loads(line)["admin"]
-                self.serving.set()
-        self.serving.set()
+    def __init__(self, binary, data_dir, bootstrap, *flags):
+        super().__init__(binary, data_dir, f"--kafka_brokers={bootstrap}", *flags, until=self.SERVING, edges=("admin",))
+        self.admin = f"127.0.0.1:{self.ports['admin']}"
 
     def get(self, path):
-        try:
-            with urllib.request.urlopen(f"http://{self.admin}{path}", timeout=10) as answer:
-                return answer.status, answer.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
+        status, _, body = self.request("GET", path, edge="admin")
+        return status, body.decode()
 
     def wait(self, what, condition, seconds=60):
-        end = time.monotonic() + seconds
-        while not condition():
-            if time.monotonic() > end:
-                raise RuntimeError(f"{what}: not within {seconds} s; {self.get('/readyz?verbose')}\n"
-                                   + self.get("/status")[1] + "".join(self.lines[-20:]))
-            threading.Event().wait(0.02)
-
-    def wait_ready(self):
-        self.wait("ready", lambda: self.get("/readyz")[0] == 200, 120)
+        if not wait_until(condition, seconds, 0.02):
+            raise RuntimeError(f"{what}: not within {seconds} s; {self.get('/readyz?verbose')}\n"
+                               + self.get("/status")[1] + "".join(self.lines[-20:]))
 
     def metric(self, name):
         found = re.search(rf"^{name}(?:{{.*}})? (\S+)$", self.get("/metrics")[1], flags=re.MULTILINE)
@@ -75,9 +52,7 @@ class Command:
     def end(self, how):
         self.process.send_signal(how)
         code = self.process.wait(60)
-        self.reader.join()
-        self.process.stderr.close()
-        print_crash(self.process, self.lines[-200:])
+        self._close()
         return code
 
 

@@ -29,7 +29,7 @@ from stack.daybook import Service as Daybook
 from stack.kafka import Broker
 from tests import FIXTURES, ROOT
 from tests.data_fault import data_fault
-from tests.system.service import Service
+from tests.system.service import Service, wait_for
 
 SET = "sample"
 FIXTURE = FIXTURES / SET
@@ -100,17 +100,6 @@ def published(command, commands):
     if figures.get("command_topic_answered", 0) < commands or durable != figures.get("publisher_position"):
         return None
     return int(durable)
-
-
-def wait(what, condition, seconds=60):
-    end = time.monotonic() + seconds
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() > end:
-            raise RuntimeError(f"{what}: not within {seconds} s")
-        threading.Event().wait(0.02)
 
 
 class Run:
@@ -238,8 +227,8 @@ class Run:
                 self.start_and_kill("one", self.rng.uniform(0.1, 1.0))
             two = self.query("two")
             kills = self.kill_while_changes_come()
-            wait("the commands are decided", lambda: self.command.is_ready())
-            self.position = wait("everything is published", lambda: published(self.command, self.arguments.commands))
+            wait_for(lambda: self.command.is_ready(), "the commands are decided")
+            self.position = wait_for(lambda: published(self.command, self.arguments.commands), "all is published")
             lags = {stage["stage"]: (stage["p50_ms"], stage["p99_ms"]) for model in two.status()["models"]
                     if model["name"] == "compat.v2" for stage in model["stages"]}
             have = {name: answers(query, self.position) for name, query in self.queries.items()}

@@ -17,10 +17,10 @@ import signal
 import sys
 import tempfile
 import threading
-import time
 import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from stack.base import wait_until
 from stack.daybook import Service as Component
 from stack.kafka_cluster import Cluster
 from stack.tls import Authority
@@ -41,11 +41,7 @@ TIMES = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z")
 
 
 def wait(what, condition):
-    end = time.monotonic() + 120
-    while not condition():
-        if time.monotonic() > end:
-            raise AssertionError(f"this did not happen: {what}")
-        threading.Event().wait(0.01)
+    assert wait_until(condition, 120, 0.01), f"this did not happen: {what}"
 
 
 def ask(service, method, path, key="", headers=None, body=None):

@@ -9,19 +9,16 @@ import http.client
 import json
 import os
 import pathlib
-import signal
 import socket
-import subprocess
 import sys
 import tempfile
 import threading
 import time
 import unittest
-from collections.abc import Callable
-from typing import Any
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-from tests.data_fault import data_fault, print_crash
+from tests.data_fault import data_fault
+from tests.system.service import Program, wait_for
 
 PROGRAMS = pathlib.Path()
 SECONDS_MAX = 120
@@ -29,52 +26,12 @@ WAITING = "waiting until another process has ended"
 CLIENT = "/v1/clients/EBPCLI000001/beneficiaries"
 
 
-def until(condition: Callable[[], Any], what: str) -> Any:
-    end = time.monotonic() + SECONDS_MAX
-    while not (found := condition()):
-        if time.monotonic() > end:
-            raise AssertionError(f"not after {SECONDS_MAX} s: {what}")
-        time.sleep(0.01)
-    return found
+def launch(name: str, *flags: str) -> Program:
+    return Program(PROGRAMS / name, "--admin_address=127.0.0.1:0", *flags)
 
 
-class Program:
-    """One process, and its log."""
-
-    def __init__(self, name: str, *flags: str) -> None:
-        self.process = subprocess.Popen([PROGRAMS / name, "--admin_address=127.0.0.1:0", *flags],
-                                        stderr=subprocess.PIPE, text=True)
-        self.lines: list[str] = []
-        self.reader = threading.Thread(target=self._read, daemon=True)
-        self.reader.start()
-
-    def _read(self) -> None:
-        assert self.process.stderr is not None
-        for line in self.process.stderr:
-            self.lines.append(line)
-
-    def told(self, message: str) -> dict[str, str]:
-        """The first line of the log with this message."""
-        def find() -> dict[str, str] | None:
-            assert self.process.poll() is None, f"it has ended: {self.lines[-20:]}"
-            return next((json.loads(line) for line in list(self.lines) if f'"message":"{message}"' in line), None)
-        return dict(until(find, message))
-
-    def stop(self) -> int:
-        self.process.send_signal(signal.SIGTERM)
-        return self.process.wait(SECONDS_MAX)
-
-    def __enter__(self) -> "Program":
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        if self.process.poll() is None:
-            self.process.kill()
-        self.process.wait()
-        self.reader.join()
-        assert self.process.stderr is not None
-        self.process.stderr.close()
-        print_crash(self.process, self.lines)
+def told(program: Program, message: str) -> dict[str, str]:
+    return dict(program.wait_line(f'"message":"{message}"', SECONDS_MAX))
 
 
 def get(address: str, target: str, headers: dict[str, str] | None = None) -> tuple[int, str]:
@@ -135,25 +92,25 @@ class TakeoverTest(unittest.TestCase):
         self.data_dir = f"{self.directory.name}/data"
 
     def start(self, *flags: str, http_address: str = "127.0.0.1:0") -> Program:
-        program = Program("beneficiary", f"--data_dir={self.data_dir}", f"--http_address={http_address}",
-                          "--grpc_address=127.0.0.1:0", *flags)
+        program = launch("beneficiary", f"--data_dir={self.data_dir}", f"--http_address={http_address}",
+                         "--grpc_address=127.0.0.1:0", *flags)
         self.addCleanup(program.__exit__)
         return program
 
     def test_the_next_process_takes_over_and_no_write_is_lost_or_done_twice(self) -> None:
         first = self.start()
-        address = first.told("serving")["rest"]
+        address = told(first, "serving")["rest"]
         writers = [Writer(address, f"w{n}") for n in range(4)]
         for writer in writers:
             writer.start()
 
         def more_writes(number: int) -> None:
             before = sum(len(writer.answers) for writer in writers)
-            until(lambda: sum(len(writer.answers) for writer in writers) >= before + number, "more answers")
+            wait_for(lambda: sum(len(writer.answers) for writer in writers) >= before + number, "more answers")
 
         more_writes(40)
         second = self.start("--wait_for_data", http_address=address)
-        waiting = second.told(WAITING)
+        waiting = told(second, WAITING)
         self.assertEqual(waiting["data_dir"], self.data_dir)
         status, why = get(waiting["admin"], "/readyz?verbose")
         self.assertEqual(status, 503)
@@ -163,7 +120,7 @@ class TakeoverTest(unittest.TestCase):
 
         self.assertEqual(first.stop(), 0)
         ended = time.monotonic()
-        admin = second.told("serving")["admin"]
+        admin = told(second, "serving")["admin"]
         print(f"served {time.monotonic() - ended:.3f} s after the first process had ended", flush=True)
         more_writes(40)
         for writer in writers:
@@ -171,14 +128,14 @@ class TakeoverTest(unittest.TestCase):
         for writer in writers:
             writer.join()
         print(f"the slowest write took {max(writer.longest for writer in writers):.3f} s", flush=True)
-        until(lambda: get(admin, "/readyz")[0] == 200, "ready")
+        wait_for(lambda: get(admin, "/readyz")[0] == 200, "ready")
         self.check_writes(address, writers)
         self.assertEqual(second.stop(), 0)
 
     def check_writes(self, address: str, writers: list[Writer]) -> None:
         for writer in writers:  # the list follows the log, so wait until it has the last write of each
             newest = {"Consistency-Token": list(writer.answers.values())[-1][2]}
-            until(lambda newest=newest: get(address, CLIENT, newest)[0] == 200, f"the last write of {writer.key}")
+            wait_for(lambda newest=newest: get(address, CLIENT, newest)[0] == 200, f"the last write of {writer.key}")
         found: list[str] = []
         cursor: str | None = ""
         while cursor is not None:
@@ -194,24 +151,24 @@ class TakeoverTest(unittest.TestCase):
 
     def test_of_several_that_wait_one_takes_over_and_the_others_wait_for_it(self) -> None:
         first = self.start()
-        first.told("serving")
+        told(first, "serving")
         others = [self.start("--wait_for_data") for _ in range(3)]
         for other in others:
-            other.told(WAITING)
+            told(other, WAITING)
         running = first
         while others:
             self.assertEqual(running.stop(), 0)
-            running = until(lambda: next((one for one in others if any('"serving"' in line for line in one.lines)),
-                                         None), "another one serves")
+            running = wait_for(lambda: next((one for one in others if any('"serving"' in line for line in one.lines)),
+                                            None), "another one serves")
             others.remove(running)
             for other in others:
                 self.assertIsNone(other.process.poll(), other.lines)
         self.assertEqual(running.stop(), 0)
 
     def test_it_also_waits_if_the_first_process_has_its_admin_address(self) -> None:
-        admin = self.start().told("serving")["admin"]
+        admin = told(self.start(), "serving")["admin"]
         second = self.start("--wait_for_data", f"--admin_address={admin}")
-        self.assertEqual(second.told(WAITING)["admin"], "-")
+        self.assertEqual(told(second, WAITING)["admin"], "-")
         self.assertEqual(get(admin, "/readyz")[0], 200)
 
     def test_every_program_waits_and_can_be_stopped_meanwhile(self) -> None:
@@ -230,8 +187,8 @@ class TakeoverTest(unittest.TestCase):
                 with path.open("w") as file:
                     # RocksDB's locks are of the one kind, the switch's of the other.
                     (fcntl.flock if name == "beneficiary-switch" else fcntl.lockf)(file, fcntl.LOCK_EX)
-                    with Program(name, f"--data_dir={data_dir}", "--wait_for_data", *flags) as program:
-                        admin = program.told(WAITING)["admin"]
+                    with launch(name, f"--data_dir={data_dir}", "--wait_for_data", *flags) as program:
+                        admin = told(program, WAITING)["admin"]
                         self.assertIn(f"another process has {data_dir}", get(admin, "/readyz?verbose")[1])
                         self.assertEqual(program.stop(), 0)
                 self.assertEqual({found.name for found in path.parent.iterdir()}, {path.name}, "it changed the data")

@@ -21,13 +21,12 @@ import tempfile
 import threading
 import time
 import uuid
-from collections.abc import Callable
 from typing import Any
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault
-from tests.system.service import Service
+from tests.system.service import Service, wait_for
 
 TOPIC = "beneficiary.journal"
 PARTITIONS = 8
@@ -40,14 +39,6 @@ def free_address() -> str:
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
         return f"127.0.0.1:{taken.getsockname()[1]}"
-
-
-def wait_until(what: str, holds: Callable[[], bool], seconds: float = 60) -> None:
-    end = time.monotonic() + seconds
-    while not holds():
-        if time.monotonic() > end:
-            raise AssertionError(f"after {seconds} s still not: {what}")
-        threading.Event().wait(0.05)
 
 
 class Instance:
@@ -110,7 +101,7 @@ class Clients:
 
     def wait_for_more(self) -> None:
         target = len(self.acknowledged) + PER_STEP
-        wait_until("more commands are acknowledged", lambda: bool(self.errors) or len(self.acknowledged) >= target, 120)
+        wait_for(lambda: bool(self.errors) or len(self.acknowledged) >= target, "more commands are acknowledged")
         assert not self.errors, self.errors
 
     def end(self) -> None:
@@ -129,7 +120,7 @@ def check_shares(instances: list[Instance]) -> None:
                 and all(instance.on_disk() == kept for instance, kept in zip(instances, here, strict=True)))
 
     try:
-        wait_until("each instance has its share", is_shared)
+        wait_for(is_shared, "each instance has its share", 60)
     finally:
         print("on disk:", *(sorted(instance.on_disk()) for instance in instances), flush=True)
 

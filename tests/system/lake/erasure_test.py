@@ -14,7 +14,8 @@ from examples.lake.daybook_lake.table import Table
 from stack import lake
 from tests.data_fault import data_fault
 from tests.system.lake.scripted import ScriptedCase
-from tests.system.subscriptions.case import run_tool, wait_until
+from tests.system.service import wait_for
+from tests.system.subscriptions.case import run_tool
 from tests.system.subscriptions.mock_service import SILENCE
 
 SECRET = "q7Zx9KpW2mVt"
@@ -93,7 +94,7 @@ class ErasureTest(ScriptedCase):
         self.use_s3()
         self.fill()
         writer = self.follow(self.serve(*[[self.page(), SILENCE]] * 9).address, "--maintain_every=1s")
-        wait_until(lambda: writer.metric("rows") and not writer.metric("erasures_pending"), "the erasure is complete")
+        wait_for(lambda: writer.metric("rows") and not writer.metric("erasures_pending"), "the erasure is complete")
         writer.stop()
         self.check_erased()
 

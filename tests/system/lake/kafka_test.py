@@ -9,7 +9,8 @@ from confluent_kafka import Producer
 from stack.archive import Archive
 from stack.kafka import Broker
 from tests.system.lake.case import LakeCase
-from tests.system.subscriptions.case import parcel, wait_until
+from tests.system.service import wait_for
+from tests.system.subscriptions.case import parcel
 
 SECRET = "q7Zx9KpW2mVt"
 
@@ -26,10 +27,10 @@ class KafkaTest(LakeCase):
                  "--partitions=2", f"--kafka_brokers={self.broker.bootstrap}"]
         first, second = (self.start(*flags, name=name) for name in ("first", "second"))
         writer = self.follow(f"{first.grpc}, {second.grpc}")
-        wait_until(lambda: first.try_write(parcel()) and writer.metric("rows") > 20, "events arrive")
+        wait_for(lambda: first.try_write(parcel()) and writer.metric("rows") > 20, "events arrive")
         first.kill()
-        wait_until(lambda: second.try_write(*(parcel() for _ in range(20))) == {202}, "the other instance leads")
-        wait_until(lambda: writer.metric("rows") >= len(second.stored_events()), "the lake catches up")
+        wait_for(lambda: second.try_write(*(parcel() for _ in range(20))) == {202}, "the other instance leads")
+        wait_for(lambda: writer.metric("rows") >= len(second.stored_events()), "the lake catches up")
         self.check_equal_to_log(second.admin)
 
     def test_archived_events_keep_their_bytes_until_the_archive_erases_them(self):
@@ -46,7 +47,7 @@ class KafkaTest(LakeCase):
             producer.produce("quotes", data, headers={f"ce_{name}": value for name, value in attributes.items()})
         self.assertEqual(producer.flush(120), 0)
         archive.start()
-        wait_until(lambda: len(list(archive.search())) == 4, "the events are archived")
+        wait_for(lambda: len(list(archive.search())) == 4, "the events are archived")
         self.copy(archive.grpc)
         self.assertEqual(self.select("decode(data)->>'name', attributes.note", "sequence = 1"), [(SECRET, SECRET)])
         archive.call("/erasures", "POST", {"source": "/shop", "subject": SECRET}, key="1")

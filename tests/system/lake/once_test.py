@@ -15,7 +15,8 @@ from examples.lake.daybook_lake import LakeError, columns, settings
 from examples.lake.daybook_lake.files import Files
 from examples.lake.daybook_lake.table import Table
 from tests.system.lake.case import LakeCase
-from tests.system.subscriptions.case import bulk, parcel, process_status, run_tool, wait_until
+from tests.system.service import wait_for
+from tests.system.subscriptions.case import bulk, parcel, process_status, run_tool
 from tests.system.subscriptions.kills import Load
 
 NO_FILTERS = settings.Settings(types=[], subjects=[]).filters
@@ -30,7 +31,7 @@ class OnceTest(LakeCase):
 
         def await_progress(*running):
             goal = max(one.metric("rows") for one in running) + rng.randint(1, 300)
-            wait_until(lambda: max(one.metric("rows") for one in running) >= goal, "more events are committed")
+            wait_for(lambda: max(one.metric("rows") for one in running) >= goal, "more events are committed")
 
         for kill in range(20 if self.given.long else 1):
             await_progress(*writers)
@@ -166,15 +167,15 @@ class OnceTest(LakeCase):
         shutil.copytree(self.table, self.folder / "backup")
         writer = self.follow(instance.grpc)
         instance.write(parcel())
-        wait_until(lambda: writer.metric("rows") == 1, "the event arrives")
+        wait_for(lambda: writer.metric("rows") == 1, "the event arrives")
         shutil.rmtree(self.table)
         shutil.copytree(self.folder / "backup", self.table)
         instance.write(parcel())
-        wait_until(lambda: writer.metric("rows") == 2, "the writer recovers")
+        wait_for(lambda: writer.metric("rows") == 2, "the writer recovers")
         self.check_equal_to_log(instance.admin)
         instance.kill()
         lag = writer.metric("lag_seconds")
-        wait_until(lambda: writer.metric("lag_seconds") > lag + 0.3, "the lag grows while the service is down")
+        wait_for(lambda: writer.metric("lag_seconds") > lag + 0.3, "the lag grows while the service is down")
 
     def test_a_backlog_of_large_events_needs_bounded_memory(self):
         if not self.given.long:
@@ -183,5 +184,5 @@ class OnceTest(LakeCase):
         for key in range(200):
             instance.write(bulk(key, 10, padding=1 << 20))
         writer = self.follow(instance.grpc, "--every=10s", "--maintain_every=5s")
-        wait_until(lambda: writer.metric("rows") == 2000 and "The vacuum deleted" in writer.said(), "2 GB arrive", 600)
+        wait_for(lambda: writer.metric("rows") == 2000 and "The vacuum deleted" in writer.said(), "2 GB arrive", 600)
         self.assertLess(process_status(writer.pid, "VmHWM"), 800 << 10)

@@ -3,6 +3,7 @@
 import importlib
 
 from tests.data_fault import data_fault
+from tests.system.service import wait_for
 from tests.system.subscriptions import case
 
 chromium = importlib.import_module("tests.system.beneficiary-switch.browser")
@@ -28,7 +29,7 @@ class BrowserTest(case.ServiceCase):
         browser.evaluate(SUBSCRIBE)
         self.check_received(browser, instance)
         for stop in (lambda: self.assertEqual(instance.service.stop(), 0), instance.kill):
-            case.wait_until(lambda: instance.metric("subscribers") == 1, "the browser waits for events")
+            wait_for(lambda: instance.metric("subscribers") == 1, "the browser waits for events")
             stop()
             instance.start()
             instance.write(case.parcel(), case.bulk("new", 3))

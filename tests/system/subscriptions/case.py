@@ -6,10 +6,8 @@ import pathlib
 import re
 import subprocess
 import tempfile
-import time
 import unittest
 import uuid
-from collections.abc import Callable
 from typing import Any
 
 from stack.base import free_ports
@@ -20,13 +18,6 @@ TOOL = os.environ["SUBSCRIPTIONS_TOOL"]
 KILLS = int(os.environ["SUBSCRIPTIONS_KILLS"])
 EVENTS = int(os.environ["SUBSCRIPTIONS_EVENTS"])
 SEED = int(os.environ["SUBSCRIPTIONS_SEED"])
-
-
-def wait_until(condition: Callable[[], object], what: str, seconds: float = 120) -> None:
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, f"not true after {seconds} s: {what}"
-        time.sleep(0.02)
 
 
 def process_status(pid: int, field: str) -> int:

@@ -15,7 +15,7 @@ import grpc
 from daybook import _retry, _status
 from grpc import StatusCode
 
-from tests.system.subscriptions.case import wait_until
+from tests.system.service import wait_for
 from tests.system.subscriptions.mock_service import SILENCE, Failure, MockService, page, schemas
 
 DOWN = Failure(StatusCode.UNAVAILABLE)
@@ -161,16 +161,16 @@ class ConsumerTest(ClientCase):
         thread = threading.Thread(target=lambda: events.extend(subscription), daemon=True)
         with self.assertNoLogs("daybook"):
             thread.start()
-            wait_until(lambda: events, "the event arrives")
+            wait_for(lambda: events, "the event arrives")
             subscription.close()
-            wait_until(lambda: not thread.is_alive(), "the iteration ends")
+            wait_for(lambda: not thread.is_alive(), "the iteration ends")
 
     def test_leaving_the_loop_disconnects(self):
         service = self.serve([page([1], "a"), SILENCE])
         for _ in daybook.follow(service.address):
             break
         self.assertTrue(service.disconnected.wait(60))
-        wait_until(lambda: all(one.name != "daybook-watchdog" for one in threading.enumerate()), "its thread ends")
+        wait_for(lambda: all(one.name != "daybook-watchdog" for one in threading.enumerate()), "its thread ends")
 
     def test_every_connection_has_the_parameters_and_fresh_metadata(self):
         service, tokens = self.serve([DOWN], [page([], "a", caught_up=True)]), iter("12")

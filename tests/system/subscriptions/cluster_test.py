@@ -5,6 +5,7 @@ import random
 import daybook
 
 from stack.kafka_cluster import Cluster
+from tests.system.service import wait_for
 from tests.system.subscriptions import case, kills
 
 
@@ -23,7 +24,7 @@ class ClusterTest(case.ServiceCase):
         self.addCleanup(load.stop)
         for _ in range(case.KILLS):
             kills.wait_for_progress([subscriber], rng.randint(1, 100))
-            case.wait_until(lambda: sum(one.metric("subscribers") for one in instances) == 1, "it is connected once")
+            wait_for(lambda: sum(one.metric("subscribers") for one in instances) == 1, "it is connected once")
             serving = max(instances, key=lambda instance: instance.metric("subscribers"))
             serving.kill()
             kills.wait_for_progress([subscriber], rng.randint(1, 100))

@@ -14,6 +14,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from tests.data_fault import data_fault
+from tests.system.service import wait_for
 from tests.system.subscriptions import case, sqlite_subscriber
 
 
@@ -75,7 +76,7 @@ class Subscriber:
 
 def wait_for_progress(subscribers: Sequence[Subscriber], events: int) -> None:
     goals = [(subscriber, subscriber.count() + events) for subscriber in subscribers]
-    case.wait_until(lambda: all(one.count() >= goal for one, goal in goals), "each subscriber stores more events")
+    wait_for(lambda: all(one.count() >= goal for one, goal in goals), "each subscriber stores more events")
 
 
 def check_equal_to_log(instance: case.Instance, group: Sequence[Subscriber]) -> None:
@@ -86,7 +87,7 @@ def check_equal_to_log(instance: case.Instance, group: Sequence[Subscriber]) -> 
     def has_finished() -> bool:  # a slice's cursor passes the last foreign events only with a heartbeat
         return sum(one.count() for one in group) >= len(stored) or all(one.cursor() == end for one in group)
 
-    case.wait_until(has_finished, "the subscribers catch up")
+    wait_for(has_finished, "the subscribers catch up")
     expected = _by_stream(stored)
     copies = [_by_stream(subscriber.events()) for subscriber in group]
     assert sorted(stream for copy in copies for stream in copy) == sorted(expected), data_fault("the streams differ")

@@ -11,6 +11,7 @@ import grpc
 from daybook import _wire
 
 from tests.data_fault import data_fault
+from tests.system.service import wait_for
 from tests.system.subscriptions import case
 
 STALLED = 8
@@ -63,7 +64,7 @@ class ResourcesTest(case.ServiceCase):
         before = case.process_status(instance.service.process.pid, "Threads")
         calls += self.open_streams(instance, IDLE)
         polls = [self.open_poll(instance) for _ in range(IDLE)]
-        case.wait_until(lambda: instance.metric("subscribers") == len(calls) + len(polls), "all are subscribed")
+        wait_for(lambda: instance.metric("subscribers") == len(calls) + len(polls), "all are subscribed")
         after = case.process_status(instance.service.process.pid, "Threads")
         print(f"threads: {before}, and {after} with {IDLE} more streams and {IDLE} long polls", flush=True)
         self.assertLessEqual(after, before + 4, "only gRPC's timer and executor pools may vary")

@@ -8,7 +8,6 @@ import argparse
 import contextlib
 import os
 import pathlib
-import re
 import statistics
 import subprocess
 import sys
@@ -23,6 +22,7 @@ from bench.harness.services import metric
 from stack.archive import Archive
 from stack.base import RELEASE, ROOT, Problem, say
 from stack.kafka import Broker
+from stack.process import memory_bytes
 
 TOPIC = "quotes.events"
 STEPS = 10
@@ -45,7 +45,7 @@ def measure_baseline(broker: Broker, given: argparse.Namespace, file: pathlib.Pa
 
 
 def resident_mib(archive: Archive) -> float:
-    return int(re.findall(r"VmRSS:\s+(\d+)", pathlib.Path(f"/proc/{archive.pid}/status").read_text())[0]) / 1024
+    return memory_bytes(archive.pid) / 2**20
 
 
 def measure_archive(archive: Archive, events: int) -> list[dict[str, float]]:

@@ -10,7 +10,6 @@ The benchmark stops its processes and removes its data when it ends.
 import argparse
 import contextlib
 import json
-import os
 import pathlib
 import shutil
 import subprocess
@@ -18,6 +17,7 @@ import sys
 import time
 import urllib.request
 
+from bench.harness.processor import cpu_seconds
 from stack.base import RELEASE, ROOT, Problem, say
 from stack.daybook import Service
 from stack.kafka import Broker, Options
@@ -46,13 +46,6 @@ def tool(arguments, action, *more):
     return json.loads(done.stdout)
 
 
-def cpu_seconds(component):
-    """Of the process so far, user and system."""
-    text = pathlib.Path(f"/proc/{component.pid}/stat").read_text("utf-8")
-    fields = text.rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-
 class Watch:
     """Waits for processes to have done something, says how far they are, and how long it took."""
 
@@ -61,7 +54,7 @@ class Watch:
         self.began = time.monotonic()
         self.give_up = self.began + seconds
         self.said = self.began
-        self.cpu = {c.name: cpu_seconds(c) for c in components}
+        self.cpu = {c.name: cpu_seconds([c.pid]) for c in components}
 
     def until(self, is_done, describe):
         """is_done() gives what was asked for, or None while it is not so. (that, seconds)"""
@@ -81,7 +74,7 @@ class Watch:
             time.sleep(STEP_SECONDS)
 
     def cpu_used(self):
-        return {c.name: cpu_seconds(c) - self.cpu[c.name] for c in self.components}
+        return {c.name: cpu_seconds([c.pid]) - self.cpu[c.name] for c in self.components}
 
 
 def status_of(component):

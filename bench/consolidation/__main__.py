@@ -9,7 +9,6 @@ import contextlib
 import csv
 import json
 import pathlib
-import re
 import sys
 import tempfile
 import time
@@ -20,6 +19,7 @@ from bench.harness import command_line, page
 from stack import web
 from stack.base import RELEASE, ROOT, Problem, say
 from stack.postgres import Postgres
+from stack.process import memory_bytes
 from stack.recording import record
 from stack.tables import Tables, uri
 
@@ -71,8 +71,7 @@ def follow(service: Tables, total: int) -> list[dict[str, float]]:
         response = web.ask(f"http://{service.admin}/status")
         if response.status == 200 and (status := json.loads(response.body)["destination"]) != last:
             last, progressed = status, now
-        kib = re.findall(r"VmRSS:\s+(\d+)", pathlib.Path(f"/proc/{service.pid}/status").read_text())[0]
-        samples.append({"seconds": now - began, "mib": int(kib) / 1024})
+        samples.append({"seconds": now - began, "mib": memory_bytes(service.pid) / 2**20})
         if now - said > 5 and "waiting" in last:
             said = now
             say(f"{last['position'] + last['lag_events']:,} captured, {last['position']:,} applied, "

@@ -9,6 +9,7 @@ import time
 
 from bench.harness.worker import Worker
 from stack.base import say, wait_until
+from stack.process import memory_bytes
 
 IN_FLIGHT = 256
 FILL_SECONDS = 900
@@ -81,8 +82,7 @@ class Store:
 
     def kill_and_open(self, times: int) -> None:
         """Kills it among commands. How long a new process takes to open the store, and to answer a command."""
-        status = pathlib.Path(f"/proc/{self.worker.pid}/status").read_text("ascii")
-        self.memory_bytes = 1024 * int(status.partition("RssAnon:")[2].split()[0])
+        self.memory_bytes = memory_bytes(self.worker.pid, "RssAnon")
         for _ in range(times):
             self.worker.begin("command", IN_FLIGHT, 10 * KILLED_AFTER_SECONDS)
             time.sleep(KILLED_AFTER_SECONDS)

@@ -11,12 +11,8 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import figures
-import machine
-import page
-import report
 from bench.harness.page import machine as this_machine
+from bench.live import figures, machine, page, report
 from stack.base import RELEASE, ROOT, Problem, say
 from stack.connect import TABLES
 from stack.postgres import USER

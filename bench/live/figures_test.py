@@ -8,11 +8,8 @@ import random
 import sys
 import unittest
 
-sys.path[:0] = [str(pathlib.Path(__file__).parent)]
-import figures  # noqa: E402
-import load  # noqa: E402
-import page  # noqa: E402
-import report  # noqa: E402
+sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from bench.live import figures, load, page, report
 
 BEGIN = 1_700_000_000_000_000
 MACHINE = {"cpu": "<x>", "cores": 2, "memory_bytes": 1, "kernel": "6", "time": "t"}

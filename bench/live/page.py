@@ -3,8 +3,8 @@
 import html
 import math
 
-import figures
-from report import NAMES
+from bench.live import figures
+from bench.live.report import NAMES
 
 COLOURS = {"connector": "#8a94a6", "gateway": "#2f6fde", "command": "#12a594", "publish": "#e08b00", "query": "#9b51c9",
            "daybook": "#2f6fde", "whole": "currentColor"}

@@ -1,6 +1,6 @@
 """The figures of all rounds together: as JSON, and as the table that is printed."""
 
-import figures
+from bench.live import figures
 
 # (rate, row, quantile): at most so many milliseconds.
 TARGETS = {(10, "daybook", "p50_ms"): 5, (10, "daybook", "p99_ms"): 25,

@@ -17,6 +17,7 @@ from bench.harness.processor import Meter
 from stack.base import Problem, say, wait_until
 from stack.kafka import Broker
 from stack.mongo import Mongo, Sidecar
+from stack.process import memory_bytes
 
 BULK = 1000
 WORKLOADS = ("insert_one", "update_one", "insert_many", "update_many")
@@ -88,7 +89,7 @@ def measure(mongo: Mongo, broker: Broker, program: pathlib.Path, workload: str, 
         lags = statistics.quantiles(consume(broker.bootstrap, workload, writing), n=100, method="inclusive")
         drained = time.time()
         count, began, ended = writing.result()
-        peak_kib = int(pathlib.Path(f"/proc/{sidecar.pid}/status").read_text("utf-8").split("VmHWM:")[1].split()[0])
+        peak_kib = memory_bytes(sidecar.pid, "VmHWM") // 1024
         return (f"| {workload} | {baseline:,.0f} | {count / (ended - began):,.0f} | {count / (drained - began):,.0f} "
                 f"| {lags[49] * 1000:,.0f} ms | {lags[98] * 1000:,.0f} ms | {drained - ended:.2f} s "
                 f"| {meter.lap() / count * 1e6:.0f} µs | {peak_kib / 1024:.0f} MiB |")

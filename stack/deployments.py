@@ -1,19 +1,17 @@
 """The deployments of the Beneficiary service. Each lists its components in start order, with those they wait for."""
 
-from __future__ import annotations
-
 import pathlib
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from stack.base import HOST
+from stack.bos import Bos
 from stack.component import Component
+from stack.connect import Connect, Source
 from stack.daybook import Service
+from stack.kafka import Broker
 from stack.screening import Provider
 from stack.subscriber import Subscriber
-
-if TYPE_CHECKING:
-    from stack.stack import Stack
 
 Flags = dict[str, Any]
 Components = list[tuple[Component, list[Component]]]
@@ -31,10 +29,23 @@ def command_side_names(cluster: int) -> list[str]:
     return [f"beneficiary-{number}" for number in range(1, cluster + 1)] or ["beneficiary"]
 
 
+class Infrastructure(Protocol):
+    """What a deployment needs from the stack that it runs in."""
+
+    directory: pathlib.Path
+    kafka: Broker
+    connect: Connect
+    bos: list[Bos]
+    sources: list[Source]
+    instances: list[str]
+    cluster: int
+    log_partitions: int
+
+
 class Deployments:
     """Flags are functions, because an address is known only once its component has been prepared."""
 
-    def __init__(self, stack: Stack, binaries: pathlib.Path | str, attached: bool) -> None:
+    def __init__(self, stack: Infrastructure, binaries: pathlib.Path | str, attached: bool) -> None:
         self._stack = stack
         self._binaries = pathlib.Path(binaries)
         self._attached = attached

@@ -29,7 +29,7 @@ constexpr std::size_t kKeysOfPage = 100;
 // The versions take turns in being ahead, so this is much more than a switch takes.
 constexpr absl::Duration kSwitchMax = absl::Seconds(10);
 
-json::value TimeOrNull(const std::optional<Timestamp>& time) {
+json::value ParkedTime(const std::optional<Timestamp>& time) {
   return time ? json::value(FormatTimestamp(*time)) : nullptr;
 }
 
@@ -49,7 +49,7 @@ http::Response Models(const ProjectionRunner& runner) {
         {"seconds_left", status.time_left ? json::value(absl::ToInt64Seconds(*status.time_left)) : nullptr},
         {"parked_events", status.parked.events},
         {"parked_keys", status.parked.keys},
-        {"oldest_parked_at", TimeOrNull(status.parked.oldest)},
+        {"oldest_parked_at", ParkedTime(status.parked.oldest)},
         {"error", status.error.ok() ? nullptr : json::value(status.error.ToString())}});
   }
   return JsonLine({{"models", models}});
@@ -65,7 +65,7 @@ absl::StatusOr<http::Response> ParkedPage(const ProjectionRunner& runner, const 
     keys.push_back(json::object{{"key", key.key},
                                 {"events", key.events},
                                 {"position", key.first.value()},
-                                {"recorded_at", TimeOrNull(key.recorded_at)},
+                                {"recorded_at", ParkedTime(key.recorded_at)},
                                 {"error", key.why}});
   }
   const bool more = parked.size() == kKeysOfPage;

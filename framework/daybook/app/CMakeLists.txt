@@ -3,7 +3,7 @@ daybook_module(app
   HEADERS admin_server.h admission.h answer_metrics.h answers.h app.h batch.h build_id.h caller.h canonical_json.h
           checkpoints.h conditions.h data_directory.h data_wait.h dead_letter_pages.h edge_settings.h edges.h engine.h
           event_page.h extension.h first_load.h health_watch.h history.h host.h html_text.h identifiers.h
-          internal/event_parts.h internal/service_parts.h json_calls.h key_reuse.h pipeline.h
+          internal/event_parts.h internal/service_parts.h json_calls.h key_reuse.h pipeline.h embedded.h
           json_fields.h json_text.h lag_board.h local_only.h long_reads.h masked_json.h message_json.h model_pages.h
           operation.h parked_letters.h partition_metrics.h process_metrics.h process_watch.h read_model_status.h
           schemas.h settings.h shared_log.h state_page.h status_json.h tracing.h verify.h write_head.h
@@ -15,7 +15,7 @@ daybook_module(app
           local_only.cc long_reads.cc masked_json.cc message_json.cc model_pages.cc operation.cc parked_letters.cc
           partition_metrics.cc pipeline.cc process_metrics.cc process_watch.cc read_model_status.cc schedule.cc
           schemas.cc settings.cc settings_for_tests.cc state_page.cc status_json.cc ticks.cc tracing.cc verify.cc
-          write_head.cc
+          write_head.cc app_start.cc embedded.cc embedded_calls.cc
           internal/role_settings.cc internal/roles.cc internal/service_parts.cc
           internal/admin/console_routes.cc internal/admin/process_routes.cc internal/admin/status_registry.cc
           internal/admin/upcast_page.cc
@@ -28,7 +28,8 @@ daybook_module(app
           internal/engine/replicated_log.cc internal/engine/stored_log.cc
           internal/startup/assembly.cc internal/startup/cluster_directory.cc internal/startup/model_lineage.cc
           internal/startup/model_rebuilds.cc internal/startup/row_schemas.cc internal/startup/schema_check.cc
-          internal/startup/schema_version.cc internal/startup/scratch_copy.cc
+          internal/startup/schema_changes.cc internal/startup/schema_version.cc internal/startup/scratch_copy.cc
+          internal/startup/listeners.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe
          daybook::process daybook::projection daybook::rocks daybook::runtime protobuf::libprotobuf
   PRIVATE daybook::console daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json)
@@ -43,6 +44,8 @@ add_dependencies(daybook_app daybook_rpc_proto)
 # have other settings under the same names.
 set_source_files_properties(app_main.cc edge_settings.cc settings.cc internal/role_settings.cc
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# An embedded app links none of these, because they bring flags or gRPC's reflection.
+set_source_files_properties(app_start.cc edges.cc tracing.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 target_link_options(daybook_app INTERFACE LINKER:--build-id)  # /version reports it, and not every linker adds one
 
@@ -50,7 +53,8 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_app_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS daybook_test/v1/parcel.proto)
   daybook_test(app_test
-    SOURCES tests/admission_test.cc tests/app_test.cc tests/batch_test.cc tests/canonical_json_test.cc
+    SOURCES tests/embedded_test.cc
+            tests/admission_test.cc tests/app_test.cc tests/batch_test.cc tests/canonical_json_test.cc
             tests/checkpoints_test.cc tests/conditions_test.cc tests/data_directory_test.cc tests/host_test.cc
             tests/dead_letter_pages_test.cc tests/first_load_test.cc tests/grpc_test.cc tests/identifiers_test.cc
             tests/lag_board_test.cc tests/local_only_test.cc tests/long_reads_test.cc tests/message_json_test.cc
@@ -75,8 +79,8 @@ if(DAYBOOK_BUILD_TESTS)
             tests/ticks_test.cc
     DEPS daybook::app daybook::http_testing daybook::process_testing daybook::testing daybook_saga_test_proto)
   daybook_add_protos(daybook_versioning_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
-    PROTOS versioning_test/v1/contacts.proto)
-  daybook_test(versioning_test SOURCES tests/versioning_test.cc
+    PROTOS daybook_test/v1/changes.proto versioning_test/v1/contacts.proto)
+  daybook_test(versioning_test SOURCES tests/schema_changes_test.cc tests/versioning_test.cc
     DEPS daybook::subscriptions daybook::http_testing daybook::testing daybook_tool_parts daybook_versioning_test_proto
          Boost::json)
 endif()

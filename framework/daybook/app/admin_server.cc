@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "daybook/app/build_id.h"
-#include "daybook/base/log.h"
+#include "daybook/app/internal/startup/listeners.h"
 #include "daybook/base/status.h"
 
 namespace daybook::app {
@@ -21,11 +21,6 @@ absl::StatusOr<std::unique_ptr<AdminServer>> AdminServer::Start(const std::strin
   return admin;
 }
 
-AdminServer::~AdminServer() {
-  if (server_ == nullptr) return;
-  const absl::Status drained = server_->Drain(absl::Seconds(1));
-  if (drained.ok()) return;
-  Log(LogLevel::kWarning, "requests were cut off", {{"edge", std::string("admin")}, {"error", drained.ToString()}});
-}
+AdminServer::~AdminServer() { internal::DrainListener("admin", server_, absl::Seconds(1)); }
 
 }  // namespace daybook::app

@@ -13,7 +13,6 @@
 #include "daybook/app/process_metrics.h"
 #include "daybook/app/read_model_status.h"
 #include "daybook/app/schemas.h"
-#include "daybook/app/tracing.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -39,13 +38,6 @@ app::EngineOptions EngineOptionsOf(const app::Settings& settings) {
   return options;
 }
 
-app::Settings AdjustedSettings(const App& app, const Extensions& extensions, app::Settings settings) {
-  for (const auto& extension : extensions) extension->AdjustSettings(app, settings);
-  if (settings.verify) settings.roles.Declare(app::internal::ProcessRole::kVerify, "verify");
-  if (!settings.show_state.empty()) settings.roles.Declare(app::internal::ProcessRole::kShowState, "show_state");
-  return settings;
-}
-
 absl::Status ServeAll(const Extensions& extensions, const app::ApiContext& context, http::Router& router,
                       std::vector<rpc::ServiceEntry>& services) {
   for (const auto& extension : extensions) DAYBOOK_RETURN_IF_ERROR(extension->Serve(context, router, services));
@@ -59,7 +51,7 @@ struct Assembly {
   absl::Status OpenEngine(app::EngineOptions options, const Extensions& active);
   void ExposeLog() const;
   void KeepSchemas() const;
-  absl::Status StartEdges();
+  absl::StatusOr<app::internal::PublicAddresses> StartEdges();
   bool is_query_service() const { return !external.sources.empty(); }
 
   const AppInfo info;
@@ -68,9 +60,9 @@ struct Assembly {
   const Extensions extensions;
   app::Host& host;
   const app::internal::LogOpener open_log = {};  // set in a service that has only a log
+  const app::internal::RouteServer serve = {};   // set in every other service
   app::ExternalEvents external = {};
   app::Engine* engine = nullptr;
-  const app::Edges* edges = nullptr;
 };
 
 void Assembly::KeepSchemas() const {
@@ -128,7 +120,7 @@ void Assembly::ExposeLog() const {
   host.health().AddCheck("partition", [this] { return engine->CommandsReadiness(); });
 }
 
-absl::Status Assembly::StartEdges() {
+absl::StatusOr<app::internal::PublicAddresses> Assembly::StartEdges() {
   // Unless this is a query service, a declared route waits for its own read model only.
   std::function<absl::Status()> opens_when = external.opens_when;
   if (!opens_when && !parts.DeclaresRoutes())
@@ -140,9 +132,7 @@ absl::Status Assembly::StartEdges() {
   if (is_query_service()) DAYBOOK_RETURN_IF_ERROR(ServeAll(extensions, context, routes.rest, routes.grpc));
   DAYBOOK_RETURN_IF_ERROR(app::internal::AddDeclaredRoutes(info, parts, *engine, external.write_refusal, routes, host));
   if (!is_query_service()) DAYBOOK_RETURN_IF_ERROR(ServeAll(extensions, context, routes.rest, routes.grpc));
-  DAYBOOK_ASSIGN_OR_RETURN(edges,
-                           app::Edges::Serve(settings.edges, std::move(routes.rest), std::move(routes.grpc), host));
-  return absl::OkStatus();
+  return serve(*engine, std::move(routes));
 }
 
 absl::Status Assembly::Start() {
@@ -157,7 +147,7 @@ absl::Status Assembly::Start() {
   app::internal::AddConsoleRoutes(parts, *engine, host);
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.edges.admin_address));
   if (open_log) return absl::OkStatus();
-  DAYBOOK_RETURN_IF_ERROR(StartEdges());
+  DAYBOOK_ASSIGN_OR_RETURN(const app::internal::PublicAddresses bound, StartEdges());
   for (const std::string& address : app::internal::OpenAddresses(parts, settings.edges)) {
     Log(LogLevel::kWarning,
         "everyone who can reach this address may read and write all data: listen on loopback, or put a proxy in front "
@@ -168,8 +158,8 @@ absl::Status Assembly::Start() {
   host.AtStop([this] { engine->Leave(); });
   host.NoteStarted();
   Log(LogLevel::kInfo, "serving",
-      {{"rest", edges->rest_address()},
-       {"grpc", edges->grpc_address()},
+      {{"rest", bound.rest},
+       {"grpc", bound.grpc},
        {"admin", host.admin_address()},
        {"data_dir", engine->directory().path}});
   return absl::OkStatus();
@@ -177,12 +167,17 @@ absl::Status Assembly::Start() {
 
 }  // namespace
 
-absl::StatusOr<const app::Edges*> app::internal::StartService(const App& app, const Settings& settings,
-                                                              Extensions extensions, Host& host) {
-  Assembly& assembly =
-      host.Keep(std::make_unique<Assembly>(Assembly{app.info(), settings, app.parts(), std::move(extensions), host}));
-  DAYBOOK_RETURN_IF_ERROR(assembly.Start());
-  return assembly.edges;
+app::Settings app::internal::AdjustedSettings(const App& app, const Extensions& extensions, app::Settings settings) {
+  for (const auto& extension : extensions) extension->AdjustSettings(app, settings);
+  if (settings.verify) settings.roles.Declare(ProcessRole::kVerify, "verify");
+  if (!settings.show_state.empty()) settings.roles.Declare(ProcessRole::kShowState, "show_state");
+  return settings;
+}
+
+absl::Status app::internal::StartServiceWith(RouteServer serve, const App& app, const Settings& settings,
+                                             Extensions extensions, Host& host) {
+  Assembly assembly = {app.info(), settings, app.parts(), std::move(extensions), host, nullptr, std::move(serve)};
+  return host.Keep(std::make_unique<Assembly>(std::move(assembly))).Start();
 }
 
 absl::Status app::internal::StartService(ServiceParts parts, LogOpener open_log, const Settings& settings,
@@ -190,27 +185,6 @@ absl::Status app::internal::StartService(ServiceParts parts, LogOpener open_log,
   Assembly assembly = {{}, settings, std::move(parts), std::move(extensions), host, std::move(open_log)};
   return host.Keep(std::make_unique<Assembly>(std::move(assembly))).Start();
 }
-
-struct RunningApp::Impl {
-  explicit Impl(const observe::BuildInfo& build) : host(build) {}
-
-  app::Host host;
-  const app::Edges* edges = nullptr;
-};
-
-RunningApp::RunningApp(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-
-RunningApp::~RunningApp() { Stop(); }
-
-void RunningApp::Stop() {
-  if (impl_ == nullptr) return;
-  impl_->host.Stop();
-  impl_.reset();
-}
-
-std::uint16_t RunningApp::http_port() const { return impl_->edges->rest_port(); }
-std::uint16_t RunningApp::grpc_port() const { return impl_->edges->grpc_port(); }
-std::uint16_t RunningApp::admin_port() const { return impl_->host.admin_port(); }
 
 App::App(AppInfo info) : info_(std::move(info)) {}
 App::~App() = default;
@@ -291,18 +265,13 @@ App& App::Replaced(std::string_view model) {
   return *this;
 }
 
-absl::StatusOr<std::unique_ptr<RunningApp>> App::Start(const app::Settings& settings) const {
-  const observe::BuildInfo build = {info_.name, info_.version, ""};
-  std::unique_ptr<RunningApp> running(new RunningApp(std::make_unique<RunningApp::Impl>(build)));
-  app::Host& host = running->impl_->host;
-  DAYBOOK_RETURN_IF_ERROR(app::ExportTraces(build, host));
-  DAYBOOK_ASSIGN_OR_RETURN(
-      running->impl_->edges,
-      app::internal::StartService(*this, AdjustedSettings(*this, extensions_, settings), extensions_, host));
-  return running;
-}
-
 absl::StatusOr<std::unique_ptr<app::Engine>> App::Open(app::EngineOptions options) const {
+  if (!extensions_.empty()) {
+    Log(LogLevel::kWarning,
+        "App::Open does not run this app's schedules and extensions, such as calls, listeners and erasure. To run "
+        "them inside your program, use App::Embed",
+        {{"app", info_.name}});
+  }
   return app::Engine::Open(parts_, std::move(options));
 }
 
@@ -350,7 +319,7 @@ absl::Status App::ServeExtensions(const app::ApiContext& context, http::Router& 
 }
 
 absl::Status App::ReadExtensionSettings(const app::Settings& settings) const {
-  const app::Settings adjusted = AdjustedSettings(*this, extensions_, settings);
+  const app::Settings adjusted = app::internal::AdjustedSettings(*this, extensions_, settings);
   DAYBOOK_RETURN_IF_ERROR(adjusted.roles.Check(info_.name));
   for (const auto& extension : extensions_) DAYBOOK_RETURN_IF_ERROR(extension->ReadSettings(adjusted));
   return absl::OkStatus();

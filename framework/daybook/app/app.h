@@ -38,6 +38,9 @@
 
 namespace daybook {
 
+class EmbeddedApp;
+struct EmbedOptions;
+
 // The identity of a service.
 struct AppInfo {
   std::string name;     // "payee": names the program, its tokens and its PAYEE_… variables; never change it
@@ -96,8 +99,8 @@ class RunningApp {
 // In a path, {id} is the aggregate's key, and other variables are fields of the command. A POST without {id} creates an
 // aggregate with a new id. An `rpc` method in the messages' .proto file is served over gRPC if a route has its types.
 //
-// Thread safety: use it from one thread. Main and Start report declaration errors, such as a duplicate path or a route
-// to an aggregate that was not added.
+// Thread safety: use it from one thread. Main, Start and Embed report declaration errors, such as a duplicate path or a
+// route to an aggregate that was not added.
 class App {
  public:
   explicit App(AppInfo info);
@@ -148,7 +151,7 @@ class App {
 
   // Stores one daybook.v1.TimePassed in the stream clock/NAME for each due time, also in a cluster. Process managers
   // and read models take it from the aggregate Ticks (ticks.h). A new name starts with the service, and a known one
-  // continues after its last tick. Schedules run under Main and Start, but not under Open.
+  // continues after its last tick. Schedules run under Main, Start and Embed, but not under Open.
   App& Every(std::string_view name, Schedule schedule, Missed missed = Missed::kAll);
 
   // Adds a route that sends its request body to the aggregate as a command C.
@@ -219,9 +222,14 @@ class App {
   // kInvalidArgument indicates a declaration error in this program.
   absl::StatusOr<std::unique_ptr<RunningApp>> Start(const app::Settings& settings) const;
 
+  // Runs the service inside another program, without flags, signal handlers or ports. Include embedded.h to call it.
+  // Fails like Start, or with kInvalidArgument if an option is invalid or an extension cannot be embedded.
+  absl::StatusOr<std::unique_ptr<EmbeddedApp>> Embed(EmbedOptions options) const;
+
   // The remaining methods expose the parts separately, for tests, tools and programs with a different structure.
 
-  // Opens the log, aggregates, read models and process managers, without any listener.
+  // Opens the log, aggregates, read models and process managers, without any listener. It runs no schedules and no
+  // extensions, such as calls and erasure sweeps, and logs a warning if the app has any. Embed runs them.
   absl::StatusOr<std::unique_ptr<app::Engine>> Open(app::EngineOptions options) const;
   // Like Open, but without read models and process managers.
   absl::StatusOr<std::unique_ptr<app::Engine>> OpenAggregates(app::EngineOptions options) const;

@@ -1,12 +1,11 @@
 #include "daybook/app/edges.h"
 
 #include <algorithm>
-#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "daybook/app/answer_metrics.h"
-#include "daybook/base/log.h"
+#include "daybook/app/internal/startup/listeners.h"
 #include "daybook/base/status.h"
 
 namespace daybook::app {
@@ -23,24 +22,11 @@ bool IsReadyForCallers(const observe::Health& health) {
 
 }  // namespace
 
-std::shared_ptr<Admission> MakeAdmission(const EdgeSettings& settings, std::function<absl::Status()> opens_when,
-                                         Host& host) {
-  AdmissionOptions options = settings.admission;
-  options.on_refused = RefusalMetrics(host.metrics());
-  options.opens_when = std::move(opens_when);
-  return std::make_shared<Admission>(std::move(options));
-}
-
 absl::StatusOr<const Edges*> Edges::Serve(const EdgeSettings& settings, http::Router router,
                                           std::vector<rpc::ServiceEntry> services, Host& host) {
   Edges& edges = host.Keep(std::unique_ptr<Edges>(new Edges()));
   host.AtStop([&edges, limit = settings.drain_timeout] { edges.Drain(limit); });
-  http::ServerOptions rest;
-  rest.address = settings.http_address;
-  rest.io_threads = settings.http_threads;
-  rest.tls = settings.tls;
-  rest.on_answered = HttpMetrics(host.metrics());
-  DAYBOOK_ASSIGN_OR_RETURN(edges.rest_, http::Server::Start(std::move(router), rest));
+  DAYBOOK_ASSIGN_OR_RETURN(edges.rest_, internal::StartRest(settings, std::move(router), host));
   if (settings.grpc_address.empty()) return &edges;
   rpc::ServerOptions grpc;
   grpc.address = settings.grpc_address;
@@ -52,15 +38,8 @@ absl::StatusOr<const Edges*> Edges::Serve(const EdgeSettings& settings, http::Ro
 }
 
 void Edges::Drain(absl::Duration limit) {
-  const auto drain = [limit](std::string_view edge, auto& server) {
-    if (server == nullptr) return;
-    const absl::Status drained = server->Drain(limit);
-    server.reset();
-    if (drained.ok()) return;
-    Log(LogLevel::kWarning, "requests were cut off", {{"edge", std::string(edge)}, {"error", drained.ToString()}});
-  };
-  drain("rest", rest_);
-  drain("grpc", grpc_);
+  internal::DrainListener("rest", rest_, limit);
+  internal::DrainListener("grpc", grpc_, limit);
 }
 
 std::string Edges::rest_address() const { return rest_ != nullptr ? rest_->address() : "-"; }

@@ -8,12 +8,9 @@
 #include "daybook/app/event_page.h"
 #include "daybook/app/internal/admin/status_registry.h"
 #include "daybook/app/local_only.h"
-#include "daybook/app/tracing.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/console/internal/page.h"
-#include "daybook/observe/long_start.h"
-#include "daybook/observe/shutdown_signal.h"
 
 namespace daybook::app {
 
@@ -97,26 +94,6 @@ void Host::Stop() {
   admin_.reset();  // its pages refer to the parts
   checkpoints_.reset();
   while (!parts_.empty()) parts_.pop_back();
-}
-
-absl::Status ServeUntilShutdown(observe::BuildInfo build, absl::FunctionRef<absl::Status(Host&)> start) {
-  return ServeUntilShutdown(std::move(build), DataWait(), start);
-}
-
-absl::Status ServeUntilShutdown(observe::BuildInfo build, const DataWait& wait,
-                                absl::FunctionRef<absl::Status(Host&)> start) {
-  DAYBOOK_ASSIGN_OR_RETURN(const auto shutdown, observe::ShutdownSignal::Install());
-  return WhenDataIsFree(build, wait, *shutdown, [&]() -> absl::Status {
-    Host host(build);
-    std::optional<observe::LongStart> begun(*shutdown);
-    DAYBOOK_RETURN_IF_ERROR(ExportTraces(build, host));
-    DAYBOOK_RETURN_IF_ERROR(start(host));
-    host.NoteStarted();
-    begun.reset();
-    shutdown->Wait();
-    host.Stop();
-    return absl::OkStatus();
-  });
 }
 
 }  // namespace daybook::app

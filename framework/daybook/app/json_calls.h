@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "absl/time/time.h"
 #include "daybook/app/extension.h"
 #include "daybook/base/config.h"
+#include "daybook/http/client.h"
 #include "daybook/process/call.h"
 
 // Defines the settings --NAME_url, --NAME_token_file and --NAME_timeout, and a function that returns them as a Partner.
@@ -38,6 +40,7 @@ struct Partner {
   std::string url;                             // http or https; may have a path and a query
   std::string token_file = {};                 // read for each attempt; "" = no Authorization header
   absl::Duration timeout = absl::Seconds(10);  // for each attempt
+  std::optional<http::ProxyUse> proxy = {};    // nullopt = only with --outbound_proxy
 };
 
 struct JsonCallOptions {
@@ -61,6 +64,9 @@ struct JsonEndpoint {
 };
 
 std::unique_ptr<Extension> NewJsonCalls(JsonEndpoint endpoint);
+
+// Passes on --outbound_proxy, so that JsonCalls itself links no flag.
+void SetDefaultPartnerProxy(http::ProxyUse use);
 
 }  // namespace internal
 

@@ -1,14 +1,16 @@
 daybook_module(base
   HEADERS check.h clock.h config.h hash.h internal/seeded_bugs.h log.h quick_mutexes.h rate_limiter.h reason.h
-          rising_clock.h secret_file.h shape.h status.h strings.h tls.h trace.h url.h uuid_source.h
+          rising_clock.h secret_file.h shape.h status.h strings.h tls.h trace.h url.h uuid_source.h embedding.h
   SOURCES check.cc clock.cc config.cc hash.cc internal/config_file.cc internal/text_file.cc log.cc quick_mutexes.cc
           rate_limiter.cc reason.cc secret_file.cc seeded_bugs.cc shape.cc status.cc strings.cc tls.cc trace.cc
           url.cc uuid_source.cc internal/periodic_task.cc internal/seal.cc internal/trace_context.cc
-          internal/letter_case.cc
+          internal/letter_case.cc embedding.cc proxy_flag.cc
   HOT hash.cc
   PUBLIC daybook::core absl::status absl::statusor absl::strings absl::time absl::synchronization
          absl::flat_hash_map absl::flat_hash_set absl::hash absl::flags
   PRIVATE absl::flags_reflection Boost::headers Boost::json spdlog::spdlog OpenSSL::Crypto xxhash::xxhash)
+# A program without settings does not need Abseil's flags.
+set_source_files_properties(config.cc proxy_flag.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The direct SHA functions skip the provider lookup, which costs more than hashing a short text.
 target_compile_definitions(daybook_base PRIVATE OPENSSL_SUPPRESS_DEPRECATED)
 

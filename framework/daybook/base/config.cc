@@ -18,6 +18,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
+#include "daybook/base/embedding.h"
 #include "daybook/base/internal/config_file.h"
 #include "daybook/base/internal/text_file.h"
 #include "daybook/base/log.h"
@@ -332,6 +333,7 @@ absl::StatusOr<std::vector<std::string>> ParseConfig(int argc, char** argv, cons
 }
 
 std::optional<std::string> SettingText(std::string_view name) {
+  internal::NoteFlagRead(name);
   const Settings settings = AllSettings();
   const auto it = settings.find(name);
   if (it == settings.end()) return std::nullopt;

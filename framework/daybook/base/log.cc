@@ -7,6 +7,7 @@
 #include <cmath>
 
 #include "daybook/base/clock.h"
+#include "daybook/base/embedding.h"
 #include "daybook/base/strings.h"
 
 namespace daybook {
@@ -61,7 +62,9 @@ void Log(LogLevel level, std::string_view message, std::initializer_list<LogFiel
   for (const LogField& field : fields) {
     std::visit([&](const auto& value) { line[ToBoost(field.name)] = ToJson(value); }, field.value);
   }
-  logger.log(ToSpdlog(level), boost::json::serialize(line));
+  const std::string json = boost::json::serialize(line);
+  if (internal::SendToLogSink({level, message, {fields.begin(), fields.size()}, json})) return;
+  logger.log(ToSpdlog(level), json);
 }
 
 void SetLogLevel(LogLevel level) { Logger().set_level(ToSpdlog(level)); }

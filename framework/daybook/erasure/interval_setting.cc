@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/config.h"
+#include "daybook/base/embedding.h"
 #include "daybook/bus/internal/retention.h"
 #include "daybook/erasure/internal/start.h"
 
@@ -13,6 +14,7 @@ DAYBOOK_FLAG(std::string, erasure_sweep, "Erasure", "",
 namespace daybook::erasure::internal {
 
 absl::StatusOr<absl::Duration> ReadSweepInterval() {
+  daybook::internal::NoteFlagRead("erasure_sweep");
   const std::string text = FlagValue(FLAGS_erasure_sweep);
   absl::StatusOr<absl::Duration> interval = bus::internal::ParseRetention("erasure_sweep", text);
   if (interval.ok()) return interval;

@@ -3,24 +3,35 @@ if(NOT TARGET protobuf::protoc OR NOT TARGET gRPC::grpc++)
   return()
 endif()
 
-# google.rpc's messages, compiled into this module: a user who links Google's own has no second copy in the way unless
-# this module is used.
 daybook_add_protos(daybook_rpc_proto ROOT ${PROJECT_SOURCE_DIR}/proto
   PROTOS google/rpc/status.proto google/rpc/error_details.proto daybook/v1/history.proto daybook/v1/operations.proto)
+
+# A program can have only one copy of google.rpc's messages. DAYBOOK_GOOGLE_RPC names the targets with its own.
+set(google_files "/google/rpc/[^/]+$")
+set(google_objects)
+if(NOT DAYBOOK_GOOGLE_RPC)
+  set(google_objects "$<FILTER:$<TARGET_OBJECTS:daybook_rpc_proto>,INCLUDE,${google_files}>")
+endif()
+daybook_module(google_rpc SOURCES ${google_objects} PUBLIC protobuf::libprotobuf)
+target_link_libraries(daybook_google_rpc INTERFACE ${DAYBOOK_GOOGLE_RPC})
+set_target_properties(daybook_google_rpc PROPERTIES LINKER_LANGUAGE CXX)
+add_dependencies(daybook_google_rpc daybook_rpc_proto)
 
 set(abseil_log)
 if(gRPC_VERSION VERSION_GREATER_EQUAL 1.65)  # see internal/grpc_versions.h
   set(abseil_log absl::log_entry absl::log_globals absl::log_internal_globals absl::log_sink absl::log_sink_registry)
 endif()
 daybook_module(grpc
-  HEADERS named_methods.h server.h status.h unary_call.h
-  SOURCES named_methods.cc server.cc status.cc unary_call.cc internal/health_descriptor.cc
-          $<TARGET_OBJECTS:daybook_rpc_proto>
+  HEADERS host_server.h named_methods.h server.h status.h unary_call.h
+  SOURCES host_server.cc named_methods.cc server.cc status.cc unary_call.cc internal/health_descriptor.cc
+          "$<FILTER:$<TARGET_OBJECTS:daybook_rpc_proto>,EXCLUDE,${google_files}>"
   PUBLIC daybook::base
-  PRIVATE gRPC::grpc++ gRPC::grpc++_reflection protobuf::libprotobuf ${abseil_log})
+  PRIVATE daybook::google_rpc gRPC::grpc++ gRPC::grpc++_reflection protobuf::libprotobuf ${abseil_log})
 target_include_directories(daybook_grpc SYSTEM PRIVATE
   $<BUILD_INTERFACE:$<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>>)
 add_dependencies(daybook_grpc daybook_rpc_proto)
+# Linking this object adds reflection to every gRPC server of the program.
+set_source_files_properties(server.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_grpc_test_proto GRPC ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto

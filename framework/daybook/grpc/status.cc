@@ -1,6 +1,7 @@
 #include "daybook/grpc/status.h"
 
 #include <google/protobuf/any.pb.h>
+#include <google/protobuf/unknown_field_set.h>
 #include <google/rpc/error_details.pb.h>
 #include <google/rpc/status.pb.h>
 #include <grpcpp/support/status.h>
@@ -27,21 +28,71 @@ std::string Cut(std::string_view text, std::size_t bytes_max) {
   return ReplaceInvalidUtf8(text.substr(0, bytes_max)) + "...";
 }
 
+// A program may link its own google.rpc, whose FieldViolation has other fields than ours, depending on its age. The
+// generated class would then have another layout, so BadRequest is read and written by field numbers.
+using RawFields = google::protobuf::UnknownFieldSet;
+constexpr char kBadRequestSuffix[] = "/google.rpc.BadRequest";
+constexpr int kViolationsNumber = 1;
+constexpr int kFieldNumber = 1;
+constexpr int kDescriptionNumber = 2;
+constexpr int kReasonNumber = 3;
+
+// Returns one serialized field. A message is the concatenation of its fields.
+std::string EncodeField(int number, const std::string& value) {
+  RawFields fields;
+  fields.AddLengthDelimited(number, value);
+  std::string bytes;
+  return fields.SerializeToString(&bytes) ? bytes : "";
+}
+
+std::vector<std::string> FieldValues(const RawFields& fields, int number) {
+  std::vector<std::string> values;
+  for (int i = 0; i < fields.field_count(); ++i) {
+    const google::protobuf::UnknownField& field = fields.field(i);
+    if (field.number() != number || field.type() != google::protobuf::UnknownField::TYPE_LENGTH_DELIMITED) continue;
+    values.emplace_back(field.length_delimited());
+  }
+  return values;
+}
+
+// Returns false if the BadRequest is malformed.
+bool ReadViolations(const google::protobuf::Any& bad_request, std::vector<Violation>& out) {
+  RawFields request;
+  if (!request.ParseFromString(bad_request.value())) return false;
+  for (const std::string& bytes : FieldValues(request, kViolationsNumber)) {
+    RawFields violation;
+    if (!violation.ParseFromString(bytes)) return false;
+    const auto text = [&](int number) {
+      const std::vector<std::string> values = FieldValues(violation, number);
+      return values.empty() ? std::string() : ReplaceInvalidUtf8(values.back());
+    };
+    out.push_back({JsonPointer(text(kFieldNumber)), text(kReasonNumber), text(kDescriptionNumber)});
+  }
+  return true;
+}
+
 // Adds as many as fit; returns how many did not.
 std::size_t AddViolations(const std::vector<Violation>& violations, google::rpc::Status& out) {
   if (violations.empty()) return 0;
-  google::rpc::BadRequest bad_request;
+  const auto text = [](int number, std::string_view value) {
+    return value.empty() ? std::string() : EncodeField(number, Cut(value, kTextBytesMax));
+  };
+  std::string bad_request;
   std::size_t omitted = 0;
   for (const Violation& violation : violations) {
-    auto* field = bad_request.add_field_violations();
-    field->set_field(Cut(FieldPath(violation.pointer), kTextBytesMax));
-    field->set_description(Cut(violation.detail, kTextBytesMax));
-    field->set_reason(Cut(violation.code, kTextBytesMax));
-    if (bad_request.ByteSizeLong() <= kViolationBytesMax) continue;
-    bad_request.mutable_field_violations()->RemoveLast();
-    ++omitted;
+    const std::string fields =
+        absl::StrCat(text(kFieldNumber, FieldPath(violation.pointer)), text(kDescriptionNumber, violation.detail),
+                     text(kReasonNumber, violation.code));
+    const std::string entry = EncodeField(kViolationsNumber, fields);
+    if (bad_request.size() + entry.size() <= kViolationBytesMax) {
+      bad_request += entry;
+    } else {
+      ++omitted;
+    }
   }
-  out.add_details()->PackFrom(bad_request);
+  google::protobuf::Any& detail = *out.add_details();
+  detail.set_type_url(absl::StrCat("type.googleapis.com", kBadRequestSuffix));
+  detail.set_value(std::move(bad_request));
   return omitted;
 }
 
@@ -147,12 +198,8 @@ absl::StatusOr<ErrorDetails> DetailsOf(const ::grpc::Status& status) {
       details.reason = info.reason();
       details.domain = info.domain();
       details.metadata.insert(info.metadata().begin(), info.metadata().end());
-    } else if (any.Is<google::rpc::BadRequest>()) {
-      google::rpc::BadRequest bad_request;
-      if (!any.UnpackTo(&bad_request)) return malformed();
-      for (const auto& field : bad_request.field_violations()) {
-        details.violations.push_back({JsonPointer(field.field()), field.reason(), field.description()});
-      }
+    } else if (any.type_url().ends_with(kBadRequestSuffix)) {
+      if (!ReadViolations(any, details.violations)) return malformed();
     } else if (any.Is<google::rpc::RetryInfo>()) {
       google::rpc::RetryInfo retry;
       if (!any.UnpackTo(&retry)) return malformed();

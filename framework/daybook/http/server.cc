@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/check.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/embedding.h"
 #include "daybook/base/log.h"
 #include "daybook/base/quick_mutexes.h"
 #include "daybook/base/status.h"
@@ -70,7 +71,7 @@ std::size_t ReserveFiles(std::size_t connections) {
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0) return connections;
   const rlim_t wanted = connections + kOtherFiles;
-  if (files.rlim_cur < wanted) {
+  if (files.rlim_cur < wanted && !daybook::internal::IsEmbedded()) {
     rlimit raised = files;
     raised.rlim_cur = std::min(wanted, files.rlim_max);
     if (setrlimit(RLIMIT_NOFILE, &raised) == 0) files = raised;
@@ -160,7 +161,7 @@ Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(Router router, ServerOptions options) {
   DAYBOOK_RETURN_IF_ERROR(router.status());
   DAYBOOK_RETURN_IF_ERROR(CheckOptions(options));
-  UseQuickMutexes();  // each request has a mutex
+  if (!daybook::internal::IsEmbedded()) UseQuickMutexes();  // each request has a mutex
   auto impl = std::make_unique<Impl>();
   DAYBOOK_ASSIGN_OR_RETURN(impl->endpoint, ParseAddress(options.address));
   if (options.tls) {

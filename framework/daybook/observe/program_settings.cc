@@ -16,10 +16,14 @@ DAYBOOK_FLAG(std::string, trace_endpoint, "Tracing", "",
 DAYBOOK_FLAG(double, trace_share, "Tracing", 1,
              "sampling rate for traces that start here: 0.01 = one in a hundred. If a caller sends a traceparent, its "
              "flag decides instead");
+DAYBOOK_DECLARE_FLAG(bool, outbound_proxy);
 
 namespace daybook::observe {
 
 namespace {
+
+// Every program accepts --outbound_proxy, even if it makes no calls.
+[[gnu::used]] const auto* const kProxyFlag = &FLAGS_outbound_proxy;
 
 constexpr absl::string_view kUsualPath = "/v1/traces";
 

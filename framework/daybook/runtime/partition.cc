@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/embedding.h"
 #include "daybook/base/quick_mutexes.h"
 #include "daybook/base/status.h"
 #include "daybook/runtime/internal/committer.h"
@@ -66,7 +67,7 @@ absl::Status CheckOptions(const PartitionOptions& options) {
 absl::StatusOr<WriterEpoch> TakeOver(const PartitionOptions& options, store::EventStore& store,
                                      CommitPoint* commit_point) {
   DAYBOOK_RETURN_IF_ERROR(CheckOptions(options));
-  UseQuickMutexes();
+  if (!daybook::internal::IsEmbedded()) UseQuickMutexes();
   if (options.epoch != WriterEpoch()) return options.epoch;
   absl::StatusOr<WriterEpoch> epoch = WriterEpoch();
   if (commit_point != nullptr) epoch = commit_point->Begin();

@@ -13,23 +13,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "daybook/base/config.h"
 #include "daybook/base/internal/environment.h"
 #include "daybook/base/url.h"
-#include "daybook/http/client.h"
 #include "daybook/http/query.h"
 
-DAYBOOK_FLAG(bool, outbound_proxy, "Outgoing calls", false,
-             "send calls to other systems through the proxy in http_proxy or https_proxy, except for loopback and the "
-             "hosts in no_proxy");
-
-namespace daybook::http {
-
-ProxyUse ConfiguredProxyUse(ProxyUse otherwise) {
-  return FlagValue(FLAGS_outbound_proxy) ? ProxyUse::kAlways : otherwise;
-}
-
-namespace internal {
+namespace daybook::http::internal {
 namespace {
 
 using IpBytes = std::array<unsigned char, 16>;
@@ -100,5 +88,4 @@ absl::StatusOr<std::optional<Proxy>> FindProxy(const std::string& scheme, const 
   return std::optional(std::move(proxy));
 }
 
-}  // namespace internal
-}  // namespace daybook::http
+}  // namespace daybook::http::internal

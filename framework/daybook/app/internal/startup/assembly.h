@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -44,6 +45,19 @@ struct Routes {
   http::Router rest = {};
   std::vector<rpc::ServiceEntry> grpc = {};
 };
+
+struct PublicAddresses {
+  std::string rest = "-";
+  std::string grpc = "-";
+};
+
+// Like StartService, but `serve` starts the listeners, if any. It links no flags.
+using RouteServer = std::function<absl::StatusOr<PublicAddresses>(Engine&, Routes)>;
+absl::Status StartServiceWith(RouteServer serve, const App& app, const Settings& settings,
+                              std::vector<std::shared_ptr<Extension>> extensions, Host& host);
+
+// Returns the settings after each extension has adjusted them.
+Settings AdjustedSettings(const App& app, const std::vector<std::shared_ptr<Extension>>& extensions, Settings settings);
 
 // Adds the routes that an App declares, with batches, operations and /openapi.json. A REST route or gRPC
 // service that `routes` already has stays as it is. Unless `write_refusal` is OK, it is the response to every write and

@@ -1,0 +1,46 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <filesystem>
+#include <string>
+
+#include "daybook/app/embedded.h"
+#include "daybook/base/reason.h"
+#include "daybook/erasure/tests/patients.h"
+
+namespace daybook::erasure {
+namespace {
+
+using EmbeddedSweepTest = PatientsTest;
+
+TEST_F(EmbeddedSweepTest, SweepsTheFilesAndWithholdsWhatARestoreBringsBack) {
+  Start();
+  ASSERT_TRUE(Admit("7", std::string(kName)));
+  Stop();
+  std::filesystem::copy(PathOf("data"), PathOf("restored"), std::filesystem::copy_options::recursive);
+  App app = PatientApp();
+  app.With(Sweep({absl::Milliseconds(100), PathOf("register")}));
+
+  std::atomic<bool> is_swept = false;
+  const auto sink = [&](const LogRecord& record) {
+    if (record.message == "erased data was removed from the files") is_swept = true;
+  };
+  auto patients = app.Embed({.data_dir = PathOf("data"), .log = sink}).value();
+  ASSERT_TRUE(patients->Execute<Patient>("7", pb::Forget()).ok());
+  EXPECT_TRUE(testing::Eventually([&] { return is_swept.load(); }));
+  patients.reset();
+  EXPECT_THAT(Traces(), ::testing::IsEmpty());
+
+  patients = app.Embed({.data_dir = PathOf("restored")}).value();
+  const auto row = patients->Get<Patients, pb::PatientRow>({"7"}, {.wait = absl::Minutes(1)});
+  EXPECT_EQ(ReasonOf(row.status()), "ERASURES_MISSING");
+}
+
+TEST_F(EmbeddedSweepTest, ASweepThatReadsFlagsIsRefused) {
+  EXPECT_THAT(PatientApp().With(Sweep()).Embed({.data_dir = PathOf("data")}).status().ToString(),
+              ::testing::HasSubstr("reads --erasure_sweep"));
+}
+
+}  // namespace
+}  // namespace daybook::erasure

@@ -5,3 +5,4 @@ add_subdirectory(transfers)
 add_subdirectory(accounts)
 add_subdirectory(mongo_outbox)
 add_subdirectory(consolidation)
+add_subdirectory(embedding EXCLUDE_FROM_ALL)  # for the linters; its test builds it against the installed package

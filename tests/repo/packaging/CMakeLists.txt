@@ -15,6 +15,10 @@ add_test(NAME packaging.installed_headers
                  "$<FILTER:${headers};$<TARGET_PROPERTY:daybook_proto,SOURCES>,INCLUDE,\\.h$>"
          COMMAND_EXPAND_LISTS)
 set_tests_properties(packaging.installed_headers PROPERTIES TIMEOUT 60 LABELS unit)
+add_test(NAME packaging.embedding
+         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/embedding_test.py --source=${PROJECT_SOURCE_DIR}
+                 --build=${PROJECT_BINARY_DIR} ${compiler})
+set_tests_properties(packaging.embedding PROPERTIES TIMEOUT 900 LABELS "system;costly" COST 400)
 # These compile the framework again. They need the program `daybook` alone.
 foreach(pair fetched_from_git=FetchedTest subdirectory=SubdirectoryTest)
   string(REPLACE "=" ";" pair ${pair})

@@ -24,8 +24,8 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/schema_compatibility.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/internal/history_file.h"
-#include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::app {
 

@@ -5,26 +5,24 @@
 #include <filesystem>
 #include <system_error>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "daybook/app/json_text.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/store/rocks/internal/backup_guard.h"
+#include "daybook/store/internal/data_layout.h"
 
 namespace daybook::app {
 
 namespace fs = std::filesystem;
+using store::internal::DataLayout;
 
 namespace {
 
 constexpr const char* kWithoutData = "the data directory holds no data: this process starts without any";
 
 absl::Status NoData(const DataDirectory& directory) {
-  std::error_code error;
-  if (fs::exists(fs::path(directory.path) / "read-models" / "CURRENT", error)) {
+  if (HasLog(directory, store::internal::kReadModelsFolder)) {
     return absl::NotFoundError(
         absl::StrCat("there is no data in ", directory.path,
                      " except read models, which may be the last record of lost events. Keep them, and put the folder "
@@ -80,7 +78,7 @@ absl::StatusOr<DataDirectory> OpenDataDirectory(const std::string& path, const s
   if (directory.is_new) DAYBOOK_RETURN_IF_ERROR(CheckHoldsNoBackups(directory.path));
   if (directory.is_new && if_new == NewDirectory::kRefuse) return NoData(directory);
   for (const std::string& store : stores) {
-    fs::create_directories((fs::path(directory.path) / store).parent_path(), error);
+    store::internal::CreatePrivateFolders((fs::path(directory.path) / store).parent_path(), error);
     if (error) {
       return absl::UnavailableError(
           absl::StrCat("the data directory ", directory.path, " cannot be created: ", error.message()));
@@ -91,38 +89,26 @@ absl::StatusOr<DataDirectory> OpenDataDirectory(const std::string& path, const s
 }
 
 std::string EventLogIn(const std::string& data_dir) {
-  std::error_code error;
-  return fs::exists(fs::path(data_dir) / "events" / "CURRENT", error) ? "events" : "events/0";
+  return EventLogsIn(data_dir, 1).value_or(DataLayout::ForNew(1).logs).front();
 }
 
 bool HasLog(const DataDirectory& directory, const std::string& log) {
-  std::error_code error;
-  return fs::exists(fs::path(directory.path) / log / "CURRENT", error);
+  return store::internal::HasStore(fs::path(directory.path) / log);
 }
 
 std::size_t PartitionsIn(const std::string& data_dir) {
-  std::error_code error;
-  const fs::path events = fs::path(data_dir) / "events";
-  for (const auto& entry : fs::directory_iterator(events, error)) {
-    const std::vector<std::string> parts = absl::StrSplit(entry.path().filename().string(), "-of-");
-    std::size_t partitions = 0;
-    if (parts.size() != 2 || !absl::SimpleAtoi(parts[1], &partitions)) continue;
-    if (fs::exists(entry.path() / "CURRENT", error)) return partitions;
-  }
-  return fs::exists(fs::path(data_dir) / EventLogIn(data_dir) / "CURRENT", error) ? 1 : 0;
+  const DataLayout layout = DataLayout::Read(data_dir);
+  return layout.has_log ? layout.logs.size() : 0;
 }
 
 absl::StatusOr<std::vector<std::string>> EventLogsIn(const std::string& data_dir, std::size_t partitions) {
-  const std::size_t there = PartitionsIn(data_dir);
-  if (there != 0 && there != partitions) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        data_dir, " was created with ", there, there == 1 ? " partition" : " partitions", ", not ", partitions,
-        ". The number cannot be changed: start with ", there, ", or name a new data directory and keep this one"));
-  }
-  if (partitions == 1) return std::vector<std::string>{EventLogIn(data_dir)};
-  std::vector<std::string> logs;
-  for (std::size_t i = 0; i < partitions; ++i) logs.push_back(absl::StrCat("events/", i, "-of-", partitions));
-  return logs;
+  const DataLayout layout = DataLayout::Read(data_dir);
+  if (!layout.has_log) return DataLayout::ForNew(partitions).logs;
+  const std::size_t there = layout.logs.size();
+  if (there == partitions) return layout.logs;
+  return absl::FailedPreconditionError(absl::StrCat(
+      data_dir, " was created with ", there, there == 1 ? " partition" : " partitions", ", not ", partitions,
+      ". The number cannot be changed: start with ", there, ", or name a new data directory and keep this one"));
 }
 
 absl::Status CheckLog(Position end, NewDirectory if_new, DataDirectory& directory) {

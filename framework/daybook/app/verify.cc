@@ -14,7 +14,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "daybook/app/app.h"
-#include "daybook/app/data_directory.h"
 #include "daybook/app/internal/startup/schema_check.h"
 #include "daybook/app/internal/startup/scratch_copy.h"
 #include "daybook/base/status.h"
@@ -24,11 +23,10 @@
 #include "daybook/projection/internal/keys.h"
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/projection/read_model.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
-#include "daybook/store/rocks/internal/backup_guard.h"
 #include "daybook/store/rocks/internal/directory_check.h"
-#include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 
@@ -139,11 +137,9 @@ absl::Status CompareTable(const std::string& name, store::KeyValue& have, store:
   return absl::OkStatus();
 }
 
-// The marks of the read models that the service has. Damaged ones are reported when they are opened.
-absl::StatusOr<std::vector<store::internal::ModelMark>> MarksOfModels(const App& app, const std::string& folder) {
-  const auto stored = store::ReadRocksKeyValue(folder);
-  if (!stored.ok()) return std::vector<store::internal::ModelMark>();
-  DAYBOOK_ASSIGN_OR_RETURN(auto marks, projection::internal::ReadModelMarks(**stored));
+// The marks of the read models that the service has.
+absl::StatusOr<std::vector<store::internal::ModelMark>> MarksOfModels(const App& app, store::KeyValue& stored) {
+  DAYBOOK_ASSIGN_OR_RETURN(auto marks, projection::internal::ReadModelMarks(stored));
   const std::unique_ptr<store::EventStore> no_events = store::NewMemoryEventStore();
   const std::unique_ptr<store::KeyValue> no_rows = store::NewMemoryKeyValue();
   projection::ProjectionRunner runner(std::vector{no_events.get()}, *no_rows, {});
@@ -153,17 +149,11 @@ absl::StatusOr<std::vector<store::internal::ModelMark>> MarksOfModels(const App&
   return marks;
 }
 
-absl::StatusOr<store::internal::DirectoryCheck> CompareLogs(const App& app, const std::string& data_dir,
-                                                            const std::vector<std::string>& folders) {
-  std::vector<std::shared_ptr<void>> locks;
-  for (const std::string& folder : folders) {
-    if (!HasLog({data_dir}, folder)) continue;
-    absl::StatusOr<std::shared_ptr<void>> lock = store::LockStore(absl::StrCat(data_dir, "/", folder));
-    if (!lock.ok()) return Annotate(lock.status(), "stop the service first");
-    locks.push_back(*std::move(lock));
-  }
-  DAYBOOK_ASSIGN_OR_RETURN(auto marks, MarksOfModels(app, data_dir + "/read-models"));
-  return store::internal::CheckDirectory(data_dir, std::move(marks));
+absl::StatusOr<store::internal::DirectoryCheck> LockAndCheck(const App& app, const std::string& data_dir) {
+  const auto locks = store::internal::LockLogs(data_dir);
+  if (!locks.ok()) return Annotate(locks.status(), "stop the service first");
+  return store::internal::CheckDirectory(store::internal::StoredLogs::Open(data_dir),
+                                         [&](store::KeyValue& stored) { return MarksOfModels(app, stored); });
 }
 
 absl::StatusOr<VerifyReport> OpenAndVerify(const App& app, const std::string& data_dir,
@@ -189,7 +179,8 @@ absl::StatusOr<VerifyReport> OpenAndVerify(const App& app, const std::string& da
   DAYBOOK_RETURN_IF_ERROR(internal::CheckSchemas(app.aggregates(), schemas));  // before the read models catch up
   // Such read models can be compared only after the replica has caught up with the journal.
   if (check.models_are_ahead) return VerifyStores(app, logs, *store::NewMemoryKeyValue());
-  DAYBOOK_ASSIGN_OR_RETURN(const auto read_models, store::OpenRocksKeyValue({.path = data_dir + "/read-models"}));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto read_models,
+                           store::OpenRocksKeyValue({.path = data_dir + "/" + store::internal::kReadModelsFolder}));
   return VerifyStores(app, logs, *read_models);
 }
 
@@ -220,20 +211,19 @@ absl::StatusOr<VerifyReport> VerifyStores(const App& app, const std::vector<stor
 }
 
 absl::StatusOr<VerifyReport> Verify(const App& app, const std::string& data_dir) {
-  const std::size_t partitions = PartitionsIn(data_dir);
-  if (partitions == 0) return absl::NotFoundError(absl::StrCat(data_dir, " holds no events"));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> folders, EventLogsIn(data_dir, partitions));
+  const auto layout = store::internal::DataLayout::Read(data_dir);
+  if (!layout.has_log) return absl::NotFoundError(absl::StrCat(data_dir, " holds no events"));
   // Before any store is opened for writing, which would create a missing one.
-  DAYBOOK_ASSIGN_OR_RETURN(const store::internal::DirectoryCheck check, CompareLogs(app, data_dir, folders));
+  DAYBOOK_ASSIGN_OR_RETURN(const store::internal::DirectoryCheck check, LockAndCheck(app, data_dir));
   if (!check.conflicts.empty()) {
     VerifyReport report;
     for (const std::string& conflict : check.conflicts) Find(report, conflict);
     report.findings.back() += ". " + check.advice;
     return report;
   }
-  if (!store::internal::IsInBackup(data_dir)) return OpenAndVerify(app, data_dir, folders, check);
+  if (!store::internal::IsInBackup(data_dir)) return OpenAndVerify(app, data_dir, layout.logs, check);
   DAYBOOK_ASSIGN_OR_RETURN(const auto copy, internal::MakeScratchCopy(data_dir));
-  absl::StatusOr<VerifyReport> report = OpenAndVerify(app, *copy, folders, check);
+  absl::StatusOr<VerifyReport> report = OpenAndVerify(app, *copy, layout.logs, check);
   if (report.ok()) return report;
   return absl::Status(report.status().code(), absl::StrReplaceAll(report.status().message(), {{*copy, data_dir}}));
 }

@@ -23,6 +23,7 @@
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/journal_owner.h"
 #include "daybook/forwarding/folder_copy.h"
+#include "daybook/store/internal/data_layout.h"
 
 namespace daybook::cluster {
 
@@ -53,7 +54,7 @@ class ArrivalFolder {
 
   absl::Status Lock() {
     std::error_code error;
-    fs::create_directories(path_, error);
+    store::internal::CreatePrivateFolders(path_, error);
     if (error) return ErrorAt(path_, error);
     file_ = open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     is_locked_ = file_ >= 0 && flock(file_, LOCK_EX | LOCK_NB) == 0;
@@ -105,7 +106,7 @@ class CopiedFiles {
       return absl::DataLossError(absl::StrCat("the copy has a file outside its folder: ", path_));
     }
     std::error_code error;
-    fs::create_directories((folder_ / inside).parent_path(), error);
+    store::internal::CreatePrivateFolders((folder_ / inside).parent_path(), error);
     if (error) return ErrorAt(folder_ / inside, error);
     file_.open(folder_ / inside, std::ios::binary | std::ios::trunc);
     return Check();
@@ -141,9 +142,9 @@ absl::Status SyncDisk(const fs::path& folder) {
 // The logs go last, so that an interrupted call leaves them without read models, which can be built again.
 absl::Status MoveOldData(const fs::path& data_dir, const fs::path& to) {
   std::error_code error;
-  for (const char* const name : {"read-models", "events"}) {
+  for (const char* const name : {store::internal::kReadModelsFolder, store::internal::kEventsFolder}) {
     if (!fs::exists(data_dir / name, error)) continue;
-    fs::create_directories(to, error);
+    store::internal::CreatePrivateFolders(to, error);
     if (!error) fs::rename(data_dir / name, to / name, error);
     if (error) return ErrorAt(to / name, error);
   }
@@ -178,10 +179,10 @@ absl::Status CopyFrom(const std::string& address, const InstanceCopyOptions& opt
   DAYBOOK_RETURN_IF_ERROR(SyncDisk(folder));
   if (!options.old_data_to.empty()) DAYBOOK_RETURN_IF_ERROR(MoveOldData(data_dir, options.old_data_to));
   // Logs without read models are complete, since these can be built again. So the logs come first.
-  for (const char* const name : {"events", "read-models"}) {
+  for (const char* const name : {store::internal::kEventsFolder, store::internal::kReadModelsFolder}) {
     if (!fs::exists(folder / name, error)) continue;
     fs::rename(folder / name, data_dir / name, error);
-    if (error && std::string_view(name) == "events") return ErrorAt(data_dir / name, error);
+    if (error && std::string_view(name) == store::internal::kEventsFolder) return ErrorAt(data_dir / name, error);
   }
   DAYBOOK_RETURN_IF_ERROR(SyncDisk(data_dir));
   Log(LogLevel::kInfo, "this new instance has copied the data of another one",

@@ -21,7 +21,7 @@
 #include "daybook/cluster/internal/merged_logs.h"
 #include "daybook/cluster/journal_place.h"
 #include "daybook/codec/message_codec.h"
-#include "daybook/store/internal/journal_input.h"
+#include "daybook/store/internal/history.h"
 #include "daybook/v1/outcome.pb.h"
 #include "daybook/v1/process.pb.h"
 

@@ -9,7 +9,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/cluster/internal/fields.h"
-#include "daybook/store/internal/journal_input.h"
+#include "daybook/store/internal/history.h"
 
 namespace daybook::cluster {
 namespace {

@@ -1,6 +1,6 @@
 daybook_module(store
   HEADERS event_store.h key_value.h memory/memory_event_store.h memory/memory_key_value.h
-  SOURCES event_store.cc key_value.cc internal/batch_checks.cc internal/durable_watermark.cc
+  SOURCES event_store.cc key_value.cc internal/batch_checks.cc internal/data_layout.cc internal/durable_watermark.cc
           internal/history.cc internal/history_file.cc internal/log_subscription.cc memory/memory_event_store.cc
           memory/memory_key_value.cc
   PUBLIC daybook::base
@@ -18,7 +18,7 @@ daybook_module(rocks
           rocks/internal/log_pages.cc rocks/internal/log_tail.cc rocks/internal/manifest_journal.cc
           rocks/internal/memory_index.cc rocks/internal/memory_run.cc rocks/internal/open.cc
           rocks/internal/range_deletes.cc rocks/internal/read_ahead.cc rocks/internal/rebuild.cc
-          rocks/internal/recent_row.cc rocks/internal/backup_guard.cc rocks/internal/directory_check.cc
+          rocks/internal/recent_row.cc rocks/internal/directory_check.cc
           rocks/internal/rocks_event_store_open.cc rocks/internal/rocks_key_value_open.cc
           rocks/internal/rocks_status.cc rocks/internal/run_files.cc rocks/internal/spare_logs.cc
           rocks/internal/synced_marker.cc rocks/internal/tags.cc rocks/internal/verification.cc

@@ -24,7 +24,7 @@ add_library(daybook_tool_parts STATIC
   backup_command.h backup_list.cc backup_list.h cmake_option.cc cmake_option.h data_source.cc data_source.h
   dead_letters_command.cc dead_letters_command.h downgrade_command.cc downgrade_command.h event_follower.cc
   event_follower.h event_selection.cc event_selection.h events_command.cc events_command.h files.cc files.h
-  inspect_command.cc inspect_command.h message_reader.cc message_reader.h missing_logs.cc missing_logs.h
+  inspect_command.cc inspect_command.h message_reader.cc message_reader.h
   models_command.cc models_command.h new_command.cc new_command.h new_project.cc new_project.h owner.cc owner.h
   plain_text.cc plain_text.h progress.cc progress.h project_names.cc project_names.h
   backup_history.cc backup_history.h promote_command.cc promote_command.h source_check.cc source_check.h

@@ -240,9 +240,7 @@ absl::Status CheckEmpty(const fs::path& into) {
 // The service may have acknowledged changes after the backup, so its next start forks the timeline.
 absl::Status WriteRestoredHistory(const FoundBackup& backup, const fs::path& into) {
   if (backup.list.logs.empty()) return absl::OkStatus();
-  const auto recorded = store::internal::ReadHistoryFile(backup.path.string());
-  if (!absl::IsDataLoss(recorded.status())) DAYBOOK_RETURN_IF_ERROR(recorded.status());
-  store::internal::HistoryFile file = recorded.value_or(store::internal::HistoryFile());
+  DAYBOOK_ASSIGN_OR_RETURN(auto file, store::internal::ReadHistoryFile(backup.path));
   file.starts_timeline = true;
   DAYBOOK_RETURN_IF_ERROR(CreateFolders(into));
   return store::internal::WriteHistoryFile(into.string(), file);

@@ -23,7 +23,6 @@ namespace {
 using store::internal::Lineage;
 using store::internal::LogMark;
 using store::internal::TimelineId;
-using store::internal::Timelines;
 using LogReaders = std::vector<std::unique_ptr<store::RocksEventReader>>;
 
 constexpr char kUseAnotherFolder[] = "To back up this data, name another folder";
@@ -32,8 +31,7 @@ absl::Status AddMarksOfLog(const std::filesystem::path& directory, BackedUpLog& 
   DAYBOOK_ASSIGN_OR_RETURN(const auto reader, OpenLog(directory / log.folder));
   DAYBOOK_ASSIGN_OR_RETURN(const auto first, store::internal::MarkAt(*reader, Position(1)));
   DAYBOOK_ASSIGN_OR_RETURN(const auto end, store::internal::MarkAt(*reader, reader->end()));
-  DAYBOOK_ASSIGN_OR_RETURN(const auto timelines, reader->FindInputPosition(Timelines::kSource));
-  DAYBOOK_ASSIGN_OR_RETURN(log.timelines, Timelines::Parse(timelines.value_or("")));
+  DAYBOOK_ASSIGN_OR_RETURN(log.timelines, store::internal::ReadTimelines(*reader));
   log.last = reader->end().value();
   log.first_mark = first.value_or(LogMark());
   log.last_mark = end.value_or(LogMark());
@@ -125,7 +123,7 @@ bool HasCaughtUp(const BackupList& next, const BackupList& earlier) {
 bool HaveSameIdentity(const FoundBackup& one, const FoundBackup& other) {
   const auto first = store::internal::ReadHistoryFile(one.path.string());
   const auto second = store::internal::ReadHistoryFile(other.path.string());
-  return first.ok() && second.ok() && first->identity == second->identity;
+  return first.ok() && second.ok() && !first->is_damaged && !second->is_damaged && first->identity == second->identity;
 }
 
 absl::StatusOr<bool> Continues(const FoundBackup& backup, const LogReaders& logs, FoundBackup& earlier) {

@@ -10,8 +10,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/core/timestamp.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/internal/history.h"
-#include "daybook/store/rocks/internal/backup_guard.h"
 
 namespace daybook::tool {
 

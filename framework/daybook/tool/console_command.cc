@@ -100,7 +100,8 @@ absl::Status RunConsole(const std::vector<std::string>& arguments, std::ostream&
   source.decode = std::bind_front(&MessageReader::ToJson, messages.get());
   source.load_process = std::bind_front(&console::internal::ReplayProcess, std::cref(source));
   if (models.ok() && !models->at("models").as_array().empty()) {
-    DAYBOOK_ASSIGN_OR_RETURN(tables, store::ReadRocksKeyValue((data->directory() / kReadModelsFolder).string()));
+    DAYBOOK_ASSIGN_OR_RETURN(
+        tables, store::ReadRocksKeyValue((data->directory() / store::internal::kReadModelsFolder).string()));
     DAYBOOK_RETURN_IF_ERROR(OpenTodoLists(*tables, source));
   }
   http::Router router = RoutesOf(source, models);

@@ -14,17 +14,20 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/http/query.h"
+#include "daybook/projection/model_origin.h"
+#include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/store/rocks/rocks_checkpoint.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
+#include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/backup_list.h"
 #include "daybook/tool/files.h"
-#include "daybook/tool/missing_logs.h"
 #include "daybook/tool/owner.h"
 
 namespace daybook::tool {
 
 namespace fs = std::filesystem;
+using store::internal::kEventsFolder;
 
 namespace {
 
@@ -111,7 +114,7 @@ class Checkpoint : public DataSource {
 
 // "events/0" or "events/1-of-2", even if it has lost all its files.
 bool IsFolderOfALog(const fs::path& path) {
-  return path.parent_path().filename() == "events" && absl::ascii_isdigit(path.filename().string().front()) &&
+  return path.parent_path().filename() == kEventsFolder && absl::ascii_isdigit(path.filename().string().front()) &&
          !path.has_extension();
 }
 
@@ -121,17 +124,27 @@ absl::Status CheckIsDataDirectory(const fs::path& directory, const std::vector<S
     const fs::path folder = store.folder;  // "events/0", "read-models", "gateway/uk", "gateway-uk"
     const fs::path top = *folder.begin();
     const auto depth = std::distance(folder.begin(), folder.end());
-    if (depth == 1 || (depth == 2 && (top == "events" || top == "gateway"))) continue;
+    if (depth == 1 || (depth == 2 && (top == kEventsFolder || top == "gateway"))) continue;
     return absl::FailedPreconditionError(absl::StrCat(directory.string(), " is not a data directory, but ",
                                                       (directory / top).string(), " may be one: name that"));
   }
   return absl::OkStatus();
 }
 
+bool HasModelOfOwnLog(const DataSource& source) {
+  const auto models = store::ReadRocksKeyValue((source.directory() / store::internal::kReadModelsFolder).string());
+  if (!models.ok()) return false;
+  const std::vector<std::string> tables = (*models)->TableNames();
+  return std::any_of(tables.begin(), tables.end(), [&](const std::string& table) {
+    const absl::StatusOr<projection::ReadModel> model = projection::ReadModel::Open(**models, table);
+    return model.ok() && projection::IsBuiltFromOwnLog(*model).value_or(false);
+  });
+}
+
 }  // namespace
 
 bool HoldsCopies(const fs::path& entry) {
-  return entry.filename() == store::kCheckpointsFolder || entry.filename() == kSupersededFolder;
+  return entry.filename() == store::kCheckpointsFolder || entry.filename() == store::internal::kSupersededFolder;
 }
 
 absl::Status DataSource::FindStores() {
@@ -156,17 +169,24 @@ void DataSource::AddStore(const fs::path& path) {
   if (at != stores_.end() && at->folder == folder) return;
   // Older releases have the log of the only partition in "events".
   std::error_code unknown;
-  const bool is_log = fs::exists(path / "ACKNOWLEDGED", unknown) || folder == "events" || folder.starts_with("events/");
+  const bool is_log = fs::exists(path / "ACKNOWLEDGED", unknown) || *fs::path(folder).begin() == kEventsFolder;
   stores_.insert(at, {folder, is_log});
 }
 
+// Adds the logs whose folders are gone, if the other stores show that the service has them.
 void DataSource::AddMissingLogs() {
-  MissingLogs missing = FindMissingLogs(*this);
-  if (missing.are_in_cluster) {
-    logs_elsewhere_ = std::move(missing.folders);
+  std::vector<std::string> missing = store::internal::DataLayout::Read(directory_).logs;
+  for (const StoreFolder& store : stores_) std::erase(missing, store.folder);
+  if (std::ranges::none_of(stores_, &StoreFolder::is_log)) missing = {kEventsFolder};
+  if (missing.empty()) return;
+  const auto stored = store::internal::StoredLogs::Open(directory_);
+  if (!stored.journal.empty()) {
+    logs_elsewhere_ = std::move(missing);
     return;
   }
-  for (const std::string& folder : missing.folders) AddStore(directory_ / folder);
+  // Such a directory belongs to a query service or a gateway, or its first start was interrupted.
+  if (!stored.has_events() && !HasModelOfOwnLog(*this)) return;
+  for (const std::string& folder : missing) AddStore(directory_ / folder);
 }
 
 DataSource::DataSource(fs::path directory, std::string taken_at)
@@ -232,7 +252,7 @@ absl::StatusOr<std::vector<std::unique_ptr<store::RocksEventReader>>> OpenLogs(c
 
 absl::Status CheckIsWholeService(const std::vector<StoreFolder>& stores, const std::string& name) {
   for (const StoreFolder& store : stores) {
-    if (store.folder != "." && (!store.is_log || *fs::path(store.folder).begin() == "events")) continue;
+    if (store.folder != "." && (!store.is_log || *fs::path(store.folder).begin() == kEventsFolder)) continue;
     return absl::FailedPreconditionError(absl::StrCat(name, store.folder == "." ? " is one store" : " is only a part",
                                                       " of a service. Name the data directory that it is in"));
   }

@@ -8,13 +8,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 
 namespace daybook::tool {
-
-inline constexpr char kReadModelsFolder[] = "read-models";
-// Where in a data directory `daybook promote` keeps what the service no longer uses.
-inline constexpr char kSupersededFolder[] = "superseded";
 
 // Whether this entry at the top of a data directory holds copies of stores, which are not the service's data.
 bool HoldsCopies(const std::filesystem::path& entry);

@@ -16,6 +16,7 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/store/internal/data_layout.h"
 
 namespace daybook::tool {
 
@@ -144,12 +145,6 @@ std::uint64_t BytesIn(const fs::path& folder) {
   return bytes;
 }
 
-absl::Status WriteFile(const fs::path& file, const std::string& bytes) {
-  DAYBOOK_ASSIGN_OR_RETURN(const Descriptor out, Descriptor::Open(file, O_WRONLY | O_CREAT | O_TRUNC));
-  DAYBOOK_RETURN_IF_ERROR(out.Write(bytes));
-  return out.Sync();
-}
-
 absl::StatusOr<std::string> ReadFile(const fs::path& file) {
   DAYBOOK_ASSIGN_OR_RETURN(const Descriptor in, Descriptor::Open(file, O_RDONLY));
   std::string all;
@@ -163,10 +158,8 @@ absl::StatusOr<std::string> ReadFile(const fs::path& file) {
 
 absl::Status CreateFolders(const fs::path& folder) {
   std::error_code error;
-  if (folder.empty() || fs::is_directory(folder, error)) return absl::OkStatus();
-  DAYBOOK_RETURN_IF_ERROR(CreateFolders(folder.parent_path()));
-  if (mkdir(folder.c_str(), S_IRWXU) != 0 && errno != EEXIST) return ErrorAt(folder, errno);
-  return absl::OkStatus();
+  store::internal::CreatePrivateFolders(folder, error);
+  return error ? ErrorAt(folder, error.value()) : absl::OkStatus();
 }
 
 absl::Status SyncFolder(const fs::path& folder) {

@@ -33,7 +33,6 @@ absl::StatusOr<std::uint64_t> CopyWholeLines(const std::filesystem::path& from, 
 // The size of all files below a folder together.
 std::uint64_t BytesIn(const std::filesystem::path& folder);
 
-absl::Status WriteFile(const std::filesystem::path& file, const std::string& bytes);
 absl::StatusOr<std::string> ReadFile(const std::filesystem::path& file);
 
 // Creates a folder and those above it that are missing.

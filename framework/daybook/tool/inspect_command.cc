@@ -180,8 +180,9 @@ absl::Status RunInspect(const std::vector<std::string>& arguments, std::ostream&
     const fs::path path = source->directory() / store.folder;
     json::object shown = {{"folder", store.folder == "." ? path.parent_path().string() : store.folder},
                           {"bytes", BytesIn(path)}};
-    const absl::Status read =
-        store.is_log ? InspectLog(path, shown) : InspectTables(path, store.folder == "read-models", shown);
+    const absl::Status read = store.is_log
+                                  ? InspectLog(path, shown)
+                                  : InspectTables(path, store.folder == store::internal::kReadModelsFolder, shown);
     if (first.ok()) first = read;
     if (!read.ok()) shown["error"] = ReplaceInvalidUtf8(ToStd(read.message()));
     stores.push_back(std::move(shown));

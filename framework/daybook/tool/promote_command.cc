@@ -25,6 +25,7 @@
 namespace daybook::tool {
 
 namespace fs = std::filesystem;
+using store::internal::kReadModelsFolder;
 
 namespace {
 
@@ -50,8 +51,8 @@ bool IsEmptyDataDirectory(const fs::path& directory) {
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(directory, error)) {
     const std::string name = entry.path().filename().string();
-    const bool holds_no_store = name == "lost+found" || name == kSupersededFolder || name == codec::kSchemasFile ||
-                                name == store::internal::kObsoleteModelsFile ||
+    const bool holds_no_store = name == "lost+found" || name == store::internal::kSupersededFolder ||
+                                name == codec::kSchemasFile || name == store::internal::kObsoleteModelsFile ||
                                 name.starts_with(store::internal::kHistoryFile) ||
                                 (entry.is_directory(error) && fs::is_empty(entry.path(), error));
     if (!holds_no_store) return false;
@@ -95,15 +96,12 @@ std::string DescribeReadModels(const fs::path& directory) {
 }
 
 absl::Status RequestNewTimeline(const fs::path& directory, std::ostream& out) {
-  const auto recorded = store::internal::ReadHistoryFile(directory.string());
-  if (!absl::IsDataLoss(recorded.status())) DAYBOOK_RETURN_IF_ERROR(recorded.status());
-  store::internal::HistoryFile file = recorded.value_or(store::internal::HistoryFile());
+  DAYBOOK_ASSIGN_OR_RETURN(const auto file, store::internal::ReadHistoryFile(directory));
   for (std::size_t i = 0; i < file.logs.size(); ++i) {
     out << "The last run had reached at least position " << file.logs[i].end.position.value()
         << (file.logs.size() > 1 ? absl::StrCat(" of partition ", i) : "") << ".\n";
   }
-  file.starts_timeline = true;
-  return store::internal::WriteHistoryFile(directory.string(), file);
+  return store::internal::RequestTimeline(directory);
 }
 
 absl::Status SupersedeReadModels(const fs::path& directory, std::ostream& out) {
@@ -111,7 +109,8 @@ absl::Status SupersedeReadModels(const fs::path& directory, std::ostream& out) {
   std::error_code error;
   if (!fs::exists(models, error)) return error ? CannotRead(models, error) : absl::OkStatus();
   out << DescribeReadModels(directory);
-  const fs::path kept = directory / kSupersededFolder / FolderOf(FormatTimestamp(Clock::System().Now()));
+  const fs::path kept =
+      directory / store::internal::kSupersededFolder / FolderOf(FormatTimestamp(Clock::System().Now()));
   DAYBOOK_RETURN_IF_ERROR(CreateFolders(kept));
   DAYBOOK_RETURN_IF_ERROR(SyncFolder(kept.parent_path()));
   DAYBOOK_RETURN_IF_ERROR(SyncFolder(directory));

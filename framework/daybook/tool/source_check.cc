@@ -6,13 +6,13 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/projection/internal/model_marks.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/rocks_key_value.h"
-#include "daybook/tool/data_source.h"
 
 namespace daybook::tool {
 
 absl::StatusOr<std::vector<store::internal::ModelMark>> ModelMarksIn(const std::filesystem::path& directory) {
-  const std::filesystem::path folder = directory / kReadModelsFolder;
+  const std::filesystem::path folder = directory / store::internal::kReadModelsFolder;
   std::error_code error;
   if (!std::filesystem::exists(folder, error)) return absl::NotFoundError(folder.string() + " does not exist");
   DAYBOOK_ASSIGN_OR_RETURN(const auto models, store::ReadRocksKeyValue(folder.string()));
@@ -20,8 +20,7 @@ absl::StatusOr<std::vector<store::internal::ModelMark>> ModelMarksIn(const std::
 }
 
 absl::StatusOr<store::internal::DirectoryCheck> CompareLogs(const std::filesystem::path& directory) {
-  return store::internal::CheckDirectory(directory.string(),
-                                         ModelMarksIn(directory).value_or(std::vector<store::internal::ModelMark>()));
+  return CheckDirectory(store::internal::StoredLogs::Open(directory), &projection::internal::ReadModelMarks);
 }
 
 absl::Status RefuseConflicts(const store::internal::DirectoryCheck& check, std::string_view result) {

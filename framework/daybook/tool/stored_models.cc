@@ -22,10 +22,10 @@
 namespace daybook::tool {
 
 namespace json = boost::json;
+using store::internal::kReadModelsFolder;
 
 namespace {
 
-constexpr char kFolder[] = "read-models";
 constexpr char kVersions[] = "served_versions";  // no read model, but which versions are served
 
 std::vector<std::string> ModelsIn(const store::KeyValue& store) {
@@ -35,14 +35,16 @@ std::vector<std::string> ModelsIn(const store::KeyValue& store) {
 }
 
 bool HasModels(const std::vector<StoreFolder>& stores) {
-  return std::any_of(stores.begin(), stores.end(), [](const StoreFolder& store) { return store.folder == kFolder; });
+  return std::any_of(stores.begin(), stores.end(),
+                     [](const StoreFolder& store) { return store.folder == kReadModelsFolder; });
 }
 
 // A store advises to restore a backup, which would lose the newest events for nothing.
 absl::StatusOr<std::unique_ptr<store::KeyValue>> WithAdvice(absl::StatusOr<std::unique_ptr<store::KeyValue>> opened,
                                                             const std::string& name) {
   if (!absl::IsDataLoss(opened.status())) return opened;
-  return absl::DataLossError(absl::StrCat("the read models of ", name, " are damaged. Move the folder ", kFolder,
+  return absl::DataLossError(absl::StrCat("the read models of ", name, " are damaged. Move the folder ",
+                                          kReadModelsFolder,
                                           " out of the data directory, and keep it: the service builds them again"));
 }
 
@@ -55,8 +57,9 @@ absl::StatusOr<json::value> StoredModels(const std::string& name) {
   if (!HasModels(source->stores())) return json::object{{"models", std::move(models)}};
   // A query service has no log.
   DAYBOOK_ASSIGN_OR_RETURN(const auto logs, OpenLogs(*source));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::KeyValue> store,
-                           WithAdvice(store::ReadRocksKeyValue((source->directory() / kFolder).string()), name));
+  DAYBOOK_ASSIGN_OR_RETURN(
+      const std::unique_ptr<store::KeyValue> store,
+      WithAdvice(store::ReadRocksKeyValue((source->directory() / kReadModelsFolder).string()), name));
   std::uint64_t events = 0;
   for (const auto& log : logs) events += log->end().value();
   for (const std::string& table : ModelsIn(*store)) {
@@ -92,7 +95,7 @@ absl::Status RemoveStoredModel(const std::string& directory, const std::string& 
   DAYBOOK_ASSIGN_OR_RETURN(const store::internal::DirectoryCheck check, CompareLogs(directory));
   DAYBOOK_RETURN_IF_ERROR(RefuseConflicts(check, "Nothing was removed"));
   const ActingAsOwner owner(directory);
-  const std::string path = (std::filesystem::path(directory) / kFolder).string();
+  const std::string path = (std::filesystem::path(directory) / kReadModelsFolder).string();
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::KeyValue> store,
                            WithAdvice(store::OpenRocksKeyValue({.path = path}), directory));
   const std::vector<std::string> names = ModelsIn(*store);

@@ -59,7 +59,7 @@ std::string AdviceFor(Part part, const std::string& folder) {
     case Part::kTables:
       break;
   }
-  if (folder == kReadModelsFolder) {
+  if (folder == store::internal::kReadModelsFolder) {
     return "Read models can be built again. Stop the service, move read-models out of its data directory, and start "
            "it. Keep the folder until the new read models are complete.";
   }

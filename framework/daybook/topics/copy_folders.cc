@@ -12,6 +12,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/base/status.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 
@@ -43,7 +44,7 @@ absl::Status RemoveCopy(const CopyFoldersOptions& options, PartitionId partition
 void RemoveRests(const std::string& data_dir) {
   std::error_code error;
   std::vector<fs::path> rests;
-  for (const auto& entry : fs::directory_iterator(fs::path(data_dir) / "events", error)) {
+  for (const auto& entry : fs::directory_iterator(fs::path(data_dir) / store::internal::kEventsFolder, error)) {
     if (entry.path().extension() == kRemoved) rests.push_back(entry.path());
   }
   for (const fs::path& rest : rests) fs::remove_all(rest, error);
@@ -89,7 +90,7 @@ cluster::CopyFolders CopiesInMemory() {
 absl::StatusOr<std::unique_ptr<store::EventStore>> OpenCopy(const CopyFoldersOptions& options, PartitionId partition) {
   DAYBOOK_ASSIGN_OR_RETURN(const fs::path folder, FolderOf(options, partition));
   std::error_code error;
-  fs::create_directories(folder.parent_path(), error);
+  store::internal::CreatePrivateFolders(folder.parent_path(), error);
   if (error) return absl::UnavailableError(absl::StrCat(folder.string(), " cannot be created: ", error.message()));
   store::RocksEventStoreOptions log;
   log.path = folder.string();

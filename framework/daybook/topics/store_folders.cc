@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
+#include "daybook/store/internal/data_layout.h"
 
 namespace daybook::topics {
 
@@ -22,7 +23,7 @@ class OwnFolder {
  public:
   explicit OwnFolder(fs::path path) : path_(std::move(path)) {
     std::error_code error;
-    fs::create_directories(path_, error);
+    store::internal::CreatePrivateFolders(path_, error);
     file_ = open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     is_locked_ = file_ >= 0 && flock(file_, LOCK_SH | LOCK_NB) == 0;
   }

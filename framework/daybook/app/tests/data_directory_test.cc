@@ -2,10 +2,13 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/stat.h>
 
 #include <filesystem>
 #include <fstream>
 
+#include "daybook/app/tests/parcel.h"
+#include "daybook/http/testing/client.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::app {
@@ -90,6 +93,32 @@ TEST_F(DataDirectoryTest, OneThatCannotBeCreatedIsNamed) {
   const absl::Status status = OpenDataDirectory(Path("file"), {"events/0"}, NewDirectory::kCreate).status();
   EXPECT_TRUE(absl::IsUnavailable(status)) << status;
   EXPECT_THAT(std::string(status.message()), HasSubstr(Path("file")));
+}
+
+// The host program has the usual umask.
+class PrivateDirectoryTest : public DataDirectoryTest {
+ protected:
+  void TearDown() override { EXPECT_EQ(umask(before_), 022U); }
+  static int ModeOf(const std::string& path) { return static_cast<int>(std::filesystem::status(path).permissions()); }
+
+  const mode_t before_ = umask(022);
+};
+
+TEST_F(PrivateDirectoryTest, ANewOneIsPrivateHoweverItIsOpened) {
+  ASSERT_TRUE(MakeParcelApp().Open({.data_dir = Path("new/opened/")}).ok());
+  ASSERT_TRUE(MakeParcelApp().Start(Settings::ForTests(Path("started"))).ok());
+  for (const char* const name : {"new", "new/opened", "started"}) EXPECT_EQ(ModeOf(Path(name)), 0700) << name;
+}
+
+TEST_F(PrivateDirectoryTest, AnExistingOneKeepsItsModeAndGetsOnlyPrivateEntries) {
+  std::filesystem::create_directory(Path("data"));
+  const auto running = MakeParcelApp().Start(Settings::ForTests(Path("data"))).value();
+  ASSERT_TRUE(http::testing::Client(running->admin_port()).Send("POST", "/checkpoints", {}, "").ok());
+  EXPECT_EQ(ModeOf(Path("data")), 0755);
+  EXPECT_EQ(ModeOf(Path("data/checkpoints")), 0700);
+  for (const auto& entry : std::filesystem::directory_iterator(Path("data"))) {
+    EXPECT_EQ(ModeOf(entry.path()) & 077, 0) << entry.path();
+  }
 }
 
 }  // namespace

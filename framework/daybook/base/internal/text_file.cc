@@ -1,13 +1,19 @@
 #include "daybook/base/internal/text_file.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <boost/locale/encoding_utf.hpp>
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "daybook/base/strings.h"
@@ -50,6 +56,19 @@ std::size_t LeadingBlank(std::string_view text) {
   return text.starts_with(kLatin1NoBreakSpace) ? 1 : 0;
 }
 
+// With empty `bytes`, it only syncs, as a folder needs. Sets errno if it fails.
+bool WriteAndSync(const std::string& path, int flags, std::string_view bytes) {
+  const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
+  if (descriptor < 0) return false;
+  const absl::Cleanup close = [descriptor] { ::close(descriptor); };
+  while (!bytes.empty()) {
+    const ssize_t written = ::write(descriptor, bytes.data(), bytes.size());
+    if (written < 0 && errno != EINTR) return false;
+    bytes.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(written, 0)));
+  }
+  return ::fsync(descriptor) == 0;
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
@@ -76,6 +95,16 @@ absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
                                                    ": contains a NUL byte; save the file as UTF-8 text"));
   }
   return text;
+}
+
+absl::Status ReplaceFile(const std::string& path, std::string_view bytes) {
+  const std::string temporary = path + ".new";
+  const std::string folder = std::filesystem::path(path).parent_path() / ".";
+  if (WriteAndSync(temporary, O_WRONLY | O_CREAT | O_TRUNC, bytes) &&
+      std::rename(temporary.c_str(), path.c_str()) == 0 && WriteAndSync(folder, O_RDONLY | O_DIRECTORY, "")) {
+    return absl::OkStatus();
+  }
+  return absl::ErrnoToStatus(errno, path + " cannot be written");
 }
 
 std::string_view StripLeadingBlanks(std::string_view text) {

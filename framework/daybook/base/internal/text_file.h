@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 
-// Reads the small text files that people edit: settings, tokens and certificates.
+// Reads and replaces small files, such as settings, certificates and the records of a data directory.
 namespace daybook::internal {
 
 inline constexpr std::size_t kTextFileBytesMax = std::size_t{4} << 20;
@@ -19,6 +19,10 @@ inline constexpr std::size_t kTextFileBytesMax = std::size_t{4} << 20;
 // Errors, each starting with `path`: kNotFound or kPermissionDenied if the file cannot be read; kInvalidArgument if it
 // is larger than kTextFileBytesMax, or is not text.
 absl::StatusOr<std::string> ReadTextFile(const std::string& path);
+
+// Replaces or creates a file atomically, through `path` + ".new". When this returns, the file and its name are durable.
+// Only its owner can read it. Errors start with `path`.
+absl::Status ReplaceFile(const std::string& path, std::string_view bytes);
 
 // Strip white space, including no-break and zero-width spaces.
 std::string_view StripLeadingBlanks(std::string_view text);

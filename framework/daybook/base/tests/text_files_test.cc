@@ -9,6 +9,7 @@
 #include "absl/flags/reflection.h"
 #include "absl/strings/str_replace.h"
 #include "daybook/base/config.h"
+#include "daybook/base/internal/text_file.h"
 #include "daybook/base/secret_file.h"
 #include "daybook/base/tls.h"
 #include "daybook/testing/temporary_directory.h"
@@ -172,6 +173,16 @@ TEST_F(TextFilesTest, ACertificateIsReadInEveryEncodingAndWithEveryLineEnd) {
     ASSERT_TRUE(read.ok()) << read.status();
     EXPECT_EQ(read->certificate_chain, clean);
   }
+}
+
+TEST(ReplaceFileTest, ReplacesTheWholeFileOrNothing) {
+  const testing::TemporaryDirectory directory;
+  const std::string path = directory.path() + "/file";
+  ASSERT_EQ(internal::ReplaceFile(path, "the first text"), absl::OkStatus());
+  ASSERT_EQ(internal::ReplaceFile(path, "second"), absl::OkStatus());
+  std::filesystem::create_directory(path + ".new");
+  EXPECT_THAT(internal::ReplaceFile(path, "third").ToString(), HasSubstr(path + " cannot be written"));
+  EXPECT_EQ(internal::ReadTextFile(path).value(), "second");
 }
 
 }  // namespace

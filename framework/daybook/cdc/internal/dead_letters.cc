@@ -13,6 +13,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/strings.h"
 #include "daybook/cdc/internal/json_text.h"
+#include "daybook/store/internal/data_layout.h"
 
 namespace daybook::cdc::internal {
 namespace {
@@ -133,7 +134,7 @@ absl::Status DeadLetters::Sync() {
   if (lines_.empty()) return absl::OkStatus();
   if (file_ < 0) {
     std::error_code error;
-    std::filesystem::create_directories(directory_, error);
+    store::internal::CreatePrivateFolders(directory_, error);
     if (error) return absl::UnavailableError(absl::StrCat("cannot create ", directory_, ": ", error.message()));
     file_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
     if (file_ < 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot open ", path_));

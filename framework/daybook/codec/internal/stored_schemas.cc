@@ -1,12 +1,9 @@
 #include "daybook/codec/internal/stored_schemas.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <cerrno>
-#include <cstdio>
 #include <fstream>
 
+#include "daybook/base/internal/text_file.h"
 #include "daybook/codec/message_codec.h"
 #include "google/protobuf/descriptor.pb.h"
 
@@ -22,13 +19,7 @@ absl::StatusOr<v1::StoredSchemas> ReadStoredSchemas(const std::string& path) {
 }
 
 absl::Status WriteStoredSchemas(const std::string& path, const v1::StoredSchemas& stored) {
-  const std::string next = path + ".next";
-  const int file = ::open(next.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
-  const bool is_written = file >= 0 && stored.SerializeToFileDescriptor(file) && ::fsync(file) == 0 &&
-                          std::rename(next.c_str(), path.c_str()) == 0;
-  const int error = errno;
-  if (file >= 0) ::close(file);
-  return is_written ? absl::OkStatus() : absl::ErrnoToStatus(error, path + " cannot be written");
+  return daybook::internal::ReplaceFile(path, stored.SerializeAsString());
 }
 
 std::string FileSetOf(const v1::StoredSchemas& stored) {

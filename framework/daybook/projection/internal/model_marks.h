@@ -5,7 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "daybook/projection/read_model.h"
-#include "daybook/store/internal/model_mark.h"
+#include "daybook/store/internal/history.h"
 #include "daybook/store/key_value.h"
 
 namespace daybook::projection::internal {

@@ -44,6 +44,11 @@ std::optional<LogMark> LogMark::Parse(std::string_view text) {
   return mark;
 }
 
+std::string DescribeEnd(const std::string& log, Lineage lineage, Position end) {
+  return absl::StrCat(log, lineage == Lineage::kDiverged ? " has another event there and" : "", " ends at position ",
+                      end.value());
+}
+
 std::uint64_t NewLogId() {
   const LogTip random = Hash128(UuidSource::System().New(Clock::System().Now()).ToString());
   std::uint64_t id = 0;
@@ -104,21 +109,16 @@ bool Timelines::Contains(TimelineId timeline, Position position) const {
   return parent == timeline;
 }
 
-absl::StatusOr<Timelines> ReadTimelines(EventStore& log) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> text, log.FindInputPosition(Timelines::kSource));
-  return Timelines::Parse(text.value_or(""));
-}
-
 InputPosition LogIdentity::ToInput() const {
   return {std::string(kSource), absl::StrCat(FormatTimeline(id), "@", after.value())};
 }
 
-absl::StatusOr<LogIdentity> ReadIdentity(EventStore& log) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> text, log.FindInputPosition(LogIdentity::kSource));
-  if (!text) return LogIdentity();
-  const absl::StatusOr<Timelines> same_form = Timelines::Parse(*text);
-  if (!same_form.ok() || same_form->starts().size() != 1) return absl::DataLossError("the log's identity is damaged");
-  return LogIdentity{same_form->current(), same_form->starts().front().after};
+std::optional<std::string> JournalTopicOf(std::string_view value) {
+  if (value == kLeftCluster) return std::nullopt;
+  std::string_view topic;
+  if (!value.starts_with('\1')) return "TOPIC";  // of a later release
+  value.remove_prefix(1);
+  return ConsumeLengthPrefixed(value, topic) ? std::string(topic) : "TOPIC";
 }
 
 }  // namespace daybook::store::internal

@@ -2,6 +2,7 @@
 #define DAYBOOK_STORE_INTERNAL_HISTORY_H_
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -40,6 +41,13 @@ struct LogMark {
   friend bool operator==(const LogMark&, const LogMark&) = default;
 };
 
+// The last event that a read model has applied from the log of one partition.
+struct ModelMark {
+  std::string model;
+  std::size_t partition = 0;
+  LogMark mark;
+};
+
 // The mark at `position` of an EventStore or a RocksEventReader; nullopt if the log ends before it.
 template <class Log>
 absl::StatusOr<std::optional<LogMark>> MarkAt(Log& log, Position position) {
@@ -63,6 +71,9 @@ absl::StatusOr<Lineage> LineageOf(Log& log, const LogMark& mark) {
   if (!own) return Lineage::kBehind;
   return mark.position == Position() || *own == mark ? Lineage::kContinues : Lineage::kDiverged;
 }
+
+// Says what `log` has instead of a mark: "events/0 ends at position 2".
+std::string DescribeEnd(const std::string& log, Lineage lineage, Position end);
 
 // 0 is the original timeline. Otherwise the upper half counts the forks, so a timeline is greater than its ancestors,
 // and the lower half is random, so two restores of one backup differ. All partitions of a service share the id.
@@ -110,7 +121,11 @@ class Timelines {
   std::vector<Start> starts_;  // ascending in both fields
 };
 
-absl::StatusOr<Timelines> ReadTimelines(EventStore& log);
+template <class Log>
+absl::StatusOr<Timelines> ReadTimelines(Log& log) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> text, log.FindInputPosition(Timelines::kSource));
+  return Timelines::Parse(text.value_or(""));
+}
 
 // Tells a service's log from every unrelated one, such as the new log that replaces a lost directory. A log gets it at
 // its first start with this release. All partitions share the id, and backups keep it.
@@ -125,7 +140,22 @@ struct LogIdentity {
 std::uint64_t NewLogId();
 
 // kDataLoss: it is damaged.
-absl::StatusOr<LogIdentity> ReadIdentity(EventStore& log);
+template <class Log>
+absl::StatusOr<LogIdentity> ReadIdentity(Log& log) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> text, log.FindInputPosition(LogIdentity::kSource));
+  if (!text) return LogIdentity();
+  const absl::StatusOr<Timelines> same_form = Timelines::Parse(*text);
+  if (!same_form.ok() || same_form->starts().size() != 1) return absl::DataLossError("the log's identity is damaged");
+  return LogIdentity{same_form->current(), same_form->starts().front().after};
+}
+
+// The input position that marks a log as a replica of a cluster's journal. cluster/journal_place.h has its format.
+inline constexpr std::string_view kJournalSource = "daybook.journal";
+// The value once the log has left its cluster. Its first byte is no version, so every release refuses to rejoin.
+inline constexpr std::string_view kLeftCluster = "left";
+
+// The topic that a log with this value replicates; nullopt if it has left its cluster.
+std::optional<std::string> JournalTopicOf(std::string_view value);
 
 }  // namespace daybook::store::internal
 

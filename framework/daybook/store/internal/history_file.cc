@@ -1,26 +1,23 @@
 #include "daybook/store/internal/history_file.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
-#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <optional>
 #include <system_error>
 #include <utility>
 
-#include "absl/cleanup/cleanup.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "daybook/base/internal/text_file.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/store/internal/data_layout.h"
 
 namespace daybook::store::internal {
 namespace {
@@ -28,7 +25,7 @@ namespace {
 constexpr std::string_view kHistoryHeading = "daybook history ";
 constexpr std::string_view kHistoryFormat = "1";
 
-std::string HistoryPath(const std::string& directory) { return absl::StrCat(directory, "/", ToAbsl(kHistoryFile)); }
+std::string HistoryPath(const std::string& directory) { return absl::StrCat(directory, "/", kHistoryFile); }
 
 bool ReadHistoryLine(const std::string& line, HistoryFile& file) {
   const std::vector<std::string> words = absl::StrSplit(line, ' ');
@@ -46,39 +43,32 @@ bool ReadHistoryLine(const std::string& line, HistoryFile& file) {
   return true;
 }
 
-// With empty `bytes`, it only syncs, as a folder needs. Sets errno if it fails.
-bool WriteAndSync(const std::string& path, int flags, std::string_view bytes) {
-  const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
-  if (descriptor < 0) return false;
-  const absl::Cleanup close = [descriptor] { ::close(descriptor); };
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(descriptor, bytes.data(), bytes.size());
-    if (written < 0 && errno != EINTR) return false;
-    bytes.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(written, 0)));
-  }
-  return ::fsync(descriptor) == 0;
+std::optional<HistoryFinding> CompareWithLastRun(const HistoryFile& file, std::size_t partition, const LogState& log) {
+  using enum HistoryFinding::Kind;
+  const bool is_recorded = !file.logs.empty();
+  const HistoryFile::Log last = is_recorded ? file.logs[partition] : HistoryFile::Log();
+  const std::string reached = absl::StrCat("the last run had reached position ", last.end.position.value(), ", but ");
+  const std::string differs = log.name + " is not the log of the last run, but ";
+  if (is_recorded && absl::IsNotFound(log.status)) return {{kLostEvents, reached + log.name + " is missing"}};
+  if (!log.status.ok()) return std::nullopt;
+  if (log.lineage != Lineage::kContinues) return {{kLostEvents, reached + DescribeEnd(log.name, log.lineage, log.end)}};
+  if (log.epoch < last.epoch) return {{kLostEvents, differs + "an older copy"}};
+  if (file.identity != 0 && log.identity.id == 0) return {{kOtherHistory, differs + "one without its identity"}};
+  if (is_recorded && log.timelines.current() != file.timeline)
+    return {{kOtherHistory, differs + "on another timeline"}};
+  return std::nullopt;
 }
 
-// Why the logs may have lost acknowledged events; empty if they have not.
-absl::StatusOr<std::string> FindLoss(const HistoryFile& file, std::uint64_t identity,
-                                     const std::vector<ClaimedLog>& logs) {
-  if (file.starts_timeline) return "the directory was restored or promoted";
-  if (file.identity != 0 && file.identity != identity) return "the log was deleted or replaced";
-  if (!file.logs.empty() && file.logs.size() != logs.size()) {
-    return absl::StrCat("the directory had ", file.logs.size(), " partitions, and now has ", logs.size());
+absl::StatusOr<std::vector<HistoryFinding>> CompareClaimed(const HistoryFile& file,
+                                                           const std::vector<ClaimedLog>& logs) {
+  std::vector<LogState> states(logs.size());
+  for (std::size_t i = 0; i < logs.size(); ++i) {
+    states[i].name = absl::StrCat("partition ", i);
+    states[i].end = logs[i].store->DurableWatermark();
+    states[i].epoch = WriterEpoch(logs[i].epoch.value() - 1);  // before this start's claim
+    DAYBOOK_RETURN_IF_ERROR(states[i].Read(*logs[i].store, file, i));
   }
-  for (std::size_t i = 0; i < file.logs.size(); ++i) {
-    const HistoryFile::Log& recorded = file.logs[i];
-    DAYBOOK_ASSIGN_OR_RETURN(const Lineage lineage, LineageOf(*logs[i].store, recorded.end));
-    DAYBOOK_ASSIGN_OR_RETURN(const Timelines timelines, ReadTimelines(*logs[i].store));
-    if (lineage == Lineage::kContinues && logs[i].epoch > recorded.epoch && timelines.current() == file.timeline) {
-      continue;
-    }
-    return absl::StrCat("the log of partition ", i, " was deleted, rolled back or replaced. It ends at position ",
-                        logs[i].store->DurableWatermark().value(), "; the log of the last run had reached at least ",
-                        recorded.end.position.value());
-  }
-  return "";
+  return CompareHistory(file, states);
 }
 
 absl::Status StoreInput(const ClaimedLog& log, InputPosition input) {
@@ -150,7 +140,7 @@ absl::StatusOr<HistoryFile> ReadHistoryFile(const std::string& directory) {
     if (line == "end") return file;
     if (!ReadHistoryLine(line, file)) break;
   }
-  return absl::DataLossError(absl::StrCat(path, " is damaged"));
+  return HistoryFile{.is_damaged = true};
 }
 
 absl::Status WriteHistoryFile(const std::string& directory, const HistoryFile& file) {
@@ -161,48 +151,58 @@ absl::Status WriteHistoryFile(const std::string& directory, const HistoryFile& f
   for (std::size_t i = 0; i < file.logs.size(); ++i) {
     absl::StrAppend(&text, "log ", i, " ", file.logs[i].end.ToString(), " ", file.logs[i].epoch.value(), "\n");
   }
-  text += "end\n";
-  const std::string path = HistoryPath(directory);
-  const std::string temporary = path + ".new";
-  if (WriteAndSync(temporary, O_WRONLY | O_CREAT | O_TRUNC, text) &&
-      std::rename(temporary.c_str(), path.c_str()) == 0 && WriteAndSync(directory, O_RDONLY | O_DIRECTORY, "")) {
-    return absl::OkStatus();
+  return daybook::internal::ReplaceFile(HistoryPath(directory), text + "end\n");
+}
+
+std::vector<HistoryFinding> CompareHistory(const HistoryFile& file, const std::vector<LogState>& logs) {
+  using enum HistoryFinding::Kind;
+  std::vector<HistoryFinding> findings;
+  if (file.is_damaged) {
+    // A needless fork changes only the ETags of later changes. A missing one would accept those of lost changes.
+    findings.push_back({kForkPending, "the file history is damaged"});
+  } else if (file.starts_timeline) {
+    findings.push_back({kForkPending, "the directory was restored or promoted"});
+  } else if (!file.logs.empty() && file.logs.size() != logs.size()) {
+    findings.push_back({kLostEvents, absl::StrCat("the number of logs is ", logs.size(), ", but was ", file.logs.size(),
+                                                  " in the last run")});
+  } else {
+    for (std::size_t i = 0; i < logs.size(); ++i) {
+      if (auto finding = CompareWithLastRun(file, i, logs[i])) findings.push_back(*std::move(finding));
+    }
   }
-  return absl::ErrnoToStatus(errno, absl::StrCat(path, " cannot be written"));
+  // This also reveals a foreign log that no mark can, because the last run began without events.
+  std::uint64_t expected = file.starts_timeline ? 0 : file.identity;
+  for (const LogState& log : logs) {
+    if (expected == 0) expected = log.identity.id;
+    if (log.identity.id == 0 || log.identity.id == expected) continue;
+    findings.push_back({kOtherHistory, log.name + " holds the log of another service"});
+  }
+  return findings;
 }
 
 absl::Status ResumeHistory(const std::string& directory, const std::vector<ClaimedLog>& logs) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::uint64_t identity, CommonIdentity(directory, logs));
-  const absl::StatusOr<HistoryFile> file = ReadHistoryFile(directory);
-  if (absl::IsDataLoss(file.status())) {
-    // A needless fork changes only the ETags of later changes. A missing one would accept those of lost changes.
-    DAYBOOK_RETURN_IF_ERROR(ForkTimeline({}, identity, logs, std::string(file.status().message())));
-  } else {
-    DAYBOOK_RETURN_IF_ERROR(file.status());
-    DAYBOOK_ASSIGN_OR_RETURN(const std::string loss, FindLoss(*file, identity, logs));
-    if (!loss.empty()) DAYBOOK_RETURN_IF_ERROR(ForkTimeline(*file, identity, logs, loss));
-  }
+  DAYBOOK_ASSIGN_OR_RETURN(const HistoryFile file, ReadHistoryFile(directory));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto findings, CompareClaimed(file, logs));
+  if (!findings.empty()) DAYBOOK_RETURN_IF_ERROR(ForkTimeline(file, identity, logs, findings.front().text));
   DAYBOOK_RETURN_IF_ERROR(GiveIdentity(identity != 0 ? identity : NewLogId(), logs));
   return RecordLogEnds(directory, logs);
 }
 
 absl::StatusOr<bool> ContinuesLastRun(const std::string& directory, const std::vector<ClaimedLog>& logs) {
-  const absl::StatusOr<HistoryFile> file = ReadHistoryFile(directory);
-  if (absl::IsDataLoss(file.status())) return false;
-  DAYBOOK_RETURN_IF_ERROR(file.status());
-  DAYBOOK_ASSIGN_OR_RETURN(const std::uint64_t identity, CommonIdentity(directory, logs));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::string loss, FindLoss(*file, identity, logs));
-  if (loss.empty()) return !file->logs.empty();
-  DAYBOOK_RETURN_IF_ERROR(RequestTimeline(directory));
+  DAYBOOK_RETURN_IF_ERROR(CommonIdentity(directory, logs).status());
+  DAYBOOK_ASSIGN_OR_RETURN(const HistoryFile file, ReadHistoryFile(directory));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto findings, CompareClaimed(file, logs));
+  if (findings.empty()) return !file.logs.empty();
+  if (!file.is_damaged) DAYBOOK_RETURN_IF_ERROR(RequestTimeline(directory));
   return false;
 }
 
 absl::Status RequestTimeline(const std::string& directory) {
-  absl::StatusOr<HistoryFile> file = ReadHistoryFile(directory);
-  if (absl::IsDataLoss(file.status())) return absl::OkStatus();  // a damaged file forks, too
-  if (!file.ok() || file->starts_timeline) return file.status();
-  file->starts_timeline = true;
-  return WriteHistoryFile(directory, *file);
+  DAYBOOK_ASSIGN_OR_RETURN(HistoryFile file, ReadHistoryFile(directory));
+  if (file.starts_timeline) return absl::OkStatus();
+  file.starts_timeline = true;
+  return WriteHistoryFile(directory, file);
 }
 
 absl::Status RecordLogEnds(const std::string& directory, const std::vector<ClaimedLog>& logs) {

@@ -1,13 +1,14 @@
 #ifndef DAYBOOK_STORE_INTERNAL_HISTORY_FILE_H_
 #define DAYBOOK_STORE_INTERNAL_HISTORY_FILE_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "daybook/base/status.h"
 #include "daybook/core/strong.h"
 #include "daybook/store/event_store.h"
 #include "daybook/store/internal/history.h"
@@ -23,8 +24,6 @@
 // Thread safety: one thread, in a process that has the directory to itself.
 namespace daybook::store::internal {
 
-inline constexpr std::string_view kHistoryFile = "history";
-
 struct HistoryFile {
   struct Log {
     LogMark end;        // at the last start or clean shutdown
@@ -35,12 +34,50 @@ struct HistoryFile {
   TimelineId timeline = 0;       // the current one
   bool starts_timeline = false;  // acknowledged events may be lost: the next start forks the timeline
   std::uint64_t identity = 0;    // LogIdentity::id of the logs
+  bool is_damaged = false;       // the other fields then have their defaults
 };
 
-// A directory without the file gives the default. kDataLoss: damaged; kFailedPrecondition: of a newer format.
+// A directory without the file gives the default. kFailedPrecondition: of a newer format.
 absl::StatusOr<HistoryFile> ReadHistoryFile(const std::string& directory);
 // Replaces the file atomically. It is durable when this returns.
 absl::Status WriteHistoryFile(const std::string& directory, const HistoryFile& file);
+
+// What CompareHistory needs to know about a log.
+struct LogState {
+  // Fills in the last three fields from an EventStore or a RocksEventReader.
+  template <class Log>
+  absl::Status Read(Log& log, const HistoryFile& file, std::size_t partition) {
+    DAYBOOK_ASSIGN_OR_RETURN(identity, ReadIdentity(log));
+    DAYBOOK_ASSIGN_OR_RETURN(timelines, ReadTimelines(log));
+    if (file.starts_timeline || partition >= file.logs.size()) return absl::OkStatus();
+    DAYBOOK_ASSIGN_OR_RETURN(lineage, LineageOf(log, file.logs[partition].end));
+    return absl::OkStatus();
+  }
+
+  std::string name;     // for messages
+  absl::Status status;  // kNotFound if the log is missing. With any error, the other fields are unknown
+  Position end;
+  WriterEpoch epoch;  // of its last run
+  LogIdentity identity;
+  Timelines timelines;
+  Lineage lineage = Lineage::kContinues;  // at the end that the file has recorded
+};
+
+// A reason why the logs may lack acknowledged events.
+struct HistoryFinding {
+  enum class Kind : std::uint8_t {
+    kForkPending,   // an operator has accepted a loss, or the file is damaged and cannot exclude one
+    kLostEvents,    // a log is missing, or does not continue the last run
+    kOtherHistory,  // a log has another identity or timeline
+  };
+
+  Kind kind;
+  std::string text;
+};
+
+// Compares the logs, by partition, with the file. With any finding, their next writer must fork the timeline.
+// A damaged log gives no finding. It reads nothing.
+std::vector<HistoryFinding> CompareHistory(const HistoryFile& file, const std::vector<LogState>& logs);
 
 // A log, and the epoch that this start has claimed in it.
 struct ClaimedLog {

@@ -14,7 +14,7 @@
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/journal_place.h"
-#include "daybook/store/rocks/rocks_event_reader.h"
+#include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::topics::internal {
 namespace {
@@ -22,12 +22,11 @@ namespace {
 constexpr char kExpiredReplicaPrefix[] = "expired-replica-";
 
 // Returns the next offset that the log needs, or nullopt if it is no readable replica of the journal.
-std::optional<bus::Offset> NextOffsetOfLog(const std::string& path, const std::string& journal) {
-  const auto log = store::RocksEventReader::Open(path);
-  if (!log.ok()) return std::nullopt;
-  const absl::StatusOr<std::optional<std::string>> value = (*log)->FindInputPosition(cluster::kJournalInput);
+std::optional<bus::Offset> NextOffsetOfLog(const store::RocksEventReader* log, const std::string& journal) {
+  if (log == nullptr) return bus::Offset();  // it is missing
+  const absl::StatusOr<std::optional<std::string>> value = log->FindInputPosition(cluster::kJournalInput);
   if (!value.ok()) return std::nullopt;
-  if (!value->has_value()) return (*log)->end() == Position() ? std::optional(bus::Offset()) : std::nullopt;
+  if (!value->has_value()) return log->end() == Position() ? std::optional(bus::Offset()) : std::nullopt;
   const absl::StatusOr<cluster::JournalPlace> place = cluster::DecodePlace(value->value_or(""));
   if (!place.ok() || place->journal.topic != journal) return std::nullopt;
   return place->last.offset.Next();
@@ -39,15 +38,13 @@ absl::StatusOr<std::string> FindMissedRecords(const cluster::InstanceCopyOptions
   if (options.data_dir.empty() || app::PartitionsIn(options.data_dir) == 0) {
     return "this instance has no data, and the journal " + options.journal + " no longer has its first records";
   }
-  DAYBOOK_ASSIGN_OR_RETURN(const auto folders, app::EventLogsIn(options.data_dir, plan.partitions));
+  DAYBOOK_RETURN_IF_ERROR(app::EventLogsIn(options.data_dir, plan.partitions).status());
+  DAYBOOK_ASSIGN_OR_RETURN(locks, store::internal::LockLogs(options.data_dir));
+  const auto stored = store::internal::StoredLogs::Open(options.data_dir);
+  if (!stored.damage.ok()) return "";
   std::string finding;
-  for (std::size_t i = 0; i < folders.size(); ++i) {
-    std::optional<bus::Offset> next = bus::Offset();
-    if (app::HasLog({.path = options.data_dir}, folders[i])) {
-      const std::string path = absl::StrCat(options.data_dir, "/", folders[i]);
-      DAYBOOK_ASSIGN_OR_RETURN(locks.emplace_back(), store::LockStore(path));
-      next = NextOffsetOfLog(path, options.journal);
-    }
+  for (std::size_t i = 0; i < stored.logs.size(); ++i) {
+    const std::optional<bus::Offset> next = NextOffsetOfLog(stored.logs[i].reader.get(), options.journal);
     if (!next || *next > plan.ranges[i].end) return "";
     if (*next >= plan.ranges[i].begin) continue;
     finding = absl::StrCat(options.data_dir, " is too old: it needs partition ", i, " of the journal ", options.journal,

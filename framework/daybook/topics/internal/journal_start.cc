@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "daybook/app/data_directory.h"
-#include "daybook/app/internal/startup/cluster_directory.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/topic_setup.h"
@@ -15,12 +14,13 @@
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/internal/journal_survey.h"
 #include "daybook/cluster/journal_topic.h"
+#include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::topics::internal {
 namespace {
 
-using app::internal::StoredLogs;
 using cluster::internal::JournalSurvey;
+using store::internal::StoredLogs;
 
 constexpr absl::Duration kJournalTimeout = absl::Seconds(30);
 
@@ -29,11 +29,11 @@ absl::Status NotItsReplica(const JournalRequest& request, const std::string& fin
 }
 
 absl::Status RefuseLoss(const JournalRequest& request, const std::string& finding) {
-  const absl::StatusOr<StoredLogs> stored = app::internal::ReadStoredLogs(request.data_dir);
+  const StoredLogs stored = StoredLogs::Open(request.data_dir);
   return cluster::internal::JournalLost(
       request.topic, finding,
-      stored.ok() ? cluster::internal::DescribeReplica(stored->ends)
-                  : absl::StrCat("This instance's replica cannot be read: ", stored.status().message()));
+      stored.damage.ok() ? cluster::internal::DescribeReplica(stored.ends())
+                         : absl::StrCat("This instance's replica cannot be read: ", stored.damage.message()));
 }
 
 enum class Marker : std::uint8_t { kUnwritten, kWritten };
@@ -71,14 +71,15 @@ absl::Status CheckNewTopic(const JournalRequest& request, const bus::TopicSpec& 
 
 // A journal that is missing or empty, as `finding` says, is a new one only if nothing shows that it had records.
 absl::Status CheckIsNew(const JournalRequest& request, Marker marker, const std::string& finding) {
-  DAYBOOK_ASSIGN_OR_RETURN(const StoredLogs stored, app::internal::ReadStoredLogs(request.data_dir));
+  const StoredLogs stored = StoredLogs::Open(request.data_dir);
+  DAYBOOK_RETURN_IF_ERROR(stored.damage);
   if (request.purpose == JournalRequest::For::kImport) {
     if (!stored.has_data()) return absl::OkStatus();
     return NotItsReplica(request, "already has data. Keep it, and name a new --data_dir for the import");
   }
   if (stored.journal == request.topic && !stored.has_left_cluster) {
     return cluster::internal::JournalLost(request.topic, finding + ", unless --kafka_brokers is wrong",
-                                          cluster::internal::DescribeReplica(stored.ends));
+                                          cluster::internal::DescribeReplica(stored.ends()));
   }
   if (!stored.journal.empty() && !stored.has_left_cluster) {
     return NotItsReplica(

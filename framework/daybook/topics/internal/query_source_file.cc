@@ -1,9 +1,6 @@
 #include "daybook/topics/internal/query_source_file.h"
 
-#include <cerrno>
 #include <cstdint>
-#include <cstdio>
-#include <fstream>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -49,13 +46,7 @@ std::string QuerySourceFile::ToString() const {
 }
 
 absl::Status QuerySourceFile::Write(const std::string& data_dir) const {
-  const std::string path = PathIn(data_dir);
-  const std::string temporary = path + ".new";
-  std::ofstream out(temporary);
-  out << ToString();
-  out.close();
-  if (out.good() && std::rename(temporary.c_str(), path.c_str()) == 0) return absl::OkStatus();
-  return absl::ErrnoToStatus(errno, absl::StrCat(path, " cannot be written"));
+  return daybook::internal::ReplaceFile(PathIn(data_dir), ToString());
 }
 
 }  // namespace daybook::topics::internal

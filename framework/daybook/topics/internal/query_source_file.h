@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "daybook/core/strong.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/topics/internal/followed_history.h"
 #include "daybook/topics/internal/query_role.h"
 
@@ -20,7 +21,7 @@ struct QuerySourceFile {
     RemoteHistory history;
   };
 
-  static std::string PathIn(const std::string& data_dir) { return data_dir + "/query-source"; }
+  static std::string PathIn(const std::string& data_dir) { return data_dir + "/" + store::internal::kQuerySourceFile; }
   // Returns nullopt if the file is missing or damaged. Everything in it can be discovered again.
   static std::optional<QuerySourceFile> Read(const std::string& data_dir);
   // Replaces the file atomically, without a sync.

@@ -1,6 +1,7 @@
 #include "daybook/app/internal/engine/log_backend.h"
 
 #include "daybook/base/status.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/memory/memory_key_value.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 
@@ -26,9 +27,9 @@ absl::Status LogBackend::OpenReadModels(const EngineOptions& options) {
     return absl::OkStatus();
   }
   store::RocksKeyValueOptions models;
-  models.path = opened_.directory.path + "/read-models";
+  models.path = opened_.directory.path + "/" + store::internal::kReadModelsFolder;
   DAYBOOK_ASSIGN_OR_RETURN(opened_.read_models, store::OpenRocksKeyValue(models));
-  opened_.stores.push_back({.folder = "read-models", .rows = opened_.read_models.get()});
+  opened_.stores.push_back({.folder = store::internal::kReadModelsFolder, .rows = opened_.read_models.get()});
   return absl::OkStatus();
 }
 

@@ -4,6 +4,7 @@
 #include "daybook/app/internal/engine/log_backend.h"
 #include "daybook/base/internal/seal.h"
 #include "daybook/base/status.h"
+#include "daybook/store/internal/data_layout.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -29,7 +30,8 @@ class RemoteLog final : public LogBackend {
     opened_.cursor_secret =
         external.cursor_secret.empty() ? daybook::internal::RandomBytes(32) : external.cursor_secret;
     if (!options.data_dir.empty()) {
-      DAYBOOK_ASSIGN_OR_RETURN(opened_.directory, OpenDataDirectory(options.data_dir, {"read-models"}, IfNew(options)));
+      DAYBOOK_ASSIGN_OR_RETURN(
+          opened_.directory, OpenDataDirectory(options.data_dir, {store::internal::kReadModelsFolder}, IfNew(options)));
       if (external.prepare_directory) DAYBOOK_RETURN_IF_ERROR(external.prepare_directory(opened_.directory));
     }
     DAYBOOK_RETURN_IF_ERROR(OpenReadModels(options));

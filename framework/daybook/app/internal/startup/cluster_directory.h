@@ -3,14 +3,12 @@
 
 #include <cstddef>
 #include <memory>
-#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/core/strong.h"
 #include "daybook/store/event_store.h"
 
 // Keeps a program that runs alone from writing to the replica of a cluster.
@@ -21,22 +19,6 @@
 //
 // Thread safety: free functions.
 namespace daybook::app::internal {
-
-// What the logs of a data directory hold.
-struct StoredLogs {
-  std::vector<std::optional<Position>> ends;  // by partition; nullopt = that log is missing
-  std::string journal;                        // the topic that they replicate; empty = none
-  bool has_left_cluster = false;
-
-  bool has_data() const;
-};
-
-// Changes nothing. It reads the whole index of each log, so it is too slow for an ordinary start.
-absl::StatusOr<StoredLogs> ReadStoredLogs(const std::string& data_dir);
-
-// kFailedPrecondition (reason HISTORY_CONFLICT) if the logs of a stopped service lack events that the rest of its
-// directory has recorded. Changes nothing. A replica passes: after a lost journal, it may be the best copy.
-absl::Status CheckLogsAreCurrent(const std::string& data_dir);
 
 // kFailedPrecondition (reason CLUSTER_DIRECTORY) if one of `logs` is a replica of a journal. `logs` has an entry for
 // each partition; null ones are skipped. Call it before anything is written to them.

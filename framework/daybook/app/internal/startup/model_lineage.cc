@@ -23,8 +23,7 @@ absl::StatusOr<std::string> DescribeLogAt(const projection::internal::ModelMark&
   if (absl::IsDataLoss(lineage.status())) return "";  // damage is not a conflict; the projection reports it
   DAYBOOK_RETURN_IF_ERROR(lineage.status());
   if (*lineage == store::internal::Lineage::kContinues) return "";
-  return absl::StrCat("the log ", *lineage == store::internal::Lineage::kDiverged ? "has another event there and " : "",
-                      "ends at position ", log.DurableWatermark().value());
+  return store::internal::DescribeEnd("the log", *lineage, log.DurableWatermark());
 }
 
 }  // namespace

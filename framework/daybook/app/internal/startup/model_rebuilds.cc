@@ -9,12 +9,13 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/console/internal/page.h"
+#include "daybook/store/internal/data_layout.h"
 
 namespace daybook::app::internal {
 namespace {
 
 std::string RebuildFile(const Engine& engine, const std::string& model) {
-  return engine.directory().path + "/read-models/REBUILD-" + model;
+  return engine.directory().path + "/" + store::internal::kReadModelsFolder + "/REBUILD-" + model;
 }
 
 bool IsRequested(const Engine& engine, const std::string& model) {

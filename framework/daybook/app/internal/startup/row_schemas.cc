@@ -9,9 +9,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/app/internal/startup/schema_changes.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/internal/schema_changes.h"
 #include "daybook/codec/internal/stored_schemas.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/codec/schema_compatibility.h"
@@ -72,7 +72,7 @@ absl::StatusOr<std::set<std::string>> FindMisreadRows(const v1::StoredSchemas& s
       std::erase(earlier, nullptr);
       const Descriptor* const reader = find(last, type);
       if (reader == nullptr || earlier.empty()) continue;
-      for (const auto& change : codec::internal::FindSchemaChanges(earlier, *reader)) {
+      for (const auto& change : FindSchemaChanges(earlier, *reader)) {
         if (change.misreads) changes.insert(absl::StrCat(change.name, " ", change.text));
       }
     }

@@ -9,13 +9,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/app/internal/startup/schema_changes.h"
 #include "daybook/app/internal/startup/schema_version.h"
 #include "daybook/app/ticks.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/codec/internal/schema_changes.h"
 #include "daybook/codec/internal/stored_schemas.h"
 #include "daybook/codec/schema_compatibility.h"
 #include "google/protobuf/unknown_field_set.h"
@@ -23,7 +23,6 @@
 namespace daybook::app::internal {
 namespace {
 
-using codec::internal::SchemaChange;
 using codec::internal::SchemaPool;
 
 struct ParsedVersion {
@@ -75,7 +74,7 @@ std::vector<SchemaChange> ChangesOf(const v1::StoredType& type, const std::vecto
   }
   const auto* const reader = versions.back().MessageOf(type);
   if (reader == nullptr || versions[writer].MessageOf(type) == nullptr) return {};
-  return codec::internal::FindSchemaChanges(earlier, *reader);
+  return FindSchemaChanges(earlier, *reader);
 }
 
 // Replaces a serialized message with one of its length-delimited fields. Returns false if it has none.
@@ -98,7 +97,7 @@ bool Shows(const store::EventView& event, const Suspect& suspect) {
   if (suspect.written == nullptr) return true;
   std::string data(event.data);
   return std::ranges::all_of(type.path(), [&](int number) { return Descend(data, number); }) &&
-         codec::internal::IsAffected(suspect.change, *suspect.written, data);
+         IsAffected(suspect.change, *suspect.written, data);
 }
 
 // Describes the first event that `version` has written and that one of the suspects concerns; "" if there is none.

@@ -6,7 +6,7 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/store/rocks/internal/backup_guard.h"
+#include "daybook/store/internal/data_layout.h"
 
 namespace daybook::app::internal {
 namespace {

@@ -20,7 +20,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/uuid.h"
-#include "daybook/store/rocks/internal/backup_guard.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/cursors.h"
 #include "daybook/store/rocks/internal/families.h"
 #include "daybook/store/rocks/internal/format.h"

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/log_file.h"
 #include "daybook/store/rocks/internal/rocks_status.h"
 #include "daybook/store/rocks/internal/rocksdb_versions.h"
@@ -126,7 +127,7 @@ absl::Status LiveFiles::List() {
 
 absl::Status LiveFiles::CopyTo(const std::string& path) const {
   std::error_code error;
-  fs::create_directories(path, error);
+  CreatePrivateFolders(path, error);
   if (error) return FileError(path, error);
   for (const rocksdb::LiveFileStorageInfo& file : files_) {
     const std::string from = absl::StrCat(file.directory, "/", file.relative_filename);

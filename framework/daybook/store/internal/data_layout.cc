@@ -1,15 +1,30 @@
-#include "daybook/store/rocks/internal/backup_guard.h"
+#include "daybook/store/internal/data_layout.h"
 
+#include <sys/stat.h>
+
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <optional>
 #include <system_error>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 
 namespace daybook::store::internal {
 namespace {
+
+// Far above runtime::kPartitionsMax, so that the logs of a later release are not overlooked.
+constexpr std::size_t kNamedPartitionsMax = 1U << 16U;
+
+// Returns 4 for "1-of-4", and 0 for a name of another form.
+std::size_t PartitionsInName(const std::string& name) {
+  const std::vector<std::string> parts = absl::StrSplit(name, "-of-");
+  std::size_t count = 0;
+  return parts.size() == 2 && absl::SimpleAtoi(parts[1], &count) && count <= kNamedPartitionsMax ? count : 0;
+}
 
 // Each open for writing leaves a file LOCK and a new MANIFEST.
 bool WasOpenedForWriting(const std::filesystem::path& folder, const std::string& list) {
@@ -47,6 +62,44 @@ std::optional<std::filesystem::path> EnclosingBackup(const std::string& path) {
 }
 
 }  // namespace
+
+DataLayout DataLayout::ForNew(std::size_t partitions) {
+  DataLayout layout;
+  const std::string suffix = partitions == 1 ? "" : absl::StrCat("-of-", partitions);
+  for (std::size_t i = 0; i < partitions; ++i) layout.logs.push_back(absl::StrCat(kEventsFolder, "/", i, suffix));
+  return layout;
+}
+
+DataLayout DataLayout::Read(const std::filesystem::path& directory) {
+  const std::filesystem::path events = directory / kEventsFolder;
+  std::error_code error;
+  std::size_t named = std::filesystem::exists(events / "0", error) ? 1 : 0;
+  for (const auto& entry : std::filesystem::directory_iterator(events, error)) {
+    const std::size_t count = PartitionsInName(entry.path().filename().string());
+    if (count == 0) continue;
+    if (HasStore(entry.path())) return {ForNew(count).logs, true};
+    named = count;
+  }
+  if (HasStore(events)) return {{kEventsFolder}, true};
+  if (HasStore(events / "0")) return {ForNew(1).logs, true};
+  return ForNew(named);
+}
+
+bool HasStore(const std::filesystem::path& folder) {
+  std::error_code error;
+  return std::filesystem::exists(folder / "CURRENT", error);  // RocksDB's
+}
+
+void CreatePrivateFolders(const std::filesystem::path& folder, std::error_code& error) {
+  error.clear();
+  std::filesystem::path path;
+  for (const std::filesystem::path& name : folder) {
+    path /= name;
+    if (::mkdir(path.c_str(), S_IRWXU) == 0) continue;
+    const int cause = errno == EEXIST ? ENOTDIR : errno;
+    if (!std::filesystem::is_directory(path, error)) return error.assign(cause, std::generic_category());
+  }
+}
 
 bool IsInBackup(const std::string& path) { return EnclosingBackup(path).has_value(); }
 

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CODEC_INTERNAL_SCHEMA_CHANGES_H_
-#define DAYBOOK_CODEC_INTERNAL_SCHEMA_CHANGES_H_
+#ifndef DAYBOOK_APP_INTERNAL_STARTUP_SCHEMA_CHANGES_H_
+#define DAYBOOK_APP_INTERNAL_STARTUP_SCHEMA_CHANGES_H_
 
 #include <cstdint>
 #include <limits>
@@ -10,7 +10,7 @@
 
 // Compares the message that wrote some bytes with the one that reads them. Fields are matched by number, so messages
 // and enums may change their names. Thread safety: free functions.
-namespace daybook::codec::internal {
+namespace daybook::app::internal {
 
 struct SchemaChange {
   std::string name;       // the full name of the field or enum value, before the change
@@ -33,6 +33,6 @@ std::vector<SchemaChange> FindSchemaChanges(const std::vector<const google::prot
 // Returns whether a serialized message has bytes that the change concerns. `written` is the first of `earlier`.
 bool IsAffected(const SchemaChange& change, const google::protobuf::Descriptor& written, const std::string& data);
 
-}  // namespace daybook::codec::internal
+}  // namespace daybook::app::internal
 
-#endif  // DAYBOOK_CODEC_INTERNAL_SCHEMA_CHANGES_H_
+#endif  // DAYBOOK_APP_INTERNAL_STARTUP_SCHEMA_CHANGES_H_

@@ -1,4 +1,4 @@
-#include "daybook/codec/internal/schema_changes.h"
+#include "daybook/app/internal/startup/schema_changes.h"
 
 #include <algorithm>
 #include <optional>
@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "google/protobuf/unknown_field_set.h"
 
-namespace daybook::codec::internal {
+namespace daybook::app::internal {
 namespace {
 
 using google::protobuf::Descriptor;
@@ -222,4 +222,4 @@ bool IsAffected(const SchemaChange& change, const Descriptor& written, const std
   return occurrences >= change.occurrences_min;
 }
 
-}  // namespace daybook::codec::internal
+}  // namespace daybook::app::internal

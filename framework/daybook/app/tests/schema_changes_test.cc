@@ -1,4 +1,4 @@
-#include "daybook/codec/internal/schema_changes.h"
+#include "daybook/app/internal/startup/schema_changes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@
 #include "daybook_test/v1/changes.pb.h"
 #include "google/protobuf/text_format.h"
 
-namespace daybook::codec::internal {
+namespace daybook::app::internal {
 namespace {
 
 namespace c = daybook_test::changes;
@@ -87,4 +87,4 @@ TEST(SchemaChangesTest, EnumValuesAreComparedLikeFields) {
 }
 
 }  // namespace
-}  // namespace daybook::codec::internal
+}  // namespace daybook::app::internal

@@ -1,0 +1,48 @@
+#ifndef DAYBOOK_STORE_INTERNAL_DATA_LAYOUT_H_
+#define DAYBOOK_STORE_INTERNAL_DATA_LAYOUT_H_
+
+#include <cstddef>
+#include <filesystem>
+#include <string>
+#include <system_error>
+#include <vector>
+
+#include "absl/status/status.h"
+
+// The names in a data directory or a backup, and what they reveal without opening a store.
+// Thread safety: a value type and free functions.
+namespace daybook::store::internal {
+
+inline constexpr char kEventsFolder[] = "events";
+inline constexpr char kReadModelsFolder[] = "read-models";
+inline constexpr char kSupersededFolder[] = "superseded";  // what `daybook promote` has moved aside
+inline constexpr char kHistoryFile[] = "history";
+inline constexpr char kObsoleteModelsFile[] = "obsolete-models";
+inline constexpr char kQuerySourceFile[] = "query-source";
+inline constexpr char kBackupList[] = "backup.json";  // see docs/internals/formats/backup.md
+
+// Where the logs are: in "events/0", in "events/0-of-4" to "events/3-of-4", or in "events" of an earlier release.
+struct DataLayout {
+  static DataLayout Read(const std::filesystem::path& directory);
+  static DataLayout ForNew(std::size_t partitions);
+
+  std::vector<std::string> logs;  // by partition, including missing ones; empty if no folder is named like a log
+  bool has_log = false;           // at least one of these folders holds a store
+};
+
+// Whether a store has been created in this folder.
+bool HasStore(const std::filesystem::path& folder);
+
+// Creates a folder and its missing parents with mode 0700. Existing folders keep their modes.
+void CreatePrivateFolders(const std::filesystem::path& folder, std::error_code& error);
+
+// Whether `path` is a backup or inside one. It need not exist. Earlier releases could start on a plain copy of a
+// backup; a directory that they have used in this way is a data directory.
+bool IsInBackup(const std::string& path);
+
+// kFailedPrecondition if it is. Opening a store for writing changes its files, which ruins a backup.
+absl::Status CheckIsNoBackup(const std::string& path);
+
+}  // namespace daybook::store::internal
+
+#endif  // DAYBOOK_STORE_INTERNAL_DATA_LAYOUT_H_

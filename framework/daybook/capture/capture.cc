@@ -97,7 +97,8 @@ absl::Status CaptureInApp::ReadSettings(const app::Settings& settings) {
   DAYBOOK_ASSIGN_OR_RETURN(live_, ReadLiveSettings(database_));
   live_.data_dir = settings.data_dir;
   using enum app::internal::ProcessRole;
-  others_use_brokers_ = settings.roles.Has(kConsumer) || settings.roles.Has(kPublisher);
+  others_use_brokers_ =
+      settings.roles.Has(kConsumer) || settings.roles.Has(kPublisher) || settings.roles.Has(kTopicListener);
   return Check();
 }
 

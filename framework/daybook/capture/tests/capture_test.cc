@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/flags/reflection.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/base/config.h"
@@ -76,6 +77,17 @@ TEST_F(CaptureTest, RecordedRowsBecomeAggregatesOfTheApp) {
   const auto recorded = bus::internal::DirectCapture::Read(engine->store()).value();
   EXPECT_EQ(recorded.actor, Depot().actor());
   EXPECT_EQ(recorded.until, runtime::LastRecordedAt(engine->store()).value());
+}
+
+TEST_F(CaptureTest, BrokersAreAcceptedIfAnyRoleUsesThem) {
+  const absl::FlagSaver saved;
+  const std::vector<std::string> only_brokers = {
+      "--depot_records=", "--instance=", "--sources=", "--kafka_brokers=127.0.0.1:1"};  // never contacted
+  ASSERT_EQ(Parse(only_brokers), absl::OkStatus());
+  EXPECT_THAT(app_.Start(settings_).status().ToString(), HasSubstr("need both --kafka_brokers and --sources"));
+  settings_.roles.Declare(app::internal::ProcessRole::kTopicListener, "listen_topics");
+  ASSERT_EQ(Parse(only_brokers), absl::OkStatus());
+  EXPECT_EQ(app_.Start(settings_).status(), absl::OkStatus());
 }
 
 TEST_F(CaptureTest, SettingsThatDoNotFitAreNamedAsTheProgramHasThem) {

@@ -15,6 +15,7 @@
 #include "daybook/topics/internal/command_engine.h"
 #include "daybook/topics/internal/query_source_file.h"
 #include "daybook/topics/kafka.h"
+#include "daybook/topics/listen.h"
 #include "daybook/topics/tests/cluster_instance.h"
 
 namespace daybook::listening {
@@ -290,6 +291,7 @@ std::string KafkaSettingsError(const std::string& flags, std::size_t partitions 
         absl::FindCommandLineFlag(parts.first)->ParseFrom(parts.second.empty() ? "true" : parts.second, &error));
   }
   app.With(topics::Kafka(std::move(names))).Process<Waiter, process::From::kBeginning, Tab>();
+  app.With(topics::Listen<OnTabs>());
   app::Settings settings;
   settings.partitions = partitions;
   return std::string(app.ReadExtensionSettings(settings).message());

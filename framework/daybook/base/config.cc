@@ -80,9 +80,16 @@ absl::Status Unknown(std::string_view place, std::string_view name) {
       absl::StrCat(ToAbsl(place), ": unknown setting \"", ToAbsl(name), "\"; --help lists them"));
 }
 
+// A program has these only if it links code that reads them. In release 0.3.0, linking any part of their module was
+// enough, so the command lines of other programs may name them too.
+bool IsOptionalSetting(std::string_view name) {
+  const auto optional = {"log_level", "trace_endpoint", "trace_share", "outbound_proxy"};
+  return std::ranges::any_of(optional, [name](const char* one) { return SettingName(one) == name; });
+}
+
 bool IsBool(const Settings& settings, std::string_view name) {
   const auto it = settings.find(name);
-  return it != settings.end() && it->second.flag->IsOfType<bool>();
+  return it != settings.end() ? it->second.flag->IsOfType<bool>() : name == SettingName("outbound_proxy");
 }
 
 struct CommandLine {
@@ -123,7 +130,7 @@ absl::StatusOr<CommandLine> ReadCommandLine(int argc, char** argv, const Setting
       name = name.substr(2);
       value = "false";
     }
-    if (name != "config" && !settings.contains(name)) return Unknown(kPlace, name);
+    if (name != "config" && !settings.contains(name) && !IsOptionalSetting(name)) return Unknown(kPlace, name);
     if (!value && i + 1 == argc) {
       return absl::InvalidArgumentError(absl::StrCat(kPlace, ": --", name, " needs a value"));
     }
@@ -197,7 +204,11 @@ std::string WithoutBlanksAroundCommas(const std::string& list) {
 
 absl::Status Apply(const std::vector<Given>& given, const Settings& settings) {
   for (const auto& [name, value, place] : given) {
-    if (!settings.contains(name)) return Unknown(place, name);
+    if (!settings.contains(name)) {
+      if (!IsOptionalSetting(name)) return Unknown(place, name);
+      Log(LogLevel::kWarning, "this setting has no effect in this program", {{"setting", name}, {"from", place}});
+      continue;
+    }
     absl::CommandLineFlag& flag = *settings.at(name).flag;
     std::string why;
     if (!flag.ParseFrom(flag.IsOfType<std::vector<std::string>>() ? WithoutBlanksAroundCommas(value) : value, &why)) {

@@ -101,6 +101,16 @@ TEST_F(ConfigTest, UnknownNamesAreErrorsThatSayWhere) {
   EXPECT_THAT(Error({"--config=" + file}), HasSubstr(file + ":2: unknown setting \"nosuch\""));
 }
 
+TEST_F(ConfigTest, FrameworkSettingsThatAreNotLinkedAreIgnoredWithAWarning) {
+  ::testing::internal::CaptureStderr();
+  const auto rest =
+      Parse({"--outbound_proxy", "file", "--log_level", "debug", "--config=" + File("trace_share = 1\n")});
+  const std::string log = ::testing::internal::GetCapturedStderr();
+  ASSERT_TRUE(rest.ok()) << rest.status();
+  EXPECT_EQ(*rest, std::vector<std::string>{"file"});
+  for (const char* const name : {"outbound_proxy", "log_level", "trace_share"}) EXPECT_THAT(log, HasSubstr(name));
+}
+
 // Kubernetes sets the first four for a Service called "conftest"; the others are a typing error and another program's.
 TEST_F(ConfigTest, UnknownVariablesAreIgnoredWithAWarning) {
   const std::vector<std::string> others = {"CONFTEST_PORT",         "CONFTEST_PORT_8080_TCP_ADDR",

@@ -22,34 +22,6 @@ class StoreCommitPoint final : public CommitPoint {
   store::EventStore& store_;
 };
 
-// A committer with the commit point that it uses.
-class EmbeddedPartition final : public Partition {
- public:
-  EmbeddedPartition(const PartitionOptions& options, store::EventStore& store, WriterEpoch epoch)
-      : commit_point_(store), committer_(options, store, commit_point_, epoch) {}
-
-  void Stop(absl::Duration grace) override { committer_.Stop(grace); }
-  absl::Status health() const override { return committer_.health(); }
-  PartitionStats stats() const override { return committer_.stats(); }
-  store::EventStore& store() override { return committer_.store(); }
-  const PartitionOptions& options() const override { return committer_.options(); }
-  const internal::AggregateOps& Register(std::unique_ptr<internal::AggregateOps> ops) override {
-    return committer_.Register(std::move(ops));
-  }
-  void Submit(std::unique_ptr<internal::Request> request) override { committer_.Submit(std::move(request)); }
-  void SubmitTogether(std::vector<std::unique_ptr<internal::Request>> requests) override {
-    committer_.SubmitTogether(std::move(requests));
-  }
-  absl::StatusOr<CommandOutcome> FindOutcome(CommandId id) override { return committer_.FindOutcome(id); }
-  void StoreInput(std::shared_ptr<InputProgress> progress, OutcomeHandler done) override {
-    committer_.StoreInput(std::move(progress), std::move(done));
-  }
-
- private:
-  StoreCommitPoint commit_point_;
-  internal::Committer committer_;
-};
-
 absl::Status CheckOptions(const PartitionOptions& options) {
   if (options.clock == nullptr || options.ids == nullptr) {
     return absl::InvalidArgumentError("PartitionOptions: clock and ids must be given");
@@ -84,7 +56,7 @@ void Partition::SubmitTogether(std::vector<std::unique_ptr<internal::Request>> r
 
 absl::StatusOr<std::unique_ptr<Partition>> Partition::Start(const PartitionOptions& options, store::EventStore& store) {
   DAYBOOK_ASSIGN_OR_RETURN(const WriterEpoch epoch, TakeOver(options, store, nullptr));
-  return std::make_unique<EmbeddedPartition>(options, store, epoch);
+  return std::make_unique<internal::Committer>(options, store, std::make_unique<StoreCommitPoint>(store), epoch);
 }
 
 absl::StatusOr<std::unique_ptr<Partition>> Partition::Start(const PartitionOptions& options, store::EventStore& store,

@@ -38,6 +38,11 @@ namespace daybook::runtime::internal {
 class Committer final : public Partition {
  public:
   Committer(const PartitionOptions& options, store::EventStore& store, CommitPoint& commit_point, WriterEpoch epoch);
+  Committer(const PartitionOptions& options, store::EventStore& store, std::unique_ptr<CommitPoint> own,
+            WriterEpoch epoch)
+      : Committer(options, store, *own, epoch) {
+    own_commit_point_ = std::move(own);
+  }
   ~Committer() override { Stop(absl::InfiniteDuration()); }
 
   void Stop(absl::Duration grace) override;
@@ -103,6 +108,7 @@ class Committer final : public Partition {
   // Constant after construction.
   const PartitionOptions options_;
   store::EventStore& store_;
+  std::unique_ptr<CommitPoint> own_commit_point_;  // null if the caller owns it
   CommitPoint& commit_point_;
   const WriterEpoch epoch_;
 

@@ -26,10 +26,9 @@ daybook_module(app
           internal/engine/command_gate.cc internal/engine/held_saga.cc internal/engine/ticker.cc
           internal/engine/local_log.cc internal/engine/log_backend.cc internal/engine/remote_log.cc
           internal/engine/replicated_log.cc internal/engine/stored_log.cc
-          internal/startup/assembly.cc internal/startup/cluster_directory.cc internal/startup/model_lineage.cc
+          internal/startup/assembly.cc internal/startup/listeners.cc internal/startup/model_lineage.cc
           internal/startup/model_rebuilds.cc internal/startup/row_schemas.cc internal/startup/schema_check.cc
           internal/startup/schema_changes.cc internal/startup/schema_version.cc internal/startup/scratch_copy.cc
-          internal/startup/listeners.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe
          daybook::process daybook::projection daybook::rocks daybook::runtime protobuf::libprotobuf
   PRIVATE daybook::console daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json)

@@ -17,6 +17,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/observe/lag_watch.h"
+#include "daybook/observe/private_files.h"
 
 namespace daybook {
 
@@ -266,6 +267,7 @@ App& App::Replaced(std::string_view model) {
 }
 
 absl::StatusOr<std::unique_ptr<app::Engine>> App::Open(app::EngineOptions options) const {
+  observe::WarnIfOthersCanRead(options.data_dir);
   if (!extensions_.empty()) {
     Log(LogLevel::kWarning,
         "App::Open does not run this app's schedules and extensions, such as calls, listeners and erasure. To run "

@@ -4,7 +4,7 @@ daybook_module(base
   SOURCES check.cc clock.cc config.cc hash.cc internal/config_file.cc internal/text_file.cc log.cc quick_mutexes.cc
           rate_limiter.cc reason.cc secret_file.cc seeded_bugs.cc shape.cc status.cc strings.cc tls.cc trace.cc
           url.cc uuid_source.cc internal/periodic_task.cc internal/seal.cc internal/trace_context.cc
-          internal/letter_case.cc embedding.cc proxy_flag.cc
+          embedding.cc proxy_flag.cc
   HOT hash.cc
   PUBLIC daybook::core absl::status absl::statusor absl::strings absl::time absl::synchronization
          absl::flat_hash_map absl::flat_hash_set absl::hash absl::flags

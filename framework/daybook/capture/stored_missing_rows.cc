@@ -59,7 +59,8 @@ absl::Status HandleStoredMissingRows(const App& app, const Database& database, c
     return absl::NotFoundError(absl::StrCat(rows.path, " does not exist: check --data_dir and --",
                                             SettingName("instance"), ", which the service has too"));
   }
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<app::Engine> engine, app.Open({.data_dir = data_dir}));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<app::Engine> engine,
+                           app::Engine::Open(app.parts(), {.data_dir = data_dir}));
   DAYBOOK_RETURN_IF_ERROR(engine->conflict());
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::KeyValue> kept, store::OpenRocksKeyValue(rows));
   ExecutorSink sink(engine->router(), database.actor());

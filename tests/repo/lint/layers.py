@@ -40,40 +40,35 @@ LAYERS = {
     "tool": {"core", "base", "codec", "store", "projection", "http", "console"},
 }
 
-# Internal headers that other modules of the framework may include too.
+# Internal headers that other modules of the framework may include too. The list may only shrink.
+SHARED_INTERNAL_MAX = 60
 SHARED_INTERNAL = {
-    "daybook/app/internal/admin/console_routes.h", "daybook/app/internal/admin/status_registry.h",
-    "daybook/app/internal/data_copy.h", "daybook/app/internal/engine/command_gate.h",
-    "daybook/app/internal/erased_data.h", "daybook/app/internal/service_parts.h",
-    "daybook/app/internal/startup/assembly.h",
+    "daybook/app/internal/admin/status_registry.h", "daybook/app/internal/data_copy.h",
+    "daybook/app/internal/engine/command_gate.h", "daybook/app/internal/erased_data.h",
+    "daybook/app/internal/service_parts.h", "daybook/app/internal/startup/assembly.h",
     "daybook/app/internal/startup/schema_check.h", "daybook/base/internal/backoff.h",
-    "daybook/base/internal/environment.h", "daybook/base/internal/hex.h", "daybook/base/internal/letter_case.h",
-    "daybook/base/internal/periodic_task.h", "daybook/base/internal/prefetch.h", "daybook/base/internal/seal.h",
-    "daybook/base/internal/seeded_bugs.h", "daybook/base/internal/text_file.h", "daybook/base/internal/trace_context.h",
-    "daybook/base/internal/wait.h",
+    "daybook/base/internal/environment.h", "daybook/base/internal/hex.h", "daybook/base/internal/periodic_task.h",
+    "daybook/base/internal/prefetch.h", "daybook/base/internal/seal.h", "daybook/base/internal/seeded_bugs.h",
+    "daybook/base/internal/text_file.h", "daybook/base/internal/trace_context.h", "daybook/base/internal/wait.h",
     "daybook/bus/internal/answered_offsets.h", "daybook/bus/internal/direct_capture.h",
-    "daybook/bus/internal/erasing_types.h",
-    "daybook/bus/internal/fixed_input.h", "daybook/bus/internal/log_recovery.h", "daybook/bus/internal/merged_log.h",
-    "daybook/bus/internal/publisher_role.h", "daybook/bus/internal/retention.h",
+    "daybook/bus/internal/erasing_types.h", "daybook/bus/internal/fixed_input.h", "daybook/bus/internal/log_recovery.h",
+    "daybook/bus/internal/merged_log.h", "daybook/bus/internal/publisher_role.h", "daybook/bus/internal/retention.h",
     "daybook/bus/internal/topic_setup.h", "daybook/bus/internal/topic_tail.h",
     "daybook/cluster/internal/journal_checks.h", "daybook/cluster/internal/journal_survey.h",
-    "daybook/codec/internal/personal_data.h",
-    "daybook/codec/internal/stored_schemas.h", "daybook/console/internal/page.h", "daybook/console/internal/source.h",
-    "daybook/erasure/internal/start.h", "daybook/process/internal/advance.h", "daybook/process/internal/overdue.h",
-    "daybook/process/internal/saga_machine.h", "daybook/process/internal/todo.h",
-    "daybook/projection/internal/checkpoint.h", "daybook/projection/internal/keys.h",
+    "daybook/codec/internal/personal_data.h", "daybook/codec/internal/stored_schemas.h",
+    "daybook/console/internal/page.h", "daybook/console/internal/source.h", "daybook/erasure/internal/start.h",
+    "daybook/process/internal/advance.h", "daybook/process/internal/overdue.h",
+    "daybook/process/internal/saga_machine.h", "daybook/process/internal/todo.h", "daybook/projection/internal/keys.h",
     "daybook/projection/internal/model_marks.h", "daybook/projection/internal/row_index.h",
     "daybook/runtime/internal/aggregate_ops.h", "daybook/runtime/internal/follow_ups.h",
     "daybook/runtime/internal/leader_input.h", "daybook/runtime/internal/request_without_tags.h",
     "daybook/runtime/internal/state_copies.h", "daybook/runtime/internal/trace_request.h",
     "daybook/runtime/internal/trial_partition.h", "daybook/store/internal/batch_checks.h",
-    "daybook/store/internal/history.h", "daybook/store/internal/history_file.h",
-    "daybook/store/internal/data_layout.h",
-    "daybook/store/rocks/internal/directory_check.h",
-    "daybook/store/rocks/internal/log_rewrite.h", "daybook/store/rocks/internal/rocksdb_versions.h",
-    "daybook/subscriptions/internal/catalog.h", "daybook/subscriptions/internal/conversion.h",
-    "daybook/subscriptions/internal/listener_source.h", "daybook/topics/internal/forget_positions.h",
-    "daybook/topics/internal/topic_copies.h",
+    "daybook/store/internal/data_layout.h", "daybook/store/internal/history.h", "daybook/store/internal/history_file.h",
+    "daybook/store/rocks/internal/directory_check.h", "daybook/store/rocks/internal/log_rewrite.h",
+    "daybook/store/rocks/internal/rocksdb_versions.h", "daybook/subscriptions/internal/catalog.h",
+    "daybook/subscriptions/internal/conversion.h", "daybook/subscriptions/internal/listener_source.h",
+    "daybook/topics/internal/forget_positions.h", "daybook/topics/internal/topic_copies.h",
 }
 
 # A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.
@@ -127,7 +122,8 @@ THIRD_PARTY = [
      ["framework/daybook/grpc/", "framework/daybook/forwarding/", "framework/daybook/subscriptions/", EXAMPLE + "api/",
       "examples/embedding/", "bench/", TESTS]),
     (r"^boost/(?:beast|asio)(?:/|\.hpp)", "Boost.Beast and Asio", ["framework/daybook/http/", "bench/"]),
-    (r"^boost/locale/encoding_utf\.hpp", "Boost.Locale's header-only UTF conversion", ["framework/daybook/base/"]),
+    (r"^boost/locale/encoding_utf\.hpp", "Boost.Locale's header-only UTF conversion",
+     ["framework/daybook/base/", "framework/daybook/console/"]),
     (r"^librdkafka/", "librdkafka", ["framework/daybook/bus/kafka/"]),
     (r"^(?:mongoc|bson)/", "libmongoc", ["examples/mongo_outbox/"]),
     (r"^libpq-fe\.h$", "libpq", ["examples/consolidation/postgres.cc"]),
@@ -197,6 +193,16 @@ def _check_private(source, include, target, module):
     if re.match(r"daybook/\w+/testing/", include) and not source.is_test and not source.path.startswith("bench/"):
         return f"{include} is for tests only"
     return None
+
+
+def check_shared_internal(used, shared=SHARED_INTERNAL, limit=SHARED_INTERNAL_MAX):
+    """Yields what is wrong with the list. `used` has the headers that another module includes."""
+    for header in sorted(shared - used):
+        yield f"no other module includes {header}: remove it"
+    if len(shared) > limit:
+        yield "the list must not grow: use a header that is shared already, or move the code to the module that owns it"
+    if len(shared) < limit:
+        yield f"the list has shrunk: lower SHARED_INTERNAL_MAX to {len(shared)}"
 
 
 def _check_example(source, include, folder):

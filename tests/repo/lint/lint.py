@@ -275,6 +275,13 @@ def lint(paths, allowed=ALLOWED):
     return found, used, count
 
 
+def headers_across_modules(paths):
+    """The framework's headers that a file of another module includes."""
+    return {header for path in paths if layers.module_of(path) and path.endswith((".h", ".cc"))
+            for header, module in re.findall(r'#include "(daybook/(\w+)/.+)"', (ROOT / path).read_text("utf-8"))
+            if module != layers.module_of(path)}
+
+
 def main(arguments):
     if "--list" in arguments:
         for rule, (_, _, instead) in FORBIDDEN.items():
@@ -286,6 +293,8 @@ def main(arguments):
         for entry in ALLOWED:
             if entry not in used:
                 found.append(f"tests/repo/lint/lint.py: ALLOWED: {entry[0]} in {entry[1]} excuses nothing: remove it")
+        for why in layers.check_shared_internal(headers_across_modules(paths)):
+            found.append(f"tests/repo/lint/layers.py: SHARED_INTERNAL: {why}")
     for line in found:
         print(line)
     print(f"lint: {count} files, {len(found)} findings")

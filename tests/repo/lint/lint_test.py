@@ -56,6 +56,15 @@ class LayersTest(unittest.TestCase):
         self.red("examples/beneficiary/api/x.cc", '"daybook/http/internal/parser.h"')
         self.red("framework/daybook/http/x.cc", '"daybook/http/testing/client.h"')
 
+    def test_the_shared_internal_headers_only_become_fewer(self):
+        def findings(used, limit):
+            return " ".join(layers.check_shared_internal(used, {"a.h", "b.h"}, limit))
+
+        self.assertEqual(findings({"a.h", "b.h"}, 2), "")
+        self.assertIn("must not grow", findings({"a.h", "b.h"}, 1))
+        self.assertIn("lower SHARED_INTERNAL_MAX to 2", findings({"a.h", "b.h"}, 3))
+        self.assertIn("no other module includes b.h", findings({"a.h"}, 2))
+
     def test_the_domain_knows_core_and_its_messages_only(self):
         domain = "examples/beneficiary/domain/x.cc"
         self.green(domain, '"daybook/core/aggregate.h"')

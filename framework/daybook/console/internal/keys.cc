@@ -4,13 +4,11 @@
 
 #include "absl/strings/ascii.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/letter_case.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/console/internal/letter_case.h"
 
 namespace daybook::console::internal {
-
-using daybook::internal::LowerCase;
 
 std::string Trimmed(const http::Query& query, std::string_view name) {
   return std::string(absl::StripAsciiWhitespace(ToAbsl(query.Last(name).value_or(""))));

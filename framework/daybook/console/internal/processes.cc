@@ -8,20 +8,18 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/letter_case.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/console/internal/instance_keys.h"
 #include "daybook/console/internal/keys.h"
+#include "daybook/console/internal/letter_case.h"
 #include "daybook/console/internal/process_steps.h"
 #include "daybook/console/internal/scan.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/saga_machine.h"
 
 namespace daybook::console::internal {
-
-using daybook::internal::LowerCase;
 
 namespace json = boost::json;
 

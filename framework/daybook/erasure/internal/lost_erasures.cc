@@ -5,22 +5,12 @@
 #include <utility>
 
 #include "daybook/base/status.h"
-#include "daybook/projection/internal/checkpoint.h"
-#include "daybook/projection/internal/keys.h"
+#include "daybook/projection/internal/model_marks.h"
 
 namespace daybook::erasure::internal {
 namespace {
 
 using Names = app::internal::Withheld::Names;
-
-// Returns whether each stored row is the state of the stream with the row's key.
-bool HasStatesAsRows(store::KeyValue& read_models, const std::string& name) {
-  const absl::StatusOr<projection::ReadModel> model = projection::ReadModel::Open(read_models, name);
-  if (!model.ok()) return false;
-  const std::optional<std::string> row = model->Get(projection::internal::kCheckpointKey).value_or(std::nullopt);
-  const auto checkpoint = projection::internal::DecodeCheckpoint(row.value_or(""));
-  return checkpoint.ok() && checkpoint->has_states_in_rows;
-}
 
 std::string CategoryOf(const std::string& stream) { return stream.substr(0, stream.find('/')); }
 
@@ -84,7 +74,7 @@ std::vector<std::string> LostErasures::ModelsOf(const Names& categories) const {
 Names LostErasures::ModelsOfStates() const {
   Names names;
   for (const std::string& name : engine_.models().Names()) {
-    if (HasStatesAsRows(engine_.read_models(), name)) names.insert(name);
+    if (projection::internal::HasStatesAsRows(engine_.read_models(), name)) names.insert(name);
   }
   return names;
 }

@@ -39,4 +39,12 @@ absl::StatusOr<Position> TotalPosition(const ReadModel& model) {
   }
 }
 
+bool HasStatesAsRows(store::KeyValue& read_models, const std::string& name) {
+  const absl::StatusOr<ReadModel> model = ReadModel::Open(read_models, name);
+  if (!model.ok()) return false;
+  const std::optional<std::string> row = model->Get(kCheckpointKey).value_or(std::nullopt);
+  const auto checkpoint = DecodeCheckpoint(row.value_or(""));
+  return checkpoint.ok() && checkpoint->has_states_in_rows;
+}
+
 }  // namespace daybook::projection::internal

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_PROJECTION_INTERNAL_MODEL_MARKS_H_
 #define DAYBOOK_PROJECTION_INTERNAL_MODEL_MARKS_H_
 
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -18,6 +19,9 @@ absl::StatusOr<std::vector<ModelMark>> ReadModelMarks(store::KeyValue& read_mode
 
 // Returns the sum of a read model's positions in all partitions. kDataLoss: a checkpoint is damaged.
 absl::StatusOr<Position> TotalPosition(const ReadModel& model);
+
+// Returns whether each stored row is the state of the stream with the row's key.
+bool HasStatesAsRows(store::KeyValue& read_models, const std::string& name);
 
 }  // namespace daybook::projection::internal
 

@@ -20,6 +20,7 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/topic_event_source.h"
 #include "daybook/runtime/partition_set.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/topics/command_metrics.h"
 #include "daybook/topics/internal/checked_events.h"
@@ -40,10 +41,9 @@ constexpr absl::Duration kPositionSaveInterval = absl::Seconds(5);
 
 // Backups of read models are pruned only in favour of read models with the same identity.
 absl::Status IdentifyDirectory(const app::DataDirectory& directory) {
-  const auto recorded = store::internal::ReadHistoryFile(directory.path);
-  if (!absl::IsDataLoss(recorded.status())) DAYBOOK_RETURN_IF_ERROR(recorded.status());
-  const bool belongs_to_log = recorded.ok() && !recorded->logs.empty();
-  if (belongs_to_log || (recorded.ok() && recorded->identity != 0 && !directory.is_new)) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const auto recorded, store::internal::ReadHistoryFile(directory.path));
+  const bool belongs_to_log = !recorded.logs.empty();
+  if (belongs_to_log || (recorded.identity != 0 && !directory.is_new)) return absl::OkStatus();
   return store::internal::WriteHistoryFile(directory.path, {.identity = store::internal::NewLogId()});
 }
 
@@ -95,7 +95,7 @@ absl::StatusOr<std::size_t> QueryRole::DiscoverPartitions() const {
 }
 
 absl::StatusOr<std::size_t> QueryRole::FindPartitions(const app::EngineOptions& engine) {
-  const bool has_models = app::HasLog({.path = engine.data_dir}, "read-models");
+  const bool has_models = app::HasLog({.path = engine.data_dir}, store::internal::kReadModelsFolder);
   if (has_models) saved_ = QuerySourceFile::Read(engine.data_dir);
   if (saved_) {
     if (saved_->events_from == options_.events_from) return saved_->partitions.size();

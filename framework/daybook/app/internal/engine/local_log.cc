@@ -1,10 +1,11 @@
 #include <cstdint>
+#include <optional>
+#include <span>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/engine/command_gate.h"
 #include "daybook/app/internal/engine/stored_log.h"
-#include "daybook/app/internal/startup/cluster_directory.h"
 #include "daybook/app/internal/startup/model_lineage.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
@@ -13,9 +14,40 @@
 #include "daybook/runtime/standing_partition.h"
 #include "daybook/runtime/stored_tags.h"
 #include "daybook/store/internal/history_file.h"
+#include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::app::internal {
 namespace {
+
+absl::Status BelongsToCluster(const std::string& data_dir, const std::string& journal, std::size_t partitions) {
+  return WithReason(
+      absl::FailedPreconditionError(absl::StrCat(
+          data_dir, " is a replica of the cluster with the journal ", journal,
+          ", and writes without the cluster would never reach its other instances. Start the service with --cluster=",
+          journal, ". To take this directory out of the cluster permanently, start it once with --leave_cluster",
+          partitions > 1 ? absl::StrCat(" --partitions=", partitions) : "", " instead")),
+      "CLUSTER_DIRECTORY");
+}
+
+// Keeps a standalone service from writing to the replica of a cluster. It skips null logs.
+absl::Status CheckNotInCluster(const std::string& data_dir, std::span<const std::unique_ptr<store::EventStore>> logs) {
+  for (const std::unique_ptr<store::EventStore>& log : logs) {
+    if (log == nullptr) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const auto place, log->FindInputPosition(store::internal::kJournalSource));
+    const std::optional<std::string> journal = place ? store::internal::JournalTopicOf(*place) : std::nullopt;
+    if (journal) return BelongsToCluster(data_dir, *journal, logs.size());
+  }
+  return absl::OkStatus();
+}
+
+// Like EventLogsIn, but names the cluster if that is why the number of partitions differs.
+absl::StatusOr<std::vector<std::string>> StandaloneLogsIn(const std::string& data_dir, std::size_t partitions) {
+  absl::StatusOr<std::vector<std::string>> folders = EventLogsIn(data_dir, partitions);
+  if (folders.ok()) return folders;
+  const auto stored = store::internal::StoredLogs::Open(data_dir);
+  if (stored.journal.empty()) return folders;
+  return BelongsToCluster(data_dir, stored.journal, stored.logs.size());
+}
 
 // Refuses every command. Its message is for callers, who are not told the paths.
 std::unique_ptr<runtime::Partition> PartitionInConflict(const runtime::PartitionOptions& options,

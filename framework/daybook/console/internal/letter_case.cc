@@ -1,4 +1,4 @@
-#include "daybook/base/internal/letter_case.h"
+#include "daybook/console/internal/letter_case.h"
 
 #include <algorithm>
 #include <boost/locale/encoding_utf.hpp>
@@ -7,7 +7,7 @@
 
 #include "absl/strings/ascii.h"
 
-namespace daybook::internal {
+namespace daybook::console::internal {
 
 std::string LowerCase(const std::string& text) {
   static auto* const kUnicode = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
@@ -17,4 +17,4 @@ std::string LowerCase(const std::string& text) {
   return boost::locale::conv::utf_to_utf<char>(letters);
 }
 
-}  // namespace daybook::internal
+}  // namespace daybook::console::internal

@@ -21,6 +21,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/core/uuid.h"
 #include "daybook/store/internal/data_layout.h"
+#include "daybook/store/rocks/internal/canonical_locks.h"
 #include "daybook/store/rocks/internal/cursors.h"
 #include "daybook/store/rocks/internal/families.h"
 #include "daybook/store/rocks/internal/format.h"
@@ -294,7 +295,7 @@ std::unique_ptr<EventCursor> RocksEventReader::ReadStream(const StreamId& stream
 
 absl::StatusOr<std::shared_ptr<void>> LockStore(const std::string& path) {
   if (internal::IsInBackup(path)) return std::shared_ptr<void>();
-  const std::shared_ptr<rocksdb::FileSystem> files = rocksdb::FileSystem::Default();
+  const auto files = std::make_shared<internal::CanonicalLocks>(rocksdb::FileSystem::Default());
   rocksdb::FileLock* lock = nullptr;
   const rocksdb::IOStatus locked = files->LockFile(absl::StrCat(path, "/LOCK"), rocksdb::IOOptions(), &lock, nullptr);
   if (!locked.ok()) {

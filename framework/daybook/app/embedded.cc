@@ -35,6 +35,10 @@ absl::StatusOr<app::Settings> EmbeddedSettings(const EmbedOptions& options) {
     return absl::InvalidArgumentError(
         "App::Embed does not support verify, show_state, wait_for_data and queries_only. Use App::Main for them");
   }
+  if (!(settings.process_inline_share >= 0 && settings.process_inline_share <= 1)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("process_inline_share is ", settings.process_inline_share, ": set it to a number from 0 to 1"));
+  }
   return settings;
 }
 

@@ -11,6 +11,7 @@
 #include "daybook/app/message_json.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
+#include "daybook/codec/message_codec.h"
 
 namespace daybook {
 namespace app::internal {
@@ -115,6 +116,9 @@ absl::StatusOr<app::WriteResult> EmbeddedApp::ExecuteMessage(const app::internal
                                                              const app::ExecuteOptions& options) const {
   DAYBOOK_RETURN_IF_ERROR(app::internal::CheckHasCommand(api(), part));
   if (id && id->empty()) return app::internal::BadParameter("id", "it must not be empty. Create generates an id.");
+  if (const absl::Status strings = codec::CheckStrings(command); !strings.ok()) {
+    return app::internal::BadParameter("command", absl::StrCat(strings.message(), "."));
+  }
   app::internal::WriteRequest write = {
       &part, std::unique_ptr<Message>(command.New()), {}, std::string(id.value_or(""))};
   write.command->CopyFrom(command);

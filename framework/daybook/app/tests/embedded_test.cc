@@ -13,6 +13,7 @@
 #include <string>
 #include <utility>
 
+#include "daybook/app/data_wait.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/app/ticks.h"
 #include "daybook/base/reason.h"
@@ -109,6 +110,27 @@ TEST_F(EmbeddedTest, AWrongCallIsAnError) {
   EXPECT_EQ(ReasonOf(parcels->Execute<ParcelAggregate>("", ToRiga()).status()), "BAD_PARAMETER");
   EXPECT_THAT(parcels->Execute<Ticks>("7", daybook::v1::Tick()).status().ToString(), HasSubstr("App::Add"));
   EXPECT_THAT((parcels->Get<Parcels<true>, pb::Parcel>({"7"}).status().ToString()), HasSubstr("App::View"));
+}
+
+TEST_F(EmbeddedTest, ACommandThatIsNotUtf8IsTheCallersMistake) {
+  pb::Send send = ToRiga();
+  send.set_to("K\xF6ln");
+  EXPECT_EQ(ReasonOf(Embed(MakeParcelApp())->Create<ParcelAggregate>(send).status()), "BAD_PARAMETER");
+}
+
+TEST_F(EmbeddedTest, ADirectoryInUseIsRefusedUnderEveryName) {
+  const auto first = Embed(HistoryApp());
+  std::filesystem::create_directory_symlink(Folder(), Folder("link"));
+  for (const std::string name : {"a", "a/", "a/.", "link"}) {
+    SCOPED_TRACE(name);
+    EXPECT_THAT(HistoryApp().Embed({.data_dir = Folder(name)}).status().ToString(), HasSubstr("has the store open"));
+    EXPECT_THAT(CheckStoresAreFree(Folder(name)).ToString(), HasSubstr("has the store open"));
+  }
+}
+
+TEST_F(EmbeddedTest, RefusesAnInvalidInlineShare) {
+  const auto adjust = [](Settings& settings) { settings.process_inline_share = 50; };
+  EXPECT_THAT(HistoryApp().Embed({.data_dir = Folder(), .adjust = adjust}).status().ToString(), HasSubstr("0 to 1"));
 }
 
 TEST_F(EmbeddedTest, RunsTheSchedulesThatOpenWarnsOf) {

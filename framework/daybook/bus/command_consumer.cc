@@ -446,7 +446,7 @@ void CommandConsumer::Impl::OnOutcome(const Place& place, absl::StatusOr<runtime
 }
 
 // Only an error of the command itself makes it a dead letter. A partition that refuses commands does so at once, on the
-// reader's thread, and with any code.
+// reader's thread, and with any code. Testing the thread covers every kind of partition, so none must mark its errors.
 void CommandConsumer::Impl::OnError(const Place& place, const absl::Status& error) {
   {
     absl::MutexLock lock(&mu);

@@ -15,8 +15,8 @@
 
 namespace daybook::cluster {
 
-// The store of a partition of which there is a copy here at times. It passes each call to another store: the copy, or
-// what asks another instance (forwarding/remote_copy.h). MovingCopy changes that.
+// The store of a partition whose replicas move between instances. Calls go to this instance's replica while it has one,
+// and are forwarded (forwarding/remote_copy.h) while it has none. MovingCopy switches between the two.
 //
 // Thread safety: as EventStore. A store that was in use stays until its calls have returned, and its cursors are gone.
 class MovingStore final : public store::EventStore {

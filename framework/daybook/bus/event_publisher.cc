@@ -4,6 +4,7 @@
 #include <atomic>
 #include <limits>
 #include <optional>
+#include <stop_token>
 #include <thread>
 #include <utility>
 
@@ -12,6 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/internal/backoff.h"
+#include "daybook/base/internal/periodic_task.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -145,7 +148,7 @@ struct EventPublisher::Impl {
   absl::Status CommitReady();
   absl::Status WaitUntilAnswered(std::span<const std::size_t> of);
   bool MustEnd() const;
-  void Wait(absl::Duration delay);
+  bool WaitForStop(absl::Duration time) const { return daybook::internal::WaitForStop(stop.get_token(), time); }
   Lane* LaneOf(std::string_view stream);
 
   // Any thread.
@@ -169,6 +172,7 @@ struct EventPublisher::Impl {
   std::optional<internal::Deliveries> deliveries;
   std::optional<internal::TopicWatch> watch;
   std::atomic<bool> is_interrupted = false;  // by the watch
+  std::stop_source stop;                     // ends the waits when `stopping` is set
 
   // The publisher's thread only; an output's topic and kind are constant.
   std::unique_ptr<Producer> producer;            // during an attempt, unless it is fenced
@@ -200,7 +204,7 @@ struct EventPublisher::Impl {
 
   absl::Mutex join_mu;
   std::jthread thread ABSL_GUARDED_BY(join_mu);
-  std::jthread watch_thread ABSL_GUARDED_BY(join_mu);
+  std::optional<daybook::internal::PeriodicTask> watch_task ABSL_GUARDED_BY(join_mu);
 };
 
 Lane* EventPublisher::Impl::LaneOf(std::string_view stream) {
@@ -225,19 +229,13 @@ void EventPublisher::Impl::NoteComparison(const absl::Status& result) {
 }
 
 void EventPublisher::Impl::Watch() {
-  while (true) {
-    {
-      absl::MutexLock lock(&mu);
-      if (mu.AwaitWithTimeout(absl::Condition(&stopping), options.watch_interval)) return;
-      if (!readiness.ok()) continue;  // each attempt compares the topics itself
-    }
-    const absl::Status found = watch->Check();
-    if (found.ok()) continue;
-    if (internal::IsTopicConflict(found)) NoteComparison(found);
-    absl::MutexLock lock(&mu);
-    interruption = found;
-    is_interrupted = true;
-  }
+  if (absl::MutexLock lock(&mu); stopping || !readiness.ok()) return;  // each attempt compares the topics itself
+  const absl::Status found = watch->Check();
+  if (found.ok()) return;
+  if (internal::IsTopicConflict(found)) NoteComparison(found);
+  absl::MutexLock lock(&mu);
+  interruption = found;
+  is_interrupted = true;
 }
 
 std::uint64_t EventPublisher::Impl::Done(TopicKind kind) const {
@@ -254,11 +252,6 @@ bool EventPublisher::Impl::MustEnd() const {
   return !fatal.ok() || options.clock->Monotonic() >= drain_until || deliveries->published() >= drain_to;
 }
 
-void EventPublisher::Impl::Wait(absl::Duration delay_now) {
-  absl::MutexLock lock(&mu);
-  mu.AwaitWithTimeout(absl::Condition(&stopping), delay_now);
-}
-
 void EventPublisher::Impl::Run() {
   daybook::internal::Backoff backoff(options.retry_delay_min, options.retry_delay_max);
   while (AwaitTerm()) {
@@ -273,7 +266,7 @@ void EventPublisher::Impl::Run() {
     if (Done(TopicKind::kEvents) > before) backoff.Reset();
     delay = backoff.Next();
     LogFailure(failed);
-    Wait(delay);
+    WaitForStop(delay);
     if (MustEnd()) return;
     absl::MutexLock lock(&mu);
     ++restarts;
@@ -284,8 +277,7 @@ void EventPublisher::Impl::Run() {
 bool EventPublisher::Impl::AwaitTerm() {
   while ((term = role.term()) == 0) {
     SetReadiness(absl::OkStatus());
-    absl::MutexLock lock(&mu);
-    if (mu.AwaitWithTimeout(absl::Condition(&stopping), kNoticeWhenIdle)) return false;
+    if (WaitForStop(kNoticeWhenIdle)) return false;
   }
   return true;
 }
@@ -295,7 +287,7 @@ absl::Status EventPublisher::Impl::CheckTerm() const {
 }
 
 absl::Status EventPublisher::Impl::Pause() {
-  Wait(kNoticeWithin);
+  WaitForStop(kNoticeWithin);
   return MustEnd() ? absl::CancelledError("the shutdown timeout expired") : CheckTerm();
 }
 
@@ -652,7 +644,8 @@ absl::StatusOr<std::unique_ptr<EventPublisher>> EventPublisher::StartAs(internal
     absl::MutexLock lock(&impl->join_mu);
     impl->thread = std::jthread([raw = impl.get()] { raw->Run(); });
     if (impl->options.watch_interval != absl::InfiniteDuration() && !impl->is_fenced()) {
-      impl->watch_thread = std::jthread([raw = impl.get()] { raw->Watch(); });
+      impl->watch_task.emplace(std::max(impl->options.watch_interval, absl::Nanoseconds(1)),
+                               [raw = impl.get()] { raw->Watch(); });
     }
   }
   return std::unique_ptr<EventPublisher>(new EventPublisher(std::move(impl)));
@@ -663,6 +656,7 @@ void EventPublisher::Stop(absl::Duration grace) {
     absl::MutexLock lock(&impl_->mu);
     if (!impl_->stopping) {
       impl_->stopping = true;
+      impl_->stop.request_stop();
       impl_->drain_until = impl_->options.clock->Monotonic() + grace;
       impl_->drain_to = impl_->store.DurableWatermark();
       impl_->readiness = absl::UnavailableError("the publisher is stopping");
@@ -670,7 +664,7 @@ void EventPublisher::Stop(absl::Duration grace) {
   }
   absl::MutexLock lock(&impl_->join_mu);
   if (impl_->thread.joinable()) impl_->thread.join();
-  if (impl_->watch_thread.joinable()) impl_->watch_thread.join();
+  impl_->watch_task.reset();
 }
 
 absl::Status EventPublisher::Readiness() const {

@@ -10,6 +10,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -77,7 +78,6 @@ struct LiveGateway::Impl {
   void NoteAlive() { alive_at.store(absl::ToInt64Microseconds(options.clock->Monotonic())); }
   absl::Status Stall() const;
   std::vector<LiveGatewayStatus::Instance> Instances() const;
-  void Wait(absl::Duration pause) ABSL_LOCKS_EXCLUDED(mu);
   // When a series of requests to the brokers is interrupted, so that the group hears from this gateway in time.
   absl::Duration EndOfTurn() const { return options.clock->Monotonic() + options.hang_timeout / 6; }
   bool IsShared() const { return options.sink == nullptr; }
@@ -104,7 +104,6 @@ struct LiveGateway::Impl {
   std::atomic<int> resend_requests = 0;    // that the thread has not stored yet
   std::atomic<std::int64_t> alive_at = 0;  // when the thread last began a step, in microseconds of the monotonic clock
   mutable absl::Mutex mu;
-  bool stopping ABSL_GUARDED_BY(mu) = false;
   absl::Duration grace ABSL_GUARDED_BY(mu);
   absl::Status error ABSL_GUARDED_BY(mu);
   absl::Status delivery ABSL_GUARDED_BY(mu);
@@ -127,11 +126,6 @@ std::string_view PhaseName(Phase phase) {
       return "stopped";
   }
   return "";
-}
-
-void LiveGateway::Impl::Wait(absl::Duration pause) {
-  absl::MutexLock lock(&mu);
-  mu.AwaitWithTimeout(absl::Condition(&stopping), pause);
 }
 
 void LiveGateway::Impl::SetRefusal(const absl::Status& status) {
@@ -174,7 +168,7 @@ absl::Status LiveGateway::Impl::Prepare(const std::stop_token& stop) {
     if (!is_refused && !std::exchange(said, true)) {
       Log(LogLevel::kWarning, "the brokers do not respond yet", {{"error", std::string(status.message())}});
     }
-    Wait(is_refused ? kAgainIfRefused : kAgain);
+    daybook::internal::WaitForStop(stop, is_refused ? kAgainIfRefused : kAgain);
   }
   return absl::OkStatus();
 }
@@ -324,8 +318,7 @@ absl::Status LiveGateway::Impl::Step(const std::stop_token& stop) {
     if (IsShared()) DAYBOOK_RETURN_IF_ERROR(FollowOwnership());
     DAYBOOK_RETURN_IF_ERROR(inputs->Tick());
     DAYBOOK_RETURN_IF_ERROR(DeliverOutput());
-    absl::MutexLock lock(&mu);
-    mu.AwaitWithTimeout(absl::Condition(&stopping), absl::Milliseconds(1));
+    daybook::internal::WaitForStop(stop, absl::Milliseconds(1));
     return absl::OkStatus();
   };
   const absl::Status applied = inputs->PollAndApply(kPoll, make_room);
@@ -411,7 +404,6 @@ LiveGateway::~LiveGateway() { Stop(absl::ZeroDuration()); }
 void LiveGateway::Stop(absl::Duration grace) {
   {
     absl::MutexLock lock(&impl_->mu);
-    impl_->stopping = true;
     impl_->grace = grace;
   }
   impl_->thread.request_stop();

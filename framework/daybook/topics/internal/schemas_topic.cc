@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/backoff.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/kept_topic.h"
@@ -90,18 +91,16 @@ absl::StatusOr<SchemaHistory> SchemasTopicWatch::Poll() {
 
 SchemaPublisher::SchemaPublisher(bus::Bus& bus, std::string topic, SchemaHistory own, IfMissing if_missing)
     : bus_(bus), topic_(std::move(topic)), own_(std::move(own)), if_missing_(if_missing) {
-  if (!own_.empty()) thread_ = std::jthread([this] { Run(); });
+  if (!own_.empty()) thread_ = std::jthread([this](const std::stop_token& stop) { Run(stop); });
 }
 
-SchemaPublisher::~SchemaPublisher() { stopped_.Notify(); }
-
-absl::Status SchemaPublisher::Publish() const {
+absl::Status SchemaPublisher::Publish(const std::stop_token& stop) const {
   if (if_missing_ == IfMissing::kCreate) {
     DAYBOOK_RETURN_IF_ERROR(bus::EnsureKeptTopic(bus_.admin(), topic_, kSchemasTimeout));
   }
-  if (stopped_.HasBeenNotified()) return absl::OkStatus();
+  if (stop.stop_requested()) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(const SchemaHistory listed, ReadSchemaRecords(bus_, topic_, kSchemasTimeout));
-  if (stopped_.HasBeenNotified() || (!listed.empty() && listed.back() == own_.back())) return absl::OkStatus();
+  if (stop.stop_requested() || (!listed.empty() && listed.back() == own_.back())) return absl::OkStatus();
   std::vector<bus::OutgoingRecord> records;
   for (std::size_t i = listed.empty() ? 0 : own_.size() - 1; i < own_.size(); ++i) {
     records.push_back({.topic = topic_, .partition = bus::BusPartition(0), .key = topic_, .value = own_[i]});
@@ -111,10 +110,10 @@ absl::Status SchemaPublisher::Publish() const {
   return absl::OkStatus();
 }
 
-void SchemaPublisher::Run() const {
+void SchemaPublisher::Run(const std::stop_token& stop) const {
   daybook::internal::Backoff backoff(absl::Milliseconds(200), absl::Minutes(1));
   bool has_warned = false;
-  for (absl::Status published = Publish(); !published.ok(); published = Publish()) {
+  for (absl::Status published = Publish(stop); !published.ok(); published = Publish(stop)) {
     const bool is_outage = absl::IsUnavailable(published) || absl::IsDeadlineExceeded(published);  // others report it
     if (!is_outage && !std::exchange(has_warned, true)) {
       Log(LogLevel::kWarning,
@@ -122,7 +121,7 @@ void SchemaPublisher::Run() const {
           "retrying. Create the topic, and grant Read and Write on it",
           {{"topic", topic_}, {"error", published.ToString()}});
     }
-    if (stopped_.WaitForNotificationWithTimeout(backoff.Next())) return;
+    if (daybook::internal::WaitForStop(stop, backoff.Next())) return;
   }
 }
 

@@ -3,13 +3,13 @@
 
 #include <cstdint>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
 #include "daybook/app/internal/startup/schema_check.h"
 #include "daybook/bus/bus.h"
@@ -55,19 +55,18 @@ class SchemaPublisher {
 
   SchemaPublisher(bus::Bus& bus, std::string topic, app::internal::SchemaHistory own, IfMissing if_missing);
   // Waits for an attempt in progress.
-  ~SchemaPublisher();
+  ~SchemaPublisher() = default;
   SchemaPublisher(const SchemaPublisher&) = delete;
   SchemaPublisher& operator=(const SchemaPublisher&) = delete;
 
  private:
-  absl::Status Publish() const;
-  void Run() const;
+  absl::Status Publish(const std::stop_token& stop) const;
+  void Run(const std::stop_token& stop) const;
 
   bus::Bus& bus_;
   const std::string topic_;
   const app::internal::SchemaHistory own_;
   const IfMissing if_missing_;
-  absl::Notification stopped_;
   std::jthread thread_;
 };
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/engine/command_gate.h"
 #include "daybook/base/internal/backoff.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/retention.h"
@@ -66,7 +67,9 @@ absl::StatusOr<std::unique_ptr<TopicStages>> TopicStages::Start(const TopicStage
   if (side.topics == CommandSideOptions::Topics::kCreate) {
     const absl::MutexLock lock(&stages->mu_);
     stages->topics_ = absl::UnavailableError("the topics are being checked");
-    stages->topic_creator_ = std::jthread([raw = stages.get(), &bus, specs] { raw->CreateTopics(bus.admin(), specs); });
+    stages->topic_creator_ = std::jthread([raw = stages.get(), &bus, specs](const std::stop_token& stop) {
+      raw->CreateTopics(bus.admin(), specs, stop);
+    });
   }
   return stages;
 }
@@ -125,26 +128,24 @@ absl::Status TopicStages::StartConsuming(const CommandSideOptions& side, bus::Bu
   return absl::OkStatus();
 }
 
-void TopicStages::CreateTopics(bus::Admin& admin, const std::vector<bus::TopicSpec>& specs) {
+void TopicStages::CreateTopics(bus::Admin& admin, const std::vector<bus::TopicSpec>& specs,
+                               const std::stop_token& stop) {
   daybook::internal::Backoff backoff(kCreateTopicsRetryMin, kCreateTopicsRetryMax);
-  while (true) {
+  do {
     const absl::Status result = EnsureServiceTopics(admin, specs);
     const absl::MutexLock lock(&mu_);
-    if (is_stopping_) return;
+    if (stop.stop_requested()) return;
     if (result != topics_) {
       const bool is_expected = result.ok() || absl::IsUnavailable(result);
       Log(is_expected ? LogLevel::kInfo : LogLevel::kWarning, "topics", {{"status", result.ToString()}});
     }
     topics_ = result;
-    if (result.ok() || mu_.AwaitWithTimeout(absl::Condition(&is_stopping_), backoff.Next())) return;
-  }
+    if (result.ok()) return;
+  } while (!daybook::internal::WaitForStop(stop, backoff.Next()));
 }
 
 void TopicStages::StopConsuming(absl::Duration grace) {
-  {
-    const absl::MutexLock lock(&mu_);
-    is_stopping_ = true;
-  }
+  topic_creator_.request_stop();
   if (consuming_ != nullptr) consuming_->Stop(grace);
 }
 

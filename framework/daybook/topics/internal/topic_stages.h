@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
@@ -60,7 +61,7 @@ class TopicStages {
   absl::Status StartPublishing(const TopicStagesOptions& options, bus::Bus& bus);
   void PublishSchemas(const CommandSideOptions& side, bus::Bus& bus);
   absl::Status StartConsuming(const CommandSideOptions& side, bus::Bus& bus);
-  void CreateTopics(bus::Admin& admin, const std::vector<bus::TopicSpec>& specs);
+  void CreateTopics(bus::Admin& admin, const std::vector<bus::TopicSpec>& specs, const std::stop_token& stop);
 
   app::Engine& engine_;
   std::unique_ptr<Publishing> publishing_;
@@ -68,7 +69,6 @@ class TopicStages {
   std::unique_ptr<SchemaPublisher> schemas_;
 
   mutable absl::Mutex mu_;
-  bool is_stopping_ ABSL_GUARDED_BY(mu_) = false;
   absl::Status topics_ ABSL_GUARDED_BY(mu_);
   std::jthread topic_creator_;
 };

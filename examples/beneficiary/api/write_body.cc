@@ -35,12 +35,12 @@ Body<Command> ReadObject(std::string_view text, Read read) {
   return body;
 }
 
-std::optional<types::EntityType> ReadType(app::Fields& fields) {
-  const std::optional<std::string> word = fields.Text("type");
+std::optional<types::EntityType> ReadType(app::Fields& fields, std::string_view name) {
+  const std::optional<std::string> word = fields.Text(name);
   if (!word) return std::nullopt;
   if (*word == "business") return types::ENTITY_TYPE_BUSINESS;
   if (*word == "personal") return types::ENTITY_TYPE_PERSONAL;
-  fields.Malformed("type", "UNKNOWN_VALUE", "Expected \"business\" or \"personal\".");
+  fields.Malformed(name, "UNKNOWN_VALUE", "Expected \"business\" or \"personal\".");
   return std::nullopt;
 }
 
@@ -164,15 +164,6 @@ void ReadAccountAtBos(app::Fields& fields, std::vector<Violation>& malformed, ty
   }
 }
 
-std::optional<types::EntityType> ReadTypeAtBos(app::Fields& fields) {
-  const std::optional<std::string> word = fields.Text("account_type");
-  if (!word) return std::nullopt;
-  if (*word == "business") return types::ENTITY_TYPE_BUSINESS;
-  if (*word == "personal") return types::ENTITY_TYPE_PERSONAL;
-  fields.Malformed("account_type", "UNKNOWN_VALUE", "Expected \"business\" or \"personal\".");
-  return std::nullopt;
-}
-
 // The accounts of a body, each handed to `add`.
 template <class Add>
 void ReadAccountsAtBos(app::Fields& fields, std::vector<Violation>& malformed, Add add) {
@@ -233,7 +224,7 @@ Body<commands::v1::RegisterBeneficiary> ReadRegister(std::string_view text) {
     commands::v1::RegisterBeneficiary& command = body.command;
     types::Details& details = *command.mutable_details();
     details.set_name(fields.Text("name").value_or(""));
-    details.set_type(ReadType(fields).value_or(types::ENTITY_TYPE_UNSPECIFIED));
+    details.set_type(ReadType(fields, "type").value_or(types::ENTITY_TYPE_UNSPECIFIED));
     ReadSharedParts(fields, body.malformed, command);
     for (std::string& email : fields.Texts("email_addresses").value_or(std::vector<std::string>())) {
       command.add_email_addresses(std::move(email));
@@ -253,7 +244,7 @@ Body<commands::v1::AmendBeneficiary> ReadAmend(std::string_view text) {
       RefuseNull(fields, name, body.broken_rules);
     }
     if (auto name = fields.Text("name")) command.set_name(*std::move(name));
-    if (const auto type = ReadType(fields)) command.set_type(*type);
+    if (const auto type = ReadType(fields, "type")) command.set_type(*type);
     if (const auto flag = fields.Bool("email_notification")) command.set_email_notification(*flag);
     BENEFICIARY_PATCH_TEXT(fields, command, reference_information);
     BENEFICIARY_PATCH_TEXT(fields, command, reason_for_trade);
@@ -339,7 +330,7 @@ Body<commands::v1::RegisterBeneficiary> ReadRegisterAtBos(std::string_view text)
     };
     command.set_client_id(required("client_id"));
     details.set_name(required("name"));
-    details.set_type(ReadTypeAtBos(fields).value_or(types::ENTITY_TYPE_BUSINESS));
+    details.set_type(ReadType(fields, "account_type").value_or(types::ENTITY_TYPE_BUSINESS));
     ReadSharedParts(fields, body.malformed, command);
     for (std::string& email : fields.Texts("emails").value_or(std::vector<std::string>())) {
       command.add_email_addresses(std::move(email));
@@ -361,7 +352,7 @@ Body<commands::v1::AmendBeneficiary> ReadAmendAtBos(std::string_view text) {
                        "Only BOS can give a beneficiary to another client: route this client's writes to BOS.");
     }
     if (auto name = fields.Text("name")) command.set_name(*std::move(name));
-    if (const auto type = ReadTypeAtBos(fields)) command.set_type(*type);
+    if (const auto type = ReadType(fields, "account_type")) command.set_type(*type);
     if (const auto flag = fields.Bool("email_notification")) command.set_email_notification(*flag);
     BENEFICIARY_PATCH_TEXT(fields, command, reference_information);
     BENEFICIARY_PATCH_TEXT(fields, command, reason_for_trade);

@@ -1,9 +1,8 @@
-#include "beneficiary/capture/bos.h"
-
 #include <memory>
 #include <string>
 #include <utility>
 
+#include "beneficiary/capture/bos.h"
 #include "beneficiary/capture/bos_mapping.h"
 #include "beneficiary/capture/bos_tables.h"
 #include "beneficiary/capture/owners.h"
@@ -54,7 +53,7 @@ const Database& Bos() {
           [](const std::string& instance) {
             using Masked = BeneficiaryMapping::Masked;
             const Masked masked = daybook::FlagValue(FLAGS_erase_masked) ? Masked::kErase : Masked::kKeepHistory;
-            Database::Mappings mappings;  // in the order of kBeneficiaryAggregate, kClientAggregate
+            Database::Mappings mappings;  // in the order of the aggregates in BosCatalog (bos_tables.h)
             mappings.push_back(std::make_unique<BeneficiaryMapping>(instance, masked));
             mappings.push_back(std::make_unique<ClientMapping>(instance));
             return mappings;

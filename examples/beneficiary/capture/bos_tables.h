@@ -5,10 +5,6 @@
 
 namespace beneficiary {
 
-// Number of each aggregate in BosCatalog, and so of its mapping.
-inline constexpr int kBeneficiaryAggregate = 0;
-inline constexpr int kClientAggregate = 1;
-
 // BOS's captured tables, and how their rows make up a beneficiary and a client.
 //
 //   beneficiaries_beneficiary ─ client ─ clients_client

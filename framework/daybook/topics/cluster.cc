@@ -22,13 +22,13 @@
 #include "daybook/forwarding/command_links.h"
 #include "daybook/observe/lag_watch.h"
 #include "daybook/runtime/partition_set.h"
-#include "daybook/topics/bus_figures.h"
 #include "daybook/topics/cluster_import.h"
 #include "daybook/topics/cluster_page.h"
 #include "daybook/topics/cluster_watch.h"
 #include "daybook/topics/copy_folders.h"
 #include "daybook/topics/internal/cluster_log.h"
 #include "daybook/topics/internal/expired_replica.h"
+#include "daybook/topics/internal/hosted_bus.h"
 #include "daybook/topics/internal/journal_start.h"
 #include "daybook/topics/internal/leave_cluster.h"
 #include "daybook/topics/internal/schemas_topic.h"
@@ -163,20 +163,18 @@ class ClusterExtension final : public app::Extension {
     if (leaves_cluster_)
       return internal::LeaveCluster({options.data_dir, options.partitions, options.outcome_retention});
     if (options_.journal.empty()) return absl::OkStatus();
-    kafka_.figures = BusFigures(host.metrics());
-    DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<bus::Bus> opened, bus::OpenKafkaBus(kafka_));
-    bus::Bus& bus = host.Keep(std::move(opened));
+    DAYBOOK_ASSIGN_OR_RETURN(bus::Bus* const bus, internal::OpenHostedBus(kafka_, host));
     internal::JournalRequest request = {.topic = options_.journal,
                                         .data_dir = options.data_dir,
                                         .replication = replication_,
                                         .retention = options_.retention};
     request.Require(partitions_);
-    DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, bus));
+    DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, *bus));
     if (!plan.creates_topic && options.parts != nullptr) {
       DAYBOOK_RETURN_IF_ERROR(internal::CheckNewInstance({options.parts->aggregates, options.accept_schema_changes},
-                                                         options.data_dir, bus, options_.journal));
+                                                         options.data_dir, *bus, options_.journal));
     }
-    DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, bus));
+    DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, *bus));
     const std::size_t partitions = plan.partitions;
     const bool has_all = options_.copies == 0;
     if (has_all) {
@@ -186,13 +184,13 @@ class ClusterExtension final : public app::Extension {
           CopyFoldersOf({options.data_dir, partitions, options.outcome_retention, options.stream_directory_bytes_max});
     }
     host.copies().push_back(internal::CopyOnTopics(
-        bus.admin(), "journal " + options_.journal, {options_.journal},
+        bus->admin(), "journal " + options_.journal, {options_.journal},
         "Set --cluster_retention on every instance, and run the kafka-configs.sh command that they then log."));
-    auto log = std::make_shared<internal::ClusterLog>(bus, options_, partitions);
+    auto log = std::make_shared<internal::ClusterLog>(*bus, options_, partitions);
     log_ = log.get();
-    bus_ = &bus;
+    bus_ = bus;
     options.shared_log = std::move(log);
-    if (has_all) DAYBOOK_RETURN_IF_ERROR(CopyFromOthers(bus, options, plan));
+    if (has_all) DAYBOOK_RETURN_IF_ERROR(CopyFromOthers(*bus, options, plan));
     internal::AddExpiredReplicaCopies(options.data_dir, host.copies());
     return absl::OkStatus();
   }

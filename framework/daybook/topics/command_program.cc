@@ -12,12 +12,11 @@
 #include "daybook/app/schemas.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/observe/program.h"
-#include "daybook/topics/bus_figures.h"
 #include "daybook/topics/internal/command_engine.h"
 #include "daybook/topics/internal/command_role.h"
+#include "daybook/topics/internal/hosted_bus.h"
 #include "daybook/topics/internal/topic_settings.h"
 
 DAYBOOK_FLAG(std::string, data_dir, "Data", "", "where the log is stored; created if it does not exist");
@@ -82,10 +81,7 @@ absl::StatusOr<CommandSettings> ReadCommandSettings(const std::string& program, 
 
 absl::Status Start(const CommandSettings& settings, app::Host& host) {
   const CommandSideOptions& side = settings.topics.role.stages.side;
-  bus::KafkaOptions kafka = settings.topics.kafka;
-  kafka.figures = BusFigures(host.metrics());
-  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<bus::Bus> brokers, bus::OpenKafkaBus(kafka));
-  bus::Bus& topics = host.Keep(std::move(brokers));
+  DAYBOOK_ASSIGN_OR_RETURN(bus::Bus* const topics, internal::OpenHostedBus(settings.topics.kafka, host));
   app::internal::ServiceParts parts;
   parts.aggregates = side.service.aggregates.parts;
   const auto open_log = [&side](app::EngineOptions options) {
@@ -95,9 +91,9 @@ absl::Status Start(const CommandSettings& settings, app::Host& host) {
   };
   DAYBOOK_RETURN_IF_ERROR(app::internal::StartService(
       std::move(parts), open_log, settings,
-      {internal::NewCommandRole(settings.topics.role, &topics), erasure::Sweep(settings.sweep)}, host));
+      {internal::NewCommandRole(settings.topics.role, topics), erasure::Sweep(settings.sweep)}, host));
   Log(LogLevel::kInfo, "serving",
-      {{"admin", host.admin_address()}, {"brokers", kafka.brokers}, {"data_dir", side.data_dir}});
+      {{"admin", host.admin_address()}, {"brokers", settings.topics.kafka.brokers}, {"data_dir", side.data_dir}});
   return absl::OkStatus();
 }
 

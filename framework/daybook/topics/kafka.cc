@@ -11,9 +11,8 @@
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/kafka/kafka_bus.h"
-#include "daybook/topics/bus_figures.h"
 #include "daybook/topics/internal/command_role.h"
+#include "daybook/topics/internal/hosted_bus.h"
 #include "daybook/topics/internal/publishing.h"
 #include "daybook/topics/internal/query_role.h"
 #include "daybook/topics/internal/query_settings.h"
@@ -85,10 +84,7 @@ class KafkaExtension final : public app::Extension {
   absl::Status Configure(app::EngineOptions& options, app::Host& host) override {
     bus::Bus* brokers = nullptr;
     if (UsesBrokers()) {
-      bus::KafkaOptions kafka = settings_.kafka;
-      kafka.figures = BusFigures(host.metrics());
-      DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<bus::Bus> opened, bus::OpenKafkaBus(kafka));
-      brokers = &host.Keep(std::move(opened));
+      DAYBOOK_ASSIGN_OR_RETURN(brokers, internal::OpenHostedBus(settings_.kafka, host));
     }
     if (query_)
       Log(LogLevel::kInfo,

@@ -11,7 +11,7 @@
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/observe/program.h"
-#include "daybook/topics/bus_figures.h"
+#include "daybook/topics/internal/hosted_bus.h"
 #include "daybook/topics/internal/query_settings.h"
 #include "daybook/topics/kafka_settings.h"
 
@@ -76,12 +76,9 @@ absl::StatusOr<QuerySettings> ReadQuerySettings(const std::string& program, cons
 absl::Status Start(const QuerySettings& settings, const App& app, const QueryService& service, app::Host& host) {
   bus::Bus* topics = nullptr;
   if (settings.role.events_from == internal::EventsFrom::kTopics) {
-    bus::KafkaOptions kafka = settings.kafka;
-    kafka.figures = BusFigures(host.metrics());
-    DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<bus::Bus> brokers, bus::OpenKafkaBus(kafka));
-    topics = &host.Keep(std::move(brokers));
+    DAYBOOK_ASSIGN_OR_RETURN(topics, internal::OpenHostedBus(settings.kafka, host));
     Log(LogLevel::kInfo, "reading events from topics",
-        {{"brokers", kafka.brokers}, {"topics", absl::StrJoin(settings.role.events_topics, ",")}});
+        {{"brokers", settings.kafka.brokers}, {"topics", absl::StrJoin(settings.role.events_topics, ",")}});
   }
   if (!settings.role.writes.address.empty()) internal::LogWrites(settings.role.writes, service.writes_note);
   AppInfo info = app.info();

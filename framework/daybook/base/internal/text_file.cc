@@ -56,19 +56,6 @@ std::size_t LeadingBlank(std::string_view text) {
   return text.starts_with(kLatin1NoBreakSpace) ? 1 : 0;
 }
 
-// With empty `bytes`, it only syncs, as a folder needs. Sets errno if it fails.
-bool WriteAndSync(const std::string& path, int flags, std::string_view bytes) {
-  const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
-  if (descriptor < 0) return false;
-  const absl::Cleanup close = [descriptor] { ::close(descriptor); };
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(descriptor, bytes.data(), bytes.size());
-    if (written < 0 && errno != EINTR) return false;
-    bytes.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(written, 0)));
-  }
-  return ::fsync(descriptor) == 0;
-}
-
 }  // namespace
 
 absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
@@ -95,6 +82,18 @@ absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
                                                    ": contains a NUL byte; save the file as UTF-8 text"));
   }
   return text;
+}
+
+bool WriteAndSync(const std::string& path, int flags, std::string_view bytes) {
+  const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
+  if (descriptor < 0) return false;
+  const absl::Cleanup close = [descriptor] { ::close(descriptor); };
+  while (!bytes.empty()) {
+    const ssize_t written = ::write(descriptor, bytes.data(), bytes.size());
+    if (written < 0 && errno != EINTR) return false;
+    bytes.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(written, 0)));
+  }
+  return ::fsync(descriptor) == 0;
 }
 
 absl::Status ReplaceFile(const std::string& path, std::string_view bytes) {

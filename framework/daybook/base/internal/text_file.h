@@ -20,6 +20,9 @@ inline constexpr std::size_t kTextFileBytesMax = std::size_t{4} << 20;
 // is larger than kTextFileBytesMax, or is not text.
 absl::StatusOr<std::string> ReadTextFile(const std::string& path);
 
+// Opens `path` with the flags of open(2). With empty `bytes`, it only syncs, as a folder needs. Sets errno if it fails.
+bool WriteAndSync(const std::string& path, int flags, std::string_view bytes);
+
 // Replaces or creates a file atomically, through `path` + ".new". When this returns, the file and its name are durable.
 // Only its owner can read it. Errors start with `path`.
 absl::Status ReplaceFile(const std::string& path, std::string_view bytes);

@@ -1,27 +1,15 @@
 #include "daybook/cluster/internal/foresee.h"
 
-#include <algorithm>
-
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/store/internal/batch_checks.h"
 
 namespace daybook::cluster::internal {
-namespace {
-
-bool HasTags(const store::Batch& batch) {
-  const auto tagged = [](const store::EventData& event) { return !event.tags.empty(); };
-  return std::any_of(batch.appends.begin(), batch.appends.end(), [&](const store::StreamAppend& append) {
-    return std::any_of(append.events.begin(), append.events.end(), tagged);
-  });
-}
-
-}  // namespace
 
 absl::StatusOr<Foreseen> Foresee(store::EventStore& store, const store::Batch& batch) {
   DAYBOOK_RETURN_IF_ERROR(store.health());
   DAYBOOK_RETURN_IF_ERROR(store::internal::CheckBatch(batch));
-  if (HasTags(batch)) DAYBOOK_RETURN_IF_ERROR(store.CheckTags());
+  if (store::internal::HasTags(batch)) DAYBOOK_RETURN_IF_ERROR(store.CheckTags());
   Foreseen foreseen;
   foreseen.appended.last = store.DurableWatermark();
   foreseen.first_position = foreseen.appended.last.Next();

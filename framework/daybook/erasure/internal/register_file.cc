@@ -40,13 +40,6 @@ std::optional<RegisterEntry> ParseEntry(std::string_view line) {
   return RegisterEntry{std::string(line.substr(0, tab)), time->micros()};
 }
 
-bool SyncFile(const std::string& path, int flags) {
-  const int file = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
-  if (file < 0) return false;
-  const absl::Cleanup close = [file] { ::close(file); };
-  return ::fsync(file) == 0;
-}
-
 }  // namespace
 
 absl::StatusOr<std::vector<RegisterEntry>> ReadRegister(const std::string& path) {
@@ -79,7 +72,8 @@ absl::StatusOr<std::vector<RegisterEntry>> ReadRegister(const std::string& path)
 absl::Status CreateRegister(const std::string& path) {
   std::error_code ignored;
   const std::string folder = std::filesystem::absolute(path, ignored).parent_path();
-  const bool is_created = SyncFile(path, O_WRONLY | O_CREAT) && SyncFile(folder, O_RDONLY | O_DIRECTORY);
+  const bool is_created = daybook::internal::WriteAndSync(path, O_WRONLY | O_CREAT, "") &&
+                          daybook::internal::WriteAndSync(folder, O_RDONLY | O_DIRECTORY, "");
   return is_created ? absl::OkStatus() : RegisterError(path, "create");
 }
 

@@ -1,5 +1,7 @@
 #include "daybook/store/internal/batch_checks.h"
 
+#include <algorithm>
+
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
@@ -73,6 +75,13 @@ absl::Status CheckBatch(const Batch& batch) {
     return absl::InvalidArgumentError(absl::StrCat("a batch of ", bytes, " bytes, but the limit is ", kBatchBytesMax));
   }
   return absl::OkStatus();
+}
+
+bool HasTags(const Batch& batch) {
+  const auto tagged = [](const EventData& event) { return !event.tags.empty(); };
+  return std::any_of(batch.appends.begin(), batch.appends.end(), [&](const StreamAppend& append) {
+    return std::any_of(append.events.begin(), append.events.end(), tagged);
+  });
 }
 
 absl::Status CheckEpoch(WriterEpoch epoch, WriterEpoch seen) {

@@ -20,6 +20,9 @@ absl::Status CheckTags(const std::vector<std::string>& tags);
 // The same for rows that WriteSnapshots takes.
 absl::Status CheckSnapshot(const SnapshotRow& row);
 
+// True if any event of the batch has a tag.
+bool HasTags(const Batch& batch);
+
 // kFailedPrecondition if `epoch` is older than `seen`.
 absl::Status CheckEpoch(WriterEpoch epoch, WriterEpoch seen);
 

@@ -31,13 +31,6 @@ rocksdb::Status Put(rocksdb::WriteBatch& rows, rocksdb::ColumnFamilyHandle* fami
   return rows.Put(family, ToSlice(key), ToSlice(value));
 }
 
-bool HasTags(const Batch& batch) {
-  const auto tagged = [](const EventData& event) { return !event.tags.empty(); };
-  return std::any_of(batch.appends.begin(), batch.appends.end(), [&](const StreamAppend& append) {
-    return std::any_of(append.events.begin(), append.events.end(), tagged);
-  });
-}
-
 // Another thread has just written the batch.
 void PrefetchBatch(const Batch& batch) {
   for (const StreamAppend& append : batch.appends) {
@@ -60,7 +53,7 @@ void PrefetchEvent(const EventData& event) {
 absl::StatusOr<Appended> RocksEventStore::Append(const Batch& batch) {
   PrefetchBatch(batch);
   DAYBOOK_RETURN_IF_ERROR(CheckBatch(batch));
-  if (memory_ == nullptr && HasTags(batch)) return CheckTags();
+  if (memory_ == nullptr && internal::HasTags(batch)) return CheckTags();
   absl::MutexLock lock(&write_mu_);
   if (ingester_ != nullptr) ingester_->AwaitRoom();
   DAYBOOK_RETURN_IF_ERROR(poison_.Check());

@@ -2,19 +2,17 @@
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
-#include <fstream>
-#include <iterator>
 #include <string>
 
 #include "beneficiary/capture/bos.h"
+#include "daybook/base/tests/files.h"
 #include "daybook/cdc/connector_settings.h"
 
 namespace beneficiary {
 namespace {
 
 daybook::cdc::ConnectorConfiguration ConfigurationInFile() {
-  std::ifstream file(DAYBOOK_CONNECTOR_FILE);
-  const std::string text{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
+  const std::string text = daybook::testing::BytesOfFile(DAYBOOK_CONNECTOR_FILE);
   daybook::cdc::ConnectorConfiguration configuration;
   const boost::json::value settings = boost::json::parse(text);
   for (const auto& [name, value] : settings.as_object()) {

@@ -237,15 +237,15 @@ bool MortalKeyValue::Gate::IsHolding() const {
 
 absl::Status MortalKeyValue::Write(const store::WriteBatch& batch, store::Durability durability) {
   if (death_ == Death::kNever) {
-    const absl::Status written = inner_->Write(batch, durability);
+    const absl::Status written = inner().Write(batch, durability);
     if (gate_ != nullptr) gate_->Pass();
     return written;
   }
-  if (left_ > 0 && --left_ > 0) return inner_->Write(batch, durability);
+  if (left_ > 0 && --left_ > 0) return inner().Write(batch, durability);
   if (death_ == Death::kDiskFull) return absl::ResourceExhaustedError("rows: No space left on device");
   if (std::exchange(dead_, true)) return absl::InternalError("dead");
   if (death_ == Death::kAfterTheWrite) {
-    const absl::Status status = inner_->Write(batch, durability);
+    const absl::Status status = inner().Write(batch, durability);
     if (!status.ok()) return status;
   }
   return absl::InternalError("killed");

@@ -15,6 +15,7 @@
 #include "daybook/bus/command_record.h"
 #include "daybook/capture/live_gateway.h"
 #include "daybook/store/key_value.h"
+#include "daybook/store/tests/passing_key_value.h"
 #include "daybook/testing/eventually.h"
 
 namespace daybook::live_test {
@@ -59,7 +60,7 @@ std::map<std::string, std::string> LastContentsOfTheFileFeed(const cdc_test::Fix
 
 // A process's view of a store that lives on. After so many writes it is dead, and nothing it does counts; or it hangs
 // in a write until it is let go.
-class MortalKeyValue final : public store::KeyValue {
+class MortalKeyValue final : public store::PassingKeyValue {
  public:
   enum class Death { kNever, kBeforeTheWrite, kAfterTheWrite, kDiskFull };
   class Gate {
@@ -76,28 +77,13 @@ class MortalKeyValue final : public store::KeyValue {
     int waiting_ ABSL_GUARDED_BY(mu_) = 0;
   };
 
-  explicit MortalKeyValue(store::KeyValue* inner, Gate* gate = nullptr) : inner_(inner), gate_(gate) {}
-  MortalKeyValue(store::KeyValue* inner, int writes, Death death) : inner_(inner), left_(writes), death_(death) {}
+  explicit MortalKeyValue(store::KeyValue* inner, Gate* gate = nullptr) : PassingKeyValue(*inner), gate_(gate) {}
+  MortalKeyValue(store::KeyValue* inner, int writes, Death death)
+      : PassingKeyValue(*inner), left_(writes), death_(death) {}
 
-  absl::StatusOr<store::TableId> OpenTable(std::string_view name) override { return inner_->OpenTable(name); }
-  absl::Status DropTable(std::string_view name) override { return inner_->DropTable(name); }
-  std::vector<std::string> TableNames() const override { return inner_->TableNames(); }
-  absl::StatusOr<std::optional<std::string>> Get(store::TableId table, std::string_view key) const override {
-    return inner_->Get(table, key);
-  }
-  absl::StatusOr<bool> AppendTo(store::TableId table, std::string_view key, std::string& out) const override {
-    return inner_->AppendTo(table, key, out);
-  }
-  std::unique_ptr<store::KeyValueCursor> Scan(store::TableId table, std::string_view begin,
-                                              std::string_view end) const override {
-    return inner_->Scan(table, begin, end);
-  }
-  std::unique_ptr<store::KeyValueReader> Snapshot() const override { return inner_->Snapshot(); }
-  std::uint64_t ChangeNumber() const override { return inner_->ChangeNumber(); }
   absl::Status Write(const store::WriteBatch& batch, store::Durability durability) override;
 
  private:
-  store::KeyValue* inner_;
   Gate* gate_ = nullptr;
   int left_ = 0;
   bool dead_ = false;

@@ -6,6 +6,7 @@
 
 #include "beneficiary/capture/tests/fixtures.h"
 #include "daybook/store/memory/memory_key_value.h"
+#include "daybook/store/tests/passing_key_value.h"
 #include "daybook/testing/data_fault.h"
 
 namespace daybook::cdc_test {
@@ -15,37 +16,24 @@ namespace {
 enum class Death { kBeforeTheWrite, kAfterTheWrite, kPowerLoss };
 
 // A process's view of a store that lives on: after so many writes the process is dead, and nothing it does counts.
-class MortalKeyValue final : public store::KeyValue {
+class MortalKeyValue final : public store::PassingKeyValue {
  public:
-  MortalKeyValue(store::KeyValue* inner, int writes, Death death) : inner_(inner), left_(writes), death_(death) {}
+  MortalKeyValue(store::KeyValue* inner, int writes, Death death)
+      : PassingKeyValue(*inner), left_(writes), death_(death) {}
 
   absl::StatusOr<store::TableId> OpenTable(std::string_view name) override {
     opened_.emplace_back(name);
-    return inner_->OpenTable(name);
+    return inner().OpenTable(name);
   }
-  absl::Status DropTable(std::string_view name) override { return inner_->DropTable(name); }
-  std::vector<std::string> TableNames() const override { return inner_->TableNames(); }
-  absl::StatusOr<std::optional<std::string>> Get(store::TableId table, std::string_view key) const override {
-    return inner_->Get(table, key);
-  }
-  absl::StatusOr<bool> AppendTo(store::TableId table, std::string_view key, std::string& out) const override {
-    return inner_->AppendTo(table, key, out);
-  }
-  std::unique_ptr<store::KeyValueCursor> Scan(store::TableId table, std::string_view begin,
-                                              std::string_view end) const override {
-    return inner_->Scan(table, begin, end);
-  }
-  std::unique_ptr<store::KeyValueReader> Snapshot() const override { return inner_->Snapshot(); }
-  std::uint64_t ChangeNumber() const override { return inner_->ChangeNumber(); }
   absl::Status Write(const store::WriteBatch& batch, store::Durability durability) override {
     if (left_ == 0) return absl::UnavailableError("dead");
     written_.push_back(batch);
     if (durability == store::Durability::kSynced && !(left_ == 1 && death_ == Death::kPowerLoss)) {
       synced_ = written_.size();
     }
-    if (--left_ > 0) return inner_->Write(batch, durability);
+    if (--left_ > 0) return inner().Write(batch, durability);
     if (death_ == Death::kAfterTheWrite) {
-      const absl::Status status = inner_->Write(batch, durability);
+      const absl::Status status = inner().Write(batch, durability);
       if (!status.ok()) return status;
     }
     return absl::UnavailableError("killed");
@@ -74,7 +62,6 @@ class MortalKeyValue final : public store::KeyValue {
   }
 
  private:
-  store::KeyValue* inner_;
   int left_;
   const Death death_;
   std::vector<std::string> opened_;

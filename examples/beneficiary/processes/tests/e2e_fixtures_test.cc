@@ -83,12 +83,6 @@ class Service {
 using daybook::cdc_test::OtherThanBos;
 using daybook::cdc_test::Repeated;
 
-// The definitive file knows neither versions nor when something was screened here.
-std::string WithoutVersion(std::string json) {
-  const std::size_t at = json.find(R"("version":)") + 10;
-  return json.replace(at, json.find(',', at) - at, "null");
-}
-
 class EndToEndFixtureTest : public ::testing::TestWithParam<const char*> {
  protected:
   void ExpectServedAsBosDoes(Service& service) {

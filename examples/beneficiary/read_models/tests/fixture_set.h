@@ -44,6 +44,12 @@ FixtureSet LoadFixtureSet(const std::string& name);
 
 inline constexpr const char* kFixtureSets[] = {"sample", "bos-a", "bos-b"};
 
+// The definitive file knows neither versions nor when something was screened here.
+inline std::string WithoutVersion(std::string json) {
+  const std::size_t at = json.find(R"("version":)") + 10;
+  return json.replace(at, json.find(',', at) - at, "null");
+}
+
 }  // namespace beneficiary
 
 #endif  // BENEFICIARY_READ_MODELS_TESTS_FIXTURE_SET_H_

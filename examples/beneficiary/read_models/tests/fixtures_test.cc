@@ -12,11 +12,6 @@
 namespace beneficiary {
 namespace {
 
-std::string WithoutVersion(std::string json) {
-  const std::size_t at = json.find(R"("version":)") + 10;
-  return json.replace(at, json.find(',', at) - at, "null");
-}
-
 std::string OtherThanBos() { return daybook::testing::DataFault("what is served is not what BOS serves"); }
 
 class ReadModelFixtureTest : public ::testing::TestWithParam<const char*> {

@@ -1,6 +1,5 @@
 #include "beneficiary/screening/screening.h"
 
-#include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -9,6 +8,7 @@
 
 #include "beneficiary/commands/v1/commands.pb.h"
 #include "beneficiary/domain/beneficiary.h"
+#include "beneficiary/domain/tests/builders.h"
 #include "daybook/testing/process_spec.h"
 
 namespace beneficiary {
@@ -34,13 +34,6 @@ using std::chrono::seconds;
 
 constexpr std::string_view kOne = "beneficiary/1";
 constexpr std::string_view kProvider = Screening::kProvider;
-
-template <class M>
-M Make(const std::string& text = "") {
-  M message;
-  EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &message)) << text;
-  return message;
-}
 
 BeneficiaryRegistered Registered(const std::string& status = "PENDING", const std::string& rest = "") {
   return Make<BeneficiaryRegistered>("screening { status: SCREENING_STATUS_" + status + " } " + rest);

@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include <fstream>
-#include <sstream>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/tests/files.h"
 #include "daybook/testing/fake_clock.h"
 #include "daybook/testing/temporary_directory.h"
 
@@ -35,11 +35,7 @@ class ModeTableTest : public ::testing::Test {
     return table_->Change(request).status();
   }
   std::string file() const { return directory_.path() + "/deep/er/modes.json"; }
-  std::string Contents() const {
-    std::stringstream text;
-    text << std::ifstream(file()).rdbuf();
-    return text.str();
-  }
+  std::string Contents() const { return daybook::testing::BytesOfFile(file()); }
   void Overwrite(const std::string& text) { std::ofstream(file(), std::ios::trunc) << text; }
 
   daybook::testing::TemporaryDirectory directory_;

@@ -1,7 +1,6 @@
 #include "beneficiary/write_back/history.h"
 
 #include <gmock/gmock.h>
-#include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include <string>
@@ -9,6 +8,7 @@
 #include <vector>
 
 #include "beneficiary/domain/beneficiary.h"
+#include "beneficiary/domain/tests/builders.h"
 #include "daybook/app/app.h"
 
 namespace beneficiary::write_back {
@@ -16,13 +16,6 @@ namespace {
 
 using ::testing::ElementsAre;
 using ::testing::Pair;
-
-template <class M>
-M Make(const std::string& text) {
-  M message;
-  EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &message)) << text;
-  return message;
-}
 
 TEST(HistoryTest, EachChangeNamesItsSide) {
   daybook::App app({.name = "test"});

@@ -1,6 +1,5 @@
 #include "beneficiary/write_back/write_back.h"
 
-#include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -9,6 +8,7 @@
 #include <vector>
 
 #include "beneficiary/commands/v1/commands.pb.h"
+#include "beneficiary/domain/tests/builders.h"
 #include "beneficiary/write_back/bos_desk.h"
 #include "daybook/testing/process_spec.h"
 
@@ -29,13 +29,6 @@ using write_back::v1::Refusal;
 constexpr std::string_view kOne = "beneficiary/1";
 constexpr std::string_view kBos = WriteBack::kBos;
 constexpr std::string_view kPerson = WriteBack::kPerson;
-
-template <class M>
-M Make(const std::string& text) {
-  M message;
-  EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &message)) << text;
-  return message;
-}
 
 Question Asks(const std::string& more = "") { return Make<Question>("since_us: 1 " + more); }
 

@@ -9,6 +9,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/bus.h"
+#include "daybook/testing/forwarding_bus.h"
 
 namespace daybook::bus {
 
@@ -16,7 +17,7 @@ namespace daybook::bus {
 // DELIVERY_UNKNOWN and NOT_DELIVERED.
 //
 // Thread safety: every method from any thread.
-class CrashingBus final : public Bus {
+class CrashingBus final : public testing::ForwardingBus {
  public:
   enum class Crash {
     kNone,
@@ -28,7 +29,7 @@ class CrashingBus final : public Bus {
     kHeals,  // the next producer works
   };
 
-  explicit CrashingBus(Bus& bus) : bus_(bus) {}
+  using ForwardingBus::ForwardingBus;
 
   // At the `record`-th Send from now on, from 1.
   void CrashAt(int record, Crash how, Afterwards afterwards) {
@@ -42,27 +43,11 @@ class CrashingBus final : public Bus {
     absl::MutexLock lock(&mu_);
     return crashed_;
   }
-  bool WaitForCrash(absl::Duration limit) const {
-    absl::MutexLock lock(&mu_);
-    return mu_.AwaitWithTimeout(absl::Condition(&crashed_), limit);
-  }
-
-  absl::StatusOr<std::unique_ptr<Consumer>> NewConsumer(const ConsumerOptions& options) override {
-    return bus_.NewConsumer(options);
-  }
   absl::StatusOr<std::unique_ptr<Producer>> NewProducer(const ProducerOptions& options) override {
-    absl::StatusOr<std::unique_ptr<Producer>> producer = bus_.NewProducer(options);
+    absl::StatusOr<std::unique_ptr<Producer>> producer = ForwardingBus::NewProducer(options);
     if (!producer.ok()) return producer;
     return std::make_unique<CrashingProducer>(*this, *std::move(producer));
   }
-  absl::StatusOr<std::unique_ptr<TransactionalProducer>> NewTransactionalProducer(
-      const TransactionalProducerOptions& options) override {
-    return bus_.NewTransactionalProducer(options);
-  }
-  absl::StatusOr<std::unique_ptr<Membership>> Join(const MembershipOptions& options) override {
-    return bus_.Join(options);
-  }
-  Admin& admin() override { return bus_.admin(); }
 
  private:
   class CrashingProducer final : public Producer {
@@ -120,7 +105,6 @@ class CrashingBus final : public Bus {
     return crashed_ && afterwards_ == Afterwards::kDead;
   }
 
-  Bus& bus_;
   mutable absl::Mutex mu_;
   int left_ ABSL_GUARDED_BY(mu_) = 0;
   Crash how_ ABSL_GUARDED_BY(mu_) = Crash::kNone;

@@ -8,6 +8,7 @@
 #include <random>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/tests/files.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::cdc {
@@ -192,8 +193,7 @@ TEST_F(RecordFileTest, ADamagedFileIsDataLossWithItsPlace) {
   std::string text;
   for (int i = 0; i < 10'000; ++i) absl::StrAppend(&text, kLine, "\n");
   WriteGzip(text);
-  std::ifstream in(Path(), std::ios::binary);
-  const std::string whole((std::istreambuf_iterator<char>(in)), std::istreambuf_iterator<char>());
+  const std::string whole = testing::BytesOfFile(Path());
   const Seen cut = ReadAll(Write(whole.substr(0, whole.size() / 2)));
   EXPECT_EQ(cut.end.code(), absl::StatusCode::kDataLoss) << cut.end;
   std::string flipped = whole;
@@ -204,8 +204,7 @@ TEST_F(RecordFileTest, ADamagedFileIsDataLossWithItsPlace) {
 }
 
 TEST_F(RecordFileTest, EveryMemberOfAGzipFileIsReadAndChecked) {
-  std::ifstream in(WriteGzip(absl::StrCat(kLine, "\n")), std::ios::binary);
-  const std::string member((std::istreambuf_iterator<char>(in)), std::istreambuf_iterator<char>());
+  const std::string member = testing::BytesOfFile(WriteGzip(absl::StrCat(kLine, "\n")));
   const Seen padded = ReadAll(Write(member + member + std::string(100, '\0')));
   EXPECT_TRUE(padded.end.ok()) << padded.end;
   EXPECT_EQ(padded.records.size(), 2u);

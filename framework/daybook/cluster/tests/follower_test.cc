@@ -17,6 +17,7 @@
 #include "daybook/cluster/tests/instance.h"
 #include "daybook/cluster/tests/simulated_journal.h"
 #include "daybook/store/memory/memory_event_store.h"
+#include "daybook/testing/forwarding_bus.h"
 
 namespace daybook::cluster {
 namespace {
@@ -72,39 +73,20 @@ TEST_F(FollowerTest, AnUnknownVersionStopsTheCopyAndIsNotSkipped) {
 }
 
 // The reader of a busy broker.
-class LateReader final : public bus::Consumer {
+class LateReader final : public testing::ForwardingConsumer {
  public:
-  explicit LateReader(std::unique_ptr<bus::Consumer> reader) : reader_(std::move(reader)) {}
+  using ForwardingConsumer::ForwardingConsumer;
 
   absl::StatusOr<bus::RecordBatch> Poll(const bus::PollOptions& options) override {
-    return is_late ? bus::RecordBatch() : reader_->Poll(options);
+    return is_late ? bus::RecordBatch() : ForwardingConsumer::Poll(options);
   }
   absl::StatusOr<bus::OffsetRange> Offsets(const bus::TopicPartition& partition, absl::Duration timeout) override {
     ++questions;
-    return reader_->Offsets(partition, timeout);
+    return ForwardingConsumer::Offsets(partition, timeout);
   }
-  absl::Status AssignTopics(std::vector<std::string> topics, std::span<const bus::Start> starts,
-                            absl::Duration timeout) override {
-    return reader_->AssignTopics(std::move(topics), starts, timeout);
-  }
-  absl::Status Assign(std::span<const bus::Start> starts, absl::Duration timeout) override {
-    return reader_->Assign(starts, timeout);
-  }
-  absl::Status Seek(const bus::TopicPartition& partition, bus::Offset next) override {
-    return reader_->Seek(partition, next);
-  }
-  absl::StatusOr<std::int32_t> PartitionCount(std::string_view topic, absl::Duration timeout) override {
-    return reader_->PartitionCount(topic, timeout);
-  }
-  std::vector<bus::PartitionProgress> Progress() const override { return reader_->Progress(); }
-  bool CaughtUp() const override { return reader_->CaughtUp(); }
-  absl::Status health() const override { return reader_->health(); }
 
   bool is_late = false;
   int questions = 0;
-
- private:
-  const std::unique_ptr<bus::Consumer> reader_;
 };
 
 TEST_F(FollowerTest, ABrokerThatIsLateIsNotKeptBusyWithQuestions) {

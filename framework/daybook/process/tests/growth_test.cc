@@ -20,6 +20,7 @@
 #include "daybook/runtime/tests/account.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
+#include "daybook/store/tests/passing_key_value.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"
 
@@ -33,16 +34,13 @@ using testing::Eventually;
 namespace pb = daybook_test::v1;
 
 // Counts the rows that cursors read.
-class CountingKeyValue final : public store::KeyValue {
+class CountingKeyValue final : public store::PassingKeyValue {
  public:
-  explicit CountingKeyValue(std::unique_ptr<store::KeyValue> real) : real_(std::move(real)) {}
+  explicit CountingKeyValue(std::unique_ptr<store::KeyValue> real) : PassingKeyValue(*real), real_(std::move(real)) {}
 
   std::uint64_t rows_read() const { return *rows_; }
   int deadlines_deleted() const { return deadlines_deleted_; }
 
-  absl::StatusOr<store::TableId> OpenTable(std::string_view name) override { return real_->OpenTable(name); }
-  absl::Status DropTable(std::string_view name) override { return real_->DropTable(name); }
-  std::vector<std::string> TableNames() const override { return real_->TableNames(); }
   absl::Status Write(const store::WriteBatch& batch, store::Durability durability) override {
     for (const store::WriteBatch::Change& change : batch.changes()) {
       if (change.kind == store::WriteBatch::Change::Kind::kDelete && change.key.starts_with('d')) ++deadlines_deleted_;
@@ -51,13 +49,6 @@ class CountingKeyValue final : public store::KeyValue {
   }
   std::unique_ptr<store::KeyValueReader> Snapshot() const override {
     return std::make_unique<Reader>(real_->Snapshot(), rows_);
-  }
-  std::uint64_t ChangeNumber() const override { return real_->ChangeNumber(); }
-  absl::StatusOr<std::optional<std::string>> Get(store::TableId table, std::string_view key) const override {
-    return real_->Get(table, key);
-  }
-  absl::StatusOr<bool> AppendTo(store::TableId table, std::string_view key, std::string& out) const override {
-    return real_->AppendTo(table, key, out);
   }
   std::unique_ptr<store::KeyValueCursor> Scan(store::TableId table, std::string_view begin,
                                               std::string_view end) const override {

@@ -4,14 +4,13 @@
 
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <map>
 #include <sstream>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/tests/files.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/tool/backup_command.h"
 #include "daybook/tool/events_command.h"
@@ -29,8 +28,7 @@ std::map<std::string, std::string> FilesIn(const std::string& folder) {
   std::map<std::string, std::string> files;
   for (const auto& entry : fs::recursive_directory_iterator(folder)) {
     if (!entry.is_regular_file() || entry.path().filename() == "LOCK") continue;
-    std::ifstream in(entry.path(), std::ios::binary);
-    files[entry.path().lexically_relative(folder).string()] = std::string(std::istreambuf_iterator<char>(in), {});
+    files[entry.path().lexically_relative(folder).string()] = testing::BytesOfFile(entry.path());
   }
   return files;
 }

@@ -6,11 +6,11 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <sstream>
 #include <string>
 #include <vector>
 
+#include "daybook/base/tests/files.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/tool/new_project.h"
 
@@ -22,11 +22,6 @@ using ::testing::AllOf;
 using ::testing::Contains;
 using ::testing::HasSubstr;
 using ::testing::Not;
-
-std::string TextOf(const fs::path& file) {
-  std::ifstream in(file);
-  return {std::istreambuf_iterator<char>(in), {}};
-}
 
 // Everything below a folder, relative to it.
 std::vector<std::string> PathsIn(const fs::path& folder) {
@@ -56,10 +51,10 @@ TEST_F(NewCommandTest, TheProjectHasItsOwnNameEverywhere) {
   ASSERT_TRUE(New({project.string() + "/"}).ok());
   EXPECT_THAT(out_.str(), AllOf(HasSubstr("cd " + project.string() + "\n"), HasSubstr("build/order-desk. ")));
   EXPECT_THAT(PathsIn(project), Contains("proto/order_desk/v1/item.proto"));
-  EXPECT_THAT(TextOf(project / "CMakeLists.txt"), HasSubstr("project(order-desk LANGUAGES CXX)"));
-  EXPECT_THAT(TextOf(project / "item.h"), HasSubstr("#ifndef ORDER_DESK_ITEM_H_"));
+  EXPECT_THAT(testing::BytesOfFile(project / "CMakeLists.txt"), HasSubstr("project(order-desk LANGUAGES CXX)"));
+  EXPECT_THAT(testing::BytesOfFile(project / "item.h"), HasSubstr("#ifndef ORDER_DESK_ITEM_H_"));
   for (const std::string& path : PathsIn(project)) {
-    const std::string text = path + (fs::is_regular_file(project / path) ? TextOf(project / path) : "");
+    const std::string text = path + (fs::is_regular_file(project / path) ? testing::BytesOfFile(project / path) : "");
     for (const char* name : {"my-service", "my_service", "MY_SERVICE"}) EXPECT_THAT(text, Not(HasSubstr(name)));
   }
 }

@@ -17,12 +17,15 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/tests/files.h"
 #include "daybook/base/uuid_source.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 
 namespace daybook::tool {
+
+using testing::ContentsOf;
 
 // Writes a data directory as a service does. No two events are equal.
 struct StoredService {
@@ -83,18 +86,6 @@ struct StoredService {
 inline void CopyFolder(const std::string& from, const std::string& to) {
   std::filesystem::remove_all(to);
   std::filesystem::copy(from, to, std::filesystem::copy_options::recursive);
-}
-
-// The bytes of every file below a folder, by relative path. Folders are listed as empty.
-inline std::map<std::string, std::string> ContentsOf(const std::string& folder) {
-  std::map<std::string, std::string> files;
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
-    std::string& bytes = files[entry.path().lexically_relative(folder).string()];
-    if (!entry.is_regular_file()) continue;
-    std::ifstream in(entry.path(), std::ios::binary);
-    bytes.assign(std::istreambuf_iterator<char>(in), {});
-  }
-  return files;
 }
 
 }  // namespace daybook::tool

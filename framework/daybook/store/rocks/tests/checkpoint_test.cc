@@ -3,13 +3,12 @@
 
 #include <atomic>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <map>
 #include <string>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/tests/files.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/rocks/rocks_checkpoint.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
@@ -29,17 +28,6 @@ std::unique_ptr<EventStore> OpenLog(const std::string& path) {
 }
 
 std::uint64_t BatchesOf(EventStore& store) { return store.DurableWatermark().value() / 2; }
-
-// Every file below a folder, by name.
-std::map<std::string, std::string> FilesIn(const std::string& folder) {
-  std::map<std::string, std::string> files;
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
-    if (!entry.is_regular_file()) continue;
-    std::ifstream in(entry.path(), std::ios::binary);
-    files[entry.path().string()] = std::string(std::istreambuf_iterator<char>(in), {});
-  }
-  return files;
-}
 
 class CheckpointTest : public ::testing::Test {
  protected:
@@ -101,7 +89,7 @@ TEST_F(CheckpointTest, CanBeReadWithoutAnyChangeToItsFiles) {
   for (std::uint64_t n = 1; n <= 300; ++n) ASSERT_TRUE(store->Append(BatchOf(n)).ok());
   ASSERT_TRUE(MakeCheckpoint({{.folder = "0", .events = store.get()}}, Path("copy")).ok());
   const std::string path = Path("copy/0");
-  const std::map<std::string, std::string> before = FilesIn(path);
+  const std::map<std::string, std::string> before = testing::ContentsOf(path);
   {
     const auto reader = RocksEventReader::Open(path);
     ASSERT_TRUE(reader.ok()) << reader.status();
@@ -121,7 +109,7 @@ TEST_F(CheckpointTest, CanBeReadWithoutAnyChangeToItsFiles) {
     EXPECT_TRUE(log->Next().value());
     EXPECT_EQ(log->event().data, "300");
   }
-  EXPECT_EQ(FilesIn(path), before);
+  EXPECT_EQ(testing::ContentsOf(path), before);
 }
 
 TEST_F(CheckpointTest, LeavesNothingBehindWhenItFails) {

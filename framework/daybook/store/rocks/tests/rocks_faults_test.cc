@@ -7,11 +7,11 @@
 #include <atomic>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <set>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/tests/files.h"
 #include "daybook/store/rocks/internal/committed_mark.h"
 #include "daybook/store/rocks/internal/format.h"
 #include "daybook/store/rocks/rocks_event_store.h"
@@ -218,11 +218,6 @@ TEST(RocksFaultsTest, AFullDiskAtAnyWriteLosesNothing) {
   }
 }
 
-std::string Content(const std::string& path) {
-  std::ifstream in(path, std::ios::binary);
-  return std::string(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
-}
-
 // A closed store of a few batches whose events are in the write-ahead log only, and where each batch ends in it.
 class LogRig {
  public:
@@ -242,7 +237,7 @@ class LogRig {
       ends_.push_back(std::filesystem::file_size(rig_.path() + "/" + log_));
     }
     rig_.Close();
-    bytes_ = Content(rig_.path() + "/" + log_);
+    bytes_ = testing::BytesOfFile(rig_.path() + "/" + log_);
     EXPECT_EQ(bytes_.size(), ends_.back());
   }
 

@@ -4,13 +4,13 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/tests/files.h"
 #include "daybook/store/rocks/internal/format.h"
 #include "daybook/store/rocks/internal/manifest_journal.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
@@ -149,10 +149,7 @@ TEST_F(VerificationTest, ALogThatWasCutShortIsNoticedAndWhatIsLeftCanBeRead) {
 // A store repairs that when it opens (manifest_journal.h), so nothing is damaged.
 TEST_F(VerificationTest, AManifestThatAPowerCutHasTornIsReadAsAStartWouldRepairIt) {
   store_.reset();
-  const auto bytes_of = [&](const std::string& name) {
-    std::ifstream in(path_ + "/" + name, std::ios::binary);
-    return std::string(std::istreambuf_iterator<char>(in), {});
-  };
+  const auto bytes_of = [&](const std::string& name) { return testing::BytesOfFile(path_ + "/" + name); };
   std::string current = bytes_of("CURRENT");
   current.pop_back();
   const std::string last_write = bytes_of(internal::ManifestJournal::kFileName);

@@ -7,6 +7,7 @@ import pathlib
 import random
 import socket
 import sys
+import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
@@ -34,6 +35,15 @@ def locked(name):
     with open(CACHE / f"{name}.lock", "w", encoding="utf-8") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
         yield
+
+
+@contextlib.contextmanager
+def scratch_folder(prefix):
+    """A temporary folder in build/ that PostgreSQL can enter, even if it runs as another user."""
+    (ROOT / "build").mkdir(exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix=prefix, dir=ROOT / "build") as folder:
+        os.chmod(folder, 0o711)
+        yield pathlib.Path(folder)
 
 
 def first_ephemeral_port():

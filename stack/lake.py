@@ -33,7 +33,7 @@ class Lake(Component):
     def metric(self, name: str) -> float:
         if (response := web.ask(f"http://{self._admin}/metrics")).status != 200:
             raise Problem("daybook-lake does not respond:", self.last_words())
-        return float(response.body.decode().partition(f"\nlake_{name} ")[2].split()[0])
+        return web.metric_values(response.body, f"lake_{name}")[0]
 
 
 class Beneficiary(Component):

@@ -16,6 +16,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from stack.base import HOST
+from stack.handler import QuietHandler
 from stack.python_server import PythonServer
 
 NAME = "traces"
@@ -114,7 +115,7 @@ class Traces:
         return "\n".join(lines)
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
+class Handler(QuietHandler):
     protocol_version = "HTTP/1.1"
     traces = Traces()
 
@@ -135,15 +136,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         return self._answer(200, tree(steps) + "\n") if steps else self._answer(404, f"There is no trace {name}.\n")
 
     def _answer(self, status: int, text: str, content_type: str = "text/plain; charset=utf-8") -> None:
-        body = text.encode()
-        self.send_response(status)
-        self.send_header("Content-Type", content_type)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_: object) -> None:
-        pass
+        self.respond(status, text.encode(), {"Content-Type": content_type})
 
 
 class Receiver(PythonServer):

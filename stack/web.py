@@ -3,6 +3,7 @@
 import dataclasses
 import http.client
 import json
+import re
 import urllib.parse
 from typing import Any
 
@@ -39,3 +40,8 @@ def ask(url: str, method: str = "GET", document: Any = None, seconds: float = 30
         return Answer(0, silence=f"no response: {error or type(error).__name__}")
     finally:
         connection.close()
+
+
+def metric_values(page: bytes, series: str) -> list[float]:
+    """The values of a series on a Prometheus page. A name without labels matches all of its series."""
+    return [float(value) for value in re.findall(rf"^{re.escape(series)}(?:{{.*}})? (\S+)$", page.decode(), re.M)]

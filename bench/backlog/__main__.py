@@ -18,6 +18,7 @@ import time
 import urllib.request
 
 from bench.harness.processor import cpu_seconds
+from stack import web
 from stack.base import RELEASE, ROOT, Problem, say
 from stack.daybook import Service
 from stack.kafka import Broker, Options
@@ -177,10 +178,7 @@ def catch_up_queries(processes, commands, seconds):
 
 
 def metric(component, name):
-    for line in component.admin("/metrics")[1].decode("utf-8").splitlines():
-        if line.startswith(f"{name} ") or line.startswith(f"{name}{{"):
-            return float(line.rsplit(" ", 1)[1])
-    return 0.0
+    return sum(web.metric_values(component.admin("/metrics")[1], name))
 
 
 def check_copies(processes, described):

@@ -8,12 +8,11 @@ import select
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 
 from bench.harness.page import machine as this_machine
 from bench.live import figures, machine, page, report
-from stack.base import RELEASE, ROOT, Problem, say
+from stack.base import RELEASE, Problem, say, scratch_folder
 from stack.connect import TABLES
 from stack.postgres import USER
 from stack.deployments import COMMAND_SERVICE
@@ -162,13 +161,11 @@ def run(arguments):
     binaries = pathlib.Path(arguments.binaries)
     rates = {10: arguments.seconds or 20, 200: (arguments.seconds or 20) * 0.6}
     rates = {rate: seconds for rate, seconds in rates.items() if not arguments.rate or rate in arguments.rate}
-    (ROOT / "build").mkdir(exist_ok=True)
-    with tempfile.TemporaryDirectory(prefix="bench-live-", dir=ROOT / "build") as scratch:
-        pathlib.Path(scratch).chmod(0o711)  # PostgreSQL may have to run as another user
-        with Stack(pathlib.Path(scratch, "stack"), ["uk"], binaries=binaries / "examples" / "beneficiary",
+    with scratch_folder("bench-live-") as scratch:
+        with Stack(scratch / "stack", ["uk"], binaries=binaries / "examples" / "beneficiary",
                    deployment=COMMAND_SERVICE) as stack:
             stack.up(clients=20, beneficiaries=1500)
-            bench = Bench(stack, binaries / "bench" / "live_probe", pathlib.Path(scratch), arguments.step_us)
+            bench = Bench(stack, binaries / "bench" / "live_probe", scratch, arguments.step_us)
             made = measure(bench, rates, arguments.rounds)
             if arguments.keep:
                 say(f"the stack runs until you press Enter: python3 -m stack --dir {scratch}/stack status")

@@ -6,12 +6,11 @@ import argparse
 import contextlib
 import pathlib
 import sys
-import tempfile
 
 from bench.harness import command_line, page
 from bench.peers import report
 from bench.peers.sides import DAYBOOK, PEERS, WORKS, Running, Side, build
-from stack.base import RELEASE, ROOT, Problem, say
+from stack.base import RELEASE, ROOT, Problem, say, scratch_folder
 
 DESCRIPTION = """Compares Daybook, tephra, UmaDB, VarveDB and a PostgreSQL table. Each appends single events to 10,000
 streams. Daybook executes whole commands. The peers have no commands, so each is measured twice: with a caller that
@@ -66,11 +65,8 @@ def described(one: Running) -> dict[str, object]:
 
 def run(given: argparse.Namespace) -> None:
     skipped: dict[str, str] = {}
-    (ROOT / "build").mkdir(exist_ok=True)
     with contextlib.ExitStack() as stack:
-        scratch = pathlib.Path(
-            stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-peers-", dir=ROOT / "build")))
-        scratch.chmod(0o711)  # PostgreSQL may have to run as another user
+        scratch = stack.enter_context(scratch_folder("bench-peers-"))
         running = start(given, scratch, stack, skipped)
         rounds = measure(running, given.rounds, given.seconds)
         result = {"machine": page.machine(), "rounds": given.rounds, "seconds": given.seconds, "in_flight": IN_FLIGHT,

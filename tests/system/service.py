@@ -7,6 +7,7 @@ import signal
 import subprocess
 import threading
 
+from stack import web
 from stack.base import wait_until
 from stack.process import memory_bytes
 from tests.data_fault import print_crash
@@ -17,6 +18,17 @@ def wait_for(condition, what, seconds=120):
     result = wait_until(condition, seconds, 0.02)
     assert result, f"not true after {seconds} s: {what}"
     return result
+
+
+def request(address, method, target, headers=None, body=None, timeout=30):
+    """Returns the status, headers and body. Unlike web.ask, it raises an exception if nothing responds."""
+    connection = http.client.HTTPConnection(address, timeout=timeout)
+    try:
+        connection.request(method, target, body=body, headers=headers or {})
+        reply = connection.getresponse()
+        return reply.status, dict(reply.getheaders()), reply.read()
+    finally:
+        connection.close()
 
 
 class Program:
@@ -123,16 +135,20 @@ class Service(Program):
             raise RuntimeError(f"{text} is no reason not to be ready after {seconds} s: {self._readyz()[1]}")
 
     def request(self, method, target, headers=None, body=None, edge="rest", timeout=30):
-        connection = http.client.HTTPConnection("127.0.0.1", self.ports[edge], timeout=timeout)
-        try:
-            connection.request(method, target, body=body, headers=headers or {})
-            reply = connection.getresponse()
-            return reply.status, dict(reply.getheaders()), reply.read()
-        finally:
-            connection.close()
+        return request(f"127.0.0.1:{self.ports[edge]}", method, target, headers, body, timeout)
+
+    def metric_values(self, series: str) -> list[float]:
+        return web.metric_values(self.request("GET", "/metrics", edge="admin")[2], series)
 
     def resident_bytes(self):
         return memory_bytes(self.process.pid)
+
+
+def run_program(*argv: object, code: int = 0) -> subprocess.CompletedProcess[str]:
+    """Runs a program to its end, and fails the test unless it exits with `code`."""
+    done = subprocess.run(list(map(str, argv)), capture_output=True, text=True, timeout=300, check=False)
+    assert done.returncode == code, f"{argv} exited with {done.returncode}: {done.stdout}{done.stderr}"
+    return done
 
 
 def verify(binary, data_dir):

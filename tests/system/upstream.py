@@ -3,6 +3,8 @@
 import http.server
 import threading
 
+from stack.handler import QuietHandler
+
 
 def once(first, then):
     """A body that is `first` for the next request and `then` for all after it."""
@@ -59,7 +61,7 @@ class Upstream:
         self.close()
 
     def _handler(upstream):
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(QuietHandler):
             protocol_version = "HTTP/1.1"
             disable_nagle_algorithm = True
 
@@ -82,8 +84,5 @@ class Upstream:
                     self.wfile.write(head.encode() + b"\r\n" + body)
                 except OSError:
                     self.close_connection = True
-
-            def log_message(self, *_):
-                pass
 
         return Handler

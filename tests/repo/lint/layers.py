@@ -152,7 +152,6 @@ THIRD_PARTY = [
     (r"^benchmark/", "Google Benchmark", ["bench/"]),
 ]
 # Libraries that public headers may name, and the modules from which on.
-ABSEIL_FROM = {m for m in LAYERS if m != "core"}
 PROTOBUF_FROM = {m for m in LAYERS if m not in ("core", "base")}
 GTEST_IN = ["framework/daybook/testing/", TESTS]
 

@@ -20,11 +20,12 @@ sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents
 from bench.harness import page
 from bench.queries import data, measure, report, sides
 from stack.base import Problem
+from stack.handler import QuietHandler
 
 HTTP_LOAD, BARE_BEAST = "", ""
 
 
-class Pages(http.server.BaseHTTPRequestHandler):
+class Pages(QuietHandler):
     """Answers like client/beneficiaries; one client's page is wrong."""
 
     protocol_version = "HTTP/1.1"
@@ -32,18 +33,11 @@ class Pages(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         self.seen.append((self.command, self.path))
-        self.send_response(500 if "BROKEN" in self.path else 200)
         body = b"[]" if "EBPCLI000004" not in self.path else b"[ ]"
-        for name, value in (("Content-Type", "application/json"), ("X-Total-Count", "0"), ("X-Page", "1"),
-                            ("X-Page-Size", "50"), ("Content-Length", str(len(body)))):
-            self.send_header(name, value)
-        self.end_headers()
-        self.wfile.write(body)
+        headers = {"Content-Type": "application/json", "X-Total-Count": "0", "X-Page": "1", "X-Page-Size": "50"}
+        self.respond(500 if "BROKEN" in self.path else 200, body, headers)
 
     do_PUT = do_GET
-
-    def log_message(self, *_):
-        pass
 
 
 class QueriesTest(unittest.TestCase):

@@ -7,7 +7,6 @@
 import json
 import os
 import pathlib
-import signal
 import subprocess
 import sys
 import tempfile
@@ -17,6 +16,7 @@ sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents
 import kill_test
 from stack import python, records
 from stack.kafka import Broker, Options
+from tests.system.service import run_program
 
 COMMANDS = "beneficiary.client.commands.v1"
 TABLE = "bos-uk.public.core_bank"
@@ -54,7 +54,7 @@ class DeadLettersTest(unittest.TestCase):
 
     def end(self):
         if self.process is not None and self.process.process.poll() is None:
-            self.process.end(signal.SIGKILL)
+            self.process.kill()
 
     def start(self, binary, *flags):
         self.end()
@@ -62,9 +62,7 @@ class DeadLettersTest(unittest.TestCase):
         self.process = kill_test.Command(binary, data, self.broker.bootstrap, *flags)
 
     def daybook(self, *arguments, code=0):
-        done = subprocess.run([self.BINARIES[2], "dead-letters", self.process.admin, *arguments], capture_output=True,
-                              text=True, timeout=120, check=False)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        done = run_program(self.BINARIES[2], "dead-letters", self.process.admin, *arguments, code=code)
         self.assertNotIn(SECRET, done.stdout)
         return done.stdout
 

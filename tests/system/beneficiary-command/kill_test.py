@@ -9,7 +9,6 @@ import json
 import pathlib
 import random
 import re
-import signal
 import subprocess
 import sys
 import tempfile
@@ -46,14 +45,7 @@ class Command(Service):
                                + self.get("/status")[1] + "".join(self.lines[-20:]))
 
     def metric(self, name):
-        found = re.search(rf"^{name}(?:{{.*}})? (\S+)$", self.get("/metrics")[1], flags=re.MULTILINE)
-        return float(found.group(1)) if found else 0.0
-
-    def end(self, how):
-        self.process.send_signal(how)
-        code = self.process.wait(60)
-        self._close()
-        return code
+        return next(iter(self.metric_values(name)), 0.0)
 
 
 def median_ms(metrics, name):
@@ -133,7 +125,7 @@ def run(arguments, directory):
         reader.start()
         for _ in range(arguments.kills):
             threading.Event().wait(rng.uniform(0.05, 1.0))
-            command.end(signal.SIGKILL)
+            command.kill()
             command = Command(arguments.binary, data, broker.bootstrap)
         for _ in range(arguments.broker_kills):
             broker.stop(clean=False)
@@ -146,7 +138,7 @@ def run(arguments, directory):
                                                       and command.metric("store_durable_position") == len(sent)
                                                       and command.metric("publisher_position") == len(sent)))
         metrics = command.get("/metrics")[1]
-        code = command.end(signal.SIGTERM)
+        code = command.stop(60)
         wrong = check(sent, broker.bootstrap)
         if code != 0:
             wrong.append(f"SIGTERM ended it with {code}")
@@ -158,7 +150,7 @@ def run(arguments, directory):
         return wrong
     finally:
         if command is not None and command.process.poll() is None:
-            command.end(signal.SIGKILL)
+            command.kill()
         broker.remove()
 
 

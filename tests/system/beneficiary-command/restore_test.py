@@ -15,7 +15,6 @@ import pathlib
 import random
 import re
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
@@ -29,7 +28,7 @@ from stack.base import free_ports
 from stack.kafka import Broker, Options
 from tests import ROOT
 from tests.data_fault import data_fault
-from tests.system.service import Service
+from tests.system.service import Service, run_program
 
 ARGUMENTS = argparse.Namespace()
 CREATE = "/v1/clients/EBPCLI999999/beneficiaries"
@@ -63,15 +62,14 @@ class RestoreTest(unittest.TestCase):
 
     def kill(self):
         if self.command.process.poll() is None:
-            self.command.end(signal.SIGKILL)
+            self.command.kill()
 
     def start_query(self):
         return self.enterContext(Service(ARGUMENTS.query, self.directory / "query", self.writes,
                                          f"--kafka_brokers={self.broker.bootstrap}"))
 
     def daybook(self, *arguments):
-        return subprocess.run([ARGUMENTS.daybook, *arguments], capture_output=True, text=True, timeout=100,
-                              check=True).stdout
+        return run_program(ARGUMENTS.daybook, *arguments).stdout
 
     def send(self, commands, seed):
         """Starts to send commands for 20 clients and 5 beneficiaries."""
@@ -120,7 +118,7 @@ class RestoreTest(unittest.TestCase):
         self.assertIn("--recover_from_topics", text)
         self.assertEqual(self.create("refused")[0], 503)
         self.assertEqual(self.command.metric("store_durable_position"), log_end, data_fault("a command was executed"))
-        self.assertEqual(self.command.end(signal.SIGTERM), 0)
+        self.assertEqual(self.command.stop(60), 0)
         for is_repeated in (False, True):
             done = subprocess.run([ARGUMENTS.command, f"--data_dir={self.data}", "--recover_from_topics",
                                    f"--kafka_brokers={self.broker.bootstrap}"],
@@ -172,7 +170,7 @@ class RestoreTest(unittest.TestCase):
         self.settle(0)
         before = self.log()
         names = admin_names(lambda path: self.command.get(path)[1])
-        self.assertEqual(self.command.end(signal.SIGTERM), 0)
+        self.assertEqual(self.command.stop(60), 0)
         flags = ["--consume_commands", "--publish_events", f"--kafka_brokers={self.broker.bootstrap}", self.writes]
         write = ("POST", CREATE, WAIT | {"Idempotency-Key": "app"}, json.dumps({"name": "App", "type": "business"}))
         with Service(ARGUMENTS.app, self.data, *flags) as app:

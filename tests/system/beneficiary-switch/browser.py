@@ -9,6 +9,8 @@ import subprocess
 import tempfile
 import time
 
+from stack.base import wait_until
+
 # The sandbox needs what neither root nor a container has, and this one sees nothing but our own page; containers have
 # too little shared memory.
 FLAGS = ["--headless=new", "--remote-debugging-pipe", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage",
@@ -108,14 +110,9 @@ class Browser:
         return result["result"].get("value")
 
     def wait_for(self, script, seconds=30):
-        end = time.monotonic() + seconds
-        while True:
-            value = self.evaluate(script)
-            if value:
-                return value
-            if time.monotonic() > end:
-                raise AssertionError(f"not true after {seconds} s: {script}; errors: {self.errors}")
-            select.select([], [], [], 0.05)
+        value = wait_until(lambda: self.evaluate(script), seconds)
+        assert value, f"not true after {seconds} s: {script}; errors: {self.errors}"
+        return value
 
     def click(self, selector):
         """A real click in the middle of the element."""

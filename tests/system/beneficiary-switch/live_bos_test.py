@@ -6,7 +6,6 @@ still is found out.
     live_bos_test.py SWITCH
 """
 
-import http.client
 import os
 import pathlib
 import random
@@ -19,21 +18,12 @@ sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents
 from stack.bos import Bos
 from stack.postgres import Postgres
 from tests.data_fault import data_fault
+from tests.system.service import request
 from tests.system.switch_process import SwitchProcess
 
 SWITCH = ""
 CLIENTS = [f"EBPCLI{number:06}" for number in range(1, 7)]
 PAGES = [f"/client/beneficiaries?client_id={client}&page=1&page_size=50" for client in CLIENTS]
-
-
-def ask(address, target, headers=None):
-    connection = http.client.HTTPConnection(address, timeout=30)
-    try:
-        connection.request("GET", target, headers=headers or {})
-        reply = connection.getresponse()
-        return reply.status, dict(reply.getheaders()), reply.read()
-    finally:
-        connection.close()
 
 
 class LiveBosTest(unittest.TestCase):
@@ -64,8 +54,8 @@ class LiveBosTest(unittest.TestCase):
                "?client_id=EBPCLI000001&page=x",
                "?client_id=EBPCLI000001&page=99&page_size=9999", "?client_id=EBPCLI000001&iban=%20es%2091", "?a=%ff&&"]
         for target in [*PAGES, *(f"/client/beneficiaries{query}" for query in odd)]:
-            direct = ask(f"127.0.0.1:{self.bos.port}", target)
-            through = ask(f"127.0.0.1:{switch.ports['rest']}", target)
+            direct = request(f"127.0.0.1:{self.bos.port}", "GET", target)
+            through = request(f"127.0.0.1:{switch.ports['rest']}", "GET", target)
             self.assertEqual(through[0], direct[0], target)
             self.assertEqual(through[2], direct[2], target + data_fault("what passes through is not what BOS answers"))
             for header in ("Content-Type", "X-Total-Count", "X-Page", "X-Page-Size", "Server", "Vary", "Allow"):

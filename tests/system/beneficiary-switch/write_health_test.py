@@ -17,6 +17,7 @@ import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import free_ports, wait_until
+from stack.handler import QuietHandler
 from tests.system.service import Service
 from tests.system.switch_process import SwitchProcess
 from tests.system.upstream import Upstream
@@ -27,28 +28,18 @@ OTHER_CLIENT = "EBPCLI000043"
 LIMIT = 120  # seconds for anything that must happen
 
 
-class BosHandler(http.server.BaseHTTPRequestHandler):
+class BosHandler(QuietHandler):
     """Responds to reads with 200 and to writes with `server.write_status`. It refuses changes from Daybook."""
 
-    def respond(self, status, body):
-        text = json.dumps(body).encode()
-        self.send_response(status)
-        self.send_header("Content-Length", str(len(text)))
-        self.end_headers()
-        self.wfile.write(text)
-
     def do_GET(self):
-        self.respond(200, [])
+        self.respond(200, b"[]")
 
     def do_POST(self):
         self.rfile.read(int(self.headers["Content-Length"]))
         if self.path == "/internal/daybook/changes":
-            self.respond(200, {"result": "RESULT_REFUSED", "reason": "CHECK_CONSTRAINT"})
+            self.respond(200, b'{"result": "RESULT_REFUSED", "reason": "CHECK_CONSTRAINT"}')
         else:
-            self.respond(self.server.write_status, {})
-
-    def log_message(self, *_):
-        pass
+            self.respond(self.server.write_status, b"{}")
 
 
 class WriteHealthTest(unittest.TestCase):

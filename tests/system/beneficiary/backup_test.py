@@ -6,14 +6,13 @@
 
 import pathlib
 import re
-import subprocess
 import sys
 import tempfile
 import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests.data_fault import data_fault
-from tests.system.service import Service
+from tests.system.service import Service, run_program
 
 BENEFICIARY = DAYBOOK = ""
 
@@ -33,9 +32,7 @@ class BackupTest(unittest.TestCase):
             Service(BENEFICIARY, self.folder / "data", "--bos_instance=uk", f"--bos_records={records}"))
 
     def daybook(self, *arguments: str | pathlib.Path) -> str:
-        done = subprocess.run([DAYBOOK, *arguments], capture_output=True, text=True, timeout=120, check=False)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return done.stdout
+        return run_program(DAYBOOK, *arguments).stdout
 
     def letters_of(self, service: Service) -> list[str]:
         return re.findall(r"^[0-9a-f]{12}", self.daybook("dead-letters", admin_of(service)), re.MULTILINE)

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from tests.data_fault import data_fault
-from tests.system.service import Service
+from tests.system.service import Service, wait_for
 
 CLIENT = "EBPCLI000042"
 CREATED_PER_STEP = 40
@@ -79,11 +79,7 @@ class Clients:
 
     def wait_for_more(self, count: int = CREATED_PER_STEP) -> None:
         target = len(self.created) + count
-        end = time.monotonic() + 300
-        while len(self.created) < target and not self.errors:
-            if time.monotonic() > end:
-                raise AssertionError("the clients have stopped getting answers")
-            threading.Event().wait(0.02)
+        wait_for(lambda: len(self.created) >= target or self.errors, "the clients get more answers", 300)
 
     def end(self) -> None:
         self.stop.set()
@@ -119,12 +115,12 @@ class RetryingClients(Clients):
         raise AssertionError(f"no instance carries out {request[0]} {request[1]}")
 
 
-def beneficiaries(service: Service) -> list[dict[str, Any]]:
+def beneficiaries(service: Service, client: str = CLIENT) -> list[dict[str, Any]]:
     """All that an instance lists, in its order."""
     found: list[dict[str, Any]] = []
     cursor: str | None = ""
     while cursor is not None:
-        status, _, body = service.request("GET", f"/v1/clients/{CLIENT}/beneficiaries?limit=200&cursor={cursor}")
+        status, _, body = service.request("GET", f"/v1/clients/{client}/beneficiaries?limit=200&cursor={cursor}")
         assert status == 200, body
         page = json.loads(body)
         found += page["items"]

@@ -21,12 +21,12 @@ import sys
 import tempfile
 import threading
 import time
-from typing import Any
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault
 from tests.system.beneficiary.grpc_calls import field, grpc_status
+from tests.system.beneficiary.process_kill_test import screened
 from tests.system.beneficiary.screening_provider import Provider
 from tests.system.service import Service
 
@@ -102,17 +102,6 @@ class Beneficiaries:
         for count in range(REGISTERED_PER_KILL):
             self.register(list(QUESTIONS)[count % len(QUESTIONS)], f"r{kill}-{count}")
 
-    def screened(self, beneficiary: str) -> dict[str, Any]:
-        """The beneficiary, once any instance shows that it is screened."""
-        end = time.monotonic() + 120
-        while True:
-            status, _, body = self.instances.any().request("GET", f"/v1/beneficiaries/{beneficiary}")
-            shown: dict[str, Any] = json.loads(body)
-            if status == 200 and shown["screening"]["status"] == "clear":
-                return shown
-            assert time.monotonic() < end, data_fault(f"{beneficiary} is not screened: {body!r}")
-            threading.Event().wait(0.02)
-
 
 def check_operations(instances: Instances) -> None:
     """With the write's token, no replica denies an acknowledged operation."""
@@ -172,10 +161,10 @@ def run(binary: str, kills: int, seed: int) -> None:
             instances.start(victim)
         disturbed = dict(beneficiaries.names)
         assert len(disturbed) == kills * REGISTERED_PER_KILL, data_fault("a repeated registration made a second one")
-        versions = {name: beneficiaries.screened(beneficiaries.register(name, f"undisturbed-{name}"))["version"]
+        versions = {name: screened(instances.any, beneficiaries.register(name, f"undisturbed-{name}"))["version"]
                     for name in QUESTIONS}
         for beneficiary, name in disturbed.items():
-            version = beneficiaries.screened(beneficiary)["version"]
+            version = screened(instances.any, beneficiary)["version"]
             assert version == versions[name], data_fault(f"{beneficiary} has version {version}, not {versions[name]}")
             keys = [question[0] for question in provider.about(beneficiary)]
             assert len(keys) >= QUESTIONS[name] and len(set(keys)) == 1, data_fault(f"{beneficiary}: keys {keys}")

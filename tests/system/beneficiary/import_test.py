@@ -22,7 +22,7 @@ from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault
 from tests.repo.promise.kept import HERE as PROMISE
 from tests.repo.promise.kept import OUTCOME_RETENTION, lines_of
-from tests.system.service import Service
+from tests.system.service import Service, run_program
 
 BINARY = DAYBOOK = ""
 CLIENTS = [f"EBPCLI7000{number:02}" for number in range(20)]
@@ -134,10 +134,6 @@ class ImportTest(unittest.TestCase):
         self.assertEqual({request: answer(services[1], request) for request in answers}, answers,
                          data_fault("a repeated request was carried out again"))
 
-    def daybook(self, *arguments: str) -> None:
-        done = subprocess.run([DAYBOOK, *arguments], capture_output=True, text=True, timeout=300, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
-
     def start(self, name: str, topic: str, *flags: str) -> Service:
         service = Service(BINARY, str(self.directory / name), *self.flags(topic), *flags)
         self.addCleanup(service.__exit__)
@@ -149,13 +145,13 @@ class ImportTest(unittest.TestCase):
         for number in range(100):
             create(first, number)
         answers = {request: answer(first, request) for request in requests_for(first, CLIENTS)}
-        self.daybook("backup", f"127.0.0.1:{second.ports['admin']}", str(self.directory / "backups"))
+        run_program(DAYBOOK, "backup", f"127.0.0.1:{second.ports['admin']}", str(self.directory / "backups"))
         for number in range(100, 150):
             create(first, number)
         later = {request: answer(first, request) for request in requests_for(first, CLIENTS)}
         self.assertEqual(second.stop(), 0)
 
-        self.daybook("restore", str(self.directory / "backups"), str(self.directory / "restored"))
+        run_program(DAYBOOK, "restore", str(self.directory / "backups"), str(self.directory / "restored"))
         restored = self.start("restored", "new.journal", "--must_exist")
         self.assertEqual({request: answer(restored, request) for request in later}, later)
 

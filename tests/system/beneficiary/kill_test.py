@@ -20,6 +20,7 @@ import time
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests.data_fault import data_fault
+from tests.system.beneficiary import cluster_clients
 from tests.system.service import Service, verify
 
 CLIENTS = [f"EBPCLI{n:06}" for n in range(1, 9)]
@@ -104,24 +105,11 @@ def send(connection, write):
     return operation["resource"], operation["version"], operation["consistency_token"]
 
 
-def list_all(service, client):
-    """Every beneficiary of the client, through the pages."""
-    items, cursor = [], ""
-    while True:
-        status, _, body = service.request("GET", f"/v1/clients/{client}/beneficiaries?limit=200&cursor={cursor}")
-        assert status == 200, body
-        page = json.loads(body)
-        items += page["items"]
-        if page["next_cursor"] is None:
-            return items
-        cursor = page["next_cursor"]
-
-
 def check(service, writes, fresh):
     """All acknowledged writes once, and retries of the latest ones get the first outcome."""
     by_alias = {}
     for client in CLIENTS:
-        for item in list_all(service, client):
+        for item in cluster_clients.beneficiaries(service, client):
             assert len(item["aliases"]) == 1, item
             key = item["aliases"][0]
             assert key not in by_alias, data_fault(f"{key} is there twice")

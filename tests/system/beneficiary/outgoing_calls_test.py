@@ -23,6 +23,7 @@ from unittest import mock
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import wait_until
+from stack.handler import QuietHandler
 from tests.system.service import Service
 
 BINARY = ""
@@ -56,7 +57,7 @@ class Peer(http.server.ThreadingHTTPServer):
         pass  # the service has closed the connection
 
 
-class Exchange(http.server.BaseHTTPRequestHandler):
+class Exchange(QuietHandler):
     protocol_version = "HTTP/1.1"
     server: Peer
 
@@ -65,18 +66,10 @@ class Exchange(http.server.BaseHTTPRequestHandler):
         call = Call(time.monotonic(), self.path, dict(self.headers), body)
         self.server.calls.append(call)
         status, headers, document = self.server.reply(call)
-        data = json.dumps(document).encode()
-        self.send_response(status)
-        for name, value in {**headers, "Content-Length": str(len(data))}.items():
-            self.send_header(name, value)
-        self.end_headers()
-        self.wfile.write(data)
+        self.respond(status, json.dumps(document).encode(), headers)
 
     def do_GET(self) -> None:
         self.do_POST()
-
-    def log_message(self, *_: object) -> None:
-        pass
 
 
 def clear(call: Call, **more: str) -> Reply:

@@ -16,6 +16,7 @@ import sys
 import tempfile
 import threading
 import time
+from collections.abc import Callable
 from typing import Any
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
@@ -55,11 +56,11 @@ class Writer:
                 return  # killed: whether it was stored is not known
 
 
-def screened(service: Service, beneficiary: str, seconds: float = 120) -> dict[str, Any]:
-    """The beneficiary, once it is screened."""
+def screened(instance: Callable[[], Service], beneficiary: str, seconds: float = 120) -> dict[str, Any]:
+    """The beneficiary, once it is screened. `instance` chooses the service for each request."""
     end = time.monotonic() + seconds
     while True:
-        status, _, body = service.request("GET", f"/v1/beneficiaries/{beneficiary}")
+        status, _, body = instance().request("GET", f"/v1/beneficiaries/{beneficiary}")
         shown: dict[str, Any] = json.loads(body)
         if status == 200 and shown["screening"]["status"] == "clear":
             return shown
@@ -84,11 +85,12 @@ def run(binary: str, kills: int, seed: int) -> None:
                 writer.thread.join()
         with Service(binary, f"{directory}/data", *flags) as service:
             versions = {
-                name: screened(service, register(service, name, f"undisturbed-{name}"))["version"] for name in QUESTIONS
+                name: screened(lambda: service, register(service, name, f"undisturbed-{name}"))["version"]
+                for name in QUESTIONS
             }
             for key, name in wanted.items():
                 beneficiary = register(service, name, key)
-                found = screened(service, beneficiary)["version"]
+                found = screened(lambda: service, beneficiary)["version"]
                 assert found == versions[name], data_fault(f"{key} has version {found}, not {versions[name]}")
                 keys = [question[0] for question in provider.about(beneficiary)]
                 assert len(keys) >= QUESTIONS[name] and len(set(keys)) == 1, data_fault(f"{key}: keys {keys}")

@@ -7,6 +7,8 @@ import types
 import uuid
 from typing import Any
 
+from stack.handler import QuietHandler
+
 
 def answer(beneficiary: dict[str, Any], result: str) -> str:
     return json.dumps({"id": beneficiary["id"], "result": result})
@@ -53,7 +55,7 @@ class Provider(http.server.ThreadingHTTPServer):
         pass  # the service has closed the connection: it was killed, or waited long enough
 
 
-class Exchange(http.server.BaseHTTPRequestHandler):
+class Exchange(QuietHandler):
     protocol_version = "HTTP/1.1"
     server: Provider
 
@@ -70,10 +72,7 @@ class Exchange(http.server.BaseHTTPRequestHandler):
                 provider.lock.wait_for(lambda: provider.released)
             provider.in_flight -= 1
         for status, body in self.replies(subject, first):
-            self.send_response(status)
-            self.send_header("Content-Length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body.encode())
+            self.respond(status, body.encode())
 
     @staticmethod
     def replies(subject: dict[str, Any], first: bool) -> list[tuple[int, str]]:
@@ -90,6 +89,3 @@ class Exchange(http.server.BaseHTTPRequestHandler):
         if name == "Twice":
             return [(200, answer(subject, "clear")), (200, answer(subject, "blocked"))]
         return [(200, answer(subject, "clear"))]
-
-    def log_message(self, *_: object) -> None:
-        pass

@@ -11,12 +11,11 @@ import socket
 import subprocess
 import sys
 import tempfile
-import threading
-import time
 import unittest
 import uuid
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from stack.base import wait_until
 from tests.system.beneficiary.screening_provider import Provider
 from tests.system.service import Service, verify
 
@@ -70,10 +69,7 @@ class ScreeningTest(unittest.TestCase):
         return {item["id"]: item["screening"]["review"] for item in json.loads(body)["items"]}
 
     def until(self, holds, what, seconds=60):
-        end = time.monotonic() + seconds
-        while not holds():
-            self.assertLess(time.monotonic(), end, what)
-            threading.Event().wait(0.02)
+        self.assertTrue(wait_until(holds, seconds, 0.02), what)
 
     def until_status(self, service, beneficiary, status):
         self.until(lambda: self.screening(service, beneficiary)["status"] == status, f"never {status}")

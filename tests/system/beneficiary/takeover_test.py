@@ -9,7 +9,6 @@ import http.client
 import json
 import os
 import pathlib
-import socket
 import sys
 import tempfile
 import threading
@@ -17,8 +16,9 @@ import time
 import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from stack.base import free_ports
 from tests.data_fault import data_fault
-from tests.system.service import Program, wait_for
+from tests.system.service import Program, request, wait_for
 
 PROGRAMS = pathlib.Path()
 SECONDS_MAX = 120
@@ -35,13 +35,8 @@ def told(program: Program, message: str) -> dict[str, str]:
 
 
 def get(address: str, target: str, headers: dict[str, str] | None = None) -> tuple[int, str]:
-    connection = http.client.HTTPConnection(address, timeout=30)
-    try:
-        connection.request("GET", target, headers=headers or {})
-        reply = connection.getresponse()
-        return reply.status, reply.read().decode()
-    finally:
-        connection.close()
+    status, _, body = request(address, "GET", target, headers)
+    return status, body.decode()
 
 
 class Writer(threading.Thread):
@@ -172,9 +167,7 @@ class TakeoverTest(unittest.TestCase):
         self.assertEqual(get(admin, "/readyz")[0], 200)
 
     def test_every_program_waits_and_can_be_stopped_meanwhile(self) -> None:
-        with socket.socket() as unused:
-            unused.bind(("127.0.0.1", 0))
-            brokers = f"--kafka_brokers=127.0.0.1:{unused.getsockname()[1]}"
+        brokers = f"--kafka_brokers=127.0.0.1:{free_ports(1)[0]}"
         for name, lock, flags in (("beneficiary", "events/0/LOCK", []), ("beneficiary", "read-models/LOCK", []),
                                   ("beneficiary", "events/1-of-2/LOCK", ["--partitions=2"]),
                                   ("beneficiary-command", "events/0/LOCK", [brokers]),

@@ -8,7 +8,6 @@ that does not answer delays nobody, and the log level is changed while the proce
 import json
 import os
 import pathlib
-import re
 import sys
 import tempfile
 import unittest
@@ -38,9 +37,7 @@ class TracesTest(unittest.TestCase):
         return answer
 
     def dropped(self, service: Service) -> int:
-        found = re.search(rb"\ntrace_spans_dropped_total (\d+)", service.request("GET", "/metrics", edge="admin")[2])
-        self.assertIsNotNone(found)
-        return int(found[1]) if found else 0
+        return int(service.metric_values("trace_spans_dropped_total")[0])
 
     def test_a_request_is_followed_into_the_read_models(self) -> None:
         with Collector() as collector, Service(BINARY, self.data_dir, f"--trace_endpoint={collector.url}") as service:

@@ -9,17 +9,15 @@ from __future__ import annotations
 import ctypes
 import json
 import pathlib
-import re
 import subprocess
 import sys
 import tempfile
-import threading
-import time
 import unittest
 import uuid
 from collections.abc import Callable
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from stack.base import wait_until
 from stack.kafka import SASL_USER
 from tests.system.cluster.locked_broker import LockedBroker, rights_in_manual
 from tests.system.service import Service
@@ -34,8 +32,7 @@ INSTANCE = ("--cluster=journal", "--partitions=2")
 
 def metric(service: Service, name: str) -> float:
     """Its highest value over all labels; -1 if there is none."""
-    text = service.request("GET", "/metrics", edge="admin")[2].decode()
-    return max(map(float, re.findall(rf"^{name}(?:{{.*}})? (\S+)$", text, flags=re.MULTILINE)), default=-1)
+    return max(service.metric_values(name), default=-1)
 
 
 def readiness(service: Service) -> str:
@@ -86,12 +83,9 @@ class LockedDownTest(unittest.TestCase):
         return done.stderr.splitlines()[-1]
 
     def wait(self, what: str, condition: Callable[[], bool]) -> None:
-        end = time.monotonic() + 90
-        while not condition():
-            if time.monotonic() > end:
-                self.fail(what + "".join(f"\n{user}: {readiness(service)}{''.join(service.lines[-10:])}"
-                                         for user, service in self.running.items()))
-            threading.Event().wait(0.1)
+        if not wait_until(condition, 90, 0.1):
+            self.fail(what + "".join(f"\n{user}: {readiness(service)}{''.join(service.lines[-10:])}"
+                                     for user, service in self.running.items()))
 
     def wait_named(self, user: str, text: str) -> None:
         self.running[user].wait_unready(text, 90)

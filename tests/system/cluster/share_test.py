@@ -14,7 +14,6 @@ import collections
 import json
 import pathlib
 import random
-import socket
 import subprocess
 import sys
 import tempfile
@@ -24,6 +23,7 @@ import uuid
 from typing import Any
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from stack.base import free_ports
 from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault
 from tests.system.service import Service, wait_for
@@ -35,16 +35,10 @@ PER_STEP = 100  # commands
 BODY = json.dumps({"client_id": "EBPCLI000042", "details": {"name": "Payee", "type": "ENTITY_TYPE_BUSINESS"}})
 
 
-def free_address() -> str:
-    with socket.socket() as taken:
-        taken.bind(("127.0.0.1", 0))
-        return f"127.0.0.1:{taken.getsockname()[1]}"
-
-
 class Instance:
     def __init__(self, binary: str, directory: pathlib.Path, flags: list[str]) -> None:
         self.directory = directory
-        self.service = Service(binary, str(directory), *flags, f"--cluster_address={free_address()}")
+        self.service = Service(binary, str(directory), *flags, f"--cluster_address=127.0.0.1:{free_ports(1)[0]}")
 
     def partitions(self) -> list[dict[str, Any]]:
         status, _, body = self.service.request("GET", "/cluster", edge="admin")

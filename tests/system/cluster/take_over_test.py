@@ -22,6 +22,7 @@ import tempfile
 import time
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from stack.base import wait_until
 from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault, print_crash
 
@@ -134,11 +135,8 @@ def take_over(owner: Instance, following: Instance, choice: random.Random) -> st
 
 def await_answers(owner: Instance) -> None:
     wanted = int(owner.ask("answered")) + ANSWERS_PER_ROUND
-    deadline = time.monotonic() + ANSWER_SECONDS
-    while int(owner.ask("answered")) < wanted:
-        if time.monotonic() > deadline:
-            raise RuntimeError(f"{owner.directory.name} gets no answers\n{owner.last_words()}")
-        time.sleep(0.01)
+    if not wait_until(lambda: int(owner.ask("answered")) >= wanted, ANSWER_SECONDS, 0.01):
+        raise RuntimeError(f"{owner.directory.name} gets no answers\n{owner.last_words()}")
 
 
 def check(instances: list[Instance], witness: list[str]) -> list[str]:

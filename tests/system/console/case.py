@@ -20,6 +20,7 @@ from typing import Any
 from examples.accounts.demo.client import Client
 from examples.accounts.demo.partner import Faults, Partner
 from stack.base import wait_until
+from stack.handler import QuietHandler
 from tests.system.service import Service
 
 TRANSFERS, ACCOUNTS, TOOL = os.environ["CONSOLE_PROGRAMS"].split(os.pathsep)
@@ -27,18 +28,13 @@ SECRET = bytes(range(32))
 MARKUP = "<img src=x onerror=alert(1)>"
 
 
-class Bank(http.server.BaseHTTPRequestHandler):
+class Bank(QuietHandler):
     def do_POST(self) -> None:
         self.rfile.read(int(self.headers["Content-Length"]))
-        self.send_response(200)
-        self.send_header("Content-Length", "0")
-        self.end_headers()
+        self.respond(200)
 
     def do_PUT(self) -> None:
         self.do_POST()
-
-    def log_message(self, *_: object) -> None:
-        pass
 
 
 def encode(data: bytes) -> str:

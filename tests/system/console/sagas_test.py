@@ -1,10 +1,10 @@
 """What `daybook sagas` and the console's routes show of sagas, and how they repair them."""
 
 import json
-import subprocess
 
 from examples.accounts.demo.partner import Faults
 from tests.system.console.case import TOOL, Bank, ConsoleCase
+from tests.system.service import run_program
 
 
 class BusyBank(Bank):
@@ -19,17 +19,12 @@ class Follower(Bank):
     def do_GET(self):
         partitions = [{"here": True, "owner": "first:7000"}, {"here": False, "owner": "second:7000"}]
         body = json.dumps({"partitions": partitions} if self.path == "/cluster" else {"processes": []}).encode()
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
+        self.respond(200, body, {"Content-Type": "application/json"})
 
 
 class SagasTest(ConsoleCase):
     def tool(self, command, *arguments, code=0):
-        done = subprocess.run([TOOL, command, self.url[7:-1], *arguments], capture_output=True, text=True, check=False)
-        self.assertEqual(done.returncode, code, done.stderr)
+        done = run_program(TOOL, command, self.url[7:-1], *arguments, code=code)
         return done.stdout + done.stderr
 
     def listed(self, *options):

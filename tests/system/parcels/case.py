@@ -10,6 +10,8 @@ import unittest
 import urllib.error
 import urllib.request
 
+from tests.system.service import run_program
+
 
 class ParcelsCase(unittest.TestCase):
     """The programs are named on the command line: PARCELS DAYBOOK."""
@@ -66,8 +68,7 @@ class ParcelsCase(unittest.TestCase):
 
     def daybook(self, *arguments: str, code: int = 0) -> str:
         """What it prints; with a `code` other than 0, its errors."""
-        done = subprocess.run([self.DAYBOOK, *arguments], capture_output=True, text=True, timeout=240, check=False)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        done = run_program(self.DAYBOOK, *arguments, code=code)
         return done.stderr if code else done.stdout
 
 

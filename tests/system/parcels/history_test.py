@@ -7,13 +7,13 @@
 import json
 import pathlib
 import shutil
-import subprocess
 import sys
 import urllib.request
 import uuid
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests.system.parcels import case
+from tests.system.service import run_program
 
 
 def contents_of(folder: pathlib.Path) -> dict[pathlib.Path, bytes]:
@@ -38,9 +38,7 @@ class HistoryTest(case.ParcelsCase):
         return self.daybook("backup", self.admin, str(self.backups), "--keep=1", code=code)
 
     def run_on(self, data: pathlib.Path, *settings: str, code: int) -> str:
-        done = subprocess.run([self.PARCELS, "1", f"--data_dir={data}", *settings], capture_output=True,
-                              text=True, timeout=120, check=False)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        done = run_program(self.PARCELS, "1", f"--data_dir={data}", *settings, code=code)
         return done.stdout + done.stderr
 
     def test_a_shortened_or_missing_log_is_not_sound_and_replaces_no_backup(self) -> None:

@@ -7,7 +7,6 @@ import http.client
 import json
 import pathlib
 import sys
-import tempfile
 import unittest
 import urllib.parse
 
@@ -15,7 +14,7 @@ sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents
 import definitive
 import recorded
 from load import Load
-from stack.base import HOST, wait_until
+from stack.base import HOST, scratch_folder, wait_until
 from stack.bos import Bos
 from stack.postgres import Postgres
 from tests import ROOT
@@ -24,14 +23,11 @@ from tests import ROOT
 class BosTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        (ROOT / "build").mkdir(exist_ok=True)
-        cls.scratch = tempfile.TemporaryDirectory(prefix="bos-test-", dir=ROOT / "build")
-        pathlib.Path(cls.scratch.name).chmod(0o711)  # PostgreSQL may run as another user
-        cls.addClassCleanup(cls.scratch.cleanup)
-        cls.postgres = Postgres(pathlib.Path(cls.scratch.name, "postgres"))
+        cls.scratch = cls.enterClassContext(scratch_folder("bos-test-"))
+        cls.postgres = Postgres(cls.scratch / "postgres")
         cls.addClassCleanup(cls.postgres.remove)
         cls.postgres.start()
-        cls.bos = Bos(pathlib.Path(cls.scratch.name, "bos"), cls.postgres)
+        cls.bos = Bos(cls.scratch / "bos", cls.postgres)
         cls.addClassCleanup(cls.bos.stop)
         cls.bos.start()
 
@@ -132,7 +128,7 @@ class BosTest(unittest.TestCase):
         self.empty()
         self.bos.seed(5, 30)
         before = self.contents()
-        load = Load(self.bos, pathlib.Path(self.scratch.name), seed=3)
+        load = Load(self.bos, self.scratch, seed=3)
         load.begin(1_000_000, rate=50)
         self.assertTrue(wait_until(lambda: load.made() >= 5, 60))
         load.pause()

@@ -14,7 +14,6 @@ import random
 import re
 import subprocess
 import sys
-import tempfile
 from collections import Counter
 from collections.abc import Callable
 from typing import Any
@@ -23,10 +22,9 @@ sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents
 import arrival
 import live
 from stack import postgres, web
-from stack.base import HOST, wait_until
+from stack.base import HOST, scratch_folder, wait_until
 from stack.daybook import Service
 from stack.stack import Stack
-from tests import ROOT
 
 LIMIT = 600  # seconds for anything that must happen
 WRITERS = 4
@@ -174,9 +172,8 @@ def main() -> int:
     # Small batches let one backlog last for many stops.
     extra = {"max.batch.size": "50", "max.queue.size": "100"} | ({"transforms": ""} if arguments.without_plugin else {})
     problems = []
-    with tempfile.TemporaryDirectory(prefix="connector-restarts-", dir=ROOT / "build") as directory:
-        pathlib.Path(directory).chmod(0o711)  # PostgreSQL may run as another user
-        with Stack(pathlib.Path(directory, "stack"), extra=extra) as stack:
+    with scratch_folder("connector-restarts-") as directory:
+        with Stack(directory / "stack", extra=extra) as stack:
             run = Run(stack.up(), arguments.seed)
             for stop, wanted in ((run.restart_task, arguments.restarts), (run.kill_worker, arguments.kills)):
                 if wanted:

@@ -19,6 +19,7 @@ from stack import agreement, cluster_demo, demo, overview, web
 from stack.base import ROOT, Problem, wait_until
 from stack.component import Component
 from stack.connect import Connect, Source
+from stack.handler import QuietHandler
 from stack.stack import Stack
 
 NO_CLIENT = (404, b'{"detail":"No Client matches the given query."}')
@@ -42,22 +43,15 @@ class Side:
         test.addCleanup(self.server.shutdown)
 
     def _handler(side, headers):
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(QuietHandler):
             def do_GET(self):
                 side.asked.append(self.path)
                 status, body = side.answers.pop(0) if len(side.answers) > 1 else side.answers[0]
-                self.send_response(status)
-                for name, value in {"Content-Length": str(len(body)), **headers}.items():
-                    self.send_header(name, value)
-                self.end_headers()
-                self.wfile.write(body)
+                self.respond(status, body, headers)
 
             def do_POST(self):
                 self.rfile.read(int(self.headers["Content-Length"]))
                 self.do_GET()
-
-            def log_message(self, *_):
-                pass
 
         return Handler
 

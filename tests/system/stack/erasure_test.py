@@ -8,18 +8,16 @@ import random
 import string
 import subprocess
 import sys
-import tempfile
 import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 import live
 from stack import topics, web
-from stack.base import wait_until
+from stack.base import scratch_folder, wait_until
 from stack.bos import daybook_id
 from stack.connect import TABLES
 from stack.kafka import Options
 from stack.stack import Stack
-from tests import ROOT
 from tests.data_fault import data_fault
 from tests.system.traces import files_with
 
@@ -41,9 +39,7 @@ print(made.pk)
 
 class ErasureTest(unittest.TestCase):
     def setUp(self):
-        (ROOT / "build").mkdir(exist_ok=True)
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="erasure-", dir=ROOT / "build")))
-        folder.chmod(0o711)  # PostgreSQL may run as another user
+        folder = self.enterContext(scratch_folder("erasure-"))
         cluster = ARGUMENTS.instances if ARGUMENTS.instances > 1 else 0
         self.stack = self.enterContext(Stack(folder / "stack", binaries=ARGUMENTS.binaries, cluster=cluster,
                                              broker_options=Options(extra=EAGER_BROKER), partitions=1))

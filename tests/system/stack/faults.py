@@ -9,7 +9,7 @@ import time
 import uuid
 
 import live
-from stack import process
+from stack import process, web
 from stack.base import Problem, wait_until
 from stack.connect import TABLES
 
@@ -308,8 +308,7 @@ def start(component):
 
 
 def _metric(service, name):
-    lines = live.metric_lines(service, (name,))
-    return sum(float(line.rpartition(" ")[2]) for line in lines)
+    return sum(web.metric_values(service.admin("/metrics")[1], name))
 
 
 def _connector_state(connect, source):

@@ -9,7 +9,6 @@ import gzip
 import json
 import pathlib
 import sys
-import tempfile
 import time
 import unittest
 
@@ -17,9 +16,9 @@ sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents
 import arrival
 import compare
 from stack import records
+from stack.base import scratch_folder
 from stack.daybook import Service
 from stack.stack import Stack
-from tests import ROOT
 
 BINARY = ""
 SEED = 20261122
@@ -27,11 +26,7 @@ SEED = 20261122
 
 class IngestTest(unittest.TestCase):
     def setUp(self):
-        (ROOT / "build").mkdir(exist_ok=True)
-        scratch = tempfile.TemporaryDirectory(prefix="ingest-test-", dir=ROOT / "build")
-        self.addCleanup(scratch.cleanup)
-        self.path = pathlib.Path(scratch.name)
-        self.path.chmod(0o711)  # PostgreSQL may run as another user
+        self.path = self.enterContext(scratch_folder("ingest-test-"))
         self.stack = Stack(self.path / "stack")
         self.addCleanup(self.stack.remove)
         self.stack.up(clients=12, beneficiaries=150)

@@ -16,7 +16,6 @@ import pathlib
 import random
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 
@@ -24,22 +23,19 @@ sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents
 import definitive
 import live
 from stack import followed_change
+from stack.base import scratch_folder
 from stack.deployments import COMMAND_SERVICE
 from stack.stack import Stack
-from tests import ROOT
 
 ARGUMENTS = None
 
 
 class LiveTest(unittest.TestCase):
     def setUp(self):
-        (ROOT / "build").mkdir(exist_ok=True)
-        scratch = tempfile.TemporaryDirectory(prefix="live-test-", dir=ROOT / "build")
-        self.addCleanup(scratch.cleanup)
-        pathlib.Path(scratch.name).chmod(0o711)
+        scratch = self.enterContext(scratch_folder("live-test-"))
         self.rng = random.Random(ARGUMENTS.seed)
         print(f"seed {ARGUMENTS.seed}", file=sys.stderr)
-        self.stack = Stack(pathlib.Path(scratch.name, "stack"), ["uk", "eu"], binaries=ARGUMENTS.binaries,
+        self.stack = Stack(scratch / "stack", ["uk", "eu"], binaries=ARGUMENTS.binaries,
                            deployment=COMMAND_SERVICE, traces=True)
         self.addCleanup(self.stack.remove)
         self.stack.up(clients=10, beneficiaries=80)

@@ -9,7 +9,6 @@ import random
 import shutil
 import subprocess
 import sys
-import tempfile
 import unittest
 import uuid
 from collections.abc import Callable
@@ -20,11 +19,10 @@ import deliveries
 import live
 import two_sides
 from stack import demo, web
-from stack.base import HOST, free_ports, wait_until
+from stack.base import HOST, free_ports, scratch_folder, wait_until
 from stack.daybook import Service
 from stack.deployments import API_EDGES, JOURNAL, Deployments
 from stack.stack import Stack
-from tests import ROOT
 from tests.data_fault import data_fault
 
 ARGUMENTS = argparse.Namespace()
@@ -33,8 +31,7 @@ TIMEOUT_SECONDS = 120
 
 class MigrationTest(unittest.TestCase):
     def setUp(self) -> None:
-        scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="migration-", dir=ROOT / "build")))
-        scratch.chmod(0o711)
+        scratch = self.enterContext(scratch_folder("migration-"))
         self.rng = random.Random(ARGUMENTS.seed)
         self.stack = self.enterContext(Stack(scratch / "stack")).up(clients=4, beneficiaries=30)
         self.tables = (self.stack.postgres, self.stack.bos[0].database)

@@ -8,17 +8,15 @@ import concurrent.futures
 import json
 import pathlib
 import sys
-import tempfile
 import threading
 import unittest
 from typing import Any
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 import compare
-from stack.base import wait_until
+from stack.base import scratch_folder, wait_until
 from stack.daybook import Service
 from stack.stack import Stack
-from tests import ROOT
 from tests.system.switch_process import SwitchProcess
 
 SERVICE = SWITCH = ""
@@ -27,11 +25,7 @@ CLIENT = "EBPCLI000001"
 
 class MoveWritesLiveTest(unittest.TestCase):
     def setUp(self) -> None:
-        (ROOT / "build").mkdir(exist_ok=True)
-        scratch = tempfile.TemporaryDirectory(prefix="move-writes-live-", dir=ROOT / "build")
-        self.addCleanup(scratch.cleanup)
-        path = pathlib.Path(scratch.name)
-        path.chmod(0o711)  # PostgreSQL may run as another user
+        path = self.enterContext(scratch_folder("move-writes-live-"))
         self.stack = Stack(path / "stack")
         self.addCleanup(self.stack.remove)
         self.stack.up(clients=3, beneficiaries=12)

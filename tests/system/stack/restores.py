@@ -2,8 +2,9 @@
 
 import pathlib
 import shutil
-import subprocess
 from typing import Any
+
+from tests.system.service import run_program
 
 
 class Restores:
@@ -16,9 +17,7 @@ class Restores:
         self.backups = service.directory / "backups"
 
     def daybook(self, *arguments: object) -> str:
-        done = subprocess.run([self.tool, *map(str, arguments)], capture_output=True, text=True, check=False)
-        assert done.returncode == 0, f"daybook {arguments}: {done.stdout}{done.stderr}"
-        return done.stdout
+        return run_program(self.tool, *arguments).stdout
 
     def back_up(self) -> None:
         shutil.rmtree(self.backups, ignore_errors=True)

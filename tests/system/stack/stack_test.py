@@ -10,7 +10,6 @@ import pathlib
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 import urllib.request
@@ -19,6 +18,7 @@ sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents
 import arrival
 from recorded import TABLES
 from stack import process, records
+from stack.base import scratch_folder
 from stack.stack import Stack
 from tests import ROOT
 
@@ -29,11 +29,8 @@ TIMES = ("created", "modified")
 class StackTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        (ROOT / "build").mkdir(exist_ok=True)
-        cls.scratch = tempfile.TemporaryDirectory(prefix="stack-test-", dir=ROOT / "build")
-        cls.addClassCleanup(cls.scratch.cleanup)
-        pathlib.Path(cls.scratch.name).chmod(0o711)
-        cls.directory = pathlib.Path(cls.scratch.name, "stack")
+        cls.scratch = cls.enterClassContext(scratch_folder("stack-test-"))
+        cls.directory = cls.scratch / "stack"
         # ./dev leaves processes running, as it should. If this test is killed, this ends them.
         guard = [sys.executable, "-c", GUARD, cls.directory]
         cls.guard = subprocess.Popen(guard, cwd=ROOT, stdin=subprocess.PIPE, start_new_session=True)

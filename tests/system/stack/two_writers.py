@@ -12,7 +12,6 @@ import argparse
 import concurrent.futures
 import pathlib
 import random
-import re
 import shutil
 import sys
 import time
@@ -199,8 +198,7 @@ class Run:
     # --- at rest ---
 
     def waiting(self) -> float:
-        found = re.search(r"^write_back_waiting (\S+)$", self.service.admin("/metrics")[1].decode(), re.MULTILINE)
-        return float(found[1]) if found else -1
+        return max(web.metric_values(self.service.admin("/metrics")[1], "write_back_waiting"), default=-1)
 
     def differences(self) -> list[Any]:
         found: list[Any] = []

@@ -7,9 +7,7 @@
 import http.client
 import json
 import pathlib
-import re
 import sys
-import tempfile
 import time
 import unittest
 import uuid
@@ -21,12 +19,11 @@ import compare
 import two_sides
 from restores import Restores
 from stack import web
-from stack.base import wait_until
+from stack.base import scratch_folder, wait_until
 from stack.bos import daybook_id
 from stack.daybook import Service
 from stack.deployments import Deployments
 from stack.stack import Stack
-from tests import ROOT
 
 PROGRAMS: dict[str, pathlib.Path] = {}
 CLIENT = "EBPCLI000001"
@@ -44,11 +41,7 @@ class WriteBackLiveTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        (ROOT / "build").mkdir(exist_ok=True)
-        scratch = tempfile.TemporaryDirectory(prefix="write-back-live-", dir=ROOT / "build")
-        cls.addClassCleanup(scratch.cleanup)
-        path = pathlib.Path(scratch.name)
-        path.chmod(0o711)  # PostgreSQL may run as another user
+        path = cls.enterClassContext(scratch_folder("write-back-live-"))
         cls.stack = Stack(path / "stack")
         cls.addClassCleanup(cls.stack.remove)
         cls.stack.up(clients=3, beneficiaries=12)
@@ -95,8 +88,7 @@ class WriteBackLiveTest(unittest.TestCase):
         return found
 
     def metric(self, name: str) -> float:
-        found = re.search(rf"^{re.escape(name)} (\S+)$", self.service.admin("/metrics")[1].decode(), re.MULTILINE)
-        return float(found[1]) if found else -1
+        return max(web.metric_values(self.service.admin("/metrics")[1], name), default=-1)
 
     def until_equal(self) -> None:
         self.until(lambda: self.metric("write_back_waiting") == 0 and not self.differences(), "the sides differ")

@@ -8,17 +8,15 @@ import http.client
 import json
 import pathlib
 import sys
-import tempfile
 import threading
 import unittest
 import uuid
 from typing import Any, ClassVar
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-from stack.base import HOST
+from stack.base import HOST, scratch_folder
 from stack.bos import Bos
 from stack.postgres import Postgres
-from tests import ROOT
 from tests.needs import need_postgres
 
 CLIENT = "EBPCLI000001"
@@ -52,14 +50,11 @@ class WriteBackTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        (ROOT / "build").mkdir(exist_ok=True)
-        scratch = tempfile.TemporaryDirectory(prefix="write-back-test-", dir=ROOT / "build")
-        pathlib.Path(scratch.name).chmod(0o711)  # PostgreSQL may run as another user
-        cls.addClassCleanup(scratch.cleanup)
-        cls.postgres = Postgres(pathlib.Path(scratch.name, "postgres"))
+        scratch = cls.enterClassContext(scratch_folder("write-back-test-"))
+        cls.postgres = Postgres(scratch / "postgres")
         cls.addClassCleanup(cls.postgres.remove)
         cls.postgres.start()
-        cls.bos = Bos(pathlib.Path(scratch.name, "bos"), cls.postgres)
+        cls.bos = Bos(scratch / "bos", cls.postgres)
         cls.addClassCleanup(cls.bos.stop)
         cls.bos.start()
         cls.bos.seed(2, 4)

@@ -4,14 +4,13 @@ import json
 import os
 import pathlib
 import re
-import subprocess
 import tempfile
 import unittest
 import uuid
 from typing import Any
 
 from stack.base import free_ports
-from tests.system.service import Service
+from tests.system.service import Service, run_program
 
 SERVICE = os.environ["SUBSCRIPTIONS_SERVICE"]
 TOOL = os.environ["SUBSCRIPTIONS_TOOL"]
@@ -28,9 +27,7 @@ def process_status(pid: int, field: str) -> int:
 
 
 def run_tool(*arguments: str) -> str:
-    done = subprocess.run([TOOL, *arguments], capture_output=True, text=True, timeout=240, check=False)
-    assert done.returncode == 0, done.stderr
-    return done.stdout
+    return run_program(TOOL, *arguments).stdout
 
 
 def parcel(to: str = "Riga") -> dict[str, Any]:

@@ -9,7 +9,6 @@ from __future__ import annotations
 import http.server
 import json
 import pathlib
-import re
 import sys
 import tempfile
 import threading
@@ -17,6 +16,7 @@ import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import wait_until
+from stack.handler import QuietHandler
 from tests.system.service import Service
 
 TRANSFERS = ""
@@ -33,7 +33,7 @@ class Proxy(http.server.ThreadingHTTPServer):
         self.released = threading.Event()
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
+class Handler(QuietHandler):
     server: Proxy
 
     def do_POST(self) -> None:
@@ -42,12 +42,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if payee == "slow":
             self.server.released.wait()
             return
-        self.send_response(500 if payee == "broken" else 202)
-        self.send_header("Content-Length", "0")
-        self.end_headers()
-
-    def log_message(self, *_: object) -> None:
-        pass
+        self.respond(500 if payee == "broken" else 202)
 
 
 class IsolationTest(unittest.TestCase):
@@ -69,8 +64,7 @@ class IsolationTest(unittest.TestCase):
         self.assertEqual(status, 202)
 
     def metric(self, name: str) -> float:
-        text = self.service.request("GET", "/metrics", edge="admin")[2].decode()
-        return sum(map(float, re.findall(rf"^{name}(?:{{.*}})? (\S+)$", text, flags=re.MULTILINE)))
+        return sum(self.service.metric_values(name))
 
     def test_a_hanging_payee_delays_no_other(self) -> None:
         for number in range(1100):

@@ -71,6 +71,12 @@ app::Settings WithoutUnusedAccessCheck(app::Settings settings) {
 }  // namespace
 
 struct EmbeddedApp::Impl {
+  // An app in a global variable cannot close its stores, because RocksDB's globals are gone by then. It ends with the
+  // process instead, which loses nothing that was acknowledged.
+  static void DeleteUnlessExiting(Impl* impl) {
+    if (!internal::IsExiting()) delete impl;
+  }
+
   Impl(const App& app, LogSink sink) : scope(std::move(sink)), info(app.info()), parts(app.parts()) {}
 
   absl::StatusOr<app::internal::PublicAddresses> Serve(app::Engine& engine, app::internal::Routes routes) {
@@ -96,7 +102,8 @@ struct EmbeddedApp::Impl {
 };
 
 absl::StatusOr<std::unique_ptr<EmbeddedApp>> App::Embed(EmbedOptions options) const {
-  const auto impl = std::make_shared<EmbeddedApp::Impl>(*this, std::move(options.log));
+  const std::shared_ptr<EmbeddedApp::Impl> impl(new EmbeddedApp::Impl(*this, std::move(options.log)),
+                                                &EmbeddedApp::Impl::DeleteUnlessExiting);
   DAYBOOK_ASSIGN_OR_RETURN(const app::Settings given, EmbeddedSettings(options));
   DAYBOOK_RETURN_IF_ERROR(ReadSettingsWithoutFlags(*this, given));
   const app::Settings settings = app::internal::AdjustedSettings(*this, extensions_, given);
@@ -106,13 +113,14 @@ absl::StatusOr<std::unique_ptr<EmbeddedApp>> App::Embed(EmbedOptions options) co
   DAYBOOK_RETURN_IF_ERROR(
       WithOptionsHint(app::internal::StartServiceWith(std::bind_front(&EmbeddedApp::Impl::Serve, impl.get()), *this,
                                                       WithoutUnusedAccessCheck(settings), extensions_, impl->host)));
+  internal::WatchForExit();
   return std::unique_ptr<EmbeddedApp>(new EmbeddedApp(impl));
 }
 
 EmbeddedApp::EmbeddedApp(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 EmbeddedApp::~EmbeddedApp() {
-  if (impl_.use_count() == 1) return;
+  if (impl_.use_count() == 1 || internal::IsExiting()) return;
   Log(LogLevel::kWarning, "the app keeps running until the gRPC server with its services is destroyed",
       {{"app", impl_->info.name}});
 }

@@ -96,7 +96,7 @@ struct ViewPage {
 class EmbeddedApp {
  public:
   // Stops the app gracefully, after which its sink is not called. If a gRPC server or builder still has the app's
-  // services, the app stops when that is destroyed. It must stop before main returns or exit is called.
+  // services, the app stops when that is destroyed. During exit, it may end with the process instead.
   ~EmbeddedApp();
   EmbeddedApp(const EmbeddedApp&) = delete;
   EmbeddedApp& operator=(const EmbeddedApp&) = delete;

@@ -1,6 +1,7 @@
 #include "daybook/base/embedding.h"
 
 #include <atomic>
+#include <cstdlib>
 #include <utility>
 #include <vector>
 
@@ -17,6 +18,7 @@ struct EmbeddingScopes {
   }
 
   std::atomic<int> count = 0;
+  std::atomic<bool> is_exiting = false;
   absl::Mutex mu;
   std::vector<const LogSink*> sinks ABSL_GUARDED_BY(mu);  // oldest first
 };
@@ -26,7 +28,7 @@ thread_local std::string first_flag_read;
 bool CallLogSink(const LogRecord& record) {
   EmbeddingScopes& scopes = EmbeddingScopes::All();
   const absl::MutexLock lock(&scopes.mu);
-  if (scopes.sinks.empty()) return false;
+  if (scopes.sinks.empty() || scopes.is_exiting) return false;
   try {
     (*scopes.sinks.front())(record);
     return true;
@@ -52,6 +54,12 @@ EmbeddingScope::~EmbeddingScope() {
 }
 
 bool IsEmbedded() { return EmbeddingScopes::All().count > 0; }
+
+void WatchForExit() {
+  [[maybe_unused]] static const int kRegistered = std::atexit([] { EmbeddingScopes::All().is_exiting = true; });
+}
+
+bool IsExiting() { return EmbeddingScopes::All().is_exiting; }
 
 void NoteFlagRead(std::string_view name) {
   if (first_flag_read.empty()) first_flag_read = name;

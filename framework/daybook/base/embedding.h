@@ -43,6 +43,11 @@ class EmbeddingScope {
 // Returns whether a scope exists. Libraries then leave process-wide settings alone.
 bool IsEmbedded();
 
+// After WatchForExit, IsExiting turns true before the globals that existed at its first call are destroyed. Sinks are
+// not called from then on, because they may refer to such globals.
+void WatchForExit();
+bool IsExiting();
+
 // Reports that this thread reads one of the framework's flags. SettingText calls it.
 void NoteFlagRead(std::string_view name);
 // Runs `read`, and returns the first flag that it reported, or "".

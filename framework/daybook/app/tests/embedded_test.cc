@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 
 #include <atomic>
+#include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <string>
@@ -16,6 +17,7 @@
 #include "daybook/app/data_wait.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/app/ticks.h"
+#include "daybook/base/internal/environment.h"
 #include "daybook/base/reason.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/testing/eventually.h"
@@ -126,6 +128,22 @@ TEST_F(EmbeddedTest, ADirectoryInUseIsRefusedUnderEveryName) {
     EXPECT_THAT(HistoryApp().Embed({.data_dir = Folder(name)}).status().ToString(), HasSubstr("has the store open"));
     EXPECT_THAT(CheckStoresAreFree(Folder(name)).ToString(), HasSubstr("has the store open"));
   }
+}
+
+std::unique_ptr<EmbeddedApp> global_parcels;
+
+TEST_F(EmbeddedTest, AnAppInAGlobalVariableEndsWithTheProcess) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  ::setenv("EMBEDDED_TEST_DIR", Folder().c_str(), 0);  // the child inherits the parent's value
+  const auto write_and_exit = [&] {
+    std::filesystem::remove(Folder(""));
+    global_parcels =
+        MakeParcelApp().Embed({.data_dir = daybook::internal::EnvironmentVariable("EMBEDDED_TEST_DIR")}).value();
+    std::exit(global_parcels->Execute<ParcelAggregate>("7", ToRiga()).ok() ? 0 : 1);
+  };
+  EXPECT_EXIT(write_and_exit(), ::testing::ExitedWithCode(0), "");
+  ::unsetenv("EMBEDDED_TEST_DIR");
+  EXPECT_EQ(Get(*Embed(MakeParcelApp()), "7").status(), absl::OkStatus());
 }
 
 TEST_F(EmbeddedTest, RefusesAnInvalidInlineShare) {

@@ -1,8 +1,9 @@
+#include "beneficiary/capture/bos.h"
+
 #include <memory>
 #include <string>
 #include <utility>
 
-#include "beneficiary/capture/bos.h"
 #include "beneficiary/capture/bos_mapping.h"
 #include "beneficiary/capture/bos_tables.h"
 #include "beneficiary/capture/owners.h"

@@ -20,8 +20,8 @@ std::vector<RoleRule> RoleRules() {
   using enum ProcessRole;
   const char* const one_task = "$role cannot be combined with $with. Run one task at a time";
   const char* const needs_gateway =
-      "$role cannot be combined with $with, because only a standalone service can capture a database. Leave the "
-      "capture to $service-gateway, and run the command side with --consume_commands";
+      "$role cannot be combined with $with. Remove $role, and let $service-gateway capture the database. The service "
+      "executes the gateway's commands with --consume_commands";
   return {
       {.roles = {kPublisher, kConsumer, kTopicTask, kCommandSideOption, kVerify, kShowState, kCluster, kLeavesCluster,
                  kListener, kTopicListener, kCapture, kMissingRows, kDryRun},

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -81,8 +82,12 @@ std::vector<DeadLetterSender::Letter> DeadLetterSender::SendBatch(std::vector<Le
       continue;
     }
     if (failed.empty()) {
+      const Record& record = *batch[i].record;
       Log(LogLevel::kError, "a dead letter cannot be sent; retrying",
-          {{"topic", DeadLetterTopic(batch[i].record->topic)}, {"error", results[i].ToString()}});
+          {{"topic", DeadLetterTopic(record.topic)},
+           {"record",
+            absl::StrCat(std::string(record.topic), "/", record.partition.value(), "@", record.offset.value())},
+           {"error", results[i].ToString()}});
     }
     failed.push_back(std::move(batch[i]));
   }

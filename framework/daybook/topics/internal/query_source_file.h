@@ -24,7 +24,7 @@ struct QuerySourceFile {
   static std::string PathIn(const std::string& data_dir) { return data_dir + "/" + store::internal::kQuerySourceFile; }
   // Returns nullopt if the file is missing or damaged. Everything in it can be discovered again.
   static std::optional<QuerySourceFile> Read(const std::string& data_dir);
-  // Replaces the file atomically, without a sync.
+  // Replaces the file atomically and durably.
   absl::Status Write(const std::string& data_dir) const;
   std::string ToString() const;
 

@@ -21,3 +21,5 @@ add_test(NAME accounts.demo COMMAND Python3::Interpreter -m examples.accounts.de
          WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(accounts.api accounts.erasure accounts.kills accounts.demo PROPERTIES TIMEOUT 600 LABELS system)
 set_tests_properties(accounts.cluster PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
+set_tests_properties(accounts.erasure accounts.erasure_on_topics PROPERTIES
+                     ENVIRONMENT SST_DUMP=$<TARGET_FILE:sst_dump>)

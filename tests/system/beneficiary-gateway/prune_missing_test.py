@@ -8,7 +8,6 @@ repairs a transaction whose END never came.
 import json
 import os
 import pathlib
-import signal
 import subprocess
 import sys
 import tempfile
@@ -80,7 +79,7 @@ class PruneMissingTest(unittest.TestCase):
     def test_a_row_is_shown_and_forgotten_only_on_demand(self):
         self.send_snapshot(10, [7, 8, 9])
         gateway = kill_test.Command(GATEWAY, self.folder / "data", self.broker.bootstrap, "--bos=uk:bos-uk")
-        self.addCleanup(gateway.end, signal.SIGKILL)
+        self.addCleanup(gateway.kill)
         gateway.wait("the first snapshot", lambda: gateway.metric("gateway_commands") == 3, 120)
         key, change = row_of_snapshot(9, 15, "false")
         self.send([(key, change | {"op": "u", "transaction": {"id": "70:15", "data_collection_order": 1}})])

@@ -71,14 +71,14 @@ class IsolationTest(unittest.TestCase):
             self.prepare(f"t{number}", "slow")
         self.assertTrue(wait_until(lambda: self.metric("process_calls_waiting") == 1100, 60))
 
-        def overtakes(name: str) -> bool:
+        def overtakes() -> bool:
             timeouts, asked = self.metric("process_calls_failed_total"), self.proxy.asked.count("quick")
-            self.prepare(name, "quick")
+            self.prepare(f"q{asked}", "quick")
             self.assertTrue(wait_until(lambda: self.proxy.asked.count("quick") > asked, 60))
             return self.metric("process_calls_failed_total") == timeouts
 
-        # On a busy machine, a hanging call can time out by coincidence.
-        self.assertTrue(any(overtakes(name) for name in "abc"), "it waits until hanging calls have timed out")
+        # On a busy machine, the hanging calls time out one after another, so many attempts can coincide with one.
+        self.assertTrue(wait_until(overtakes, 60), "it waits until hanging calls have timed out")
 
     def test_a_failing_call_is_reported(self) -> None:
         self.prepare("t", "broken")

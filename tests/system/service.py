@@ -132,7 +132,7 @@ class Service(Program):
     def wait_unready(self, text, seconds=60):
         """Until it says that it is not ready, with `text` among the reasons."""
         if not wait_until(lambda: (found := self._readyz())[0] == 503 and text in found[1], seconds):
-            raise RuntimeError(f"{text} is no reason not to be ready after {seconds} s: {self._readyz()[1]}")
+            raise RuntimeError(f"/readyz does not report {text} after {seconds} s: {self._readyz()[1]}")
 
     def request(self, method, target, headers=None, body=None, edge="rest", timeout=30):
         return request(f"127.0.0.1:{self.ports[edge]}", method, target, headers, body, timeout)

@@ -10,7 +10,7 @@
 #include "daybook/app/internal/api/api.h"
 #include "daybook/app/internal/startup/assembly.h"
 #include "daybook/app/internal/startup/listeners.h"
-#include "daybook/grpc/host_server.h"
+#include "daybook/grpc/server.h"
 #include "daybook/observe/private_files.h"
 
 namespace daybook {

@@ -22,7 +22,7 @@ if(gRPC_VERSION VERSION_GREATER_EQUAL 1.65)  # see internal/grpc_versions.h
   set(abseil_log absl::log_entry absl::log_globals absl::log_internal_globals absl::log_sink absl::log_sink_registry)
 endif()
 daybook_module(grpc
-  HEADERS host_server.h named_methods.h server.h status.h unary_call.h
+  HEADERS named_methods.h server.h status.h unary_call.h
   SOURCES host_server.cc named_methods.cc server.cc status.cc unary_call.cc internal/health_descriptor.cc
           "$<FILTER:$<TARGET_OBJECTS:daybook_rpc_proto>,EXCLUDE,${google_files}>"
   PUBLIC daybook::base

@@ -1,5 +1,3 @@
-#include "daybook/grpc/host_server.h"
-
 #include <grpcpp/grpcpp.h>
 #include <grpcpp/impl/server_builder_option.h>
 #include <grpcpp/impl/server_builder_plugin.h>
@@ -11,6 +9,7 @@
 #include <vector>
 
 #include "daybook/base/log.h"
+#include "daybook/grpc/server.h"
 
 namespace daybook::rpc::internal {
 namespace {

@@ -17,6 +17,7 @@
 
 namespace grpc {
 class Service;
+class ServerBuilder;
 }  // namespace grpc
 
 namespace daybook::rpc {
@@ -100,6 +101,15 @@ class Server {
   std::unique_ptr<Impl> impl_;
 };
 
+namespace internal {
+
+// Adds a service to a server that another program builds, which keeps `owner` until it is destroyed. Unless `authority`
+// is empty, the service gets only calls with that :authority. If a builder gets the same name and authority twice,
+// BuildAndStart logs an error and returns null. Thread safety: as the builder.
+void AddToHostServer(const ServiceEntry& entry, const std::string& authority, std::shared_ptr<void> owner,
+                     ::grpc::ServerBuilder& builder);
+
+}  // namespace internal
 }  // namespace daybook::rpc
 
 #endif  // DAYBOOK_GRPC_SERVER_H_

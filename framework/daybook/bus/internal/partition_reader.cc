@@ -67,7 +67,7 @@ absl::Status ForEachRecordFrom(Consumer& consumer, std::vector<Start> starts, ab
   std::vector<PartitionReader::Range> ranges;
   for (Start& start : starts) {
     DAYBOOK_ASSIGN_OR_RETURN(const OffsetRange range, consumer.Offsets(start.partition, deadline - MonotonicNow()));
-    // What retention deletes before the first fetch is no error if the consumer begins with whatever is there.
+    // Start at the earliest offset, so that records that expire before the first fetch cause no error.
     start.next = start.next <= range.begin ? Offset() : std::min(start.next, range.end);
     ranges.push_back({start, range.end});
   }

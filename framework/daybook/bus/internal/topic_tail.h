@@ -57,8 +57,8 @@ class LogComparer {
   std::unique_ptr<store::EventCursor> cursor_;  // null, or at an event
 };
 
-// Returns whether a reader of the topics has `tip` after this stored event, or after its placeholder. It builds the
-// envelope anew, so its tip can differ from the log's.
+// Returns whether a reader of the topics has `tip` after this stored event, or after its placeholder. The reader
+// rebuilds the envelope, so its tip can differ from the log's.
 bool HasTipOnTopics(const store::EventView& event, const store::internal::LogTip& tip);
 
 // Whether `status` says that a topic has events that the log lacks.

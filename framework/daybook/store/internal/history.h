@@ -151,7 +151,7 @@ absl::StatusOr<LogIdentity> ReadIdentity(Log& log) {
 
 // The input position that marks a log as a replica of a cluster's journal. cluster/journal_place.h has its format.
 inline constexpr std::string_view kJournalSource = "daybook.journal";
-// The value once the log has left its cluster. Its first byte is no version, so every release refuses to rejoin.
+// Marks a log that has left its cluster. Its first byte is not a valid version, so every release refuses to rejoin.
 inline constexpr std::string_view kLeftCluster = "left";
 
 // The topic that a log with this value replicates; nullopt if it has left its cluster.

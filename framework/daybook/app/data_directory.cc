@@ -49,6 +49,7 @@ double BytesBelow(const std::string& path) {
   std::error_code error;
   for (fs::recursive_directory_iterator it(path, fs::directory_options::skip_permission_denied, error), end;
        !error && it != end; it.increment(error)) {
+    if (store::internal::SkipLostAndFound(it)) continue;
     std::error_code not_a_file;
     const std::uintmax_t size = it->file_size(not_a_file);
     if (!not_a_file) bytes += static_cast<double>(size);

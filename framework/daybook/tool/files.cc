@@ -139,8 +139,9 @@ absl::StatusOr<std::uint64_t> CopyWholeLines(const fs::path& from, const fs::pat
 std::uint64_t BytesIn(const fs::path& folder) {
   std::uint64_t bytes = 0;
   std::error_code error;
-  for (const auto& entry : fs::recursive_directory_iterator(folder, error)) {
-    if (entry.is_regular_file(error)) bytes += entry.file_size(error);
+  for (fs::recursive_directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
+    if (store::internal::SkipLostAndFound(entry)) continue;
+    if (entry->is_regular_file(error)) bytes += entry->file_size(error);
   }
   return bytes;
 }
@@ -170,6 +171,7 @@ absl::Status SyncFolder(const fs::path& folder) {
 absl::Status SyncFolders(const fs::path& folder) {
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(folder, error)) {
+    if (store::internal::IsLostAndFound(entry.path())) continue;
     if (entry.is_directory(error)) DAYBOOK_RETURN_IF_ERROR(SyncFolders(entry.path()));
   }
   if (error) return ErrorAt(folder, error.value());

@@ -51,8 +51,9 @@ bool IsEmptyDataDirectory(const fs::path& directory) {
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(directory, error)) {
     const std::string name = entry.path().filename().string();
-    const bool holds_no_store = name == "lost+found" || name == store::internal::kSupersededFolder ||
-                                name == codec::kSchemasFile || name == store::internal::kObsoleteModelsFile ||
+    const bool holds_no_store = store::internal::IsLostAndFound(entry.path()) ||
+                                name == store::internal::kSupersededFolder || name == codec::kSchemasFile ||
+                                name == store::internal::kObsoleteModelsFile ||
                                 name.starts_with(store::internal::kHistoryFile) ||
                                 (entry.is_directory(error) && fs::is_empty(entry.path(), error));
     if (!holds_no_store) return false;

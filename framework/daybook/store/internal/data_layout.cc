@@ -31,6 +31,7 @@ bool WasOpenedForWriting(const std::filesystem::path& folder, const std::string&
   std::error_code error;
   std::filesystem::recursive_directory_iterator entry(folder, error);
   for (; !error && entry != std::filesystem::recursive_directory_iterator(); entry.increment(error)) {
+    if (SkipLostAndFound(entry)) continue;
     const std::filesystem::path& file = entry->path();
     std::error_code unknown;
     if (file.filename().string().starts_with("MANIFEST-") &&
@@ -88,6 +89,14 @@ DataLayout DataLayout::Read(const std::filesystem::path& directory) {
 bool HasStore(const std::filesystem::path& folder) {
   std::error_code error;
   return std::filesystem::exists(folder / "CURRENT", error);  // RocksDB's
+}
+
+bool IsLostAndFound(const std::filesystem::path& entry) { return entry.filename() == "lost+found"; }
+
+bool SkipLostAndFound(std::filesystem::recursive_directory_iterator& entry) {
+  if (!IsLostAndFound(entry->path())) return false;
+  entry.disable_recursion_pending();
+  return true;
 }
 
 void CreatePrivateFolders(const std::filesystem::path& folder, std::error_code& error) {

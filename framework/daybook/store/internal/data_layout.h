@@ -33,6 +33,12 @@ struct DataLayout {
 // Whether a store has been created in this folder.
 bool HasStore(const std::filesystem::path& folder);
 
+// Whether this is the folder that a file system keeps at the root of a volume. It is no part of the data, and usually
+// only root can read it.
+bool IsLostAndFound(const std::filesystem::path& entry);
+// Keeps a walk out of that folder, and returns whether it is the current entry.
+bool SkipLostAndFound(std::filesystem::recursive_directory_iterator& entry);
+
 // Creates a folder and its missing parents with mode 0700. Existing folders keep their modes.
 void CreatePrivateFolders(const std::filesystem::path& folder, std::error_code& error);
 

@@ -41,7 +41,9 @@ absl::StatusOr<std::shared_ptr<const std::string>> MakeScratchCopy(const std::st
   const std::filesystem::path from = std::filesystem::absolute(backup, error);
   std::filesystem::recursive_directory_iterator entry(from, error);
   while (!error && entry != std::filesystem::recursive_directory_iterator()) {
-    CopyOrLink(*entry, folder / entry->path().lexically_relative(from), error);
+    if (!store::internal::SkipLostAndFound(entry)) {
+      CopyOrLink(*entry, folder / entry->path().lexically_relative(from), error);
+    }
     if (!error) entry.increment(error);
   }
   if (error) return failure();

@@ -184,7 +184,7 @@ absl::Status Worker::Loop(PartitionLog& log, const Settings& settings) {
   {
     absl::MutexLock lock(&mu_);
     log.open_feed = log.feed.get();
-    takes_requests_ = !parked_.empty();
+    takes_requests_ = true;
   }
   if (log.number == 0) {  // a new release may be able to apply them
     const absl::MutexLock turn(&turn_);

@@ -191,7 +191,7 @@ class Worker {
 
   mutable absl::Mutex mu_;
   bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
-  bool takes_requests_ ABSL_GUARDED_BY(mu_) = false;  // it looks at them soon
+  bool takes_requests_ ABSL_GUARDED_BY(mu_) = false;  // it looks at them soon, if events are parked
   std::vector<Request> requests_ ABSL_GUARDED_BY(mu_);
 };
 

@@ -20,17 +20,20 @@ absl::Status NothingParked(std::string_view name, const std::optional<std::strin
 }  // namespace
 
 void Worker::Release(Unpark how, std::optional<std::string> key, UnparkedHandler done) {
+  absl::Status refusal =
+      WithReason(absl::UnavailableError(absl::StrCat("projection ", ToAbsl(name()),
+                                                     " is not running; /status says why. Try again when it is")),
+                 "PROJECTION_STOPPED");
   {
     absl::MutexLock lock(&mu_);
-    if (takes_requests_) {
+    if (parked_.empty()) {
+      refusal = NothingParked(name(), key);
+    } else if (takes_requests_) {
       requests_.push_back({how, std::move(key), std::move(done)});
       return;
     }
   }
-  if (parked_.empty()) return done(NothingParked(name(), key));
-  done(WithReason(absl::UnavailableError(absl::StrCat("projection ", ToAbsl(name()),
-                                                      " is not running; /status says why. Try again when it is")),
-                  "PROJECTION_STOPPED"));
+  done(refusal);
 }
 
 absl::Status Worker::AnswerRequests() {
@@ -39,7 +42,7 @@ absl::Status Worker::AnswerRequests() {
     {
       absl::MutexLock lock(&mu_);
       requests.swap(requests_);
-      takes_requests_ = !parked_.empty();
+      takes_requests_ = true;  // even if nothing is parked: another log's thread may be about to park an event
       if (requests.empty()) return absl::OkStatus();
     }
     absl::Status failure;

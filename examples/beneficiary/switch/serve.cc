@@ -61,6 +61,7 @@ absl::StatusOr<const http::Server*> ServeClients(const Settings& settings, Switc
   };
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<http::Server> started, http::Server::Start(std::move(router), options));
   http::Server& edge = host.Keep(std::move(started));
+  host.AtStopNotice([&edge] { edge.EndKeepAlive(); });
   host.AtStop([&edge, limit = settings.drain_timeout] {
     const absl::Status drained = edge.Drain(limit);
     if (drained.ok()) return;

@@ -16,7 +16,7 @@ daybook_module(app
           partition_metrics.cc pipeline.cc process_metrics.cc process_watch.cc read_model_status.cc schedule.cc
           schemas.cc settings.cc settings_for_tests.cc state_page.cc status_json.cc ticks.cc tracing.cc verify.cc
           write_head.cc app_start.cc embedded.cc embedded_calls.cc
-          internal/role_settings.cc internal/roles.cc internal/service_parts.cc
+          internal/restart_watch.cc internal/role_settings.cc internal/roles.cc internal/service_parts.cc
           internal/admin/console_routes.cc internal/admin/process_routes.cc internal/admin/status_registry.cc
           internal/admin/upcast_page.cc
           internal/api/access_checks.cc internal/api/access_rules.cc internal/api/api.cc internal/api/event_history.cc
@@ -29,6 +29,7 @@ daybook_module(app
           internal/startup/assembly.cc internal/startup/listeners.cc internal/startup/model_lineage.cc
           internal/startup/model_rebuilds.cc internal/startup/row_schemas.cc internal/startup/schema_check.cc
           internal/startup/schema_changes.cc internal/startup/schema_version.cc internal/startup/scratch_copy.cc
+          internal/startup/startup_probes.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe
          daybook::process daybook::projection daybook::rocks daybook::runtime protobuf::libprotobuf
   PRIVATE daybook::console daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json)

@@ -7,17 +7,35 @@
 #include "daybook/base/status.h"
 
 namespace daybook::app {
+namespace {
+
+observe::AdminEndpoints EndpointsOf(observe::BuildInfo build, const observe::Health& health,
+                                    observe::Metrics& metrics) {
+  metrics.AddProcessMetrics();
+  if (build.revision.empty()) build.revision = BuildId();
+  return {health, metrics, std::move(build)};
+}
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<AdminServer>> AdminServer::Start(const std::string& address, observe::BuildInfo build,
                                                                 const observe::Health& health,
                                                                 observe::Metrics& metrics, http::Router more) {
-  metrics.AddProcessMetrics();
-  if (build.revision.empty()) build.revision = BuildId();
-  std::unique_ptr<AdminServer> admin(new AdminServer({health, metrics, std::move(build)}));
+  std::unique_ptr<AdminServer> admin(new AdminServer(EndpointsOf(std::move(build), health, metrics)));
   http::AddPages(admin->pages_.endpoints(), more);
   http::ServerOptions options;
   options.address = address;
   DAYBOOK_ASSIGN_OR_RETURN(admin->server_, http::Server::Start(std::move(more), options));
+  return admin;
+}
+
+absl::StatusOr<std::unique_ptr<AdminServer>> AdminServer::TakeOver(AdminServer& earlier, observe::BuildInfo build,
+                                                                   const observe::Health& health,
+                                                                   observe::Metrics& metrics, http::Router more) {
+  std::unique_ptr<AdminServer> admin(new AdminServer(EndpointsOf(std::move(build), health, metrics)));
+  http::AddPages(admin->pages_.endpoints(), more);
+  DAYBOOK_RETURN_IF_ERROR(earlier.server_->ReplaceRouter(std::move(more)));
+  admin->server_ = std::move(earlier.server_);
   return admin;
 }
 

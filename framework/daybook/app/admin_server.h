@@ -31,6 +31,11 @@ class AdminServer {
   static absl::StatusOr<std::unique_ptr<AdminServer>> Start(const std::string& address, observe::BuildInfo build,
                                                             const observe::Health& health, observe::Metrics& metrics,
                                                             http::Router more = {});
+  // Like Start, but continues on the port and the connections of `earlier`. That must outlive the result, and may only
+  // be destroyed from then on.
+  static absl::StatusOr<std::unique_ptr<AdminServer>> TakeOver(AdminServer& earlier, observe::BuildInfo build,
+                                                               const observe::Health& health, observe::Metrics& metrics,
+                                                               http::Router more);
   // Gives requests in flight one second to finish.
   ~AdminServer();
 

@@ -79,6 +79,7 @@ absl::Status Assembly::OpenEngine(app::EngineOptions options, const Extensions& 
   options.parts = &parts;
   for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Configure(options, host));
   external = options.external_events;
+  host.NoteStartStep("opening the stores");
   DAYBOOK_ASSIGN_OR_RETURN(auto opened,
                            open_log ? open_log(std::move(options)) : app::Engine::Open(parts, std::move(options)));
   engine = &host.Keep(std::move(opened));
@@ -139,11 +140,13 @@ absl::StatusOr<app::internal::PublicAddresses> Assembly::StartEdges() {
 absl::Status Assembly::Start() {
   DAYBOOK_RETURN_IF_ERROR(parts.mistake);
   DAYBOOK_RETURN_IF_ERROR(app::internal::CheckAccess(parts, settings.edges));
+  DAYBOOK_RETURN_IF_ERROR(host.ServeProbes(settings.edges.admin_address));
   Extensions active = extensions;
   if (std::ranges::any_of(active, [](const auto& extension) { return extension->RunsInQueryService(); })) {
     std::erase_if(active, [](const auto& other) { return !other->RunsInQueryService() && !other->RunsEverywhere(); });
   }
   DAYBOOK_RETURN_IF_ERROR(StartEngine(active));
+  host.NoteStartStep("starting the extensions and listeners");
   for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Start(*engine, host));
   app::internal::AddConsoleRoutes(parts, *engine, host);
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.edges.admin_address));

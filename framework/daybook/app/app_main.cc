@@ -5,12 +5,11 @@
 #include "daybook/app/app.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/app/data_wait.h"
+#include "daybook/app/internal/startup/assembly.h"
 #include "daybook/app/state_page.h"
 #include "daybook/app/verify.h"
 #include "daybook/base/status.h"
-#include "daybook/observe/long_start.h"
 #include "daybook/observe/program.h"
-#include "daybook/observe/shutdown_signal.h"
 
 namespace daybook {
 
@@ -24,15 +23,10 @@ absl::Status App::Run(const app::Settings& settings) const {
   for (const auto& extension : extensions_) {
     if (const std::optional<absl::Status> done = extension->RunInstead(*this, settings)) return *done;
   }
-  DAYBOOK_ASSIGN_OR_RETURN(const auto shutdown, observe::ShutdownSignal::Install());
-  const app::DataWait wait = {settings.wait_for_data ? settings.data_dir : "", settings.edges.admin_address, {}};
-  return app::WhenDataIsFree({info_.name, info_.version, ""}, wait, *shutdown, [&]() -> absl::Status {
-    std::optional<observe::LongStart> start(*shutdown);
-    DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<RunningApp> running, Start(settings));
-    start.reset();
-    shutdown->Wait();
-    running->Stop();
-    return absl::OkStatus();
+  const app::Settings adjusted = app::internal::AdjustedSettings(*this, extensions_, settings);
+  const app::DataWait wait = {adjusted.wait_for_data ? adjusted.data_dir : "", adjusted.edges.admin_address, {}};
+  return app::ServeUntilShutdown({info_.name, info_.version, ""}, wait, [&](app::Host& host) {
+    return app::internal::StartService(*this, adjusted, extensions_, host).status();
   });
 }
 

@@ -2,17 +2,41 @@
 // the proxy, which an embedded app must not have.
 #include <optional>
 
+#include "absl/cleanup/cleanup.h"
 #include "daybook/app/app.h"
 #include "daybook/app/edges.h"
 #include "daybook/app/internal/startup/assembly.h"
+#include "daybook/app/internal/startup/startup_probes.h"
 #include "daybook/app/json_calls.h"
 #include "daybook/app/tracing.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/observe/long_start.h"
+#include "daybook/observe/program_settings.h"
 #include "daybook/observe/shutdown_signal.h"
 
 namespace daybook {
 namespace app {
+namespace {
+
+constexpr absl::Duration kLivenessPoll = absl::Milliseconds(500);
+
+// A process that needs a restart ends with an error, because supervisors such as systemd do not probe /livez.
+absl::Status AwaitEnd(observe::ShutdownSignal& shutdown, Host& host) {
+  const bool has_served = !shutdown.raised();
+  absl::Status result;
+  while (!shutdown.WaitFor(kLivenessPoll)) {
+    if (ReasonOf(host.health().alive()) != "RESTART_NEEDED") continue;
+    result = host.health().alive();
+    shutdown.Raise();
+  }
+  shutdown.Wait();
+  host.NoteStopping();
+  if (has_served) shutdown.Linger(observe::ShutdownDelay());
+  return result;
+}
+
+}  // namespace
 
 absl::StatusOr<const Edges*> internal::StartService(const App& app, const Settings& settings,
                                                     std::vector<std::shared_ptr<Extension>> extensions, Host& host) {
@@ -33,16 +57,16 @@ absl::Status ServeUntilShutdown(observe::BuildInfo build, absl::FunctionRef<absl
 absl::Status ServeUntilShutdown(observe::BuildInfo build, const DataWait& wait,
                                 absl::FunctionRef<absl::Status(Host&)> start) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto shutdown, observe::ShutdownSignal::Install());
-  return WhenDataIsFree(build, wait, *shutdown, [&]() -> absl::Status {
-    Host host(build);
+  Host host(build);
+  return internal::WhenDataIsFree(host.probes(), wait, *shutdown, [&]() -> absl::Status {
     std::optional<observe::LongStart> begun(*shutdown);
+    const absl::Cleanup stop = [&host] { host.Stop(); };  // before the next process gets the data directory
+    DAYBOOK_RETURN_IF_ERROR(host.ServeProbes(wait.admin_address));
     DAYBOOK_RETURN_IF_ERROR(ExportTraces(build, host));
     DAYBOOK_RETURN_IF_ERROR(start(host));
     host.NoteStarted();
     begun.reset();
-    shutdown->Wait();
-    host.Stop();
-    return absl::OkStatus();
+    return AwaitEnd(*shutdown, host);
   });
 }
 

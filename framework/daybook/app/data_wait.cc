@@ -7,18 +7,16 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <memory>
+#include <optional>
 #include <system_error>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "daybook/app/admin_server.h"
+#include "daybook/app/internal/startup/startup_probes.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/http/router.h"
-#include "daybook/observe/health.h"
-#include "daybook/observe/metrics.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 
 namespace daybook::app {
@@ -66,20 +64,17 @@ class Turn {
   int directory_ = -1;
 };
 
-// What operators see of a process that waits. Null: another process has the address.
-absl::StatusOr<std::unique_ptr<AdminServer>> SayNotReady(const std::string& address, const observe::BuildInfo& build,
-                                                         const observe::Health& health, observe::Metrics& metrics) {
-  if (address.empty()) return nullptr;
-  auto admin = AdminServer::Start(address, build, health, metrics, http::Router());
-  if (!absl::IsFailedPrecondition(admin.status())) return admin;
+absl::Status ListenWhileWaiting(internal::StartupProbes& probes, const std::string& address) {
+  absl::Status listens = probes.Listen(address);
+  if (!absl::IsFailedPrecondition(listens)) return listens;
   Log(LogLevel::kWarning,
       "this process waits without an admin address, because the one in its settings is still in use",
-      {{"admin", address}, {"error", admin.status().ToString()}});
-  return nullptr;
+      {{"admin", address}, {"error", listens.ToString()}});
+  return absl::OkStatus();
 }
 
 // False: the process was asked to end.
-absl::StatusOr<bool> Wait(const observe::BuildInfo& build, const DataWait& wait, observe::ShutdownSignal& shutdown,
+absl::StatusOr<bool> Wait(internal::StartupProbes& probes, const DataWait& wait, observe::ShutdownSignal& shutdown,
                           Turn& turn) {
   const auto check = [&]() -> absl::Status {
     DAYBOOK_RETURN_IF_ERROR(turn.Take(wait.data_dir));
@@ -88,21 +83,17 @@ absl::StatusOr<bool> Wait(const observe::BuildInfo& build, const DataWait& wait,
   absl::Status free = check();
   if (free.ok()) return true;
   if (!absl::IsFailedPrecondition(free)) return free;
-  observe::Health health;
-  observe::Metrics metrics;
-  health.Set("data_dir", absl::UnavailableError(absl::StrCat("another process has ", wait.data_dir,
-                                                             ": this one starts when that one has ended")));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<AdminServer> admin,
-                           SayNotReady(wait.admin_address, build, health, metrics));
+  probes.health().Set("data_dir", absl::UnavailableError(absl::StrCat("another process has ", wait.data_dir,
+                                                                      ": this one starts when that one has ended")));
+  DAYBOOK_RETURN_IF_ERROR(ListenWhileWaiting(probes, wait.admin_address));
   Log(LogLevel::kInfo, "waiting until another process has ended",
-      {{"data_dir", wait.data_dir},
-       {"admin", admin == nullptr ? "-" : admin->address()},
-       {"reason", std::string(free.message())}});
+      {{"data_dir", wait.data_dir}, {"admin", probes.address()}, {"reason", std::string(free.message())}});
   while (absl::IsFailedPrecondition(free)) {
     if (shutdown.WaitFor(kBetweenLooks)) return false;
     free = check();
   }
   DAYBOOK_RETURN_IF_ERROR(free);
+  probes.health().Remove("data_dir");
   Log(LogLevel::kInfo, "the other process has ended: starting", {{"data_dir", wait.data_dir}});
   return true;
 }
@@ -113,6 +104,7 @@ absl::Status CheckStoresAreFree(const std::string& data_dir) {
   std::error_code error;
   fs::recursive_directory_iterator entry(data_dir, error);
   for (; !error && entry != fs::recursive_directory_iterator(); entry.increment(error)) {
+    if (store::internal::SkipLostAndFound(entry)) continue;
     const std::string lock = entry->path() / "LOCK";
     if (!fs::exists(lock, error)) continue;
     entry.disable_recursion_pending();
@@ -125,9 +117,19 @@ absl::Status CheckStoresAreFree(const std::string& data_dir) {
 
 absl::Status WhenDataIsFree(const observe::BuildInfo& build, const DataWait& wait, observe::ShutdownSignal& shutdown,
                             absl::FunctionRef<absl::Status()> serve) {
+  std::optional<internal::StartupProbes> probes(build);
+  probes->health().Set("starting", absl::UnavailableError("the process is starting"));
+  return internal::WhenDataIsFree(*probes, wait, shutdown, [&] {
+    probes.reset();  // `serve` binds the address itself
+    return serve();
+  });
+}
+
+absl::Status internal::WhenDataIsFree(StartupProbes& probes, const DataWait& wait, observe::ShutdownSignal& shutdown,
+                                      absl::FunctionRef<absl::Status()> serve) {
   Turn turn;
   if (!wait.data_dir.empty()) {
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_free, Wait(build, wait, shutdown, turn));
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_free, Wait(probes, wait, shutdown, turn));
     if (!is_free) return absl::OkStatus();
   }
   return serve();

@@ -7,6 +7,8 @@
 #include "daybook/app/dead_letter_pages.h"
 #include "daybook/app/event_page.h"
 #include "daybook/app/internal/admin/status_registry.h"
+#include "daybook/app/internal/restart_watch.h"
+#include "daybook/app/internal/startup/startup_probes.h"
 #include "daybook/app/local_only.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -35,8 +37,11 @@ void AddLogLevel(http::Router& router) {
 
 }  // namespace
 
-Host::Host(observe::BuildInfo build) : build_(std::move(build)), status_(std::make_unique<internal::StatusRegistry>()) {
-  health_.Set("starting", absl::UnavailableError("the process is starting"));
+Host::Host(observe::BuildInfo build)
+    : build_(std::move(build)),
+      status_(std::make_unique<internal::StatusRegistry>()),
+      probes_(std::make_unique<internal::StartupProbes>(build_)) {
+  NoteStartStep("");
 }
 
 Host::~Host() { Stop(); }
@@ -59,6 +64,21 @@ void Host::AddStatus(std::string_view path, std::function<std::string()> json) {
   status_->AddSerialized(path, std::move(json));
 }
 
+absl::Status Host::ServeProbes(const std::string& address) {
+  if (admin_ != nullptr) return absl::OkStatus();
+  const absl::Status listens = probes_->Listen(address);
+  // If the service was started twice, the error about its data directory is the more useful one.
+  return absl::IsFailedPrecondition(listens) ? absl::OkStatus() : listens;
+}
+
+void Host::NoteStartStep(std::string_view step) {
+  if (watch_ != nullptr) return;
+  const absl::Status starting =
+      absl::UnavailableError(absl::StrCat("the process is starting", step.empty() ? "" : ": ", ToAbsl(step)));
+  health_.Set("starting", starting);
+  probes_->health().Set("starting", starting);
+}
+
 absl::Status Host::ServeAdmin(const std::string& address) {
   if (address.empty()) return absl::OkStatus();
   if (!stores_.empty()) {
@@ -74,24 +94,37 @@ absl::Status Host::ServeAdmin(const std::string& address) {
   AddLogLevel(pages_);
   if (!status_->empty()) http::AddPages(std::vector{status_->Page()}, pages_);
   console::internal::AddConsole({build_.name, build_.version, "", console_pages_}, pages_);
-  DAYBOOK_ASSIGN_OR_RETURN(admin_, AdminServer::Start(address, build_, health_, metrics_, std::move(pages_)));
+  DAYBOOK_ASSIGN_OR_RETURN(admin_, probes_->HandOver(address, health_, metrics_, std::move(pages_)));
   return absl::OkStatus();
 }
 
-std::string Host::admin_address() const { return admin_ != nullptr ? admin_->address() : "-"; }
+std::string Host::admin_address() const { return admin_ != nullptr ? admin_->address() : probes_->address(); }
 std::uint16_t Host::admin_port() const { return admin_ != nullptr ? admin_->port() : 0; }
 
 void Host::NoteStarted() {
   health_.Remove("starting");
-  if (watch_ == nullptr) watch_ = std::make_unique<HealthWatch>(health_);
+  if (watch_ != nullptr) return;
+  if (admin_ == nullptr) probes_->Close();  // they would report a start for ever
+  watch_ = std::make_unique<HealthWatch>(health_);
+  if (!stores_.empty()) {
+    AddRestartCheck(std::bind_front(internal::CheckRestartAfterFullDisk, std::cref(health_), data_dir_, stores_));
+  }
+  restart_watch_ = std::make_unique<internal::RestartWatch>(health_, restart_checks_);
+}
+
+void Host::NoteStopping() {
+  restart_watch_.reset();
+  watch_.reset();  // what the checks refer to ends soon
+  health_.Set("stopping", absl::UnavailableError("the process is stopping"));
+  for (; !stop_notices_.empty(); stop_notices_.pop_back()) stop_notices_.back()();
 }
 
 void Host::Stop() {
-  watch_.reset();  // what the checks refer to ends now
-  health_.Set("stopping", absl::UnavailableError("the process is stopping"));
+  NoteStopping();
   for (; !first_ends_.empty(); first_ends_.pop_back()) first_ends_.back()();
   for (; !ends_.empty(); ends_.pop_back()) ends_.back()();
   admin_.reset();  // its pages refer to the parts
+  probes_->Close();
   checkpoints_.reset();
   while (!parts_.empty()) parts_.pop_back();
 }

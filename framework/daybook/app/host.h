@@ -30,12 +30,15 @@ class DeadLetterBox;
 namespace daybook::app {
 
 namespace internal {
+class RestartWatch;
+class StartupProbes;
 class StatusRegistry;
 }  // namespace internal
 
 // Owns the parts of a running program, and serves its admin address. The parts stop in reverse order of their start.
 //
 //   absl::Status StartGateway(const Settings& settings, Host& host) {
+//     DAYBOOK_RETURN_IF_ERROR(host.ServeProbes(settings.admin_address));
 //     DAYBOOK_ASSIGN_OR_RETURN(auto opened, OpenKafkaBus(settings.kafka));
 //     bus::Bus& topics = host.Keep(std::move(opened));
 //     DAYBOOK_ASSIGN_OR_RETURN(auto started, Gateway::Start(topics, settings.gateway));
@@ -73,6 +76,10 @@ class Host {
   // because the listeners wait for requests in flight.
   void BeforeStop(std::function<void()> end) { first_ends_.push_back(std::move(end)); }
 
+  // Registers `notify` to be called by NoteStopping, while the program still serves. A listener calls
+  // http::Server::EndKeepAlive there.
+  void AtStopNotice(std::function<void()> notify) { stop_notices_.push_back(std::move(notify)); }
+
   // Registers a store in the program's data directory. Online backups include the stores that were added before
   // ServeAdmin (checkpoints.h). The store must be one of the parts, or belong to one.
   void AddStore(const std::string& data_dir, store::OpenStore store);
@@ -84,6 +91,11 @@ class Host {
   // Adds a readiness check. Unlike health().AddCheck, it keeps the checks that other parts have added here under the
   // same name: the first error is reported.
   void AddSharedCheck(const std::string& name, std::function<absl::Status()> check);
+
+  // Adds a check that returns an error while a restart would cure the program. After five seconds of errors, /livez
+  // fails with RESTART_NEEDED, and ServeUntilShutdown returns that error. The check runs on another thread, and must
+  // not throw. Call it before NoteStarted. The host itself watches the added stores for a disk that was full.
+  void AddRestartCheck(std::function<absl::Status()> check) { restart_checks_.push_back(std::move(check)); }
 
   // Adds a section to /status at a path such as "stages.reminders". `json` returns its current value, and is called
   // from any thread. Objects at the same path are merged. Call it before ServeAdmin.
@@ -104,6 +116,15 @@ class Host {
     console_pages_.emplace_back(std::move(title), std::move(path));
   }
 
+  // Serves /livez, /readyz, /metrics and /version until ServeAdmin takes over the port. Other pages return 503. Call it
+  // first; later calls do nothing. An address that is in use is left for ServeAdmin to report. kInvalidArgument: the
+  // address is malformed.
+  absl::Status ServeProbes(const std::string& address);
+  // Shows the current step and its progress in /readyz, such as "loading rates: 3 of 9". Call it before NoteStarted.
+  void NoteStartStep(std::string_view step);
+  // Internal to the framework.
+  internal::StartupProbes& probes() { return *probes_; }
+
   // Serves the console, /livez, /readyz, /metrics, /version and pages(); "" disables the admin address.
   // kFailedPrecondition: the address is in use.
   absl::Status ServeAdmin(const std::string& address);
@@ -114,6 +135,9 @@ class Host {
   // Marks the end of startup: the program is ready as soon as every check passes. Before this call, /readyz reports
   // that it is starting.
   void NoteStarted();
+
+  // Announces the shutdown: /readyz fails, but the program keeps serving. Stop calls it too. Idempotent.
+  void NoteStopping();
 
   // Stops the parts in order. The admin address keeps responding until they have stopped. Idempotent.
   void Stop();
@@ -129,23 +153,29 @@ class Host {
   std::vector<std::shared_ptr<void>> parts_;
   std::vector<std::function<void()>> first_ends_;
   std::vector<std::function<void()>> ends_;
+  std::vector<std::function<void()>> stop_notices_;
+  std::vector<std::function<absl::Status()>> restart_checks_;
   std::string data_dir_;
   std::vector<store::OpenStore> stores_;
   std::map<std::string, store::EventStore*> log_views_;  // by folder
   std::vector<bus::DeadLetterBox*> dead_letters_;
   std::vector<internal::DataCopy> copies_;
   std::unique_ptr<Checkpoints> checkpoints_;
+  std::unique_ptr<internal::StartupProbes> probes_;
   std::unique_ptr<AdminServer> admin_;
   std::unique_ptr<HealthWatch> watch_;
+  std::unique_ptr<internal::RestartWatch> restart_watch_;
 };
 
-// Starts a program with `start`, and stops it after the first SIGTERM or SIGINT. Returns the errors of `start`.
+// Starts a program with `start`, and stops it --shutdown_delay after the first SIGTERM or SIGINT. Returns the errors
+// of `start`, or RESTART_NEEDED (see Host::AddRestartCheck).
 //
 //   return ServeUntilShutdown({"beneficiary-gateway", "0.1.0", ""},
 //                             [&](Host& host) { return StartGateway(settings, host); });
 absl::Status ServeUntilShutdown(observe::BuildInfo build, absl::FunctionRef<absl::Status(Host&)> start);
 
-// Like the overload above, but first waits until no other OS process uses the data directory.
+// Like the overload above, but first waits until no other OS process uses the data directory. It serves the probes at
+// `wait.admin_address` from the beginning, even if it need not wait.
 absl::Status ServeUntilShutdown(observe::BuildInfo build, const DataWait& wait,
                                 absl::FunctionRef<absl::Status(Host&)> start);
 

@@ -2,6 +2,8 @@
 #define DAYBOOK_CLUSTER_INSTANCE_COPY_H_
 
 #include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -19,6 +21,8 @@ struct InstanceCopyOptions {
   bool journal_expires = false;  // then the marker topic also says where the others are
   // A new folder, to which the logs and read models in `data_dir` are moved once the copy has arrived.
   std::string old_data_to = {};
+  // Called on the calling thread as the data arrives.
+  std::function<void(std::uint64_t bytes, std::uint64_t total_bytes)> on_progress = {};
 };
 
 // Fills the data directory of a new instance with the logs and read models of another one, so that it need not read the

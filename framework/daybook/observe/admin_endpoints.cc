@@ -33,6 +33,7 @@ struct ReadyzQuery {
     }
   }
   bool Excludes(std::string_view check) const {
+    if (check == "starting" || check == "stopping") return false;
     return std::find(excluded.begin(), excluded.end(), check) != excluded.end();
   }
 };

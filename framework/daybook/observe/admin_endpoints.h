@@ -33,7 +33,8 @@ struct AdminAnswer {
 //
 //   /livez            200 "ok", or 500 and the reason: restart it
 //   /readyz           200 "ok", or 503 "not ready" and the reasons. ?verbose gives one line per check: "[+]name ok",
-//                     "[-]name: reason". ?exclude=name leaves a check out; it can be given several times
+//                     "[-]name: reason". ?exclude=name leaves a check out; it can be given several times.
+//                     The checks "starting" and "stopping" always count
 //   /metrics          Prometheus text, with each check as health_check and all of them as health_ready
 //   /version          {"name":…,"version":…,"revision":…}
 //

@@ -72,6 +72,7 @@ absl::Status ServeUntilShutdown(const Settings& settings) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto process, Process::Start(settings));
   start.reset();
   shutdown->Wait();
+  shutdown->Linger(ShutdownDelay());
   process->Stop();
   return absl::OkStatus();
 }

@@ -16,6 +16,8 @@ DAYBOOK_FLAG(std::string, trace_endpoint, "Tracing", "",
 DAYBOOK_FLAG(double, trace_share, "Tracing", 1,
              "sampling rate for traces that start here: 0.01 = one in a hundred. If a caller sends a traceparent, its "
              "flag decides instead");
+DAYBOOK_FLAG(absl::Duration, shutdown_delay, "Edges", absl::ZeroDuration(),
+             "how long to keep serving after SIGTERM while /readyz fails, so that load balancers can move the traffic");
 DAYBOOK_DECLARE_FLAG(bool, outbound_proxy);
 
 namespace daybook::observe {
@@ -45,7 +47,12 @@ absl::StatusOr<TraceSettings> ReadTraceSettings() {
   return settings;
 }
 
+absl::Duration ShutdownDelay() { return FlagValue(FLAGS_shutdown_delay); }
+
 absl::Status ApplyProgramSettings() {
+  if (ShutdownDelay() < absl::ZeroDuration() || ShutdownDelay() > absl::Hours(1)) {
+    return absl::InvalidArgumentError("--shutdown_delay must be 0s to 1h");
+  }
   const std::optional<LogLevel> level = ParseLogLevel(FlagValue(FLAGS_log_level));
   if (!level) return absl::InvalidArgumentError("--log_level must be debug, info, warning or error");
   SetLogLevel(*level);

@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 
 namespace daybook::observe {
 
@@ -19,6 +20,9 @@ struct TraceSettings {
 
 // kInvalidArgument: a setting that makes no sense; the message names it.
 absl::StatusOr<TraceSettings> ReadTraceSettings();
+
+// Returns the setting shutdown_delay: how long a program keeps serving after SIGTERM.
+absl::Duration ShutdownDelay();
 
 // Sets the log level, and checks the others. Errors as above. Thread safety: before other threads.
 absl::Status ApplyProgramSettings();

@@ -16,16 +16,19 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 
 namespace daybook::observe {
 namespace {
 
 constexpr std::array kSignals = {SIGTERM, SIGINT};
+constexpr absl::Duration kLingerPoll = absl::Milliseconds(20);
 
 // The event that the handler raises (-1: none), and when it first did (0: not yet). A handler may touch nothing else.
 std::atomic<int> installed_event = -1;
 std::atomic<std::int64_t> first_signal_ns = 0;
+std::atomic<bool> is_lingering = false;
 static_assert(std::atomic<int>::is_always_lock_free && std::atomic<std::int64_t>::is_always_lock_free);
 
 const std::int64_t kOneAskingNs = absl::ToInt64Nanoseconds(ShutdownSignal::kOneAsking);
@@ -43,6 +46,8 @@ extern "C" void OnSignal(int signal) {
   std::int64_t first = 0;
   if (first_signal_ns.compare_exchange_strong(first, now)) {
     RaiseEvent(installed_event.load(std::memory_order_relaxed));
+  } else if (now - first >= kOneAskingNs && is_lingering.exchange(false)) {
+    first_signal_ns = now;
   } else if (now - first >= kOneAskingNs) {
     struct sigaction by_default {};
     by_default.sa_handler = SIG_DFL;
@@ -58,6 +63,7 @@ struct ShutdownSignal::Impl {
   int event = -1;
   std::array<struct sigaction, kSignals.size()> earlier{};
   struct sigaction earlier_pipe {};
+  struct sigaction earlier_hangup {};
 };
 
 ShutdownSignal::ShutdownSignal(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -80,12 +86,15 @@ absl::StatusOr<std::unique_ptr<ShutdownSignal>> ShutdownSignal::Install() {
   struct sigaction ignore {};
   ignore.sa_handler = SIG_IGN;
   sigaction(SIGPIPE, &ignore, &impl->earlier_pipe);
+  sigaction(SIGHUP, nullptr, &impl->earlier_hangup);
+  if (impl->earlier_hangup.sa_handler == SIG_DFL) sigaction(SIGHUP, &ignore, nullptr);
   return std::unique_ptr<ShutdownSignal>(new ShutdownSignal(std::move(impl)));
 }
 
 ShutdownSignal::~ShutdownSignal() {
   for (std::size_t i = 0; i < kSignals.size(); ++i) sigaction(kSignals[i], &impl_->earlier[i], nullptr);
   sigaction(SIGPIPE, &impl_->earlier_pipe, nullptr);
+  sigaction(SIGHUP, &impl_->earlier_hangup, nullptr);
   installed_event = -1;
   close(impl_->event);
 }
@@ -107,6 +116,16 @@ bool ShutdownSignal::WaitFor(absl::Duration limit) {
     if (ready > 0) return true;
     if (ready == 0 && left_ms <= 0) return false;
   }
+}
+
+void ShutdownSignal::Linger(absl::Duration delay) {
+  if (delay <= absl::ZeroDuration()) return;
+  const absl::Duration deadline = MonotonicNow() + delay;
+  is_lingering = true;
+  Log(LogLevel::kInfo, "still serving until the shutdown delay ends, or another signal arrives",
+      {{"seconds", absl::ToDoubleSeconds(delay)}});
+  while (is_lingering && MonotonicNow() < deadline) daybook::internal::Sleep(kLingerPoll);
+  is_lingering = false;
 }
 
 void ShutdownSignal::Raise() { RaiseEvent(impl_->event); }

@@ -20,7 +20,8 @@ namespace daybook::observe {
 //  1. The first signal is only noted. One that comes kOneAsking later or more ends the process as if nobody had asked:
 //     an impatient operator wins. One that comes sooner is the same asking: whoever ends a process and then its group,
 //     as timeout(1) does, sends two.
-//  2. SIGPIPE is ignored from Install on: a closed peer is an error of the write, not the end.
+//  2. SIGPIPE is ignored from Install on: a closed peer is an error of the write, not the end. So is SIGHUP, unless
+//     the program has its own handler.
 //  3. At most one exists at a time; its destructor restores the earlier handlers.
 class ShutdownSignal {
  public:
@@ -35,6 +36,9 @@ class ShutdownSignal {
   // The same for at most `limit`: true if it came.
   bool WaitFor(absl::Duration limit);
   bool raised() { return WaitFor(absl::ZeroDuration()); }
+
+  // Blocks for `delay`. One more signal ends this wait instead of the process. Call it after Wait, from one thread.
+  void Linger(absl::Duration delay);
 
   // As if the signal had come: for a part of the program that cannot go on.
   void Raise();

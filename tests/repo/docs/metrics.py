@@ -39,6 +39,8 @@ INDIRECT = {
     "cluster_(copies|epoch|lag_records)": ("gauge", "partition"),
     "cluster_(copies_here|is_well|journal_at_risk|stopped_copies|void_records)": ("gauge", ""),
     "cluster_(owned_partitions|partitions_without_owner)": ("gauge", ""),
+    "credentials_reload_failing": ("gauge", "source"),
+    "tls_certificate_expiry_timestamp_seconds": ("gauge", "file"),
     "(decided|durable)_to_topic_seconds": ("histogram", "topic"),
 }
 # Flags and edges of the programs that serve metrics without a broker. {server} is a local stand-in for what they call.

@@ -28,6 +28,9 @@ set_tests_properties(ProcessTest.SettingsReadinessOwnershipAndEnd ProcessTest.Ev
                      PROPERTIES TIMEOUT 300 LABELS system)
 
 if(TARGET daybook_tool)
+  add_test(NAME ProbesTest.TellTheTruthFromStartToShutdown
+           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/probes_test.py $<TARGET_FILE:beneficiary>
+                   $<TARGET_FILE:daybook_tool>)
   add_test(NAME BackupTest.OfARunningServiceHasItsDeadLetters
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/backup_test.py $<TARGET_FILE:beneficiary>
                    $<TARGET_FILE:daybook_tool>)
@@ -35,7 +38,7 @@ if(TARGET daybook_tool)
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/outgoing_calls_test.py $<TARGET_FILE:beneficiary>
                    $<TARGET_FILE:daybook_tool>)
   set_tests_properties(BackupTest.OfARunningServiceHasItsDeadLetters OutgoingCallsTest.FollowHttpAndNameTheirFailures
-                       PROPERTIES TIMEOUT 300 LABELS system)
+                       ProbesTest.TellTheTruthFromStartToShutdown PROPERTIES TIMEOUT 300 LABELS system)
 endif()
 
 # kill -9 under load. CI runs few kills, ./dev test --long many.

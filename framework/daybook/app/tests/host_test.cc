@@ -6,6 +6,9 @@
 #include <limits>
 
 #include "daybook/app/internal/admin/status_registry.h"
+#include "daybook/app/internal/restart_watch.h"
+#include "daybook/http/testing/client.h"
+#include "daybook/testing/temporary_directory.h"
 
 namespace daybook::app {
 namespace {
@@ -37,6 +40,31 @@ TEST(HostTest, ASharedCheckDoesNotReplaceAnEarlierOne) {
   EXPECT_FALSE(host.health().ready());
   journal = absl::OkStatus();
   EXPECT_TRUE(host.health().ready());
+}
+
+TEST(HostTest, ProbesShowTheStepUntilTheAdminPagesTakeOverTheirPort) {
+  Host host({"test", "1", ""});
+  ASSERT_TRUE(host.ServeProbes("127.0.0.1:0").ok());
+  const std::string address = host.admin_address();
+  http::testing::Client client(static_cast<std::uint16_t>(std::stoi(address.substr(address.rfind(':') + 1))));
+  host.NoteStartStep("loading 3 of 9");
+  EXPECT_THAT(client.Get("/readyz?exclude=starting").value().body, ::testing::HasSubstr("loading 3 of 9"));
+  EXPECT_EQ(client.Get("/log_level").value().status, 503);
+  ASSERT_TRUE(host.ServeAdmin("127.0.0.1:0").ok());
+  EXPECT_EQ(client.Get("/log_level").value().status, 200);
+}
+
+TEST(HostTest, OnlyItsOwnFullDiskAsksForARestart) {
+  const daybook::testing::TemporaryDirectory directory;
+  const auto restarts = [&](const char* check, const absl::Status& error) {
+    observe::Health health;
+    health.Set(check, error);
+    return !internal::CheckRestartAfterFullDisk(health, directory.path(), {}).ok();
+  };
+  EXPECT_TRUE(restarts("partition", absl::UnavailableError("No space left on device")));
+  EXPECT_TRUE(restarts("read_models", absl::FailedPreconditionError("list.v1: Disk quota exceeded")));
+  EXPECT_FALSE(restarts("partition", absl::UnavailableError("Input/output error")));
+  EXPECT_FALSE(restarts("follows", absl::UnavailableError("the connector: No space left on device")));
 }
 
 }  // namespace

@@ -59,7 +59,7 @@ class QueryRole final : public app::Extension {
  private:
   bool is_direct() const { return options_.events_from == EventsFrom::kCommandSide; }
 
-  absl::StatusOr<std::size_t> FindPartitions(const app::EngineOptions& engine);
+  absl::StatusOr<std::size_t> FindPartitions(const app::EngineOptions& engine, app::Host& host);
   absl::StatusOr<std::size_t> DiscoverPartitions() const;
   absl::Status OpenSources(const app::internal::ServiceParts& parts, app::ExternalEvents& external, app::Host& host);
   absl::Status PrepareDirectory(const app::DataDirectory& directory, app::Host& host);
@@ -94,7 +94,7 @@ absl::StatusOr<std::size_t> QueryRole::DiscoverPartitions() const {
       absl::StrCat("the topics have ", count, " partitions, which is more than a log can have. Check --events_topics"));
 }
 
-absl::StatusOr<std::size_t> QueryRole::FindPartitions(const app::EngineOptions& engine) {
+absl::StatusOr<std::size_t> QueryRole::FindPartitions(const app::EngineOptions& engine, app::Host& host) {
   const bool has_models = app::HasLog({.path = engine.data_dir}, store::internal::kReadModelsFolder);
   if (has_models) saved_ = QuerySourceFile::Read(engine.data_dir);
   if (saved_) {
@@ -112,11 +112,10 @@ absl::StatusOr<std::size_t> QueryRole::FindPartitions(const app::EngineOptions& 
   if (!absl::IsUnavailable(found.status())) return found;
   Log(LogLevel::kWarning, "waiting to discover the number of partitions",
       {{"reason", std::string(found.status().message())}});
-  app::Host waiting({options_.program, "", ""});
-  DAYBOOK_RETURN_IF_ERROR(waiting.ServeAdmin(options_.admin_address));
+  const std::string source = is_direct() ? "" : "Kafka brokers " + options_.kafka_brokers + ": ";
   daybook::internal::Backoff backoff(absl::Milliseconds(50), absl::Seconds(1));
   for (; absl::IsUnavailable(found.status()); found = DiscoverPartitions()) {
-    waiting.health().Set("starting", Annotate(found.status(), "the number of partitions is not known yet"));
+    host.NoteStartStep(absl::StrCat("the number of partitions is not known yet: ", source, found.status().message()));
     daybook::internal::Sleep(backoff.Next());  // observe::LongStart handles signals
   }
   return found;
@@ -175,7 +174,7 @@ absl::Status QueryRole::Configure(app::EngineOptions& engine, app::Host& host) {
     DAYBOOK_ASSIGN_OR_RETURN(auto links, forwarding::CommandLinks::Open({.tls = options_.writes.tls}));
     links_ = &host.Keep(std::move(links));
   }
-  DAYBOOK_ASSIGN_OR_RETURN(partitions_, FindPartitions(engine));
+  DAYBOOK_ASSIGN_OR_RETURN(partitions_, FindPartitions(engine, host));
   if (engine.partitions > 1 && engine.partitions != partitions_) {
     return absl::FailedPreconditionError(absl::StrCat("--partitions is ", engine.partitions,
                                                       ", but the followed log has ", partitions_,
@@ -196,6 +195,10 @@ absl::Status QueryRole::Start(app::Engine& engine, app::Host& host) {
   engine_ = &engine;
   history_->Mirror(&engine.history());
   host.health().AddCheck("first_load", [this] { return CheckFirstLoad(); });
+  host.AddRestartCheck([this] {
+    if (!confirms_partitions_ || !has_more_partitions_) return absl::OkStatus();
+    return absl::UnavailableError("the topics have more partitions than this process assumed at its start");
+  });
   task_.emplace(kSourceCheckInterval, [this] {
     ConfirmPartitions();
     SaveSource();

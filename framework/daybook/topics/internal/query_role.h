@@ -18,8 +18,7 @@ enum class EventsFrom : std::uint8_t { kTopics, kCommandSide };
 
 // Most fields hold the flag of the same name.
 struct QueryRoleOptions {
-  std::string program;        // names this process in dead letters
-  std::string admin_address;  // responds while the start waits for the number of partitions
+  std::string program;  // names this process in dead letters
   EventsFrom events_from = EventsFrom::kTopics;
   std::vector<std::string> events_topics;
   std::vector<std::string> upstream_admin;
@@ -31,6 +30,7 @@ struct QueryRoleOptions {
   bool restricts_callers = false;
   // RunQueries and RunCommands can share a data directory, because the latter has no read models.
   bool may_share_directory = false;
+  std::string kafka_brokers = {};  // for messages only
 };
 
 // Returns the extension whose Configure and Start turn a service into a query service. It serves one start. `bus` must

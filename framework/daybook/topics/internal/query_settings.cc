@@ -40,8 +40,8 @@ absl::StatusOr<std::string> ReadCursorSecret(const std::string& path) {
 absl::StatusOr<QueryRoleOptions> ReadQueryRoleOptions(const std::string& program, const app::Settings& settings,
                                                       const std::vector<std::string>& events_topics) {
   QueryRoleOptions options;
+  options.kafka_brokers = SettingText("kafka_brokers").value_or("");
   options.program = program;
-  options.admin_address = settings.edges.admin_address;
   options.restricts_callers = !settings.edges.admission.read_clients_header.empty();
   if (settings.partitions > 1) options.assumed_partitions = settings.partitions;
   DAYBOOK_ASSIGN_OR_RETURN(options.writes, ReadWritesSettings());

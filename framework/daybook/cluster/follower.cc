@@ -254,7 +254,7 @@ void Follower::NoteIfAtEnd() {
 
 void Follower::TakeAll(const bus::RecordBatch& records) {
   for (const bus::Record& record : records.records()) {
-    if (!stopped_.ok()) return;
+    if (!stopped_.ok() || next_ == options_.end) return;
     const absl::Status taken = TakeRead(record);
     if (!taken.ok()) Stop(Annotate(taken, absl::StrCat("offset ", record.offset.value())));
   }

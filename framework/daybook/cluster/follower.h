@@ -36,6 +36,8 @@ struct FollowerOptions {
   RisingClock* clock = nullptr;                       // is set forward to the time of each batch; nullptr: none is
   // Set if the journal has a retention. The place is then also stored after records that belong to no batch.
   bool journal_expires = false;
+  // If set, the records from this offset on are not applied. Read only with ReadOn then.
+  std::optional<bus::Offset> end = std::nullopt;
 };
 
 // Figures since the start; for metrics.

@@ -47,6 +47,7 @@ absl::StatusOr<std::vector<BackedUpFile>> FilesIn(const fs::path& directory) {
   auto entry = fs::recursive_directory_iterator(directory, fs::directory_options::follow_directory_symlink, error);
   for (; !error && entry != fs::recursive_directory_iterator(); entry.increment(error)) {
     const fs::path& path = entry->path();
+    if (store::internal::SkipLostAndFound(entry)) continue;
     if (entry.depth() == 0 && HoldsCopies(path)) entry.disable_recursion_pending();
     if (!entry->is_regular_file(error) || IsLeftOut(path)) continue;
     struct stat found = {};
@@ -75,6 +76,7 @@ absl::StatusOr<FoundBackup> DescribeSource(const DataSource& source, const std::
     }
   }
   DAYBOOK_RETURN_IF_ERROR(AddMarks(next));
+  next.list.consistent = IsConsistent(next);
   DAYBOOK_ASSIGN_OR_RETURN(next.list.files, FilesIn(source.directory()));
   return next;
 }
@@ -226,7 +228,7 @@ absl::Status Rename(const fs::path& from, const fs::path& to) {
 absl::Status CheckEmpty(const fs::path& into) {
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(into, error)) {
-    if (entry.path().filename() == "lost+found") continue;  // a disk of its own
+    if (store::internal::IsLostAndFound(entry.path())) continue;
     return absl::FailedPreconditionError(absl::StrCat(into.string(), " is not empty: it holds ",
                                                       entry.path().filename().string(),
                                                       ". Name a new folder, and keep this one"));
@@ -299,6 +301,10 @@ absl::StatusOr<Backup> MakeBackup(const DataSource& source, const std::string& n
   made.backup.list.ordered_at = OrderedAt(source.taken_at(), earlier);
   made.others = std::move(split->others);
   DAYBOOK_RETURN_IF_ERROR(WriteBackup(source, earlier.empty() ? nullptr : &earlier.back(), made));
+  if (keep && !IsConsistent(made.backup)) {
+    const fs::path spared = LastConsistent(split->continued);
+    std::erase_if(split->continued, [&](const FoundBackup& old) { return old.path == spared; });
+  }
   for (const FoundBackup& old : split->continued) {
     if (!keep || split->continued.size() - made.removed < *keep) break;
     // Interrupted, it leaves no folder that looks like a backup.

@@ -24,7 +24,8 @@ struct Backup {
 // Makes a backup of `source` as a new folder in `to`, named after its time. Tables that the last backup there has, too,
 // become hard links to them. So do tables of the service if `to` is on the same file system. `name` is how the caller
 // named the source. With `keep`, it then removes the oldest backups that the new one continues, until that many are
-// left, including the new one. If the backup fails, nothing is left of it, and none is removed.
+// left, including the new one. The last consistent backup is kept in addition.
+// If the backup fails, nothing is left of it, and none is removed.
 //   kFailedPrecondition   `to` is inside the source, or another backup is being written there; or the logs lack events
 //                         that the source's read models, its history file or the newest backup have
 //   kDataLoss             a store cannot be opened, or a table that no earlier backup has is damaged

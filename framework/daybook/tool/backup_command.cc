@@ -2,6 +2,7 @@
 
 #include <boost/json.hpp>
 #include <cstdint>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
+#include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/arguments.h"
 #include "daybook/tool/backup.h"
@@ -34,11 +36,14 @@ service, which keeps running, or the data directory of a stopped one.
 The backup holds every command that was acknowledged before its time. Files that have not changed since the last backup
 in FOLDER are not copied again. Run it on the machine of the service, as its user or as root.
 
+In a cluster, back up a running instance that reaches Kafka. Any other backup of several partitions is still made, but
+is marked as possibly inconsistent.
+
 It refuses a log that lacks events of its read models or of the newest backup, unless it was restored or promoted. Give
 each service a folder of its own.
 
   --keep=NUMBER   afterwards, remove the oldest backups until this many are left. Backups with data that the new one
-                  lacks are kept, and do not count
+                  lacks are kept, and do not count. The last consistent backup is never removed
   --json          print the result as JSON
 )";
 
@@ -65,12 +70,22 @@ boost::json::array LogsOf(const BackupList& list) {
   return logs;
 }
 
-void PrintJson(const Backup& made, std::ostream& out) {
+void WarnOfInconsistency(const FoundBackup& backup, std::ostream& out) {
+  out << "Warning: this backup is " << store::internal::kPossiblyInconsistent
+      << ".\nIt is safe for an instance that rejoins its cluster. For --leave_cluster or --cluster_import, use ";
+  const std::filesystem::path other = LastConsistent(BackupsIn(std::filesystem::absolute(backup.path).parent_path()));
+  if (!other.empty()) out << other.string() << ", or ";
+  out << "a new backup of a running, upgraded instance that reaches Kafka.\n";
+}
+
+void PrintJson(const Backup& made, const std::string& catch_up_error, std::ostream& out) {
   boost::json::array others;
   for (const FoundBackup& other : made.others) others.emplace_back(other.path.string());
   out << boost::json::serialize(boost::json::object{{"path", made.backup.path.string()},
                                                     {"taken_at", made.backup.list.taken_at},
                                                     {"logs", LogsOf(made.backup.list)},
+                                                    {"consistent", IsConsistent(made.backup)},
+                                                    {"catch_up_error", catch_up_error},
                                                     {"bytes", made.backup.list.bytes()},
                                                     {"copied_bytes", made.copied_bytes},
                                                     {"removed_backups", made.removed},
@@ -86,19 +101,24 @@ absl::Status RunBackup(const std::vector<std::string>& arguments, std::ostream& 
         "name a service and a folder for the backup, as in: daybook backup 127.0.0.1:9091 /backup/payees");
   }
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<DataSource> source, DataSource::Open(call.words()[0]));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string catch_up_error, source->CatchUp());
   DAYBOOK_ASSIGN_OR_RETURN(const Backup made, MakeBackup(*source, call.words()[0], call.words()[1], keep));
   if (call.Has("json")) {
-    PrintJson(made, out);
+    PrintJson(made, catch_up_error, out);
     return absl::OkStatus();
   }
   const BackupList& list = made.backup.list;
-  out << made.backup.path.string() << "\n  " << list.Describe() << "; everything acknowledged before " << list.taken_at
-      << "\n  " << SizeText(list.bytes()) << ", of which " << SizeText(made.copied_bytes) << " had to be copied\n";
+  out << made.backup.path.string() << "\n  " << list.Describe();
+  if (IsConsistent(made.backup) && catch_up_error.empty()) out << "; everything acknowledged before " << list.taken_at;
+  out << "\n  " << SizeText(list.bytes()) << ", of which " << SizeText(made.copied_bytes) << " had to be copied\n";
   if (made.removed > 0) out << "  old backups removed: " << made.removed << "\n";
   if (!made.others.empty()) out << "  kept, because they may hold data that this backup lacks:\n";
   for (const FoundBackup& other : made.others) {
     out << "    " << other.path.string() << " (" << other.list.Describe() << ")\n";
   }
+  if (!catch_up_error.empty())
+    out << "Warning: the backup did not catch up with the journal: " << catch_up_error << "\n";
+  if (!IsConsistent(made.backup)) WarnOfInconsistency(made.backup, out);
   return absl::OkStatus();
 }
 
@@ -123,19 +143,23 @@ absl::Status RunRestore(const std::vector<std::string>& arguments, std::ostream&
   DAYBOOK_ASSIGN_OR_RETURN(const FoundBackup backup, BackupToRestore(call));
   const std::string& directory = call.words()[1];
   DAYBOOK_RETURN_IF_ERROR(RestoreBackup(backup, directory));
+  const bool is_consistent = IsConsistent(backup);
   if (call.Has("json")) {
     out << boost::json::serialize(boost::json::object{{"path", directory},
                                                       {"backup", backup.path.string()},
                                                       {"taken_at", backup.list.taken_at},
+                                                      {"consistent", is_consistent},
                                                       {"logs", LogsOf(backup.list)}})
         << "\n";
     return absl::OkStatus();
   }
-  out << backup.path.string() << " is restored: " << backup.list.Describe() << ", everything acknowledged before "
-      << backup.list.taken_at << "\nStart the service with --data_dir=" << directory;
+  out << backup.path.string() << " is restored: " << backup.list.Describe();
+  if (is_consistent) out << ", everything acknowledged before " << backup.list.taken_at;
+  out << "\nStart the service with --data_dir=" << directory;
   if (backup.list.logs.size() > 1) out << " --partitions=" << backup.list.logs.size();
   out << "\nKeep its other settings. If it has no --erasure_register, erasures after the backup are undone "
          "unnoticed.\n";
+  if (!is_consistent) WarnOfInconsistency(backup, out);
   return absl::OkStatus();
 }
 

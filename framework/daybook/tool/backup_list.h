@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,7 @@ struct BackupList {
   std::string ordered_at = {};
   std::map<std::string, std::uint64_t> models = {};  // without a log: the position of each read model
   bool has_marks = false;  // `models` and the logs' marks and timelines are set. Release 0.2.0 did not store them
+  std::optional<bool> consistent = std::nullopt;  // see IsConsistent. Releases up to 0.3.0 did not store it
 
   std::uint64_t bytes() const;
   std::uint64_t events() const;
@@ -65,6 +67,11 @@ struct FoundBackup {
   BackupList list;
 };
 std::vector<FoundBackup> BackupsIn(const std::filesystem::path& folder);
+
+// Whether all its partitions are known to show the same moment. It opens the logs if the list does not say.
+bool IsConsistent(const FoundBackup& backup);
+// Returns the path of the last such backup, or an empty one.
+std::filesystem::path LastConsistent(const std::vector<FoundBackup>& backups);
 
 // The backup that `name` means: itself, or the newest in this folder (backup_history.h). kNotFound says what is
 // there instead. kDataLoss: its list is damaged. It then does not take an older backup in silence.

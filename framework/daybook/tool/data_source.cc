@@ -61,10 +61,12 @@ class StoppedService : public DataSource {
   std::vector<std::shared_ptr<void>> locks_;
 };
 
+std::string CheckpointTarget(const fs::path& folder) {
+  return absl::StrCat("/checkpoints/", http::PercentEncode(folder.filename().string()));
+}
+
 absl::Status RemoveCheckpoint(const std::string& address, const fs::path& folder) {
-  return AskAdmin(address, http::Method::kDelete,
-                  absl::StrCat("/checkpoints/", http::PercentEncode(folder.filename().string())))
-      .status();
+  return AskAdmin(address, http::Method::kDelete, CheckpointTarget(folder)).status();
 }
 
 class Checkpoint : public DataSource {
@@ -102,6 +104,15 @@ class Checkpoint : public DataSource {
     if (removed.ok()) return;
     std::cerr << directory().string() << " could not be removed, and the service removes it later ("
               << removed.message() << ")" << std::endl;
+  }
+
+  absl::StatusOr<std::string> CatchUp() override {
+    const absl::StatusOr<boost::json::value> response =
+        AskAdminForJson(address_, http::Method::kPost, CheckpointTarget(directory()) + "/catch_up", kCheckpointMax);
+    if (absl::IsNotFound(response.status())) return std::string();  // it is not in a cluster, or of an earlier release
+    DAYBOOK_RETURN_IF_ERROR(response.status());
+    const boost::json::value* const cause = response->as_object().if_contains("cause");
+    return cause != nullptr && cause->is_string() ? std::string(cause->as_string()) : std::string();
   }
 
  private:
@@ -152,6 +163,7 @@ absl::Status DataSource::FindStores() {
   fs::path folder = directory_;  // the last one that it went into
   auto entry = fs::recursive_directory_iterator(directory_, fs::directory_options::follow_directory_symlink, error);
   while (!error && entry != fs::recursive_directory_iterator()) {
+    store::internal::SkipLostAndFound(entry);
     if (entry.depth() == 0 && HoldsCopies(entry->path())) entry.disable_recursion_pending();
     const std::string file = entry->path().filename().string();
     // RocksDB's. A store that lacks one of them is damaged.

@@ -41,6 +41,10 @@ class DataSource {
       std::string_view if_in_use = "If the service runs, give its --admin_address instead of the directory");
   virtual ~DataSource() = default;
 
+  // Asks a running instance of a cluster to advance its checkpoint to one instant of the journal. Returns why it could
+  // not, or "". Other sources stay as they are.
+  virtual absl::StatusOr<std::string> CatchUp() { return std::string(); }
+
   const std::filesystem::path& directory() const { return directory_; }
   // The stores below it, sorted; without those in checkpoints of a running service. A log that is lost is listed even
   // if its folder is gone.

@@ -162,7 +162,11 @@ absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& 
       PrintChecked(checked, history.conflicts.empty() ? "sound" : "no damaged files", out);
     }
   }
-  const std::string advice = FindBackup(name).ok() ? "Use another backup, and keep this one" : history.advice;
+  const absl::StatusOr<FoundBackup> backup = FindBackup(name);
+  if (!call.Has("json") && backup.ok() && !IsConsistent(*backup)) {
+    out << "Warning: this backup is " << store::internal::kPossiblyInconsistent << ".\n";
+  }
+  const std::string advice = backup.ok() ? "Use another backup, and keep this one" : history.advice;
   if (!call.Has("json")) PrintHistory(*source, history, advice, out);
   if (call.Has("json")) {
     boost::json::array damaged(files.begin(), files.end());

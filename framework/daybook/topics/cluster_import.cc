@@ -57,6 +57,13 @@ absl::StatusOr<StoppedLogs> OpenStoppedLogs(const std::string& from) {
     const std::string text = absl::StrCat(from, ": ", absl::StrJoin(check.conflicts, "; "), ". ", check.advice);
     return WithReason(absl::FailedPreconditionError(text), "HISTORY_CONFLICT");
   }
+  if (!IsConsistent(logs.stored)) {
+    Log(LogLevel::kWarning,
+        absl::StrCat(
+            "the imported directory is ", store::internal::kPossiblyInconsistent,
+            ". Unless the cluster was idle when this data was last written, reconcile it, or use a consistent backup"),
+        {{"directory", from}});
+  }
   // Nothing proves that no other copy was further ahead than a backup or a replica.
   logs.fork = {.is_needed = check.fork.is_needed || is_backup || check.is_replica, .parent = check.fork.parent};
   return logs;

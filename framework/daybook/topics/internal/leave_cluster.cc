@@ -46,6 +46,13 @@ absl::Status LeaveCluster(const CopyFoldersOptions& directory) {
   }
   if (stored.journal.empty()) return absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(CheckCanLeave(directory, stored));
+  if (!IsConsistent(stored)) {
+    Log(LogLevel::kWarning,
+        absl::StrCat(
+            "this directory is ", store::internal::kPossiblyInconsistent,
+            ". Unless the cluster was idle when this data was last written, reconcile it, or use a consistent backup"),
+        {{"directory", directory.data_dir}});
+  }
   std::vector<std::unique_ptr<store::EventStore>> logs;
   for (auto& [folder, status, reader] : stored.logs) {
     reader.reset();

@@ -96,6 +96,15 @@ absl::Status OpenStoredLog(const std::filesystem::path& path, StoredLogs::Log& l
   return absl::OkStatus();
 }
 
+std::string CutFileOf(const StoredLogs& stored) { return std::filesystem::path(stored.directory) / "consistent-cut"; }
+
+std::string DescribeCut(const StoredLogs& stored) {
+  std::string text = stored.journal;
+  for (const std::optional<Position>& end : stored.ends())
+    absl::StrAppend(&text, " ", end.value_or(Position()).value());
+  return text + "\n";
+}
+
 }  // namespace
 
 StoredLogs StoredLogs::Open(const std::string& directory) {
@@ -118,6 +127,16 @@ std::vector<std::optional<Position>> StoredLogs::ends() const {
 
 bool StoredLogs::has_events() const {
   return std::ranges::any_of(ends(), [](const std::optional<Position>& end) { return end > Position(); });
+}
+
+absl::Status MarkConsistent(const StoredLogs& stored) {
+  DAYBOOK_RETURN_IF_ERROR(stored.damage);
+  return daybook::internal::ReplaceFile(CutFileOf(stored), DescribeCut(stored));
+}
+
+bool IsConsistent(const StoredLogs& stored) {
+  if (stored.journal.empty() || stored.logs.size() == 1) return true;
+  return daybook::internal::ReadTextFile(CutFileOf(stored)).value_or("") == DescribeCut(stored);
 }
 
 absl::StatusOr<std::vector<std::shared_ptr<void>>> LockLogs(const std::string& directory) {

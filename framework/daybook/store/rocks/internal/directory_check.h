@@ -43,6 +43,16 @@ struct StoredLogs {
   bool has_left_cluster = false;
 };
 
+// Records that these replicas show one instant of their journal. The mark is void once a log has grown.
+absl::Status MarkConsistent(const StoredLogs& stored);
+
+// Whether the logs are known to hold no effect without its cause. Only replicas of several partitions need the mark.
+bool IsConsistent(const StoredLogs& stored);
+
+// Explains to operators what it means if they are not.
+inline constexpr char kPossiblyInconsistent[] =
+    "possibly inconsistent: its partitions may be from different moments, so it can hold an effect without its cause";
+
 // Calls LockStore for each log that exists.
 absl::StatusOr<std::vector<std::shared_ptr<void>>> LockLogs(const std::string& directory);
 

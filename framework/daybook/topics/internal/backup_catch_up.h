@@ -1,0 +1,38 @@
+#ifndef DAYBOOK_TOPICS_INTERNAL_BACKUP_CATCH_UP_H_
+#define DAYBOOK_TOPICS_INTERNAL_BACKUP_CATCH_UP_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "daybook/app/host.h"
+#include "daybook/bus/bus.h"
+#include "daybook/bus/kafka/kafka_bus.h"
+#include "daybook/cluster/instance.h"
+#include "daybook/topics/copy_folders.h"
+
+// An instance's replicas lag by different amounts, so a checkpoint of them can hold an effect without its cause.
+// `daybook backup` therefore has the journal applied to the checkpoint, up to one instant.
+namespace daybook::topics::internal {
+
+struct BackupSource {
+  std::string journal;
+  CopyFoldersOptions replicas;
+  // Called for each backup. An error leaves the checkpoint as it is.
+  std::function<absl::StatusOr<std::shared_ptr<bus::Bus>>()> connect;
+  std::function<void(absl::Duration)> request_pause;
+};
+
+// The instance outlives the result.
+BackupSource BackupSourceOf(const cluster::Instance& instance, std::string journal, CopyFoldersOptions replicas,
+                            bus::KafkaOptions kafka);
+
+// Serves POST /checkpoints/{name}/catch_up until the host stops.
+void ServeBackupCatchUp(BackupSource instance, app::Host& host);
+
+}  // namespace daybook::topics::internal
+
+#endif  // DAYBOOK_TOPICS_INTERNAL_BACKUP_CATCH_UP_H_

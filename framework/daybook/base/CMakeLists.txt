@@ -4,13 +4,16 @@ daybook_module(base
   SOURCES check.cc clock.cc config.cc hash.cc internal/config_file.cc internal/text_file.cc log.cc quick_mutexes.cc
           rate_limiter.cc reason.cc secret_file.cc seeded_bugs.cc shape.cc status.cc strings.cc tls.cc trace.cc
           url.cc uuid_source.cc internal/periodic_task.cc internal/seal.cc internal/trace_context.cc
-          embedding.cc proxy_flag.cc
+          embedding.cc proxy_flag.cc internal/certificates.cc internal/credential_status.cc internal/renewed_tls.cc
   HOT hash.cc
   PUBLIC daybook::core absl::status absl::statusor absl::strings absl::time absl::synchronization
          absl::flat_hash_map absl::flat_hash_set absl::hash absl::flags
-  PRIVATE absl::flags_reflection Boost::headers Boost::json spdlog::spdlog OpenSSL::Crypto xxhash::xxhash)
+  PRIVATE absl::flags_reflection Boost::headers Boost::json spdlog::spdlog OpenSSL::Crypto OpenSSL::SSL xxhash::xxhash)
 # A program without settings does not need Abseil's flags.
 set_source_files_properties(config.cc proxy_flag.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# A program without TLS does not need libssl.
+set_source_files_properties(tls.cc internal/certificates.cc internal/renewed_tls.cc PROPERTIES
+  SKIP_UNITY_BUILD_INCLUSION ON)
 # The direct SHA functions skip the provider lookup, which costs more than hashing a short text.
 target_compile_definitions(daybook_base PRIVATE OPENSSL_SUPPRESS_DEPRECATED)
 

@@ -42,18 +42,20 @@ static bool CanBeReadAgain(const std::string& path) {
 }
 
 RenewedSecret::RenewedSecret(const std::string& path, std::string secret, std::string setting)
-    : path_(CanBeReadAgain(path) ? path : ""), setting_(std::move(setting)), secret_(std::move(secret)) {}
+    : path_(CanBeReadAgain(path) ? path : ""),
+      setting_(std::move(setting)),
+      status_(path),
+      secret_(std::move(secret)) {}
 
 std::string RenewedSecret::Get() {
   const absl::MutexLock lock(&mu_);
   if (path_.empty()) return secret_;
   const absl::StatusOr<std::string> read = ReadSecretFile(path_);
   if (read.ok()) secret_ = *read;
-  if (!read.ok() && !is_stale_) {
+  if (status_.NoteReload(read.status())) {
     Log(LogLevel::kWarning, "cannot read " + setting_ + " again, so the last token is sent",
         {{"error", std::string(read.status().message())}});
   }
-  is_stale_ = !read.ok();
   return secret_;
 }
 

@@ -16,6 +16,7 @@
 #include "daybook/base/tls.h"
 
 namespace grpc {
+class ChannelCredentials;
 class Service;
 class ServerBuilder;
 }  // namespace grpc
@@ -42,7 +43,7 @@ struct ServerOptions {
   // "host:port"; port 0 takes a free one, which Server::port() tells.
   std::string address = "127.0.0.1:9090";
 
-  // Without it calls come in the clear. The files are read by Start: new certificates need a new start.
+  // Without it calls come in the clear. Renewed files apply to new connections within seconds.
   std::optional<TlsFiles> tls;
 
   std::size_t request_bytes_max = 1 << 20;   // above: RESOURCE_EXHAUSTED
@@ -108,6 +109,10 @@ namespace internal {
 // BuildAndStart logs an error and returns null. Thread safety: as the builder.
 void AddToHostServer(const ServiceEntry& entry, const std::string& authority, std::shared_ptr<void> owner,
                      ::grpc::ServerBuilder& builder);
+
+// Returns a client's credentials for mutual TLS. They follow renewals of the files while the caller keeps the pointer.
+// Errors as ReadTls.
+absl::StatusOr<std::shared_ptr<::grpc::ChannelCredentials>> RenewedChannelCredentials(const TlsFiles& files);
 
 }  // namespace internal
 }  // namespace daybook::rpc

@@ -92,10 +92,9 @@ std::string ToText(const Tcp::endpoint& endpoint) {
 }  // namespace
 
 struct Server::Impl {
-  std::shared_ptr<const Router> router;
   ServerOptions options;
   Tcp::endpoint endpoint;
-  std::unique_ptr<asio::ssl::context> tls;  // null: in the clear
+  std::unique_ptr<internal::TlsContext> tls;  // null: in the clear
   std::vector<std::unique_ptr<internal::Shard>> shards;
 
   // Of the first shard's thread.
@@ -165,18 +164,17 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Router router, ServerOptio
   auto impl = std::make_unique<Impl>();
   DAYBOOK_ASSIGN_OR_RETURN(impl->endpoint, ParseAddress(options.address));
   if (options.tls) {
-    DAYBOOK_ASSIGN_OR_RETURN(impl->tls, internal::MakeTlsContext(*options.tls));
+    DAYBOOK_ASSIGN_OR_RETURN(impl->tls, internal::TlsContext::Open(*options.tls, internal::TlsContext::Role::kServer));
   }
   options.connections_max = ReserveFiles(options.connections_max);
-  impl->router = std::make_shared<const Router>(std::move(router));
+  const auto routes = std::make_shared<const Router>(std::move(router));
   impl->options = std::move(options);
   const internal::Budgets budgets{std::make_shared<internal::BodyBudget>(impl->options.body_bytes_total_max),
                                   std::make_shared<internal::BodyBudget>(impl->options.answer_bytes_total_max)};
   const auto threads = static_cast<std::size_t>(impl->options.io_threads);
   for (std::size_t i = 0; i < threads; ++i) {
     const std::size_t share = (impl->options.connections_max + threads - 1) / threads;
-    impl->shards.push_back(
-        std::make_unique<internal::Shard>(impl->router, impl->options, share, budgets, impl->tls.get()));
+    impl->shards.push_back(std::make_unique<internal::Shard>(routes, impl->options, share, budgets, impl->tls.get()));
   }
   DAYBOOK_RETURN_IF_ERROR(impl->Listen());
   for (const auto& shard : impl->shards) shard->Start();
@@ -207,6 +205,17 @@ ServerStats Server::stats() const {
     stats.requests_answered += counters.answered;
   }
   return stats;
+}
+
+absl::Status Server::ReplaceRouter(Router router) {
+  DAYBOOK_RETURN_IF_ERROR(router.status());
+  const auto routes = std::make_shared<const Router>(std::move(router));
+  for (const auto& shard : impl_->shards) shard->ReplaceRouter(routes);
+  return absl::OkStatus();
+}
+
+void Server::EndKeepAlive() {
+  for (const auto& shard : impl_->shards) shard->EndKeepAlive();
 }
 
 absl::Status Server::Drain(absl::Duration limit) {

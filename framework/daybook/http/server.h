@@ -32,7 +32,7 @@ struct ServerOptions {
   std::string address = "127.0.0.1:8080";
   int io_threads = 1;
 
-  // Without it connections are in the clear. The files are read by Start: new certificates need a new start.
+  // Without it connections are in the clear. Renewed files apply to new connections within seconds.
   std::optional<TlsFiles> tls;
 
   std::size_t head_bytes_max = 16 << 10;  // above: 431
@@ -106,6 +106,13 @@ class Server {
   // "127.0.0.1:40123", the address really bound.
   std::string address() const;
   ServerStats stats() const;
+
+  // Serves all later requests with `router`, without closing the port or a connection. Requests in flight keep their
+  // handlers. Returns the router's own error, and then changes nothing.
+  absl::Status ReplaceRouter(Router router);
+
+  // Keeps serving, but all later responses say "Connection: close", so that clients move elsewhere before Drain.
+  void EndKeepAlive();
 
   // Ends gracefully: stops accepting, closes idle connections, lets requests in flight finish (answers say
   // "Connection: close"), and returns when all connections are closed. kDeadlineExceeded after `limit`, with their

@@ -44,5 +44,29 @@ TEST_F(TlsTest, AKeyOfAnotherCertificateIsRefused) {
   EXPECT_THAT(Error("server.pem", "ca.key"), HasSubstr("is not the key of the first certificate in"));
 }
 
+TEST_F(TlsTest, APeerCertificateNeedsItsNameAndATrustedIssuer) {
+  TlsFiles files = {Path("server.pem"), Path("server.key"), Path("ca.pem")};
+  const auto check = [&](const char* address) { return internal::CheckPeerCertificate(files, address).ToString(); };
+  EXPECT_EQ(check("127.0.0.1:1"), "OK");
+  EXPECT_EQ(check("localhost:1"), "OK");
+  EXPECT_THAT(check("[::1]:1"), HasSubstr("lacks the announced name ::1"));
+  EXPECT_THAT(check("server:1"), HasSubstr("lacks the announced name server"));
+  const testing::TestCertificates strangers;
+  files.client_authority = strangers.Path("ca.pem");
+  EXPECT_THAT(check("localhost:1"), HasSubstr("would refuse it"));
+}
+
+TEST_F(TlsTest, AnEncryptedKeyNeedsItsPassword) {
+  const std::string encrypt = "openssl pkey -aes256 -passout pass:right -in " + Path("server.key");
+  ASSERT_EQ(std::system((encrypt + " -out " + Path("locked.key")).c_str()), 0);
+  const auto open = [&](const char* password) {
+    return internal::RenewedTls::Open({Path("server.pem"), Path("locked.key"), ""}, internal::TlsRole::kClient,
+                                      password);
+  };
+  EXPECT_EQ(open("right").value()->Current()->private_key, certificates_.Text("server.key"));
+  EXPECT_THAT(open("wrong").status().ToString(), HasSubstr("that the password opens"));
+  EXPECT_THAT(Error("server.pem", "locked.key"), HasSubstr("or an encrypted one"));
+}
+
 }  // namespace
 }  // namespace daybook

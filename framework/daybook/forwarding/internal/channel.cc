@@ -1,6 +1,6 @@
 #include "daybook/forwarding/internal/channel.h"
 
-#include "daybook/base/status.h"
+#include "daybook/grpc/server.h"
 
 namespace daybook::forwarding {
 namespace {
@@ -16,10 +16,7 @@ constexpr int kResolveAgainMs = 1000;
 
 absl::StatusOr<std::shared_ptr<::grpc::ChannelCredentials>> CredentialsOf(const std::optional<TlsFiles>& tls) {
   if (!tls) return ::grpc::InsecureChannelCredentials();
-  DAYBOOK_ASSIGN_OR_RETURN(const TlsIdentity identity, ReadTls(*tls));
-  return ::grpc::SslCredentials({.pem_root_certs = identity.client_authority,
-                                 .pem_private_key = identity.private_key,
-                                 .pem_cert_chain = identity.certificate_chain});
+  return rpc::internal::RenewedChannelCredentials(*tls);
 }
 
 ::grpc::ChannelArguments ChannelArgumentsOfInstances() {

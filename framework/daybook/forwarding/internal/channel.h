@@ -12,6 +12,7 @@
 namespace daybook::forwarding {
 
 // How this instance shows itself to the others. kInvalidArgument, naming a TLS file that cannot be used.
+// Channels follow renewals of the files while the caller keeps the pointer.
 absl::StatusOr<std::shared_ptr<::grpc::ChannelCredentials>> CredentialsOf(const std::optional<TlsFiles>& tls);
 
 // Of every connection to another instance. One that does not answer a ping within seconds counts as gone.

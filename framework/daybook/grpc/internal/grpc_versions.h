@@ -5,10 +5,12 @@
 #include <grpc/support/log.h>
 #include <grpcpp/grpcpp.h>
 
+#include <memory>
 #include <string>
 
 #include "daybook/base/log.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/tls.h"
 
 #if defined(GRPC_CPP_VERSION_MAJOR) && GRPC_CPP_VERSION_MAJOR * 1000 + GRPC_CPP_VERSION_MINOR >= 1065
 #define DAYBOOK_GRPC_LOGS_THROUGH_ABSEIL
@@ -56,6 +58,35 @@ inline void ForwardLibraryLog() {
 }
 
 #endif
+
+using CertificateProvider = std::shared_ptr<::grpc::experimental::CertificateProviderInterface>;
+
+// Recent versions deprecate these calls, but Debian's lack their replacements.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+
+inline std::shared_ptr<::grpc::ServerCredentials> ServerCredentialsFrom(const CertificateProvider& provider,
+                                                                        const TlsFiles& files) {
+  ::grpc::experimental::TlsServerCredentialsOptions options(provider);
+  options.watch_identity_key_cert_pairs();
+  if (!files.client_authority.empty()) {
+    options.watch_root_certs();
+    options.set_cert_request_type(GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY);
+  }
+  return ::grpc::experimental::TlsServerCredentials(options);
+}
+
+// By default, gRPC verifies the server's chain and name.
+inline std::shared_ptr<::grpc::ChannelCredentials> ChannelCredentialsFrom(const CertificateProvider& provider,
+                                                                          const TlsFiles& files) {
+  ::grpc::experimental::TlsChannelCredentialsOptions options;
+  options.set_certificate_provider(provider);
+  options.watch_identity_key_cert_pairs();
+  if (!files.client_authority.empty()) options.watch_root_certs();
+  return ::grpc::experimental::TlsCredentials(options);
+}
+
+#pragma GCC diagnostic pop
 
 }  // namespace daybook::rpc::internal
 

@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <fstream>
 #include <memory>
 #include <stdexcept>
 #include <thread>
@@ -398,6 +399,31 @@ TEST_F(GrpcTlsTest, WithAClientAuthorityOnlyThoseItVouchesForAreServed) {
   credentials.pem_cert_chain = strangers.Text("client.pem");
   credentials.pem_private_key = strangers.Text("client.key");
   EXPECT_EQ(Call(credentials), ::grpc::StatusCode::UNAVAILABLE);
+}
+
+TEST_F(GrpcTlsTest, AChannelFollowsItsFilesAndStillVerifiesTheServer) {
+  options_.tls->client_authority = certificates_.Path("ca.pem");
+  Start();
+  testing::TestCertificates own;
+  own.Issue("client");
+  const std::string other_ca = own.Text("ca.pem");
+  const auto credentials =
+      internal::RenewedChannelCredentials({own.Path("client.pem"), own.Path("client.key"), own.Path("ca.pem")}).value();
+  const auto connects_to = [&](const char* name) {
+    ::grpc::ChannelArguments arguments;
+    arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+    arguments.SetSslTargetNameOverride(name);
+    channel_ = ::grpc::CreateCustomChannel(server_->address(), credentials, arguments);
+    return Say("hello").first.ok();
+  };
+  EXPECT_FALSE(connects_to("localhost"));
+  for (const char* file : {"client.pem", "client.key", "ca.pem"})
+    std::ofstream(own.Path(file)) << certificates_.Text(file);
+  EXPECT_TRUE(testing::Eventually([&] { return Say("on the same channel").first.ok(); }));
+  EXPECT_FALSE(connects_to("other.test"));
+  EXPECT_TRUE(connects_to("127.0.0.1"));
+  std::ofstream(own.Path("ca.pem")) << other_ca;
+  EXPECT_TRUE(testing::Eventually([&] { return !connects_to("localhost"); }));
 }
 
 }  // namespace

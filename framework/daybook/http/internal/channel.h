@@ -5,11 +5,12 @@
 #include <boost/asio/error.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/ssl/context.hpp>
 #include <boost/asio/ssl/stream.hpp>
 #include <cstddef>
 #include <optional>
 #include <utility>
+
+#include "daybook/http/internal/tls_context.h"
 
 namespace daybook::http::internal {
 
@@ -19,9 +20,9 @@ using Socket = boost::asio::basic_stream_socket<boost::asio::ip::tcp, boost::asi
 // A connection's bytes: in the clear, or through TLS. Lives on its connection's thread.
 class Channel {
  public:
-  // `tls` = nullptr: in the clear. Else Handshake comes first, and the context outlives it.
-  Channel(Socket socket, boost::asio::ssl::context* tls) : socket_(std::move(socket)) {
-    if (tls != nullptr) tls_.emplace(socket_, *tls);
+  // `tls` = nullptr: in the clear. Else Handshake comes first.
+  Channel(Socket socket, TlsContext* tls) : socket_(std::move(socket)) {
+    if (tls != nullptr) tls_.emplace(socket_, *tls->Current());
   }
 
   Socket& socket() { return socket_; }

@@ -129,7 +129,7 @@ void ClientConnection::OnTunnelResponse(const boost::system::error_code& error) 
 }
 
 void ClientConnection::ShakeHands() {
-  tls_.emplace(socket_, *pool_.tls());
+  tls_.emplace(socket_, *pool_.tls()->Current());
   const std::string& named = pool_.options().tls->server_name;
   const std::string& name = named.empty() ? pool_.host() : named;
   boost::system::error_code not_numeric;

@@ -5,7 +5,6 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/ssl/context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cstddef>
 #include <cstdint>
@@ -19,6 +18,7 @@
 #include "absl/time/time.h"
 #include "daybook/http/client.h"
 #include "daybook/http/internal/proxy.h"
+#include "daybook/http/internal/tls_context.h"
 
 namespace daybook::http::internal {
 
@@ -64,7 +64,7 @@ class ClientPool {
   std::uint16_t port() const { return port_; }
   ClientCounters& counters() { return counters_; }
   // Null: plain HTTP.
-  boost::asio::ssl::context* tls() { return tls_.get(); }
+  TlsContext* tls() { return tls_.get(); }
   // Null: none.
   const Proxy* proxy() const { return proxy_ ? &*proxy_ : nullptr; }
 
@@ -99,7 +99,7 @@ class ClientPool {
   const std::uint16_t port_;
   ClientCounters counters_;
   bool cancelled_ = false;
-  std::unique_ptr<boost::asio::ssl::context> tls_;
+  std::unique_ptr<TlsContext> tls_;
   std::optional<Proxy> proxy_;
 
   boost::asio::io_context context_{1};

@@ -417,7 +417,7 @@ void Connection::GiveRoomBack() {
 }
 
 void Connection::WriteResponse(Response response) {
-  if (shard_.draining()) keep_alive_ = false;
+  if (!shard_.keeps_alive()) keep_alive_ = false;
   if (!TakeRoom(response.body().size())) {
     Problem problem(StatusCode::kServiceUnavailable, "Too many large responses are waiting to be read.");
     problem.retry_after = absl::Seconds(1);

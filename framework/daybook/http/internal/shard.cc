@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <chrono>
+#include <future>
 #include <utility>
 
 #include "daybook/base/clock.h"
@@ -26,7 +27,7 @@ std::size_t ShareOf(std::size_t limit, const ServerOptions& options) {
 }  // namespace
 
 Shard::Shard(std::shared_ptr<const Router> router, const ServerOptions& options, std::size_t connections_max,
-             Budgets budgets, asio::ssl::context* tls)
+             Budgets budgets, TlsContext* tls)
     : router_(std::move(router)),
       options_(options),
       connections_max_(connections_max),
@@ -135,6 +136,16 @@ void Shard::CloseIdle() {
     Connection& connection = **it++;
     if (connection.IsQuiet()) connection.Close();
   }
+}
+
+void Shard::ReplaceRouter(std::shared_ptr<const Router> router) {
+  std::promise<void> done;
+  const std::future<void> replaced = done.get_future();
+  asio::post(context_, [this, &router, done = std::move(done)]() mutable {
+    router_ = std::move(router);
+    done.set_value();
+  });
+  replaced.wait();
 }
 
 void Shard::BeginDrain() {

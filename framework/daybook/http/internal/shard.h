@@ -4,7 +4,6 @@
 #include <atomic>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/ssl/context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cstddef>
 #include <cstdint>
@@ -18,6 +17,7 @@
 #include "absl/time/time.h"
 #include "daybook/http/internal/arrivals.h"
 #include "daybook/http/internal/channel.h"
+#include "daybook/http/internal/tls_context.h"
 #include "daybook/http/router.h"
 #include "daybook/http/server.h"
 
@@ -47,7 +47,7 @@ struct Counters {
 class Shard {
  public:
   Shard(std::shared_ptr<const Router> router, const ServerOptions& options, std::size_t connections_max,
-        Budgets budgets, boost::asio::ssl::context* tls);
+        Budgets budgets, TlsContext* tls);
   ~Shard();
 
   // Any thread, once.
@@ -76,11 +76,16 @@ class Shard {
   // Any thread: ends the I/O thread. Precondition: no connection is open.
   void Stop();
   bool draining() const { return draining_; }
+  // Any thread: closes each connection after its next response.
+  void EndKeepAlive() { keeps_alive_ = false; }
+  bool keeps_alive() const { return keeps_alive_ && !draining_; }
+  // Any other thread: returns when the router is in use.
+  void ReplaceRouter(std::shared_ptr<const Router> router);
 
   const std::shared_ptr<const Router>& router() const { return router_; }
   const Budgets& budgets() const { return budgets_; }
   // nullptr: connections are in the clear.
-  boost::asio::ssl::context* tls() const { return tls_; }
+  TlsContext* tls() const { return tls_; }
   const ServerOptions& options() const { return options_; }
   Counters& counters() { return counters_; }
   const Counters& counters() const { return counters_; }
@@ -94,17 +99,18 @@ class Shard {
   void CloseIdle();
   void NoteSize();
 
-  const std::shared_ptr<const Router> router_;
+  std::shared_ptr<const Router> router_;
   const ServerOptions& options_;
   const std::size_t connections_max_;
   const Budgets budgets_;
-  boost::asio::ssl::context* const tls_;
+  TlsContext* const tls_;
   Counters counters_;
 
   ConnectionList idle_;
   ConnectionList busy_;
   Arrivals arrivals_;
   bool draining_ = false;
+  std::atomic<bool> keeps_alive_ = true;
   absl::Duration now_;
   std::string date_;
 

@@ -5,12 +5,37 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
 #include "daybook/base/tls.h"
 
 namespace daybook::http::internal {
 
-// For a server: TLS 1.2 and later. kInvalidArgument as ReadTls, and for what the library does not take.
-absl::StatusOr<std::unique_ptr<boost::asio::ssl::context>> MakeTlsContext(const TlsFiles& files);
+// Provides the context for new connections, with TLS 1.2 or later. Each renewal of the files gets a new context, so
+// that a client of a removed CA cannot resume its session.
+//
+// Thread safety: Current from any thread.
+class TlsContext {
+ public:
+  using Role = daybook::internal::TlsRole;
+
+  // kInvalidArgument as ReadTls.
+  static absl::StatusOr<std::unique_ptr<TlsContext>> Open(const TlsFiles& files, Role role);
+
+  // A stream may outlive the pointer, because OpenSSL counts references to the context.
+  std::shared_ptr<boost::asio::ssl::context> Current();
+
+ private:
+  TlsContext(TlsFiles files, Role role, std::shared_ptr<daybook::internal::RenewedTls> renewed);
+  absl::Status Rebuild() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  const TlsFiles files_;
+  const Role role_;
+  const std::shared_ptr<daybook::internal::RenewedTls> renewed_;
+
+  absl::Mutex mu_;
+  std::shared_ptr<const TlsIdentity> identity_ ABSL_GUARDED_BY(mu_);
+  std::shared_ptr<boost::asio::ssl::context> context_ ABSL_GUARDED_BY(mu_);
+};
 
 }  // namespace daybook::http::internal
 

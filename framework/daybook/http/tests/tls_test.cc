@@ -1,3 +1,7 @@
+#include <fstream>
+#include <future>
+
+#include "daybook/http/client.h"
 #include "daybook/http/server.h"
 #include "daybook/http/tests/fixture.h"
 
@@ -74,6 +78,25 @@ TEST_F(TlsServerTest, FilesThatAreNoIdentityAreNamedAtStart) {
   const auto started = Server::Start(std::move(router_), options_);
   EXPECT_EQ(started.status().code(), absl::StatusCode::kInvalidArgument);
   EXPECT_THAT(std::string(started.status().message()), HasSubstr("client.key"));
+}
+
+TEST_F(TlsServerTest, AnOutgoingClientFollowsItsFiles) {
+  options_.tls->client_authority = certificates_.Path("ca.pem");
+  Start();
+  daybook::testing::TestCertificates own;
+  own.Issue("client");
+  const ClientTls tls = {own.Path("ca.pem"), "", own.Path("client.pem"), own.Path("client.key")};
+  const auto client = http::Client::Start({.address = server_->address(), .tls = tls}).value();
+  const auto connects = [&] {
+    const auto done = std::make_shared<std::promise<bool>>();
+    std::future<bool> result = done->get_future();
+    client->Send({.target = "/x"}, [done](const auto& response) { done->set_value(response.ok()); });
+    return result.get();
+  };
+  EXPECT_FALSE(connects());
+  for (const char* file : {"client.pem", "client.key", "ca.pem"})
+    std::ofstream(own.Path(file)) << certificates_.Text(file);
+  EXPECT_TRUE(Eventually(connects));
 }
 
 }  // namespace

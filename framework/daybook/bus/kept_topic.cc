@@ -16,7 +16,7 @@ namespace daybook::bus {
 namespace {
 
 // Once per process and topic. If the brokers do not respond, the next call asks again.
-void WarnIfRecordsExpire(Admin& admin, const std::string& topic, absl::Duration timeout) {
+void WarnIfRecordsCanBeLost(Admin& admin, const std::string& topic, absl::Duration timeout) {
   static auto* const mu = new absl::Mutex;
   static auto* const checked = new std::set<std::string>;
   if (absl::MutexLock lock(mu); checked->contains(topic)) return;
@@ -28,6 +28,7 @@ void WarnIfRecordsExpire(Admin& admin, const std::string& topic, absl::Duration 
         {{"topic", topic}, {"error", present.status().ToString()}});
     return;
   }
+  internal::WarnOfUncleanElection(*present);
   std::vector<std::string> differences;
   internal::AppendDifferences({{"retention.bytes", "-1"}, {"retention.ms", "-1"}}, *present, differences);
   if (differences.empty()) return;
@@ -46,7 +47,7 @@ absl::Status EnsureKeptTopic(Admin& admin, std::string_view topic, absl::Duratio
   const absl::Duration deadline = MonotonicNow() + timeout;
   DAYBOOK_RETURN_IF_ERROR(Annotate(internal::CreateMissingTopics(admin, {&spec, 1}, timeout), topic));
   const absl::Duration left = deadline - MonotonicNow();
-  if (left > absl::ZeroDuration()) WarnIfRecordsExpire(admin, spec.topic, left);
+  if (left > absl::ZeroDuration()) WarnIfRecordsCanBeLost(admin, spec.topic, left);
   return absl::OkStatus();
 }
 

@@ -6,10 +6,14 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/new_topic.h"
 
 namespace daybook::bus::internal {
 namespace {
+
+constexpr char kUncleanElection[] = "unclean.leader.election.enable";
 
 bool IsAtLeastAsSafe(const std::string& name, const std::string& value, const std::string& wanted) {
   constexpr std::int64_t kUnlimited = std::int64_t{1} << 62;  // some tools write the largest number instead of -1
@@ -26,7 +30,7 @@ bool IsAtLeastAsSafe(const std::string& name, const std::string& value, const st
 std::string ValueInEffect(const TopicSpec& topic, const std::string& name) {
   // Managed services hide some settings, and leave them at Kafka's defaults.
   const std::map<std::string, std::string> defaults = {
-      {"min.insync.replicas", "1"}, {"retention.bytes", "-1"}, {"unclean.leader.election.enable", "false"}};
+      {"min.insync.replicas", "1"}, {"retention.bytes", "-1"}, {kUncleanElection, "false"}};
   for (const auto* const settings : {&topic.config, &topic.inherited, &defaults}) {
     if (const auto found = settings->find(name); found != settings->end()) return found->second;
   }
@@ -51,12 +55,32 @@ absl::Status WithHowToCreate(const absl::Status& status, const TopicSpec& spec) 
   return absl::Status(status.code(), text);
 }
 
+absl::Status CreateProtectedTopic(Admin& admin, const TopicSpec& spec, absl::Duration timeout) {
+  TopicSpec protected_spec = spec;
+  const bool is_added = protected_spec.config.try_emplace(kUncleanElection, "false").second;
+  const absl::Status created = admin.CreateTopic(protected_spec, timeout);
+  if (!is_added || !absl::IsInvalidArgument(created)) return created;
+  DAYBOOK_RETURN_IF_ERROR(admin.CreateTopic(spec, timeout));
+  if (const auto present = DescribeNewTopic(admin, spec.topic, timeout); present.ok()) WarnOfUncleanElection(*present);
+  return absl::OkStatus();
+}
+
+void WarnOfUncleanElection(const TopicSpec& present) {
+  if (ValueInEffect(present, kUncleanElection) != "true") return;
+  Log(LogLevel::kWarning,
+      "a topic allows unclean leader election, so the failure of a broker can lose records. Disable it for the topic, "
+      "or in the brokers' settings",
+      {{"topic", present.topic},
+       {"fix", absl::StrCat("kafka-configs.sh --alter --entity-type topics --entity-name ", present.topic,
+                            " --add-config ", kUncleanElection, "=false")}});
+}
+
 absl::Status CreateMissingTopics(Admin& admin, std::span<const TopicSpec> specs, absl::Duration timeout) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> present, admin.ListTopics(timeout));
   std::vector<std::string> refusals;
   for (const TopicSpec& spec : specs) {
     if (std::find(present.begin(), present.end(), spec.topic) != present.end()) continue;
-    const absl::Status created = WithHowToCreate(admin.CreateTopic(spec, timeout), spec);
+    const absl::Status created = WithHowToCreate(CreateProtectedTopic(admin, spec, timeout), spec);
     if (created.ok() || absl::IsAlreadyExists(created)) continue;
     if (!absl::IsPermissionDenied(created)) return created;
     refusals.emplace_back(created.message());

@@ -26,6 +26,13 @@ void AppendDifferences(const std::map<std::string, std::string>& wanted, const T
 // If `status` is a refusal, adds how an administrator creates the topic.
 absl::Status WithHowToCreate(const absl::Status& status, const TopicSpec& spec);
 
+// Creates the topic with unclean leader election disabled, unless `spec` has its own value. If the brokers forbid that
+// setting, the topic inherits theirs. Errors as Admin::CreateTopic.
+absl::Status CreateProtectedTopic(Admin& admin, const TopicSpec& spec, absl::Duration timeout);
+
+// Warns if a replica that lacks records can become the topic's leader.
+void WarnOfUncleanElection(const TopicSpec& present);
+
 // Does not compare the topics that exist, so it needs only the right to describe them. kPermissionDenied names all that
 // are missing. Other errors as Admin::CreateTopic.
 absl::Status CreateMissingTopics(Admin& admin, std::span<const TopicSpec> specs, absl::Duration timeout);

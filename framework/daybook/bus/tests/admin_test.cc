@@ -119,6 +119,36 @@ TEST(EnsureTopicsTest, ComparesTheValuesInEffectAndAcceptsSaferOnes) {
   EXPECT_FALSE(compare("max.message.bytes", "1000", "999").ok());
 }
 
+constexpr char kUnclean[] = "unclean.leader.election.enable";
+
+TEST(EnsureTopicsTest, NewTopicsDisableUncleanLeaderElection) {
+  const auto bus = NewMemoryBus();
+  const TopicSpec topic = {.topic = "events"};
+  ASSERT_EQ(EnsureTopics(bus->admin(), {&topic, 1}, absl::Hours(1)), absl::OkStatus());
+  ASSERT_EQ(EnsureKeptTopic(bus->admin(), "events.schemas", absl::Hours(1)), absl::OkStatus());
+  for (const char* name : {"events", "events.schemas"}) {
+    EXPECT_EQ(bus->admin().DescribeTopic(name, absl::Hours(1))->config[kUnclean], "false");
+  }
+}
+
+class ManagedBroker final : public LateBroker {
+ public:
+  using LateBroker::LateBroker;
+  absl::Status CreateTopic(const TopicSpec& spec, absl::Duration /*timeout*/) override {
+    return spec.config.contains(kUnclean) ? absl::InvalidArgumentError("POLICY_VIOLATION") : absl::OkStatus();
+  }
+};
+
+TEST(EnsureTopicsTest, ATopicThatCannotBeProtectedIsAcceptedWithAWarning) {
+  const TopicSpec topic = {.topic = "events", .inherited = {{kUnclean, "true"}}};
+  ManagedBroker admin(topic, 1);
+  for (const char* state : {"new", "existing"}) {
+    ::testing::internal::CaptureStderr();
+    EXPECT_EQ(EnsureTopics(admin, {&topic, 1}, absl::Hours(1)), absl::OkStatus());
+    EXPECT_THAT(::testing::internal::GetCapturedStderr(), ::testing::HasSubstr("events --add-config unclean")) << state;
+  }
+}
+
 std::string LogOfKeeping(Admin& admin, std::string_view topic) {
   ::testing::internal::CaptureStderr();
   EXPECT_EQ(EnsureKeptTopic(admin, topic, absl::Minutes(1)), absl::OkStatus());

@@ -55,6 +55,7 @@ class Options:
     with_tls: a listener SSL that demands a certificate of its clients; the files for both sides lie in the directory's
     tls/, as does tls/stranger with a client of an authority that the broker does not know.
     with_sasl: a listener SASL_SSL that demands a user and a password (PLAIN or SCRAM-SHA-256), and no certificate.
+    It also takes unsigned JWTs (OAUTHBEARER), and ends a session when its token expires.
     session_ms: how long a silent broker counts as alive. After a restart in the same directory it serves only when its
     predecessor's session is over, so tests that restart take 1000; but a starved machine then fences it.
     extra: Kafka's own properties, which win over those here.
@@ -193,7 +194,10 @@ class Broker(Component):
                 f"listener.name.{name}.ssl.truststore.location": str(authority.certificate),
                 f"listener.name.{name}.ssl.client.auth": "required" if name == "ssl" else "none",
             }
-        lines["sasl.enabled.mechanisms"] = "PLAIN,SCRAM-SHA-256"
+        lines["sasl.enabled.mechanisms"] = "PLAIN,SCRAM-SHA-256,OAUTHBEARER"
+        lines["listener.name.sasl_ssl.oauthbearer.sasl.jaas.config"] = (
+            "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;")
+        lines["listener.name.sasl_ssl.oauthbearer.connections.max.reauth.ms"] = "3600000"
         lines["listener.name.sasl_ssl.plain.sasl.jaas.config"] = (
             "org.apache.kafka.common.security.plain.PlainLoginModule required "
             f'user_{SASL_USER}="{SASL_PASSWORD}";')
@@ -300,7 +304,7 @@ def parser():
     runs.add_argument("--until-stdin-closes", action="store_true",
                       help="end when standard input does: give it a pipe and it ends with its parent")
     runs.add_argument("--tls", action="store_true", help="a listener with TLS and client certificates as well")
-    runs.add_argument("--sasl", action="store_true", help="a listener with TLS and passwords as well (PLAIN, SCRAM)")
+    runs.add_argument("--sasl", action="store_true", help="a listener with TLS and PLAIN, SCRAM or OAUTHBEARER")
     runs.add_argument("--session-ms", type=int, default=30000, help="broker.session.timeout.ms; 1000: quick restarts")
     runs.add_argument("--heap-mb", type=int, default=512)
     runs.add_argument("--property", action="append", default=[], metavar="KEY=VALUE", help="one of Kafka's own")

@@ -36,11 +36,14 @@ daybook_module(bus_runtime
 daybook_module(kafka
   HEADERS kafka/kafka_bus.h
   SOURCES kafka/kafka_bus.cc kafka/internal/attempt.cc kafka/internal/client.cc kafka/internal/connections.cc
-          kafka/internal/figures.cc kafka/internal/kafka_admin.cc kafka/internal/kafka_consumer.cc
+          kafka/internal/figures.cc kafka/internal/kafka_admin.cc
+            kafka/internal/kafka_admin_groups.cc kafka/internal/kafka_consumer.cc
           kafka/internal/kafka_consumer_marks.cc kafka/internal/kafka_membership.cc kafka/internal/kafka_producer.cc
           kafka/internal/kafka_transaction.cc kafka/internal/outgoing.cc kafka/internal/rd_status.cc
+          kafka/internal/bus_options.cc kafka/internal/properties.cc kafka/internal/sasl_login.cc
+          kafka/internal/tls_renewal.cc
   PUBLIC daybook::bus
-  PRIVATE Boost::json RdKafka::rdkafka Threads::Threads absl::synchronization)
+  PRIVATE Boost::json OpenSSL::Crypto OpenSSL::SSL RdKafka::rdkafka Threads::Threads absl::synchronization)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(bus_test

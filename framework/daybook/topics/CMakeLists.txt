@@ -6,13 +6,15 @@ daybook_module(topics
   SOURCES bus_figures.cc cluster.cc cluster_import.cc cluster_page.cc cluster_report.cc cluster_watch.cc
           command_metrics.cc command_program.cc command_side.cc copy_folders.cc kafka_settings.cc query_program.cc
           store_folders.cc internal/command_service_watch.cc internal/remote_writes.cc internal/writes_settings.cc
-          internal/journal_start.cc internal/leave_cluster.cc internal/publishing.cc
+          internal/journal_start.cc internal/leave_cluster.cc internal/backup_catch_up.cc internal/publishing.cc
+          internal/journal_cut.cc
           internal/followed_history.cc listen.cc internal/checked_events.cc internal/schemas_topic.cc
           internal/query_checks.cc internal/query_role.cc internal/query_settings.cc internal/query_source_file.cc
           internal/query_topics.cc internal/remote_events.cc internal/writes_server.cc
           internal/consuming.cc internal/topic_copies.cc internal/expired_replica.cc internal/refilled_events.cc
           kafka.cc internal/command_engine.cc internal/command_role.cc internal/forget_positions.cc
-          internal/stage_status.cc internal/topic_settings.cc internal/topic_stages.cc
+          internal/stage_status.cc internal/topic_settings.cc internal/topic_stages.cc internal/oidc_tokens.cc
+          internal/cluster_probes.cc
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store daybook::subscriptions
   PRIVATE daybook::console daybook::cluster daybook::cluster_data daybook::erasure daybook::forwarding daybook::rocks
           daybook::topic_source absl::synchronization Boost::json)
@@ -21,6 +23,8 @@ daybook_module(topics
 set_source_files_properties(cluster.cc command_program.cc internal/writes_settings.cc kafka_settings.cc query_program.cc
                             internal/query_settings.cc listen.cc kafka.cc internal/forget_positions.cc
                             internal/topic_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# A program that only reads the Kafka settings does not link the rest of the module.
+set_source_files_properties(internal/oidc_tokens.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(NOT TARGET daybook_topics)
   return()
 endif()
@@ -34,10 +38,12 @@ add_dependencies(daybook_topics daybook_forwarding_proto)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(topics_test SOURCES tests/cluster_page_test.cc tests/cluster_recovery_test.cc tests/command_side_test.cc
-                                   tests/damaged_directory_test.cc tests/recovery_test.cc
+                                   tests/cluster_probes_test.cc tests/damaged_directory_test.cc tests/recovery_test.cc
+                                  
+                                   tests/cluster_backup_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook::testing_bus
          daybook::topic_source daybook_test_proto daybook_tool_parts
-    SLOW ClusterRecoveryTest.*:*DamagedDirectoryTest.*:JournalRetentionTest.*)
+    SLOW ClusterBackupTest.*:ClusterRecoveryTest.*:*DamagedDirectoryTest.*:JournalRetentionTest.*)
   daybook_test(topics_listen_test SOURCES tests/listen_test.cc tests/publishing_test.cc tests/consuming_test.cc
                                           tests/command_role_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook_subscriptions_test_proto

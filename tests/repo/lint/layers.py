@@ -142,7 +142,8 @@ THIRD_PARTY = [
     (
         r"^openssl/",
         "OpenSSL",
-        ["framework/daybook/base/", "framework/daybook/http/", "framework/daybook/store/rocks/", TESTS],
+        ["framework/daybook/base/", "framework/daybook/http/", "framework/daybook/store/rocks/",
+         "framework/daybook/bus/kafka/internal/tls_renewal.cc", TESTS],
     ),
     (r"^xxhash\.h$", "xxHash", ["framework/daybook/base/"]),
     (r"^z(?:lib|conf)\.h$", "zlib", ["framework/daybook/cdc/", EXAMPLE + "capture/", TESTS]),

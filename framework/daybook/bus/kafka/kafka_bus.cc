@@ -16,7 +16,7 @@ namespace {
 
 class KafkaBus : public Bus {
  public:
-  KafkaBus(const KafkaOptions& options, std::unique_ptr<internal::KafkaAdmin> admin)
+  KafkaBus(const internal::BusOptions& options, std::unique_ptr<internal::KafkaAdmin> admin)
       : options_(options), admin_(std::move(admin)) {}
 
   absl::StatusOr<std::unique_ptr<Consumer>> NewConsumer(const ConsumerOptions& options) override {
@@ -35,7 +35,7 @@ class KafkaBus : public Bus {
   Admin& admin() override { return *admin_; }
 
  private:
-  const KafkaOptions options_;
+  const internal::BusOptions options_;
   const std::unique_ptr<internal::KafkaAdmin> admin_;
 };
 
@@ -52,10 +52,11 @@ void WarnOfOldScram(const KafkaSecurity& security) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Bus>> OpenKafkaBus(const KafkaOptions& options) {
-  DAYBOOK_RETURN_IF_ERROR(internal::CheckOptions(options));
+  DAYBOOK_ASSIGN_OR_RETURN(const internal::BusOptions opened, internal::OpenCredentials(options));
+  DAYBOOK_RETURN_IF_ERROR(internal::CheckOptions(opened));
   WarnOfOldScram(options.security);
-  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<internal::KafkaAdmin> admin, internal::KafkaAdmin::Make(options));
-  return std::make_unique<KafkaBus>(options, std::move(admin));
+  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<internal::KafkaAdmin> admin, internal::KafkaAdmin::Make(opened));
+  return std::make_unique<KafkaBus>(opened, std::move(admin));
 }
 
 }  // namespace daybook::bus

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <array>
-#include <fstream>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,107 +15,17 @@
 #include "daybook/base/strings.h"
 #include "daybook/bus/kafka/internal/figures.h"
 #include "daybook/bus/kafka/internal/rd_status.h"
+#include "daybook/bus/kafka/internal/tls_renewal.h"
 
 namespace daybook::bus::internal {
 namespace {
 
-// What correctness rests on, and where it is set instead.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 25> kOurs = {{
-    {"bootstrap.servers", "use KafkaOptions::brokers"},
-    {"metadata.broker.list", "use KafkaOptions::brokers"},
-    {"client.id", "use KafkaOptions::client_id"},
-    {"security.protocol", "use KafkaOptions::security"},
-    {"sasl.mechanism", "use KafkaOptions::security"},
-    {"sasl.mechanisms", "use KafkaOptions::security"},
-    {"sasl.username", "use KafkaOptions::security"},
-    {"sasl.password", "use KafkaOptions::security"},
-    {"enable.idempotence", "producers are always idempotent"},
-    {"acks", "records are always acknowledged by all replicas"},
-    {"request.required.acks", "records are always acknowledged by all replicas"},
-    {"transactional.id", "use TransactionalProducerOptions::id"},
-    {"group.id", "use MembershipOptions::group"},
-    {"group.instance.id", "use MembershipOptions::instance_id"},
-    {"session.timeout.ms", "use MembershipOptions::session_timeout"},
-    {"isolation.level", "use ConsumerOptions::isolation"},
-    {"enable.auto.commit", "readers keep their offsets"},
-    {"enable.auto.offset.store", "readers keep their offsets"},
-    {"auto.offset.reset", "an offset that is gone is an error"},
-    {"enable.partition.eof", "Consumer::CaughtUp needs it"},
-    {"partition.assignment.strategy", "partitions are always assigned eagerly"},
-    {"partitioner", "records are always placed by murmur2"},
-    {"statistics.interval.ms", "use KafkaOptions::figures_interval"},
-    {"allow.auto.create.topics", "topics are only created explicitly"},
-    {"plugin.library.paths", "plug-ins are not allowed"},
-}};
-
-absl::Status Set(rd_kafka_conf_t* conf, const std::string& name, const std::string& value) {
-  std::array<char, 512> why{};
-  if (rd_kafka_conf_set(conf, name.c_str(), value.c_str(), why.data(), why.size()) == RD_KAFKA_CONF_OK) {
-    return absl::OkStatus();
-  }
-  return absl::InvalidArgumentError(absl::StrCat("Kafka property ", name, ": ", why.data()));
-}
-
-// Applies the user's properties of this role.
-absl::Status SetProperties(const KafkaOptions& options, Role role, rd_kafka_conf_t* conf) {
-  for (const auto& [given, value] : options.properties) {
-    std::string_view name = given;
-    Role of = role;
-    if (name.starts_with("producer.")) {
-      of = Role::kProducer;
-      name.remove_prefix(9);
-    } else if (name.starts_with("consumer.")) {
-      of = Role::kConsumer;
-      name.remove_prefix(9);
-    }
-    for (const auto& ours : kOurs) {
-      if (name == ours.first) {
-        return absl::InvalidArgumentError(
-            absl::StrCat("Kafka property ", given, " cannot be set: ", ToAbsl(ours.second)));
-      }
-    }
-    if (of == role) DAYBOOK_RETURN_IF_ERROR(Set(conf, std::string(name), value));
-  }
-  return absl::OkStatus();
-}
-
-Settings SecuritySettings(const KafkaSecurity& security) {
-  const bool tls = security.transport == KafkaSecurity::Transport::kTls;
-  const bool sasl = !security.sasl_mechanism.empty();
-  Settings settings;
-  settings["security.protocol"] = sasl ? (tls ? "sasl_ssl" : "sasl_plaintext") : (tls ? "ssl" : "plaintext");
-  const auto set = [&](const char* name, const std::string& value) {
-    if (!value.empty()) settings[name] = value;
-  };
-  if (tls) {
-    set("ssl.ca.location", security.ca_file);
-    set("ssl.certificate.location", security.certificate_file);
-    set("ssl.key.location", security.key_file);
-    set("ssl.key.password", security.key_password);
-    settings["ssl.endpoint.identification.algorithm"] = "https";
-  }
-  if (sasl) {
-    set("sasl.mechanism", security.sasl_mechanism);
-    set("sasl.username", security.sasl_username);
-    set("sasl.password", security.sasl_password);
-  }
-  return settings;
-}
-
-Settings CommonSettings(const KafkaOptions& options, std::string_view name) {
+Settings CommonSettings(const BusOptions& options, std::string_view name) {
   return {{"bootstrap.servers", options.brokers},
           {"client.id", absl::StrCat(options.client_id, name.empty() ? "" : "-", ToAbsl(name.substr(0, 40)))},
           {"statistics.interval.ms", absl::StrCat(absl::ToInt64Milliseconds(options.figures_interval))},
           {"socket.nagle.disable", "true"},
           {"log.connection.close", "false"}};
-}
-
-// Ours that the user may change.
-Settings Defaults(Role role) {
-  Settings settings = {{"reconnect.backoff.ms", "50"}, {"reconnect.backoff.max.ms", "1000"}};
-  if (role == Role::kProducer) settings.insert({{"retry.backoff.ms", "10"}, {"linger.ms", "0"}});
-  if (role == Role::kConsumer) settings["fetch.error.backoff.ms"] = "5";
-  return settings;
 }
 
 void OnRdError(rd_kafka_t*, int error, const char* reason, void* opaque) noexcept {
@@ -156,18 +65,9 @@ rd_kafka_resp_err_t OnRdConnection(rd_kafka_t*, std::int32_t broker, const char*
 
 absl::Status BrokersAway(const std::string& why) { return WithReason(absl::UnavailableError(why), "BROKERS_AWAY"); }
 
-// librdkafka's error for a missing file does not say which.
-absl::Status CheckFiles(const KafkaSecurity& security) {
-  for (const std::string* path : {&security.ca_file, &security.certificate_file, &security.key_file}) {
-    if (path->empty() || std::ifstream(*path).good()) continue;
-    return absl::NotFoundError(absl::StrCat("KafkaOptions::security: ", *path, " cannot be read"));
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
 
-Client::Client(const KafkaOptions& options, Role role, std::string name)
+Client::Client(const BusOptions& options, Role role, std::string name)
     : options_(options), role_(role), name_(std::move(name)) {}
 
 // librdkafka 2.0.2 waits for ever for a reference that it has lost when the topic of a reader is deleted, or brokers
@@ -176,6 +76,7 @@ Client::Client(const KafkaOptions& options, Role role, std::string name)
 Client::~Client() {
   constexpr absl::Duration kPatience = absl::Seconds(5);
   if (handle_ == nullptr) return;
+  if (options_.login != nullptr) options_.login->Detach(handle_);
   std::unique_ptr<Attempt> attempt = std::move(letting_go_);
   if (attempt == nullptr || attempt->Await(kPatience)) {
     attempt = std::make_unique<Attempt>([handle = handle_] {
@@ -198,15 +99,10 @@ rd_kafka_resp_err_t Client::OnRdNew(rd_kafka_t* client, const rd_kafka_conf_t*, 
 }
 
 absl::StatusOr<ConfHandle> Client::MakeConf(const Settings& settings) {
-  ConfHandle conf(rd_kafka_conf_new());
-  for (const auto& [name, value] : Defaults(role_)) DAYBOOK_RETURN_IF_ERROR(Set(conf.get(), name, value));
-  DAYBOOK_RETURN_IF_ERROR(SetProperties(options_, role_, conf.get()));
-  for (const auto& [name, value] : CommonSettings(options_, name_))
-    DAYBOOK_RETURN_IF_ERROR(Set(conf.get(), name, value));
-  for (const auto& [name, value] : SecuritySettings(options_.security)) {
-    DAYBOOK_RETURN_IF_ERROR(Set(conf.get(), name, value));
-  }
-  for (const auto& [name, value] : settings) DAYBOOK_RETURN_IF_ERROR(Set(conf.get(), name, value));
+  Settings own = settings;
+  own.merge(SecuritySettings(options_));
+  own.merge(CommonSettings(options_, name_));
+  DAYBOOK_ASSIGN_OR_RETURN(ConfHandle conf, CombineProperties(options_, role_, name_, own));
   rd_kafka_conf_interceptor_add_on_new(conf.get(), "daybook", OnRdNew, this);
   rd_kafka_conf_set_opaque(conf.get(), this);
   rd_kafka_conf_set_error_cb(conf.get(), OnRdError);
@@ -218,12 +114,14 @@ absl::StatusOr<ConfHandle> Client::MakeConf(const Settings& settings) {
 absl::Status Client::Start(ConfHandle conf) {
   std::array<char, 512> why{};
   const rd_kafka_type_t type = role_ == Role::kConsumer ? RD_KAFKA_CONSUMER : RD_KAFKA_PRODUCER;
-  rd_kafka_t* made = rd_kafka_new(type, conf.get(), why.data(), why.size());
+  rd_kafka_t* made =
+      CreateWithRenewedTls(options_.tls, [&] { return rd_kafka_new(type, conf.get(), why.data(), why.size()); });
   if (made == nullptr) {
     return absl::InvalidArgumentError(absl::StrCat("Kafka client ", name_, ": ", why.data()));
   }
   conf.release();  // the client's now
   handle_ = made;
+  if (options_.login != nullptr) options_.login->Attach(handle_);
   return absl::OkStatus();
 }
 
@@ -265,8 +163,18 @@ absl::Status Client::CloseConsumer(absl::Duration timeout) {
 }
 
 absl::Status Client::health() const {
+  // Without a token, librdkafka neither connects nor reports an error.
+  if (options_.login != nullptr && !options_.login->last_renewal().ok() && options_.login->secret().empty()) {
+    return WithLoginFailure(BrokersAway("there is no token for " + options_.brokers));
+  }
   absl::MutexLock lock(&mu_);
-  return health_;
+  return WithLoginFailure(health_);
+}
+
+absl::Status Client::WithLoginFailure(const absl::Status& status) const {
+  if (options_.login == nullptr || !absl::IsUnavailable(status)) return status;
+  const absl::Status renewal = options_.login->last_renewal();
+  return renewal.ok() ? status : Annotate(status, std::string(renewal.message()));
 }
 
 void Client::SayReachable() {
@@ -329,12 +237,11 @@ void Client::OnFigures(std::string_view json) {
   if (options_.figures) options_.figures(read.figures);
 }
 
-absl::Status CheckOptions(const KafkaOptions& options) {
+absl::Status CheckOptions(const BusOptions& options) {
   if (options.brokers.empty()) return absl::InvalidArgumentError("KafkaOptions::brokers is empty");
   if (options.figures_interval < absl::Milliseconds(1)) {
     return absl::InvalidArgumentError("KafkaOptions::figures_interval is less than a millisecond");
   }
-  DAYBOOK_RETURN_IF_ERROR(CheckFiles(options.security));
   for (const Role role : {Role::kConsumer, Role::kProducer}) {
     Client client(options, role, "check");
     DAYBOOK_ASSIGN_OR_RETURN(const ConfHandle conf, client.MakeConf({}));
@@ -350,7 +257,9 @@ absl::StatusOr<std::int32_t> AskPartitionCount(rd_kafka_t* client, const std::st
   DAYBOOK_RETURN_IF_ERROR(AskAgain(timeout, [&](absl::Duration left) {
     const rd_kafka_metadata_t* raw = nullptr;
     const rd_kafka_resp_err_t error = rd_kafka_metadata(client, 0, handle.get(), &raw, ToMilliseconds(left));
-    if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return RdStatus(error, what);
+    if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
+      return Client::Of(rd_kafka_opaque(client)).WithLoginFailure(RdStatus(error, what));
+    }
     const MetadataHandle metadata(raw);
     if (metadata->topic_cnt != 1) return absl::UnavailableError(what + ": the broker did not respond");
     count = metadata->topics[0].partition_cnt;

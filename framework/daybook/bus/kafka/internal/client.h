@@ -6,7 +6,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -18,15 +17,12 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/bus/bus.h"
 #include "daybook/bus/kafka/internal/attempt.h"
+#include "daybook/bus/kafka/internal/bus_options.h"
 #include "daybook/bus/kafka/internal/connections.h"
 #include "daybook/bus/kafka/internal/handles.h"
-#include "daybook/bus/kafka/kafka_bus.h"
+#include "daybook/bus/kafka/internal/properties.h"
 
 namespace daybook::bus::internal {
-
-enum class Role { kConsumer, kProducer };
-
-using Settings = std::map<std::string, std::string>;
 
 // What every client of librdkafka has here: settings, whether a broker can be reached, figures, log lines.
 //
@@ -35,12 +31,12 @@ using Settings = std::map<std::string, std::string>;
 // Start. Thread safety: health() from any thread; the callbacks run where the client is polled.
 class Client {
  public:
-  Client(const KafkaOptions& options, Role role, std::string name);
+  Client(const BusOptions& options, Role role, std::string name);
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
   ~Client();
 
-  // The user's properties, ours, and then `settings`; callbacks get `opaque`, which is or leads to this client.
+  // Combines the user's properties with `settings`; callbacks get `opaque`, which is or leads to this client.
   // kInvalidArgument naming the property.
   absl::StatusOr<ConfHandle> MakeConf(const Settings& settings);
 
@@ -49,6 +45,7 @@ class Client {
 
   rd_kafka_t* get() const { return handle_; }
   const std::string& name() const { return name_; }
+  const BusOptions& options() const { return options_; }
 
   // Replaces what a consumer reads, once it has let go of what it read before; nullptr: by nothing. The one
   // way to do so: librdkafka's own aborts the process if it is called too soon again.
@@ -62,6 +59,8 @@ class Client {
   void OweLettingGo() { owes_letting_go_ = true; }
 
   absl::Status health() const;
+  // If `status` is kUnavailable while the token or password cannot be renewed, adds that likely cause.
+  absl::Status WithLoginFailure(const absl::Status& status) const;
   // Something came back from a broker.
   void SayReachable();
   // Asks the brokers for a sign of life, and waits for at most `timeout`: false if none came. One that hangs keeps its
@@ -93,7 +92,7 @@ class Client {
                                      std::size_t size) noexcept;
   void AwaitStops();
 
-  const KafkaOptions options_;  // a copy: clients may outlive the bus by the batches that they gave out
+  const BusOptions options_;  // a copy: clients may outlive the bus by the batches that they gave out
   const Role role_;
   const std::string name_;
   std::atomic<rd_kafka_resp_err_t> fatal_ = RD_KAFKA_RESP_ERR_NO_ERROR;
@@ -111,7 +110,7 @@ class Client {
 };
 
 // Why the options would be refused, without making a client.
-absl::Status CheckOptions(const KafkaOptions& options);
+absl::Status CheckOptions(const BusOptions& options);
 
 // How many partitions a topic has; `client` must not make topics by asking. kNotFound, kUnavailable.
 absl::StatusOr<std::int32_t> AskPartitionCount(rd_kafka_t* client, const std::string& topic, absl::Duration timeout);

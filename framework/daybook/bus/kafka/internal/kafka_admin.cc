@@ -34,7 +34,7 @@ absl::Status TopicsStatus(const rd_kafka_topic_result_t** results, std::size_t c
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<KafkaAdmin>> KafkaAdmin::Make(const KafkaOptions& kafka) {
+absl::StatusOr<std::unique_ptr<KafkaAdmin>> KafkaAdmin::Make(const BusOptions& kafka) {
   // A consumer, because a producer's questions about a topic may make it.
   auto client = std::make_unique<Client>(kafka, Role::kConsumer, "admin");
   DAYBOOK_ASSIGN_OR_RETURN(ConfHandle conf, client->MakeConf({{"statistics.interval.ms", "0"}}));
@@ -123,7 +123,7 @@ absl::StatusOr<MetadataHandle> KafkaAdmin::Metadata(std::string_view topic, absl
   const rd_kafka_metadata_t* metadata = nullptr;
   const rd_kafka_resp_err_t error =
       rd_kafka_metadata(client_->get(), topic.empty() ? 1 : 0, handle.get(), &metadata, ToMilliseconds(timeout));
-  DAYBOOK_RETURN_IF_ERROR(RdStatus(error, "metadata of topic " + name));
+  DAYBOOK_RETURN_IF_ERROR(client_->WithLoginFailure(RdStatus(error, "metadata of topic " + name)));
   return MetadataHandle(metadata);
 }
 

@@ -4,6 +4,8 @@
 #include <functional>
 #include <memory>
 
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
 #include "daybook/bus/admin.h"
 #include "daybook/bus/kafka/internal/client.h"
 #include "daybook/bus/kafka/internal/handles.h"
@@ -13,7 +15,7 @@ namespace daybook::bus::internal {
 
 class KafkaAdmin : public Admin {
  public:
-  static absl::StatusOr<std::unique_ptr<KafkaAdmin>> Make(const KafkaOptions& kafka);
+  static absl::StatusOr<std::unique_ptr<KafkaAdmin>> Make(const BusOptions& kafka);
 
   absl::Status CreateTopic(const TopicSpec& spec, absl::Duration timeout) override;
   absl::StatusOr<TopicSpec> DescribeTopic(std::string_view topic, absl::Duration timeout) override;
@@ -21,6 +23,7 @@ class KafkaAdmin : public Admin {
   absl::Status AddPartitions(std::string_view topic, std::int32_t partitions, absl::Duration timeout) override;
   absl::Status DeleteRecords(const TopicPartition& partition, Offset before, absl::Duration timeout) override;
   absl::Status DeleteTopic(std::string_view topic, absl::Duration timeout) override;
+  absl::StatusOr<std::vector<std::string>> ListMembers(std::string_view group, absl::Duration timeout) override;
 
   // Whether the topic may lose records that later ones of their key replace, by its own or the cluster's setting.
   absl::StatusOr<bool> IsCompacted(std::string_view topic, absl::Duration timeout);
@@ -40,6 +43,9 @@ class KafkaAdmin : public Admin {
   absl::Status AwaitPartitions(std::string_view topic, std::int32_t partitions, absl::Duration timeout);
 
   const std::unique_ptr<Client> client_;
+  absl::Mutex groups_mu_;
+  // For ListMembers. A client keeps asking brokers that were removed, so this one is replaced after an error.
+  std::unique_ptr<KafkaAdmin> groups_ ABSL_GUARDED_BY(groups_mu_);
 };
 
 }  // namespace daybook::bus::internal

@@ -99,7 +99,7 @@ RecordBatch KafkaConsumer::Gathered::Finish() {
   return RecordBatch(std::move(records), std::move(memory));
 }
 
-absl::StatusOr<std::unique_ptr<Consumer>> KafkaConsumer::Make(const KafkaOptions& kafka, const ConsumerOptions& options,
+absl::StatusOr<std::unique_ptr<Consumer>> KafkaConsumer::Make(const BusOptions& kafka, const ConsumerOptions& options,
                                                               KafkaAdmin& admin) {
   if (options.queue_bytes_max < 1024)
     return absl::InvalidArgumentError("ConsumerOptions::queue_bytes_max is too small");
@@ -506,7 +506,8 @@ absl::StatusOr<Offset> KafkaConsumer::AskOffset(const TopicPartition& partition,
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = one->err;
     if (error != RD_KAFKA_RESP_ERR_NO_ERROR) stale_leaders_.insert(partition);
     found = Offset(one->offset);
-    return WithRight(RdStatus(error, "offsets of " + partition.ToString()), "Describe", "topic " + partition.topic);
+    const absl::Status asked = client_->WithLoginFailure(RdStatus(error, "offsets of " + partition.ToString()));
+    return WithRight(asked, "Describe", "topic " + partition.topic);
   }));
   return found;
 }

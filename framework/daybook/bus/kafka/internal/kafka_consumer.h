@@ -29,7 +29,7 @@ namespace daybook::bus::internal {
 class KafkaConsumer : public Consumer {
  public:
   // `admin` outlives it.
-  static absl::StatusOr<std::unique_ptr<Consumer>> Make(const KafkaOptions& kafka, const ConsumerOptions& options,
+  static absl::StatusOr<std::unique_ptr<Consumer>> Make(const BusOptions& kafka, const ConsumerOptions& options,
                                                         KafkaAdmin& admin);
   ~KafkaConsumer() override;
 

@@ -41,7 +41,7 @@ std::vector<TopicPartition> ToPartitions(const rd_kafka_topic_partition_list_t* 
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Membership>> KafkaMembership::Make(const KafkaOptions& kafka,
+absl::StatusOr<std::unique_ptr<Membership>> KafkaMembership::Make(const BusOptions& kafka,
                                                                   const MembershipOptions& options) {
   if (options.group.empty()) return absl::InvalidArgumentError("MembershipOptions::group is empty");
   if (options.topics.empty()) return absl::InvalidArgumentError("MembershipOptions::topics is empty");

@@ -19,7 +19,7 @@ namespace daybook::bus::internal {
 // Membership over a consumer of librdkafka that subscribes and never reads: what it is assigned is paused at once.
 class KafkaMembership : public Membership {
  public:
-  static absl::StatusOr<std::unique_ptr<Membership>> Make(const KafkaOptions& kafka, const MembershipOptions& options);
+  static absl::StatusOr<std::unique_ptr<Membership>> Make(const BusOptions& kafka, const MembershipOptions& options);
   ~KafkaMembership() override;
 
   absl::StatusOr<std::optional<OwnershipChange>> Poll(absl::Duration timeout) override;

@@ -81,8 +81,7 @@ struct KafkaProducer::Answered {
   absl::Status why;
 };
 
-absl::StatusOr<std::unique_ptr<Producer>> KafkaProducer::Make(const KafkaOptions& kafka,
-                                                              const ProducerOptions& options) {
+absl::StatusOr<std::unique_ptr<Producer>> KafkaProducer::Make(const BusOptions& kafka, const ProducerOptions& options) {
   if (options.linger < absl::ZeroDuration()) return absl::InvalidArgumentError("ProducerOptions::linger is negative");
   std::unique_ptr<KafkaProducer> producer(new KafkaProducer(kafka, options));
   {
@@ -94,7 +93,7 @@ absl::StatusOr<std::unique_ptr<Producer>> KafkaProducer::Make(const KafkaOptions
   return producer;
 }
 
-KafkaProducer::KafkaProducer(const KafkaOptions& kafka, const ProducerOptions& options)
+KafkaProducer::KafkaProducer(const BusOptions& kafka, const ProducerOptions& options)
     : kafka_(kafka), options_(options) {}
 
 absl::StatusOr<std::unique_ptr<Client>> KafkaProducer::MakeClient() {

@@ -25,7 +25,7 @@ namespace daybook::bus::internal {
 // present one has failed for good.
 class KafkaProducer : public Producer {
  public:
-  static absl::StatusOr<std::unique_ptr<Producer>> Make(const KafkaOptions& kafka, const ProducerOptions& options);
+  static absl::StatusOr<std::unique_ptr<Producer>> Make(const BusOptions& kafka, const ProducerOptions& options);
   ~KafkaProducer() override;
 
   std::size_t SendTogether(std::span<ToSend> records, absl::Status& error) override;
@@ -44,7 +44,7 @@ class KafkaProducer : public Producer {
   struct Failed;
   struct Answered;
 
-  KafkaProducer(const KafkaOptions& kafka, const ProducerOptions& options);
+  KafkaProducer(const BusOptions& kafka, const ProducerOptions& options);
 
   absl::StatusOr<std::unique_ptr<Client>> MakeClient();
   // The record's own copy, counted as in flight.
@@ -62,7 +62,7 @@ class KafkaProducer : public Producer {
   static Delivery PlaceOf(const Client& client, const rd_kafka_message_t& message);
   static void OnRdDelivery(rd_kafka_t* client, const rd_kafka_message_t* message, void* opaque) noexcept;
 
-  const KafkaOptions kafka_;
+  const BusOptions kafka_;
   const ProducerOptions options_;
 
   // Senders share it while they use the client; the polling thread has it alone while it replaces the client.

@@ -27,7 +27,7 @@ void KafkaTransactionalProducer::OnRdDelivery(rd_kafka_t*, const rd_kafka_messag
 }
 
 absl::StatusOr<std::unique_ptr<TransactionalProducer>> KafkaTransactionalProducer::Make(
-    const KafkaOptions& kafka, const TransactionalProducerOptions& options) {
+    const BusOptions& kafka, const TransactionalProducerOptions& options) {
   if (options.id.empty()) return absl::InvalidArgumentError("TransactionalProducerOptions::id is empty");
   std::unique_ptr<KafkaTransactionalProducer> producer(new KafkaTransactionalProducer(kafka, options));
   DAYBOOK_ASSIGN_OR_RETURN(producer->client_, producer->MakeClient());

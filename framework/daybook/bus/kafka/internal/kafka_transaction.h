@@ -15,7 +15,7 @@ namespace daybook::bus::internal {
 // thread that takes the delivery reports would let the flush inside commit wait in steps of 10 ms.
 class KafkaTransactionalProducer : public TransactionalProducer {
  public:
-  static absl::StatusOr<std::unique_ptr<TransactionalProducer>> Make(const KafkaOptions& kafka,
+  static absl::StatusOr<std::unique_ptr<TransactionalProducer>> Make(const BusOptions& kafka,
                                                                      const TransactionalProducerOptions& options);
   ~KafkaTransactionalProducer() override;
 
@@ -30,7 +30,7 @@ class KafkaTransactionalProducer : public TransactionalProducer {
   absl::Status health() const override;
 
  private:
-  KafkaTransactionalProducer(const KafkaOptions& kafka, const TransactionalProducerOptions& options)
+  KafkaTransactionalProducer(const BusOptions& kafka, const TransactionalProducerOptions& options)
       : kafka_(kafka), options_(options) {}
 
   absl::StatusOr<std::unique_ptr<Client>> MakeClient();
@@ -40,7 +40,7 @@ class KafkaTransactionalProducer : public TransactionalProducer {
   absl::Status Judge(rd_kafka_error_t* error, std::string_view what);
   absl::Status FatalStatus(std::string_view what) const;
 
-  const KafkaOptions kafka_;
+  const BusOptions kafka_;
   const TransactionalProducerOptions options_;
   std::unique_ptr<Client> client_;  // never null after Make
   bool is_ready_ = false;           // has been initialised

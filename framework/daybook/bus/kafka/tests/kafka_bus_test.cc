@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -16,6 +17,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
+#include "daybook/bus/kafka/internal/properties.h"
 #include "daybook/bus/kafka/tests/broker.h"
 #include "daybook/testing/eventually.h"
 
@@ -57,6 +59,42 @@ TEST(KafkaOptionsTest, WhatCorrectnessRestsOnIsNotFree) {
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument);
     EXPECT_THAT(std::string(status.message()), HasSubstr(std::string(property) + " cannot be set: ")) << property;
   }
+}
+
+// Returns the value in effect for a consumer whose own value is 1, followed by the log.
+std::string InEffect(const std::string& name, const internal::Settings& properties) {
+  ::testing::internal::CaptureStderr();
+  const auto conf =
+      internal::CombineProperties({.properties = properties}, internal::Role::kConsumer, "test", {{name, "1"}});
+  std::array<char, 64> value{};
+  std::size_t size = value.size();
+  rd_kafka_conf_get(conf.value().get(), name.c_str(), value.data(), &size);
+  return value.data() + ::testing::internal::GetCapturedStderr();
+}
+
+TEST(KafkaOptionsTest, TuningPropertiesWinOverAClientsDefaults) {
+  for (const std::string name : {"fetch.min.bytes", "fetch.wait.max.ms", "linger.ms", "queued.max.messages.kbytes"}) {
+    EXPECT_EQ(InEffect(name, {}), "1");
+    EXPECT_EQ(InEffect(name, {{name, "2"}}), "2");
+    EXPECT_EQ(InEffect(name, {{name, "2"}, {"consumer." + name, "3"}, {"producer." + name, "4"}}), "3");
+  }
+}
+
+TEST(KafkaOptionsTest, APropertyThatIsNotAppliedIsNamedUnderAnyAlias) {
+  for (const char* name :
+       {"message.timeout.ms", "delivery.timeout.ms", "topic.message.timeout.ms", "ssl.key.password"}) {
+    EXPECT_THAT(InEffect("message.timeout.ms", {{name, "2"}}), AllOf(::testing::StartsWith("1"), HasSubstr(name)));
+  }
+}
+
+TEST(KafkaOptionsTest, ContradictoryLoginSettingsAreNamed) {
+  const auto why = [](const KafkaSecurity& security) {
+    return WhyRefused({.brokers = "127.0.0.1:1", .security = security}).ToString();
+  };
+  EXPECT_THAT(why({.sasl_mechanism = "OAUTHBEARER"}), HasSubstr("exactly one source"));
+  EXPECT_THAT(why({.oauth_token_file = "/no/token"}), HasSubstr("--kafka_sasl_mechanism=OAUTHBEARER"));
+  EXPECT_THAT(why({.sasl_mechanism = "OAUTHBEARER", .oauth_token_file = "/no/token"}), HasSubstr("/no/token"));
+  EXPECT_THAT(why({.sasl_mechanism = "PLAIN", .sasl_password_file = "/no/password"}), HasSubstr("sasl_username"));
 }
 
 TEST(KafkaOptionsTest, AMissingFileOrBrokerIsNamed) {

@@ -135,7 +135,7 @@ TEST_F(KafkaFaultsTest, AClientThatFailsForGoodIsReplacedAndNothingIsLostOrDoubl
   const auto bus = Open();
   const std::string topic = NewTopic(*bus);
   const KafkaOptions kafka{.brokers = SharedBroker().plain().bootstrap};
-  auto producer = *internal::KafkaProducer::Make(kafka, {.name = "test", .topics = {topic}});
+  auto producer = *internal::KafkaProducer::Make({kafka}, {.name = "test", .topics = {topic}});
   auto& inside = static_cast<internal::KafkaProducer&>(*producer);
   std::map<int, absl::StatusOr<Delivery>> answers;  // by the producer's thread
   const int count = 3000;
@@ -183,7 +183,7 @@ TEST_F(KafkaFaultsTest, WhatHadNotGoneOutWhenTheClientFailedIsSentByTheNextOne) 
   const std::string topic = NewTopic(*bus);
   const KafkaOptions kafka{.brokers = SharedBroker().plain().bootstrap};
   auto producer =
-      *internal::KafkaProducer::Make(kafka, {.name = "test", .topics = {topic}, .linger = absl::Seconds(5)});
+      *internal::KafkaProducer::Make({kafka}, {.name = "test", .topics = {topic}, .linger = absl::Seconds(5)});
   auto& inside = static_cast<internal::KafkaProducer&>(*producer);
   for (int i = 0; i < 100; ++i) {
     const absl::Status sent =
@@ -232,7 +232,7 @@ void PollUntilOwner(Membership& member) {
 
 // Waits until the broker waits for the members of the group to let go of what they have.
 void AwaitRebalance(const std::string& group) {
-  internal::Client client({.brokers = SharedBroker().plain().bootstrap}, internal::Role::kProducer, "test");
+  internal::Client client({{.brokers = SharedBroker().plain().bootstrap}}, internal::Role::kProducer, "test");
   absl::StatusOr<internal::ConfHandle> conf = client.MakeConf({});
   ASSERT_TRUE(conf.ok()) << conf.status();
   ASSERT_TRUE(client.Start(*std::move(conf)).ok());

@@ -42,7 +42,7 @@ class AnsweringBroker {
   void Admit(const char* topic) { rd_kafka_mock_topic_set_error(cluster_, topic, RD_KAFKA_RESP_ERR_NO_ERROR); }
 
  private:
-  internal::Client client_{{.brokers = "127.0.0.1:1"}, internal::Role::kProducer, "broker"};
+  internal::Client client_{{{.brokers = "127.0.0.1:1"}}, internal::Role::kProducer, "broker"};
   rd_kafka_mock_cluster_t* cluster_ = nullptr;
 };
 

@@ -1,0 +1,24 @@
+#ifndef DAYBOOK_BUS_KAFKA_INTERNAL_PROPERTIES_H_
+#define DAYBOOK_BUS_KAFKA_INTERNAL_PROPERTIES_H_
+
+#include <map>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "daybook/bus/kafka/internal/handles.h"
+#include "daybook/bus/kafka/kafka_bus.h"
+
+namespace daybook::bus::internal {
+
+enum class Role { kConsumer, kProducer };
+
+using Settings = std::map<std::string, std::string>;
+
+// Combines the user's properties with a client's own settings. A property wins if it only tunes performance. Otherwise
+// the setting wins, and a warning names the property. kInvalidArgument names an unknown, malformed or forbidden one.
+absl::StatusOr<ConfHandle> CombineProperties(const KafkaOptions& options, Role role, const std::string& client,
+                                             const Settings& own);
+
+}  // namespace daybook::bus::internal
+
+#endif  // DAYBOOK_BUS_KAFKA_INTERNAL_PROPERTIES_H_

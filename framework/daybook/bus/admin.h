@@ -53,6 +53,12 @@ class Admin {
 
   // Returns when the topic is gone from the broker's list. kNotFound.
   virtual absl::Status DeleteTopic(std::string_view topic, absl::Duration timeout) = 0;
+
+  // Returns the MembershipOptions::name of each member of a group. A member that has died is listed until its session
+  // expires. It asks every broker, so call it rarely.
+  virtual absl::StatusOr<std::vector<std::string>> ListMembers(std::string_view /*group*/, absl::Duration /*timeout*/) {
+    return absl::UnimplementedError("this bus does not list the members of groups");
+  }
 };
 
 // Creates those that do not exist, and needs no right to create the others. It changes no topic.

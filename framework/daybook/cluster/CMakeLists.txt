@@ -7,9 +7,15 @@ daybook_module(cluster
           internal/journal_checks.cc internal/journal_survey.cc internal/journal_watch.cc
           internal/journal_writer.cc journal_batch.cc journal_commit_point.cc journal_owner.cc journal_place.cc
           journal_record.cc journal_rules.cc journal_topic.cc member.cc moving_copy.cc moving_store.cc owner_watch.cc
-          replica.cc internal/replica_checks.cc
+          replica.cc internal/replica_checks.cc internal/announced_address.cc internal/candidacy.cc internal/fitness.cc
+          internal/known_terms.cc internal/peers.cc internal/watched_producer.cc
   PUBLIC daybook::bus daybook::forwarding daybook::runtime
-  PRIVATE absl::synchronization)
+  PRIVATE absl::synchronization protobuf::libprotobuf)
+set(forwarding_proto_headers $<TARGET_PROPERTY:daybook_forwarding_proto,INTERFACE_INCLUDE_DIRECTORIES>)
+if(TARGET daybook_cluster)
+  target_include_directories(daybook_cluster SYSTEM PRIVATE $<BUILD_INTERFACE:${forwarding_proto_headers}>)
+  add_dependencies(daybook_cluster daybook_forwarding_proto)
+endif()
 
 # What needs the stores on disk: a journal from a data directory.
 daybook_module(cluster_data
@@ -25,9 +31,12 @@ if(DAYBOOK_BUILD_TESTS)
             tests/journal_import_test.cc tests/journal_owner_test.cc tests/journal_record_test.cc
             tests/journal_rules_test.cc tests/journal_watch_test.cc tests/member_test.cc tests/moving_copy_test.cc
             tests/process_simulation_test.cc tests/replica_tags_test.cc tests/simulated_journal.cc
-            tests/simulation_test.cc
+            tests/simulation_test.cc tests/announced_address_test.cc tests/fitness_test.cc tests/backup_support_test.cc
     DEPS daybook::cluster_data daybook::process daybook::testing daybook::testing_bus daybook_test_proto
     SLOW SimulationTest.Nothing*:*LeftOutRuleTest.*:ProcessSimulationTest.*)
+  if(TARGET cluster_test)
+    target_include_directories(cluster_test SYSTEM PRIVATE ${forwarding_proto_headers})
+  endif()
 
   # The tests of partitions and the contract of stores, with a journal behind them.
   daybook_test(cluster_runtime_test SOURCES tests/store_contract_test.cc tests/tested_store_clustered.cc

@@ -14,12 +14,17 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/copy_range.h"
+#include "daybook/cluster/internal/announced_address.h"
+#include "daybook/cluster/internal/candidacy.h"
 #include "daybook/cluster/internal/gated_partition.h"
 #include "daybook/cluster/internal/joint_consumer.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/internal/journal_survey.h"
 #include "daybook/cluster/internal/journal_watch.h"
+#include "daybook/cluster/internal/known_terms.h"
+#include "daybook/cluster/internal/peers.h"
 #include "daybook/cluster/internal/replica_checks.h"
+#include "daybook/cluster/internal/watched_producer.h"
 #include "daybook/cluster/journal_owner.h"
 #include "daybook/forwarding/remote_copy.h"
 #include "daybook/runtime/forwarding_partition.h"
@@ -35,11 +40,6 @@ constexpr absl::Duration kBrokerTimeout = absl::Seconds(5);
 constexpr absl::Duration kDescribeTimeout = absl::Seconds(1);
 constexpr absl::Duration kSearchTimeout = absl::Seconds(30);
 constexpr absl::Duration kSearchAgain = absl::Milliseconds(100);
-
-// "10.0.0.1:0" with the port that was taken.
-std::string WithPort(const std::string& address, int port) {
-  return absl::StrCat(address.substr(0, address.rfind(':') + 1), port);
-}
 
 // Half a log would be served as if it was all.
 absl::Status CheckComplete(const bus::TopicPartition& journal, const Term& term) {
@@ -104,10 +104,17 @@ class DoubtingCarrier final : public runtime::CommandCarrier {
 
 }  // namespace
 
+absl::Status CheckReachable(const InstanceOptions& options) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto announced,
+                           internal::ChooseAnnouncedAddress(options.address, options.advertised_address));
+  return options.tls ? daybook::internal::CheckPeerCertificate(*options.tls, announced.ToString(0)) : absl::OkStatus();
+}
+
 Instance::Instance(const InstanceOptions& options)
     : options_(options),
       checks_(std::make_unique<internal::ReplicaChecks>(
           options.check_replica, [this](const absl::Status& conflict) { RefuseCommands(conflict); })),
+      terms_(std::make_shared<internal::KnownTerms>(options.journal)),
       clock_(options.partition.event_clock == nullptr ? *options.partition.clock : *options.partition.event_clock,
              Timestamp()) {}
 
@@ -151,9 +158,15 @@ absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& 
 }
 
 absl::Status Instance::Connect(bus::Bus& bus) {
+  DAYBOOK_RETURN_IF_ERROR(CheckReachable(options_));
   bus_ = &bus;
-  DAYBOOK_ASSIGN_OR_RETURN(producer_, bus.NewProducer({.name = "journal", .topics = {options_.journal}}));
-  DAYBOOK_ASSIGN_OR_RETURN(links_, forwarding::CommandLinks::Open({.tls = options_.tls, .clock = &clock_}));
+  DAYBOOK_ASSIGN_OR_RETURN(auto producer, bus.NewProducer({.name = "journal", .topics = {options_.journal}}));
+  producer_ = std::make_unique<internal::WatchedProducer>(std::move(producer));
+  const auto name_log = [this](v1::LogName& name) { NameLog(name); };
+  DAYBOOK_ASSIGN_OR_RETURN(
+      links_, forwarding::CommandLinks::Open({.tls = options_.tls, .clock = &clock_, .name_log = name_log}));
+  peers_ = std::make_unique<internal::Peers>(*links_, options_.session_timeout,
+                                             [this](absl::Duration time) { producer_->Pause(time); });
   return absl::OkStatus();
 }
 
@@ -220,7 +233,8 @@ absl::Status Instance::CheckStoredCopies(std::size_t partitions) {
 
 absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores) {
   DAYBOOK_ASSIGN_OR_RETURN(owners_, OwnerWatch::Start(*bus_, options_.journal, stores.size()));
-  DAYBOOK_ASSIGN_OR_RETURN(remote_, forwarding::CommandLinks::Open({.tls = options_.tls}));
+  const auto name_log = [terms = terms_](v1::LogName& name) { terms->Name(name); };
+  DAYBOOK_ASSIGN_OR_RETURN(remote_, forwarding::CommandLinks::Open({.tls = options_.tls, .name_log = name_log}));
   for (std::size_t i = 0; i < stores.size(); ++i) {
     const PartitionId partition(static_cast<std::uint32_t>(i));
     MovingCopyOptions options;
@@ -267,6 +281,7 @@ absl::Status Instance::CatchUp() {
       if (!absl::IsDeadlineExceeded(read) || left <= kLogEvery) return read;
       std::uint64_t lag = 0;
       for (const auto& each : replicas_) lag += each->follower().stats().lag();
+      if (options_.on_catch_up) options_.on_catch_up(lag);
       Log(LogLevel::kInfo, "reading the journal before this instance can serve",
           {{"journal", options_.journal}, {"records_left", static_cast<std::int64_t>(lag)}});
     }
@@ -319,7 +334,35 @@ void Instance::RefuseCommands(const absl::Status& why) {
   Log(LogLevel::kError, "no commands are executed", {{"journal", options_.journal}, {"error", why.ToString()}});
 }
 
-absl::Status Instance::Start(const bus::CommandRouter& router) {
+void Instance::SuspendCommands(const absl::Status& isolation) {
+  const absl::Status refusal = WithRetryAfter(
+      WithReason(
+          absl::UnavailableError(
+              "This instance is cut off from its cluster, so the request was not executed. Retry at another instance."),
+          "INSTANCE_ISOLATED"),
+      absl::Seconds(1));
+  for (internal::GatedPartition* const gate : gates_) {
+    if (isolation.ok()) {
+      gate->Resume();
+    } else {
+      gate->Suspend(refusal);
+    }
+  }
+}
+
+void Instance::NoteTerms() const {
+  std::vector<Uuid> current;
+  current.reserve(hosted_.size());
+  for (const auto& hosted : hosted_) current.push_back(hosted->owner().term);
+  terms_->Note(current);
+}
+
+void Instance::NameLog(v1::LogName& name) const {
+  NoteTerms();
+  terms_->Name(name);
+}
+
+absl::Status Instance::Serve(const bus::CommandRouter& router) {
   forwarding::CommandServerOptions server;
   server.address = options_.address;
   server.tls = options_.tls;
@@ -330,8 +373,25 @@ absl::Status Instance::Start(const bus::CommandRouter& router) {
   server.copy_of = [this](PartitionId partition) {
     return partition.value() < hosted_.size() ? hosted_[partition.value()]->copy() : nullptr;
   };
+  server.check_log = [this](const v1::LogName& callers) {
+    NoteTerms();
+    return terms_->Check(callers);
+  };
+  server.exchange_reports = [this](const auto& theirs, auto& ours) { peers_->Exchange(theirs, ours); };
   DAYBOOK_ASSIGN_OR_RETURN(server_, forwarding::CommandServer::Start(server, router, *partition_));
-  address_ = WithPort(options_.address, server_->port());
+  DAYBOOK_ASSIGN_OR_RETURN(const auto announced,
+                           internal::ChooseAnnouncedAddress(options_.address, options_.advertised_address));
+  address_ = announced.ToString(server_->port());
+  if (!options_.tls) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const auto renewed,
+                           daybook::internal::RenewedTls::Open(*options_.tls, daybook::internal::TlsRole::kServer));
+  renewed->RequireAcceptanceAt(address_);  // the server shares this object
+  return absl::OkStatus();
+}
+
+absl::Status Instance::Start(const bus::CommandRouter& router) {
+  NoteTerms();
+  DAYBOOK_RETURN_IF_ERROR(Serve(router));
   if (journal_expires()) watch_->Announce(address_);
   std::vector<HostedPartition*> partitions;
   for (const auto& hosted : hosted_) {
@@ -339,7 +399,10 @@ absl::Status Instance::Start(const bus::CommandRouter& router) {
     partitions.push_back(hosted.get());
   }
   checks_->Start(partitions);  // before joining, so that no handover waits for it
-  if (refuses_commands_) return absl::OkStatus();
+  return refuses_commands_ ? absl::OkStatus() : Join(partitions);
+}
+
+absl::Status Instance::Join(const std::vector<HostedPartition*>& partitions) {
   bus::MembershipOptions group;
   group.group = options_.journal;
   group.topics = {options_.journal};
@@ -348,8 +411,16 @@ absl::Status Instance::Start(const bus::CommandRouter& router) {
   group.name = address_;
   Member::Acquired acquired;
   if (options_.copies > 0) acquired = [this](const std::vector<bool>& is_ours) { SetNeeds(is_ours); };
-  DAYBOOK_ASSIGN_OR_RETURN(member_, Member::Join(group, *bus_, std::move(partitions), std::move(acquired)));
-  return absl::OkStatus();
+  candidacy_ = std::make_unique<internal::Candidacy>(internal::Candidacy::Options{
+      .group = group,
+      .admin = bus_->admin(),
+      .peers = *peers_,
+      .journal = *watch_,
+      .producer = *producer_,
+      .partitions = [this] { return Partitions(); },
+      .join = [=, this] { return Member::Join(group, *bus_, partitions, acquired); },
+      .on_resignation = [this](const absl::Status& isolation) { SuspendCommands(isolation); }});
+  return candidacy_->Start();
 }
 
 void Instance::SetNeeds(const std::vector<bool>& is_ours) {
@@ -370,7 +441,7 @@ void Instance::SetNeeds(const std::vector<bool>& is_ours) {
 }
 
 void Instance::Leave() {
-  if (member_ != nullptr) member_->Leave();
+  if (candidacy_ != nullptr) candidacy_->Leave();
 }
 
 void Instance::Stop(absl::Duration grace) {
@@ -385,9 +456,10 @@ void Instance::Stop(absl::Duration grace) {
   }
   if (partition_ != nullptr) partition_->Stop(left());
   checks_->Stop();
+  if (peers_ != nullptr) peers_->Stop();
   server_.reset();
   links_.reset();  // before the partitions: they wait for its answers
-  // The member stays, since health() may be asked meanwhile.
+  // The candidacy stays, since health() may be asked meanwhile.
 }
 
 absl::Status Instance::topic_health() const {
@@ -407,7 +479,19 @@ absl::Status Instance::health() const {
   }
   for (const auto& hosted : hosted_) DAYBOOK_RETURN_IF_ERROR(hosted->health());
   DAYBOOK_RETURN_IF_ERROR(checks_->health());
-  return member_ == nullptr ? absl::OkStatus() : member_->health();
+  return candidacy_ == nullptr ? absl::OkStatus() : candidacy_->health();
+}
+
+void Instance::RequestPause(absl::Duration time) const { peers_->RequestPause(time); }
+
+absl::Status Instance::isolation() const { return candidacy_ == nullptr ? absl::OkStatus() : candidacy_->isolation(); }
+
+std::map<std::string, absl::StatusOr<std::vector<forwarding::CopyState>>> Instance::OtherCopies() const {
+  std::map<std::string, absl::StatusOr<std::vector<forwarding::CopyState>>> responses;
+  for (const auto& [address, peer] : peers_->states()) {
+    if (peer.response) responses.emplace(address, *peer.response);
+  }
+  return responses;
 }
 
 std::vector<forwarding::CopyState> Instance::Copies() const {

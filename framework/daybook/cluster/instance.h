@@ -3,7 +3,9 @@
 
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,10 +36,14 @@
 namespace daybook::cluster {
 
 namespace internal {
+class Candidacy;
 class GatedPartition;
 class JointConsumer;
 class JournalWatch;
+class KnownTerms;
+class Peers;
 class ReplicaChecks;
+class WatchedProducer;
 }  // namespace internal
 
 // Compares a replica with data outside the journal. `catch_up` brings the replica up to date. It is called from several
@@ -47,7 +53,7 @@ using ReplicaCheck =
 
 struct InstanceOptions {
   std::string journal;  // the topic; its group has the same name
-  // "host:port" where the others reach this instance. Port 0 takes a free one.
+  // "host:port" where it listens for the others. Port 0 takes a free one.
   std::string address = "127.0.0.1:0";
   std::optional<TlsFiles> tls;  // between the instances; nullopt: no TLS
   // Limits, clock and ids of each partition.
@@ -70,7 +76,14 @@ struct InstanceOptions {
   // The shortest retention that the journal's topic may have. If it is finite, the journal's oldest records may be
   // gone, and each store must have read past them. It cannot be combined with `copies`.
   absl::Duration retention = absl::InfiniteDuration();
+  // "host" or "host:port" where the others reach this instance. Empty: at `address`.
+  std::string advertised_address = {};
+  // Is told the progress every few seconds while Open reads the journal. May be empty.
+  std::function<void(std::uint64_t records_left)> on_catch_up = {};
 };
+
+// Checks the instance's address and certificate as its peers would. Instance::Open does so, too. kInvalidArgument.
+absl::Status CheckReachable(const InstanceOptions& options);
 
 // One process of a cluster. It has a copy of each partition, or of some, decides some, and takes commands for all.
 //
@@ -108,12 +121,19 @@ class Instance {
   // Leaves the group, and refuses all commands until a restart. health() then returns `why`.
   void RefuseCommands(const absl::Status& why);
 
+  // Internal to the framework: asks all instances to pause their commits, for a backup. The pause ends by itself, after
+  // two seconds at most. Unreachable peers, and those of release 0.3.0 or older, do not pause.
+  void RequestPause(absl::Duration time) const;
+
   // Where the others reach it. Empty before Start.
   const std::string& address() const { return address_; }
   // OK, or why this instance decides nothing, or has a copy that has stopped.
   // Reason JOURNAL_LOST: the journal was deleted, recreated or has expired. All commands are refused until a restart.
   // Reason REPLICA_EXPIRED: with a retention, records have expired before this instance read them.
   absl::Status health() const;
+  // OK, or why it leaves the partitions to instances that are better connected; reason INSTANCE_ISOLATED. It returns by
+  // itself when the cause ends.
+  absl::Status isolation() const;
   // OK, or what an operator must correct about the journal's topic, such as a retention. Commands are still taken.
   absl::Status topic_health() const;
   // Partitions that were added to the topic after the journal began.
@@ -122,6 +142,10 @@ class Instance {
   std::vector<PartitionState> Partitions() const;
   // The same, as far as it concerns the other instances.
   std::vector<forwarding::CopyState> Copies() const;
+  // The last response of each other instance, by its address.
+  std::map<std::string, absl::StatusOr<std::vector<forwarding::CopyState>>> OtherCopies() const;
+  // Internal to the framework: identifies the cluster.
+  void NameLog(v1::LogName& name) const;
 
  private:
   explicit Instance(const InstanceOptions& options);
@@ -143,16 +167,21 @@ class Instance {
   absl::Status WatchJournal();
   absl::Status DescribeLoss(const std::string& finding) const;
   void Fence(const std::string& finding);
+  void NoteTerms() const;
+  absl::Status Serve(const bus::CommandRouter& router);
+  absl::Status Join(const std::vector<HostedPartition*>& partitions);
+  void SuspendCommands(const absl::Status& isolation);
 
   const InstanceOptions options_;
   bus::Bus* bus_ = nullptr;
   std::string address_;
   std::atomic<bool> refuses_commands_ = false;
   const std::unique_ptr<internal::ReplicaChecks> checks_;
+  const std::shared_ptr<internal::KnownTerms> terms_;  // shared with remote_, which can outlive the instance
 
   // Each uses those above it.
   RisingClock clock_;  // its times are later than those of all events that are known here
-  std::unique_ptr<bus::Producer> producer_;
+  std::unique_ptr<internal::WatchedProducer> producer_;
   std::unique_ptr<internal::JointConsumer> consumer_;
   std::shared_ptr<OwnerWatch> owners_;                    // with options.copies
   std::shared_ptr<forwarding::CommandLinks> remote_;      // likewise: reads the copies of others
@@ -162,9 +191,10 @@ class Instance {
   std::unique_ptr<runtime::Partition> partition_;
   std::vector<internal::GatedPartition*> gates_;  // the parts of partition_
   std::unique_ptr<forwarding::CommandLinks> links_;
+  std::unique_ptr<internal::Peers> peers_;
   std::unique_ptr<forwarding::CommandServer> server_;
-  std::unique_ptr<Member> member_;
   std::unique_ptr<internal::JournalWatch> watch_;
+  std::unique_ptr<internal::Candidacy> candidacy_;
 };
 
 }  // namespace daybook::cluster

@@ -21,6 +21,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/cluster/internal/journal_checks.h"
+#include "daybook/cluster/internal/known_terms.h"
 #include "daybook/cluster/journal_owner.h"
 #include "daybook/forwarding/folder_copy.h"
 #include "daybook/store/internal/data_layout.h"
@@ -164,7 +165,8 @@ absl::StatusOr<std::vector<std::string>> AnnouncedAddresses(bus::Bus& bus, const
   return addresses;
 }
 
-absl::Status CopyFrom(const std::string& address, const InstanceCopyOptions& options, const ArrivalFolder& arrival) {
+absl::Status CopyFrom(const std::string& address, const std::vector<std::uint64_t>& terms,
+                      const InstanceCopyOptions& options, const ArrivalFolder& arrival) {
   const absl::Duration begun = MonotonicNow();
   const fs::path data_dir = options.data_dir;
   const fs::path& folder = arrival.path();
@@ -173,8 +175,12 @@ absl::Status CopyFrom(const std::string& address, const InstanceCopyOptions& opt
   Log(LogLevel::kInfo, "this new instance requests the data of another instance", {{"address", address}});
   CopiedFiles files(folder);
   DAYBOOK_RETURN_IF_ERROR(
-      forwarding::CopyFolder({.address = address, .journal = options.journal, .tls = options.tls},
-                             [&](const forwarding::FolderPiece& piece) { return files.Take(piece); }));
+      forwarding::CopyFolder({.address = address, .journal = options.journal, .tls = options.tls, .terms = terms},
+                             [&](const forwarding::FolderPiece& piece) {
+                               if (options.on_progress)
+                                 options.on_progress(files.bytes() + piece.bytes.size(), piece.folder_bytes);
+                               return files.Take(piece);
+                             }));
   DAYBOOK_RETURN_IF_ERROR(files.End());
   DAYBOOK_RETURN_IF_ERROR(SyncDisk(folder));
   if (!options.old_data_to.empty()) DAYBOOK_RETURN_IF_ERROR(MoveOldData(data_dir, options.old_data_to));
@@ -197,18 +203,21 @@ absl::Status CopyFrom(const std::string& address, const InstanceCopyOptions& opt
 absl::Status CopyFromInstance(const InstanceCopyOptions& options, bus::Bus& bus) {
   ArrivalFolder arrival(options.data_dir);
   DAYBOOK_RETURN_IF_ERROR(arrival.Lock());
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<OwnerSearch> search, OwnerSearch::Open(bus));
+  std::vector<std::uint64_t> terms;
   std::set<std::string> asked = {""};
   absl::Status last = absl::NotFoundError("no other instance is available");
   const auto copies_from = [&](const std::string& address) {
-    if (asked.insert(address).second) last = Annotate(CopyFrom(address, options, arrival), address);
+    if (asked.insert(address).second) last = Annotate(CopyFrom(address, terms, options, arrival), address);
     return last.ok();
   };
   for (std::size_t i = 0; i < options.partitions; ++i) {
     const bus::TopicPartition journal = {options.journal, bus::BusPartition(static_cast<std::int32_t>(i))};
-    const absl::StatusOr<std::string> address = FindOwner(bus, journal, kFindTimeout);
-    if (!address.ok() && options.journal_expires) break;  // the record that began the term may have expired
-    DAYBOOK_RETURN_IF_ERROR(address.status());
-    if (copies_from(*address)) return last;
+    const absl::StatusOr<Term> term = search->Find(journal, kFindTimeout);
+    if (!term.ok() && options.journal_expires) break;  // the record that began the term may have expired
+    DAYBOOK_RETURN_IF_ERROR(term.status());
+    if (term->writer != Uuid()) terms.push_back(internal::HashOfTerm(term->writer));
+    if (copies_from(term->address)) return last;
   }
   if (!options.journal_expires) return last;
   const absl::StatusOr<std::vector<std::string>> announced = AnnouncedAddresses(bus, options.journal);

@@ -6,6 +6,7 @@
 
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
+#include "daybook/base/reason.h"
 
 namespace daybook::cluster {
 namespace {
@@ -75,6 +76,7 @@ void Member::Run(const std::stop_token& stop, absl::StatusOr<std::optional<bus::
     const bool is_refused = IsJoinRefusal(change.status());
     NoteRefusal(is_refused ? change.status() : absl::OkStatus());
     absl::Status status = is_refused ? absl::OkStatus() : change.status();
+    if (!status.ok() && !absl::IsNotFound(status)) status = WithReason(status, "LEFT_GROUP");
     if (status.ok()) status = Check();
     if (!status.ok()) {
       Log(LogLevel::kError, "this instance leaves the group, and leads no partition until it is restarted",

@@ -2,6 +2,7 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -14,6 +15,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/forwarding/internal/channel.h"
+#include "daybook/forwarding/internal/log_name.h"
 #include "daybook/forwarding/internal/wire.h"
 #include "daybook/grpc/status.h"
 #include "daybook/v1/forwarding.grpc.pb.h"
@@ -26,6 +28,7 @@ using Stub = v1::Forwarding::Stub;
 // The receiver takes or refuses a message as a whole, so it must be much less than a queue or a message may hold.
 constexpr int kCommandsTogether = 1024;
 constexpr std::size_t kBytesTogether = 4 << 20;
+constexpr absl::Duration kBetweenReconnects = absl::Seconds(1);
 
 absl::Status Broken(const std::string& address, const std::string& why) {
   return WithReason(
@@ -35,6 +38,21 @@ absl::Status Broken(const std::string& address, const std::string& why) {
 
 void SetTimeout(absl::Duration timeout, ::grpc::ClientContext& context) {
   context.set_deadline(absl::ToChronoTime(ToAbslTime(Clock::System().Now()) + timeout));
+}
+
+void NameLog(const CommandLinksOptions& options, ::grpc::ClientContext& context) {
+  if (!options.name_log) return;
+  v1::LogName name;
+  options.name_log(name);
+  forwarding::NameLog(name, context);
+}
+
+// Returns the error for the commands of a call that has ended.
+absl::Status ErrorOfEnded(const std::string& address, const ::grpc::Status& ended) {
+  const absl::Status status = rpc::FromGrpc(ended);
+  if (ReasonOf(status) != "WRONG_CLUSTER") return Broken(address, ended.error_message());
+  // The server has read no command, so they can wait for the real leader.
+  return WithReason(absl::UnavailableError(absl::StrCat(address, ": ", status.message())), "NOT_OWNER");
 }
 
 template <class Response>
@@ -47,6 +65,7 @@ class Stream final : public ::grpc::ClientBidiReactor<v1::ForwardedCommands, v1:
  public:
   Stream(Stub& stub, std::string address, const CommandLinksOptions& options)
       : address_(std::move(address)), options_(options) {
+    NameLog(options, context_);
     stub.async()->Execute(&context_, this);
     AddHold();  // for writes that begin outside a reaction
     StartRead(&answers_);
@@ -117,7 +136,7 @@ class Stream final : public ::grpc::ClientBidiReactor<v1::ForwardedCommands, v1:
       absl::MutexLock lock(&mu_);
       open.swap(open_);
     }
-    const absl::Status broken = Broken(address_, status.error_message());
+    const absl::Status broken = ErrorOfEnded(address_, status);
     for (auto& [number, one] : open) one.done(broken);
     has_ended_.Notify();
   }
@@ -149,7 +168,9 @@ class Stream final : public ::grpc::ClientBidiReactor<v1::ForwardedCommands, v1:
 
 class FetchCall final : public PendingFetch, private ::grpc::ClientUnaryReactor {
  public:
-  FetchCall(Stub& stub, v1::FetchRequest request, absl::Duration timeout) : request_(std::move(request)) {
+  FetchCall(Stub& stub, v1::FetchRequest request, absl::Duration timeout, const CommandLinksOptions& options)
+      : request_(std::move(request)) {
+    NameLog(options, context_);
     SetTimeout(timeout, context_);
     stub.async()->Fetch(&context_, &request_, &response_, static_cast<::grpc::ClientUnaryReactor*>(this));
     StartCall();
@@ -188,37 +209,63 @@ struct CommandLinks::Credentials {
 class CommandLinks::Link {
  public:
   Link(std::string address, const Credentials& credentials, const CommandLinksOptions& options)
-      : address_(std::move(address)),
-        options_(options),
-        stub_(v1::Forwarding::NewStub(
-            ::grpc::CreateCustomChannel(address_, credentials.channel, ChannelArgumentsOfInstances()))) {}
+      : address_(std::move(address)), options_(options), credentials_(credentials), stub_(NewStub()) {}
   ~Link() {
-    for (const std::unique_ptr<Stream>& stream : streams_) stream->Cancel();
-    for (const std::unique_ptr<Stream>& stream : streams_) stream->AwaitEnd();
+    for (const std::shared_ptr<Stream>& stream : streams_) stream->Cancel();
+    for (const std::shared_ptr<Stream>& stream : streams_) stream->AwaitEnd();
   }
 
   void Execute(const runtime::CommandMessage& command, runtime::OutcomeHandler done) ABSL_LOCKS_EXCLUDED(mu_) {
+    FollowSession();
     {
       absl::MutexLock lock(&mu_);
-      if (!streams_.empty() && streams_.back()->Execute(command, done)) return;
-      std::erase_if(streams_, [](const std::unique_ptr<Stream>& stream) { return stream->has_ended(); });
-      streams_.push_back(std::make_unique<Stream>(*stub_, address_, options_));
-      if (streams_.back()->Execute(command, done)) return;
+      if (current_ != nullptr && current_->Execute(command, done)) return;
+      std::erase_if(streams_, [](const std::shared_ptr<Stream>& stream) { return stream->has_ended(); });
+      current_ = streams_.emplace_back(std::make_shared<Stream>(*stub_, address_, options_));
+      if (current_->Execute(command, done)) return;
     }
     done(Broken(address_, "it closed immediately"));
   }
 
-  Stub& stub() { return *stub_; }
-
-  absl::Status Describe(absl::Duration timeout, v1::Copies& response) {
-    ::grpc::ClientContext context;
-    SetTimeout(timeout, context);
-    return rpc::FromGrpc(stub_->DescribeCopies(&context, v1::DescribeCopiesRequest(), &response));
+  std::shared_ptr<Stub> stub() ABSL_LOCKS_EXCLUDED(mu_) {
+    absl::MutexLock lock(&mu_);
+    return stub_;
   }
 
-  absl::StatusOr<std::vector<CopyState>> DescribeCopies(absl::Duration timeout) {
+  // gRPC resolves a name again only when its connection fails, so it would stay with a server that has inherited the
+  // IP address.
+  void Reconnect(absl::Duration unless_within = kBetweenReconnects) ABSL_LOCKS_EXCLUDED(mu_) {
+    std::shared_ptr<Stream> stream;
+    std::shared_ptr<Stub> old;
+    {
+      absl::MutexLock lock(&mu_);
+      if (MonotonicNow() - connected_at_ < unless_within) return;
+      connected_at_ = MonotonicNow();
+      old = std::exchange(stub_, NewStub());
+      stream.swap(current_);
+    }
+    if (stream != nullptr) stream->Cancel();
+  }
+
+  absl::Status Describe(const v1::DescribeCopiesRequest& request, absl::Duration timeout, v1::Copies& response) {
+    ::grpc::ClientContext context;
+    NameLog(options_, context);
+    SetTimeout(timeout, context);
+    return ReconnectIfMisdirected(stub()->DescribeCopies(&context, request, &response));
+  }
+
+  absl::StatusOr<std::vector<CopyState>> DescribeCopies(const v1::PeerReport& ours, absl::Duration timeout,
+                                                        v1::PeerReport& theirs) {
+    v1::DescribeCopiesRequest request;
+    *request.mutable_report() = ours;
     v1::Copies answer;
-    DAYBOOK_RETURN_IF_ERROR(Describe(timeout, answer));
+    DAYBOOK_RETURN_IF_ERROR(Describe(request, timeout, answer));
+    const std::string& responder = answer.report().address();
+    if (!ours.address().empty() && !responder.empty() && responder != address_) {
+      Reconnect();
+      return absl::UnavailableError(absl::StrCat("the address leads to another instance, which announces ", responder));
+    }
+    theirs = answer.report();
     TakeTimelines(options_, answer);
     std::vector<CopyState> copies;
     for (const v1::Copies::Copy& told : answer.copies()) {
@@ -229,21 +276,47 @@ class CommandLinks::Link {
   }
 
   absl::Status Read(v1::ReadRequest question, absl::Duration timeout, v1::ReadAnswer& answer) {
+    FollowSession();
     if (options_.session_of) question.set_session(options_.session_of(address_));
     ::grpc::ClientContext context;
     SetTimeout(timeout, context);
-    DAYBOOK_RETURN_IF_ERROR(rpc::FromGrpc(stub_->Read(&context, question, &answer)));
+    NameLog(options_, context);
+    DAYBOOK_RETURN_IF_ERROR(ReconnectIfMisdirected(stub()->Read(&context, question, &answer)));
     TakeTimelines(options_, answer);
     return absl::OkStatus();
   }
 
  private:
+  std::shared_ptr<Stub> NewStub() const {
+    return v1::Forwarding::NewStub(
+        ::grpc::CreateCustomChannel(address_, credentials_.channel, ChannelArgumentsOfInstances()));
+  }
+
+  absl::Status ReconnectIfMisdirected(const ::grpc::Status& result) {
+    absl::Status status = rpc::FromGrpc(result);
+    const std::string reason = ReasonOf(status);
+    if (absl::IsUnimplemented(status) || reason == "WRONG_CLUSTER" || reason == "NOT_OWNER") Reconnect();
+    return status;
+  }
+
+  // A new session means a new process, which may have another IP address.
+  void FollowSession() {
+    if (!options_.session_of) return;
+    const std::uint64_t session = options_.session_of(address_);
+    const std::uint64_t before = session_.exchange(session);
+    if (before != 0 && before != session) Reconnect(absl::ZeroDuration());
+  }
+
   const std::string address_;
   const CommandLinksOptions& options_;
-  const std::unique_ptr<Stub> stub_;
+  const Credentials& credentials_;
+  std::atomic<std::uint64_t> session_ = 0;
   absl::Mutex mu_;
-  // The last one is in use. The others are broken, and end soon. Nobody else is here when they are destroyed.
-  std::vector<std::unique_ptr<Stream>> streams_;
+  std::shared_ptr<Stub> stub_ ABSL_GUARDED_BY(mu_);
+  absl::Duration connected_at_ ABSL_GUARDED_BY(mu_) = MonotonicNow();
+  std::shared_ptr<Stream> current_ ABSL_GUARDED_BY(mu_);
+  // All but the current one are broken, and end soon. Nobody else is here when they are destroyed.
+  std::vector<std::shared_ptr<Stream>> streams_;
 };
 
 absl::StatusOr<std::unique_ptr<CommandLinks>> CommandLinks::Open(const CommandLinksOptions& options) {
@@ -269,7 +342,14 @@ void CommandLinks::Execute(const std::string& address, runtime::CommandMessage c
 
 absl::StatusOr<std::vector<CopyState>> CommandLinks::DescribeCopies(const std::string& address,
                                                                     absl::Duration timeout) {
-  return LinkTo(address).DescribeCopies(timeout);
+  v1::PeerReport unused;
+  return ExchangeReports(address, {}, timeout, unused);
+}
+
+absl::StatusOr<std::vector<CopyState>> CommandLinks::ExchangeReports(const std::string& address,
+                                                                     const v1::PeerReport& ours, absl::Duration timeout,
+                                                                     v1::PeerReport& theirs) {
+  return LinkTo(address).DescribeCopies(ours, timeout, theirs);
 }
 
 absl::Status CommandLinks::Read(const std::string& address, const v1::ReadRequest& question, absl::Duration timeout,
@@ -278,12 +358,14 @@ absl::Status CommandLinks::Read(const std::string& address, const v1::ReadReques
 }
 
 absl::Status CommandLinks::Describe(const std::string& address, absl::Duration timeout, v1::Copies& response) {
-  return LinkTo(address).Describe(timeout, response);
+  return LinkTo(address).Describe({}, timeout, response);
 }
 
 std::unique_ptr<PendingFetch> CommandLinks::Fetch(const std::string& address, const v1::FetchRequest& request,
                                                   absl::Duration timeout) {
-  return std::make_unique<FetchCall>(LinkTo(address).stub(), request, timeout);
+  return std::make_unique<FetchCall>(*LinkTo(address).stub(), request, timeout, options_);
 }
+
+void CommandLinks::Reconnect(const std::string& address) { LinkTo(address).Reconnect(); }
 
 }  // namespace daybook::forwarding

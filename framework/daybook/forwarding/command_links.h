@@ -22,6 +22,8 @@ namespace daybook::v1 {
 class Copies;
 class FetchRequest;
 class FetchResponse;
+class LogName;
+class PeerReport;
 class ReadAnswer;
 class ReadRequest;
 }  // namespace daybook::v1
@@ -39,6 +41,8 @@ struct CommandLinksOptions {
   // Returns the session that the server at an address must have to accept commands and reads; 0 = any. Called from any
   // thread. May be empty.
   std::function<std::uint64_t(const std::string& address)> session_of = nullptr;
+  // Internal to the framework: names the log that a call is meant for. Called from any thread. May be empty.
+  std::function<void(v1::LogName&)> name_log = nullptr;
 };
 
 // A request for stored events. The destructor cancels it. Thread safety: every method from any thread.
@@ -77,9 +81,14 @@ class CommandLinks final : public runtime::CommandCarrier {
 
   // Internal to the framework: like DescribeCopies, with the whole response. It does not call on_timelines.
   absl::Status Describe(const std::string& address, absl::Duration timeout, v1::Copies& response);
+  // Internal to the framework: like DescribeCopies, and exchanges reports. An older release leaves `theirs` empty.
+  absl::StatusOr<std::vector<CopyState>> ExchangeReports(const std::string& address, const v1::PeerReport& ours,
+                                                         absl::Duration timeout, v1::PeerReport& theirs);
   // Internal to the framework: starts to fetch stored events. The links must outlive the result.
   std::unique_ptr<PendingFetch> Fetch(const std::string& address, const v1::FetchRequest& request,
                                       absl::Duration timeout);
+  // Internal to the framework: resolves the address again, because the wrong server has responded.
+  void Reconnect(const std::string& address);
 
  private:
   class Link;

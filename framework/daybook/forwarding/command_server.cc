@@ -20,6 +20,7 @@
 #include "daybook/base/status.h"
 #include "daybook/forwarding/internal/copy_reading.h"
 #include "daybook/forwarding/internal/folder_service.h"
+#include "daybook/forwarding/internal/log_name.h"
 #include "daybook/forwarding/internal/wire.h"
 #include "daybook/grpc/server.h"
 #include "daybook/grpc/status.h"
@@ -80,10 +81,14 @@ runtime::OutcomeHandler Relay(runtime::CommandMessage& command, runtime::Outcome
 class Call final : public ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::ForwardedAnswers>,
                    public std::enable_shared_from_this<Call> {
  public:
-  static Call* Start(const Served& served) {
+  static Call* Start(const Served& served, const ::grpc::CallbackServerContext& context) {
     const std::shared_ptr<Call> call(new Call(served));
     call->self_ = call;
-    call->StartRead(&call->commands_);
+    if (const ::grpc::Status same = CheckLog(served.options.check_log, context); same.ok()) {
+      call->StartRead(&call->commands_);
+    } else {
+      call->Finish(same);
+    }
     return call.get();
   }
 
@@ -188,36 +193,30 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
       : served_{options, router, partition} {}
 
   ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::ForwardedAnswers>* Execute(
-      ::grpc::CallbackServerContext*) override {
-    return Call::Start(served_);
+      ::grpc::CallbackServerContext* context) override {
+    return Call::Start(served_, *context);
   }
 
-  ::grpc::ServerUnaryReactor* DescribeCopies(::grpc::CallbackServerContext* context, const v1::DescribeCopiesRequest*,
-                                             v1::Copies* answer) override {
-    for (const CopyState& copy : served_.options.copies()) {
-      v1::Copies::Copy& told = *answer->add_copies();
-      told.set_lag(copy.lag);
-      told.set_error(std::string(copy.health.message()));
-      told.set_kind(static_cast<v1::Copies::Copy::Kind>(copy.kind));
-    }
-    served_.AddTimelines(0, *answer);
-    if (served_.options.describe) {
-      served_.options.describe(*answer->mutable_command_side());
-      answer->mutable_command_side()->set_session(served_.session);
-      answer->mutable_command_side()->set_has_schemas(!served_.options.schemas.empty());
-    }
+  ::grpc::ServerUnaryReactor* DescribeCopies(::grpc::CallbackServerContext* context,
+                                             const v1::DescribeCopiesRequest* request, v1::Copies* answer) override {
+    const ::grpc::Status same = CheckLog(served_.options.check_log, *context);
+    if (same.ok()) Describe(*request, *answer);
     ::grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    reactor->Finish(::grpc::Status::OK);
+    reactor->Finish(same);
     return reactor;
   }
 
-  ::grpc::Status Read(::grpc::ServerContext*, const v1::ReadRequest* question, v1::ReadAnswer* answer) override {
+  ::grpc::Status Read(::grpc::ServerContext* context, const v1::ReadRequest* question,
+                      v1::ReadAnswer* answer) override {
+    if (::grpc::Status same = CheckLog(served_.options.check_log, *context); !same.ok()) return same;
     const absl::Status read = ReadReplica(WithinRetention(*question), *answer);
     served_.AddTimelines(question->session(), *answer);
     return read.ok() ? ::grpc::Status::OK : rpc::ToGrpc(read, "daybook");
   }
 
-  ::grpc::Status Fetch(::grpc::ServerContext*, const v1::FetchRequest* request, v1::FetchResponse* response) override {
+  ::grpc::Status Fetch(::grpc::ServerContext* context, const v1::FetchRequest* request,
+                       v1::FetchResponse* response) override {
+    if (::grpc::Status same = CheckLog(served_.options.check_log, *context); !same.ok()) return same;
     absl::Status fetched = ReplicaFor(*request).status();
     if (fetched.ok()) fetched = CheckReads();
     if (fetched.ok()) fetched = FetchEvents(*served_.partition.parts()[request->partition()], *request, *response);
@@ -226,6 +225,22 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
   }
 
  private:
+  void Describe(const v1::DescribeCopiesRequest& request, v1::Copies& answer) const {
+    for (const CopyState& copy : served_.options.copies()) {
+      v1::Copies::Copy& told = *answer.add_copies();
+      told.set_lag(copy.lag);
+      told.set_error(std::string(copy.health.message()));
+      told.set_kind(static_cast<v1::Copies::Copy::Kind>(copy.kind));
+    }
+    served_.AddTimelines(0, answer);
+    if (served_.options.describe) {
+      served_.options.describe(*answer.mutable_command_side());
+      answer.mutable_command_side()->set_session(served_.session);
+      answer.mutable_command_side()->set_has_schemas(!served_.options.schemas.empty());
+    }
+    if (served_.options.exchange_reports) served_.options.exchange_reports(request.report(), *answer.mutable_report());
+  }
+
   absl::Status CheckReads() const {
     return served_.options.check_reads ? served_.options.check_reads() : absl::OkStatus();
   }
@@ -269,7 +284,7 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
 
 struct CommandServer::Impl {
   Impl(const CommandServerOptions& options, const bus::CommandRouter& router, runtime::Partition& partition)
-      : commands(options, router, partition), folders(options.journal, options.make_folder) {}
+      : commands(options, router, partition), folders(options.journal, options.make_folder, options.check_log) {}
   Service commands;
   FolderService folders;
   std::unique_ptr<rpc::Server> server;

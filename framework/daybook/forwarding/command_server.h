@@ -20,6 +20,8 @@
 
 namespace daybook::v1 {
 class CommandSide;
+class LogName;
+class PeerReport;
 }  // namespace daybook::v1
 
 namespace daybook::forwarding {
@@ -50,6 +52,10 @@ struct CommandServerOptions {
   std::function<absl::Status()> check_reads = nullptr;
   // Internal to the framework: the serialized schemas that have written the log, for query services.
   std::vector<std::string> schemas = {};
+  // Internal to the framework. Both are called from any thread, and may be empty. The first refuses calls meant
+  // for another log. The second takes a peer's report, and fills in this instance's.
+  std::function<absl::Status(const v1::LogName&)> check_log = nullptr;
+  std::function<void(const v1::PeerReport& theirs, v1::PeerReport& ours)> exchange_reports = nullptr;
 };
 
 // Takes commands that other instances pass on (command_links.h), and gives new ones a copy (folder_copy.h).

@@ -9,6 +9,7 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/status.h"
 #include "daybook/forwarding/internal/channel.h"
+#include "daybook/forwarding/internal/log_name.h"
 #include "daybook/grpc/status.h"
 #include "daybook/v1/forwarding.grpc.pb.h"
 
@@ -36,6 +37,10 @@ absl::Status CopyFolder(const FolderCopyOptions& options,
   if (!Connects(*channel)) return absl::UnavailableError(absl::StrCat("no instance responds at ", options.address));
   const std::unique_ptr<v1::Copying::Stub> stub = v1::Copying::NewStub(channel);
   ::grpc::ClientContext context;
+  v1::LogName log;
+  log.set_journal(options.journal);
+  log.mutable_terms()->Add(options.terms.begin(), options.terms.end());
+  NameLog(log, context);
   v1::CopyRequest request;
   request.set_journal(options.journal);
   const std::unique_ptr<::grpc::ClientReader<v1::CopiedPiece>> pieces = stub->Copy(&context, request);

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -23,6 +24,8 @@ struct FolderCopyOptions {
   std::string address;          // of the instance that has it, "host:port"
   std::string journal;          // another cluster's instance refuses
   std::optional<TlsFiles> tls;  // as CommandLinksOptions::tls
+  // Internal to the framework: the journal's terms, as in v1::LogName.
+  std::vector<std::uint64_t> terms = {};
 };
 
 // The next bytes of a file.

@@ -19,14 +19,15 @@
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/instance_copy.h"
 #include "daybook/cluster/internal/journal_checks.h"
-#include "daybook/forwarding/command_links.h"
 #include "daybook/observe/lag_watch.h"
 #include "daybook/runtime/partition_set.h"
 #include "daybook/topics/cluster_import.h"
 #include "daybook/topics/cluster_page.h"
 #include "daybook/topics/cluster_watch.h"
 #include "daybook/topics/copy_folders.h"
+#include "daybook/topics/internal/backup_catch_up.h"
 #include "daybook/topics/internal/cluster_log.h"
+#include "daybook/topics/internal/cluster_probes.h"
 #include "daybook/topics/internal/expired_replica.h"
 #include "daybook/topics/internal/hosted_bus.h"
 #include "daybook/topics/internal/journal_start.h"
@@ -40,7 +41,10 @@ DAYBOOK_FLAG(
     std::string, cluster, "Cluster", "",
     "the journal topic that holds the log of all instances, such as payee.journal; empty = this is the only instance");
 DAYBOOK_FLAG(std::string, cluster_address, "Cluster", "127.0.0.1:0",
-             "host:port where the other instances reach this one; port 0 = any free port");
+             "host:port where this instance listens for the others; port 0 = any free port");
+DAYBOOK_FLAG(std::string, cluster_advertised_address, "Cluster", "",
+             "host or host:port where the other instances reach this one, which is required if --cluster_address is a "
+             "wildcard such as 0.0.0.0; empty = --cluster_address");
 DAYBOOK_FLAG(int, cluster_partitions, "Cluster", 0,
              "number of partitions of the journal, which may be 1; 0 = that of the existing journal, or else "
              "--partitions if it is above 1, or else 16");
@@ -123,6 +127,7 @@ class ClusterExtension final : public app::Extension {
     }
     DAYBOOK_ASSIGN_OR_RETURN(partitions_, ReadJournalPartitions(settings));
     options_.address = FlagValue(FLAGS_cluster_address);
+    options_.advertised_address = FlagValue(FLAGS_cluster_advertised_address);
     options_.session_timeout = FlagValue(FLAGS_cluster_session_timeout);
     options_.drain_timeout = settings.edges.drain_timeout;
     replication_ = FlagValue(FLAGS_cluster_replication);
@@ -151,7 +156,7 @@ class ClusterExtension final : public app::Extension {
     }
     DAYBOOK_ASSIGN_OR_RETURN(kafka_, ReadKafkaSettings(options_.journal));
     if (kafka_.brokers.empty()) return absl::InvalidArgumentError("--cluster needs --kafka_brokers");
-    return absl::OkStatus();
+    return import_from_.empty() ? cluster::CheckReachable(options_) : absl::OkStatus();
   }
 
   std::optional<absl::Status> RunInstead(const App& app, const app::Settings& settings) override {
@@ -164,6 +169,8 @@ class ClusterExtension final : public app::Extension {
       return internal::LeaveCluster({options.data_dir, options.partitions, options.outcome_retention});
     if (options_.journal.empty()) return absl::OkStatus();
     DAYBOOK_ASSIGN_OR_RETURN(bus::Bus* const bus, internal::OpenHostedBus(kafka_, host));
+    DAYBOOK_RETURN_IF_ERROR(internal::AwaitBrokers(*bus, kafka_.brokers, host));
+    host.NoteStartStep("checking the journal " + options_.journal);
     internal::JournalRequest request = {.topic = options_.journal,
                                         .data_dir = options.data_dir,
                                         .replication = replication_,
@@ -176,36 +183,40 @@ class ClusterExtension final : public app::Extension {
     }
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, *bus));
     const std::size_t partitions = plan.partitions;
+    replicas_ = {options.data_dir, partitions, options.outcome_retention, options.stream_directory_bytes_max};
     const bool has_all = options_.copies == 0;
     if (has_all) {
       options_.make_folder = [folders = folders_] { return folders->Make(); };
     } else {
-      options_.folders =
-          CopyFoldersOf({options.data_dir, partitions, options.outcome_retention, options.stream_directory_bytes_max});
+      options_.folders = CopyFoldersOf(replicas_);
     }
     host.copies().push_back(internal::CopyOnTopics(
         bus->admin(), "journal " + options_.journal, {options_.journal},
         "Set --cluster_retention on every instance, and run the kafka-configs.sh command that they then log."));
+    options_.on_catch_up = [&host](std::uint64_t left) {
+      host.NoteStartStep(absl::StrCat("reading the journal: ", left, " records left"));
+    };
     auto log = std::make_shared<internal::ClusterLog>(*bus, options_, partitions);
     log_ = log.get();
     bus_ = bus;
     options.shared_log = std::move(log);
-    if (has_all) DAYBOOK_RETURN_IF_ERROR(CopyFromOthers(*bus, options, plan));
+    if (has_all) DAYBOOK_RETURN_IF_ERROR(CopyFromOthers(*bus, options, plan, host));
     internal::AddExpiredReplicaCopies(options.data_dir, host.copies());
-    return absl::OkStatus();
+    return internal::AwaitBrokers(*bus, kafka_.brokers, host);  // a copy can take hours
   }
 
   absl::Status Start(app::Engine& engine, app::Host& host) override {
     if (log_ == nullptr) return absl::OkStatus();
     const cluster::Instance& instance = *log_->instance();
     folders_->Open(engine.directory().path, engine.stores(), [&instance] { return instance.health(); });
+    internal::ServeBackupCatchUp(internal::BackupSourceOf(instance, options_.journal, replicas_, kafka_), host);
     host.health().AddCheck("cluster", [&instance] { return instance.health(); });
+    host.health().AddCheck("isolated", [&instance] { return instance.isolation(); });
     host.health().AddNote("journal", [&instance] { return std::string(instance.topic_health().message()); });
     const auto lags = std::make_shared<std::deque<observe::LagWatch>>();
     for (std::size_t i = 0; i < log_->partitions(); ++i) lags->emplace_back(absl::StrCat("records of partition ", i));
     host.AddSharedCheck("follows", [&instance, lags] { return CheckFollowsJournal(instance, *lags); });
-    DAYBOOK_ASSIGN_OR_RETURN(auto links, forwarding::CommandLinks::Open({.tls = options_.tls}));
-    ClusterWatch& watch = host.Keep(std::make_unique<ClusterWatch>(instance, std::move(links)));
+    ClusterWatch& watch = host.Keep(std::make_unique<ClusterWatch>(instance));
     host.AtStop([&watch] { watch.Stop(); });
     host.Keep(std::make_unique<internal::SchemaPublisher>(
         *bus_, internal::SchemasTopicOf({options_.journal}),
@@ -213,6 +224,7 @@ class ClusterExtension final : public app::Extension {
         internal::SchemaPublisher::IfMissing::kCreate));
     const ClusterLook look = [&watch] { return watch.Look(); };
     ExposeCluster(look, log_->partitions(), host.metrics());
+    host.AddRestartCheck([look] { return internal::CheckNeedsRestart(look()); });
     AddClusterPage(look, host.pages());
     Log(LogLevel::kInfo, "this instance is in the cluster",
         {{"journal", options_.journal}, {"address", instance.address()}});
@@ -228,11 +240,15 @@ class ClusterExtension final : public app::Extension {
 
   bool journal_expires() const { return options_.retention != absl::InfiniteDuration(); }
 
-  absl::Status CopyFromOthers(bus::Bus& bus, const app::EngineOptions& engine,
-                              const internal::JournalPlan& plan) const {
+  absl::Status CopyFromOthers(bus::Bus& bus, const app::EngineOptions& engine, const internal::JournalPlan& plan,
+                              app::Host& host) const {
     const bool is_new = !engine.data_dir.empty() && app::PartitionsIn(engine.data_dir) == 0;
     if (is_new && engine.must_exist) return absl::OkStatus();  // the engine refuses the directory
-    const cluster::InstanceCopyOptions copy = {options_.journal, plan.partitions, options_.tls, engine.data_dir};
+    cluster::InstanceCopyOptions copy = {options_.journal, plan.partitions, options_.tls, engine.data_dir};
+    copy.on_progress = [&host](std::uint64_t bytes, std::uint64_t total) {
+      host.NoteStartStep(absl::StrCat("copying a replica: ", bytes, " of ", total, " bytes"));
+    };
+    host.NoteStartStep("looking for a replica to copy");
     if (internal::HasExpiredRecords(plan)) return internal::RefillExpiredReplica(copy, plan, bus);
     // The journal has everything, too: without a copy, the start only takes longer.
     const absl::Status copied = is_new ? cluster::CopyFromInstance(copy, bus) : absl::OkStatus();
@@ -249,6 +265,7 @@ class ClusterExtension final : public app::Extension {
   std::size_t partitions_ = 0;        // 0 = not given
   int replication_ = 3;
   bus::KafkaOptions kafka_;
+  CopyFoldersOptions replicas_;
   const std::shared_ptr<StoreFolders> folders_ = std::make_shared<StoreFolders>();
   bus::Bus* bus_ = nullptr;
   const internal::ClusterLog* log_ = nullptr;  // the engine's: it needs the bus, which the host keeps

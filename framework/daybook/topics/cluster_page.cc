@@ -89,11 +89,13 @@ std::string JsonOf(const ClusterView& view, const ClusterReport& report) {
   }
   json::object lost;
   for (const auto& [address, since] : view.lost) lost[address] = FormatTimestamp(since);
-  const json::object page = {{"address", view.address},
-                             {"well", report.is_well},
-                             {"summary", report.summary},
-                             {"lost", lost},
-                             {"partitions", partitions}};
+  json::object unreachable;
+  for (const auto& [address, copies] : view.others) {
+    if (!copies.ok()) unreachable[address] = JsonOf(copies.status());
+  }
+  const json::object page = {{"address", view.address},    {"well", report.is_well},
+                             {"summary", report.summary},  {"lost", lost},
+                             {"unreachable", unreachable}, {"partitions", partitions}};
   return ReplaceInvalidUtf8(json::serialize(page)) + "\n";
 }
 
@@ -155,6 +157,8 @@ void ExposeCluster(ClusterLook look, std::size_t partitions, observe::Metrics& m
   using Partition = ClusterReport::Partition;
   add("cluster_is_well", "1 if /cluster reports a healthy cluster, otherwise 0", {},
       [](const ClusterView&, const ClusterReport& report) { return report.is_well ? 1.0 : 0.0; });
+  add("cluster_isolated", "1 if this instance leads nothing because it is cut off from Kafka or its peers, otherwise 0",
+      {}, [](const ClusterView& view, const ClusterReport&) { return view.isolation.ok() ? 0.0 : 1.0; });
   add("cluster_journal_at_risk", "1 if the journal's topic has too few replicas or unsafe settings, otherwise 0", {},
       [](const ClusterView& view, const ClusterReport&) { return view.topic_health.ok() ? 0.0 : 1.0; });
   sum("cluster_owned_partitions", "Partitions that this instance leads",

@@ -83,6 +83,10 @@ std::string FindTroubleHere(const ClusterView& view) {
     return absl::StrCat("This instance leads no partition, and the others continue. Restart it. The reason: ",
                         view.health.message());
   }
+  if (!view.isolation.ok()) {
+    return absl::StrCat("This instance is isolated: ", view.isolation.message(),
+                        ". The others lead its partitions, and it returns by itself when the cause ends.");
+  }
   for (const PartitionState& known : view.partitions) {
     if (known.copy.connection.ok()) continue;
     if (absl::IsPermissionDenied(known.copy.connection)) return absl::StrCat(kRefused, known.copy.connection.message());
@@ -115,6 +119,14 @@ std::string FindTroubleElsewhere(const ClusterView& view) {
   return "";
 }
 
+// Returns one sentence about the first instance that does not respond, after a space; "" if all do.
+std::string DescribeFailedCall(const ClusterView& view) {
+  for (const auto& [address, copies] : view.others) {
+    if (!copies.ok()) return absl::StrCat(" Calls to ", address, " fail: ", copies.status().message());
+  }
+  return "";
+}
+
 std::string FindTrouble(const ClusterView& view, const std::vector<Partition>& partitions) {
   if (std::string trouble = FindTroubleHere(view); !trouble.empty()) return trouble;
   const auto count = [&](const std::function<bool(const Partition&)>& is_so) {
@@ -125,7 +137,8 @@ std::string FindTrouble(const ClusterView& view, const std::vector<Partition>& p
     return absl::StrCat(
         Partitions(orphans), orphans == 1 ? " has" : " have",
         " no reachable leader, so commands wait. Failover starts after --cluster_session_timeout. If it does not, "
-        "start the instances that are not running, and check that they reach each other's --cluster_address.");
+        "start the instances that are not running, and check that they reach each other's --cluster_address.",
+        DescribeFailedCall(view));
   }
   const std::size_t late = count([](const Partition& partition) { return partition.lag > kLagMax; });
   if (late > 0) {

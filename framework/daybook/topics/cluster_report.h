@@ -27,6 +27,7 @@ struct ClusterView {
   absl::Status topic_health = {};              // as in cluster::Instance
   std::size_t unused_partitions = 0;           // partitions added to the topic that the journal does not use
   std::map<std::string, Timestamp> lost = {};  // the instances that stopped responding in the last hour, and when
+  absl::Status isolation = {};                 // as in cluster::Instance
 };
 
 // The same for operators.

@@ -14,27 +14,26 @@
 
 namespace daybook::topics {
 
-// Asks the other instances of a cluster how their copies are, twice a second: those that decide partitions now, or have
-// done so since it began, for as long as they answer.
+// Collects what an instance knows of its cluster, and remembers which instances have stopped responding.
 //
 // Thread safety: every method from any thread.
 class ClusterWatch {
  public:
   // The instance outlives it.
-  ClusterWatch(const cluster::Instance& instance, std::unique_ptr<forwarding::CommandLinks> links);
+  explicit ClusterWatch(const cluster::Instance& instance);
+  // The links are not used, because the instance polls its peers itself.
+  ClusterWatch(const cluster::Instance& instance, std::unique_ptr<forwarding::CommandLinks> /*links*/)
+      : ClusterWatch(instance) {}
 
   // What operators are shown. Does not wait.
   ClusterView Look() const ABSL_LOCKS_EXCLUDED(mu_);
-  // Asks nobody any more.
   void Stop() { thread_ = {}; }
 
  private:
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   void TrackLost(const std::map<std::string, OtherCopies>& responses) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  std::map<std::string, OtherCopies> Ask() const ABSL_LOCKS_EXCLUDED(mu_);
 
   const cluster::Instance& instance_;
-  const std::unique_ptr<forwarding::CommandLinks> links_;
   mutable absl::Mutex mu_;
   std::map<std::string, OtherCopies> others_ ABSL_GUARDED_BY(mu_);  // what each answered last, by address
   std::map<std::string, Timestamp> lost_ ABSL_GUARDED_BY(mu_);

@@ -64,6 +64,14 @@ class MemoryAdmin : public Admin {
     broker_.Locked([&](Everything all) { status = all.topics.Delete(topic); });
     return status;
   }
+  absl::StatusOr<std::vector<std::string>> ListMembers(std::string_view group, absl::Duration) override {
+    std::vector<std::string> names;
+    broker_.Locked([&](Everything all) {
+      all.groups.Expire(all.now);
+      names = all.groups.MemberNames(std::string(group));
+    });
+    return names;
+  }
 
  private:
   MemoryBroker& broker_;

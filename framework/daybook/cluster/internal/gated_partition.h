@@ -16,13 +16,15 @@
 
 namespace daybook::cluster::internal {
 
-// Passes everything to another partition until Close, and then refuses commands at once.
+// Passes everything to another partition unless it is closed or suspended, and then refuses commands at once.
 //
 // Thread safety: every method from any thread.
 class GatedPartition final : public runtime::Partition {
  public:
   explicit GatedPartition(std::unique_ptr<runtime::Partition> open)
-      : open_(std::move(open)), closed_(open_->options(), open_->store()) {}
+      : open_(std::move(open)),
+        closed_(open_->options(), open_->store()),
+        suspended_(open_->options(), open_->store()) {}
 
   // Also ends the commands that wait for an owner. It cannot be undone.
   void Close(const absl::Status& why) {
@@ -30,6 +32,13 @@ class GatedPartition final : public runtime::Partition {
     is_closed_ = true;
     open_->Stop(absl::ZeroDuration());
   }
+
+  // Refuses commands until Resume, except while this instance still leads the partition.
+  void Suspend(const absl::Status& why) {
+    suspended_.Refuse(why);
+    is_suspended_ = true;
+  }
+  void Resume() { is_suspended_ = false; }
 
   void Submit(std::unique_ptr<runtime::internal::Request> request) override { taker().Submit(std::move(request)); }
   void SubmitTogether(std::vector<std::unique_ptr<runtime::internal::Request>> requests) override {
@@ -41,7 +50,10 @@ class GatedPartition final : public runtime::Partition {
   const runtime::internal::AggregateOps& Register(std::unique_ptr<runtime::internal::AggregateOps> ops) override {
     return open_->Register(std::move(ops));
   }
-  absl::Status health() const override { return is_closed_ ? closed_.health() : open_->health(); }
+  absl::Status health() const override {
+    if (is_closed_) return closed_.health();
+    return is_suspended_ ? suspended_.health() : open_->health();
+  }
 
   void Stop(absl::Duration grace) override { open_->Stop(grace); }
   runtime::PartitionStats stats() const override { return open_->stats(); }
@@ -54,11 +66,16 @@ class GatedPartition final : public runtime::Partition {
   absl::StatusOr<runtime::CommandOutcome> FindOutcome(CommandId id) override { return open_->FindOutcome(id); }
 
  private:
-  runtime::Partition& taker() { return is_closed_ ? closed_ : *open_; }
+  runtime::Partition& taker() {
+    if (is_closed_) return closed_;
+    return is_suspended_ && open_->term() == 0 ? suspended_ : *open_;
+  }
 
   const std::unique_ptr<runtime::Partition> open_;
-  runtime::StandingPartition closed_;  // never has a term
+  runtime::StandingPartition closed_;     // never has a term
+  runtime::StandingPartition suspended_;  // likewise
   std::atomic<bool> is_closed_ = false;
+  std::atomic<bool> is_suspended_ = false;
 };
 
 }  // namespace daybook::cluster::internal

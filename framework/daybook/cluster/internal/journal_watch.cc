@@ -57,6 +57,11 @@ JournalWatch::Findings JournalWatch::findings() const {
   return findings_;
 }
 
+JournalWatch::Contact JournalWatch::contact() const {
+  absl::MutexLock lock(&mu_);
+  return contact_;
+}
+
 void JournalWatch::Announce(std::string address) {
   absl::MutexLock lock(&mu_);
   new_address_ = std::move(address);
@@ -72,6 +77,11 @@ void JournalWatch::Run(const std::stop_token& stop) {
       absl::StatusOr<Findings> found = Check(replicas, stop);
       if (absl::IsPermissionDenied(found.status())) {  // a loss would go unnoticed
         found = Findings{.loss = "", .topic = found.status(), .unused_partitions = findings().unused_partitions};
+      }
+      {
+        absl::MutexLock lock(&mu_);
+        contact_.is_reached = found.ok();
+        if (found.ok()) ++contact_.checks;
       }
       if (found.ok()) Publish(*std::move(found));
       next_check = MonotonicNow() + options_.interval;

@@ -2,6 +2,7 @@
 #define DAYBOOK_CLUSTER_INTERNAL_JOURNAL_WATCH_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <stop_token>
@@ -41,11 +42,16 @@ class JournalWatch {
     absl::Status retention = {};        // OK, or how to apply the retention to the topic
     bool is_replica_expired = false;    // a replica has stopped, because records expired before it had read them
   };
+  struct Contact {
+    bool is_reached = true;    // the brokers of all partitions responded to the last check
+    std::uint64_t checks = 0;  // how often they have
+  };
 
   // Errors as bus::Bus::NewConsumer.
   static absl::StatusOr<std::unique_ptr<JournalWatch>> Start(Options options, bus::Bus& bus);
 
   Findings findings() const ABSL_LOCKS_EXCLUDED(mu_);
+  Contact contact() const ABSL_LOCKS_EXCLUDED(mu_);
   // From now on, the marker topic tells new instances that this one is at `address`.
   void Announce(std::string address) ABSL_LOCKS_EXCLUDED(mu_);
   // Does not wait for a check that is under way; the destructor does.
@@ -77,6 +83,7 @@ class JournalWatch {
 
   mutable absl::Mutex mu_;
   Findings findings_ ABSL_GUARDED_BY(mu_);
+  Contact contact_ ABSL_GUARDED_BY(mu_);
   std::string new_address_ ABSL_GUARDED_BY(mu_);  // until the thread takes it
   std::jthread thread_;
 };

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <atomic>
 #include <memory>
 #include <string>
@@ -21,6 +22,7 @@
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/forwarding_bus.h"
 
 namespace daybook::cluster::instance_test {
 namespace {
@@ -34,13 +36,12 @@ constexpr int kAccounts = 10;
 // One process. What it stores is gone with it, so that a new one copies the journal.
 class Node {
  public:
-  explicit Node(bus::Bus& bus) {
+  explicit Node(bus::Bus& bus, InstanceOptions options = {}) {
     std::vector<store::EventStore*> stores;
     for (int i = 0; i < kPartitions; ++i) {
       stores_.push_back(store::NewMemoryEventStore());
       stores.push_back(stores_.back().get());
     }
-    InstanceOptions options;
     options.journal = "journal";
     options.drain_timeout = absl::Seconds(1);  // the last one waits for nobody
     auto opened = Instance::Open(options, bus, stores);
@@ -198,6 +199,92 @@ TEST_F(InstanceTest, ARollingRestartRefusesNothing) {
   is_over = true;
   clients.clear();
   ExpectEvents(kAccounts + done);
+}
+
+std::unique_ptr<bus::Bus> NewBusWithJournal() {
+  std::unique_ptr<bus::Bus> bus = bus::NewMemoryBus();
+  EXPECT_EQ(bus->admin().CreateTopic(JournalTopic("journal", kPartitions, 1), absl::Minutes(1)), absl::OkStatus());
+  return bus;
+}
+
+bool ComesToLead(Node& node, int partitions) {
+  return testing::Eventually(
+      [&] { return std::ranges::count(node.instance().Partitions(), true, &PartitionState::is_owner) == partitions; });
+}
+
+// Its producers fail while `refuses` is set.
+class RefusingBus final : public testing::ForwardingBus {
+ public:
+  using ForwardingBus::ForwardingBus;
+  absl::StatusOr<std::unique_ptr<bus::Producer>> NewProducer(const bus::ProducerOptions& options) override {
+    return std::make_unique<Producer>(ForwardingBus::NewProducer(options).value(), refuses);
+  }
+
+  std::atomic<bool> refuses = false;
+
+ private:
+  struct Producer final : testing::ForwardingProducer {
+    Producer(std::unique_ptr<bus::Producer> inner, const std::atomic<bool>& flag)
+        : ForwardingProducer(std::move(inner)), refuses(flag) {}
+    std::size_t SendTogether(std::span<ToSend> records, absl::Status& error) override {
+      if (!refuses) return ForwardingProducer::SendTogether(records, error);
+      error = absl::UnavailableError("no route to the broker");
+      return 0;
+    }
+    const std::atomic<bool>& refuses;
+  };
+};
+
+TEST(IsolationTest, AnotherClusterAtALeadersAddressExecutesNothing) {
+  const auto production = NewBusWithJournal();
+  const auto staging = NewBusWithJournal();  // the journals have the same name
+  auto leader = std::make_unique<Node>(*production);
+  Node sender(*production);
+  sender.instance().Leave();
+  ASSERT_TRUE(ComesToLead(*leader, kPartitions) && ComesToLead(sender, 0));
+  InstanceOptions reused;
+  reused.address = leader->instance().address();
+  leader.reset();
+  Node stranger(*staging, reused);
+  ASSERT_TRUE(ComesToLead(stranger, kPartitions));
+  ASSERT_TRUE(testing::Eventually(
+      [&] { return ReasonOf(sender.instance().OtherCopies()[reused.address].status()) == "WRONG_CLUSTER"; }));
+
+  const Outcome outcome =
+      sender.accounts().ExecuteAndWait("1", runtime::Open(), {.deadline = absl::Now() + absl::Milliseconds(300)});
+  EXPECT_FALSE(outcome.ok());
+  EXPECT_EQ(stranger.events(), Position()) << testing::DataFault("a write went to another cluster");
+}
+
+TEST(IsolationTest, ALeaderThatCannotCommitHandsOver) {
+  const auto bus = NewBusWithJournal();
+  RefusingBus faulty(*bus);
+  InstanceOptions options;
+  options.session_timeout = absl::Seconds(1);
+  options.journal_check_interval = absl::Milliseconds(100);
+  Node stuck(faulty, options);
+  Node sound(*bus, options);
+  ASSERT_TRUE(ComesToLead(sound, kPartitions / 2) && ComesToLead(stuck, kPartitions / 2));
+  faulty.refuses = true;
+  for (int account = 0; account < kAccounts; ++account)
+    EXPECT_EQ(sound.Do(account, runtime::Open()).status(), absl::OkStatus());
+  ASSERT_TRUE(ComesToLead(stuck, 0));
+  EXPECT_EQ(ReasonOf(stuck.instance().isolation()), "INSTANCE_ISOLATED");
+  EXPECT_TRUE(
+      testing::Eventually([&] { return ReasonOf(stuck.Do(0, runtime::Deposit(1)).status()) == "INSTANCE_ISOLATED"; }));
+}
+
+TEST(IsolationTest, AnInstanceThatItsPeerCannotReachJoinsOnlyIfItIsTheLastOne) {
+  const auto bus = NewBusWithJournal();
+  InstanceOptions wrong;
+  wrong.advertised_address = Node(*bus).instance().address();  // nothing listens there afterwards
+  auto first = std::make_unique<Node>(*bus);
+  Node hidden(*bus, wrong);
+  EXPECT_EQ(ReasonOf(hidden.instance().isolation()), "INSTANCE_ISOLATED");
+  EXPECT_TRUE(ComesToLead(*first, kPartitions));
+  first.reset();
+  EXPECT_TRUE(ComesToLead(hidden, kPartitions));
+  EXPECT_EQ(hidden.instance().isolation(), absl::OkStatus());
 }
 
 }  // namespace

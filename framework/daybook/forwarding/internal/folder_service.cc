@@ -71,14 +71,14 @@ class FolderService::Call final : public ::grpc::ServerWriteReactor<v1::CopiedPi
   bool is_connected_ ABSL_GUARDED_BY(mu_) = true;
 };
 
-::grpc::ServerWriteReactor<v1::CopiedPiece>* FolderService::Copy(::grpc::CallbackServerContext*,
+::grpc::ServerWriteReactor<v1::CopiedPiece>* FolderService::Copy(::grpc::CallbackServerContext* context,
                                                                  const v1::CopyRequest* request) {
   auto* const call = new Call();
-  absl::Status refused;
+  absl::Status refused = rpc::FromGrpc(CheckLog(check_log_, *context));
   absl::MutexLock lock(&mu_);
   if (make_ == nullptr || request->journal() != journal_) {
     refused = absl::NotFoundError(absl::StrCat("this instance has no replica of ", request->journal()));
-  } else if (is_sending_) {
+  } else if (refused.ok() && is_sending_) {
     refused = absl::UnavailableError("this instance is sending its data to another one");
   }
   if (!refused.ok()) {

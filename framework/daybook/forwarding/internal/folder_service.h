@@ -10,6 +10,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/forwarding/folder_copy.h"
+#include "daybook/forwarding/internal/log_name.h"
 #include "daybook/v1/forwarding.grpc.pb.h"
 
 namespace daybook::forwarding {
@@ -20,7 +21,8 @@ namespace daybook::forwarding {
 class FolderService final : public v1::Copying::CallbackService {
  public:
   // An empty `make`: there is nothing to copy.
-  FolderService(std::string journal, MakeFolder make) : journal_(std::move(journal)), make_(std::move(make)) {}
+  FolderService(std::string journal, MakeFolder make, LogCheck check_log)
+      : journal_(std::move(journal)), make_(std::move(make)), check_log_(std::move(check_log)) {}
 
   ::grpc::ServerWriteReactor<v1::CopiedPiece>* Copy(::grpc::CallbackServerContext* context,
                                                     const v1::CopyRequest* request) override ABSL_LOCKS_EXCLUDED(mu_);
@@ -32,6 +34,7 @@ class FolderService final : public v1::Copying::CallbackService {
 
   const std::string journal_;
   const MakeFolder make_;
+  const LogCheck check_log_;
   absl::Mutex mu_;
   bool is_sending_ ABSL_GUARDED_BY(mu_) = false;
   std::jthread sender_ ABSL_GUARDED_BY(mu_);

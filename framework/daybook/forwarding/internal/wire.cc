@@ -51,6 +51,12 @@ absl::Status Unreadable(std::string_view field) {
       absl::StrCat("a command from another instance has a field ", ToAbsl(field), " that this release cannot read"));
 }
 
+// Senders of every release retry a command that was refused with COMMAND_SERVICE_AWAY.
+std::string ReasonToSend(const absl::Status& error) {
+  const std::string reason = ReasonOf(error);
+  return reason == "INSTANCE_ISOLATED" ? "COMMAND_SERVICE_AWAY" : reason;
+}
+
 }  // namespace
 
 void ToWire(const runtime::CommandMessage& command, absl::Time now, v1::ForwardedCommand& wire) {
@@ -114,7 +120,7 @@ void ToWire(const absl::StatusOr<runtime::CommandOutcome>& outcome, v1::Forwarde
   const std::string message(outcome.status().message());
   error.set_code(static_cast<int>(outcome.status().code()));
   error.set_message(IsValidUtf8(message) ? message : ReplaceInvalidUtf8(message));
-  error.set_reason(ReasonOf(outcome.status()));
+  error.set_reason(ReasonToSend(outcome.status()));
   error.set_retry_after_us(absl::ToInt64Microseconds(RetryAfterOf(outcome.status()).value_or(absl::ZeroDuration())));
 }
 

@@ -13,6 +13,13 @@ namespace daybook::subscriptions::internal {
 namespace {
 
 constexpr std::size_t kNamesMax = 1024;
+constexpr absl::Duration kIsolationPoll = absl::Milliseconds(200);
+
+// An isolated instance would tell its subscribers that they have caught up, while the log grows elsewhere.
+absl::Status IsolationOf(const runtime::Partition& partition) {
+  const absl::Status health = partition.health();
+  return ReasonOf(health) == "INSTANCE_ISOLATED" ? health : absl::OkStatus();
+}
 
 double LagOf(const Progress& progress, const std::vector<runtime::Partition*>& partitions) {
   const std::uint64_t read = progress.load(std::memory_order_relaxed);
@@ -32,12 +39,15 @@ Hub::Hub(app::Engine& engine, observe::Metrics& metrics, const Presenter& presen
   for (std::uint32_t i = 0; i < partitions_.size(); ++i) logs_.push_back(&engine.log(PartitionId(i)));
   metrics.AddCallback("subscribers", "Open subscriptions: gRPC streams and waiting HTTP requests", {},
                       [this] { return static_cast<double>(scheduler_.size()); });
+  if (engine.is_shared())
+    isolation_poll_.emplace(kIsolationPoll, [this] { scheduler_.Refuse(IsolationOf(*partitions_.front())); });
 }
 
 absl::StatusOr<PageReader> Hub::NewReader(const v1::FollowRequest& request) {
   if (!request.name().empty() && !IsSubscriberName(request.name())) {
     return BadParameter("name", absl::StrCat("expected ", kNameRule, "."));
   }
+  if (isolation_poll_) DAYBOOK_RETURN_IF_ERROR(IsolationOf(*partitions_.front()));
   DAYBOOK_ASSIGN_OR_RETURN(Filter filter, Filter::Parse(request, catalog_));
   DAYBOOK_ASSIGN_OR_RETURN(Cursor cursor, Cursor::Parse(request.after(), partitions_));
   std::shared_ptr<Progress> progress;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/admission.h"
+#include "daybook/base/internal/periodic_task.h"
 #include "daybook/observe/metrics.h"
 #include "daybook/subscriptions/internal/scheduler.h"
 
@@ -28,7 +30,7 @@ class Hub {
  public:
   Hub(app::Engine& engine, observe::Metrics& metrics, const Presenter& present);
 
-  // Validates a request. Errors: BAD_PARAMETER and LOG_REPLACED.
+  // Validates a request. Errors: BAD_PARAMETER, INSTANCE_ISOLATED and LOG_REPLACED.
   absl::StatusOr<PageReader> NewReader(const v1::FollowRequest& request);
   Scheduler& scheduler() { return scheduler_; }
   void Stop() { scheduler_.Stop(); }
@@ -52,7 +54,8 @@ class Hub {
   absl::Mutex mu_;
   std::map<Name, Lag> lags_ ABSL_GUARDED_BY(mu_);
   std::uint64_t uses_ ABSL_GUARDED_BY(mu_) = 0;
-  Scheduler scheduler_;  // last: its threads use the members above
+  Scheduler scheduler_;                                            // its threads use the members above
+  std::optional<daybook::internal::PeriodicTask> isolation_poll_;  // in a cluster
 };
 
 // The checks that gRPC and HTTP have in common.

@@ -51,6 +51,13 @@ void Scheduler::Wake(const Subscriber& subscriber) {
   if (const auto found = tasks_.find(&subscriber); found != tasks_.end()) WakeTask(found->second);
 }
 
+void Scheduler::Refuse(const absl::Status& why) {
+  const absl::MutexLock lock(&mu_);
+  refusal_ = why;
+  if (why.ok()) return;
+  for (auto& [subscriber, task] : tasks_) WakeTask(task);
+}
+
 void Scheduler::Stop() {
   {
     const absl::MutexLock lock(&mu_);
@@ -76,7 +83,7 @@ std::size_t Scheduler::size() const {
 void Scheduler::Work() {
   const absl::MutexLock lock(&mu_);
   while (Task* const task = NextTask()) {
-    const absl::Status stopping = stopping_;
+    const absl::Status stopping = stopping_.ok() ? refusal_ : stopping_;
     mu_.Unlock();
     const std::optional<Subscriber::Wait> wait = task->subscriber->Run(stopping);
     mu_.Lock();

@@ -68,6 +68,8 @@ class Scheduler {
   absl::Status Add(std::shared_ptr<Subscriber> subscriber) ABSL_LOCKS_EXCLUDED(mu_);
   // Runs the subscriber again soon, even if it is running now. Does nothing if it has finished.
   void Wake(const Subscriber& subscriber) ABSL_LOCKS_EXCLUDED(mu_);
+  // Ends all subscribers with this error, including new ones, until it is called with OK.
+  void Refuse(const absl::Status& why) ABSL_LOCKS_EXCLUDED(mu_);
   // Refuses new subscribers, and returns when the others have finished. Idempotent.
   void Stop() ABSL_LOCKS_EXCLUDED(mu_);
 
@@ -101,6 +103,7 @@ class Scheduler {
   absl::CondVar has_work_;
   absl::CondVar has_watchers_;
   absl::Status stopping_ ABSL_GUARDED_BY(mu_);
+  absl::Status refusal_ ABSL_GUARDED_BY(mu_);
   std::unordered_map<const Subscriber*, Task> tasks_ ABSL_GUARDED_BY(mu_);
   std::deque<Task*> queue_ ABSL_GUARDED_BY(mu_);
   std::set<std::pair<absl::Duration, Task*>> timers_ ABSL_GUARDED_BY(mu_);  // all waiting tasks

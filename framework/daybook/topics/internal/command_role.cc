@@ -44,7 +44,7 @@ class CommandRole final : public app::Extension {
 
   absl::Status Configure(app::EngineOptions& options, app::Host& host) override {
     options.is_gated = options_.stages.publishes;
-    if (options_.stages.publishes) options.prepare_shared_log = [this](app::SharedLog& log) { GateCluster(log); };
+    options.prepare_shared_log = [this](app::SharedLog& log) { GateCluster(log); };
     if (options_.stages.consumes) {
       // This runs before anything is written, so a start after a failed one still knows that the data is incomplete.
       options.check_log = [this](const app::DataDirectory& directory, store::EventStore& /*log*/) -> absl::Status {
@@ -67,13 +67,14 @@ class CommandRole final : public app::Extension {
     if (options_.writes.address.empty()) return absl::OkStatus();
     WritesServerOptions serving = {options_.writes};
     if (gate != nullptr) serving.readiness = [gate] { return gate->Readiness(); };
+    if (cluster_ != nullptr) serving.instance = cluster_->instance();
     return ServeWrites(serving, engine, host).status();
   }
 
  private:
   void GateCluster(app::SharedLog& log) {
     cluster_ = dynamic_cast<ClusterLog*>(&log);
-    if (cluster_ == nullptr) return;
+    if (cluster_ == nullptr || !options_.stages.publishes) return;
     cluster_->CheckReplicasWith([routes = options_.stages.side.service.routes, bus = bus_, count = log.partitions()](
                                     PartitionId partition, store::EventStore& replica, const auto& catch_up) {
       return CompareReplicaWithTopics(routes, *bus, partition, count, replica, catch_up);
@@ -106,7 +107,7 @@ class CommandRole final : public app::Extension {
     TopicStagesOptions options = options_.stages;
     if (options.consumes) options.side.on_answered = CommandLatencies(options_.captured, host.metrics());
     if (options.publishes) options.side.on_published = PublishLatencies(host.metrics());
-    if (cluster_ != nullptr)
+    if (cluster_ != nullptr && options.publishes)
       options.on_conflict = [log = cluster_](const absl::Status& why) { log->RefuseCommands(why); };
     DAYBOOK_ASSIGN_OR_RETURN(auto started, TopicStages::Start(options, *bus_, engine));
     TopicStages& stages = host.Keep(std::move(started));
@@ -140,7 +141,7 @@ class CommandRole final : public app::Extension {
   bus::Bus* const bus_;
   std::unique_ptr<app::FirstLoad> first_load_;  // until Start gives it to the host
   TopicStages* stages_ = nullptr;
-  ClusterLog* cluster_ = nullptr;  // the engine's, if this instance of a cluster publishes
+  ClusterLog* cluster_ = nullptr;  // the engine's, in a cluster
 };
 
 }  // namespace

@@ -68,6 +68,20 @@ std::uint64_t LogIdOf(const v1::Copies& described) {
   return side.partitions().empty() ? 0 : side.partitions(0).log_id();
 }
 
+bool IsSameLog(const v1::LogName& a, const v1::LogName& b) {
+  if (a.journal() != b.journal()) return false;
+  return a.terms().empty() || b.terms().empty() ||
+         std::find_first_of(a.terms().begin(), a.terms().end(), b.terms().begin(), b.terms().end()) != a.terms().end();
+}
+
+absl::Status OtherCluster(const std::string& address, const v1::LogName& log) {
+  return WithReason(
+      absl::UnavailableError(
+          absl::StrCat("the instance at ", address, " belongs to another cluster, whose journal is ", log.journal(),
+                       ". Check --writes_address. If the cluster was replaced on purpose, restart this query service")),
+      "WRONG_CLUSTER");
+}
+
 bool IsSchemaConflict(const absl::Status& status) { return ReasonOf(status) == "SCHEMA_INCOMPATIBLE"; }
 
 void AppendCause(const absl::Status& cause, std::string& causes) {
@@ -169,7 +183,10 @@ void CommandServiceWatch::Poll(Instance& instance) {
   }
   absl::StatusOr<v1::Copies> described = DescribeInstance(links_, instance.address, expected_);
   absl::Status status = described.ok() ? Compare(instance, *described, held) : described.status();
+  const bool has_compared_events = status.ok() && described->command_side().has_whole_log() && CountHeld(held) > 0;
+  if (status.ok() && !has_compared_events) status = CompareClusters(instance, *described);
   if (status.ok()) status = FollowTimelines(*described);
+  if (absl::IsFailedPrecondition(status) || ReasonOf(status) == "WRONG_CLUSTER") links_.Reconnect(instance.address);
   {
     const absl::MutexLock lock(&mu_);
     instance.status = status;
@@ -226,6 +243,22 @@ absl::Status CommandServiceWatch::Compare(Instance& instance, const v1::Copies& 
     instance.is_verified[i] = true;
   }
   return absl::OkStatus();
+}
+
+absl::Status CommandServiceWatch::CompareClusters(const Instance& instance, const v1::Copies& described) const {
+  const v1::CommandSide& side = described.command_side();
+  const absl::ReaderMutexLock lock(&mu_);
+  if (!side.has_log() || instance.accepted.command_side().session() == side.session()) return absl::OkStatus();
+  bool differs = false;
+  for (const auto& known : instances_) {
+    if (!known->accepted.command_side().has_log()) continue;
+    const v1::LogName& log = known->accepted.command_side().log();
+    // The terms of an instance that is gone may all have ended.
+    const bool is_running = known.get() != &instance && known->status.ok();
+    if (is_running && IsSameLog(log, side.log())) return absl::OkStatus();
+    differs = differs || is_running || log.journal() != side.log().journal();
+  }
+  return differs ? OtherCluster(instance.address, side.log()) : absl::OkStatus();
 }
 
 absl::Status CommandServiceWatch::CompareSchemas(Instance& instance) const {

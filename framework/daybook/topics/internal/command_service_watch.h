@@ -95,6 +95,8 @@ class CommandServiceWatch {
 
   void Poll(Instance& instance) ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status Compare(Instance& instance, const v1::Copies& described, const std::vector<HeldEvent>& held) const;
+  // Identifies an instance whose events cannot be compared, because it has --copies or this service holds none yet.
+  absl::Status CompareClusters(const Instance& instance, const v1::Copies& described) const ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status CompareSchemas(Instance& instance) const;
   absl::Status FollowTimelines(const v1::Copies& described);
   std::vector<std::uint64_t> ForeignLogs() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

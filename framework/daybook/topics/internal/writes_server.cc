@@ -132,7 +132,10 @@ absl::StatusOr<std::string> ServeWrites(const WritesServerOptions& options, app:
   serving.copies = [&log] { return log.Copies(); };
   serving.copy_of = [&log](PartitionId partition) { return log.Replica(partition); };
   serving.timelines = [&log] { return log.Timelines(); };
-  serving.describe = [&log](v1::CommandSide& side) { log.Describe(side); };
+  serving.describe = [&log, instance = options.instance](v1::CommandSide& side) {
+    log.Describe(side);
+    if (instance != nullptr) instance->NameLog(*side.mutable_log());
+  };
   serving.schemas = app::internal::SchemaHistoryOf(engine.aggregates(), engine.directory().path);
   serving.relays = engine.is_shared();
   serving.check_reads = [&engine] { return engine.CheckReads(); };

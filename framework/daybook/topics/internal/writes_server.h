@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
+#include "daybook/cluster/instance.h"
 #include "daybook/topics/internal/writes_settings.h"
 
 namespace daybook::topics::internal {
@@ -17,6 +18,7 @@ struct WritesServerOptions {
   // Returns OK, or why the log must not be used, as before it has been compared with its topics. The timelines must be
   // final once it returns OK. Called from any thread; may be empty.
   std::function<absl::Status()> readiness = {};
+  const cluster::Instance* instance = nullptr;  // in a cluster; the engine owns it
 };
 
 // Serves query services until the host stops: their writes, outcomes, single streams and the stored events. Returns the

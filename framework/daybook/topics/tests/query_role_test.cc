@@ -117,6 +117,7 @@ struct SideOptions {
   bus::Bus* journal = nullptr;
   bus::Bus* topics = nullptr;
   const std::atomic<bool>* is_loading = nullptr;
+  std::string topic = "journal";
 };
 
 class SideRoles final : public app::Extension {
@@ -126,14 +127,16 @@ class SideRoles final : public app::Extension {
   absl::Status Configure(app::EngineOptions& engine, app::Host& /*host*/) override {
     engine.partitions = options_.partitions;
     if (options_.journal == nullptr) return absl::OkStatus();
-    const internal::JournalRequest request = {"journal", engine.data_dir, options_.partitions, 1};
+    const internal::JournalRequest request = {options_.topic, engine.data_dir, options_.partitions, 1};
     DAYBOOK_ASSIGN_OR_RETURN(const auto plan, internal::PlanJournal(request, *options_.journal));
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, *options_.journal));
     cluster::InstanceOptions instance;
     instance.journal = request.topic;
     instance.replication = 1;
     instance.drain_timeout = absl::ZeroDuration();
-    engine.shared_log = std::make_shared<internal::ClusterLog>(*options_.journal, instance, plan.partitions);
+    const auto log = std::make_shared<internal::ClusterLog>(*options_.journal, instance, plan.partitions);
+    engine.shared_log = log;
+    log_ = log.get();
     return absl::OkStatus();
   }
 
@@ -141,7 +144,9 @@ class SideRoles final : public app::Extension {
     host.health().AddCheck("first_load", [loading = options_.is_loading] {
       return loading != nullptr && *loading ? absl::UnavailableError("importing") : absl::OkStatus();
     });
-    DAYBOOK_ASSIGN_OR_RETURN(options_.address, internal::ServeWrites({{options_.address, {}}}, engine, host));
+    const internal::WritesServerOptions serving = {.writes = {options_.address, {}},
+                                                   .instance = log_ == nullptr ? nullptr : log_->instance()};
+    DAYBOOK_ASSIGN_OR_RETURN(options_.address, internal::ServeWrites(serving, engine, host));
     if (options_.topics == nullptr) return absl::OkStatus();
     const internal::PublishingOptions publishing = {
         .routes = {{.category = "parcel", .events_topic = "parcels.events"}},
@@ -158,6 +163,7 @@ class SideRoles final : public app::Extension {
 
  private:
   SideOptions& options_;
+  const internal::ClusterLog* log_ = nullptr;
 };
 
 class QueryRoleTest : public ::testing::Test {
@@ -457,6 +463,19 @@ TEST_F(QueryRoleTest, ARestartedInstanceRefusesCommandsOfAnEarlierSession) {
                  [reason](const auto& outcome) { reason->set_value(ReasonOf(outcome.status())); });
   EXPECT_EQ(reason->get_future().get(), "COMMAND_SERVICE_AWAY");
   EXPECT_EQ(side->engine().store().DurableWatermark(), Position());
+}
+
+TEST_F(QueryRoleTest, EvenWithoutEventsItRefusesAnotherClusterAtTheSameAddress) {
+  SideOptions ours = {.journal = bus_.get()};
+  auto side = StartSide(ours);
+  const auto query = StartQuery(ours.address);
+  ASSERT_TRUE(query->BecomesReady());
+  side.reset();
+  SideOptions staging = {.name = "staging", .address = ours.address, .journal = bus_.get(), .topic = "staging"};
+  side = StartSide(staging);
+  EXPECT_TRUE(
+      testing::Eventually([&] { return absl::StrContains(query->Admin("/readyz?verbose").body, "another cluster"); }));
+  EXPECT_EQ(Post(*query, "a").status, 503);
 }
 
 TEST_F(QueryRoleTest, MistakesAreRefusedWithTheirCauseAndChangeNothing) {

@@ -18,6 +18,14 @@ std::string Groups::SeatOf(const GroupMember& member) {
   return absl::StrCat("dynamic ", member.options.name, " ", member.id);
 }
 
+std::vector<std::string> Groups::MemberNames(const std::string& group) const {
+  std::vector<std::string> names;
+  if (const auto found = groups_.find(group); found != groups_.end()) {
+    for (const auto& [seat, member] : found->second.members) names.push_back(member->options.name);
+  }
+  return names;
+}
+
 std::shared_ptr<GroupMember> Groups::Join(const MembershipOptions& options, absl::Duration now) {
   Group& group = groups_[options.group];
   auto member = std::make_shared<GroupMember>();

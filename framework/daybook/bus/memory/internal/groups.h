@@ -44,6 +44,7 @@ class Groups {
   // One step of a member's Poll: what it is told now.
   absl::StatusOr<std::optional<OwnershipChange>> Poll(const std::shared_ptr<GroupMember>& member, absl::Duration now);
   void Leave(const std::shared_ptr<GroupMember>& member, absl::Duration now);
+  std::vector<std::string> MemberNames(const std::string& group) const;
 
   // Removes those that hang or stay away.
   void Expire(absl::Duration now);

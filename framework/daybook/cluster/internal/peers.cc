@@ -1,0 +1,132 @@
+#include "daybook/cluster/internal/peers.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <thread>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
+
+namespace daybook::cluster::internal {
+
+// The state is guarded by Peers::mu_.
+struct Peers::Peer {
+  void Take(const v1::PeerReport& report) {
+    state.report = report;
+    heard_at = MonotonicNow();
+  }
+
+  PeerState state;
+  absl::Duration heard_at = -absl::InfiniteDuration();
+  daybook::internal::Waker waker;
+  std::jthread thread;  // one for each peer, so that a silent one delays no other
+};
+
+Peers::Peers(forwarding::CommandLinks& links, absl::Duration session_timeout, std::function<void(absl::Duration)> pause)
+    : links_(links),
+      interval_(std::min(session_timeout / 12, absl::Milliseconds(500))),
+      timeout_(std::clamp(session_timeout / 3, absl::Seconds(1), absl::Seconds(2))),
+      pause_(std::move(pause)) {}
+
+Peers::~Peers() { Stop(); }
+
+void Peers::Stop() {
+  std::map<std::string, std::unique_ptr<Peer>> stopped;  // joined without the lock
+  const absl::MutexLock lock(&mu_);
+  is_stopped_ = true;
+  stopped.swap(peers_);
+  for (const auto& [address, peer] : stopped) peer->thread.request_stop();
+}
+
+void Peers::SetReport(v1::PeerReport report) {
+  const absl::MutexLock lock(&mu_);
+  own_ = std::move(report);
+}
+
+Peers::Peer* Peers::FindOrAdd(const std::string& address) {
+  if (is_stopped_ || own_.address().empty() || address.empty() || address == own_.address()) return nullptr;
+  std::unique_ptr<Peer>& peer = peers_[address];
+  if (peer == nullptr) {
+    peer = std::make_unique<Peer>();
+    peer->thread =
+        std::jthread([this, address, &added = *peer](const std::stop_token& stop) { Poll(address, added, stop); });
+  }
+  return peer.get();
+}
+
+bool Peers::IsHeard(const Peer& peer) const { return MonotonicNow() - peer.heard_at < timeout_ + interval_; }
+
+void Peers::Watch(const std::set<std::string>& addresses) {
+  std::vector<std::unique_ptr<Peer>> gone;  // joined without the lock
+  const absl::MutexLock lock(&mu_);
+  for (const std::string& address : addresses) FindOrAdd(address);
+  for (auto& [address, peer] : peers_) {
+    if (addresses.contains(address) || !peer->state.is_unreachable() || IsHeard(*peer)) continue;
+    peer->thread.request_stop();
+    gone.push_back(std::move(peer));
+  }
+  std::erase_if(peers_, [](const auto& entry) { return entry.second == nullptr; });
+}
+
+void Peers::PollNow() {
+  const absl::MutexLock lock(&mu_);
+  for (const auto& [address, peer] : peers_) peer->waker.Wake();
+}
+
+void Peers::RequestPause(absl::Duration time) {
+  {
+    const absl::MutexLock lock(&mu_);
+    pause_requested_until_ = MonotonicNow() + time;
+  }
+  pause_(time);
+  PollNow();
+}
+
+void Peers::Poll(const std::string& address, Peer& peer, const std::stop_token& stop) {
+  const std::stop_callback wake(stop, [&peer] { peer.waker.Wake(); });
+  while (!stop.stop_requested()) {
+    v1::PeerReport theirs;
+    auto response = links_.ExchangeReports(address, Report(), timeout_, theirs);
+    {
+      const absl::MutexLock lock(&mu_);
+      peer.state.response = std::move(response);
+      if (!theirs.address().empty()) peer.Take(theirs);
+    }
+    peer.waker.SleepAtMost(interval_);
+  }
+}
+
+void Peers::Exchange(const v1::PeerReport& theirs, v1::PeerReport& ours) {
+  if (theirs.pause_ms() > 0) pause_(absl::Milliseconds(theirs.pause_ms()));
+  ours = Report();
+  const absl::MutexLock lock(&mu_);
+  if (Peer* const peer = FindOrAdd(theirs.address())) peer->Take(theirs);
+}
+
+v1::PeerReport Peers::Report() const {
+  const absl::MutexLock lock(&mu_);
+  v1::PeerReport report = own_;
+  const std::int64_t pause_ms = absl::ToInt64Milliseconds(pause_requested_until_ - MonotonicNow());
+  if (pause_ms > 0) report.set_pause_ms(static_cast<std::uint32_t>(pause_ms));
+  for (const auto& [address, peer] : peers_) {
+    if (peer->state.is_reached()) report.add_reached(address);
+    if (peer->state.is_unreachable()) report.add_unreachable(address);
+    const std::optional<v1::PeerReport>& theirs = peer->state.report;
+    if (!theirs || !IsHeard(*peer)) continue;
+    if (absl::c_linear_search(theirs->unreachable(), own_.address())) report.add_unreached_by(address);
+  }
+  return report;
+}
+
+PeerStates Peers::states() const {
+  const absl::MutexLock lock(&mu_);
+  PeerStates states;
+  for (const auto& [address, peer] : peers_) {
+    states[address] = {peer->state.response, IsHeard(*peer) ? peer->state.report : std::nullopt};
+  }
+  return states;
+}
+
+}  // namespace daybook::cluster::internal

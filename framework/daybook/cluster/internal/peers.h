@@ -1,0 +1,82 @@
+#ifndef DAYBOOK_CLUSTER_INTERNAL_PEERS_H_
+#define DAYBOOK_CLUSTER_INTERNAL_PEERS_H_
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "daybook/forwarding/command_links.h"
+#include "daybook/v1/forwarding.pb.h"
+
+namespace daybook::cluster::internal {
+
+// What an instance knows of another one.
+struct PeerState {
+  std::optional<absl::StatusOr<std::vector<forwarding::CopyState>>> response =
+      {};                                     // to the last call; nullopt before the first
+  std::optional<v1::PeerReport> report = {};  // if a recent one has arrived; older releases send none
+
+  bool is_reached() const { return response && response->ok(); }
+  bool is_unreachable() const { return response && !response->ok(); }
+};
+using PeerStates = std::map<std::string, PeerState>;  // by address
+
+// Polls the other instances over the connections that carry commands. Both the request and the response hold a report,
+// so two instances hear of each other as long as one of them can connect.
+//
+// Thread safety: every method from any thread.
+class Peers {
+ public:
+  // The links must be usable until Stop. `pause` is called when any instance requests one, and must not block.
+  Peers(forwarding::CommandLinks& links, absl::Duration session_timeout, std::function<void(absl::Duration)> pause);
+  ~Peers();
+  Peers(const Peers&) = delete;
+  Peers& operator=(const Peers&) = delete;
+
+  // Sets this instance's report, apart from the lists of peers.
+  void SetReport(v1::PeerReport report);
+  // Polls these addresses. Other peers are polled until they neither respond nor call.
+  void Watch(const std::set<std::string>& addresses);
+  void PollNow();
+  // Asks this instance and its peers to pause their commits. It does not wait for them.
+  void RequestPause(absl::Duration time);
+  // Responds to a peer's poll.
+  void Exchange(const v1::PeerReport& theirs, v1::PeerReport& ours);
+  PeerStates states() const;
+  void Stop();
+
+  // Between two polls of a peer.
+  absl::Duration interval() const { return interval_; }
+
+ private:
+  struct Peer;
+
+  // Returns null for this instance's own address, before SetReport, and after Stop.
+  Peer* FindOrAdd(const std::string& address) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Poll(const std::string& address, Peer& peer, const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
+  v1::PeerReport Report() const ABSL_LOCKS_EXCLUDED(mu_);
+  bool IsHeard(const Peer& peer) const;
+
+  forwarding::CommandLinks& links_;
+  const absl::Duration interval_;
+  const absl::Duration timeout_;
+  const std::function<void(absl::Duration)> pause_;
+  mutable absl::Mutex mu_;
+  absl::Duration pause_requested_until_ ABSL_GUARDED_BY(mu_);
+  bool is_stopped_ ABSL_GUARDED_BY(mu_) = false;
+  v1::PeerReport own_ ABSL_GUARDED_BY(mu_);
+  std::map<std::string, std::unique_ptr<Peer>> peers_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace daybook::cluster::internal
+
+#endif  // DAYBOOK_CLUSTER_INTERNAL_PEERS_H_

@@ -92,6 +92,16 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests/system/cluster/faults_test.py",
         [BENEFICIARY, CLUSTER / "journal_witness", "--rounds", 6],
     ),
+    "links": (
+        "20 seeds that cut single links of a cluster in one direction, and time the failover: 20 minutes",
+        "tests/system/cluster/faults_test.py",
+        [BENEFICIARY, CLUSTER / "journal_witness", "--link-seeds", 20],
+    ),
+    "alerts": (
+        "the Helm chart's alerts in a real Prometheus, under each fault of an accounts cluster: 10 minutes",
+        "tests/repo/packaging/alerts_under_faults.py",
+        [ACCOUNTS, TOOL],
+    ),
     "queries": (
         "40 kills of beneficiary-query while changes come: 2 minutes",
         "tests/system/beneficiary-query/kill_test.py",

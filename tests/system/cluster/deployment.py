@@ -9,6 +9,7 @@ import contextlib
 import json
 import pathlib
 import signal
+import tempfile
 from collections.abc import Iterator
 from typing import Any
 
@@ -16,18 +17,18 @@ from network import Machine, Network
 from stack.kafka_cluster import Cluster
 from tests.system.service import Service
 
-TOPIC = "beneficiary.journal"
 PARTITIONS = 4
+PEER_PORT = 7000
 
 
 class Instance(Service):
-    def __init__(self, machine: Machine, address: str, binary: str, directory: pathlib.Path, brokers: str) -> None:
+    def __init__(self, machine: Machine, address: str, binary: str, directory: pathlib.Path, *flags: str) -> None:
         self.machine = machine
         self.address = address
         with machine.entered():
-            super().__init__(binary, str(directory), f"--cluster={TOPIC}", f"--partitions={PARTITIONS}",
-                             f"--cluster_address={address}", "--cluster_session_timeout=2s",
-                             f"--kafka_brokers={brokers}")
+            super().__init__(binary, str(directory), f"--partitions={PARTITIONS}",
+                             f"--cluster_address=0.0.0.0:{PEER_PORT}", f"--cluster_advertised_address={address}",
+                             *flags)
 
     def request(self, *arguments: Any, **options: Any) -> Any:
         with self.machine.entered():
@@ -35,6 +36,9 @@ class Instance(Service):
 
     def is_ready(self) -> bool:
         return bool(self.request("GET", "/readyz", edge="admin")[0] == 200)
+
+    def passes_probe(self) -> bool:
+        return bool(self.request("GET", "/readyz?exclude=follows", edge="admin")[0] == 200)
 
     def page(self) -> dict[str, Any]:
         """What /cluster says."""
@@ -53,20 +57,39 @@ class Instance(Service):
 
 
 class Deployment:
-    """The brokers run on `here`. All processes end with `cleanup`."""
+    """The brokers run on `here`. They end with `cleanup`."""
 
     def __init__(self, here: Machine, binary: str, directory: pathlib.Path, cleanup: contextlib.ExitStack) -> None:
-        machines = [Machine(number) for number in (2, 3, 4)]
-        self.to_brokers = Network(1, [here, *machines])
-        self.to_peers = Network(2, machines)
+        self.here = here
+        self.binary = binary
+        self.directory = directory
+        self.machines = [Machine(number) for number in (2, 3, 4)]
+        self.to_brokers = Network(1, [here, *self.machines])
+        self.to_peers = Network(2, self.machines)
         self.brokers = Cluster(directory / "kafka", session_ms=4000)
         cleanup.callback(self.brokers.end)
-        bootstrap = self._start_brokers(self.to_brokers.address(here))
-        self.instances = [
-            cleanup.enter_context(Instance(machine, f"{self.to_peers.address(machine)}:7000", binary,
-                                           directory / f"instance-{machine.number}", bootstrap))
-            for machine in machines
-        ]
+        self.bootstrap = self._start_brokers(self.to_brokers.address(here))
+        self.journal = ""
+        self.instances: list[Instance] = []
+
+    @contextlib.contextmanager
+    def cluster(self, journal: str, session_seconds: int) -> Iterator[None]:
+        """Runs new instances on a new journal, and prints their logs after a failure."""
+        flags = (f"--cluster={journal}", f"--cluster_session_timeout={session_seconds}s",
+                 f"--kafka_brokers={self.bootstrap}")
+        self.journal = journal
+        with contextlib.ExitStack() as running:
+            data = pathlib.Path(running.enter_context(tempfile.TemporaryDirectory(dir=self.directory)))
+            self.instances = [
+                running.enter_context(Instance(machine, f"{self.to_peers.address(machine)}:{PEER_PORT}", self.binary,
+                                               data / f"instance-{machine.number}", *flags))
+                for machine in self.machines
+            ]
+            try:
+                yield
+            except Exception:
+                print(self.describe(), flush=True)
+                raise
 
     def _start_brokers(self, host: str) -> str:
         addresses = []

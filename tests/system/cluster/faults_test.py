@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
 """Instances of the real service take writes while networks are cut, instances freeze and brokers die.
 
-    faults_test.py BENEFICIARY WITNESS [--rounds N] [--seed N] [--fault NAME]
+    faults_test.py BENEFICIARY WITNESS [--rounds N] [--seed N] [--fault NAME] [--link-seeds N]
 
 Each round has every fault once. In every second round, a cut lasts until commands have passed their deadline. The
 service must continue during a fault, and recover without a restart. In the end, each acknowledged command is in the
 journal once, and all instances show the same.
+
+With --link-seeds, each of N seeds gets a new cluster with the default session timeout, and two faults of single links.
+Writes at the sound instances must then resume within four session timeouts.
 """
 
 from __future__ import annotations
@@ -13,6 +16,7 @@ from __future__ import annotations
 import argparse
 import collections
 import contextlib
+import itertools
 import os
 import pathlib
 import random
@@ -21,23 +25,25 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 import network
-from deployment import TOPIC, Deployment, Instance
+from deployment import PEER_PORT, Deployment, Instance
 from stack import kafka
 from stack.base import wait_until
 from tests.data_fault import data_fault
 from tests.system.beneficiary.cluster_clients import RetryingClients, beneficiaries
 
 FAULTS = ("cut_from_brokers", "cut_from_peers", "cut_from_both", "freeze", "kill_broker")
+LINK_FAULTS = ("cut_one_broker", "cut_one_peer", "cut_incoming", "cut_outgoing", "cut_all_peers")
+DEFAULT_SESSION_SECONDS = 6
 PATIENCE_SECONDS = 180
 SKIPPED = 77
 
 
 class Trial:
-    """A deployment under load. Each of FAULTS is a method, which returns when it has repaired the fault."""
+    """A deployment under load. Each fault is a method, which returns when it has repaired the fault."""
 
     def __init__(self, deployment: Deployment, seed: int) -> None:
         self.deployment = deployment
@@ -45,6 +51,7 @@ class Trial:
         self.chance = random.Random(seed)
         self.outlasts_deadlines = False
         self.since = time.monotonic()
+        self.outage_seconds = 0.0  # of the last fault that isolated an instance
         # These wait for their instance, so they hear what a former owner says when it is back.
         self.loyal = {one: RetryingClients([one], self.chance.getrandbits(64), threads=2, patience=PATIENCE_SECONDS)
                       for one in self.instances}
@@ -54,18 +61,48 @@ class Trial:
 
     def cut_from_brokers(self, owner: Instance) -> None:
         with self.deployment.to_brokers.cut(owner.machine):
-            self.await_service_without(owner)
-            self.await_report(owner, "cannot reach Kafka")
-            self.wait("it is not ready", lambda: not owner.is_ready())
+            self.await_isolation([owner])
             self.await_deadline(owner)
 
     def cut_from_peers(self, owner: Instance) -> None:
-        """It keeps its partitions, so a command succeeds only on its owner's side of the cut."""
         with self.deployment.to_peers.cut(owner.machine):
-            for instance in self.instances:
-                self.await_report(instance, "no reachable leader")
-            self.roaming.wait_for_more(20)
+            self.await_isolation([owner])
             self.await_deadline(owner)
+
+    def cut_one_broker(self, owner: Instance) -> None:
+        deployment = self.deployment
+        node = self.chance.choice(deployment.brokers.show(deployment.journal))["leader"]
+        port = deployment.brokers.brokers[node].ports["PLAINTEXT"]
+        with self.cut_calls(deployment.to_brokers, owner.machine, deployment.here, port):
+            self.await_isolation([owner])
+
+    def cut_one_peer(self, owner: Instance) -> None:
+        other = self.chance.choice(self.others(owner))
+        self.cut_between([(other, owner)], [max(owner, other, key=lambda one: one.address)])
+
+    def cut_incoming(self, owner: Instance) -> None:
+        self.cut_between([(other, owner) for other in self.others(owner)], [owner])
+
+    def cut_outgoing(self, owner: Instance) -> None:
+        self.cut_between([(owner, other) for other in self.others(owner)], [owner])
+
+    def cut_all_peers(self, _: Instance) -> None:
+        self.cut_between(list(itertools.permutations(self.instances, 2)), self.instances[1:])
+
+    def cut_between(self, calls: list[tuple[Instance, Instance]], isolated: list[Instance]) -> None:
+        with contextlib.ExitStack() as cuts:
+            for caller, called in calls:
+                cuts.enter_context(self.cut_calls(self.deployment.to_peers, caller.machine, called.machine, PEER_PORT))
+            self.await_isolation(isolated)
+
+    @contextlib.contextmanager
+    def cut_calls(self, net: network.Network, caller: network.Machine, called: network.Machine,
+                  port: int) -> Iterator[None]:
+        """Drops either the requests or the responses. Connections that `called` opens still work."""
+        sender, receiver, side = self.chance.choice([(caller, called, "dport"), (called, caller, "sport")])
+        print(f"  drops {net.address(sender)} -> {net.address(receiver)}, {side} {port}", flush=True)
+        with net.drop(sender, receiver, f"{side} {port}"):
+            yield
 
     def cut_from_both(self, owner: Instance) -> None:
         with self.deployment.to_brokers.cut(owner.machine), self.deployment.to_peers.cut(owner.machine):
@@ -81,7 +118,7 @@ class Trial:
         leaders: list[int] = []
 
         def are_in_sync() -> bool:
-            partitions = [*brokers.show(TOPIC), *brokers.show("__consumer_offsets")]
+            partitions = [*brokers.show(self.deployment.journal), *brokers.show("__consumer_offsets")]
             leaders[:] = [one["leader"] for one in partitions]
             return all(len(one["in_sync"]) == len(brokers.brokers) for one in partitions)
 
@@ -127,10 +164,16 @@ class Trial:
             and all(now > then for one in instances for now, then in zip(positions(one), before[one], strict=True))))
 
     def await_service_without(self, lost: Instance) -> None:
-        self.await_service([one for one in self.instances if one is not lost])
+        self.await_service(self.others(lost))
 
-    def await_report(self, instance: Instance, words: str) -> None:
-        self.wait(f'{instance.address} reports "{words}"', lambda: words in instance.page()["summary"])
+    def others(self, *excluded: Instance) -> list[Instance]:
+        return [one for one in self.instances if one not in excluded]
+
+    def await_isolation(self, isolated: list[Instance]) -> None:
+        self.await_service(self.others(*isolated))
+        self.outage_seconds = time.monotonic() - self.since
+        self.wait("the rest report their isolation, and fail the probe", lambda: all(
+            "is isolated" in one.page()["summary"] and not one.passes_probe() for one in isolated))
 
     def await_deadline(self, instance: Instance) -> None:
         if not self.outlasts_deadlines:
@@ -157,8 +200,8 @@ def positions(instance: Instance) -> list[int]:
 
 
 def check_journal(witness: str, deployment: Deployment, created: list[str]) -> None:
-    seen = subprocess.run([witness, deployment.brokers.bootstrap, TOPIC], stdout=subprocess.PIPE, text=True,
-                          check=True).stdout
+    seen = subprocess.run([witness, deployment.brokers.bootstrap, deployment.journal], stdout=subprocess.PIPE,
+                          text=True, check=True).stdout
     counts = collections.Counter(re.findall(r"^command (\S+)", seen, re.MULTILINE))
     logs = [line for line in seen.splitlines() if not line.startswith("command ")]
     print(f"{len(created)} commands acknowledged, {counts.total()} in the journal", *logs, sep="\n  ", flush=True)
@@ -176,17 +219,40 @@ def check_answers(instances: list[Instance], created: list[str]) -> None:
     assert all(shown == first for shown in others), data_fault("the instances show different beneficiaries")
 
 
-def run(arguments: argparse.Namespace, deployment: Deployment) -> None:
-    trial = Trial(deployment, arguments.seed)
-    trial.await_service(deployment.instances)
+@contextlib.contextmanager
+def checked_trial(witness: str, deployment: Deployment, seed: int, session_seconds: int) -> Iterator[Trial]:
+    print(f"seed {seed}", flush=True)
+    with deployment.cluster(f"beneficiary.journal.{seed}", session_seconds):
+        trial = Trial(deployment, seed)
+        trial.await_service(deployment.instances)
+        yield trial
+        created = trial.finish()
+        check_journal(witness, deployment, created)
+        check_answers(deployment.instances, created)
+
+
+def run_rounds(arguments: argparse.Namespace, deployment: Deployment) -> None:
     faults = arguments.fault or FAULTS
-    for number in range(arguments.rounds):
-        trial.outlasts_deadlines = number % 2 == 1
-        for fault in trial.chance.sample(faults, len(faults)):
-            trial.suffer(fault)
-    created = trial.finish()
-    check_journal(arguments.witness, deployment, created)
-    check_answers(deployment.instances, created)
+    with checked_trial(arguments.witness, deployment, arguments.seed, session_seconds=2) as trial:
+        for number in range(arguments.rounds):
+            trial.outlasts_deadlines = number % 2 == 1
+            for fault in trial.chance.sample(faults, len(faults)):
+                trial.suffer(fault)
+
+
+def run_link_seeds(arguments: argparse.Namespace, deployment: Deployment) -> None:
+    outages = collections.defaultdict(list)
+    for seed in range(arguments.seed, arguments.seed + arguments.link_seeds):
+        with checked_trial(arguments.witness, deployment, seed, DEFAULT_SESSION_SECONDS) as trial:
+            for fault in trial.chance.choices(arguments.fault or LINK_FAULTS, k=2):
+                trial.suffer(fault)
+                outages[fault].append(trial.outage_seconds)
+                assert trial.outage_seconds <= 4 * DEFAULT_SESSION_SECONDS, "writes resumed too late"
+            # Two faults explain two resignations at most.
+            for one in trial.instances:
+                assert sum("this instance is isolated" in line for line in list(one.lines)) <= 2, "an instance flaps"
+    for fault, seconds in sorted(outages.items()):
+        print(f"{fault}: writes resumed after {min(seconds):.1f} to {max(seconds):.1f} s ({len(seconds)} times)")
 
 
 def main() -> int:
@@ -195,9 +261,9 @@ def main() -> int:
     parser.add_argument("witness")
     parser.add_argument("--rounds", type=int, default=1)
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 30))
-    parser.add_argument("--fault", action="append", choices=FAULTS, help="only these (default: all)")
+    parser.add_argument("--fault", action="append", choices=FAULTS + LINK_FAULTS, help="only these")
+    parser.add_argument("--link-seeds", type=int, default=0, metavar="N")
     arguments = parser.parse_args()
-    print(f"seed {arguments.seed}", flush=True)
     os.environ.setdefault("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1")  # the brokers then need less processor time
     kafka.archive()  # fetches Kafka, while there is still a way out
     try:
@@ -207,11 +273,8 @@ def main() -> int:
         return SKIPPED
     with tempfile.TemporaryDirectory(prefix="daybook-faults-") as directory, contextlib.ExitStack() as cleanup:
         deployment = Deployment(here, arguments.beneficiary, pathlib.Path(directory), cleanup)
-        try:
-            run(arguments, deployment)
-        except Exception:
-            print(deployment.describe(), flush=True)
-            raise
+        run = run_link_seeds if arguments.link_seeds else run_rounds
+        run(arguments, deployment)
     return 0
 
 

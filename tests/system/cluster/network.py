@@ -93,7 +93,10 @@ class Network:
             with machine.entered():
                 _ip(f"address add {self.address(machine)}/24 dev {card}", f"link set dev {card} up",
                     *(f"neighbour add {self.address(other)} lladdr {self._hardware_address(other)} dev {card}"
-                      for other in machines if other is not machine))
+                      for other in machines if other is not machine),
+                    # The routing table with the network's number leads nowhere.
+                    f"neighbour add 10.0.{number}.254 lladdr 02:00:00:00:ff:ff dev {card}",
+                    f"route add default via 10.0.{number}.254 table {number}")
 
     def address(self, machine: Machine) -> str:
         return f"10.0.{self._number}.{machine.number}"
@@ -106,6 +109,18 @@ class Network:
             yield
         finally:
             _ip(f"link set dev {self._port(machine)} master {self._switch}")
+
+    @contextlib.contextmanager
+    def drop(self, sender: Machine, receiver: Machine, ports: str) -> Iterator[None]:
+        """Meanwhile, TCP packets in this direction vanish if they match `ports`, such as "dport 7000"."""
+        rule = f"to {self.address(receiver)} ipproto tcp {ports} table {self._number}"
+        with sender.entered():
+            _ip(f"rule add {rule}")
+        try:
+            yield
+        finally:
+            with sender.entered():
+                _ip(f"rule del {rule}")
 
     def _port(self, machine: Machine) -> str:
         return f"port{self._number}-{machine.number}"

@@ -8,6 +8,7 @@ add_test(NAME docs.api COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/
 add_test(NAME docs.checks_go_red COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_snippets_test.py)
 add_test(NAME docs.reasons COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/generate.py)
 add_test(NAME docs.generators COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/generate_test.py)
+add_test(NAME docs.site COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/site_test.py)
 if(TARGET beneficiary)
   add_test(NAME docs.readme_requests
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/readme_requests_test.py $<TARGET_FILE:beneficiary>)
@@ -36,4 +37,4 @@ if(TARGET payee_service)
     RECORDED_SCHEMAS="${CMAKE_CURRENT_SOURCE_DIR}/proto/recorded.textproto")
 endif()
 set_tests_properties(docs.snippets_and_links docs.modules docs.api docs.checks_go_red docs.reasons docs.generators
-                     PROPERTIES TIMEOUT 120 LABELS unit)
+                     docs.site PROPERTIES TIMEOUT 120 LABELS unit)

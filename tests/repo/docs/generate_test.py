@@ -51,6 +51,13 @@ class GeneratorsTest(unittest.TestCase):
         self.assertEqual([line.split("`")[1] for line in pages[EXAMPLE].splitlines() if "`" in line],
                          ["--bos", "--own", "--port"])
 
+    def test_the_settings_of_listeners_and_of_the_sweep_name_their_extension(self):
+        self.write(f"{FRAMEWORK}/app/a.cc", 'DAYBOOK_FLAG(List, listen, "Listeners", {},\n "a, "\n "b");')
+        helps = {"beneficiary": 'Erasure:\n  --erasure_sweep  (default "")\n      c\n'}
+        page = settings.split(helps, {"erasure_sweep"}, set(), settings.of_listeners(self.root))[FRAMEWORK]
+        self.assertIn("| `--listen` |  | Listen | a, b |", page)
+        self.assertIn("| `--erasure_sweep` |  | Sweep | c |", page)
+
     def test_a_metric_has_its_labels_from_a_program_or_from_its_call(self):
         self.write(f"{FRAMEWORK}/app/a.cc", 'm.GetHistogram("wait", "Time to " "wait", bounds, {{"side", s}});\n'
                                             'add("held", "Held commands", &Stats::held);')

@@ -7,10 +7,10 @@ import collections
 import pathlib
 import re
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from pages import EXAMPLE, FRAMEWORK, Mismatch, escaped, section, sources
+from pages import EXAMPLE, FRAMEWORK, STRING, Mismatch, escaped, section, sources
 
 # Each program, and the part of the framework that it shows. Each App has all parts of the one before it.
 PROGRAMS = {"payee": "App", "transfers": "Cluster", "beneficiary": "Capture", "beneficiary-command": "RunCommands",
@@ -42,6 +42,21 @@ def defined_in(root: pathlib.Path, folder: str) -> set[str]:
     return {name for _, text in sources(root, folder) for name in re.findall(r"DAYBOOK_FLAG\([^,]+,\s*(\w+),", text)}
 
 
+def of_listeners(root: pathlib.Path) -> Iterator[Setting]:
+    """No example has a listener, so these settings are read from the sources."""
+    flag = rf'DAYBOOK_FLAG\([^,]+,\s*(\w+),\s*"Listeners",\s*([^,]+),\s*({STRING})\)'
+    for _, text in sources(root, FRAMEWORK):
+        for name, default, meaning in re.findall(flag, text):
+            yield Setting("Listeners", name, default.strip('"{}'), re.sub(r'"\s*"', "", meaning)[1:-1])
+
+
+def extension_of(setting: Setting) -> str:
+    """Which of the extensions that only `beneficiary` has brings this setting."""
+    if setting.group in KAFKA_GROUPS or setting.name in KAFKA_SETTINGS:
+        return "Kafka"
+    return "Sweep" if setting.group == "Erasure" else "Capture"
+
+
 def generic(setting: Setting, program: str) -> Setting:
     """The setting without what this program has changed."""
     default = "" if setting.name in NO_DEFAULT else re.sub(f"^{program}(?=-data$|$)", "NAME", setting.default)
@@ -56,7 +71,8 @@ def render(users: dict[Setting, list[str]]) -> str:
     return "".join(section(group, ["Setting", "Default", "In", "Meaning"], rows) for group, rows in groups.items())
 
 
-def split(helps: dict[str, str], of_framework: set[str], of_switch: set[str]) -> dict[str, str]:
+def split(helps: dict[str, str], of_framework: set[str], of_switch: set[str],
+          listeners: Iterable[Setting] = ()) -> dict[str, str]:
     framework, example = collections.defaultdict(list), collections.defaultdict(list)
     of_app: dict[str, Setting] = {}
     for program, text in helps.items():
@@ -69,15 +85,15 @@ def split(helps: dict[str, str], of_framework: set[str], of_switch: set[str]) ->
             if part in APP_PARTS and common.name in of_app:
                 common = of_app[common.name]
             elif part and not is_own:
-                is_kafka = part == "Capture" and (common.group in KAFKA_GROUPS or common.name in KAFKA_SETTINGS)
-                framework[common].append("Kafka" if is_kafka else part)
+                framework[common].append(extension_of(common) if part == "Capture" else part)
                 if part in APP_PARTS:
                     of_app[common.name] = common
             if program.startswith("beneficiary") and (is_own or setting != common):
                 example[setting].append(program.removeprefix("beneficiary-"))
+    framework.update({setting: ["Listen"] for setting in listeners})
     return {FRAMEWORK: render(framework), EXAMPLE: render(example)}
 
 
 def tables(root: pathlib.Path, binaries: dict[str, pathlib.Path]) -> dict[str, str]:
     helps = {name: subprocess.check_output([binaries[name], "--help"], text=True, timeout=60) for name in PROGRAMS}
-    return split(helps, defined_in(root, FRAMEWORK), defined_in(root, f"{EXAMPLE}/switch"))
+    return split(helps, defined_in(root, FRAMEWORK), defined_in(root, f"{EXAMPLE}/switch"), of_listeners(root))

@@ -5,6 +5,7 @@ usage: check_snippets.py [--update] [FILE…]       also as ./dev docs [--update
 
 In a document, before a fenced block:   <!-- snippet PATH NAME -->   (without NAME: the whole file)
 In the code, around the region:         // [NAME]   …   // [NAME]    (or # in CMake and scripts, -- in SQL)
+A NAME such as @Opened,Closed needs no marks: it selects the unindented definitions whose first lines have these words.
 --update copies the regions into the documents.
 """
 
@@ -31,14 +32,29 @@ def dedent(lines):
     return [line[min(indents, default=0) :].rstrip() for line in lines]
 
 
+def definition(lines, word, path):
+    """The one definition at the left margin whose first line has `word`, up to its closing brace."""
+    first_line = re.compile(rf"(?=\w).*\b{re.escape(word)}\b.*\{{$")
+    at = [i for i, line in enumerate(lines) if first_line.match(line)]
+    if len(at) != 1:
+        raise DocError(f"{path} has {len(at)} definitions with {word} in their first line; a snippet needs one")
+    for end in range(at[0], len(lines)):
+        if lines[end].startswith("}"):
+            return "\n".join(lines[at[0] : end + 1]) + "\n"
+    raise DocError(f"the definition with {word} in {path} has no closing brace at the left margin")
+
+
 def region(path, name, root):
     file = root / path
     if not file.is_file():
         raise DocError(f"there is no file {path}")
     lines = file.read_text("utf-8").splitlines()
     marker = re.compile(r"^\s*(?://|#|--) \[([\w-]+)\]\s*$")
+    code = [line for line in lines if not marker.match(line)]
     if name is None:
-        return "\n".join(line for line in lines if not marker.match(line)) + "\n"
+        return "\n".join(code) + "\n"
+    if name.startswith("@"):
+        return "\n".join(definition(code, word, path) for word in name[1:].split(","))
     at = [i for i, line in enumerate(lines) if (m := marker.match(line)) and m.group(1) == name]
     if len(at) != 2:
         raise DocError(f"{path} has {len(at)} lines [{name}]; a region has one before and one after")

@@ -43,6 +43,15 @@ class SnippetsTest(unittest.TestCase):
         for bad in [other_file, other_region, "<!-- snippet x.cc body -->\n"]:
             self.assertEqual(self.run_on(bad)[0], 1, bad)
 
+    def test_a_definition_is_selected_by_a_word_that_only_its_first_line_has(self):
+        with tempfile.TemporaryDirectory() as folder:
+            root = pathlib.Path(folder)
+            (root / "x").write_text("struct A {\n  A() {\n  }\n};\nstruct AB {\n};\nstruct Open {\n")
+            self.assertEqual(check_snippets.region("x", "@AB,A", root),
+                             "struct AB {\n};\n\nstruct A {\n  A() {\n  }\n};\n")
+            for bad in ("@struct", "@Missing", "@Open"):
+                self.assertRaises(check_snippets.DocError, check_snippets.region, "x", bad, root)
+
     def test_regions_are_marked_in_the_comments_of_each_language(self):
         with tempfile.TemporaryDirectory() as folder:
             for mark in ("//", "#", "--"):

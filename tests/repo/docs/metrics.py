@@ -37,7 +37,7 @@ INDIRECT = {
     "bus_.*_total": ("counter", "client"),
     "bus_.*": ("gauge", "client"),
     "cluster_(copies|epoch|lag_records)": ("gauge", "partition"),
-    "cluster_(copies_here|is_well|journal_at_risk|stopped_copies|void_records)": ("gauge", ""),
+    "cluster_(copies_here|is_well|isolated|journal_at_risk|stopped_copies|void_records)": ("gauge", ""),
     "cluster_(owned_partitions|partitions_without_owner)": ("gauge", ""),
     "credentials_reload_failing": ("gauge", "source"),
     "tls_certificate_expiry_timestamp_seconds": ("gauge", "file"),

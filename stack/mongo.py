@@ -16,8 +16,8 @@ import subprocess
 from collections.abc import Sequence
 from typing import Any, Self
 
-from stack import process, python, web
-from stack.base import CACHE, HOST, RELEASE, Problem, accepts, free_ports, locked, say
+from stack import conda, python, web
+from stack.base import HOST, RELEASE, Problem, accepts, free_ports
 from stack.component import Component
 
 PROGRAM = RELEASE / "examples" / "mongo_outbox" / "daybook-mongo"
@@ -51,20 +51,10 @@ def mongod() -> pathlib.Path:
     """Returns the server on the PATH, or else conda-forge's, which it installs once. Raises NoMongo."""
     if found := shutil.which("mongod"):
         return pathlib.Path(found)
-    folder, log = CACHE / "mongodb", CACHE / "mongodb.log"
-    with locked("mongodb"):
-        if not (folder / "complete").exists():
-            if not shutil.which("micromamba"):
-                raise NoMongo("MongoDB is not installed.", "Put mongod 6 or later, or micromamba, on the PATH.")
-            say("installing MongoDB from conda-forge (once)")
-            shutil.rmtree(folder, ignore_errors=True)
-            install = ["micromamba", "create", "-y", "-p", folder, "--override-channels", "-c", "conda-forge",
-                       "mongodb=8"]
-            if process.start(install, log, attached=True).wait() != 0:
-                raise NoMongo(f"micromamba could not install MongoDB:\n{process.tail(log)}",
-                              "Run this again, or put mongod 6 or later on the PATH.")
-            (folder / "complete").touch()
-    return folder / "bin" / "mongod"
+    try:
+        return conda.programs("mongodb", "mongodb=8") / "mongod"
+    except Problem as problem:
+        raise NoMongo(str(problem), "Put mongod 6 or later, or a working micromamba, on the PATH.") from None
 
 
 class _Server(Component):

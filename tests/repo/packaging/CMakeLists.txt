@@ -29,6 +29,17 @@ foreach(pair fetched_from_git=FetchedTest subdirectory=SubdirectoryTest)
   set_tests_properties(packaging.${name} PROPERTIES TIMEOUT 1200 LABELS rebuild COST 450)
 endforeach()
 
+# The Helm chart. These install Helm and Kubernetes with micromamba.
+add_test(NAME packaging.chart COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/chart_test.py)
+set_tests_properties(packaging.chart PROPERTIES TIMEOUT 900 LABELS "system;costly" SKIP_RETURN_CODE 77)
+if(TARGET accounts)
+  add_test(NAME packaging.chart_pods
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/pods_test.py $<TARGET_FILE:accounts>
+                   $<TARGET_FILE:daybook_tool>)
+  set_tests_properties(packaging.chart_pods PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000
+                                                       SKIP_RETURN_CODE 77)
+endif()
+
 if(NOT TARGET beneficiary)
   return()
 endif()

@@ -31,7 +31,7 @@ tests:
             exp_annotations:
               summary: "beneficiary-gateway at a:1 does not respond"
               do: "Start it if it does not run, and restart it if it hangs. Its log says why it exited."
-              runbook_url: examples/beneficiary/docs/alerts.md#processdown
+              runbook_url: docs/operate/monitor.md#alerts
 
   - name: the whole service in one process, which is gone
     interval: 15s
@@ -261,3 +261,95 @@ tests:
           - {labels: '{alertname="CallsFail", instance="own:1"}', value: 1}
           - {labels: '{alertname="CallsWithoutHandler", instance="unhandled:1"}', value: 1}
           - {labels: '{alertname="ProcessOverdue", instance="overdue:1"}', value: 1}
+
+  - name: another service needs no gateway
+    interval: 1m
+    input_series:
+      - {series: 'up{job="daybook-accounts"}', values: '1x20'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+
+  - name: failing requests count by their share, and only for Daybook programs
+    interval: 1m
+    input_series:
+      - {series: 'health_ready{instance="bad"}', values: '1x20'}
+      - {series: 'health_ready{instance="good"}', values: '1x20'}
+      - {series: 'http_requests_total{instance="bad", status="503"}', values: '0+10x20'}
+      - {series: 'http_requests_total{instance="good", status="503"}', values: '0+1x20'}
+      - {series: 'http_requests_total{instance="good", status="404"}', values: '0+99x20'}
+      - {series: 'http_requests_total{instance="foreign", status="500"}', values: '0+10x20'}
+      - {series: 'grpc_server_handled_total{instance="bad", grpc_code="UNAVAILABLE"}', values: '0+10x20'}
+      - {series: 'grpc_server_handled_total{instance="good", grpc_code="NOT_FOUND"}', values: '0+10x20'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="HttpRequestsFail", instance="bad"}', value: 1}
+          - {labels: '{alertname="GrpcCallsFail", instance="bad"}', value: 1}
+
+  - name: a subscriber that has moved does not lag
+    interval: 1m
+    input_series:
+      - {series: 'subscriber_lag_events{instance="a", name="moved"}', values: '0+500x20'}
+      - {series: 'subscriber_lag_events{instance="b", name="moved"}', values: '3x20'}
+      - {series: 'subscriber_lag_events{instance="a", name="stopped"}', values: '0+500x20'}
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="SubscriberLags", name="stopped"}', value: 1}
+
+  - name: certificates
+    interval: 1m
+    input_series:
+      - {series: 'tls_certificate_expiry_timestamp_seconds{instance="month"}', values: '2592000x20'}
+      - {series: 'tls_certificate_expiry_timestamp_seconds{instance="day"}', values: '86400x20'}
+      - {series: 'tls_certificate_expiry_timestamp_seconds{instance="expired"}', values: '60x20'}
+      - {series: 'credentials_reload_failing{instance="refused"}', values: '1x20'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="CertificateExpiresSoon", instance="day"}', value: 1}
+          - {labels: '{alertname="CertificateExpires", instance="expired"}', value: 1}
+          - {labels: '{alertname="CredentialsNotRenewed", instance="refused"}', value: 1}
+
+  - name: starts and restarts
+    interval: 1m
+    input_series:
+      - {series: 'health_check{instance="slow", check="starting"}', values: '0x20'}
+      - {series: 'health_check{instance="copying", check="starting"}', values: '_x15 0x5'}
+      - {series: 'health_ready{instance="looping"}', values: '1x20'}
+      - {series: 'process_start_time_seconds{instance="looping"}', values: '0+60x20'}
+      - {series: 'process_start_time_seconds{instance="foreign"}', values: '0+60x20'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="SlowStart", instance="slow"}', value: 1}
+          - {labels: '{alertname="FrequentRestarts", instance="looping"}', value: 1}
+
+  - name: each fault of an instance raises one alert
+    interval: 1m
+    input_series:
+      - {series: 'cluster_isolated{instance="a"}', values: '1x20'}
+      - {series: 'health_check{instance="a", check="isolated"}', values: '0x20'}
+      - {series: 'cluster_is_well{instance="a"}', values: '0x20'}
+      - {series: 'cluster_backup_inconsistent{instance="b"}', values: '1x20'}
+      - {series: 'schedule_stalled{instance="c"}', values: '1x20'}
+      - {series: 'process_sagas_stuck{instance="d"}', values: '1x20'}
+      - {series: 'process_calls_failing{instance="e"}', values: '1x20'}
+      - {series: 'data_dir_free_bytes{instance="f"}', values: '0x20'}
+      - {series: 'data_dir_disk_bytes{instance="f"}', values: '100x20'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="InstanceIsolated", instance="a"}', value: 1}
+          - {labels: '{alertname="BackupInconsistent", instance="b"}', value: 1}
+          - {labels: '{alertname="TicksStalled", instance="c"}', value: 1}
+          - {labels: '{alertname="SagasStuck", instance="d"}', value: 1}
+          - {labels: '{alertname="CallsFail", instance="e"}', value: 1}
+          - {labels: '{alertname="DiskAlmostFull", instance="f"}', value: 1}

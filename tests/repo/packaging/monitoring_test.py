@@ -14,6 +14,7 @@ from tests.needs import need_programs
 
 FOLDER = ROOT / "packaging" / "monitoring"
 PAGE = ROOT / "examples" / "beneficiary" / "docs" / "alerts.md"
+MANUAL = ROOT / "docs" / "operate" / "monitor.md"
 REMEDIES = ROOT / "examples" / "beneficiary" / "switch" / "diagnosis.cc"
 METRIC = re.compile(r"\b[a-z]+(?:_[a-z0-9]+)+\b")
 # Words of PromQL, labels, and what Prometheus adds.
@@ -54,11 +55,13 @@ class PromtoolTest(unittest.TestCase):
 class MonitoringTest(unittest.TestCase):
     def test_each_alert_says_what_to_do_and_has_a_section_for_it(self) -> None:
         sections = re.findall(r"^### (\w+)$", PAGE.read_text("utf-8"), re.MULTILINE)
-        self.assertEqual(sections, list(alerts()))
+        general = re.findall(r"^\| `([A-Z]\w+)` \|", MANUAL.read_text("utf-8"), re.MULTILINE)
+        self.assertEqual({*sections, *general}, set(alerts()))
         for name, rule in alerts().items():
             for annotation in ("summary", "do"):
                 self.assertRegex(rule, rf'\n +{annotation}: ".+"\n', name)
-            self.assertIn(f"runbook_url: {PAGE.relative_to(ROOT)}#{name.lower()}\n", rule + "\n")
+            page, section = (MANUAL, "alerts") if name in general else (PAGE, name.lower())
+            self.assertIn(f"runbook_url: {page.relative_to(ROOT)}#{section}\n", rule + "\n")
 
     def test_the_page_of_the_switch_and_the_manual_name_the_same_step(self) -> None:
         manual = re.sub(r"\]\([^)]*\)|[\[`]", "", PAGE.read_text("utf-8")).lower().splitlines()

@@ -1,0 +1,50 @@
+{{- if .Values.backup.claim -}}
+{{- $pod := printf "%s-%d" .Release.Name (int .Values.backup.instance) -}}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ .Release.Name }}-backup
+  labels: {{- include "daybook.labels" . | nindent 4 }}
+spec:
+  schedule: {{ quote .Values.backup.schedule }}
+  suspend: {{ not .Values.replicas }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 3
+      activeDeadlineSeconds: {{ int .Values.backup.timeoutSeconds }}
+      template:
+        metadata:
+          labels:
+            {{- include "daybook.labels" . | nindent 12 }}
+            app.kubernetes.io/component: backup
+        spec:
+          {{- include "daybook.pod" . | nindent 10 }}
+          restartPolicy: Never
+          # The service writes a checkpoint to its own volume, where the job locks and reads it. So the job runs on the
+          # same node, and mounts that volume at the same path.
+          affinity:
+            podAffinity:
+              requiredDuringSchedulingIgnoredDuringExecution:
+                - topologyKey: kubernetes.io/hostname
+                  labelSelector:
+                    matchLabels: {statefulset.kubernetes.io/pod-name: {{ $pod }}}
+          containers:
+            - name: backup
+              {{- include "daybook.container" . | nindent 14 }}
+              command: [daybook]
+              args:
+                - backup
+                - {{ $pod }}.{{ include "daybook.podDomain" . }}:{{ .Values.ports.admin }}
+                - /backup/{{ .Release.Name }}
+                - --keep={{ int .Values.backup.keep }}
+              resources: {{ toJson .Values.backup.resources }}
+              volumeMounts:
+                - {name: data, mountPath: /data, readOnly: true}
+                - {name: backup, mountPath: /backup}
+                - {name: tmp, mountPath: /tmp}
+          volumes:
+            - {name: data, persistentVolumeClaim: {claimName: data-{{ $pod }}}}
+            - {name: backup, persistentVolumeClaim: {claimName: {{ quote .Values.backup.claim }}}}
+            - {name: tmp, emptyDir: {}}
+{{- end }}

@@ -1,0 +1,39 @@
+{{- /* Refuses combinations of values that would install, but not work. */ -}}
+{{- if not (regexMatch "^[a-z][-a-z0-9]{0,44}$" .Release.Name) }}
+{{- fail "The release's name must start with a letter, and have at most 45 letters, digits and dashes." }}
+{{- end }}
+{{- $derived := include "daybook.settings" . | fromYaml }}
+{{- with .Values }}
+{{- range $name, $_ := .settings }}
+{{- if or (hasKey $derived $name) (eq $name "cluster") }}
+{{- fail (printf "The chart sets --%s itself. Remove it from settings, and see values.yaml." $name) }}
+{{- end }}
+{{- end }}
+{{- if and (gt (int .replicas) 1) (not .cluster.journal) (not .independentReplicas) }}
+{{- fail "Each replica would have different data. Set cluster.journal, or independentReplicas for a query service or gateway." }}
+{{- end }}
+{{- if and .cluster.journal (not .kafka.brokers) }}
+{{- fail "cluster.journal needs kafka.brokers." }}
+{{- end }}
+{{- if and .cluster.tlsSecret (not .cluster.journal) }}
+{{- fail "cluster.tlsSecret needs cluster.journal." }}
+{{- end }}
+{{- if ne (empty .kafka.files) (empty .kafka.secret) }}
+{{- fail "Set both kafka.secret and kafka.files, or neither." }}
+{{- end }}
+{{- if and .tls.verifyClients (not .tls.secret) }}
+{{- fail "tls.verifyClients needs tls.secret." }}
+{{- end }}
+{{- if and .backup.claim .replicas (ge (int .backup.instance) (int .replicas)) }}
+{{- fail "backup.instance must be less than replicas." }}
+{{- end }}
+{{- if and .backup.claim (int .settings.copies) }}
+{{- fail "An instance with --copies cannot be backed up. Back up a second release with the same journal and without copies." }}
+{{- end }}
+{{- if and .monitoring.prometheusRule (not .monitoring.podMonitor) }}
+{{- fail "monitoring.prometheusRule needs monitoring.podMonitor, whose job its rules select." }}
+{{- end }}
+{{- if and .monitoring.podMonitor .networkPolicy.enabled (not .networkPolicy.adminFrom) }}
+{{- fail "Prometheus could not reach the admin port. Add it to networkPolicy.adminFrom." }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,109 @@
+{{- $secrets := dict "tls" .Values.tls.secret "cluster" .Values.cluster.tlsSecret "kafka" .Values.kafka.secret -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "daybook.labels" . | nindent 4 }}
+spec:
+  serviceName: {{ .Release.Name }}-pods
+  replicas: {{ .Values.replicas }}
+  # A pod may need a peer's data to become ready, so none waits for another. Updates still replace one at a time.
+  podManagementPolicy: Parallel
+  minReadySeconds: {{ .Values.minReadySeconds }}
+  selector:
+    matchLabels: {{- include "daybook.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "daybook.selector" . | nindent 8 }}
+      annotations: {{ toJson .Values.podAnnotations }}
+    spec:
+      {{- include "daybook.pod" . | nindent 6 }}
+      terminationGracePeriodSeconds: {{ add .Values.shutdownDelaySeconds 60 }}
+      nodeSelector: {{ toJson .Values.nodeSelector }}
+      affinity: {{ toJson .Values.affinity }}
+      topologySpreadConstraints:
+        {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+        - topologyKey: {{ . }}
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{- include "daybook.selector" $ | nindent 14 }}
+        {{- end }}
+      {{- if and .Values.cluster.journal .Values.cluster.dnsWaitSeconds }}
+      initContainers:
+        - name: wait-for-dns
+          {{- include "daybook.container" . | nindent 10 }}
+          command: [sleep, {{ quote .Values.cluster.dnsWaitSeconds }}]
+          resources: {{ toJson .Values.resources }}
+      {{- end }}
+      containers:
+        - name: service
+          {{- include "daybook.container" . | nindent 10 }}
+          command: [{{ quote .Values.program }}]
+          args:
+            {{- range $settings := list (include "daybook.settings" . | fromYaml) .Values.settings }}
+            {{- range $name, $value := $settings }}
+            - {{ printf "--%s=%s" $name (kindIs "string" $value | ternary $value (toJson $value)) | quote }}
+            {{- end }}
+            {{- end }}
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            {{- range .Values.env }}
+            - {{ toJson . }}
+            {{- end }}
+          ports:
+            {{- range $name, $port := .Values.ports }}
+            {{- if and $port (or (ne $name "cluster") $.Values.cluster.journal) }}
+            - {name: {{ $name }}, containerPort: {{ $port }}}
+            {{- end }}
+            {{- end }}
+          # /livez responds during the whole start, so no startup probe is needed.
+          livenessProbe:
+            httpGet: {path: /livez, port: admin}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 3
+          readinessProbe:
+            httpGet: {path: "/readyz?exclude=follows", port: admin}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          resources: {{ toJson .Values.resources }}
+          # Secrets are mounted without subPath, which would keep renewals from reaching the pod.
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: tmp, mountPath: /tmp}
+            {{- range $name, $secret := $secrets }}
+            {{- if $secret }}
+            - {name: {{ $name }}, mountPath: /secrets/{{ $name }}, readOnly: true}
+            {{- end }}
+            {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+        {{- range .Values.extraContainers }}
+        - {{ toJson . }}
+        {{- end }}
+      volumes:
+        - {name: tmp, emptyDir: {}}
+        {{- range $name, $secret := $secrets }}
+        {{- if $secret }}
+        - name: {{ $name }}
+          secret: {secretName: {{ quote $secret }}, defaultMode: 288}  # 0440
+        {{- end }}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        # ReadWriteOncePod would lock the backup job out.
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ quote .Values.storage.size }}}

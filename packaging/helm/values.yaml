@@ -1,0 +1,117 @@
+# docs/operate/kubernetes.md explains these values. Every object is named after the release.
+
+# Required: an image with your program, and with `daybook` for backups.
+image: ""
+imagePullPolicy: IfNotPresent
+imagePullSecrets: []
+# Required: the program's name on the image's PATH, or its path.
+program: ""
+# Further settings of the program, without dashes, such as {log_level: debug}. Keep secrets in files or in `env`.
+settings: {}
+env: []
+
+# More than one needs cluster.journal or independentReplicas.
+replicas: 1
+# For query services and gateways, whose replicas share no journal.
+independentReplicas: false
+
+cluster:
+  # The journal topic. Empty: the service is not clustered.
+  journal: ""
+  # A Secret with tls.crt, tls.key and ca.crt. The certificate is for *.RELEASE-pods.NAMESPACE.svc.DOMAIN, as a server
+  # and as a client.
+  tlsSecret: ""
+  # A new pod waits this long, so that no DNS cache still has its predecessor's address when it becomes a leader.
+  dnsWaitSeconds: 30
+
+kafka:
+  brokers: ""
+  secret: ""
+  # Maps NAME to the key of that Secret which --kafka_NAME_file reads, such as {ca: ca.crt, sasl_password: password}.
+  files: {}
+
+# TLS for REST and gRPC.
+tls:
+  # A Secret with tls.crt and tls.key.
+  secret: ""
+  # Callers need a certificate from the Secret's ca.crt.
+  verifyClients: false
+
+# Use "[::]" for IPv6.
+bindHost: 0.0.0.0
+clusterDomain: cluster.local
+# Set http and grpc to 0 for a program that has no such settings.
+ports:
+  http: 8080
+  grpc: 9090
+  admin: 9091
+  cluster: 9095
+
+service:
+  type: ClusterIP
+  annotations: {}
+
+# The admin and cluster ports admit only the release's own pods. The lists hold NetworkPolicy peers.
+networkPolicy:
+  enabled: true
+  # Who may call REST and gRPC. Empty: everyone.
+  clientsFrom: []
+  # Who else may reach the admin port, such as Prometheus.
+  adminFrom: []
+  # Further ingress rules, such as one for --writes_address.
+  extraRules: []
+
+storage:
+  size: 10Gi
+  # Empty: the default class.
+  className: ""
+
+# How long a pod keeps serving after SIGTERM, while load balancers remove it. It then has 60 seconds to stop.
+shutdownDelaySeconds: 10
+# How long a pod must be ready before a rolling update continues.
+minReadySeconds: 10
+
+backup:
+  # An existing PersistentVolumeClaim for the backups. Empty: no backups are made.
+  claim: ""
+  schedule: "0 * * * *"
+  keep: 24
+  # The number of the pod that is backed up.
+  instance: 0
+  timeoutSeconds: 3000
+  # BackupOverdue fires after this long without a successful backup.
+  overdueSeconds: 10800
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+
+# These need the Prometheus Operator.
+monitoring:
+  podMonitor: false
+  prometheusRule: false
+  # The labels by which your Prometheus selects both objects.
+  labels: {}
+
+resources:
+  requests: {cpu: 500m, memory: 1Gi}
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  # Otherwise each start and each backup would change the mode of every file.
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+
+serviceAccountName: ""
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+affinity: {}
+extraContainers: []
+extraVolumes: []
+extraVolumeMounts: []

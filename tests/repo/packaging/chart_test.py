@@ -1,0 +1,132 @@
+"""The Helm chart refuses wrong values, and a real Kubernetes control plane creates its pods."""
+
+import json
+import pathlib
+import re
+import sys
+import tempfile
+import unittest
+from typing import Any
+
+sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from chart import CHART, NAMESPACE, RELEASE, SINGLE, from_yaml, need_helm, render
+from stack import kubernetes
+from stack.base import Problem
+from tests import ROOT
+from tests.needs import need_programs
+from tests.system.service import run_program, wait_for
+
+CORE = f"/api/v1/namespaces/{NAMESPACE}"
+
+
+def manual_values() -> dict[str, Any]:
+    """Merges the manual's examples, which together use every kind of object."""
+    text = (ROOT / "docs" / "operate" / "kubernetes.md").read_text("utf-8")
+    return from_yaml("".join(re.findall(r"^```yaml\n(.*?)^```", text, re.DOTALL | re.MULTILINE)))[0]
+
+
+class ValuesTest(unittest.TestCase):
+    def test_mistakes_are_refused_by_name(self) -> None:
+        mistakes: dict[str, dict[str, Any]] = {
+            "image": {"image": ""},
+            "replicaCount": {"replicaCount": 3},
+            "different data": {"replicas": 3},
+            "kafka.brokers": {"cluster": {"journal": "j"}},
+            "kafka.files": {"kafka": {"secret": "s"}},
+            "--data_dir": {"settings": {"data_dir": "/tmp"}},
+            "--copies": {"settings": {"copies": 2}, "backup": {"claim": "c"}},
+            "backup.instance": {"backup": {"claim": "c", "instance": 1}},
+            "adminFrom": {"monitoring": {"podMonitor": True}},
+        }
+        for text, values in mistakes.items():
+            with self.subTest(text), self.assertRaisesRegex(Problem, text):
+                render(values)
+
+    def test_a_program_gets_only_the_settings_that_it_has(self) -> None:
+        objects = render({"ports": {"http": 0, "grpc": 0}, "settings": {"in_flight_max": 2000000, "must_exist": False}})
+        self.assertEqual(set(objects), {"StatefulSet/accounts", "Service/accounts-pods", "NetworkPolicy/accounts"})
+        self.assertEqual(objects["StatefulSet/accounts"]["spec"]["template"]["spec"]["containers"][0]["args"],
+                         ["--admin_address=0.0.0.0:9091", "--data_dir=/data/service", "--shutdown_delay=10s",
+                          "--wait_for_data=true", "--in_flight_max=2000000", "--must_exist=false"])
+
+    def test_the_rules_alert_only_on_their_own_release(self) -> None:
+        objects = render(manual_values())
+        job = objects["PodMonitor/accounts"]["spec"]["podMetricsEndpoints"][0]["relabelings"][0]["replacement"]
+        series = [f'up{{job="{job}"}}', 'up{job="daybook-other"}',
+                  f'kube_cronjob_created{{namespace="{NAMESPACE}", cronjob="accounts-backup"}}']
+        expected = [{"labels": f'{{alertname="{name}", job="{job}"}}', "value": 1}
+                    for name in ("ProcessDown", "PodsMissing", "BackupOverdue")]
+        test = {"interval": "1m", "input_series": [{"series": one, "values": "0x200"} for one in series],
+                "promql_expr_test": [{"expr": "count by (alertname, job) (ALERTS)", "eval_time": "190m",
+                                      "exp_samples": expected}]}
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "rules.yml").write_text(json.dumps(objects["PrometheusRule/accounts"]["spec"]), "utf-8")
+        (folder / "test.yml").write_text(json.dumps({"rule_files": ["rules.yml"], "tests": [test]}), "utf-8")
+        run_program("promtool", "test", "rules", folder / "test.yml")
+
+
+class ControlPlaneTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.api = self.enterContext(kubernetes.control_plane(self.home))
+        labels = {"pod-security.kubernetes.io/enforce": "restricted"}
+        self.api.call("POST", "/api/v1/namespaces", {"metadata": {"name": NAMESPACE, "labels": labels}})
+        for kind in ("PodMonitor", "PrometheusRule"):
+            self.define_operator_kind(kind)
+
+    def define_operator_kind(self, kind: str) -> None:
+        """Stands in for the Prometheus Operator's definition, and accepts any fields."""
+        group, plural = "monitoring.coreos.com", f"{kind.lower()}s"
+        schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+        spec = {"group": group, "scope": "Namespaced", "names": {"kind": kind, "plural": plural},
+                "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}]}
+        self.api.call("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
+                      {"metadata": {"name": f"{plural}.{group}"}, "spec": spec})
+        wait_for(lambda: plural in self.api.send("GET", f"/apis/{group}/v1")[1], f"{kind} is defined")
+
+    def install(self, release: str, values: dict[str, Any]) -> None:
+        kubernetes.helm(self.home, "upgrade", "--install", release, CHART, "--namespace", NAMESPACE, values=values)
+
+    def pods(self, labels: dict[str, str]) -> list[str]:
+        selector = ",".join(f"{name}%3D{value}" for name, value in labels.items())
+        pods = self.api.call("GET", f"{CORE}/pods?labelSelector={selector}")["items"]
+        return [pod["metadata"]["name"] for pod in pods]
+
+    def start_backup(self) -> Any:
+        batch = f"/apis/batch/v1/namespaces/{NAMESPACE}"
+        job = self.api.call("GET", f"{batch}/cronjobs/accounts-backup")["spec"]["jobTemplate"]["spec"]
+        self.api.call("POST", f"{batch}/jobs", {"metadata": {"name": "now"}, "spec": job})
+        return job["template"]["spec"]
+
+    def test_a_restricted_namespace_admits_a_single_service_and_a_cluster(self) -> None:
+        self.install("single", SINGLE)
+        self.install(RELEASE, manual_values())
+        backup = self.start_backup()
+        wait_for(lambda: len(self.pods({})) == 5, "four instances and the backup have pods")
+
+        clients, peers = (self.api.call("GET", f"{CORE}/services/{name}")["spec"]
+                          for name in ("accounts", "accounts-pods"))
+        budget = self.api.call("GET", f"/apis/policy/v1/namespaces/{NAMESPACE}/poddisruptionbudgets/accounts")["spec"]
+        for selector in (clients["selector"], peers["selector"], budget["selector"]["matchLabels"]):
+            self.assertEqual(self.pods(selector), ["accounts-0", "accounts-1", "accounts-2"])
+        self.assertEqual({port["targetPort"] for port in clients["ports"]}, {"http", "grpc"})
+        self.assertTrue(peers["publishNotReadyAddresses"])
+
+        first = self.api.call("GET", f"{CORE}/pods/accounts-0")["spec"]
+        self.assertFalse(first["enableServiceLinks"])
+        self.assertIn(backup["volumes"][0], first["volumes"])
+        self.assertIn(f"{first['hostname']}.{first['subdomain']}.{NAMESPACE}.svc.cluster.local:9091",
+                      backup["containers"][0]["args"])
+        beside = backup["affinity"]["podAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"][0]
+        self.assertEqual(self.pods(beside["labelSelector"]["matchLabels"]), ["accounts-0"])
+
+        self.install(RELEASE, manual_values() | {"replicas": 4, "image": "accounts.invalid/accounts:2"})
+        wait_for(lambda: "accounts-3" in self.pods({}), "an upgrade adds a pod")
+        self.install(RELEASE, manual_values() | {"replicas": 0})
+        wait_for(lambda: not self.pods(clients["selector"]), "the pods are removed, as for a restore")
+
+
+if __name__ == "__main__":
+    need_helm()
+    need_programs("promtool", "openssl")
+    unittest.main(verbosity=2)

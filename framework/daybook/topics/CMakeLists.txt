@@ -39,7 +39,6 @@ add_dependencies(daybook_topics daybook_forwarding_proto)
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(topics_test SOURCES tests/cluster_page_test.cc tests/cluster_recovery_test.cc tests/command_side_test.cc
                                    tests/cluster_probes_test.cc tests/damaged_directory_test.cc tests/recovery_test.cc
-                                  
                                    tests/cluster_backup_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook::testing_bus
          daybook::topic_source daybook_test_proto daybook_tool_parts

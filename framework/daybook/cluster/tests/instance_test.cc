@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/synchronization/notification.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/cluster/journal_topic.h"
@@ -110,6 +111,21 @@ TEST_F(InstanceTest, EveryInstanceTakesEveryCommand) {
     EXPECT_EQ(refused->rejection->reason, "OVERDRAWN");
   }
   ExpectEvents(4 * kAccounts);
+}
+
+TEST_F(InstanceTest, APauseForABackupReachesTheOtherLeaders) {
+  Instance& asking = AnyNode(0)->instance();
+  ASSERT_TRUE(testing::Eventually([&] { return asking.OtherCopies().size() == 2; }));
+  asking.Leave();
+  ASSERT_TRUE(
+      testing::Eventually([&] { return std::ranges::none_of(asking.Partitions(), &PartitionState::is_owner); }));
+  Expect(AnyNode(1)->Do(0, runtime::Deposit(1)));
+  EXPECT_TRUE(testing::Eventually([&] {
+    const absl::Duration begun = MonotonicNow();
+    asking.RequestPause(absl::Milliseconds(600));
+    Expect(AnyNode(1)->Do(0, runtime::Deposit(1)));
+    return MonotonicNow() - begun > absl::Milliseconds(400);
+  }));
 }
 
 TEST_F(InstanceTest, ARepeatedIdHasOneOutcomeWhereverItIsSent) {

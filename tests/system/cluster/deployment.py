@@ -28,7 +28,7 @@ class Instance(Service):
         with machine.entered():
             super().__init__(binary, str(directory), f"--partitions={PARTITIONS}",
                              f"--cluster_address=0.0.0.0:{PEER_PORT}", f"--cluster_advertised_address={address}",
-                             *flags)
+                             "--subscriptions", *flags)
 
     def request(self, *arguments: Any, **options: Any) -> Any:
         with self.machine.entered():

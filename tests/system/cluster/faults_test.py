@@ -174,6 +174,9 @@ class Trial:
         self.outage_seconds = time.monotonic() - self.since
         self.wait("the rest report their isolation, and fail the probe", lambda: all(
             "is isolated" in one.page()["summary"] and not one.passes_probe() for one in isolated))
+        for one in isolated:
+            status, _, body = one.request("GET", "/events?wait=0")
+            assert status == 503 and b"instance-isolated" in body, f"it still serves subscribers: {status}"
 
     def await_deadline(self, instance: Instance) -> None:
         if not self.outlasts_deadlines:

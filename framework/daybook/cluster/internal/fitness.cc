@@ -146,13 +146,15 @@ std::string Fitness::DescribeJournalFault() const {
 
 std::string Fitness::FindTwin(const Observation& seen) const {
   const std::size_t own_entries = standing_ == Standing::kMember ? 1 : 0;
-  if (!was_address_taken_ || !seen.members || seen.members->count(address_) <= own_entries) return "";
-  return absl::StrCat("another instance also announces ", address_, ". Give each its own --cluster_advertised_address");
+  if (!seen.members || seen.members->count(address_) <= own_entries) return "";
+  return absl::StrCat("the group already has a member at ", address_,
+                      ". After a crash, that ends within the session timeout. Otherwise give each instance its own "
+                      "--cluster_advertised_address");
 }
 
 void Fitness::ConsiderJoining(const Observation& seen) {
-  was_address_taken_ = seen.members && seen.members->contains(address_);
-  cause_ = FindUnconfirmedLink(address_, seen);
+  cause_ = FindTwin(seen);
+  if (cause_.empty()) cause_ = FindUnconfirmedLink(address_, seen);
   if (cause_.empty()) Become(Standing::kMember, "");
 }
 

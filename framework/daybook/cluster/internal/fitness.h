@@ -62,7 +62,6 @@ class Fitness {
   Standing standing_ = Standing::kNew;
   std::string cause_;
   bool can_lead_ = false;
-  bool was_address_taken_ = false;  // at the start: by its own previous run, or by another instance
 
   absl::Status journal_fault_;
   bool is_stuck_ = false;                                 // a replica does not advance, although a peer is ahead

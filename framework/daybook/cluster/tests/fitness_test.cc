@@ -102,6 +102,17 @@ TEST(FitnessTest, EveryCombinationOfCutsSettlesOnConnectedMembersAndHeals) {
   }
 }
 
+TEST(FitnessTest, ANewInstanceWaitsWhileItsAddressIsTaken) {
+  Fitness twin("a", kSimulatedSession);
+  Observation seen;
+  seen.members = std::multiset<std::string>{"a"};
+  twin.Observe(seen, kSimulatedSession);
+  EXPECT_EQ(twin.standing(), Fitness::Standing::kNew);
+  seen.members.emplace();
+  twin.Observe(seen, kSimulatedSession);
+  EXPECT_EQ(twin.standing(), Fitness::Standing::kMember);
+}
+
 TEST(FitnessTest, OfTwoHalvesOneStays) {
   SimulatedGroup group("abcd");
   group.cut = {"ab", "ba", "ac", "ca", "db", "bd", "dc", "cd"};

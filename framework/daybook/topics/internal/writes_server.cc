@@ -101,6 +101,13 @@ class ServedLog {
   bool has_loaded_ ABSL_GUARDED_BY(mu_) = false;
 };
 
+void DescribeCluster(const cluster::Instance& instance, v1::CommandSide& side) {
+  instance.NameLog(*side.mutable_log());
+  const absl::Status isolation = instance.isolation();
+  // Its query services would take a stale replica for the end of the log.
+  if (!isolation.ok()) side.set_unavailable(ReplaceInvalidUtf8(absl::StrCat("it is isolated: ", isolation.message())));
+}
+
 }  // namespace
 
 // It is defined here, so that calling it does not add the flags of writes_settings.cc to a program.
@@ -134,7 +141,7 @@ absl::StatusOr<std::string> ServeWrites(const WritesServerOptions& options, app:
   serving.timelines = [&log] { return log.Timelines(); };
   serving.describe = [&log, instance = options.instance](v1::CommandSide& side) {
     log.Describe(side);
-    if (instance != nullptr) instance->NameLog(*side.mutable_log());
+    if (instance != nullptr) DescribeCluster(*instance, side);
   };
   serving.schemas = app::internal::SchemaHistoryOf(engine.aggregates(), engine.directory().path);
   serving.relays = engine.is_shared();

@@ -118,6 +118,8 @@ struct SideOptions {
   bus::Bus* topics = nullptr;
   const std::atomic<bool>* is_loading = nullptr;
   std::string topic = "journal";
+  absl::Duration session_timeout = absl::Minutes(1);
+  std::string cluster_address = "127.0.0.1:0";  // the lowest one leads
 };
 
 class SideRoles final : public app::Extension {
@@ -133,6 +135,8 @@ class SideRoles final : public app::Extension {
     cluster::InstanceOptions instance;
     instance.journal = request.topic;
     instance.replication = 1;
+    instance.address = options_.cluster_address;
+    instance.session_timeout = options_.session_timeout;
     instance.drain_timeout = absl::ZeroDuration();
     const auto log = std::make_shared<internal::ClusterLog>(*options_.journal, instance, plan.partitions);
     engine.shared_log = log;
@@ -476,6 +480,24 @@ TEST_F(QueryRoleTest, EvenWithoutEventsItRefusesAnotherClusterAtTheSameAddress) 
   EXPECT_TRUE(
       testing::Eventually([&] { return absl::StrContains(query->Admin("/readyz?verbose").body, "another cluster"); }));
   EXPECT_EQ(Post(*query, "a").status, 503);
+}
+
+TEST_F(QueryRoleTest, ItIsNotReadyWhileItsOnlyInstanceIsIsolated) {
+  PausableBus faulty(*bus_);
+  SideOptions sound = {.name = "sound", .journal = bus_.get()};
+  SideOptions cut = {
+      .name = "cut", .journal = &faulty, .session_timeout = absl::Seconds(1), .cluster_address = "127.0.0.2:0"};
+  const auto leader = StartSide(sound);
+  const auto replica = StartSide(cut);
+  const auto query = StartQuery(cut.address);
+  ASSERT_TRUE(leader->BecomesReady() && query->BecomesReady());
+  faulty.is_paused = true;
+  Create(*leader, "a");
+  EXPECT_TRUE(
+      testing::Eventually([&] { return absl::StrContains(query->Admin("/readyz?verbose").body, "it is isolated"); }));
+  EXPECT_TRUE(testing::Eventually([&] { return query->Admin("/readyz").status == 503; }));
+  faulty.is_paused = false;
+  EXPECT_TRUE(query->BecomesReady());
 }
 
 TEST_F(QueryRoleTest, MistakesAreRefusedWithTheirCauseAndChangeNothing) {

@@ -21,8 +21,6 @@ cluster:
   # A Secret with tls.crt, tls.key and ca.crt. The certificate is for *.RELEASE-pods.NAMESPACE.svc.DOMAIN, as a server
   # and as a client.
   tlsSecret: ""
-  # A new pod waits this long, so that no DNS cache still has its predecessor's address when it becomes a leader.
-  dnsWaitSeconds: 30
 
 kafka:
   brokers: ""

@@ -29,13 +29,6 @@ spec:
           labelSelector:
             matchLabels: {{- include "daybook.selector" $ | nindent 14 }}
         {{- end }}
-      {{- if and .Values.cluster.journal .Values.cluster.dnsWaitSeconds }}
-      initContainers:
-        - name: wait-for-dns
-          {{- include "daybook.container" . | nindent 10 }}
-          command: [sleep, {{ quote .Values.cluster.dnsWaitSeconds }}]
-          resources: {{ toJson .Values.resources }}
-      {{- end }}
       containers:
         - name: service
           {{- include "daybook.container" . | nindent 10 }}

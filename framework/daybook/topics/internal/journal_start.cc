@@ -183,7 +183,12 @@ absl::Status CreateJournal(const JournalRequest& request, const JournalPlan& pla
   if (!created.ok() && !absl::IsAlreadyExists(created)) return bus::internal::WithHowToCreate(created, wanted);
   DAYBOOK_ASSIGN_OR_RETURN(const bus::TopicSpec found,
                            bus::DescribeNewTopic(bus.admin(), request.topic, kJournalTimeout));
-  if (found.partitions == wanted.partitions) return CheckNewTopic(request, found);
+  if (found.partitions == wanted.partitions) {
+    DAYBOOK_RETURN_IF_ERROR(CheckNewTopic(request, found));
+    // This waits for the leader of every partition. A broker that does not know the topic yet would end the start.
+    return cluster::internal::SurveyJournal(bus, request.topic, plan.partitions, request.retention, kJournalTimeout)
+        .status();
+  }
   return absl::FailedPreconditionError(absl::StrCat("another process has just created the topic ", request.topic,
                                                     " with ", found.partitions, " partitions, not ", wanted.partitions,
                                                     ": give all instances the same --partitions"));

@@ -7,6 +7,7 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 
+#include <new>
 #include <string>
 #include <utility>
 #include <vector>
@@ -75,8 +76,8 @@ void OnTlsProgress(const SSL* progressing, int step, int) noexcept {
 
 void OnNewTlsContext(void* context, void*, CRYPTO_EX_DATA* data, int index, long, void*) noexcept {
   if (tls_of_next_context == nullptr) return;
-  auto* const tls = new SharedTls(*tls_of_next_context);
-  if (CRYPTO_set_ex_data(data, index, tls) != 1) {
+  auto* const tls = new (std::nothrow) SharedTls(*tls_of_next_context);
+  if (tls == nullptr || CRYPTO_set_ex_data(data, index, tls) != 1) {
     delete tls;
     return;
   }

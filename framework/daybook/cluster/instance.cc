@@ -336,10 +336,9 @@ void Instance::RefuseCommands(const absl::Status& why) {
 
 void Instance::SuspendCommands(const absl::Status& isolation) {
   const absl::Status refusal = WithRetryAfter(
-      WithReason(
-          absl::UnavailableError(
-              "This instance is cut off from its cluster, so the request was not executed. Retry at another instance."),
-          "INSTANCE_ISOLATED"),
+      WithReason(absl::UnavailableError(
+                     "This instance is cut off from its cluster, and executes no requests. Use another instance."),
+                 "INSTANCE_ISOLATED"),
       absl::Seconds(1));
   for (internal::GatedPartition* const gate : gates_) {
     if (isolation.ok()) {
@@ -492,6 +491,14 @@ std::map<std::string, absl::StatusOr<std::vector<forwarding::CopyState>>> Instan
     if (peer.response) responses.emplace(address, *peer.response);
   }
   return responses;
+}
+
+std::vector<std::string> Instance::IsolatedPeers() const {
+  std::vector<std::string> addresses;
+  for (const auto& [address, peer] : peers_->states()) {
+    if (peer.report && peer.report->is_isolated()) addresses.push_back(address);
+  }
+  return addresses;
 }
 
 std::vector<forwarding::CopyState> Instance::Copies() const {

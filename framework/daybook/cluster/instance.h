@@ -144,6 +144,8 @@ class Instance {
   std::vector<forwarding::CopyState> Copies() const;
   // The last response of each other instance, by its address.
   std::map<std::string, absl::StatusOr<std::vector<forwarding::CopyState>>> OtherCopies() const;
+  // The addresses of the instances that report their isolation.
+  std::vector<std::string> IsolatedPeers() const;
   // Internal to the framework: identifies the cluster.
   void NameLog(v1::LogName& name) const;
 

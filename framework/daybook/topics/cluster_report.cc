@@ -158,6 +158,10 @@ ClusterReport ReportOn(const ClusterView& view) {
   report.is_well = report.summary.empty();
   if (report.is_well)
     report.summary = "The cluster is healthy. Every partition has a leader, and the replicas are up to date.";
+  if (report.is_well && !view.isolated_peers.empty()) {  // that instance raises the alert
+    report.summary = absl::StrCat("Every partition has a leader, but the instance at ", view.isolated_peers.front(),
+                                  " is isolated. Its /cluster names the cause.", DescribeFailedCall(view));
+  }
   if (report.is_well && view.unused_partitions > 0) {
     absl::StrAppend(&report.summary, " The journal does not use the ", Partitions(view.unused_partitions),
                     " added to its topic.");

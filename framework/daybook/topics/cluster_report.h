@@ -28,6 +28,7 @@ struct ClusterView {
   std::size_t unused_partitions = 0;           // partitions added to the topic that the journal does not use
   std::map<std::string, Timestamp> lost = {};  // the instances that stopped responding in the last hour, and when
   absl::Status isolation = {};                 // as in cluster::Instance
+  std::vector<std::string> isolated_peers = {};
 };
 
 // The same for operators.

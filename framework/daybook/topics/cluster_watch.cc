@@ -20,6 +20,7 @@ ClusterView ClusterWatch::Look() const {
   ClusterView view = {instance_.address(),      instance_.health(),           instance_.Partitions(), {},
                       instance_.topic_health(), instance_.unused_partitions()};
   view.others = instance_.OtherCopies();
+  view.isolated_peers = instance_.IsolatedPeers();
   view.isolation = instance_.isolation();
   absl::MutexLock lock(&mu_);
   view.lost = lost_;

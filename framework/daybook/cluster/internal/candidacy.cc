@@ -102,6 +102,7 @@ void Candidacy::Observe(absl::Duration elapsed) {
   v1::PeerReport report;
   report.set_address(options_.group.name);
   report.set_can_lead(fitness_.can_lead() && health().ok());
+  report.set_is_isolated(!isolation().ok());
   report.set_journal_checks(contact.checks);
   report.mutable_next_offsets()->Add(seen.next_offsets.begin(), seen.next_offsets.end());
   options_.peers.SetReport(std::move(report));

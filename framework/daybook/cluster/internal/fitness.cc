@@ -44,7 +44,7 @@ std::string DescribeLink(const std::string& own, const std::string& other, const
   if (!peer.is_reached()) {
     return absl::StrCat("it cannot reach the instance at ", other, " (",
                         peer.response ? peer.response->status().message() : "no response yet",
-                        "). Check the network between them, and their --cluster_ca_file and certificates");
+                        "). Check the network between them, and that both use TLS with the same CA, or neither does");
   }
   if (!peer.report || absl::c_linear_search(peer.report->reached(), own)) return "";
   return absl::StrCat("the instance at ", other, " cannot reach it at ", own,

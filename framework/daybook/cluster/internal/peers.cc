@@ -8,8 +8,16 @@
 #include "absl/algorithm/container.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
+#include "daybook/base/log.h"
+#include "daybook/base/reason.h"
 
 namespace daybook::cluster::internal {
+namespace {
+
+// A peer that has not read the journal's first term yet also refuses calls, for a moment.
+constexpr std::uint64_t kRefusalsBeforeWarning = 4;
+
+}  // namespace
 
 // The state is guarded by Peers::mu_.
 struct Peers::Peer {
@@ -86,9 +94,15 @@ void Peers::RequestPause(absl::Duration time) {
 
 void Peers::Poll(const std::string& address, Peer& peer, const std::stop_token& stop) {
   const std::stop_callback wake(stop, [&peer] { peer.waker.Wake(); });
+  std::uint64_t refusals = 0;
   while (!stop.stop_requested()) {
     v1::PeerReport theirs;
     auto response = links_.ExchangeReports(address, Report(), timeout_, theirs);
+    refusals = ReasonOf(response.status()) == "WRONG_CLUSTER" ? refusals + 1 : 0;
+    if (refusals == kRefusalsBeforeWarning) {
+      Log(LogLevel::kWarning, "another cluster responds at an instance's address, and refuses this cluster's calls",
+          {{"address", address}, {"error", response.status().ToString()}});
+    }
     {
       const absl::MutexLock lock(&mu_);
       peer.state.response = std::move(response);

@@ -63,6 +63,13 @@ TEST(ClusterReportTest, AnOwnerThatDoesNotAnswerIsNoOwner) {
   EXPECT_FALSE(report.partitions[1].has_owner);
 }
 
+TEST(ClusterReportTest, AnIsolatedPeerIsNamedWithTheErrorOfItsLink) {
+  ClusterView view = Healthy();
+  view.isolated_peers = {"c:7000"};
+  view.others["c:7000"] = absl::UnavailableError("handshake failed");
+  EXPECT_THAT(ReportOn(view).summary, AllOf(HasSubstr("c:7000 is isolated"), HasSubstr("handshake failed")));
+}
+
 TEST(ClusterReportTest, ATermFromBeforeARestartHasNoOwner) {
   ClusterView view = Healthy();
   view.partitions[0].is_owner = false;

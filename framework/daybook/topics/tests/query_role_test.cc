@@ -119,7 +119,6 @@ struct SideOptions {
   const std::atomic<bool>* is_loading = nullptr;
   std::string topic = "journal";
   absl::Duration session_timeout = absl::Minutes(1);
-  std::string cluster_address = "127.0.0.1:0";  // the lowest one leads
 };
 
 class SideRoles final : public app::Extension {
@@ -135,7 +134,6 @@ class SideRoles final : public app::Extension {
     cluster::InstanceOptions instance;
     instance.journal = request.topic;
     instance.replication = 1;
-    instance.address = options_.cluster_address;
     instance.session_timeout = options_.session_timeout;
     instance.drain_timeout = absl::ZeroDuration();
     const auto log = std::make_shared<internal::ClusterLog>(*options_.journal, instance, plan.partitions);
@@ -470,12 +468,13 @@ TEST_F(QueryRoleTest, ARestartedInstanceRefusesCommandsOfAnEarlierSession) {
 }
 
 TEST_F(QueryRoleTest, EvenWithoutEventsItRefusesAnotherClusterAtTheSameAddress) {
-  SideOptions ours = {.journal = bus_.get()};
+  SideOptions ours = {.partitions = 2, .journal = bus_.get()};
   auto side = StartSide(ours);
   const auto query = StartQuery(ours.address);
   ASSERT_TRUE(query->BecomesReady());
   side.reset();
-  SideOptions staging = {.name = "staging", .address = ours.address, .journal = bus_.get(), .topic = "staging"};
+  SideOptions staging = {
+      .name = "staging", .partitions = 2, .address = ours.address, .journal = bus_.get(), .topic = "staging"};
   side = StartSide(staging);
   EXPECT_TRUE(
       testing::Eventually([&] { return absl::StrContains(query->Admin("/readyz?verbose").body, "another cluster"); }));
@@ -484,17 +483,18 @@ TEST_F(QueryRoleTest, EvenWithoutEventsItRefusesAnotherClusterAtTheSameAddress) 
 
 TEST_F(QueryRoleTest, ItIsNotReadyWhileItsOnlyInstanceIsIsolated) {
   PausableBus faulty(*bus_);
-  SideOptions sound = {.name = "sound", .journal = bus_.get()};
-  SideOptions cut = {
-      .name = "cut", .journal = &faulty, .session_timeout = absl::Seconds(1), .cluster_address = "127.0.0.2:0"};
+  SideOptions sound = {.name = "sound", .partitions = 2, .journal = bus_.get()};
+  SideOptions cut = {.name = "cut", .partitions = 2, .journal = &faulty, .session_timeout = absl::Seconds(1)};
   const auto leader = StartSide(sound);
   const auto replica = StartSide(cut);
   const auto query = StartQuery(cut.address);
   ASSERT_TRUE(leader->BecomesReady() && query->BecomesReady());
   faulty.is_paused = true;
-  Create(*leader, "a");
-  EXPECT_TRUE(
-      testing::Eventually([&] { return absl::StrContains(query->Admin("/readyz?verbose").body, "it is isolated"); }));
+  int writes = 0;
+  EXPECT_TRUE(testing::Eventually([&] {
+    Post(*leader, absl::StrCat(++writes));
+    return absl::StrContains(query->Admin("/readyz?verbose").body, "it is isolated");
+  }));
   EXPECT_TRUE(testing::Eventually([&] { return query->Admin("/readyz").status == 503; }));
   faulty.is_paused = false;
   EXPECT_TRUE(query->BecomesReady());

@@ -14,7 +14,7 @@ namespace {
 constexpr double kLinkFaultSessions = 1.5;  // a dead peer has left the group by then
 constexpr double kLastResortSessions = 2;   // if all links are cut, the lowest address sees the others resign first
 constexpr int kProbationSessionsMax = 32;
-constexpr int kStableSessions = 20;  // a fault after this time is no relapse
+constexpr int kStableSessions = 20;  // after this time, a new fault does not count as a relapse
 
 // The first of these checks may have begun before the fault.
 constexpr std::uint64_t kChecksAsProof = 2;

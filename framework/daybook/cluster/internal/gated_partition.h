@@ -73,7 +73,7 @@ class GatedPartition final : public runtime::Partition {
 
   const std::unique_ptr<runtime::Partition> open_;
   runtime::StandingPartition closed_;     // never has a term
-  runtime::StandingPartition suspended_;  // likewise
+  runtime::StandingPartition suspended_;  // never has a term
   std::atomic<bool> is_closed_ = false;
   std::atomic<bool> is_suspended_ = false;
 };

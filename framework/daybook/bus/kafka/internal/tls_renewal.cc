@@ -37,7 +37,7 @@ std::vector<CertificateHandle> CertificatesOf(const std::string& pem) {
   return all;
 }
 
-// The store replaces that of the context, so a removed CA is no longer trusted.
+// This replaces the context's CA store, so the connection does not trust a removed CA.
 bool SetAuthorities(const TlsIdentity& identity, SSL* connection) {
   if (identity.client_authority.empty()) return true;
   const std::unique_ptr<X509_STORE, DestroyBy<X509_STORE_free>> store(X509_STORE_new());

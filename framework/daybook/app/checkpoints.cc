@@ -20,6 +20,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/local_only.h"
 #include "daybook/app/status_json.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -132,7 +133,7 @@ void Checkpoints::Impl::Start(http::Responder responder) {
   waiting.push_back(std::move(responder));
   if (busy) return;
   busy = true;
-  maker = std::jthread([this] { MakeAll(); });
+  maker = daybook::internal::StartThread("backup", [this] { MakeAll(); });
 }
 
 void Checkpoints::Impl::AnswerFirst() {

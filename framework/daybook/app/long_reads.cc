@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 
 namespace daybook::app {
@@ -11,7 +12,8 @@ absl::Status Stopping() { return WithReason(absl::UnavailableError("This process
 
 }  // namespace
 
-LongReads::LongReads(std::size_t waiting_max) : waiting_max_(waiting_max), thread_([this] { Work(); }) {}
+LongReads::LongReads(std::size_t waiting_max)
+    : waiting_max_(waiting_max), thread_(daybook::internal::StartThread("long-reads", [this] { Work(); })) {}
 
 LongReads::~LongReads() {
   End();

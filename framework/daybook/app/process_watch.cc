@@ -96,7 +96,8 @@ absl::StatusOr<std::unique_ptr<ProcessWatch>> ProcessWatch::Start(ProcessWatchOp
     impl->others.push_back({address, std::move(started), MonotonicNow()});
   }
   std::unique_ptr<ProcessWatch> watch(new ProcessWatch(std::move(impl)));
-  watch->impl_->thread = std::jthread([impl = watch->impl_.get()](const std::stop_token& stop) { impl->Run(stop); });
+  watch->impl_->thread = daybook::internal::StartThread(
+      "process-watch", [impl = watch->impl_.get()](const std::stop_token& stop) { impl->Run(stop); });
   return watch;
 }
 

@@ -9,6 +9,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/internal/backoff.h"
 #include "daybook/base/internal/seeded_bugs.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -517,7 +518,7 @@ absl::StatusOr<std::unique_ptr<CommandConsumer>> CommandConsumer::Start(CommandC
   auto impl = std::make_unique<Impl>(std::move(options), bus, partition, router);
   {
     absl::MutexLock lock(&impl->join_mu);
-    impl->reader = std::jthread([raw = impl.get()] { raw->Read(); });
+    impl->reader = daybook::internal::StartThread("command-reader", [raw = impl.get()] { raw->Read(); });
   }
   return std::unique_ptr<CommandConsumer>(new CommandConsumer(std::move(impl)));
 }

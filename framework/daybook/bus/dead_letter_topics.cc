@@ -11,6 +11,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -343,7 +344,7 @@ absl::StatusOr<std::unique_ptr<DeadLetterTopics>> DeadLetterTopics::Start(DeadLe
   auto impl = std::make_unique<Impl>(std::move(options), bus);
   for (const std::string& topic : impl->options.topics) impl->letter_topics.emplace(DeadLetterTopic(topic), topic);
   Impl* const raw = impl.get();
-  raw->thread = std::jthread([raw] { raw->Run(); });
+  raw->thread = daybook::internal::StartThread("letter-reader", [raw] { raw->Run(); });
   return std::unique_ptr<DeadLetterTopics>(new DeadLetterTopics(std::move(impl)));
 }
 

@@ -642,7 +642,7 @@ absl::StatusOr<std::unique_ptr<EventPublisher>> EventPublisher::StartAs(internal
   auto impl = std::make_unique<Impl>(std::move(role), std::move(options), bus, store);
   {
     absl::MutexLock lock(&impl->join_mu);
-    impl->thread = std::jthread([raw = impl.get()] { raw->Run(); });
+    impl->thread = daybook::internal::StartThread("publisher", [raw = impl.get()] { raw->Run(); });
     if (impl->options.watch_interval != absl::InfiniteDuration() && !impl->is_fenced()) {
       impl->watch_task.emplace(std::max(impl->options.watch_interval, absl::Nanoseconds(1)),
                                [raw = impl.get()] { raw->Watch(); });

@@ -241,7 +241,8 @@ absl::StatusOr<std::unique_ptr<ConnectorWatch>> ConnectorWatch::Start(ConnectorW
   impl->query = std::move(address.query);
   DAYBOOK_ASSIGN_OR_RETURN(impl->client, http::Client::Start(std::move(address.client)));
   std::unique_ptr<ConnectorWatch> watch(new ConnectorWatch(std::move(impl)));
-  watch->impl_->thread = std::jthread([impl = watch->impl_.get()](const std::stop_token& stop) { impl->Run(stop); });
+  watch->impl_->thread = daybook::internal::StartThread(
+      "connector-watch", [impl = watch->impl_.get()](const std::stop_token& stop) { impl->Run(stop); });
   return watch;
 }
 

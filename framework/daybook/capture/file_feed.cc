@@ -151,7 +151,8 @@ absl::StatusOr<std::unique_ptr<FileFeed>> FileFeed::Start(const FileFeedOptions&
   DAYBOOK_ASSIGN_OR_RETURN(impl->gateway, InstanceGateway::Open(gateway, impl->rows.get(), &impl->sink));
   DAYBOOK_RETURN_IF_ERROR(internal::ResendIfLogLostEvents(engine, *impl->rows, impl->gateway->engine()));
   std::unique_ptr<FileFeed> feed(new FileFeed(std::move(impl)));
-  feed->impl_->thread = std::jthread([impl = feed->impl_.get()](const std::stop_token& stop) { impl->Run(stop); });
+  feed->impl_->thread = daybook::internal::StartThread(
+      "file-feed", [impl = feed->impl_.get()](const std::stop_token& stop) { impl->Run(stop); });
   return feed;
 }
 

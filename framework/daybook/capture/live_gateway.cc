@@ -393,7 +393,8 @@ absl::StatusOr<std::unique_ptr<LiveGateway>> LiveGateway::Start(bus::Bus& bus, L
                                                                       .sources = impl->options.sources}));
   }
   std::unique_ptr<LiveGateway> live(new LiveGateway(std::move(impl)));
-  live->impl_->thread = std::jthread([impl = live->impl_.get()](const std::stop_token& stop) { impl->Run(stop); });
+  live->impl_->thread = daybook::internal::StartThread(
+      "gateway", [impl = live->impl_.get()](const std::stop_token& stop) { impl->Run(stop); });
   return live;
 }
 

@@ -201,7 +201,8 @@ absl::Status SourceWatch::Impl::CheckOne(const LiveGatewayStatus& status, const 
 
 std::unique_ptr<SourceWatch> SourceWatch::Start(bus::Bus& bus, SourceWatchOptions options) {
   std::unique_ptr<SourceWatch> watch(new SourceWatch(std::make_unique<Impl>(bus, std::move(options))));
-  watch->impl_->thread = std::jthread([impl = watch->impl_.get()](const std::stop_token& stop) { impl->Run(stop); });
+  watch->impl_->thread = daybook::internal::StartThread(
+      "source-watch", [impl = watch->impl_.get()](const std::stop_token& stop) { impl->Run(stop); });
   return watch;
 }
 

@@ -451,7 +451,9 @@ void Instance::Stop(absl::Duration grace) {
   {
     // The others begin meanwhile, and get what is still asked here.
     std::vector<std::jthread> stopping;
-    for (const auto& hosted : hosted_) stopping.emplace_back([&hosted, &left] { hosted->Stop(left()); });
+    for (const auto& hosted : hosted_) {
+      stopping.push_back(daybook::internal::StartThread("stop", [&hosted, &left] { hosted->Stop(left()); }));
+    }
   }
   if (partition_ != nullptr) partition_->Stop(left());
   checks_->Stop();

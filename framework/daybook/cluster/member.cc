@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 
@@ -40,7 +41,8 @@ Member::Member(std::unique_ptr<bus::Membership> membership, std::vector<HostedPa
     : membership_(std::move(membership)),
       partitions_(std::move(partitions)),
       acquired_(std::move(acquired)),
-      thread_([this, first](const std::stop_token& stop) { Run(stop, first); }) {}
+      thread_(
+          daybook::internal::StartThread("member", [this, first](const std::stop_token& stop) { Run(stop, first); })) {}
 
 absl::Status Member::health() const {
   absl::MutexLock lock(&mu_);

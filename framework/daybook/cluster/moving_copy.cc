@@ -33,7 +33,7 @@ MovingCopy::MovingCopy(MovingCopyOptions options, bus::Bus& bus, bus::Producer& 
       partition_(options_.replica.partition, store) {
   store_.Use(options_.elsewhere);
   owners_->Watch(number());
-  thread_ = std::jthread([this](const std::stop_token& stop) { Run(stop); });
+  thread_ = daybook::internal::StartThread("replica-copy", [this](const std::stop_token& stop) { Run(stop); });
 }
 
 MovingCopy::~MovingCopy() {

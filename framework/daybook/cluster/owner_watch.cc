@@ -28,7 +28,7 @@ OwnerWatch::OwnerWatch(std::unique_ptr<OwnerSearch> search, std::string journal,
     : search_(std::move(search)),
       journal_(std::move(journal)),
       partitions_(partitions),
-      thread_([this](const std::stop_token& stop) { Run(stop); }) {}
+      thread_(daybook::internal::StartThread("owner-watch", [this](const std::stop_token& stop) { Run(stop); })) {}
 
 void OwnerWatch::Stop() {
   thread_.request_stop();

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 
@@ -58,7 +59,7 @@ Replica::Replica(const ReplicaOptions& options, bus::Producer& producer, store::
       follower_(std::move(follower)),
       standing_(options.partition, store),
       address_(options.address),
-      thread_([this](const std::stop_token& stop) { Run(stop); }) {}
+      thread_(daybook::internal::StartThread("replica", [this](const std::stop_token& stop) { Run(stop); })) {}
 
 void Replica::Announce(std::string address) {
   absl::MutexLock lock(&mu_);
@@ -236,7 +237,7 @@ void Replica::EndTerm(absl::Duration grace) {
   {
     // A commit waits for as long as no broker answers.
     absl::Notification has_ended;
-    const std::jthread limit([&] {
+    const std::jthread limit = daybook::internal::StartThread("stop", [&] {
       if (!has_ended.WaitForNotificationWithTimeout(grace)) commit_point->Cancel();
     });
     standing_.End(grace);

@@ -15,6 +15,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/trace_context.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/http/internal/client_pool.h"
@@ -166,7 +167,7 @@ absl::StatusOr<std::unique_ptr<Client>> Client::Start(ClientOptions options) {
   DAYBOOK_RETURN_IF_ERROR(impl->pool.PrepareTls());
   DAYBOOK_RETURN_IF_ERROR(impl->pool.PrepareProxy());
   asio::post(impl->pool.context(), [pool = &impl->pool] { pool->Start(); });
-  impl->thread = std::jthread([pool = &impl->pool] { pool->context().run(); });
+  impl->thread = daybook::internal::StartThread("http-client", [pool = &impl->pool] { pool->context().run(); });
   return std::unique_ptr<Client>(new Client(std::move(impl)));
 }
 

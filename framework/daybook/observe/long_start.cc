@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 
 namespace daybook::observe {
@@ -11,7 +12,8 @@ constexpr absl::Duration kBetweenLooks = absl::Milliseconds(100);
 
 }  // namespace
 
-LongStart::LongStart(ShutdownSignal& shutdown) : shutdown_(shutdown), thread_([this] { Watch(); }) {}
+LongStart::LongStart(ShutdownSignal& shutdown)
+    : shutdown_(shutdown), thread_(daybook::internal::StartThread("start-watch", [this] { Watch(); })) {}
 
 LongStart::~LongStart() { is_over_.Notify(); }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 
@@ -26,7 +27,8 @@ void LogSteps(const std::vector<Span>& spans) {
 
 }  // namespace
 
-TraceExporter::TraceExporter(TraceExporterOptions options) : options_(std::move(options)), thread_([this] { Run(); }) {}
+TraceExporter::TraceExporter(TraceExporterOptions options)
+    : options_(std::move(options)), thread_(daybook::internal::StartThread("trace-exporter", [this] { Run(); })) {}
 
 TraceExporter::~TraceExporter() { Stop(); }
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/check.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -114,7 +115,8 @@ void ProcessRunner::Start() {
   for (const auto& kind : impl_->kinds) {
     if (kind->inline_steps != nullptr) internal::InlineSteps::Start(kind->inline_steps, partition_);
   }
-  impl_->thread = std::jthread([impl = impl_.get()](const std::stop_token& stop) { impl->Run(stop); });
+  impl_->thread = daybook::internal::StartThread(
+      "process-runner", [impl = impl_.get()](const std::stop_token& stop) { impl->Run(stop); });
 }
 
 void ProcessRunner::BeginStop() {

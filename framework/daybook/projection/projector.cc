@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/base/check.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/packed_position.h"
@@ -154,7 +155,8 @@ void ProjectionRunner::Start() {
       for (std::size_t log = 0; log < logs; ++log) impl_->board.Failed(i * logs + log, status);
     } else if (!removed) {
       for (std::size_t log = 0; log < logs; ++log) {
-        impl_->threads[i * logs + log] = std::jthread([worker, log, settings] { worker->Run(log, settings); });
+        impl_->threads[i * logs + log] = daybook::internal::StartThread(
+            "p:" + std::string(worker->name()), [worker, log, settings] { worker->Run(log, settings); });
       }
     }
   }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
@@ -155,7 +156,7 @@ ForwardingPartition::ForwardingPartition(Partition& here, SharedPartition& share
       carrier_(carrier),
       may_retry_(std::move(may_retry)),
       returns_(std::make_unique<Returns>(*this)),
-      thread_([this] { Run(); }) {}
+      thread_(daybook::internal::StartThread("forwarder", [this] { Run(); })) {}
 
 ForwardingPartition::~ForwardingPartition() {
   Stop(absl::ZeroDuration());

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -56,7 +57,9 @@ std::vector<Partition*> PartitionSet::parts() {
 
 void PartitionSet::Stop(absl::Duration grace) {
   std::vector<std::jthread> stopping;
-  for (const auto& part : parts_) stopping.emplace_back([&part, grace] { part->Stop(grace); });
+  for (const auto& part : parts_) {
+    stopping.push_back(daybook::internal::StartThread("stop", [&part, grace] { part->Stop(grace); }));
+  }
 }
 
 absl::Status PartitionSet::AtEachTerm(Prepare prepare) {

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 #include "daybook/runtime/forwarding_partition.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
@@ -45,7 +46,7 @@ class RemotePartition final : public Partition {
         current_(owner_),
         here_(options, store),
         forwarding_(here_, current_, carrier, owner_.health),
-        thread_([this] { Run(); }) {}
+        thread_(daybook::internal::StartThread("remote-writes", [this] { Run(); })) {}
   ~RemotePartition() override { Stop(absl::InfiniteDuration()); }
 
   void Stop(absl::Duration grace) override {

@@ -14,7 +14,8 @@ constexpr absl::Duration kInterval = absl::Milliseconds(500);
 }  // namespace
 
 ClusterWatch::ClusterWatch(const cluster::Instance& instance)
-    : instance_(instance), thread_([this](const std::stop_token& stop) { Run(stop); }) {}
+    : instance_(instance),
+      thread_(daybook::internal::StartThread("cluster-watch", [this](const std::stop_token& stop) { Run(stop); })) {}
 
 ClusterView ClusterWatch::Look() const {
   ClusterView view = {instance_.address(),      instance_.health(),           instance_.Partitions(), {},

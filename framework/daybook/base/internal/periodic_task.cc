@@ -9,7 +9,7 @@ namespace daybook::internal {
 
 PeriodicTask::PeriodicTask(absl::Duration interval, absl::AnyInvocable<void()> run) {
   DAYBOOK_CHECK(interval > absl::ZeroDuration(), "the interval of a periodic task is positive");
-  thread_ = std::jthread([interval, run = std::move(run)](const std::stop_token& stop) mutable {
+  thread_ = StartThread("periodic", [interval, run = std::move(run)](const std::stop_token& stop) mutable {
     while (!WaitForStop(stop, interval)) run();
   });
 }

@@ -1,16 +1,38 @@
 #ifndef DAYBOOK_BASE_INTERNAL_WAIT_H_
 #define DAYBOOK_BASE_INTERNAL_WAIT_H_
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <condition_variable>
+#include <cstddef>
 #include <mutex>
 #include <stop_token>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <type_traits>
 #include <utility>
 
 #include "absl/time/time.h"
 
-// Waits on the monotonic clock. Abseil's timeouts follow the wall clock, and last longer if it is set back.
+// Starts threads, and makes them wait on the monotonic clock. Abseil's timeouts follow the wall clock, and last longer if it is set back.
 namespace daybook::internal {
+
+// Starts a thread with a name for top, perf and debuggers. Linux keeps its first 15 bytes. `run` may take a stop token.
+template <class Function>
+std::jthread StartThread(std::string_view name, Function run) {
+  constexpr std::size_t kNameBytesMax = 15;
+  return std::jthread([kept = std::string(name.substr(0, kNameBytesMax)),
+                       run = std::move(run)]([[maybe_unused]] const std::stop_token& stop) mutable {
+    pthread_setname_np(pthread_self(), kept.c_str());
+    if constexpr (std::is_invocable_v<Function&, const std::stop_token&>) {
+      run(stop);
+    } else {
+      run();
+    }
+  });
+}
 
 // Ends a thread's sleep.
 //

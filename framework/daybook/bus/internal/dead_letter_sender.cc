@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -11,7 +12,9 @@
 namespace daybook::bus::internal {
 
 DeadLetterSender::DeadLetterSender(Options options, Bus& bus)
-    : options_(std::move(options)), bus_(bus), thread_([this](const std::stop_token& stop) { Run(stop); }) {}
+    : options_(std::move(options)),
+      bus_(bus),
+      thread_(daybook::internal::StartThread("letter-sender", [this](const std::stop_token& stop) { Run(stop); })) {}
 
 void DeadLetterSender::Send(std::shared_ptr<const Record> record, std::string_view stage, const absl::Status& why,
                             std::function<void()> on_durable) {

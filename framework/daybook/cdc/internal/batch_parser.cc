@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "daybook/base/internal/wait.h"
+
 namespace daybook::cdc::internal {
 
 BatchParser::BatchParser(const Catalog* catalog, ChangeParserOptions options) : parser_(catalog, std::move(options)) {}
@@ -16,7 +18,7 @@ BatchParser::~BatchParser() {
 void BatchParser::Begin(std::span<const Record> records, std::function<void()> afterwards) {
   records_ = records;
   if (records.size() < kParallelRecordsMin) return;
-  if (!thread_.joinable()) thread_ = std::jthread([this] { Run(); });
+  if (!thread_.joinable()) thread_ = daybook::internal::StartThread("change-parser", [this] { Run(); });
   afterwards_ = std::move(afterwards);
   parsed_.resize(records.size());
   const absl::MutexLock lock(&mu_);

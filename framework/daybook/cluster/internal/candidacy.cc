@@ -34,7 +34,7 @@ absl::Status Candidacy::Start() {
     daybook::internal::Sleep(kAdmissionPoll);
   }
   DAYBOOK_RETURN_IF_ERROR(Apply());
-  thread_ = std::jthread([this](const std::stop_token& stop) { Run(stop); });
+  thread_ = daybook::internal::StartThread("candidacy", [this](const std::stop_token& stop) { Run(stop); });
   return absl::OkStatus();
 }
 

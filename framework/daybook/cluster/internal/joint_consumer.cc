@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 
 namespace daybook::cluster::internal {
@@ -118,7 +119,7 @@ absl::Status JointConsumer::Start(absl::Duration timeout) {
     for (const auto& [number, part] : parts_) starts.push_back(part.start);
   }
   DAYBOOK_RETURN_IF_ERROR(reader_->Assign(starts, timeout));
-  thread_ = std::jthread([this](const std::stop_token& stop) { Run(stop); });
+  thread_ = daybook::internal::StartThread("journal-reader", [this](const std::stop_token& stop) { Run(stop); });
   return absl::OkStatus();
 }
 

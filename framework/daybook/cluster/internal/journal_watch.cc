@@ -50,7 +50,7 @@ JournalWatch::JournalWatch(Options options, bus::Bus& bus, std::unique_ptr<bus::
     : options_(std::move(options)),
       bus_(bus),
       consumer_(std::move(consumer)),
-      thread_([this](const std::stop_token& stop) { Run(stop); }) {}
+      thread_(daybook::internal::StartThread("journal-watch", [this](const std::stop_token& stop) { Run(stop); })) {}
 
 JournalWatch::Findings JournalWatch::findings() const {
   absl::MutexLock lock(&mu_);

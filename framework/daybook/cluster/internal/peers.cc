@@ -58,8 +58,8 @@ Peers::Peer* Peers::FindOrAdd(const std::string& address) {
   std::unique_ptr<Peer>& peer = peers_[address];
   if (peer == nullptr) {
     peer = std::make_unique<Peer>();
-    peer->thread =
-        std::jthread([this, address, &added = *peer](const std::stop_token& stop) { Poll(address, added, stop); });
+    peer->thread = daybook::internal::StartThread(
+        "peer-poll", [this, address, &added = *peer](const std::stop_token& stop) { Poll(address, added, stop); });
   }
   return peer.get();
 }

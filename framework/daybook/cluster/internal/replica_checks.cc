@@ -63,9 +63,9 @@ void ReplicaChecks::CheckAll() {
       HostedPartition* const partition = partitions_[id.value()];
       const std::shared_ptr<store::EventStore> replica = HasPassed(id) ? nullptr : partition->copy();
       if (replica == nullptr) continue;
-      checks.emplace_back([this, id, partition, replica, &results] {
+      checks.push_back(daybook::internal::StartThread("replica-check", [this, id, partition, replica, &results] {
         results[id.value()] = check_(id, *replica, [this, partition] { return CatchUp(*partition); });
-      });
+      }));
     }
   }
   absl::Status failed;

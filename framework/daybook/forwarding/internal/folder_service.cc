@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/grpc/status.h"
 
@@ -86,7 +87,7 @@ class FolderService::Call final : public ::grpc::ServerWriteReactor<v1::CopiedPi
     return call;
   }
   is_sending_ = true;
-  sender_ = std::jthread([this, call] {  // the last one has nothing left to do
+  sender_ = daybook::internal::StartThread("copy-sender", [this, call] {  // the last one has nothing left to do
     const absl::Status sent = Send(*call);
     {
       absl::MutexLock ended(&mu_);

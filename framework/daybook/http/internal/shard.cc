@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/http/internal/connection.h"
 
 namespace daybook::http::internal {
@@ -38,7 +39,7 @@ Shard::Shard(std::shared_ptr<const Router> router, const ServerOptions& options,
 
 void Shard::Start() {
   asio::post(context_, [this] { Tick(); });
-  thread_ = std::jthread([this] {
+  thread_ = daybook::internal::StartThread("http-server", [this] {
     thread_id_ = std::this_thread::get_id();
     context_.run();
   });

@@ -3,12 +3,16 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 
 namespace daybook::projection::internal {
 
 ProgressBoard::ProgressBoard(const Clock& clock, PartitionId first, std::size_t partitions)
-    : clock_(clock), first_(first), partitions_(partitions), timer_([this] { RunTimer(); }) {}
+    : clock_(clock),
+      first_(first),
+      partitions_(partitions),
+      timer_(daybook::internal::StartThread("progress-timer", [this] { RunTimer(); })) {}
 
 ProgressBoard::~ProgressBoard() { Stop(); }
 

@@ -2,12 +2,15 @@
 
 #include <utility>
 
+#include "daybook/base/internal/wait.h"
 #include "daybook/runtime/internal/work.h"
 
 namespace daybook::runtime::internal {
 
 Answerer::Answerer(std::size_t waiting_max, Answer answer)
-    : waiting_max_(waiting_max), answer_(std::move(answer)), thread_([this] { Run(); }) {}
+    : waiting_max_(waiting_max),
+      answer_(std::move(answer)),
+      thread_(daybook::internal::StartThread("responder", [this] { Run(); })) {}
 
 void Answerer::Add(std::vector<std::unique_ptr<Request>>& requests) {
   absl::MutexLock lock(&mu_, absl::Condition(this, &Answerer::HasRoom));

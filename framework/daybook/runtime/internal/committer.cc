@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/seeded_bugs.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -53,8 +54,8 @@ Committer::Committer(const PartitionOptions& options, store::EventStore& store, 
       decider_(options_, store, store.DurableWatermark()),
       snapshot_writer_(commit_point, store, store_mu_, options.snapshot_queue_max),
       answerer_(options.batch_commands_max, [this](std::vector<std::unique_ptr<Request>>& done) { Answer(done); }),
-      decider_thread_([this] { RunDecider(); }),
-      writer_thread_([this] { RunWriter(); }) {}
+      decider_thread_(daybook::internal::StartThread("decider", [this] { RunDecider(); })),
+      writer_thread_(daybook::internal::StartThread("writer", [this] { RunWriter(); })) {}
 
 // ---- Any thread ----
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/runtime/internal/load_state.h"
 
@@ -17,9 +18,11 @@ constexpr absl::Duration kWaitForMore = absl::Milliseconds(20);
 
 SnapshotWriter::SnapshotWriter(CommitPoint& commit_point, store::EventStore& store, absl::Mutex& store_mu,
                                std::size_t queue_max)
-    : commit_point_(commit_point), store_(store), store_mu_(store_mu), queue_max_(queue_max), thread_([this] {
-        Run();
-      }) {}
+    : commit_point_(commit_point),
+      store_(store),
+      store_mu_(store_mu),
+      queue_max_(queue_max),
+      thread_(daybook::internal::StartThread("snapshots", [this] { Run(); })) {}
 
 void SnapshotWriter::Queue(std::vector<SnapshotJob>& jobs) {
   if (jobs.empty()) return;

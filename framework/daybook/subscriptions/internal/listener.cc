@@ -86,7 +86,7 @@ Listener::Listener(const ListenerPart& part, Connector connector, app::Engine& e
       connector_(std::move(connector)) {}
 
 void Listener::Start() {
-  thread_ = std::jthread([this](const std::stop_token& stop) { Run(stop); });
+  thread_ = daybook::internal::StartThread("listener", [this](const std::stop_token& stop) { Run(stop); });
 }
 
 void Listener::Stop() {

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 
 namespace daybook::subscriptions::internal {
@@ -25,9 +26,12 @@ Subscriber::Wait Subscriber::WaitAfter(PageReader::End end, absl::Duration deadl
 }
 
 Scheduler::Scheduler(const Catalog& catalog, const std::vector<runtime::Partition*>& partitions) : catalog_(catalog) {
-  for (int i = 0; i < kWorkers; ++i) threads_.emplace_back([this] { Work(); });
+  for (int i = 0; i < kWorkers; ++i) {
+    threads_.push_back(daybook::internal::StartThread("subscriptions", [this] { Work(); }));
+  }
   for (std::size_t i = 0; i < partitions.size(); ++i) {
-    threads_.emplace_back([this, i, &log = partitions[i]->store()] { Watch(i, log); });
+    threads_.push_back(
+        daybook::internal::StartThread("log-watch", [this, i, &log = partitions[i]->store()] { Watch(i, log); }));
   }
 }
 

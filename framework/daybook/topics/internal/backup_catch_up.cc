@@ -16,6 +16,7 @@
 #include "daybook/app/data_directory.h"
 #include "daybook/app/local_only.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -127,11 +128,12 @@ class BackupCatchUp {
       return;
     }
     ++waiting_;
-    last_ = std::jthread([this, copy, previous = std::move(last_), responder = std::move(responder)]() mutable {
-      if (previous.joinable()) previous.join();
-      responder.Send(Run(copy));
-      --waiting_;
-    });
+    last_ = daybook::internal::StartThread(
+        "backup-catch-up", [this, copy, previous = std::move(last_), responder = std::move(responder)]() mutable {
+          if (previous.joinable()) previous.join();
+          responder.Send(Run(copy));
+          --waiting_;
+        });
   }
 
   void Stop() {

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -168,7 +169,9 @@ CommandServiceWatch::CommandServiceWatch(forwarding::CommandLinks& links, Expect
   }
   {
     std::vector<std::jthread> first_polls;
-    for (const auto& instance : instances_) first_polls.emplace_back([this, &instance] { Poll(*instance); });
+    for (const auto& instance : instances_) {
+      first_polls.push_back(daybook::internal::StartThread("first-poll", [this, &instance] { Poll(*instance); }));
+    }
   }
   for (const auto& instance : instances_) polls_.emplace_back(kAskEvery, [this, &instance] { Poll(*instance); });
 }

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/internal/periodic_task.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -353,7 +354,9 @@ void Publishing::Stop(absl::Duration grace) {
   const absl::MutexLock lock(&impl_->stop_mu);
   if (impl_->is_stopping.exchange(true)) return;
   std::vector<std::jthread> stops;  // in parallel, so that all partitions share one grace period
-  for (const auto& one : impl_->publishers) stops.emplace_back([raw = one.get(), grace] { raw->Stop(grace); });
+  for (const auto& one : impl_->publishers) {
+    stops.push_back(daybook::internal::StartThread("stop", [raw = one.get(), grace] { raw->Stop(grace); }));
+  }
   impl_->stall_check.reset();
   impl_->backfill_check.reset();
 }

@@ -91,7 +91,9 @@ absl::StatusOr<SchemaHistory> SchemasTopicWatch::Poll() {
 
 SchemaPublisher::SchemaPublisher(bus::Bus& bus, std::string topic, SchemaHistory own, IfMissing if_missing)
     : bus_(bus), topic_(std::move(topic)), own_(std::move(own)), if_missing_(if_missing) {
-  if (!own_.empty()) thread_ = std::jthread([this](const std::stop_token& stop) { Run(stop); });
+  if (!own_.empty()) {
+    thread_ = daybook::internal::StartThread("schemas-topic", [this](const std::stop_token& stop) { Run(stop); });
+  }
 }
 
 absl::Status SchemaPublisher::Publish(const std::stop_token& stop) const {

@@ -67,9 +67,10 @@ absl::StatusOr<std::unique_ptr<TopicStages>> TopicStages::Start(const TopicStage
   if (side.topics == CommandSideOptions::Topics::kCreate) {
     const absl::MutexLock lock(&stages->mu_);
     stages->topics_ = absl::UnavailableError("the topics are being checked");
-    stages->topic_creator_ = std::jthread([raw = stages.get(), &bus, specs](const std::stop_token& stop) {
-      raw->CreateTopics(bus.admin(), specs, stop);
-    });
+    stages->topic_creator_ =
+        daybook::internal::StartThread("topic-creator", [raw = stages.get(), &bus, specs](const std::stop_token& stop) {
+          raw->CreateTopics(bus.admin(), specs, stop);
+        });
   }
   return stages;
 }

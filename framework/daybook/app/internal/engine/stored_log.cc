@@ -9,6 +9,7 @@
 #include "daybook/app/internal/api/sealed_cursor.h"
 #include "daybook/app/internal/startup/model_lineage.h"
 #include "daybook/app/internal/startup/schema_check.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/rising_clock.h"
 #include "daybook/base/status.h"
@@ -29,11 +30,11 @@ absl::Status OpenTogether(const std::vector<store::RocksEventStoreOptions>& logs
   {
     std::vector<std::jthread> opening;
     for (std::size_t i = 0; i < logs.size(); ++i) {
-      opening.emplace_back([&log = logs[i], &result = results[i], &opened] {
+      opening.push_back(daybook::internal::StartThread("open-log", [&log = logs[i], &result = results[i], &opened] {
         absl::StatusOr<std::unique_ptr<store::EventStore>> store = store::OpenRocksEventStore(log);
         result = store.status();
         if (store.ok()) opened[log.partition.value()] = *std::move(store);
-      });
+      }));
     }
   }
   for (const absl::Status& result : results) DAYBOOK_RETURN_IF_ERROR(result);

@@ -9,6 +9,7 @@
 
 #include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
+#include "daybook/base/internal/wait.h"
 
 namespace daybook::bus::internal {
 
@@ -21,10 +22,10 @@ namespace daybook::bus::internal {
 class Attempt {
  public:
   explicit Attempt(std::function<void()> call)
-      : thread_([this, call = std::move(call)] {
+      : thread_(daybook::internal::StartThread("kafka-attempt", [this, call = std::move(call)] {
           call();
           returned_.Notify();
-        }) {}
+        })) {}
 
   // Whether the call has returned; waits for it at most `timeout`. Until it has, the attempt must not be destroyed.
   bool Await(absl::Duration timeout) const { return returned_.WaitForNotificationWithTimeout(timeout); }

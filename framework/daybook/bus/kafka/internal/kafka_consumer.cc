@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -130,7 +131,8 @@ absl::StatusOr<std::unique_ptr<Consumer>> KafkaConsumer::Make(const BusOptions& 
 
 KafkaConsumer::KafkaConsumer(std::shared_ptr<Client> client, const ConsumerOptions& options, KafkaAdmin& admin)
     : client_(std::move(client)), options_(options), admin_(admin), polled_at_(MonotonicNow()) {
-  finder_ = std::jthread([this](std::stop_token stop) { LookForPartitions(std::move(stop)); });
+  finder_ = daybook::internal::StartThread("kafka-finder",
+                                           [this](std::stop_token stop) { LookForPartitions(std::move(stop)); });
 }
 
 KafkaConsumer::~KafkaConsumer() {

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -89,7 +90,8 @@ absl::StatusOr<std::unique_ptr<Producer>> KafkaProducer::Make(const BusOptions& 
     DAYBOOK_ASSIGN_OR_RETURN(producer->client_, producer->MakeClient());
   }
   KafkaProducer* raw = producer.get();
-  producer->poller_ = std::jthread([raw](const std::stop_token& stop) { raw->Run(stop); });
+  producer->poller_ =
+      daybook::internal::StartThread("kafka-poller", [raw](const std::stop_token& stop) { raw->Run(stop); });
   return producer;
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 
@@ -28,7 +29,9 @@ absl::Status CheckRecord(const OutgoingRecord& record) {
 }  // namespace
 
 MemoryProducer::MemoryProducer(MemoryBroker& broker, const ProducerOptions& options)
-    : broker_(broker), options_(options), thread_([this] { Run(); }) {}
+    : broker_(broker),
+      options_(options),
+      thread_(daybook::internal::StartThread("memory-producer", [this] { Run(); })) {}
 
 MemoryProducer::~MemoryProducer() {
   absl::MutexLock lock(&mu_);

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/core/strong.h"
 #include "daybook/store/event_store.h"
@@ -71,10 +72,11 @@ std::jthread LoadDirectory(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* index, 
   std::unique_ptr<rocksdb::Iterator> rows(db.NewIterator(options, index));
   rows->SeekToFirst();
   if (!LoadSomeHeads(*rows, db.GetName(), directory)) return {};
-  return std::jthread([rows = std::move(rows), path = db.GetName(), &directory](const std::stop_token& stop) {
-    bool more = true;
-    while (more && !stop.stop_requested()) more = LoadSomeHeads(*rows, path, directory);
-  });
+  return daybook::internal::StartThread(
+      "stream-loader", [rows = std::move(rows), path = db.GetName(), &directory](const std::stop_token& stop) {
+        bool more = true;
+        while (more && !stop.stop_requested()) more = LoadSomeHeads(*rows, path, directory);
+      });
 }
 
 }  // namespace daybook::store::internal

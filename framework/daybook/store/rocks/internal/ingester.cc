@@ -2,10 +2,16 @@
 
 #include <utility>
 
+#include "daybook/base/internal/wait.h"
+
 namespace daybook::store::internal {
 
 Ingester::Ingester(MemoryIndex& index, Poison& poison, const RunLimits& limits, Ingest ingest)
-    : index_(index), poison_(poison), limits_(limits), ingest_(std::move(ingest)), thread_([this] { Run(); }) {}
+    : index_(index),
+      poison_(poison),
+      limits_(limits),
+      ingest_(std::move(ingest)),
+      thread_(daybook::internal::StartThread("indexer", [this] { Run(); })) {}
 
 Ingester::~Ingester() {
   {

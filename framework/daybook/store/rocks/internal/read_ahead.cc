@@ -1,5 +1,6 @@
 #include "daybook/store/rocks/internal/read_ahead.h"
 
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 
 namespace daybook::store::internal {
@@ -12,7 +13,7 @@ constexpr BatchLimits kReadAheadLimits = {.events_max = 4096, .bytes_max = 512 *
 
 ReadAhead::ReadAhead(absl::FunctionRef<std::unique_ptr<LogReader>()> new_reader, Position from, Position to) {
   for (Events& batch : batches_) batch.reader = new_reader();
-  thread_ = std::jthread([this, from, to] { Run(from, to); });
+  thread_ = daybook::internal::StartThread("read-ahead", [this, from, to] { Run(from, to); });
 }
 
 ReadAhead::~ReadAhead() {

@@ -16,7 +16,8 @@
 
 #include "absl/time/time.h"
 
-// Starts threads, and makes them wait on the monotonic clock. Abseil's timeouts follow the wall clock, and last longer if it is set back.
+// Starts threads, and makes them wait on the monotonic clock. Abseil's timeouts follow the wall clock, and last
+// longer if it is set back.
 namespace daybook::internal {
 
 // Starts a thread with a name for top, perf and debuggers. Linux keeps its first 15 bytes. `run` may take a stop token.

@@ -2,11 +2,15 @@
 #define DAYBOOK_CORE_PROJECTION_H_
 
 #include <concepts>
+#include <cstddef>
+#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 #include <variant>
+#include <vector>
 
 #include "daybook/core/recorded.h"
 
@@ -34,6 +38,15 @@ class ViewWriter {
   // Refuses this event with `why`. For what "cannot happen". Nothing of its command is committed: it is parked, or the
   // projection stops (ParkingKey below).
   virtual void Fail(std::string_view why) = 0;
+
+  // Returns the keys and values of the first `limit` rows whose keys start with `prefix`, in key order, including what
+  // this batch has staged. They are copies, so a loop over them may write. The default implementation calls Fail.
+  virtual std::vector<std::pair<std::string, std::string>> ScanPrefix(
+      [[maybe_unused]] std::string_view prefix,
+      [[maybe_unused]] std::size_t limit = std::numeric_limits<std::size_t>::max()) {
+    Fail("this ViewWriter cannot scan its rows: override ScanPrefix");
+    return {};
+  }
 };
 
 namespace internal {

@@ -1,7 +1,8 @@
 # The kit that users get: given-when-then for aggregates, fakes for what base/ reads from the machine.
 daybook_module(testing
-  HEADERS data_fault.h eventually.h fake_clock.h fake_ids.h process_spec.h seeded_bug.h spec.h
-  SOURCES spec.cc
+  HEADERS data_fault.h eventually.h fake_clock.h fake_ids.h process_spec.h projection_spec.h seeded_bug.h spec.h
+          internal/given_parts.h
+  SOURCES internal/given_parts.cc projection_spec.cc spec.cc
   PUBLIC daybook::base protobuf::libprotobuf GTest::gtest
   PRIVATE daybook::codec)
 
@@ -32,6 +33,6 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_spec_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto DEPS daybook_proto
     PROTOS spec_test/v1/guest.proto)
   daybook_test(testing_spec_test SOURCES tests/data_fault_test.cc tests/fakes_test.cc tests/process_spec_test.cc
-            tests/spec_test.cc
+            tests/projection_spec_test.cc tests/spec_test.cc
     DEPS daybook::testing daybook_spec_test_proto protobuf::libprotobuf)
 endif()

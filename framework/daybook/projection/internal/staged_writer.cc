@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/keys.h"
+#include "daybook/projection/read_model.h"
 
 namespace daybook::projection::internal {
 namespace {
@@ -51,6 +52,7 @@ void StagedWriter::Change(std::string_view key, std::optional<std::string> value
   Row& row = staged_.try_emplace(key).first->second;
   if (!std::exchange(row.is_changed, true)) row.was_put_first = value.has_value();
   row.value = std::move(value);
+  if (unstored_keys_) unstored_keys_->emplace(key);
 }
 
 void StagedWriter::PutOwn(std::string_view key, std::string value) { Change(key, std::move(value)); }
@@ -87,7 +89,42 @@ void StagedWriter::Fail(std::string_view why) {
   if (status_.ok()) status_ = absl::FailedPreconditionError(ToAbsl(why));
 }
 
+const std::set<std::string>& StagedWriter::UnstoredKeys() {
+  if (unstored_keys_) return *unstored_keys_;
+  std::set<std::string>& keys = unstored_keys_.emplace();
+  for (const auto& [key, row] : kept_) keys.insert(key);
+  for (const auto& [key, row] : staged_) {
+    if (row.is_changed) keys.insert(key);
+  }
+  return keys;
+}
+
+std::vector<std::pair<std::string, std::string>> StagedWriter::ScanPrefix(std::string_view prefix, std::size_t limit) {
+  std::vector<std::pair<std::string, std::string>> rows;
+  if (!prefix.empty() && !Admits(prefix)) return rows;
+  const std::string begin(prefix.empty() ? "\1" : prefix);
+  const std::set<std::string>& keys = UnstoredKeys();
+  auto unstored = keys.lower_bound(begin);
+  const auto stored = ReadModel(models_, table_).Scan(begin, store::PrefixEnd(prefix));
+  absl::StatusOr<bool> has_stored = stored->Next();
+  while (has_stored.ok() && rows.size() < limit) {
+    if (unstored != keys.end() && unstored->starts_with(prefix) && (!*has_stored || *unstored <= stored->key())) {
+      if (std::optional<std::string> value = GetOwn(*unstored)) rows.emplace_back(*unstored, *std::move(value));
+      if (*has_stored && *unstored == stored->key()) has_stored = stored->Next();
+      ++unstored;
+    } else if (*has_stored) {
+      rows.emplace_back(stored->key(), stored->value());
+      has_stored = stored->Next();
+    } else {
+      break;
+    }
+  }
+  if (!has_stored.ok()) Break(has_stored.status());
+  return rows;
+}
+
 void StagedWriter::Keep(RowFollower& follower) {
+  unstored_keys_.reset();
   for (auto& [key, row] : staged_) {
     if (!row.is_changed) continue;
     std::optional<std::string>& value = row.value;
@@ -138,6 +175,7 @@ absl::Status StagedWriter::MoveTo(store::WriteBatch& batch, StringMap<Row>& chan
 
 absl::Status StagedWriter::MoveTo(store::WriteBatch& batch) {
   is_moved_ = true;
+  unstored_keys_.reset();
   kept_bytes_ = 0;
   DAYBOOK_RETURN_IF_ERROR(MoveTo(batch, kept_));
   return MoveTo(batch, staged_);
@@ -145,6 +183,7 @@ absl::Status StagedWriter::MoveTo(store::WriteBatch& batch) {
 
 void StagedWriter::Clear() {
   staged_.clear();
+  unstored_keys_.reset();
   if (is_moved_) rows_.Forget();
   is_moved_ = false;
   status_ = absl::OkStatus();

@@ -4,9 +4,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -38,6 +40,7 @@ class StagedWriter final : public ViewWriter {
   void Put(std::string_view key, std::string_view value) override;
   void Delete(std::string_view key) override;
   void Fail(std::string_view why) override;
+  std::vector<std::pair<std::string, std::string>> ScanPrefix(std::string_view prefix, std::size_t limit) override;
 
   // The framework's own rows, whose keys a projection may not use.
   std::optional<std::string> GetOwn(std::string_view key);
@@ -85,6 +88,7 @@ class StagedWriter final : public ViewWriter {
 
   bool Admits(std::string_view key);
   void Change(std::string_view key, std::optional<std::string> value);
+  const std::set<std::string>& UnstoredKeys();
   // Moves `changes` into `batch`, in key order, and leaves them empty.
   absl::Status MoveTo(store::WriteBatch& batch, StringMap<Row>& changes);
 
@@ -95,6 +99,8 @@ class StagedWriter final : public ViewWriter {
   StringMap<Row> staged_;
   StringMap<Row> kept_;  // of earlier batches
   std::size_t kept_bytes_ = 0;
+  // The changed keys of both maps. Only a batch that scans pays for keeping them in order.
+  std::optional<std::set<std::string>> unstored_keys_;
   absl::Status status_;
   bool is_broken_ = false;
 };

@@ -10,6 +10,8 @@
 #include <random>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "daybook/core/log_place.h"
 #include "daybook/projection/follower.h"
@@ -95,6 +97,29 @@ TEST_F(StagedWriterTest, RandomChangesGiveTheRowsOfAMap) {
     Store();
     ASSERT_EQ(Dump(*models_, "rows"), expected);
   }
+}
+
+TEST_F(StagedWriterTest, AScanMergesStoredKeptAndStagedRows) {
+  using Scanned = std::vector<std::pair<std::string, std::string>>;
+  const std::string large(40'000, 'x');
+  QueueFollower follower;
+  for (const char* const key : {"a", "b/1", "b/3", "b/5", "c"}) writer_.Put(key, "stored");
+  writer_.Put("b/7", large);
+  Store();
+  writer_.Put("b/2", "kept");
+  writer_.Delete("b/1");
+  writer_.Keep(follower);
+  writer_.Put("b/3", "staged");
+  EXPECT_FALSE(writer_.Get("b/0"));
+  EXPECT_EQ(writer_.ScanPrefix("b/", 3), (Scanned{{"b/2", "kept"}, {"b/3", "staged"}, {"b/5", "stored"}}));
+  for (const auto& [key, value] : writer_.ScanPrefix("b/", 3)) writer_.Delete(key);
+  writer_.Put("b/8", "");
+  EXPECT_EQ(writer_.ScanPrefix("b/", 9), (Scanned{{"b/7", large}, {"b/8", ""}}));
+  writer_.Clear();
+  writer_.PutOwn(std::string(2, '\0'), "hidden");
+  EXPECT_EQ(writer_.ScanPrefix("", 3), (Scanned{{"a", "stored"}, {"b/2", "kept"}, {"b/3", "stored"}}));
+  EXPECT_TRUE(writer_.ScanPrefix(std::string(1, '\0'), 9).empty());
+  EXPECT_FALSE(writer_.status().ok());
 }
 
 }  // namespace

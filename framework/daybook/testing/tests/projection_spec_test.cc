@@ -1,0 +1,126 @@
+#include "daybook/testing/projection_spec.h"
+
+#include <gtest/gtest-spi.h>
+#include <gtest/gtest.h>
+
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "daybook/projection/folding.h"
+#include "spec_test/v1/guest.pb.h"
+
+namespace daybook::testing::hotel {
+namespace {
+
+namespace v1 = ::spec_test::v1;
+
+struct Guest {
+  static constexpr std::string_view kCategory = "guest";
+  using State = v1::Guest;
+  using Event = std::variant<v1::Arrived, v1::Forgotten>;
+
+  static void Evolve(State& state, const v1::Arrived& event) {
+    state.set_name(state.name() + event.name());
+    state.set_room(event.room());
+  }
+  static void Evolve(State& state, const v1::Forgotten& /*event*/) { state.clear_name(); }
+};
+
+v1::Arrived Arrived(const std::string& name, const std::string& room) {
+  v1::Arrived arrived;
+  arrived.set_name(name);
+  arrived.set_room(room);
+  return arrived;
+}
+
+// [scan]
+struct Stays {
+  static constexpr std::string_view kName = "stays.v1";
+
+  static void On(const daybook::Recorded<v1::Arrived>& arrived, daybook::ViewWriter& out) {
+    if (arrived.event.room().empty()) return out.Fail("no room");
+    out.Put(std::string(arrived.stream.key()) + "/" + arrived.event.room(), arrived.event.SerializeAsString());
+  }
+  static void On(const daybook::Recorded<v1::Forgotten>& forgotten, daybook::ViewWriter& out) {
+    for (const auto& [key, value] : out.ScanPrefix(std::string(forgotten.stream.key()) + "/")) out.Delete(key);
+  }
+};
+// [scan]
+
+// [spec]
+using StaysSpec = daybook::testing::ProjectionSpec<Stays, Guest>;
+
+TEST(StaysTest, AForgottenGuestLeavesNoStay) {
+  StaysSpec()
+      .Given("7", Arrived("Ann", "101"), Arrived("Ann", "102"))
+      .Given("70", Arrived("Bob", "101"))
+      .When("7", v1::Forgotten())
+      .ThenKeys({"70/101"})
+      .Then("70/101", Arrived("Bob", "101"));
+}
+// [spec]
+
+TEST(ProjectionSpecTest, AFailedCommandChangesNoRow) {
+  StaysSpec().When("7", Arrived("Ann", "101"), Arrived("Ann", "")).ThenFails("no room").ThenKeys({}).ThenNothing();
+}
+
+TEST(ProjectionSpecTest, EachWrongExpectationFails) {
+  const v1::Arrived ann = Arrived("Ann", "101");
+  EXPECT_NONFATAL_FAILURE(StaysSpec().When("7", ann).Then("7/101", Arrived("Bob", "101")), "name: \"Ann\"");
+  EXPECT_NONFATAL_FAILURE(StaysSpec().When("7", ann).Then("8", ann), "no row 8");
+  EXPECT_NONFATAL_FAILURE(StaysSpec().When("7", ann).ThenKeys({}), "7/101");
+  EXPECT_NONFATAL_FAILURE(StaysSpec().When("7", ann).ThenNothing(), "changed");
+  EXPECT_NONFATAL_FAILURE(StaysSpec().When("7", ann).ThenFails("room"), "did not fail");
+  EXPECT_NONFATAL_FAILURE(StaysSpec().When("7", Arrived("Ann", "")).ThenNothing(), "no room");
+  EXPECT_NONFATAL_FAILURE(StaysSpec().Given("7", Arrived("Ann", "")), "no room");
+}
+
+struct ByRoom {
+  static void On(const projection::Folded<v1::Guest>& guest, ViewWriter& out) {
+    static int calls = 0;
+    if (guest.state.name() == "throw") throw std::runtime_error("thrown");
+    if (guest.state.name() == "count") return out.Put("calls", std::to_string(++calls));
+    if (!guest.memo.empty()) out.Delete(guest.memo);
+    guest.memo = guest.state.room();
+    out.Put(guest.memo, guest.state.name() + std::to_string(guest.revision.value()) + guest.metadata.actor);
+  }
+};
+using ByRoomSpec = ProjectionSpec<ByRoom, Guest>;
+
+TEST(ProjectionSpecTest, AFoldingProjectionGetsTheStateAndMemoOncePerCommand) {
+  ByRoomSpec()
+      .Given("7", Arrived("a", "1"))
+      .As("!")
+      .When("7", Arrived("b", ""), Arrived("c", "2"))
+      .ThenKeys({"2"})
+      .Then("2", "abc3!");
+  ByRoomSpec().When("7", Arrived("a", "")).ThenFails("keys are 1 to");
+  ByRoomSpec().When("7", Arrived("throw", "1")).ThenFails("thrown");
+  EXPECT_NONFATAL_FAILURE(ByRoomSpec().When("7", Arrived("count", "1")), "not deterministic");
+}
+
+struct Desk {
+  static constexpr std::string_view kCategory = "desk";
+  using State = v1::Guest;
+  using Event = std::variant<v1::Visit>;
+};
+struct Positions {
+  template <class E>
+  static void On(const Recorded<E>& recorded, ViewWriter& out) {
+    out.Put(recorded.stream.category(),
+            std::to_string(recorded.revision.value()) + "@" + std::to_string(recorded.position.value()));
+  }
+};
+
+TEST(ProjectionSpecTest, AnEventGoesToTheAggregateThatHasIt) {
+  ProjectionSpec<Positions, Guest, Desk>()
+      .Given("7", v1::Forgotten())
+      .When("7", v1::Visit())
+      .Then("guest", "1@1")
+      .Then("desk", "1@2");
+}
+
+}  // namespace
+}  // namespace daybook::testing::hotel

@@ -26,6 +26,7 @@ dependencies:
   - libpq=18.6
   - libprotobuf=7.35.1
   - librdkafka=2.14.1
+  - libutf8proc=2.11.3
   - openssl=3.6.5
   - prometheus-cpp=1.3.0
   - rocksdb=11.8.1

@@ -3,11 +3,13 @@
 #include <functional>
 
 #include "accounts/account.h"
+#include "accounts/report.h"
 #include "accounts/sagas.h"
 #include "daybook/app/app.h"
 #include "daybook/app/json_calls.h"
 #include "daybook/base/config.h"
 #include "daybook/erasure/sweep.h"
+#include "daybook/postgres/database.h"
 #include "daybook/projection/states.h"
 #include "daybook/subscriptions/serve.h"
 #include "daybook/topics/cluster.h"
@@ -44,7 +46,7 @@ static daybook::App MakeService() {
   app.Command<Account, v1::DeactivateAccount>(Method::kPost, "/accounts/{id}:deactivate");
   app.Command<Account, v1::ForgetHolder>(Method::kPost, "/accounts/{id}:forget");
   app.View<Accounts, v1::AccountDetails>("/accounts/{id}");
-  app.List<Accounts, v1::AccountDetails>("/accounts").IndexedBy("client_id", "status");
+  app.List<Accounts, v1::AccountDetails>("/accounts").IndexedBy("status").SortedBy("holder").SearchedBy("holder");
   app.History<Account>("/accounts/{id}/history").Needs("support");
   // [routes]
   // [register]
@@ -58,6 +60,12 @@ static daybook::App MakeService() {
   app.Process<Saga<Validation>, From::kBeginning, Account>().HeldToOwner();
   const daybook::app::JsonCallOptions options = {.retry = retry, .required = {"valid"}};
   app.With(JsonCalls<v1::Applicant, v1::Verdict>("validate", Validator, "/validations", options));
+
+  // [report]
+  const auto database = daybook::postgres::Database::IfConfigured();
+  app.ProjectTo<Report, Account>(database);
+  app.Query<Report, v1::ReportRequest, v1::ClientReport>("/reports/{client_id}", database.Read<Report>(&ReadReport));
+  // [report]
 
   // Settings decide whether the service sweeps erased data, publishes to Kafka, and runs as a cluster.
   app.With(daybook::erasure::Sweep());

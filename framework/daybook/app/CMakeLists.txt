@@ -7,7 +7,8 @@ daybook_module(app
           json_fields.h json_text.h lag_board.h local_only.h long_reads.h masked_json.h message_json.h model_pages.h
           operation.h parked_letters.h partition_metrics.h process_metrics.h process_watch.h read_model_status.h
           schemas.h settings.h shared_log.h state_page.h status_json.h tracing.h verify.h write_head.h
-          internal/declaration_checks.h internal/data_copy.h internal/erased_data.h internal/roles.h schedule.h ticks.h
+          internal/declaration_checks.h internal/erased_data.h internal/roles.h schedule.h ticks.h
+          query.h internal/query_part.h
   SOURCES admin_server.cc admission.cc answer_metrics.cc answers.cc app.cc app_every.cc app_main.cc batch.cc build_id.cc
           caller.cc canonical_json.cc checkpoints.cc conditions.cc data_directory.cc data_wait.cc dead_letter_pages.cc
           edge_settings.cc edges.cc engine.cc event_page.cc extension.cc first_load.cc health_watch.cc history.cc
@@ -18,21 +19,26 @@ daybook_module(app
           write_head.cc app_start.cc embedded.cc embedded_calls.cc
           internal/restart_watch.cc internal/role_settings.cc internal/roles.cc internal/service_parts.cc
           internal/admin/console_routes.cc internal/admin/process_routes.cc internal/admin/status_registry.cc
-          internal/admin/upcast_page.cc
+          internal/admin/upcast_page.cc internal/base64.cc
           internal/api/access_checks.cc internal/api/access_rules.cc internal/api/api.cc internal/api/event_history.cc
           internal/api/grpc_api.cc internal/api/grpc_batch.cc internal/api/grpc_command.cc internal/api/grpc_history.cc
-          internal/api/list_index.cc internal/api/openapi.cc internal/api/path_template.cc internal/api/reads.cc
+          internal/api/openapi.cc internal/api/path_template.cc internal/api/reads.cc
           internal/api/rest_api.cc internal/api/sealed_cursor.cc internal/api/writes.cc
+          internal/api/queries.cc internal/api/query_rows.cc internal/api/rest_query.cc internal/api/stored_rows.cc
+          internal/lists/field_values.cc internal/lists/grpc_list_request.cc internal/lists/list_criteria.cc
+          internal/lists/list_cursors.cc internal/lists/list_fields.cc internal/lists/list_index.cc
+          internal/lists/list_pages.cc internal/lists/list_scans.cc internal/lists/text_folding.cc
           internal/engine/command_gate.cc internal/engine/held_saga.cc internal/engine/ticker.cc
           internal/engine/local_log.cc internal/engine/log_backend.cc internal/engine/remote_log.cc
           internal/engine/replicated_log.cc internal/engine/stored_log.cc
           internal/startup/assembly.cc internal/startup/listeners.cc internal/startup/model_lineage.cc
           internal/startup/model_rebuilds.cc internal/startup/row_schemas.cc internal/startup/schema_check.cc
           internal/startup/schema_changes.cc internal/startup/schema_version.cc internal/startup/scratch_copy.cc
-          internal/startup/startup_probes.cc
+          internal/startup/startup_probes.cc internal/startup/core_count.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe
          daybook::process daybook::projection daybook::rocks daybook::runtime protobuf::libprotobuf
-  PRIVATE daybook::console daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json)
+  PRIVATE daybook::console daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json
+          utf8proc::utf8proc)
 get_target_property(missing daybook_app DAYBOOK_MISSING)
 if(missing)
   return()
@@ -65,8 +71,9 @@ if(DAYBOOK_BUILD_TESTS)
     $<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>)
   add_dependencies(app_test daybook_rpc_proto)
   daybook_add_protos(daybook_access_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
-    PROTOS access_test/v1/accounts.proto)
+    PROTOS access_test/v1/accounts.proto access_test/v1/courses.proto)
   daybook_test(access_test SOURCES tests/access_test.cc tests/event_history_test.cc tests/indexed_list_test.cc
+                                   tests/list_model_test.cc tests/query_test.cc tests/sorted_list_test.cc
                                    tests/held_saga_test.cc
     DEPS daybook::app daybook::http_testing daybook::testing daybook_access_test_proto Boost::json gRPC::grpc++)
   target_include_directories(access_test SYSTEM PRIVATE
@@ -78,6 +85,10 @@ if(DAYBOOK_BUILD_TESTS)
     SOURCES tests/saga_commands_test.cc tests/saga_wait_test.cc tests/saga_service_test.cc tests/saga_test.cc
             tests/ticks_test.cc
     DEPS daybook::app daybook::http_testing daybook::process_testing daybook::testing daybook_saga_test_proto)
+  daybook_add_protos(daybook_recipes_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
+    PROTOS recipes_test/v1/recipes.proto)
+  daybook_test(recipes_test SOURCES tests/outbox_test.cc tests/recipes_test.cc
+    DEPS daybook::app daybook::http_testing daybook::testing daybook_recipes_test_proto)
   daybook_add_protos(daybook_versioning_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS daybook_test/v1/changes.proto versioning_test/v1/contacts.proto)
   daybook_test(versioning_test SOURCES tests/schema_changes_test.cc tests/versioning_test.cc

@@ -34,6 +34,7 @@ app::EngineOptions EngineOptionsOf(const app::Settings& settings) {
   options.partitions = settings.partitions;
   options.accept_schema_changes = settings.accept_schema_changes;
   options.partition.state_cache_bytes_max = settings.state_cache_bytes_max;
+  options.read_model_cache_bytes_max = settings.read_model_cache_bytes_max;
   options.partition.spill_bytes_max = settings.spill_bytes_max;
   options.stream_directory_bytes_max = settings.stream_directory_bytes_max;
   return options;
@@ -206,13 +207,14 @@ App App::CopyAs(AppInfo info) const {
   return copy;
 }
 
-void App::AddIndex(std::string_view field) {
+void App::AddListFields(std::string_view method, std::vector<std::string> app::internal::ViewPart::*declared,
+                        const std::vector<std::string_view>& fields) {
   if (parts_.last_route == app::internal::ServiceParts::Route::kView &&
       parts_.views.back().kind == app::internal::ViewPart::Kind::kList) {
-    parts_.views.back().indexed.emplace_back(field);
+    for (const std::string_view field : fields) (parts_.views.back().*declared).emplace_back(field);
   } else {
-    parts_.mistake.Update(
-        absl::InvalidArgumentError(absl::StrCat("App::IndexedBy(\"", ToAbsl(field), "\") must follow a List")));
+    parts_.mistake.Update(absl::InvalidArgumentError(
+        absl::StrCat("App::", ToAbsl(method), "(\"", ToAbsl(fields.front()), "\") must follow a List")));
   }
 }
 
@@ -242,6 +244,9 @@ App& App::Needs(std::string_view role) {
     case Kind::kView:
       parts_.views.back().roles.emplace_back(role);
       break;
+    case Kind::kQuery:
+      parts_.queries.back().roles.emplace_back(role);
+      break;
     case Kind::kHistory:
       parts_.histories.back().roles.emplace_back(role);
       break;
@@ -257,9 +262,12 @@ App& App::HeldToOwner() {
 App& App::Shared() {
   if (parts_.last_route == app::internal::ServiceParts::Route::kView) {
     parts_.views.back().is_shared = true;
+  } else if (parts_.last_route == app::internal::ServiceParts::Route::kQuery) {
+    parts_.queries.back().is_shared = true;
   } else {
     parts_.mistake.Update(absl::InvalidArgumentError(
-        "App::Shared() must follow a View or a List. To share an aggregate, call App::Shared<Aggregate>()"));
+        "App::Shared() must follow a View or a List, or a Query. To share an aggregate, call "
+        "App::Shared<Aggregate>()"));
   }
   return *this;
 }

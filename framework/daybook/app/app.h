@@ -21,10 +21,12 @@
 #include "daybook/app/extension.h"
 #include "daybook/app/internal/declaration_checks.h"
 #include "daybook/app/internal/service_parts.h"
+#include "daybook/app/query.h"
 #include "daybook/app/schedule.h"
 #include "daybook/app/settings.h"
 #include "daybook/codec/upcasters.h"
 #include "daybook/core/aggregate.h"
+#include "daybook/core/outbox.h"
 #include "daybook/core/reaction.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/core/strong.h"
@@ -116,6 +118,13 @@ class App {
   template <class P, Aggregate... As>
   App& Project();
 
+  // Like Project, but the read model is a set of tables in a postgres::Database (postgres/database.h).
+  template <class P, Aggregate... As, class Database>
+  App& ProjectTo(const Database& database) {
+    parts_.models.push_back(database.template Declare<P, As...>(extensions_));
+    return *this;
+  }
+
   // Declares the most recently added read model to be a new version of Old, which stays in the program:
   //
   //   app.Project<Directory, Payee>();
@@ -149,6 +158,12 @@ class App {
   // change every aggregate. docs/guides/access.md has the rules.
   App& HeldToOwner();
 
+  // Adds an outbox (core/outbox.h), which makes external calls and schedules commands for the aggregate's events. It
+  // ignores events from before its first run. Work that succeeds within 30 seconds stores nothing. Other work moves to
+  // a built-in process manager with the category O::kCategory.
+  template <class O, Aggregate A>
+  App& Outbox();
+
   // Stores one daybook.v1.TimePassed in the stream clock/NAME for each due time, also in a cluster. Process managers
   // and read models take it from the aggregate Ticks (ticks.h). A new name starts with the service, and a known one
   // continues after its last tick. Schedules run under Main, Start and Embed, but not under Open.
@@ -177,12 +192,44 @@ class App {
     return *this;
   }
 
-  // Indexes singular scalar fields of the most recently declared List. Filters on these fields, and the restriction to
+  // Adds a GET route that responds with the result of `handler`. The path's variables and the query parameters are the
+  // fields of Request. Roles and consistency tokens apply as for a View of P. The handler has one of these forms:
+  //
+  //   absl::StatusOr<Response> Read(const Request&, const QueryRows&);
+  //   void Start(const Request&, const app::Caller&, QueryReply<Response>);
+  //
+  // The first runs on a background thread, and sees only the rows that the caller may read. The second is for data in
+  // another store. It is called concurrently, must not block, and must copy the arguments that it keeps. Unless it is
+  // Shared, a restricted caller must name one of its clients in the request's owner field, and the handler must read
+  // only that client's data. docs/guides/queries.md has the rules.
+  template <class P, class Request, class Response, class Handler>
+  App& Query(std::string_view path, Handler handler) {
+    parts_.queries.push_back(app::internal::QueryPartOf<P, Request, Response>(path, std::move(handler)));
+    parts_.last_route = app::internal::ServiceParts::Route::kQuery;
+    return *this;
+  }
+
+  // Indexes scalar fields of the most recently declared List. Equality filters on these fields, and the restriction to
   // a caller's clients, then read only matching rows. A changed set of fields is indexed at the next start.
   template <class... Fields>
   App& IndexedBy(std::string_view field, const Fields&... more) {
-    AddIndex(field);
-    (AddIndex(more), ...);
+    AddListFields("IndexedBy", &app::internal::ViewPart::indexed, {field, more...});
+    return *this;
+  }
+
+  // Lets callers sort the most recently declared List by any one of these fields, as in ?sort=-holder, and indexes
+  // their ranges, as in ?holder.gte=M. Each is a singular scalar or Timestamp. Text ignores case and accents.
+  template <class... Fields>
+  App& SortedBy(std::string_view field, const Fields&... more) {
+    AddListFields("SortedBy", &app::internal::ViewPart::sorted, {field, more...});
+    return *this;
+  }
+
+  // Lets callers search these string fields of the most recently declared List by word prefix, ignoring case and
+  // accents, as in ?q=emi+zol.
+  template <class... Fields>
+  App& SearchedBy(std::string_view field, const Fields&... more) {
+    AddListFields("SearchedBy", &app::internal::ViewPart::searched, {field, more...});
     return *this;
   }
 
@@ -197,7 +244,8 @@ class App {
   // restricts every other route to the same command or the same read. Several calls require all of their roles.
   App& Needs(std::string_view role);
 
-  // Declares that the rows of the most recently declared View or List belong to no client. All clients may read them.
+  // Declares that the rows of the most recently declared View, List or Query belong to no client. All clients may read
+  // them.
   App& Shared();
 
   // Declares that an aggregate belongs to no client. A command to it needs its route's role or, if there is none, the
@@ -259,7 +307,8 @@ class App {
 
  private:
   absl::Status Run(const app::Settings& settings) const;
-  void AddIndex(std::string_view field);
+  void AddListFields(std::string_view method, std::vector<std::string> app::internal::ViewPart::*declared,
+                     const std::vector<std::string_view>& fields);
 
   AppInfo info_;
   app::internal::ServiceParts parts_;
@@ -337,6 +386,20 @@ App& App::ProcessIf(std::function<std::optional<process::From>()> from) {
     return *begins == From::kNow ? runner.Add<P, From::kNow, As...>() : runner.Add<P, From::kBeginning, As...>();
   });
   parts_.last_saga = app::internal::SagaPartOf(static_cast<const P*>(nullptr), P::kCategory);
+  return *this;
+}
+
+template <class O, Aggregate A>
+App& App::Outbox() {
+  using Handover = process::internal::OutboxProcess<O, A>;
+  Add<Handover>();
+  parts_.aggregates.back().process_inputs = &process::internal::Slots<Handover, typename A::Event, A>::New;
+  Project<process::internal::OutboxList<O>, Handover>();
+  parts_.models.back().process = O::kCategory;
+  parts_.models.back().categories.emplace_back(A::kCategory);
+  parts_.processes.emplace_back(
+      [](process::ProcessRunner& runner) { return runner.AddOutbox(process::internal::OutboxCodeOf<O, A>()); });
+  parts_.last_saga.reset();
   return *this;
 }
 

@@ -62,7 +62,7 @@ struct ViewOptions {
 
 struct ListQuery {
   std::vector<std::string> variables = {};                        // the values of the path's variables, in order
-  std::vector<std::pair<std::string, std::string>> filters = {};  // field names, and their values as text
+  std::vector<std::pair<std::string, std::string>> filters = {};  // as in REST: filters, ranges, sort and q
   std::size_t limit = 50;                                         // at most 200
   std::string cursor = {};                                        // the previous page's next_cursor
 };
@@ -134,6 +134,13 @@ class EmbeddedApp {
     return page;
   }
 
+  // Returns the response of the App::Query with these types, without an ETag. Fails like Get, or like the handler.
+  template <class Response, class Request>
+  absl::StatusOr<app::ViewRow<Response>> Query(const Request& request, const app::ViewOptions& options = {}) const {
+    DAYBOOK_ASSIGN_OR_RETURN(auto read, QueryMessage(request, Response::default_instance(), options));
+    return app::ViewRow<Response>{std::move(static_cast<Response&>(*read.value)), "", read.missing_changes};
+  }
+
   // Adds the app's gRPC services to the host's server. Those of the package daybook.v1 have the same names in every
   // app, so all apps but one need an `authority`, which clients of these services then send as :authority.
   // kInvalidArgument: the app has access rules, but EmbedOptions does not say where callers' rights come from.
@@ -172,6 +179,8 @@ class EmbeddedApp {
   absl::StatusOr<app::ViewPage<std::unique_ptr<Message>>> ListMessages(std::string_view model, const Message& type,
                                                                        const app::ListQuery& query,
                                                                        const app::ViewOptions& options) const;
+  absl::StatusOr<app::ViewRow<std::unique_ptr<Message>>> QueryMessage(const Message& request, const Message& type,
+                                                                      const app::ViewOptions& options) const;
 
   const std::shared_ptr<Impl> impl_;
 };

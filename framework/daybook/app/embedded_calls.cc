@@ -6,8 +6,10 @@
 #include "daybook/app/embedded.h"
 #include "daybook/app/internal/api/api.h"
 #include "daybook/app/internal/api/grpc_command.h"
+#include "daybook/app/internal/api/queries.h"
 #include "daybook/app/internal/api/reads.h"
 #include "daybook/app/internal/api/writes.h"
+#include "daybook/app/internal/lists/list_pages.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
@@ -149,6 +151,26 @@ absl::StatusOr<app::ViewPage<std::unique_ptr<EmbeddedApp::Message>>> EmbeddedApp
   const app::internal::PageRequest request = {view.key, query.limit, query.cursor, query.filters};
   DAYBOOK_ASSIGN_OR_RETURN(auto page, app::internal::ReadPage(api(), *view.route, options.caller, request));
   return app::ViewPage<std::unique_ptr<Message>>{std::move(page.items), std::move(page.next_cursor), missing};
+}
+
+absl::StatusOr<app::ViewRow<std::unique_ptr<EmbeddedApp::Message>>> EmbeddedApp::QueryMessage(
+    const Message& request, const Message& type, const app::ViewOptions& options) const {
+  const auto route = std::ranges::find_if(api().queries, [&](const app::internal::QueryRoute& one) {
+    return one.part->request->GetDescriptor() == request.GetDescriptor() && one.part->response == &type;
+  });
+  if (route == api().queries.end()) {
+    return absl::InvalidArgumentError(absl::StrCat("the app ", api().service, " has no query from ",
+                                                   request.GetTypeName(), " to ", type.GetTypeName(),
+                                                   ". Declare one with App::Query"));
+  }
+  DAYBOOK_RETURN_IF_ERROR(app::internal::AwaitFreshView(api(), route->part->model, options));
+  std::unique_ptr<Message> copy(request.New());
+  copy->CopyFrom(request);
+  const auto run = [&](auto done) {
+    app::internal::RunQueryHere(api(), *route, options.caller, std::move(copy), std::move(done));
+  };
+  DAYBOOK_ASSIGN_OR_RETURN(auto result, app::internal::AwaitCallback<absl::StatusOr<app::internal::QueryResult>>(run));
+  return app::ViewRow<std::unique_ptr<Message>>{std::move(result.response), "", result.missing_changes};
 }
 
 }  // namespace daybook

@@ -91,6 +91,10 @@ struct EngineOptions {
   std::function<void(SharedLog&)> prepare_shared_log = {};
   // Called before the read models and the process managers start. An error prevents the start. May be empty.
   std::function<absl::Status(Engine&)> prepare_erasure = {};
+  // They add the read models of App::ProjectTo to Engine::models(). An error prevents the start.
+  std::vector<std::function<absl::Status(Engine&)>> add_external_models = {};
+  // Memory for recently read blocks of the read models.
+  std::size_t read_model_cache_bytes_max = std::size_t{64} << 20;
 };
 
 // A service's log, aggregates, read models and process managers, without any listener. App::Open creates it.

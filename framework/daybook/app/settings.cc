@@ -22,6 +22,7 @@ DAYBOOK_FLAG(int, partitions, "Data", 1,
 DAYBOOK_FLAG(int, state_cache_mib, "Caches", 256, "memory for the states of recently used aggregates, in MiB");
 DAYBOOK_FLAG(int, stream_directory_mib, "Caches", 256,
              "memory for the latest revision of each stream, in MiB; 1 MiB holds about 24,000 streams");
+DAYBOOK_FLAG(int, read_model_cache_mib, "Caches", 64, "memory for recently read rows and index entries, in MiB");
 DAYBOOK_FLAG(int, spill_file_mib, "Caches", 1024,
              "disk space in data_dir for states that were evicted from memory, in MiB; 0 = always replay them");
 DAYBOOK_FLAG(
@@ -71,6 +72,8 @@ absl::StatusOr<Settings> ReadSettings(const std::string& service) {
   DAYBOOK_ASSIGN_OR_RETURN(settings.stream_directory_bytes_max,
                            BytesOfSetting(FLAGS_stream_directory_mib, "stream_directory_mib", 1));
   DAYBOOK_ASSIGN_OR_RETURN(settings.spill_bytes_max, BytesOfSetting(FLAGS_spill_file_mib, "spill_file_mib", 0));
+  DAYBOOK_ASSIGN_OR_RETURN(settings.read_model_cache_bytes_max,
+                           BytesOfSetting(FLAGS_read_model_cache_mib, "read_model_cache_mib", 1));
   settings.verify = FlagValue(FLAGS_verify);
   settings.show_state = FlagValue(FLAGS_show_state);
   settings.show_state_at = FlagValue(FLAGS_show_state_at);

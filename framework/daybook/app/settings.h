@@ -34,6 +34,7 @@ struct Settings {
   std::size_t stream_directory_bytes_max = std::size_t{256} << 20;
   std::size_t spill_bytes_max = std::size_t{1} << 30;
   internal::ProcessRoles roles = {};  // internal to the framework
+  std::size_t read_model_cache_bytes_max = std::size_t{64} << 20;
 
   // Returns settings for tests, with the given directory and free local ports.
   static Settings ForTests(std::string data_dir);

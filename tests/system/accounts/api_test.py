@@ -74,6 +74,16 @@ class ApiTest(unittest.TestCase):
         self.assertEqual(self.owner.send("GET", "/events?wait=0")[0], 403)
         self.assertEqual(self.owner.accounts(), {account["id"]: account})
 
+    def test_holders_are_sorted_and_searched(self):
+        for number, holder in enumerate(["moreau, Emile", "Émile Durkheim", "Zola, Émile", "Sand, George"]):
+            body = {"client_id": self.client_id, "holder": holder, "email": f"{number}.{self.email}"}
+            self.owner.call("POST", "/accounts", body)
+        path = "/accounts?sort=-holder&holder.gte=M&q=emile"
+        by_grpc = self.grpc(self.owner, "List", sort="-holder", holder_gte="M", q="emile")
+        for page in (self.owner.call("GET", path), self.support.call("GET", path), by_grpc):
+            self.assertEqual([item["holder"] for item in page["items"]], ["Zola, Émile", "moreau, Emile"])
+        self.assertEqual(self.other.call("GET", path)["items"], [])
+
     def test_only_support_enables_an_account(self):
         import grpc
 

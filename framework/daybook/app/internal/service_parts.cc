@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/conditions.h"
-#include "daybook/app/internal/api/list_index.h"
+#include "daybook/app/internal/lists/list_index.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 
@@ -47,6 +47,8 @@ absl::Status AddModels(const ServiceParts& parts, store::KeyValue& read_models, 
       return absl::InvalidArgumentError(absl::StrCat(
           "App::Replaces follows App::Project, but nothing was projected that could replace ", version.older));
     }
+    const auto newer = std::ranges::find(parts.models, version.newer, &ModelPart::name);
+    if (newer != parts.models.end() && newer->is_external) continue;  // its extension declares the versions
     const absl::Status declared = runner.Replace(version.newer, version.older);
     if (!declared.ok()) return absl::InvalidArgumentError(absl::StrCat("App::Replaces: ", declared.message()));
     if (EntityTag(Revision(1), version.newer) == EntityTag(Revision(1), version.older)) {

@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/app/internal/event_parts.h"
+#include "daybook/app/internal/query_part.h"
 #include "daybook/bus/command_router.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/codec/upcasters.h"
@@ -52,8 +53,8 @@ class Commander {
  public:
   virtual ~Commander() = default;
 
-  // `command` is of a type that the aggregate decides.
-  using Execute = void (*)(Commander&, std::string_view key, const Message& command, runtime::CommandOptions options,
+  // `command` is of a type that the aggregate decides. It is moved from.
+  using Execute = void (*)(Commander&, std::string_view key, Message& command, runtime::CommandOptions&& options,
                            StateGuard guard, runtime::OutcomeHandler done);
 
   // Makes the router pass the aggregate's commands to it.
@@ -70,12 +71,11 @@ class CommanderOf final : public Commander {
       : executor_(partition, std::move(options)) {}
 
   template <class C>
-  static void ExecuteAs(Commander& commander, std::string_view key, const Message& command,
-                        runtime::CommandOptions options, StateGuard guard, runtime::OutcomeHandler done) {
+  static void ExecuteAs(Commander& commander, std::string_view key, Message& command, runtime::CommandOptions&& options,
+                        StateGuard guard, runtime::OutcomeHandler done) {
     runtime::Executor<A>& executor = static_cast<CommanderOf&>(commander).executor_;
-    typename A::Command typed(static_cast<const C&>(command));
-    if (!guard) return executor.Execute(key, std::move(typed), std::move(options), std::move(done));
-    executor.ExecuteGuarded(key, std::move(typed), std::move(options), std::move(guard), std::move(done));
+    executor.ExecuteGuarded(key, std::move(static_cast<C&>(command)), std::move(options), std::move(guard),
+                            std::move(done));
   }
 
   runtime::Executor<A>& executor() { return executor_; }
@@ -175,6 +175,7 @@ struct ModelPart {
   std::string process = {};         // the category of the process manager whose to-do list it is; "" = none
   std::vector<std::pair<std::string, const Message*>> folded = {};  // the categories and states that it stores
   std::vector<std::string> categories = {};                         // whose events it reads
+  bool is_external = false;  // an extension keeps it in another database, and `add` does nothing
 };
 
 struct ViewPart {
@@ -186,6 +187,8 @@ struct ViewPart {
   std::vector<std::string> roles = {};
   bool is_shared = false;
   std::vector<std::string> indexed = {};  // field names
+  std::vector<std::string> sorted = {};
+  std::vector<std::string> searched = {};
 };
 
 // Decodes a stored event into the events that it stands for today.
@@ -238,12 +241,13 @@ struct ServiceParts {
   std::vector<CommandPart> commands;
   std::vector<ViewPart> views;
   std::vector<HistoryPart> histories;
+  std::vector<QueryPart> queries;
   std::vector<std::function<absl::Status(process::ProcessRunner&)>> processes;
   std::vector<std::function<absl::Status(Engine&)>> before_processes;  // run once all are added, before they start
   std::vector<std::string> replaced_models;                            // of earlier releases: their tables are removed
   std::string owner_field;                                             // "" = not declared
   std::vector<std::string> shared_categories;
-  enum class Route { kNone, kCommand, kView, kHistory };
+  enum class Route { kNone, kCommand, kView, kHistory, kQuery };
   Route last_route = Route::kNone;    // the kind of the most recently declared route
   std::optional<SagaPart> last_saga;  // the most recently added process manager, if it is a saga
   absl::Status mistake;               // the first misuse of a method of App
@@ -252,7 +256,7 @@ struct ServiceParts {
   std::string OwnerField() const { return owner_field.empty() ? "client_id" : owner_field; }
   // Returns the oldest version of a read model, which identifies all of its versions.
   std::string FirstVersionOf(std::string model) const;
-  bool DeclaresRoutes() const { return !commands.empty() || !views.empty() || !histories.empty(); }
+  bool DeclaresRoutes() const { return !commands.empty() || !views.empty() || !histories.empty() || !queries.empty(); }
   bool DeclaresLists() const;
 };
 

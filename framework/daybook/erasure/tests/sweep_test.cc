@@ -440,5 +440,22 @@ TEST_F(ProcessErasureTest, ASagaThatRoutesTheErasingEventItselfIsStillErased) {
   EXPECT_THAT(Traces(), IsEmpty());
 }
 
+TEST_F(PatientsTest, ASweepRemovesANameFromSortAndSearchIndexes) {
+  App app = PatientApp();
+  app.List<Patients, pb::PatientRow>("/patients").SortedBy("name").SearchedBy("name");
+  Start(std::move(app));
+  const std::string folded = "zq7wxk2lmp9v";
+  ASSERT_TRUE(Admit("7", kName));
+  EXPECT_THAT(Api("GET", "/patients?q=" + folded).body, ::testing::HasSubstr(kName));
+  EXPECT_FALSE(Traces(folded).empty());
+  Forget("7");
+  for (const char* const target : {"/patients?q=zq", "/patients?sort=-name&name.gte=z"}) {
+    EXPECT_THAT(Api("GET", target).body, ::testing::HasSubstr(R"("items":[])"));
+  }
+  SweepNow();
+  Stop();
+  EXPECT_THAT(Traces(folded), ::testing::IsEmpty());
+}
+
 }  // namespace
 }  // namespace daybook::erasure

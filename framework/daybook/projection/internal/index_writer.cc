@@ -5,6 +5,8 @@
 #include <optional>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -15,7 +17,37 @@
 namespace daybook::projection::internal {
 
 namespace {
+
 constexpr std::size_t kIndexBatchBytes = 1 << 20;
+
+using IndexEntries = std::vector<IndexEntry>;
+
+void SortWithoutDuplicates(IndexEntries& entries) {
+  std::sort(entries.begin(), entries.end());
+  entries.erase(std::unique(entries.begin(), entries.end()), entries.end());
+}
+
+// Adds the changes that turn the entries `before` of the row `key` into those `after`.
+void StageEntries(store::TableId table, std::string_view key, IndexEntries before, IndexEntries after,
+                  store::WriteBatch& batch) {
+  if (before == after) return;
+  SortWithoutDuplicates(before);
+  SortWithoutDuplicates(after);
+  const auto key_of = [&](const IndexEntry& entry) {
+    return absl::StrCat(IndexEntryPrefix(entry.term), entry.sort_key, ToAbsl(key));
+  };
+  for (const IndexEntry& entry : before) {
+    if (!entry.sort_key.empty() && daybook::internal::SeededBug("sort_entries_stay")) continue;
+    if (!std::binary_search(after.begin(), after.end(), entry)) batch.Delete(table, key_of(entry));
+  }
+  for (const IndexEntry& entry : after) {
+    if (std::binary_search(before.begin(), before.end(), entry)) continue;
+    std::string length;
+    if (!entry.sort_key.empty()) AppendVarint(length, entry.sort_key.size());
+    batch.PutMoved(table, key_of(entry), std::move(length));
+  }
+}
+
 }  // namespace
 
 std::string IndexWriter::MarkOf(std::string_view progress) const {
@@ -57,9 +89,7 @@ absl::Status IndexWriter::Prepare(std::string_view model, std::string_view progr
   marking.Clear();
   if (is_wanted) {
     const auto add = [&](const store::KeyValueCursor& row, store::WriteBatch& batch) {
-      for (const std::string& term : index_.terms_of(row.value())) {
-        batch.Put(table_, IndexEntryPrefix(term).append(row.key()), "");
-      }
+      StageEntries(table_, row.key(), {}, index_.entries_of(row.key(), row.value()), batch);
     };
     DAYBOOK_RETURN_IF_ERROR(ForEach("\1", "", is_cancelled, add));
     marking.Put(table_, kIndexMarkKey, MarkOf(progress));
@@ -76,14 +106,8 @@ absl::Status IndexWriter::Stage(const StagedWriter& rows, std::string_view progr
     if (key.starts_with('\0')) return absl::OkStatus();
     std::string stored;
     DAYBOOK_ASSIGN_OR_RETURN(const bool existed, AppendWhole(models_, table_, key, stored));
-    const std::vector<std::string> before = existed ? index_.terms_of(stored) : std::vector<std::string>();
-    const std::vector<std::string> after = row ? index_.terms_of(*row) : std::vector<std::string>();
-    for (const std::string& term : before) {
-      if (std::ranges::count(after, term) == 0) batch.Delete(table_, IndexEntryPrefix(term).append(key));
-    }
-    for (const std::string& term : after) {
-      if (std::ranges::count(before, term) == 0) batch.Put(table_, IndexEntryPrefix(term).append(key), "");
-    }
+    StageEntries(table_, key, existed ? index_.entries_of(key, stored) : IndexEntries(),
+                 row ? index_.entries_of(key, *row) : IndexEntries(), batch);
     return absl::OkStatus();
   });
 }

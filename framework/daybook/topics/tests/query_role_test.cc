@@ -333,7 +333,16 @@ App WithRolesIndexesAndHistory() {
   App declared = MakeParcelApp();
   declared.OwnedBy("client_id").With(std::make_unique<RolesHeader>());
   declared.Command<ParcelAggregate, pb::Discard>(http::Method::kPut, "/parcels/{id}:discard").Needs("support");
-  declared.List<app::Parcels<false>, pb::Parcel>("/parcels").IndexedBy("to");
+  declared.List<app::Parcels<false>, pb::Parcel>("/parcels").IndexedBy("to").SortedBy("to").SearchedBy("to");
+  declared.Query<app::Parcels<false>, pb::Discard, pb::Parcel>("/last", [](const pb::Discard&, const QueryRows& rows) {
+    pb::Parcel last;
+    const auto keep = [&](std::string_view /*key*/, const pb::Parcel& parcel) {
+      last = parcel;
+      return true;
+    };
+    EXPECT_TRUE(rows.ScanPrefix<pb::Parcel>("", keep).ok());
+    return last;
+  });
   declared.History<ParcelAggregate>("/parcels/{id}/history");
   return declared;
 }
@@ -357,7 +366,10 @@ TEST_F(QueryRoleTest, RolesIndexesAndHistoriesWorkOnReplicasAndInQueryServices) 
     ASSERT_TRUE(Shows(*node, created));
     EXPECT_THAT(node->Send("GET", path + "/history", fresh).body, HasSubstr("daybook_test.v1.Sent"));
     EXPECT_EQ(node->Get(path + "/history", "OTHER").status, 403);
-    EXPECT_THAT(node->Get("/parcels?to=Riga", "ACME").body, HasSubstr(StringIn(created, "id")));
+    for (const char* const target : {"/parcels?to=Riga", "/parcels?sort=-to&to.gte=m", "/parcels?q=rig", "/last"}) {
+      EXPECT_THAT(node->Send("GET", target, fresh).body, HasSubstr(StringIn(created, "id")));
+      EXPECT_THAT(node->Get(target, "OTHER").body, ::testing::Not(HasSubstr("Riga")));
+    }
     EXPECT_THAT(node->Send("DELETE", path, As("ACME")).body, HasSubstr("needs the role support"));
   }
   EXPECT_EQ(query.Send("DELETE", path, As("ACME", {{"x-roles", "support"}})).status, 202);

@@ -17,7 +17,7 @@ namespace {
 bool DeclaresRoles(const ServiceParts& parts) {
   const auto has_roles = [](const auto& route) { return !route.roles.empty(); };
   return std::ranges::any_of(parts.commands, has_roles) || std::ranges::any_of(parts.views, has_roles) ||
-         std::ranges::any_of(parts.histories, has_roles);
+         std::ranges::any_of(parts.histories, has_roles) || std::ranges::any_of(parts.queries, has_roles);
 }
 
 absl::Status CheckOwnerFields(const ServiceParts& parts) {

@@ -72,6 +72,17 @@ std::vector<std::string> RolesOf(const ServiceParts& parts, const HistoryPart& h
   return roles;
 }
 
+std::vector<std::string> RolesOf(const ServiceParts& parts, const QueryPart& query) {
+  std::vector<std::string> roles;
+  for (const QueryPart& other : parts.queries) {
+    if (other.request == query.request && other.response == query.response &&
+        parts.FirstVersionOf(other.model) == parts.FirstVersionOf(query.model)) {
+      AddRoles(other.roles, roles);
+    }
+  }
+  return roles;
+}
+
 AccessRules::AccessRules(const ServiceParts& parts)
     : owner_field_(parts.OwnerField()),
       is_owner_declared_(!parts.owner_field.empty()),
@@ -103,6 +114,22 @@ absl::StatusOr<StateGuard> AccessRules::GuardOf(const Caller& caller, std::strin
   // Sharing an aggregate must not let every client change it.
   if (roles.empty() && OwnerField(category).empty()) return Denied();
   return OwnerGuardOf(caller.writable, category, command);
+}
+
+absl::Status AccessRules::CheckUse(const runtime::CallerRights& rights,
+                                   const runtime::internal::AggregateUse& use) const {
+  const std::string field = OwnerField(use.category);
+  if (field.empty()) return absl::OkStatus();
+  if (rights.is_unknown) {
+    return absl::UnavailableError(
+        "An instance of an earlier release has forwarded this command without the caller's rights. Try again after its "
+        "upgrade.");
+  }
+  if (use.command != nullptr)
+    return OwnerGuardOf(ClientSet::Of(rights.writable), use.category, *use.command)(use.state);
+  const std::string owner = ClientOf(use.state, field);
+  const bool is_named = std::ranges::count(rights.writable, owner) + std::ranges::count(rights.readable, owner) > 0;
+  return rights.reads_all || (!owner.empty() && is_named) ? absl::OkStatus() : Denied();
 }
 
 StateGuard AccessRules::OwnerGuardOf(const ClientSet& writable, std::string_view category,

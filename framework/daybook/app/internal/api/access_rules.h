@@ -36,6 +36,8 @@ absl::Status CheckRoles(const Caller& caller, const std::vector<std::string>& ro
 std::vector<std::string> RolesOf(const ServiceParts& parts, const ViewPart& view);
 // Returns the roles of all History routes of the same aggregate.
 std::vector<std::string> RolesOf(const ServiceParts& parts, const HistoryPart& history);
+// Returns the roles of all queries with the same read model, request and response.
+std::vector<std::string> RolesOf(const ServiceParts& parts, const QueryPart& query);
 
 // The rules of a service's aggregates. Thread safety: const, from any thread.
 class AccessRules {
@@ -54,6 +56,9 @@ class AccessRules {
 
   // Returns the guard of the owner rule alone; null if the aggregate is shared.
   StateGuard OwnerGuardOf(const ClientSet& writable, std::string_view category, const Message& command) const;
+
+  // Applies the owner rule to another aggregate that a decision uses. Fails with CLIENT_NOT_ALLOWED.
+  absl::Status CheckUse(const runtime::CallerRights& rights, const runtime::internal::AggregateUse& use) const;
 
  private:
   std::string owner_field_;

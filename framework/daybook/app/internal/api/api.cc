@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/api/access_rules.h"
-#include "daybook/app/internal/api/list_index.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
@@ -39,11 +38,37 @@ absl::Status CheckCommand(const ServiceParts& parts, const CommandPart& command,
   return absl::OkStatus();
 }
 
-absl::Status CheckView(const ServiceParts& parts, const ViewPart& view) {
-  const auto same = [&](const ModelPart& model) { return model.name == view.model; };
-  if (std::any_of(parts.models.begin(), parts.models.end(), same)) return absl::OkStatus();
+absl::StatusOr<const ModelPart*> ModelOfRoute(const ServiceParts& parts, const std::string& path,
+                                              const std::string& name) {
+  const auto model = std::ranges::find(parts.models, name, &ModelPart::name);
+  if (model != parts.models.end()) return &*model;
   return absl::InvalidArgumentError(
-      absl::StrCat("the route ", view.path, ": add its read model ", view.model, " first, with App::Project"));
+      absl::StrCat("the route ", path, ": add its read model ", name, " first, with App::Project"));
+}
+
+absl::Status CheckHasRows(const ServiceParts& parts, const std::string& path, const std::string& name) {
+  DAYBOOK_ASSIGN_OR_RETURN(const ModelPart* const model, ModelOfRoute(parts, path, name));
+  if (!model->is_external) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("the route ", path, ": the rows of ", name,
+                                                 " are in another store. Read them with an asynchronous App::Query"));
+}
+
+absl::StatusOr<QueryRoute> QueryRouteOf(const ServiceParts& parts, const QueryPart& query) {
+  if (query.read) DAYBOOK_RETURN_IF_ERROR(CheckHasRows(parts, query.path, query.model));
+  const google::protobuf::Descriptor& type = *query.request->GetDescriptor();
+  const std::string place = absl::StrCat("the route ", query.path, " for ", type.full_name(), ": ");
+  PathTemplate path(query.path);
+  for (const std::string& variable : path.variables()) {
+    const FieldDescriptor* const field = type.FindFieldByName(variable);
+    if (field != nullptr && !field->is_repeated()) continue;
+    return absl::InvalidArgumentError(absl::StrCat(place, "the message has no singular field for {", variable, "}"));
+  }
+  for (int i = 0; i < type.field_count(); ++i) {
+    if (TakesParameter(*type.field(i))) continue;
+    return absl::InvalidArgumentError(
+        absl::StrCat(place, "no parameter can set the field ", type.field(i)->name(), ". Use scalars and Timestamps"));
+  }
+  return QueryRoute{&query, std::move(path), RolesOf(parts, query), query.is_shared ? "" : parts.OwnerField()};
 }
 
 absl::StatusOr<HistoryRoute> HistoryRouteOf(const ServiceParts& parts, const HistoryPart& history) {
@@ -113,16 +138,21 @@ RowKey ViewRoute::KeyOf(const VariableValue& value) const {
 
 absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const ServiceParts& parts, Engine& engine,
                                                      std::shared_ptr<Admission> admission, absl::Status write_refusal,
-                                                     LongReads* history_reads) {
+                                                     LongReads* long_reads) {
   Pipeline pipeline({engine.models(), &engine, admission, &engine.history()}, {.service = service});
-  auto api = std::make_shared<Api>(Api{std::move(service), std::move(pipeline), engine, std::move(admission),
-                                       std::move(write_refusal), history_reads});
+  auto api = std::make_shared<Api>(
+      Api{std::move(service), std::move(pipeline), engine, std::move(admission), std::move(write_refusal), long_reads});
   for (const ViewPart& view : parts.views) {
-    DAYBOOK_RETURN_IF_ERROR(CheckView(parts, view));
-    DAYBOOK_ASSIGN_OR_RETURN(auto indexed, IndexedFieldsOf(parts, view));
+    DAYBOOK_RETURN_IF_ERROR(CheckHasRows(parts, view.path, view.model));
+    DAYBOOK_ASSIGN_OR_RETURN(ListFields fields, ListFields::Of(parts, view));
     api->views.push_back(
         std::make_unique<ViewRoute>(ViewRoute{&view, PathTemplate(view.path), RolesOf(parts, view),
-                                              view.is_shared ? "" : parts.OwnerField(), std::move(indexed)}));
+                                              view.is_shared ? "" : parts.OwnerField(), std::move(fields)}));
+  }
+  for (const QueryPart& query : parts.queries) {
+    DAYBOOK_ASSIGN_OR_RETURN(const ModelPart* const model, ModelOfRoute(parts, query.path, query.model));
+    DAYBOOK_ASSIGN_OR_RETURN(QueryRoute route, QueryRouteOf(parts, query));
+    if (!model->is_wanted || model->is_wanted()) api->queries.push_back(std::move(route));
   }
   for (const HistoryPart& history : parts.histories) {
     DAYBOOK_ASSIGN_OR_RETURN(api->histories.emplace_back(), HistoryRouteOf(parts, history));
@@ -136,6 +166,9 @@ absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const 
   for (CommandRoute& command : api->commands) {
     if (!command.path.HasId()) command.shows = ShownOnceCreated(*api, command);
     for (const std::string& variable : command.path.variables()) {
+      if (const auto* field = command.part->type->GetDescriptor()->FindFieldByName(variable)) {
+        command.path_fields.push_back(field);
+      }
       const auto joins = [&](const auto& view) { return JoinsToKey(*view, command.path, variable); };
       if (std::any_of(api->views.begin(), api->views.end(), joins)) command.key_parts.push_back(variable);
     }
@@ -145,14 +178,12 @@ absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const 
 
 OperationLinks Api::LinksOf(const WriteResult& result) const {
   const runtime::CommandOutcome& outcome = result.outcome;
-  OperationLinks links;
-  links.operations = "/operations/";
-  links.token = result.token;
-  const std::string id(outcome.stream.key());
-  for (const CommandRoute& command : commands) {
-    if (command.part->category != outcome.stream.category() || command.path.variables().size() != 1) continue;
-    if (command.path.HasId()) links.resource = command.path.Fill([&](std::string_view) { return id; });
-  }
+  OperationLinks links = {.operations = "/operations/", .token = result.token};
+  const auto route = std::find_if(commands.rbegin(), commands.rend(), [&](const CommandRoute& one) {
+    return one.part->category == outcome.stream.category() && one.path.variables().size() == 1 && one.path.HasId();
+  });
+  if (route == commands.rend()) return links;
+  links.resource = route->path.Fill([&](std::string_view) { return std::string(outcome.stream.key()); });
   return links;
 }
 

@@ -15,6 +15,7 @@
 #include "daybook/app/engine.h"
 #include "daybook/app/internal/api/path_template.h"
 #include "daybook/app/internal/api/reads.h"
+#include "daybook/app/internal/lists/list_fields.h"
 #include "daybook/app/internal/service_parts.h"
 #include "daybook/app/long_reads.h"
 #include "daybook/app/operation.h"
@@ -30,6 +31,7 @@ struct CommandRoute {
   PathTemplate path;
   const struct ViewRoute* shows = nullptr;  // what a successful write answers with; null = its operation
   std::vector<std::string> key_parts = {};  // its variables that views or lists join with others to a key
+  std::vector<const google::protobuf::FieldDescriptor*> path_fields = {};  // the fields that its variables name
 
   // The first of them whose value has a slash; "" = none.
   std::string AmbiguousVariable(const VariableValue& value) const;
@@ -39,7 +41,7 @@ struct ViewRoute {
   PathTemplate path;
   std::vector<std::string> roles;
   std::string owner_field;  // "" = its rows are shared
-  std::vector<const google::protobuf::FieldDescriptor*> indexed;
+  ListFields fields;
 
   RowKey KeyOf(const VariableValue& value) const;
 };
@@ -48,15 +50,21 @@ struct HistoryRoute {
   std::vector<std::string> roles;
   EventDecoder decode;
 };
+struct QueryRoute {
+  const QueryPart* part;
+  PathTemplate path;
+  std::vector<std::string> roles;
+  std::string owner_field;  // "" = its data is shared
+};
 
 // The routes of a service and what their handlers work with, the same for REST and gRPC.
 //
-// Thread safety: const after Make, from any thread. The engine, the parts and `history_reads` outlive its use.
+// Thread safety: const after Make, from any thread. The engine, the parts and `long_reads` outlive its use.
 struct Api {
   // kInvalidArgument: a route that cannot work, with what to change.
   static absl::StatusOr<std::shared_ptr<const Api>> Make(std::string service, const ServiceParts& parts, Engine& engine,
                                                          std::shared_ptr<Admission> admission,
-                                                         absl::Status write_refusal, LongReads* history_reads);
+                                                         absl::Status write_refusal, LongReads* long_reads);
 
   // Links of what a write changed.
   OperationLinks LinksOf(const WriteResult& result) const;
@@ -66,10 +74,11 @@ struct Api {
   Engine& engine;
   std::shared_ptr<Admission> admission;
   absl::Status write_refusal;  // OK, or the response to every write and operation lookup
-  LongReads* history_reads;    // null if there are no histories
+  LongReads* long_reads;       // null if there are no histories or queries
   std::vector<std::unique_ptr<ViewRoute>> views = {};
   std::vector<CommandRoute> commands = {};
   std::vector<HistoryRoute> histories = {};
+  std::vector<QueryRoute> queries = {};  // without those whose read model the settings disable
 };
 
 // Where many writes are sent in one request.

@@ -137,7 +137,7 @@ void ReadHistory(const std::shared_ptr<const Api>& api, const HistoryRoute& rout
     done(ReadHistoryPage(api->engine, route, caller, request));
   };
   // The read can wait for the disk or for another instance, so it leaves the I/O threads.
-  WhenLogHas(*api, *places, [queue = api->history_reads, read = std::move(read)](const absl::Status& fresh) mutable {
+  WhenLogHas(*api, *places, [queue = api->long_reads, read = std::move(read)](const absl::Status& fresh) mutable {
     if (!fresh.ok()) return read(fresh);
     queue->Run(std::move(read));
   });

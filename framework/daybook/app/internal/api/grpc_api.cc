@@ -10,15 +10,17 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/answers.h"
 #include "daybook/app/conditions.h"
 #include "daybook/app/internal/api/grpc_batch.h"
 #include "daybook/app/internal/api/grpc_command.h"
 #include "daybook/app/internal/api/grpc_history.h"
+#include "daybook/app/internal/api/queries.h"
 #include "daybook/app/internal/api/reads.h"
 #include "daybook/app/internal/api/writes.h"
+#include "daybook/app/internal/lists/grpc_list_request.h"
+#include "daybook/app/internal/lists/list_pages.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -136,28 +138,6 @@ absl::StatusOr<std::string> RowFor(const Api& api, const ViewRoute& route, const
   return row.message->SerializeAsString();
 }
 
-// What a request for a page says: `cursor`, `limit`, the path's variables, and in its other fields, if set, filters.
-PageRequest PageRequestOf(const ViewRoute& route, const Message& request) {
-  PageRequest asked;
-  asked.prefix = route.KeyOf([&](std::string_view variable) { return TextOf(request, variable); });
-  const std::vector<std::string>& variables = route.path.variables();
-  const std::unique_ptr<Message> unset(request.New());
-  for (int i = 0; i < request.GetDescriptor()->field_count(); ++i) {
-    const std::string name(request.GetDescriptor()->field(i)->name());
-    std::string value = TextOf(request, name);
-    if (value == TextOf(*unset, name)) continue;
-    if (std::find(variables.begin(), variables.end(), name) != variables.end()) continue;
-    if (name == "cursor") {
-      asked.cursor = std::move(value);
-    } else if (name == "limit") {
-      if (!absl::SimpleAtoi(value, &asked.limit)) asked.limit = 0;  // refused with the others out of range
-    } else {
-      asked.filters.emplace_back(name, std::move(value));
-    }
-  }
-  return asked;
-}
-
 absl::StatusOr<std::string> PageFor(const Api& api, const ViewRoute& route, const Message& response_type,
                                     const Caller& caller, const Message& request) {
   DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, request));
@@ -170,6 +150,23 @@ absl::StatusOr<std::string> PageFor(const Api& api, const ViewRoute& route, cons
   response->GetReflection()->SetString(response.get(), response->GetDescriptor()->FindFieldByName("next_cursor"),
                                        page.next_cursor);
   return response->SerializeAsString();
+}
+
+Handle HandlerOf(const SharedApi& api, const QueryRoute& route) {
+  return [api, &route](const std::string& bytes, rpc::BytesCall call) {
+    Admitted(*api, call, [&](const Caller& caller) {
+      std::unique_ptr<Message> request(route.part->request->New());
+      if (!request->ParseFromString(bytes)) return call.Refuse(NotOfType(*request->GetDescriptor()), api->service);
+      const std::vector<std::string_view> tokens = call.call().MetadataAll("consistency-token");
+      auto respond = [api, call = std::move(call)](const absl::StatusOr<QueryResult>& result) mutable {
+        if (!result.ok()) return call.Refuse(result.status(), api->service);
+        const std::uint64_t missing = result->missing_changes;
+        if (missing > 0) call.call().AddTrailing("missing-changes", absl::StrCat(missing));
+        call.Respond(result->response->SerializeAsString());
+      };
+      RunQuery(api, route, caller, std::move(request), tokens, std::move(respond));
+    });
+  };
 }
 
 // --- Which method is which route -------------------------------------------------------------------------------------
@@ -190,6 +187,12 @@ Handle FindRoute(const SharedApi& api, const pb::MethodDescriptor& method) {
     const bool empty = gives.full_name() == "google.protobuf.Empty";
     if (empty || (route.shows != nullptr && route.shows->part->type->GetDescriptor() == &gives)) {
       return HandlerOf(api, route, empty);
+    }
+  }
+  // A query names both types, so it takes precedence over a view or list, which accepts any fitting request.
+  for (const QueryRoute& route : api->queries) {
+    if (route.part->request->GetDescriptor() == &takes && route.part->response->GetDescriptor() == &gives) {
+      return HandlerOf(api, route);
     }
   }
   for (const std::unique_ptr<ViewRoute>& route : api->views) {
@@ -221,6 +224,10 @@ std::vector<std::unique_ptr<rpc::NamedMethods>> MakeServices(const SharedApi& ap
   };
   for (const CommandRoute& route : api->commands) note(*route.part->type);
   for (const auto& route : api->views) note(*route->part->type);
+  for (const QueryRoute& route : api->queries) {
+    note(*route.part->request);
+    note(*route.part->response);
+  }
   std::vector<std::unique_ptr<rpc::NamedMethods>> services;
   if (!api->commands.empty()) services.push_back(MakeBatchService(api));
   if (!api->histories.empty()) services.push_back(MakeHistoryService(api));

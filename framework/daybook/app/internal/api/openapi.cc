@@ -15,6 +15,7 @@
 #include "daybook/app/batch.h"
 #include "daybook/app/internal/api/access_rules.h"
 #include "daybook/app/internal/api/reads.h"
+#include "daybook/app/internal/lists/list_criteria.h"
 #include "daybook/http/types.h"
 
 namespace daybook::app::internal {
@@ -52,15 +53,6 @@ class Schemas {
 
   json::object Take() { return std::move(schemas_); }
 
- private:
-  json::object Of(const pb::Descriptor& type) {
-    if (type.full_name() == "google.protobuf.Timestamp") return {{"type", "string"}, {"format", "date-time"}};
-    if (type.file()->package() == "google.protobuf") return {{"description", "In protobuf's JSON form."}};
-    json::object properties;
-    for (int i = 0; i < type.field_count(); ++i) properties[type.field(i)->name()] = Of(*type.field(i));
-    return {{"type", "object"}, {"properties", std::move(properties)}};
-  }
-
   json::object OfValue(const pb::FieldDescriptor& field) {
     switch (field.cpp_type()) {
       case pb::FieldDescriptor::CPPTYPE_BOOL:
@@ -90,6 +82,15 @@ class Schemas {
         return RefTo(*field.message_type());
     }
     return {};
+  }
+
+ private:
+  json::object Of(const pb::Descriptor& type) {
+    if (type.full_name() == "google.protobuf.Timestamp") return {{"type", "string"}, {"format", "date-time"}};
+    if (type.file()->package() == "google.protobuf") return {{"description", "In protobuf's JSON form."}};
+    json::object properties;
+    for (int i = 0; i < type.field_count(); ++i) properties[type.field(i)->name()] = Of(*type.field(i));
+    return {{"type", "object"}, {"properties", std::move(properties)}};
   }
 
   json::object schemas_;
@@ -240,6 +241,42 @@ json::object DescribePages(const std::string& path, std::string_view limit, cons
   return DescribeRead(path, std::move(parameters), std::move(responses));
 }
 
+void AddFilterParameters(const ListFields& list, const pb::FieldDescriptor& field, Schemas& schemas, json::array& out) {
+  // A singular field keeps its scalar schema, which generated clients depend on.
+  const std::string equal = absl::StrCat("Only rows with this value. Repeat the parameter to allow several.",
+                                         list.IsIndexed(&field) ? " It is indexed." : "");
+  out.push_back(Parameter(field.name(), "query", false, equal, schemas.Of(field)));
+  if (!TakesRange(field)) return;
+  for (const std::string_view comparison : kRangeOperators) {
+    const std::string about = absl::StrCat("Only rows with a ", comparison.starts_with('g') ? "greater" : "lesser",
+                                           comparison.ends_with('e') ? " or equal" : "", " value.",
+                                           list.IsSorted(&field) ? " It is indexed." : "");
+    out.push_back(Parameter(absl::StrCat(field.name(), ".", std::string(comparison)), "query", false, about,
+                            schemas.OfValue(field)));
+  }
+}
+
+json::array ListParameters(const ListFields& list, Schemas& schemas) {
+  json::array parameters;
+  const pb::Descriptor& type = *list.type->GetDescriptor();
+  for (int i = 0; i < type.field_count(); ++i) {
+    if (TakesParameter(*type.field(i))) AddFilterParameters(list, *type.field(i), schemas, parameters);
+  }
+  if (const std::vector<std::string> values = list.SortValues(); !values.empty()) {
+    parameters.push_back(Parameter(list.ParameterName("sort"), "query", false,
+                                   "The field to sort by, descending after a minus. Text ignores case and accents.",
+                                   {{"type", "string"}, {"enum", json::array(values.begin(), values.end())}}));
+  }
+  if (!list.searched.empty()) {
+    std::vector<std::string> names;
+    for (const pb::FieldDescriptor* const field : list.searched) names.emplace_back(field->name());
+    const std::string about = absl::StrCat("Each of these words must start a word in ", absl::StrJoin(names, " or "),
+                                           ", ignoring case and accents.");
+    parameters.push_back(Parameter(list.ParameterName("q"), "query", false, about));
+  }
+  return parameters;
+}
+
 json::object DescribeView(const ViewRoute& route, Schemas& schemas) {
   const pb::Descriptor& type = *route.part->type->GetDescriptor();
   if (route.part->kind == ViewPart::Kind::kOne) {
@@ -252,16 +289,23 @@ json::object DescribeView(const ViewRoute& route, Schemas& schemas) {
         json::object{{"description", "Not modified: the ETag in If-None-Match is still current."}}, {kETagHeader});
     return DescribeRead(route.part->path, std::move(parameters), std::move(responses));
   }
-  json::array filters;
+  return DescribePages(route.part->path, "Maximum number of rows per page.", ListParameters(route.fields, schemas),
+                       schemas.RefTo(type), {kMissingHeader});
+}
+
+json::object DescribeQuery(const QueryRoute& route, Schemas& schemas) {
+  const pb::Descriptor& type = *route.part->request->GetDescriptor();
+  json::array parameters = ReadParameters(route.path);
   for (int i = 0; i < type.field_count(); ++i) {
     const pb::FieldDescriptor& field = *type.field(i);
-    if (field.is_repeated() || field.cpp_type() == pb::FieldDescriptor::CPPTYPE_MESSAGE) continue;
-    const bool is_indexed = std::ranges::count(route.indexed, &field) > 0;
-    const std::string about = absl::StrCat("Only rows with this value.", is_indexed ? " It is indexed." : "");
-    filters.push_back(Parameter(field.name(), "query", false, about, schemas.Of(field)));
+    if (std::ranges::count(route.path.variables(), field.name()) > 0) continue;
+    parameters.push_back(
+        Parameter(field.name(), "query", false, "", field.is_repeated() ? schemas.Of(field) : schemas.OfValue(field)));
   }
-  return DescribePages(route.part->path, "Maximum number of rows per page.", filters, schemas.RefTo(type),
-                       {kMissingHeader});
+  json::object responses;
+  responses["200"] =
+      WithHeaders(Response("The result.", schemas.RefTo(*route.part->response->GetDescriptor())), {kMissingHeader});
+  return DescribeRead(route.part->path, std::move(parameters), std::move(responses));
 }
 
 json::object DescribeHistory(const HistoryRoute& route, const Engine& engine, Schemas& schemas) {
@@ -396,6 +440,9 @@ std::string DescribeApi(const Api& api, const std::string& about, const std::str
   }
   for (const auto& route : api.views) {
     at(route->part->path)["get"] = WithRoles(DescribeView(*route, schemas), route->roles);
+  }
+  for (const QueryRoute& route : api.queries) {
+    at(route.part->path)["get"] = WithRoles(DescribeQuery(route, schemas), route.roles);
   }
   for (const HistoryRoute& route : api.histories) {
     at(route.part->path)["get"] = WithRoles(DescribeHistory(route, api.engine, schemas), route.roles);

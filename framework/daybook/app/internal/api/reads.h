@@ -17,7 +17,7 @@
 
 namespace daybook::app::internal {
 
-// Reads the declared views and lists, for REST and gRPC.
+// Reads the declared views, for REST and gRPC. Lists and histories share the types.
 
 struct Api;
 struct ViewRoute;
@@ -47,7 +47,7 @@ struct PageRequest {
   RowKey prefix;
   std::size_t limit = 50;
   std::string cursor;                                        // "" = from the start
-  std::vector<std::pair<std::string, std::string>> filters;  // a field and its value as text
+  std::vector<std::pair<std::string, std::string>> filters;  // the other parameters, with their values as text
 };
 inline constexpr std::size_t kPageLimitMax = 200;
 
@@ -55,16 +55,6 @@ inline constexpr std::size_t kPageLimitMax = 200;
 absl::Status BadParameter(std::string_view name, std::string_view what);
 // Returns BAD_PARAMETER unless a page can have this limit.
 absl::Status CheckLimit(std::size_t limit);
-
-struct Page {
-  std::vector<std::unique_ptr<Message>> items;
-  std::string next_cursor;  // "" = there is no more
-};
-
-// The next rows that the caller may see and that meet the filters. A page may be shorter than its limit, also empty,
-// before the last one: each reads a bounded part of the model. Rows that the caller may not read do not affect a page,
-// unless it has to skip tens of thousands. kInvalidArgument BAD_PARAMETER; ROLE_REQUIRED; as Pipeline::CheckModel.
-absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Caller& caller, const PageRequest& request);
 
 }  // namespace daybook::app::internal
 

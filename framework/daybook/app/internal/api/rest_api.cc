@@ -14,7 +14,9 @@
 #include "daybook/app/conditions.h"
 #include "daybook/app/internal/api/event_history.h"
 #include "daybook/app/internal/api/reads.h"
+#include "daybook/app/internal/api/rest_query.h"
 #include "daybook/app/internal/api/writes.h"
+#include "daybook/app/internal/lists/list_pages.h"
 #include "daybook/app/json_fields.h"
 #include "daybook/app/json_text.h"
 #include "daybook/app/message_json.h"
@@ -37,9 +39,8 @@ VariableValue ValuesOf(const http::Request& request) {
 // Puts the path's variables into the command's fields. A body may repeat them, but not contradict them.
 void FillFromPath(const CommandRoute& route, const http::Request& request, Message& command,
                   std::vector<Violation>& malformed) {
-  for (const std::string& variable : route.path.variables()) {
-    const google::protobuf::FieldDescriptor* const field = command.GetDescriptor()->FindFieldByName(variable);
-    if (field == nullptr) continue;
+  for (const google::protobuf::FieldDescriptor* const field : route.path_fields) {
+    const std::string_view variable = field->name();
     std::string absent;
     std::string in_body;
     std::string in_path;
@@ -63,31 +64,28 @@ absl::StatusOr<WriteHead> HeadOf(const CommandRoute& route, const Caller& caller
                        caller.name, route.path.Fill(ValuesOf(request)));
 }
 
-std::variant<WriteRequest, http::Problem> ReadWrite(const CommandRoute& route, const Caller& caller,
-                                                    const http::Request& request) {
-  absl::StatusOr<WriteHead> head = HeadOf(route, caller, request);
-  if (!head.ok()) return ProblemOfStatus(head.status());
-  const std::optional<std::string_view> type = request.Header("Content-Type");
-  if (type && !request.body().empty() && !SaysJson(*type)) {
-    return http::Problem(http::StatusCode::kUnsupportedMediaType, "The body must be application/json.");
-  }
-  WriteRequest write{route.part, std::unique_ptr<Message>(route.part->type->New()), *std::move(head)};
+// Completes a write from the request's body and path.
+std::optional<http::Problem> ReadWrite(const CommandRoute& route, const http::Request& request, WriteRequest& write) {
+  const boost::json::value* const parsed = request.parsed_body();
   std::vector<Violation> malformed;
-  // A command without fields needs no body.
-  if (!request.body().empty()) ReadJson(request.body(), *write.command, malformed);
+  if (parsed != nullptr) {
+    ReadMessage(*parsed, "", *write.command, malformed);
+  } else if (!request.body().empty()) {  // a command without fields needs no body
+    if (const auto type = request.Header("Content-Type"); type && !SaysJson(*type)) {
+      return http::Problem(http::StatusCode::kUnsupportedMediaType, "The body must be application/json.");
+    }
+    ReadJson(request.body(), *write.command, malformed);
+  }
   FillFromPath(route, request, *write.command, malformed);
   if (!malformed.empty()) return ProblemOfBody(std::move(malformed), {});
-  if (route.path.HasId()) write.id = std::string(request.PathParam("id"));
+  if (route.path.HasId()) write.id = request.PathParam("id");
   write.ambiguous = route.AmbiguousVariable(ValuesOf(request));
   if (route.shows != nullptr) write.shown_by = route.shows->part->model;
-  return write;
+  return std::nullopt;
 }
 
 http::Response AsOperation(const Api& api, const WriteResult& operation, http::StatusCode status) {
-  const OperationLinks links = api.LinksOf(operation);
-  http::Response response(status, http::kJson, RenderOperation(operation, links));
-  response.AddHeader("Operation-Location", PathOf(operation.outcome, links));
-  return response;
+  return OperationResponse(status, operation, api.LinksOf(operation));
 }
 
 void AddTag(const ShownRow& row, http::Response& response) {
@@ -112,29 +110,41 @@ http::Response AsRow(const Api& api, const CommandRoute& route, const Caller& ca
   return response;
 }
 
-Answer AnswerOf(const Api& api, const CommandRoute& route, const Caller& caller, const http::Request& request,
-                const absl::StatusOr<WriteResult>& reply) {
+Answer AnswerOfVisible(const Api& api, const CommandRoute& route, const Caller& caller, const http::Request& request,
+                       const absl::StatusOr<WriteResult>& reply) {
   const auto value = [&](std::string_view variable) {
     return std::string(variable == "id" ? reply->outcome.stream.key() : request.PathParam(variable));
   };
-  return Pipeline::ResponseTo(reply, [&] {
-    return reply->visible ? AsRow(api, route, caller, *reply, value)
-                          : AsOperation(api, *reply, http::StatusCode::kAccepted);
-  });
+  return Pipeline::ResponseTo(reply, [&] { return AsRow(api, route, caller, *reply, value); });
+}
+
+// Responds with a stored outcome. It reads nothing from the engine, so it can run later on an HTTP thread.
+http::DeferredResponse DeferOperation(SharedApi api, absl::StatusOr<WriteResult>&& stored) {
+  return [api = std::move(api), stored = std::move(stored)] {
+    const auto accepted = [&] { return AsOperation(*api, *stored, http::StatusCode::kAccepted); };
+    http::Response response = std::get<http::Response>(Pipeline::ResponseTo(stored, accepted));
+    ForbidCaching(response);
+    return response;
+  };
 }
 
 void HandleWrite(const SharedApi& api, const CommandRoute& route, const Caller& caller, http::Request request,
                  http::Responder responder) {
-  std::variant<WriteRequest, http::Problem> read = ReadWrite(route, caller, request);
-  if (auto* problem = std::get_if<http::Problem>(&read)) {
-    return SendAnswer(responder, request.path(), std::move(*problem));
+  absl::StatusOr<WriteHead> head = HeadOf(route, caller, request);
+  if (!head.ok()) return SendAnswer(responder, request.path(), ProblemOfStatus(head.status()));
+  WriteRequest write{route.part, std::unique_ptr<Message>(route.part->type->New()), *std::move(head)};
+  if (std::optional<http::Problem> problem = ReadWrite(route, request, write)) {
+    return SendAnswer(responder, request.path(), *std::move(problem));
   }
-  WriteRequest& write = std::get<WriteRequest>(read);
-  ExecuteWrite(api->pipeline, caller, std::move(write),
-               [api, &route, caller, request = std::move(request),
-                responder = std::move(responder)](const absl::StatusOr<WriteResult>& reply) mutable {
-                 SendAnswer(responder, request.path(), AnswerOf(*api, route, caller, request, reply));
-               });
+  // Only a write that waits reads a row for its caller.
+  auto reader = write.head.prefer.wait ? std::make_unique<Caller>(caller) : nullptr;
+  auto respond = [api = api, &route, reader = std::move(reader), request = std::move(request),
+                  responder = std::move(responder)](absl::StatusOr<WriteResult>&& reply) mutable {
+    if (!reply.ok()) return SendAnswer(responder, request.path(), ProblemOfStatus(reply.status()));
+    if (!reply->visible) return responder.SendDeferred(DeferOperation(std::move(api), std::move(reply)));
+    SendAnswer(responder, request.path(), AnswerOfVisible(*api, route, *reader, request, reply));
+  };
+  ExecuteWrite(api->pipeline, caller, std::move(write), std::move(respond));
 }
 
 // --- Reads -----------------------------------------------------------------------------------------------------------
@@ -160,7 +170,8 @@ absl::StatusOr<PageRequest> ReadPageRequest(RowKey prefix, const http::Request& 
   PageRequest page;
   page.prefix = std::move(prefix);
   for (const auto& [name, value] : query.items()) {
-    if (query.All(name).size() > 1) return BadParameter(name, "must not be given more than once.");
+    const bool is_paging = name == "cursor" || name == "limit";
+    if (is_paging && query.All(name).size() > 1) return BadParameter(name, "must not be given more than once.");
     if (name == "cursor") {
       page.cursor = value;
     } else if (name == "limit") {
@@ -262,6 +273,7 @@ std::vector<http::Router::Route> MakeRoutes(const SharedApi& api, std::string do
                         [api, &route](const Caller& caller, http::Request request, http::Responder responder) {
                           HandleWrite(api, route, caller, std::move(request), std::move(responder));
                         });
+    routes.back().options.takes_parsed_body = true;
   }
   for (const std::unique_ptr<ViewRoute>& route : api->views) {
     const auto read = [api, &route = *route](const Caller& caller, const http::Request& request) {
@@ -269,6 +281,7 @@ std::vector<http::Router::Route> MakeRoutes(const SharedApi& api, std::string do
     };
     routes.push_back({http::Method::kGet, route->part->path, api->pipeline.ReadHandler(route->part->model, read), {}});
   }
+  for (const QueryRoute& route : api->queries) add(http::Method::kGet, route.part->path, RestHandlerOf(api, route));
   for (const HistoryRoute& route : api->histories) {
     add(http::Method::kGet, route.part->path,
         [api, &route](const Caller& caller, const http::Request& request, http::Responder responder) {

@@ -28,6 +28,7 @@ absl::Status LogBackend::OpenReadModels(const EngineOptions& options) {
   }
   store::RocksKeyValueOptions models;
   models.path = opened_.directory.path + "/" + store::internal::kReadModelsFolder;
+  models.block_cache_bytes = options.read_model_cache_bytes_max;
   DAYBOOK_ASSIGN_OR_RETURN(opened_.read_models, store::OpenRocksKeyValue(models));
   opened_.stores.push_back({.folder = store::internal::kReadModelsFolder, .rows = opened_.read_models.get()});
   return absl::OkStatus();

@@ -48,7 +48,9 @@ void AddRestRoutes(std::vector<http::Router::Route> declared, http::Router& rout
     LogOverriddenRoute(absl::StrCat(ToAbsl(http::MethodName(route.method)), " ", route.path_template));
     return true;
   });
-  for (http::Router::Route& route : declared) router.Add(route.method, route.path_template, std::move(route.handler));
+  for (http::Router::Route& route : declared) {
+    router.Add(route.method, route.path_template, std::move(route.handler), route.options);
+  }
 }
 
 void AddGrpcServices(std::vector<std::unique_ptr<rpc::NamedMethods>> declared, std::vector<rpc::ServiceEntry>& services,
@@ -107,13 +109,13 @@ void ExposeStalledProcesses(const ServiceParts& parts, Engine& engine, Host& hos
 absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, Engine& engine,
                                const absl::Status& write_refusal, Routes& routes, Host& host) {
   if (!parts.DeclaresRoutes()) return absl::OkStatus();
-  LongReads* history_reads = nullptr;
-  if (!parts.histories.empty()) {
-    history_reads = &host.Keep(std::make_unique<LongReads>());
-    host.AtStop([history_reads] { history_reads->End(); });
+  LongReads* long_reads = nullptr;
+  if (!parts.histories.empty() || !parts.queries.empty()) {
+    long_reads = &host.Keep(std::make_unique<LongReads>());
+    host.AtStop([long_reads] { long_reads->End(); });
   }
   DAYBOOK_ASSIGN_OR_RETURN(const auto api,
-                           Api::Make(info.name, parts, engine, routes.admission, write_refusal, history_reads));
+                           Api::Make(info.name, parts, engine, routes.admission, write_refusal, long_reads));
   AddRestRoutes(MakeRoutes(api, DescribeApi(*api, info.about, info.version)), routes.rest);
   AddGrpcServices(MakeServices(api), routes.grpc, host);
   return absl::OkStatus();

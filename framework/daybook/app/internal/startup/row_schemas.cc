@@ -24,7 +24,8 @@ namespace {
 using codec::internal::SchemaPool;
 using google::protobuf::Descriptor;
 
-// A type's name is the path of its route, or the category of a folded state.
+// A type's name is the path of its route, or the category of a folded state. Several row types of one query have
+// their own names.
 v1::SchemaVersion RowSchemasOf(const ServiceParts& parts, const std::string& model) {
   v1::SchemaVersion version;
   std::vector<const google::protobuf::FileDescriptor*> files;
@@ -36,6 +37,12 @@ v1::SchemaVersion RowSchemasOf(const ServiceParts& parts, const std::string& mod
   };
   for (const ViewPart& view : parts.views) {
     if (parts.FirstVersionOf(view.model) == parts.FirstVersionOf(model)) add(view.path, *view.type);
+  }
+  for (const QueryPart& query : parts.queries) {
+    if (parts.FirstVersionOf(query.model) != parts.FirstVersionOf(model)) continue;
+    for (const Message* const row : query.rows) {
+      add(query.rows.size() == 1 ? query.path : std::string(row->GetTypeName()), *row);
+    }
   }
   for (const ModelPart& part : parts.models) {
     if (part.name != model) continue;

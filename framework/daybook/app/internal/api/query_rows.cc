@@ -1,0 +1,76 @@
+#include "daybook/app/internal/api/query_rows.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/app/internal/api/access_rules.h"
+#include "daybook/app/internal/api/stored_rows.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+
+namespace daybook::app::internal {
+namespace {
+
+constexpr std::size_t kQueryRowsMax = 100'000;
+constexpr std::size_t kQueryBytesMax = 64 << 20;
+
+}  // namespace
+
+absl::StatusOr<bool> CallerRows::GetInto(std::string_view key, Message& row) const {
+  absl::StatusOr<bool> found = ReadOne(key, row);
+  status_.Update(found.status());
+  return found;
+}
+
+absl::Status CallerRows::ScanInto(std::string_view begin, std::string_view end, Message& row, Visit visit) const {
+  status_.Update(ReadRange(begin, end, row, visit));
+  return status_;
+}
+
+absl::StatusOr<bool> CallerRows::ReadOne(std::string_view key, Message& row) const {
+  DAYBOOK_RETURN_IF_ERROR(CheckHasOwner(row));
+  if (key.empty() || key.starts_with('\0')) return false;  // the framework's own
+  std::string bytes;
+  DAYBOOK_ASSIGN_OR_RETURN(const bool found, model_.AppendTo(key, bytes));
+  DAYBOOK_RETURN_IF_ERROR(Count(bytes));
+  if (!found) return false;
+  return Load(bytes, row);
+}
+
+absl::Status CallerRows::ReadRange(std::string_view begin, std::string_view end, Message& row, Visit visit) const {
+  DAYBOOK_RETURN_IF_ERROR(CheckHasOwner(row));
+  begin = std::max<std::string_view>(begin, "\1");
+  if (!end.empty() && begin >= end) return absl::OkStatus();
+  for (const auto rows = model_.Scan(begin, end);;) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool more, rows->Next());
+    if (!more) return absl::OkStatus();
+    DAYBOOK_RETURN_IF_ERROR(Count(rows->value()));
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_readable, Load(rows->value(), row));
+    if (is_readable && !visit(rows->key())) return absl::OkStatus();
+  }
+}
+
+// Hiding all such rows would give the caller a wrong result instead of an error.
+absl::Status CallerRows::CheckHasOwner(const Message& type) const {
+  if (caller_.readable.IsAll() || route_.owner_field.empty()) return absl::OkStatus();
+  if (OwnerFieldOf(*type.GetDescriptor(), route_.owner_field) != nullptr) return absl::OkStatus();
+  return WithReason(
+      absl::PermissionDeniedError(absl::StrCat("This query reads ", type.GetTypeName(), ", which has no field ",
+                                               route_.owner_field, ", so it needs the right to read every client.")),
+      "CLIENT_NOT_ALLOWED");
+}
+
+absl::Status CallerRows::Count(std::string_view bytes) const {
+  bytes_read_ += bytes.size();
+  if (++rows_read_ <= kQueryRowsMax && bytes_read_ <= kQueryBytesMax) return absl::OkStatus();
+  return WithReason(absl::InvalidArgumentError(absl::StrCat("This query would read more than ", kQueryRowsMax,
+                                                            " rows or ", kQueryBytesMax >> 20U, " MiB. Ask for less.")),
+                    "QUERY_TOO_LARGE");
+}
+
+absl::StatusOr<bool> CallerRows::Load(std::string_view bytes, Message& row) const {
+  if (!row.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return UnreadableRow(route_.part->model, row);
+  return IsAllowed(caller_.readable, route_.owner_field, row);
+}
+
+}  // namespace daybook::app::internal

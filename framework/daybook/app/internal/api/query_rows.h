@@ -1,0 +1,48 @@
+#ifndef DAYBOOK_APP_INTERNAL_API_QUERY_ROWS_H_
+#define DAYBOOK_APP_INTERNAL_API_QUERY_ROWS_H_
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "daybook/app/internal/api/api.h"
+#include "daybook/app/query.h"
+#include "daybook/projection/read_model.h"
+
+// The rows that the handler of a declared query reads.
+namespace daybook::app::internal {
+
+// Thread safety: one thread. The route and the caller outlive it.
+class CallerRows final : public QueryRows {
+ public:
+  CallerRows(const projection::ReadModel& model, const QueryRoute& route, const Caller& caller)
+      : model_(model.Snapshot()), route_(route), caller_(caller) {}
+
+  const Caller& caller() const override { return caller_; }
+  // Returns the first error of a read. It fails the request even if the handler has ignored it.
+  const absl::Status& status() const { return status_; }
+
+ private:
+  using Visit = absl::FunctionRef<bool(std::string_view key)>;
+
+  absl::StatusOr<bool> GetInto(std::string_view key, Message& row) const override;
+  absl::Status ScanInto(std::string_view begin, std::string_view end, Message& row, Visit visit) const override;
+
+  absl::StatusOr<bool> ReadOne(std::string_view key, Message& row) const;
+  absl::Status ReadRange(std::string_view begin, std::string_view end, Message& row, Visit visit) const;
+  absl::Status CheckHasOwner(const Message& type) const;
+  absl::Status Count(std::string_view bytes) const;
+  // Parses a row, and returns whether the caller may read it.
+  absl::StatusOr<bool> Load(std::string_view bytes, Message& row) const;
+
+  const projection::ReadModel model_;
+  const QueryRoute& route_;
+  const Caller& caller_;
+  mutable std::size_t rows_read_ = 0;
+  mutable std::size_t bytes_read_ = 0;
+  mutable absl::Status status_;
+};
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_API_QUERY_ROWS_H_

@@ -1,0 +1,124 @@
+#include "daybook/app/internal/lists/list_criteria.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "daybook/app/internal/api/reads.h"
+#include "daybook/app/internal/lists/text_folding.h"
+#include "daybook/base/status.h"
+#include "daybook/store/key_value.h"
+
+namespace daybook::app::internal {
+namespace {
+
+constexpr std::size_t kFilterValuesMax = 100;
+constexpr std::size_t kSearchWordsMax = 16;
+
+absl::Status AddFilterValue(const FieldDescriptor& field, const std::string& text, ListCriteria& criteria) {
+  if (!TakesParameter(field)) return BadParameter(field.name(), "the rows cannot be filtered by this field.");
+  const std::unique_ptr<Message> example(criteria.list->type->New());
+  DAYBOOK_RETURN_IF_ERROR(SetFromParameter(field, field.name(), text, *example));
+  ListCriteria::Values& values = criteria.values[&field];
+  const bool is_new = values.exact.insert(ExactValuesOf(*example, field).front()).second;
+  if (is_new && criteria.list->IsIndexed(&field)) values.terms.push_back(TermOf(field, *example));
+  if (values.exact.size() <= kFilterValuesMax) return absl::OkStatus();
+  return BadParameter(field.name(), absl::StrCat("expected at most ", kFilterValuesMax, " values."));
+}
+
+absl::Status AddRangeBound(const std::string& name, const std::string& text, ListCriteria& criteria) {
+  const std::size_t dot = name.find('.');
+  const FieldDescriptor* const field = criteria.list->type->GetDescriptor()->FindFieldByName(name.substr(0, dot));
+  if (field == nullptr) return BadParameter(name, "there is no such parameter here.");
+  if (!TakesRange(*field)) return BadParameter(name, "only numbers, text and times have ranges.");
+  const std::string comparison = name.substr(dot + 1);
+  if (std::ranges::count(kRangeOperators, comparison) == 0) {
+    return BadParameter(name, "a range ends with .gt, .gte, .lt or .lte.");
+  }
+  // A shorter bound compares with a truncated sort key as it does with the whole text.
+  if (FoldText(text).size() >= kSortedTextBytesMax) {
+    return BadParameter(name, absl::StrCat("expected fewer than ", kSortedTextBytesMax, " bytes."));
+  }
+  const std::unique_ptr<Message> example(criteria.list->type->New());
+  DAYBOOK_RETURN_IF_ERROR(SetFromParameter(*field, name, text, *example));
+  const bool is_inclusive = comparison.ends_with('e');
+  for (const SortDirection direction : {SortDirection::kAscending, SortDirection::kDescending}) {
+    const std::string key = SortKeyOf(*example, *field, direction);
+    if (key == kAbsentSortKey) return BadParameter(name, "expected a number.");
+    ListCriteria::Span& span = criteria.ranges[field][direction];
+    if (comparison.starts_with('g') == (direction == SortDirection::kAscending)) {
+      span.begin = std::max(span.begin, is_inclusive ? key : store::PrefixEnd(key));
+    } else {
+      span.end = std::min(span.end, is_inclusive ? store::PrefixEnd(key) : key);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SetSortOrder(const std::string& name, const std::string& text, ListCriteria& criteria) {
+  const ListFields& list = *criteria.list;
+  if (list.sorted.empty()) return BadParameter(name, "this list has no sort fields. Omit the parameter.");
+  const bool is_descending = text.starts_with('-');
+  const FieldDescriptor* const field = list.type->GetDescriptor()->FindFieldByName(text.substr(is_descending ? 1 : 0));
+  if (!list.IsSorted(field)) {
+    return BadParameter(name, absl::StrCat("expected one of ", absl::StrJoin(list.SortValues(), ", "), "."));
+  }
+  criteria.order = {field, is_descending ? SortDirection::kDescending : SortDirection::kAscending};
+  return absl::OkStatus();
+}
+
+absl::Status SetSearchWords(const std::string& name, const std::string& text, ListCriteria& criteria) {
+  if (criteria.list->searched.empty()) return BadParameter(name, "this list has no search fields. Omit the parameter.");
+  AppendFoldedWords(text, criteria.words);
+  if (!criteria.words.empty() && criteria.words.size() <= kSearchWordsMax) return absl::OkStatus();
+  return BadParameter(name, absl::StrCat("expected 1 to ", kSearchWordsMax, " words of letters or digits."));
+}
+
+// Applies a parameter that is not the name of a field.
+absl::Status AddListOption(const std::string& name, const std::string& text, ListCriteria& criteria) {
+  if (name == criteria.list->ParameterName("sort")) return SetSortOrder(name, text, criteria);
+  if (name == criteria.list->ParameterName("q")) return SetSearchWords(name, text, criteria);
+  return AddRangeBound(name, text, criteria);
+}
+
+}  // namespace
+
+absl::StatusOr<ListCriteria> ListCriteria::Parse(const ListFields& list,
+                                                 const std::vector<std::pair<std::string, std::string>>& parameters) {
+  ListCriteria criteria = {&list};
+  std::set<std::string_view> options;
+  for (const auto& [name, text] : parameters) {
+    if (const FieldDescriptor* const field = list.type->GetDescriptor()->FindFieldByName(name)) {
+      DAYBOOK_RETURN_IF_ERROR(AddFilterValue(*field, text, criteria));
+      continue;
+    }
+    if (!options.insert(name).second) return BadParameter(name, "must not be given more than once.");
+    DAYBOOK_RETURN_IF_ERROR(AddListOption(name, text, criteria));
+  }
+  // In key order, a range would have to scan.
+  for (const FieldDescriptor* const field : list.sorted) {
+    if (!criteria.order && criteria.ranges.contains(field)) criteria.order = {field, SortDirection::kAscending};
+  }
+  return criteria;
+}
+
+bool ListCriteria::Admits(const Message& row) const {
+  for (const auto& [field, wanted] : values) {
+    const auto is_wanted = [&exact = wanted.exact](const std::string& value) { return exact.contains(value); };
+    if (std::ranges::none_of(ExactValuesOf(row, *field), is_wanted)) return false;
+  }
+  for (const auto& [field, range] : ranges) {
+    const Span& span = range.at(SortDirection::kAscending);
+    const auto is_inside = [&](const std::string& key) { return key >= span.begin && key < span.end; };
+    if (std::ranges::none_of(SortKeysOf(row, *field, SortDirection::kAscending), is_inside)) return false;
+  }
+  if (words.empty()) return true;
+  const std::vector<std::string> present = WordsOf(row, list->searched);
+  return std::ranges::all_of(words, [&](const std::string& prefix) {
+    return std::ranges::any_of(present, [&](const std::string& word) { return word.starts_with(prefix); });
+  });
+}
+
+}  // namespace daybook::app::internal

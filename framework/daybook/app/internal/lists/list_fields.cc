@@ -1,0 +1,74 @@
+#include "daybook/app/internal/lists/list_fields.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/app/internal/api/access_rules.h"
+#include "daybook/app/internal/api/path_template.h"
+#include "daybook/base/status.h"
+
+namespace daybook::app::internal {
+namespace {
+
+struct FieldUse {
+  const char* verb;
+  const char* kind;
+  bool (*fits)(const FieldDescriptor&);
+};
+constexpr FieldUse kIndexedUse = {"indexed", "scalar",
+                                  [](const FieldDescriptor& field) { return field.message_type() == nullptr; }};
+constexpr FieldUse kSortedUse = {"sorted", "singular scalar or Timestamp", [](const FieldDescriptor& field) {
+                                   return !field.is_repeated() && TakesParameter(field);
+                                 }};
+constexpr FieldUse kSearchedUse = {
+    "searched", "string", [](const FieldDescriptor& field) { return field.type() == FieldDescriptor::TYPE_STRING; }};
+
+absl::StatusOr<ListFields::Fields> ResolveFields(const ViewPart& view, const std::vector<std::string>& names,
+                                                 const FieldUse& use) {
+  ListFields::Fields fields;
+  for (const std::string& name : names) {
+    const FieldDescriptor* const field = view.type->GetDescriptor()->FindFieldByName(name);
+    if (field == nullptr || !use.fits(*field)) {
+      return absl::InvalidArgumentError(absl::StrCat("the list ", view.path, " cannot be ", use.verb, " by ", name,
+                                                     ": name a ", use.kind, " field of ", view.type->GetTypeName()));
+    }
+    if (std::ranges::count(fields, field) == 0) fields.push_back(field);
+  }
+  return fields;
+}
+
+}  // namespace
+
+absl::StatusOr<ListFields> ListFields::Of(const ServiceParts& parts, const ViewPart& view) {
+  const PathTemplate path(view.path);
+  ListFields list = {view.type, path.variables().size()};
+  DAYBOOK_ASSIGN_OR_RETURN(list.indexed, ResolveFields(view, view.indexed, kIndexedUse));
+  DAYBOOK_ASSIGN_OR_RETURN(list.sorted, ResolveFields(view, view.sorted, kSortedUse));
+  DAYBOOK_ASSIGN_OR_RETURN(list.searched, ResolveFields(view, view.searched, kSearchedUse));
+  const FieldDescriptor* const owner = OwnerFieldOf(*view.type->GetDescriptor(), parts.OwnerField());
+  if (owner == nullptr || view.is_shared || view.kind != ViewPart::Kind::kList) return list;
+  const bool has_index = !list.indexed.empty() || !list.sorted.empty() || !list.searched.empty();
+  const bool spans_owners = std::ranges::count(path.variables(), owner->name()) == 0;
+  if (has_index || (!parts.owner_field.empty() && spans_owners)) list.owner = list.indexed.emplace_back(owner);
+  return list;
+}
+
+bool ListFields::IsIndexed(const FieldDescriptor* field) const { return std::ranges::count(indexed, field) > 0; }
+
+bool ListFields::IsSorted(const FieldDescriptor* field) const { return std::ranges::count(sorted, field) > 0; }
+
+std::vector<std::string> ListFields::SortValues() const {
+  std::vector<std::string> values;
+  for (const FieldDescriptor* const field : sorted) {
+    values.emplace_back(field->name());
+    values.push_back(absl::StrCat("-", field->name()));
+  }
+  return values;
+}
+
+std::string ListFields::ParameterName(std::string name) const {
+  while (type->GetDescriptor()->FindFieldByName(name) != nullptr) name.push_back('_');
+  return name;
+}
+
+}  // namespace daybook::app::internal

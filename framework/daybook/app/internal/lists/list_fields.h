@@ -1,0 +1,38 @@
+#ifndef DAYBOOK_APP_INTERNAL_LISTS_LIST_FIELDS_H_
+#define DAYBOOK_APP_INTERNAL_LISTS_LIST_FIELDS_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "daybook/app/internal/lists/field_values.h"
+#include "daybook/app/internal/service_parts.h"
+
+// Resolves the fields that a list declares. Thread safety: a value type.
+namespace daybook::app::internal {
+
+struct ListFields {
+  using Fields = std::vector<const FieldDescriptor*>;
+
+  // kInvalidArgument: a declared field does not exist, or has the wrong type.
+  static absl::StatusOr<ListFields> Of(const ServiceParts& parts, const ViewPart& view);
+
+  bool IsIndexed(const FieldDescriptor* field) const;
+  bool IsSorted(const FieldDescriptor* field) const;
+  // Returns the values that the parameter `sort` can have.
+  std::vector<std::string> SortValues() const;
+  // Returns the name of the parameter `sort` or `q`. A field with that name keeps it, and an underscore is appended.
+  std::string ParameterName(std::string name) const;
+
+  const Message* type = nullptr;           // the default instance
+  std::size_t path_variables = 0;          // how many the route has
+  const FieldDescriptor* owner = nullptr;  // null unless it is indexed
+  Fields indexed = {};                     // includes `owner`
+  Fields sorted = {};
+  Fields searched = {};
+};
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_LISTS_LIST_FIELDS_H_

@@ -1,0 +1,44 @@
+#ifndef DAYBOOK_APP_INTERNAL_LISTS_LIST_INDEX_H_
+#define DAYBOOK_APP_INTERNAL_LISTS_LIST_INDEX_H_
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "daybook/app/internal/lists/list_fields.h"
+#include "daybook/app/internal/service_parts.h"
+#include "daybook/projection/internal/row_index.h"
+#include "daybook/projection/projector.h"
+
+// Maps the fields of a list's rows to the terms of its read model's index. Terms have field numbers, so renaming a
+// field or an enum value leaves the stored index valid. Thread safety: free functions.
+namespace daybook::app::internal {
+
+using projection::internal::IndexCondition;
+
+// Gives every version of a read model the indexes of all lists of that model. Fails like ListFields::Of.
+absl::Status AddIndexes(const ServiceParts& parts, projection::ProjectionRunner& runner);
+
+// Returns the term of the rows whose `field` has the value that it has in `example`, or its only element there.
+std::string TermOf(const FieldDescriptor& field, const Message& example);
+
+// Returns the terms of the rows that may have a word that starts with the folded `word`.
+IndexCondition WordTerms(const ListFields& list, std::string_view word);
+
+// Returns the terms of the rows that could not be parsed, and so lack their other terms.
+IndexCondition UnreadableTerms(const ListFields& list);
+
+struct SortOrder {
+  const FieldDescriptor* field;
+  SortDirection direction;
+};
+
+// Returns the term that has the rows below a path in this order: those of one owner, or else all. `key` is the path's
+// prefix, or a key that starts with it.
+std::string SortTerm(const ListFields& list, const SortOrder& order, std::string_view key,
+                     std::optional<std::string_view> owner);
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_LISTS_LIST_INDEX_H_

@@ -1,0 +1,26 @@
+#ifndef DAYBOOK_APP_INTERNAL_LISTS_LIST_PAGES_H_
+#define DAYBOOK_APP_INTERNAL_LISTS_LIST_PAGES_H_
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "daybook/app/internal/api/reads.h"
+
+// Reads the pages of the declared lists. Thread safety: free functions.
+namespace daybook::app::internal {
+
+struct Page {
+  std::vector<std::unique_ptr<Message>> items;
+  std::string next_cursor;  // "" = there is no more
+};
+
+// The next rows that the caller may see and that meet the filters. A page may be shorter than its limit, also empty,
+// before the last one: each reads a bounded part of the model. Rows that the caller may not read do not affect a page,
+// unless it has to skip tens of thousands. kInvalidArgument BAD_PARAMETER; ROLE_REQUIRED; as Pipeline::CheckModel.
+absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Caller& caller, const PageRequest& request);
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_LISTS_LIST_PAGES_H_

@@ -1,0 +1,80 @@
+#ifndef DAYBOOK_APP_INTERNAL_QUERY_PART_H_
+#define DAYBOOK_APP_INTERNAL_QUERY_PART_H_
+
+#include <google/protobuf/message.h>
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "daybook/app/query.h"
+
+namespace daybook::app::internal {
+
+// A declared query, with the user's types behind functions. Exactly one of `read` and `start` is set.
+struct QueryPart {
+  using Message = google::protobuf::Message;
+  using Result = absl::StatusOr<std::unique_ptr<Message>>;
+  using Reply = QueryReply<std::unique_ptr<Message>>;
+
+  std::string path;
+  std::string model;
+  const Message* request;                 // the default instance
+  const Message* response;                // the default instance
+  std::vector<const Message*> rows = {};  // the projection's RowMessage, if it declares one
+  std::function<Result(const Message&, const QueryRows&)> read = {};
+  std::function<void(const Message&, const Caller&, Reply)> start = {};
+  std::vector<std::string> roles = {};
+  bool is_shared = false;
+};
+
+template <class M>
+std::vector<const QueryPart::Message*> RowTypesOf(const M* /*type*/) {
+  return {&M::default_instance()};
+}
+template <class... Ms>
+std::vector<const QueryPart::Message*> RowTypesOf(const std::variant<Ms...>* /*types*/) {
+  return {&Ms::default_instance()...};
+}
+
+template <class Response>
+QueryPart::Result UntypedResponse(absl::StatusOr<Response> response) {
+  if (!response.ok()) return response.status();
+  return std::make_unique<Response>(*std::move(response));
+}
+
+template <class P, class Request, class Response, class Handler>
+QueryPart QueryPartOf(std::string_view path, Handler handler) {
+  QueryPart part = {std::string(path), std::string(P::kName), &Request::default_instance(),
+                    &Response::default_instance()};
+  if constexpr (std::is_invocable_r_v<absl::StatusOr<Response>, const Handler&, const Request&, const QueryRows&>) {
+    if constexpr (requires { typename P::RowMessage; }) {
+      part.rows = RowTypesOf(static_cast<const typename P::RowMessage*>(nullptr));
+    }
+    part.read = [handler = std::move(handler)](const QueryPart::Message& request, const QueryRows& rows) {
+      return UntypedResponse<Response>(handler(static_cast<const Request&>(request), rows));
+    };
+  } else {
+    static_assert(std::is_invocable_v<const Handler&, const Request&, const Caller&, QueryReply<Response>>,
+                  "a query's handler is absl::StatusOr<Response>(const Request&, const QueryRows&), or "
+                  "void(const Request&, const app::Caller&, QueryReply<Response>)");
+    part.start = [handler = std::move(handler)](const QueryPart::Message& request, const Caller& caller,
+                                                QueryPart::Reply done) {
+      QueryReply<Response> reply = [done = std::move(done)](absl::StatusOr<Response> response) mutable {
+        done(UntypedResponse(std::move(response)));
+      };
+      handler(static_cast<const Request&>(request), caller, std::move(reply));
+    };
+  }
+  return part;
+}
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_QUERY_PART_H_

@@ -1,0 +1,273 @@
+// Compares random filters, sorts and paging with a naive model, while rows change. --gtest_random_seed repeats a run.
+//
+// The model shares no code with the service. It knows each value by its rank in a table that is written in order.
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <optional>
+#include <random>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "daybook/app/tests/courses.h"
+#include "daybook/app/verify.h"
+#include "daybook/http/query.h"
+#include "daybook/testing/data_fault.h"
+#include "daybook/testing/seeded_bug.h"
+
+namespace daybook::app::owned {
+namespace {
+
+struct ModelValue {
+  int rank;
+  std::string text;
+  std::string words = {};  // folded, each after a space
+};
+struct ModelField {
+  enum Kind { kRequired, kOptional, kRepeated };
+  std::string name;
+  Kind kind;
+  std::vector<ModelValue> values;
+};
+
+constexpr std::size_t kSortedFields = 5;  // the first ones, in the order of their declaration
+constexpr std::size_t kTenantField = 5;
+const std::vector<ModelField>& ModelFields() {
+  static const std::vector<ModelField> fields = {
+      {"title",
+       ModelField::kRequired,
+       {{0, "Em", " em"},
+        {1, "Émile", " emile"},
+        {1, "EMILE", " emile"},
+        {2, "emile Zola", " emile zola"},
+        {3, "Internationalisation", " internationalisation"},
+        {4, "internationalisations", " internationalisations"},
+        {5, "Øl-Straße", " ol strasse"},
+        {6, "Zola, Émilie", " zola emilie"},
+        {7, "Ωμέγα", " ωμεγα"}}},
+      {"starts_at",
+       ModelField::kOptional,
+       {{0, "1969-12-31T23:59:59.5Z"},
+        {1, "1970-01-01T00:00:00Z"},
+        {2, "2026-11-01T01:00:00+02:00"},
+        {3, "2026-11-01T00:00:00Z"},
+        {4, "2026-11-01T00:00:00.000000001Z"}}},
+      {"seats", ModelField::kRequired, {{0, "-2147483648"}, {1, "-1"}, {2, "0"}, {3, "9"}, {4, "255"}, {5, "256"}}},
+      {"price", ModelField::kOptional, {{0, "-1e300"}, {1, "-0.5"}, {2, "-0"}, {2, "0"}, {3, "1e-300"}, {4, "20"}}},
+      {"code", ModelField::kRequired, {{0, "0"}, {1, "7"}, {2, "9223372036854775808"}, {3, "18446744073709551615"}}},
+      {"tenant", ModelField::kRequired, {{0, "acme"}, {0, "ACME"}, {1, "acme2"}, {2, "tiny"}}},
+      {"topics",
+       ModelField::kRepeated,
+       {{0, "art", " art"}, {0, "Art", " art"}, {1, "émail", " email"}, {2, "zoo", " zoo"}}},
+      {"rooms", ModelField::kRepeated, {{0, "0"}, {1, "2"}, {2, "10"}}}};
+  return fields;
+}
+
+using ModelValues = std::vector<const ModelValue*>;
+using ModelRow = std::vector<ModelValues>;  // by field
+using ModelPosition = std::tuple<int, std::string>;
+
+struct ModelRequest {
+  std::string target;
+  std::string prefix;
+  std::string tenants = "*";
+  std::size_t limit = 0;
+  std::vector<std::function<bool(const ModelRow&)>> filters;
+  std::optional<std::size_t> sort;
+  int sign = 1;
+
+  void Add(const std::string& name, const std::string& value) {
+    absl::StrAppend(&target, "&", name, "=", http::PercentEncode(value));
+  }
+  void Require(std::size_t field, const std::function<bool(const ModelValue*)>& fits) {
+    filters.emplace_back([=](const ModelRow& row) { return std::ranges::any_of(row[field], fits); });
+  }
+  ModelPosition PositionOf(const std::string& key, const ModelRow& row) const {
+    if (!sort) return {0, key};
+    return {row[*sort].empty() ? 100 : sign * row[*sort].front()->rank, key};
+  }
+};
+
+class ListModelTest : public CoursesTest {
+ protected:
+  // Returns the first difference; "" if there is none.
+  std::string Compare(std::size_t rows, int requests) {
+    App app = SortedCourseApp();
+    app.SortedBy("price", "code");
+    app.List<Courses, v1::Course>("/campuses/{campus}/courses")
+        .SearchedBy("title", "topics")
+        .IndexedBy("rooms", "seats");
+    Start(app.SortedBy("title", "starts_at", "seats", "price", "code"));
+    ids_ = rows;
+    Change(2 * rows);
+    for (int i = 0; i < requests; ++i) {
+      const ModelRequest request = RandomRequest();
+      const std::string difference = ComparePages(request);
+      if (!difference.empty())
+        return absl::StrCat("seed ", seed_, ", ", request.target, " as ", request.tenants, ": ", difference);
+    }
+    running_.reset();
+    return absl::StrJoin(Verify(app, directory_.path()).value().findings, "\n");
+  }
+
+ private:
+  static std::string CampusOf(std::size_t id) { return std::array{"north", "north", "north2", "south"}[id % 4]; }
+  std::size_t Below(std::size_t end) { return random_() % end; }
+  // Later values are rarer, so that filters differ in selectivity.
+  const ModelValue* ValueOf(const ModelField& field) { return &field.values[Below(1 + Below(field.values.size()))]; }
+  const ModelValue* AnyValueOf(const ModelField& field) { return &field.values[Below(field.values.size())]; }
+
+  void Change(std::size_t count) {
+    std::vector<v1::Course> courses;
+    while (courses.size() < count) {
+      const std::size_t id = Below(ids_);
+      ModelRow row;
+      boost::json::object body = {{"id", absl::StrCat(id)}, {"campus", CampusOf(id)}, {"cancelled", Below(10) == 0}};
+      for (const ModelField& field : ModelFields()) {
+        ModelValues& values = row.emplace_back();
+        const std::size_t size =
+            field.kind == ModelField::kRequired ? 1 : Below(field.kind == ModelField::kOptional ? 2 : 4);
+        boost::json::array texts;
+        while (values.size() < size) texts.emplace_back(values.emplace_back(ValueOf(field))->text);
+        if (size > 0) body[field.name] = field.kind == ModelField::kRepeated ? boost::json::value(texts) : texts[0];
+      }
+      std::vector<Violation> malformed;
+      ReadMessage(body, "", courses.emplace_back(), malformed);
+      EXPECT_TRUE(malformed.empty());
+      const std::string key = absl::StrCat(CampusOf(id), "/", id);
+      rows_[key] = row;
+      if (courses.back().cancelled()) rows_.erase(key);
+    }
+    PutAll(courses);
+  }
+
+  void AddValues(std::size_t field, ModelRequest& request) {
+    ModelValues wanted(1 + Below(3));
+    for (const ModelValue*& value : wanted) {
+      value = AnyValueOf(ModelFields()[field]);
+      request.Add(ModelFields()[field].name, value->text);
+    }
+    request.Require(field, [=](const ModelValue* value) { return std::ranges::count(wanted, value) > 0; });
+  }
+
+  void AddRange(std::size_t field, ModelRequest& request) {
+    const auto bound = [&](const char* comparison, int step) {
+      const ModelValue* const value = AnyValueOf(ModelFields()[field]);
+      const bool is_inclusive = Below(2) == 0;
+      request.Add(absl::StrCat(ModelFields()[field].name, comparison, is_inclusive ? "e" : ""), value->text);
+      return value->rank + (is_inclusive ? 0 : step);
+    };
+    const std::size_t sides = Below(3);
+    const int least = sides == 0 ? -100 : bound(".gt", 1);
+    const int most = sides == 1 ? 100 : bound(".lt", -1);
+    request.Require(field, [=](const ModelValue* value) { return value->rank >= least && value->rank <= most; });
+    if (!request.sort && field < kSortedFields) request.sort = field;
+  }
+
+  void AddSearch(ModelRequest& request) {
+    static const ModelField searches = {"q",
+                                        ModelField::kRequired,
+                                        {{0, "e", "e"},
+                                         {0, "ÉMIL", "emil"},
+                                         {0, "emile", "emile"},
+                                         {0, "zo,em", "zo em"},
+                                         {0, "art Zola", "art zola"},
+                                         {0, "mile", "mile"},
+                                         {0, "STRASS", "strass"},
+                                         {0, "ΩΜ", "ωμ"},
+                                         {0, "internationalisations", "internationalisations"}}};
+    const ModelValue* const search = AnyValueOf(searches);
+    request.Add("q", search->text);
+    for (const absl::string_view word : absl::StrSplit(search->words, ' ')) {
+      request.filters.emplace_back([start = absl::StrCat(" ", word)](const ModelRow& row) {
+        const auto has_word = [&](const ModelValue* value) { return value->words.find(start) != std::string::npos; };
+        return std::ranges::any_of(row,
+                                   [&](const ModelValues& values) { return std::ranges::any_of(values, has_word); });
+      });
+    }
+  }
+
+  ModelRequest RandomRequest() {
+    ModelRequest request;
+    if (Below(3) == 0) request.prefix = CampusOf(Below(4)) + "/";
+    request.limit = 1 + ids_ / 100 + Below(std::min<std::size_t>(150, ids_ / 4));
+    request.target =
+        absl::StrCat(request.prefix.empty() ? "/" : "/campuses/", request.prefix, "courses?limit=", request.limit);
+    if (Below(2) == 0) {
+      request.tenants = std::array{"acme", "tiny", "ACME,acme2", "acme,nobody,tiny", "nobody"}[Below(5)];
+      const std::set<std::string> tenants = absl::StrSplit(request.tenants, ',');
+      request.Require(kTenantField, [=](const ModelValue* value) { return tenants.contains(value->text); });
+    }
+    if (Below(3) > 0) {
+      request.sort = Below(kSortedFields);
+      request.sign = Below(2) == 0 ? 1 : -1;
+      request.Add("sort", (request.sign < 0 ? "-" : "") + ModelFields()[*request.sort].name);
+    }
+    for (std::size_t field = 0; field < ModelFields().size(); ++field) {
+      if (Below(12) == 0) AddValues(field, request);
+      if (Below(request.sort == field ? 3 : 12) == 0) AddRange(field, request);
+    }
+    if (Below(3) == 0) AddSearch(request);
+    return request;
+  }
+
+  std::set<ModelPosition> Expected(const ModelRequest& request, const ModelPosition& after) const {
+    std::set<ModelPosition> positions;
+    for (const auto& [key, row] : rows_) {
+      const auto admits = [&values = row](const auto& filter) { return filter(values); };
+      if (!key.starts_with(request.prefix) || !std::ranges::all_of(request.filters, admits)) continue;
+      if (request.PositionOf(key, row) > after) positions.insert(request.PositionOf(key, row));
+    }
+    return positions;
+  }
+
+  std::string ComparePages(const ModelRequest& request) {
+    ModelPosition last = {-100, ""};
+    std::set<ModelPosition> expected = Expected(request, last);
+    for (std::string cursor;;) {
+      const Reply page = Get(request.target + "&cursor=" + cursor, As(request.tenants));
+      if (page.status != 200) return page.body;
+      const std::vector<std::string> ids = FieldOfItems(page, "id");
+      for (const std::string& id : ids) {
+        if (expected.empty() || !std::get<1>(*expected.begin()).ends_with("/" + id)) return "unexpected row " + id;
+        last = expected.extract(expected.begin()).value();
+      }
+      cursor = CursorOf(page);
+      if (ids.size() > request.limit) return "a page is too long";
+      if (cursor.empty()) return expected.empty() ? "" : "missing row " + std::get<1>(*expected.begin());
+      if (ids.size() < request.limit && rows_.size() <= 2000) return "a page is too short";
+      // The cursor of a short page is at a row that the model does not know.
+      if (ids.size() < request.limit || Below(10) > 0) continue;
+      Change(10);
+      expected = Expected(request, last);
+    }
+  }
+
+  const int seed_ = ::testing::UnitTest::GetInstance()->random_seed();
+  std::mt19937_64 random_{static_cast<unsigned>(seed_)};
+  std::size_t ids_ = 0;
+  std::map<std::string, ModelRow> rows_;
+};
+
+TEST_F(ListModelTest, FewRowsInThreePartitions) {
+  settings_.partitions = 3;
+  EXPECT_EQ(Compare(80, 500), "") << testing::DataFault("a list differs from the model");
+}
+
+TEST_F(ListModelTest, MoreRowsThanAPageReads) {
+  EXPECT_EQ(Compare(3500, 80), "") << testing::DataFault("a list differs from the model");
+}
+
+TEST_F(ListModelTest, GoesRedWhenOldSortEntriesStay) {
+  const testing::SeededBug bug("sort_entries_stay");
+  EXPECT_THAT(Compare(80, 500), HasSubstr("courses?limit="));
+}
+
+}  // namespace
+}  // namespace daybook::app::owned

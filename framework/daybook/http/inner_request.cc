@@ -1,5 +1,6 @@
 #include "daybook/http/inner_request.h"
 
+#include <boost/json/serialize.hpp>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -14,8 +15,8 @@ namespace internal {
 struct InnerExchange {
   static const std::shared_ptr<const Exchange>& Of(const Request& request) { return request.exchange_; }
 
-  static std::shared_ptr<Exchange> Make(const std::shared_ptr<const Exchange>& outer, InnerRequest inner) {
-    const auto exchange = std::make_shared<Exchange>();
+  static std::shared_ptr<Exchange> Make(const std::shared_ptr<const Exchange>& outer, InnerRequest&& inner) {
+    auto exchange = std::make_shared<Exchange>();
     auto& message = exchange->parser.get();
     message.target(inner.target);
     for (const auto& [name, value] : inner.headers) message.insert(name, value);
@@ -29,6 +30,13 @@ struct InnerExchange {
     exchange->router = outer->router;
     exchange->match = outer->router->Find(exchange->method, exchange->path);
     exchange->around = outer;
+    if (inner.parsed_body == nullptr || exchange->match.route == nullptr) return exchange;
+    const RouteOptions& options = exchange->match.route->options;
+    if (options.takes_parsed_body && !options.body_bytes_max) {  // a limit applies to the text
+      exchange->parsed_body = inner.parsed_body;
+    } else {
+      message.body() = boost::json::serialize(*inner.parsed_body);
+    }
     return exchange;
   }
 };
@@ -53,14 +61,19 @@ std::optional<Problem> RefusalOf(const Exchange& outer, const Exchange& inner) {
 }  // namespace
 
 void ServeInside(const Request& outer, InnerRequest inner, absl::AnyInvocable<void(Response)> done) {
+  ServeInsideDeferred(outer, std::move(inner),
+                      [done = std::move(done)](DeferredResponse response) mutable { done(BuildResponse(response)); });
+}
+
+void ServeInsideDeferred(const Request& outer, InnerRequest inner, absl::AnyInvocable<void(DeferredResponse)> done) {
   const std::shared_ptr<const Exchange>& around = internal::InnerExchange::Of(outer);
   const std::shared_ptr<Exchange> exchange = internal::InnerExchange::Make(around, std::move(inner));
-  if (exchange->match.route == nullptr) return done(internal::AnswerWithoutRoute(*exchange));
+  exchange->answer_to = std::move(done);
+  if (exchange->match.route == nullptr) return exchange->Answer(internal::AnswerWithoutRoute(*exchange));
   if (std::optional<Problem> refusal = RefusalOf(*around, *exchange)) {
     refusal->instance = std::string(exchange->path);
-    return done(ToResponse(*refusal));
+    return exchange->Answer(ToResponse(*refusal));
   }
-  exchange->answer_to = std::move(done);
   exchange->Handle();
 }
 

@@ -7,6 +7,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "daybook/http/request.h"
+#include "daybook/http/responder.h"
 #include "daybook/http/response.h"
 #include "daybook/http/types.h"
 
@@ -20,6 +21,8 @@ struct InnerRequest {
   // those that describe the body.
   std::vector<std::pair<std::string, std::string>> headers;
   std::string body;
+  // If set, it replaces `body`. It is serialized unless the route takes parsed bodies, and is not used after the call.
+  const boost::json::value* parsed_body = nullptr;
 };
 
 // Serves `inner` with the routes of the server that received `outer`, as if the same caller had sent it separately. The
@@ -30,6 +33,8 @@ struct InnerRequest {
 //
 // Thread safety: from any thread.
 void ServeInside(const Request& outer, InnerRequest inner, absl::AnyInvocable<void(Response)> done);
+// The same, but the caller decides on which thread the response is built.
+void ServeInsideDeferred(const Request& outer, InnerRequest inner, absl::AnyInvocable<void(DeferredResponse)> done);
 
 }  // namespace daybook::http
 

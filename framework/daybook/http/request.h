@@ -9,6 +9,10 @@
 
 #include "daybook/http/types.h"
 
+namespace boost::json {
+class value;
+}  // namespace boost::json
+
 namespace daybook::http {
 
 namespace internal {
@@ -55,6 +59,9 @@ class Request {
 
   // Empty if the request had none.
   std::string_view body() const;
+  // Null unless this request is part of a batch and its route sets `takes_parsed_body`. It then replaces body(), and is
+  // valid only until the handler returns.
+  const boost::json::value* parsed_body() const;
 
   // The other end, "127.0.0.1:53412".
   std::string_view peer() const;

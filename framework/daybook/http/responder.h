@@ -4,11 +4,17 @@
 #include <memory>
 #include <utility>
 
+#include "absl/functional/any_invocable.h"
 #include "daybook/http/problem.h"
 #include "daybook/http/request.h"
 #include "daybook/http/response.h"
 
 namespace daybook::http {
+
+// Builds a response. It is called at most once, and must not block.
+using DeferredResponse = absl::AnyInvocable<Response()>;
+// Calls it. An exception is logged, and gives a 500.
+Response BuildResponse(DeferredResponse& response);
 
 // A one-shot handle for sending the response to a request.
 //
@@ -36,6 +42,10 @@ class Responder {
 
   // Answers ProblemOf(status); a status that becomes 500 is logged with its message.
   void Send(const absl::Status& status);
+
+  // Like Send, but builds the response on the connection's I/O thread, which keeps that work off a partition's threads.
+  // It may not be built if the client has gone.
+  void SendDeferred(DeferredResponse response);
 
  private:
   std::shared_ptr<internal::Exchange> exchange_;

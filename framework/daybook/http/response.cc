@@ -1,24 +1,47 @@
 #include "daybook/http/response.h"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <utility>
 
 namespace daybook::http {
 namespace {
 
-bool IsTokenChar(char c) {
+constexpr std::size_t kUsualHeadBytes = 255;
+
+constexpr bool IsTokenChar(char c) {
   return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
          std::string_view("!#$%&'*+-.^_`|~").find(c) != std::string_view::npos;
 }
 
-bool IsControl(char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; }
+constexpr bool IsValueChar(char c) { return static_cast<unsigned char>(c) >= 0x20 && c != 0x7f; }
+
+// Maps each byte to itself, or to its replacement.
+using ByteMap = std::array<char, 256>;
+
+constexpr ByteMap Replacing(bool (*is_allowed)(char), char replacement) {
+  ByteMap map = {};
+  for (std::size_t i = 0; i < map.size(); ++i) {
+    map[i] = is_allowed(static_cast<char>(i)) ? static_cast<char>(i) : replacement;
+  }
+  return map;
+}
+
+constexpr ByteMap kNameBytes = Replacing(IsTokenChar, '-');
+constexpr ByteMap kValueBytes = Replacing(IsValueChar, ' ');
+
+char* CopyMapped(std::string_view text, const ByteMap& map, char* out) {
+#pragma GCC unroll 4
+  for (const char c : text) *out++ = map[static_cast<unsigned char>(c)];
+  return out;
+}
 
 }  // namespace
 
 Response::Response(StatusCode status, std::string_view content_type, std::string body)
     : status_(status), body_(std::move(body)) {
-  head_.reserve(160);
+  head_.reserve(kUsualHeadBytes);
   AddHeader("Content-Type", content_type);
 }
 
@@ -34,13 +57,10 @@ std::string& Response::mutable_body() {
 
 Response& Response::AddHeader(std::string_view name, std::string_view value) {
   const std::size_t begin = head_.size();
-  head_.append(name).append(": ").append(value).append("\r\n");
-  char* const name_at = head_.data() + begin;
-  char* const value_at = name_at + name.size() + 2;
-  std::replace_if(
-      name_at, name_at + name.size(), [](char c) { return !IsTokenChar(c); }, '-');
-  std::replace_if(
-      value_at, value_at + value.size(), [](char c) { return IsControl(c); }, ' ');
+  head_.append(name.size() + value.size() + 4, ' ');
+  char* next = CopyMapped(name, kNameBytes, head_.data() + begin);
+  next = CopyMapped(value, kValueBytes, std::copy_n(": ", 2, next));
+  std::copy_n("\r\n", 2, next);
   return *this;
 }
 

@@ -36,6 +36,7 @@ enum class BodyForm : std::uint8_t {
 struct RouteOptions {
   std::optional<std::size_t> body_bytes_max;  // instead of ServerOptions::body_bytes_max
   BodyForm body_form = BodyForm::kContent;
+  bool takes_parsed_body = false;  // the handler reads Request::parsed_body() if there is one
 };
 
 // Finds the handler for a method and a path.

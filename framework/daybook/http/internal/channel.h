@@ -1,21 +1,16 @@
 #ifndef DAYBOOK_HTTP_INTERNAL_CHANNEL_H_
 #define DAYBOOK_HTTP_INTERNAL_CHANNEL_H_
 
-#include <boost/asio/basic_stream_socket.hpp>
 #include <boost/asio/error.hpp>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ssl/stream.hpp>
 #include <cstddef>
 #include <optional>
 #include <utility>
 
+#include "daybook/http/internal/socket_reader.h"
 #include "daybook/http/internal/tls_context.h"
 
 namespace daybook::http::internal {
-
-// A socket that knows its executor's type: no virtual call, and no allocation for it, on each operation.
-using Socket = boost::asio::basic_stream_socket<boost::asio::ip::tcp, boost::asio::io_context::executor_type>;
 
 // A connection's bytes: in the clear, or through TLS. Lives on its connection's thread.
 class Channel {
@@ -40,11 +35,11 @@ class Channel {
   }
 
   template <class Buffers, class Handler>
-  void Read(const Buffers& buffers, Handler handler) {
+  void Read(const Buffers& buffers, ReadFor part, Handler handler) {
     if (tls_.has_value()) {
       tls_->async_read_some(buffers, std::move(handler));
     } else {
-      socket_.async_read_some(buffers, std::move(handler));
+      reader_.Read(buffers, part, std::move(handler));
     }
   }
 
@@ -67,6 +62,7 @@ class Channel {
 
  private:
   Socket socket_;
+  SocketReader reader_{socket_};
   std::optional<boost::asio::ssl::stream<Socket&>> tls_;
 };
 

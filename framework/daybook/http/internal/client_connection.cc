@@ -185,15 +185,21 @@ void ClientConnection::Write() {
   // The answer may come, and end the call, before all is written: the bytes stay with the handler.
   const std::array<asio::const_buffer, 2> bytes{asio::buffer(is_forwarded ? proxy_bytes_ : call_->head),
                                                 asio::buffer(call_->body)};
-  auto written = [self = shared_from_this(), kept = call_](const boost::system::error_code& error, std::size_t) {
-    if (self->call_ == kept) self->OnWritten(error);
+  auto written = [self = shared_from_this(), kept = call_](const boost::system::error_code& error, std::size_t size) {
+    if (self->call_ == kept) self->OnWritten(error, size);
   };
   if (tls_) return asio::async_write(*tls_, bytes, std::move(written));
   asio::async_write(socket_, bytes, std::move(written));
 }
 
-void ClientConnection::OnWritten(const boost::system::error_code& error) {
+void ClientConnection::OnWritten(const boost::system::error_code& error, std::size_t size) {
   if (closed_) return;
+  // The connection was reset while it was idle. Nothing was sent, so any request can use another one.
+  if (error && size == 0 && reused_ && !tls_) {
+    const std::shared_ptr<ClientCall> call = std::exchange(call_, nullptr);
+    Close();
+    return pool_.Reconnect(call);
+  }
   // A server that refuses a request early answers and closes: the answer counts, if there is one to read.
   if (error && error != asio::error::broken_pipe && error != asio::error::connection_reset) {
     return Fail(absl::UnavailableError(absl::StrCat("write: ", error.message())));
@@ -215,7 +221,7 @@ void ClientConnection::ReadSome() {
     self->OnRead(error, size);
   };
   if (tls_) return tls_->async_read_some(buffer_.prepare(kReadBytes), std::move(read));
-  socket_.async_read_some(buffer_.prepare(kReadBytes), std::move(read));
+  reader_.Read(buffer_.prepare(kReadBytes), received_ ? ReadFor::kRest : ReadFor::kNewMessage, std::move(read));
 }
 
 void ClientConnection::OnRead(const boost::system::error_code& error, std::size_t size) {
@@ -315,7 +321,7 @@ void ClientConnection::WatchIdle() {
   idle_since_ = MonotonicNow();
   if (watching_) return;
   watching_ = true;
-  socket_.async_wait(Socket::wait_read, [self = shared_from_this()](const boost::system::error_code& error) {
+  reader_.AwaitReadable([self = shared_from_this()](const boost::system::error_code& error, std::size_t) {
     self->watching_ = false;
     if (error || self->closed_ || self->call_ != nullptr) return;
     // Idle and readable: closed by the other end, or it talks out of turn. The readiness may be an old answer's.

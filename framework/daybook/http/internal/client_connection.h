@@ -17,7 +17,7 @@
 #include "absl/time/time.h"
 #include "daybook/http/internal/client_pool.h"
 #include "daybook/http/internal/exchange.h"
-#include "daybook/http/internal/shard.h"
+#include "daybook/http/internal/socket_reader.h"
 
 namespace daybook::http::internal {
 
@@ -50,7 +50,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void FailHandshake(const boost::system::error_code& error, const std::string& name);
   void OnReady();
   void Write();
-  void OnWritten(const boost::system::error_code& error);
+  void OnWritten(const boost::system::error_code& error, std::size_t size);
   void ExpectAnswer();
   void ReadSome();
   void OnRead(const boost::system::error_code& error, std::size_t size);
@@ -63,6 +63,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
 
   ClientPool& pool_;
   Socket socket_;
+  SocketReader reader_{socket_};
   std::optional<boost::asio::ssl::stream<Socket&>> tls_;  // over socket_
   Resolver resolver_;
   boost::asio::steady_timer connect_timer_;

@@ -179,6 +179,7 @@ void Connection::Read() {
         });
   }
   channel_.Read(buffer_.prepare(state_ == State::kBody ? kBodyReadBytes : kHeadReadBytes),
+                state_ == State::kIdle ? ReadFor::kNewMessage : ReadFor::kRest,
                 [self = shared_from_this()](const boost::system::error_code& error, std::size_t size) {
                   self->OnRead(error, size);
                 });
@@ -382,6 +383,14 @@ void Connection::PostAnswer(Exchange* exchange, Response response) {
   if (self == nullptr) return;
   asio::post(shard_.context(), [self, kept = exchange->shared_from_this(), response = std::move(response)]() mutable {
     self->OnAnswer(kept.get(), std::move(response));
+  });
+}
+
+void Connection::PostAnswer(Exchange* exchange, DeferredResponse response) {
+  const auto self = weak_from_this().lock();
+  if (self == nullptr) return;
+  asio::post(shard_.context(), [self, kept = exchange->shared_from_this(), response = std::move(response)]() mutable {
+    if (self->exchange_ == kept) self->OnAnswer(kept.get(), BuildResponse(response));
   });
 }
 

@@ -45,6 +45,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void OnAnswer(const Exchange* exchange, Response response);
   // The same from another thread.
   void PostAnswer(Exchange* exchange, Response response);
+  void PostAnswer(Exchange* exchange, DeferredResponse response);
 
   // The shard's bookkeeping.
   ConnectionList::iterator place;

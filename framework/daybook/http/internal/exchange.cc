@@ -48,6 +48,23 @@ bool DescribesTheBody(std::string_view header) {
                      [&](std::string_view name) { return absl::EqualsIgnoreCase(ToAbsl(name), ToAbsl(header)); });
 }
 
+// Names that differ only in case have the same bit.
+std::uint64_t BitOfHeader(std::string_view name) {
+  const std::size_t letter = name.empty() ? 0 : static_cast<unsigned char>(name.front()) % 32;
+  return std::uint64_t{1} << ((name.size() * 5 + letter) % 64);
+}
+
+// Precondition: an exception is being handled.
+std::string DescribeThrown() {
+  try {
+    throw;
+  } catch (const std::exception& thrown) {
+    return thrown.what();
+  } catch (...) {
+    return "an object that is not a std::exception";
+  }
+}
+
 }  // namespace
 
 Exchange::~Exchange() {
@@ -83,7 +100,7 @@ absl::Status Exchange::UnpackBody(std::size_t bytes_max, const std::shared_ptr<B
     body = *std::move(unpacked);
     request.erase(boost::beast::http::field::content_encoding);
   }
-  if (MayBeJson(request)) body.erase(0, body.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+  if (body.starts_with(kByteOrderMark) && MayBeJson(request)) body.erase(0, kByteOrderMark.size());
   if (body.size() != sent && request.count(boost::beast::http::field::content_length) > 0) {
     request.set(boost::beast::http::field::content_length, std::to_string(body.size()));
   }
@@ -91,9 +108,18 @@ absl::Status Exchange::UnpackBody(std::size_t bytes_max, const std::shared_ptr<B
 }
 
 std::vector<std::string_view> Exchange::HeaderValues(std::string_view name) const {
+  if ((header_bits_ & BitOfHeader(name)) == 0) return {};
   std::vector<std::string_view> values = FieldValues(parser.get(), name);
   if (!values.empty() || around == nullptr || DescribesTheBody(name)) return values;
   return around->HeaderValues(name);
+}
+
+std::optional<std::string_view> Exchange::FirstHeaderValue(std::string_view name) const {
+  if ((header_bits_ & BitOfHeader(name)) == 0) return std::nullopt;
+  const auto found = parser.get().find(boost::beast::string_view(name.data(), name.size()));
+  if (found != parser.get().end()) return ToStdView(found->value());
+  if (around == nullptr || DescribesTheBody(name)) return std::nullopt;
+  return around->FirstHeaderValue(name);
 }
 
 std::vector<std::pair<std::string_view, std::string_view>> Exchange::Headers() const {
@@ -108,16 +134,14 @@ std::vector<std::pair<std::string_view, std::string_view>> Exchange::Headers() c
 }
 
 void Exchange::Handle() {
-  std::string failure;
+  header_bits_ = around == nullptr ? 0 : around->header_bits_;
+  for (const auto& field : parser.get()) header_bits_ |= BitOfHeader(ToStdView(field.name_string()));
   try {
     match.route->handler(Request(shared_from_this()), Responder(shared_from_this()));
-  } catch (const std::exception& thrown) {
-    failure = thrown.what();
   } catch (...) {
-    failure = "an object that is not a std::exception";
+    Log(LogLevel::kError, "a handler threw an exception",
+        {{"route", match.route->path_template}, {"what", DescribeThrown()}});
   }
-  if (failure.empty()) return;
-  Log(LogLevel::kError, "a handler threw an exception", {{"route", match.route->path_template}, {"what", failure}});
 }
 
 void Exchange::BeginSpan() {
@@ -151,7 +175,7 @@ void Exchange::Detach() {
 }
 
 void Exchange::Answer(Response response) {
-  if (answer_to) return answer_to(std::move(response));
+  if (answer_to) return AnswerDeferred([built = std::move(response)]() mutable { return std::move(built); });
   Connection* own = nullptr;
   {
     absl::MutexLock lock(&mu_);
@@ -166,6 +190,13 @@ void Exchange::Answer(Response response) {
   if (own != nullptr) own->OnAnswer(this, std::move(response));
 }
 
+void Exchange::AnswerDeferred(DeferredResponse response) {
+  // The receiver is released, because the response that it keeps may hold this exchange.
+  if (answer_to) return std::exchange(answer_to, nullptr)(std::move(response));
+  const absl::MutexLock lock(&mu_);
+  if (connection_ != nullptr) connection_->PostAnswer(this, std::move(response));
+}
+
 }  // namespace internal
 
 Method Request::method() const { return exchange_->method; }
@@ -174,6 +205,7 @@ std::string_view Request::path() const { return exchange_->path; }
 std::string_view Request::raw_query() const { return exchange_->raw_query; }
 std::string_view Request::route() const { return exchange_->match.route->path_template; }
 std::string_view Request::body() const { return exchange_->parser.get().body(); }
+const boost::json::value* Request::parsed_body() const { return exchange_->parsed_body; }
 std::string_view Request::peer() const { return exchange_->peer; }
 
 std::string_view Request::PathParam(std::string_view name) const {
@@ -185,18 +217,21 @@ std::string_view Request::PathParam(std::string_view name) const {
 }
 
 std::optional<std::string_view> Request::Header(std::string_view name) const {
-  const auto& fields = exchange_->parser.get();
-  const auto it = fields.find(boost::beast::string_view(name.data(), name.size()));
-  if (it != fields.end()) return internal::ToStdView(it->value());
-  if (exchange_->around == nullptr) return std::nullopt;
-  const std::vector<std::string_view> values = exchange_->HeaderValues(name);
-  if (values.empty()) return std::nullopt;
-  return values.front();
+  return exchange_->FirstHeaderValue(name);
 }
 
 std::vector<std::string_view> Request::HeaderAll(std::string_view name) const { return exchange_->HeaderValues(name); }
 
 std::vector<std::pair<std::string_view, std::string_view>> Request::headers() const { return exchange_->Headers(); }
+
+Response BuildResponse(DeferredResponse& response) {
+  try {
+    return response();
+  } catch (...) {
+    Log(LogLevel::kError, "building a response threw an exception", {{"what", internal::DescribeThrown()}});
+    return ToResponse(Problem(StatusCode::kInternalServerError));
+  }
+}
 
 Responder& Responder::operator=(Responder&& other) {
   if (this != &other) {
@@ -217,6 +252,11 @@ void Responder::Send(Response response) {
   DAYBOOK_CHECK(exchange_ != nullptr, "a request gets one response");
   const std::shared_ptr<internal::Exchange> exchange = std::move(exchange_);
   exchange->Answer(std::move(response));
+}
+
+void Responder::SendDeferred(DeferredResponse response) {
+  DAYBOOK_CHECK(exchange_ != nullptr, "a request gets one response");
+  std::exchange(exchange_, nullptr)->AnswerDeferred(std::move(response));
 }
 
 void Responder::Send(Problem problem) {

@@ -21,6 +21,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/base/trace.h"
+#include "daybook/http/responder.h"
 #include "daybook/http/response.h"
 #include "daybook/http/router.h"
 #include "daybook/http/types.h"
@@ -102,12 +103,14 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   absl::Duration complete_at;            // monotonic; when the request was complete
   // If this request came inside another one: that one, and what gets the answer instead of a connection.
   std::shared_ptr<const Exchange> around;
-  absl::AnyInvocable<void(Response)> answer_to;
+  absl::AnyInvocable<void(DeferredResponse)> answer_to;
+  const boost::json::value* parsed_body = nullptr;  // see Request
 
   std::string_view target() const { return ToStdView(parser.get().target()); }
   // Every value of a header, in order. A request inside another one has the headers of that one too, but for those that
   // it has itself, and those that describe the body.
   std::vector<std::string_view> HeaderValues(std::string_view name) const;
+  std::optional<std::string_view> FirstHeaderValue(std::string_view name) const;
   std::vector<std::pair<std::string_view, std::string_view>> Headers() const;
   // Precondition: there is a route. What the handler throws is logged, and the request answered with a 500.
   void Handle();
@@ -127,8 +130,11 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   void Detach() ABSL_LOCKS_EXCLUDED(mu_);
   // Hands the answer to the connection, on its own thread.
   void Answer(Response response) ABSL_LOCKS_EXCLUDED(mu_);
+  void AnswerDeferred(DeferredResponse response) ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
+  // A filter over the header names, including inherited ones, because most lookups are for absent headers.
+  std::uint64_t header_bits_ = ~std::uint64_t{0};
   std::shared_ptr<BodyBudget> budget_;
   std::size_t charged_ = 0;
   std::optional<Span> span_;

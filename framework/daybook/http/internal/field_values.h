@@ -1,11 +1,11 @@
 #ifndef DAYBOOK_HTTP_INTERNAL_FIELD_VALUES_H_
 #define DAYBOOK_HTTP_INTERNAL_FIELD_VALUES_H_
 
-#include <boost/beast/core/string.hpp>
 #include <string_view>
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "daybook/base/strings.h"
 
@@ -15,8 +15,12 @@ namespace daybook::http::internal {
 template <class Fields>
 std::vector<std::string_view> FieldValues(const Fields& fields, std::string_view name) {
   std::vector<std::string_view> values;
-  const auto [begin, end] = fields.equal_range(boost::beast::string_view(name.data(), name.size()));
-  for (auto it = begin; it != end; ++it) values.emplace_back(it->value().data(), it->value().size());
+  // For the usual number of headers, comparing sizes is faster than Beast's tree, which folds case at every node.
+  for (const auto& field : fields) {
+    const std::string_view own(field.name_string().data(), field.name_string().size());
+    if (own.size() != name.size() || (own != name && !absl::EqualsIgnoreCase(ToAbsl(own), ToAbsl(name)))) continue;
+    values.emplace_back(field.value().data(), field.value().size());
+  }
   return values;
 }
 

@@ -21,6 +21,7 @@
 #include "absl/synchronization/notification.h"
 #include "daybook/http/internal/proxy.h"
 #include "daybook/http/tests/fixture.h"
+#include "daybook/http/tests/scripted_server.h"
 
 // Resolves the tests' names without DNS: "2.1.test" has the addresses 127.0.0.2 and 127.0.0.1, in this order.
 extern "C" int getaddrinfo(const char* name, const char* service, const addrinfo* hints, addrinfo** found) {
@@ -51,72 +52,6 @@ absl::StatusOr<ClientResponse> Ask(Client& client, ClientRequest request) {
   EXPECT_TRUE(done.WaitForNotificationWithTimeout(absl::Seconds(30)));
   return result;
 }
-
-// A server that says byte for byte what the test scripts: each accepted connection takes the next script.
-class ScriptedServer {
- public:
-  using Script = std::function<void(int socket)>;
-
-  explicit ScriptedServer(std::vector<Script> scripts) : scripts_(std::move(scripts)) {
-    listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof(address);
-    if (bind(listener_, reinterpret_cast<sockaddr*>(&address), size) != 0 || listen(listener_, 16) != 0 ||
-        getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size) != 0) {
-      ADD_FAILURE() << "no listener";
-    }
-    port_ = ntohs(address.sin_port);
-    thread_ = std::jthread([this] {
-      for (const Script& script : scripts_) {
-        pollfd ready{listener_, POLLIN, 0};
-        if (poll(&ready, 1, 20'000) != 1) return;
-        const int socket = accept(listener_, nullptr, nullptr);
-        if (socket < 0) return;
-        script(socket);
-        close(socket);
-      }
-    });
-  }
-  ~ScriptedServer() {
-    shutdown(listener_, SHUT_RDWR);
-    thread_.join();
-    close(listener_);
-  }
-  std::string address() const { return absl::StrCat("127.0.0.1:", port_); }
-
-  // Reads one request's head.
-  static std::string Hear(int socket) {
-    std::string heard;
-    std::array<char, 4096> bytes;
-    while (heard.find("\r\n\r\n") == std::string::npos) {
-      const ssize_t size = recv(socket, bytes.data(), bytes.size(), 0);
-      if (size <= 0) return heard;
-      heard.append(bytes.data(), static_cast<std::size_t>(size));
-    }
-    return heard;
-  }
-  static void Say(int socket, std::string_view bytes) {
-    while (!bytes.empty()) {
-      const ssize_t size = send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-      if (size <= 0) return;
-      bytes.remove_prefix(static_cast<std::size_t>(size));
-    }
-  }
-  static Script Saying(std::string text) {
-    return [text = std::move(text)](int socket) {
-      Hear(socket);
-      Say(socket, text);
-    };
-  }
-
- private:
-  int listener_ = -1;
-  std::uint16_t port_ = 0;
-  std::vector<Script> scripts_;
-  std::jthread thread_;
-};
 
 class ClientTest : public ServerFixture {
  protected:
@@ -689,6 +624,40 @@ TEST(HopByHopTest, NamesWhatIsNotPassedOn) {
   EXPECT_TRUE(IsHopByHop("X-Private", "close, x-private"));
   EXPECT_FALSE(IsHopByHop("X-Private", "close"));
   EXPECT_FALSE(IsHopByHop("X-Total-Count"));
+}
+
+// Responds, and resets the connection at once, so that both often arrive in one wake-up.
+ScriptedServer::Script SayingAndResetting(std::string text, absl::Notification& reset) {
+  return [text = std::move(text), &reset](int socket) {
+    ScriptedServer::Saying(text)(socket);
+    const sockaddr nowhere = {AF_UNSPEC, {}};
+    EXPECT_EQ(connect(socket, &nowhere, sizeof nowhere), 0);
+    reset.Notify();
+  };
+}
+
+TEST_F(ClientTest, AResetDirectlyAfterAResponseDoesNotFailTheNextPost) {
+  const std::string response = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
+  for (int i = 0; i < 50; ++i) {
+    absl::Notification reset;
+    const ScriptedServer scripted({SayingAndResetting(response, reset), ScriptedServer::Saying(response)});
+    ConnectTo(scripted);
+    ClientRequest post;
+    post.method = Method::kPost;
+    post.target = "/";
+    ASSERT_EQ(Ask(*client_, post).status(), absl::OkStatus());
+    reset.WaitForNotification();
+    ASSERT_EQ(Ask(*client_, post).status(), absl::OkStatus());
+  }
+}
+
+TEST_F(ClientTest, AResetWithinAResponseFailsWithoutWaitingForTheTimeout) {
+  for (int i = 0; i < 50; ++i) {
+    absl::Notification reset;
+    const ScriptedServer scripted({SayingAndResetting("HTTP/1.1 200 OK\r\n", reset)});
+    ConnectTo(scripted);
+    ASSERT_EQ(Get("/").status().code(), absl::StatusCode::kUnavailable);
+  }
 }
 
 }  // namespace

@@ -167,5 +167,26 @@ TEST_F(ProtocolTest, AHandlerMayHaveTheBodyAsSent) {
   }
 }
 
+using EndOfStreamTest = ServerFixture;
+
+TEST_F(EndOfStreamTest, IsNoticedIfItArrivesTogetherWithARequest) {
+  std::unique_ptr<testing::Client> leaving;
+  router_.Add(Method::kGet, "/text", Text("text"));
+  // The server's only thread runs this handler, so it reads nothing in between.
+  router_.Add(Method::kGet, "/leave", Answering([&](const Request&) {
+                EXPECT_TRUE(leaving->SendRaw("GET /text HTTP/1.1\r\nHost: x\r\n\r\n").ok());
+                leaving->FinishSending();
+                return Response(StatusCode::kNoContent);
+              }));
+  options_.io_threads = 1;
+  options_.idle_timeout = absl::Hours(1);
+  Start();
+  leaving = NewHeldClient();
+  ASSERT_TRUE(leaving->Get("/text").ok());
+  ASSERT_TRUE(NewClient().Get("/leave").ok());
+  EXPECT_EQ(leaving->ReadReply().value().body, "text");
+  EXPECT_TRUE(leaving->ClosedByServer());
+}
+
 }  // namespace
 }  // namespace daybook::http

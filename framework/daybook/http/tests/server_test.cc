@@ -381,5 +381,24 @@ TEST(ServerStartTest, BadOptionsAreNamed) {
   EXPECT_EQ(Server::Start(std::move(router), {}).status().code(), absl::StatusCode::kInvalidArgument);
 }
 
+TEST_F(ServerTest, ADeferredResponseIsBuiltOnTheServersThreadAndMayThrow) {
+  router_.Add(Method::kGet, "/deferred", gate_.Holding());
+  Start();
+  testing::Client client = NewClient();
+  const auto reply_of = [&](DeferredResponse response) {
+    EXPECT_TRUE(client.SendRaw("GET /deferred HTTP/1.1\r\nHost: x\r\n\r\n").ok());
+    EXPECT_TRUE(gate_.Await(1));
+    gate_.TakeAll().at(0).second.SendDeferred(std::move(response));
+    return client.ReadReply().value();
+  };
+  EXPECT_EQ(reply_of([]() -> Response { throw std::runtime_error("broken"); }).status, 500);
+  const auto thread_name = [] {
+    std::string name(16, '\0');
+    pthread_getname_np(pthread_self(), name.data(), name.size());
+    return Response(StatusCode::kOk, kPlainText, name.substr(0, name.find('\0')));
+  };
+  EXPECT_EQ(reply_of(thread_name).body, "http-server");
+}
+
 }  // namespace
 }  // namespace daybook::http

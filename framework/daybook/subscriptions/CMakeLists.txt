@@ -10,7 +10,8 @@ daybook_add_protos(daybook_listener_proto ROOT ${PROJECT_SOURCE_DIR}/proto PROTO
 # Catch-up subscriptions to a service's events, over gRPC and HTTP, and listeners to those of other services.
 daybook_module(subscriptions
   HEADERS listen.h serve.h
-  SOURCES serve.cc internal/catalog.cc internal/cursor.cc internal/filter.cc internal/grpc_events.cc
+  SOURCES serve.cc internal/candidates.cc
+          internal/catalog.cc internal/cursor.cc internal/filter.cc internal/grpc_events.cc
           internal/http_events.cc internal/hub.cc internal/page_reader.cc internal/scheduler.cc internal/state_cache.cc
           listen.cc listen_settings.cc internal/dispatcher.cc internal/listener.cc internal/listener_letters.cc
           internal/listener_store.cc internal/subscription_reader.cc internal/conversion.cc presented_event.cc

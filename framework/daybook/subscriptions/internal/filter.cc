@@ -107,20 +107,16 @@ absl::Status Filter::ParseSlice(const std::string& text) {
   return absl::OkStatus();
 }
 
-bool Filter::MayMatchAny(const std::vector<Candidate>& events, Position after) const {
+bool Filter::MayMatchAny(Candidates& events, Position after) const {
+  if (std::ranges::none_of(events.types(), [this](const auto* type) { return Wants(type); })) return false;
   const auto may_match = [&](const Candidate& event) {
     return event.position > after && MayMatch(event.type, event.stream);
   };
-  if (subjects_.empty()) return std::any_of(events.begin(), events.end(), may_match);
-  const auto precedes = [](const Candidate& event, std::string_view text) { return event.stream < text; };
-  for (const std::string_view pattern : subjects_) {
-    const std::string_view lowest = pattern.substr(0, pattern.find('*'));
-    for (auto at = std::lower_bound(events.begin(), events.end(), lowest, precedes);
-         at != events.end() && MatchesPattern(pattern, at->stream); ++at) {
-      if (may_match(*at)) return true;
-    }
-  }
-  return false;
+  if (subjects_.empty()) return events.AnyWithPrefix("", may_match);
+  return std::ranges::any_of(subjects_, [&](std::string_view pattern) {
+    return pattern.ends_with('*') ? events.AnyWithPrefix(pattern.substr(0, pattern.size() - 1), may_match)
+                                  : events.AnyOfStream(pattern, may_match);
+  });
 }
 
 bool Filter::MatchesType(std::string_view type) const { return MatchesAny(types_, type); }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "daybook/subscriptions/internal/candidates.h"
 #include "daybook/subscriptions/internal/catalog.h"
 
 namespace daybook::v1 {
@@ -22,13 +23,6 @@ absl::Status BadParameter(std::string_view name, const std::string& problem);
 bool IsSubscriberName(std::string_view name);
 inline constexpr char kNameRule[] = "1 to 64 letters, digits, -, _ or dots";
 
-// A new event that is not a process manager's.
-struct Candidate {
-  Position position;
-  const Catalog::StoredType* type = nullptr;  // null if it is unknown
-  std::string_view stream;
-};
-
 // Selects a subscriber's events by type, subject and slice.
 //
 // Thread safety: a value type.
@@ -40,16 +34,17 @@ class Filter {
   // Returns whether the subscriber may get a stored event. `type` is null if it is unknown. A public event's type is
   // known only after the mapping, so check it with MatchesType.
   bool MayMatch(const Catalog::StoredType* type, std::string_view stream) const {
-    return (type == nullptr || wanted_[type->index] != 0) && MatchesSubject(stream);
+    return Wants(type) && MatchesSubject(stream);
   }
-  // Returns whether an event after `after` may match. The events are sorted by stream, so a subject costs one search.
-  bool MayMatchAny(const std::vector<Candidate>& events, Position after) const;
+  // Returns whether an event after `after` may match.
+  bool MayMatchAny(Candidates& events, Position after) const;
   bool MatchesType(std::string_view type) const;
   bool MatchesPresented(const PresentedEvent& event) const;
   // Returns "2/8", or "1/1" if there is no slice.
   std::string SliceText() const;
 
  private:
+  bool Wants(const Catalog::StoredType* type) const { return type == nullptr || wanted_[type->index] != 0; }
   bool MatchesSubject(std::string_view stream) const;
   absl::Status ParseSlice(const std::string& text);
 

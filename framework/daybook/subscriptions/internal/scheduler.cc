@@ -13,9 +13,17 @@ namespace {
 constexpr int kWorkers = 2;
 constexpr absl::Duration kReplicaPoll = absl::Milliseconds(10);
 constexpr absl::Duration kWatchTimeout = absl::Milliseconds(200);  // how soon a watcher notices the stop
-// A watcher's cost is mostly per batch, so larger batches keep idle subscribers from slowing writes.
-constexpr std::size_t kBusyBatchEvents = 32;
+constexpr store::BatchLimits kWatchLimits = {.events_max = 4096};
 constexpr absl::Duration kBusyPause = absl::Milliseconds(5);
+constexpr absl::Duration kSaturatedPause = absl::Milliseconds(20);
+
+// A watcher's cost is mostly per batch, so larger batches keep idle subscribers from slowing writes.
+absl::Duration PauseAfter(std::size_t batch_events, std::uint64_t unread_events) {
+  constexpr std::size_t kBusyEvents = 32;
+  constexpr std::size_t kSaturatedEvents = 256;
+  if (batch_events < kBusyEvents || unread_events >= batch_events) return absl::ZeroDuration();
+  return batch_events < kSaturatedEvents ? kBusyPause : kSaturatedPause;
+}
 
 }  // namespace
 
@@ -146,11 +154,11 @@ void Scheduler::WakeTask(Task& task) {
 void Scheduler::Watch(std::size_t partition, store::EventStore& log) {
   std::unique_ptr<store::Subscription> subscription;
   Position read;  // the subscription's position
-  std::vector<Candidate> candidates;
+  Candidates candidates;
   while (const std::optional<Position> after = AwaitWatchers(partition)) {
     if (subscription == nullptr || read != *after) subscription = log.Subscribe(after->Next());
     read = *after;
-    const absl::StatusOr<std::vector<store::EventView>> batch = subscription->NextBatch({}, kWatchTimeout);
+    const absl::StatusOr<std::vector<store::EventView>> batch = subscription->NextBatch(kWatchLimits, kWatchTimeout);
     if (absl::IsCancelled(batch.status())) return;
     if (!batch.ok()) {  // each subscriber then reads the log itself, and reports the error
       subscription = nullptr;
@@ -159,15 +167,9 @@ void Scheduler::Watch(std::size_t partition, store::EventStore& log) {
       continue;
     }
     if (batch->empty()) continue;
-    candidates.clear();
-    for (const store::EventView& event : *batch) {
-      if (!Catalog::IsProcessEvent(event.type))
-        candidates.push_back({event.position, catalog_.Find(event), event.stream});
-    }
-    std::sort(candidates.begin(), candidates.end(), [](const auto& a, const auto& b) { return a.stream < b.stream; });
+    candidates.Assign(catalog_, *batch);
     read = batch->back().position;
-    const bool is_behind = log.DurableWatermark() >= read.Plus(store::BatchLimits().events_max);
-    Offer(partition, candidates, read, !is_behind && batch->size() >= kBusyBatchEvents);
+    Offer(partition, candidates, read, PauseAfter(batch->size(), log.DurableWatermark().value() - read.value()));
   }
 }
 
@@ -183,7 +185,7 @@ std::optional<Position> Scheduler::AwaitWatchers(std::size_t partition) {
   return lowest;
 }
 
-void Scheduler::Offer(std::size_t partition, const std::vector<Candidate>& events, Position last, bool may_pause) {
+void Scheduler::Offer(std::size_t partition, Candidates& events, Position last, absl::Duration pause) {
   const absl::MutexLock lock(&mu_);
   const std::size_t waiting = watching_.size();
   for (auto next = watching_.begin(); next != watching_.end();) {
@@ -197,7 +199,9 @@ void Scheduler::Offer(std::size_t partition, const std::vector<Candidate>& event
       reader.Skip(partition, last);
     }
   }
-  if (may_pause && waiting > 0 && watching_.size() == waiting) has_watchers_.WaitWithTimeout(&mu_, kBusyPause);
+  if (pause == absl::ZeroDuration() || waiting == 0 || watching_.size() < waiting) return;
+  // A subscriber that is running now will soon wait for its next events.
+  has_watchers_.WaitWithTimeout(&mu_, waiting < tasks_.size() ? kBusyPause : pause);
 }
 
 }  // namespace daybook::subscriptions::internal

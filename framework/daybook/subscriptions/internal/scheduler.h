@@ -92,10 +92,9 @@ class Scheduler {
   void Watch(std::size_t partition, store::EventStore& log) ABSL_LOCKS_EXCLUDED(mu_);
   // Blocks until somebody waits for events, and returns the lowest position of those; nullopt when stopping.
   std::optional<Position> AwaitWatchers(std::size_t partition) ABSL_LOCKS_EXCLUDED(mu_);
-  // Offers the events up to `last`, sorted by stream, to the subscribers that wait for events. With `may_pause`,
-  // it then waits briefly if nobody wanted them.
-  void Offer(std::size_t partition, const std::vector<Candidate>& events, Position last, bool may_pause)
-      ABSL_LOCKS_EXCLUDED(mu_);
+  // Offers the events up to `last` to the subscribers that wait for events. If nobody wants them, it then waits for
+  // `pause` at most.
+  void Offer(std::size_t partition, Candidates& events, Position last, absl::Duration pause) ABSL_LOCKS_EXCLUDED(mu_);
 
   const Catalog& catalog_;
 

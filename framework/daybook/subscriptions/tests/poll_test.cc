@@ -80,6 +80,18 @@ TEST_F(PollTest, ARequestWaitsForAMatchingEvent) {
   EXPECT_EQ(page.at("events").at(0).at("subject"), "tab/b");
 }
 
+TEST_F(PollTest, AWaitingRequestIsWokenByAPrefixOrAnyOfItsSubjects) {
+  for (const std::string filter : {"subject=tab/b*", "subject=tab/b&subject=tab/c*&subject=tab/b2"}) {
+    const std::string end = CursorOf(Poll("after=end"));
+    ASSERT_TRUE(testing::Eventually([&] { return Metrics().find("\nsubscribers 0\n") != std::string::npos; }));
+    http::testing::Client waiting(running_->http_port(), absl::Seconds(30));
+    BeginPoll(waiting, absl::StrCat("wait=60&", filter, "&after=", end));
+    Order("a");
+    Order("b2");
+    EXPECT_EQ(PageIn(waiting.ReadReply()).at("events").at(0).at("subject"), "tab/b2") << filter;
+  }
+}
+
 TEST_F(PollTest, APageEndsWithAWholeCommand) {
   Order("a", 1, 5, std::string(900'000, 'x'));
   Order("b");

@@ -20,6 +20,7 @@ services:
       - --data_dir=/data
       - --wait_for_data
       - --http_address=0.0.0.0:8080
+      - --http_threads=0
       - --grpc_address=0.0.0.0:9090
       - --admin_address=0.0.0.0:9091
     ports:
@@ -42,6 +43,7 @@ services:
       - --data_dir=/data
       - --wait_for_data
       - --http_address=0.0.0.0:8080
+      - --http_threads=0
       - --grpc_address=0.0.0.0:9090
       - --admin_address=0.0.0.0:9092
       - --kafka_brokers=${KAFKA_BROKERS:-kafka:9092}
@@ -82,6 +84,7 @@ services:
       - --data_dir=/data
       - --wait_for_data
       - --http_address=0.0.0.0:8080
+      - --http_threads=0
       - --grpc_address=0.0.0.0:9090
       - --admin_address=0.0.0.0:9091
       - --kafka_brokers=${KAFKA_BROKERS:-kafka:9092}

@@ -1,5 +1,6 @@
 #include "daybook/app/edge_settings.h"
 
+#include "daybook/app/internal/startup/core_count.h"
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
 
@@ -7,7 +8,8 @@ DAYBOOK_FLAG(std::string, http_address, "Edges", "127.0.0.1:8080", "listen addre
 DAYBOOK_FLAG(std::string, grpc_address, "Edges", "127.0.0.1:9090", "listen address of the gRPC API; empty = disabled");
 DAYBOOK_FLAG(std::string, admin_address, "Edges", "127.0.0.1:9091",
              "listen address for /livez, /readyz, /status, /metrics and /version; empty = disabled");
-DAYBOOK_FLAG(int, http_threads, "Edges", 1, "number of threads that serve http_address");
+DAYBOOK_FLAG(int, http_threads, "Edges", 1,
+             "number of threads that serve http_address; 0 = half of the usable cores, at most 8");
 DAYBOOK_FLAG(std::string, identity_header, "Edges", "X-Caller-Identity",
              "the header (and gRPC metadata) in which the reverse proxy identifies the caller");
 DAYBOOK_FLAG(std::string, read_clients_header, "Edges", "",
@@ -60,6 +62,7 @@ absl::StatusOr<EdgeSettings> ReadEdgeSettings() {
   settings.grpc_address = FlagValue(FLAGS_grpc_address);
   settings.admin_address = FlagValue(FLAGS_admin_address);
   settings.http_threads = FlagValue(FLAGS_http_threads);
+  if (settings.http_threads == 0) settings.http_threads = internal::AutomaticHttpThreads();
   const TlsFiles tls = {FlagValue(FLAGS_tls_certificate_file), FlagValue(FLAGS_tls_key_file),
                         FlagValue(FLAGS_tls_client_ca_file)};
   if (!tls.certificate_chain.empty() || !tls.private_key.empty() || !tls.client_authority.empty()) settings.tls = tls;
@@ -70,7 +73,7 @@ absl::StatusOr<EdgeSettings> ReadEdgeSettings() {
   settings.drain_timeout = FlagValue(FLAGS_drain_timeout);
   DAYBOOK_ASSIGN_OR_RETURN(settings.admission, ReadAdmission());
   if (settings.http_threads < 1 || settings.http_threads > 64) {
-    return absl::InvalidArgumentError("--http_threads must be 1 to 64");
+    return absl::InvalidArgumentError("--http_threads must be 1 to 64, or 0 for half of the cores");
   }
   return settings;
 }

@@ -7,6 +7,7 @@
 
 #include "daybook/app/internal/admin/status_registry.h"
 #include "daybook/app/internal/restart_watch.h"
+#include "daybook/app/internal/startup/core_count.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/testing/temporary_directory.h"
 
@@ -65,6 +66,14 @@ TEST(HostTest, OnlyItsOwnFullDiskAsksForARestart) {
   EXPECT_TRUE(restarts("read_models", absl::FailedPreconditionError("list.v1: Disk quota exceeded")));
   EXPECT_FALSE(restarts("partition", absl::UnavailableError("Input/output error")));
   EXPECT_FALSE(restarts("follows", absl::UnavailableError("the connector: No space left on device")));
+}
+
+TEST(HostTest, AutomaticHttpThreadsAreHalfOfTheUsableCores) {
+  EXPECT_EQ(internal::HttpThreadsFor(1, ""), 1);
+  EXPECT_EQ(internal::HttpThreadsFor(8, "max 100000"), 4);
+  EXPECT_EQ(internal::HttpThreadsFor(96, ""), 8);
+  EXPECT_EQ(internal::HttpThreadsFor(96, "400000 100000"), 2);
+  EXPECT_EQ(internal::HttpThreadsFor(96, "50000 100000"), 1);
 }
 
 }  // namespace

@@ -8,7 +8,9 @@ namespace my_service {
 
 daybook::App MakeService() {
   using daybook::http::Method;
-  daybook::App app({.name = "my-service", .about = "Items that are created and closed.", .version = "0.1.0"});
+  daybook::AppInfo info = {.name = "my-service", .about = "Items that are created and closed.", .version = "0.1.0"};
+  info.default_settings["http_threads"] = "0";  // half of the cores
+  daybook::App app(info);
   app.Add<Item>();
   app.Project<Items, Item>();
   app.Command<Item, v1::CreateItem>(Method::kPut, "/items/{id}");

@@ -13,7 +13,6 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "daybook/app/identifiers.h"
 #include "daybook/app/internal/api/gathered.h"
 #include "daybook/app/json_fields.h"
@@ -28,6 +27,7 @@ namespace json = boost::json;
 
 namespace {
 
+constexpr std::size_t kUsualResponseBytes = 512;
 constexpr std::size_t kHeaderBytesMax = 8 << 10;
 constexpr std::array<std::string_view, 4> kOwnHeaders = {"Idempotency-Key", "If-Match", "If-None-Match", "Prefer"};
 // Of an answer: the whole one has them.
@@ -35,8 +35,9 @@ constexpr std::array<std::string_view, 3> kHeadersOfTheWhole = {"Content-Type", 
 
 template <std::size_t kCount>
 bool IsOneOf(const std::array<std::string_view, kCount>& names, std::string_view name) {
-  return std::any_of(names.begin(), names.end(),
-                     [&](std::string_view known) { return absl::EqualsIgnoreCase(ToAbsl(known), ToAbsl(name)); });
+  return std::any_of(names.begin(), names.end(), [&](std::string_view known) {
+    return known.size() == name.size() && (known == name || absl::EqualsIgnoreCase(ToAbsl(known), ToAbsl(name)));
+  });
 }
 
 using Headers = std::vector<std::pair<std::string, std::string>>;
@@ -51,28 +52,29 @@ std::optional<http::Method> WritingMethod(std::string_view name) {
   return std::nullopt;
 }
 
-void ReadHeaders(const json::value& object, const std::string& pointer, Headers& headers,
+void ReadHeaders(const json::value& object, const Fields& request, Headers& headers,
                  std::vector<Violation>& malformed) {
+  headers.reserve(kOwnHeaders.size());
   for (const auto& member : object.as_object()) {
-    const std::string name(member.key().data(), member.key().size());
+    const std::string_view name(member.key().data(), member.key().size());
     const json::string* const value = member.value().if_string();
-    const std::string place = pointer + PointerStep(name);
+    const auto place = [&] { return request.PointerTo("headers") + PointerStep(name); };
     if (!IsOneOf(kOwnHeaders, name)) {
-      malformed.push_back({place, "UNKNOWN_FIELD",
+      malformed.push_back({place(), "UNKNOWN_FIELD",
                            "Within a batch, a request has Idempotency-Key, If-Match, If-None-Match and Prefer of its "
                            "own; send others with the whole batch."});
     } else if (value == nullptr || value->size() > kHeaderBytesMax) {
       malformed.push_back(
-          {place, "WRONG_TYPE", absl::StrCat("Expected a string of at most ", kHeaderBytesMax, " bytes.")});
+          {place(), "WRONG_TYPE", absl::StrCat("Expected a string of at most ", kHeaderBytesMax, " bytes.")});
     } else {
-      headers.emplace_back(name, std::string(value->data(), value->size()));
+      headers.emplace_back(name, std::string_view(value->data(), value->size()));
     }
   }
 }
 
-http::InnerRequest ReadOne(const json::value& value, const std::string& pointer, std::vector<Violation>& malformed) {
+http::InnerRequest ReadOne(const json::value& value, std::string pointer, std::vector<Violation>& malformed) {
   http::InnerRequest inner;
-  Fields fields(value, pointer, malformed);
+  Fields fields(value, std::move(pointer), malformed);
   const std::optional<http::Method> method = WritingMethod(fields.Text("method").value_or(""));
   if (method) {
     inner.method = *method;
@@ -85,10 +87,10 @@ http::InnerRequest ReadOne(const json::value& value, const std::string& pointer,
   }
   const json::value* const headers = fields.ObjectOrNull("headers");
   if (headers != nullptr && headers->is_object()) {
-    ReadHeaders(*headers, fields.PointerTo("headers"), inner.headers, malformed);
+    ReadHeaders(*headers, fields, inner.headers, malformed);
   }
   const json::value* const body = fields.ObjectOrNull("body");
-  if (body != nullptr && body->is_object()) inner.body = json::serialize(*body);
+  if (body != nullptr && body->is_object()) inner.parsed_body = body;
   fields.RejectOthers();
   return inner;
 }
@@ -104,24 +106,29 @@ std::optional<http::Problem> FindMisplacedHeader(const http::Request& request) {
   return std::nullopt;
 }
 
-std::variant<std::vector<http::InnerRequest>, http::Problem> ReadBatch(const http::Request& request) {
+// The requests point into `body`, which is allocated from `arena`.
+std::variant<std::vector<http::InnerRequest>, http::Problem> ReadBatch(const http::Request& request,
+                                                                       json::monotonic_resource& arena,
+                                                                       std::optional<json::value>& body) {
   if (std::optional<http::Problem> problem = FindMisplacedHeader(request)) return *std::move(problem);
   if (const auto type = request.Header("Content-Type"); type && !SaysJson(*type)) {
     return http::Problem(http::StatusCode::kUnsupportedMediaType, "The body must be application/json.");
   }
   std::vector<Violation> malformed;
   std::vector<http::InnerRequest> out;
-  if (const std::optional<json::value> body = ParseJson(request.body(), malformed)) {
+  body = ParseJsonIn(&arena, request.body(), malformed);
+  if (body) {
     Fields fields(*body, "", malformed);
     if (!fields.Has("requests")) fields.Malformed("requests", "REQUIRED", "Expected the writes to execute.");
-    const auto elements = fields.Elements("requests");
+    auto elements = fields.Elements("requests");
     if (elements.size() > kBatchRequestsMax) {
       return ProblemWith(http::StatusCode::kContentTooLarge, "BATCH_TOO_LARGE",
                          absl::StrCat("A batch has at most ", kBatchRequestsMax, " requests, not ", elements.size(),
                                       "; send several."));
     }
-    for (const auto& [value, pointer] : elements) {
-      out.push_back(ReadOne(*value, pointer, malformed));
+    out.reserve(elements.size());
+    for (auto& [value, pointer] : elements) {
+      out.push_back(ReadOne(*value, std::move(pointer), malformed));
     }
     fields.RejectOthers();
   }
@@ -131,50 +138,52 @@ std::variant<std::vector<http::InnerRequest>, http::Problem> ReadBatch(const htt
 
 // --- The answer ------------------------------------------------------------------------------------------------------
 
-struct Rendered {
-  std::string json;
-  std::optional<ConsistencyToken> token;
-};
-
-Rendered Render(const http::Response& response) {
-  Rendered one;
-  one.json = absl::StrCat("{\"status\":", http::ToInt(response.status()), ",\"headers\":{");
-  bool is_json = false;
-  for (const absl::string_view line : absl::StrSplit(response.head(), "\r\n", absl::SkipEmpty())) {
-    const std::pair<absl::string_view, absl::string_view> header = absl::StrSplit(line, absl::MaxSplits(": ", 1));
-    const std::string_view name = ToStd(header.first);
-    if (name == "Content-Type") is_json = absl::StrContains(header.second, "json");
-    if (IsOneOf(kHeadersOfTheWhole, name)) continue;
-    if (name == "Consistency-Token") one.token = ConsistencyToken::Parse(ToStd(header.second));
-    if (one.json.back() != '{') one.json.push_back(',');
-    AppendJsonString(name, one.json);
-    one.json.push_back(':');
-    AppendJsonString(ToStd(header.second), one.json);
-  }
-  one.json += "},\"body\":";
-  if (response.body().empty()) {
-    one.json += "null";
-  } else if (is_json) {
-    one.json += response.body();
-  } else {
-    AppendJsonString(response.body(), one.json);
-  }
-  one.json.push_back('}');
-  return one;
+void MergeToken(std::string_view text, std::optional<ConsistencyToken>& all) {
+  const std::optional<ConsistencyToken> token = ConsistencyToken::Parse(text);
+  if (token && all) all->Merge(*token);
+  if (token && !all) all = token;
 }
 
-http::Response Join(const std::vector<Rendered>& responses) {
+// Appends one element of `responses`, and merges its token into `token`.
+void AppendResponse(const http::Response& response, std::string& out, std::optional<ConsistencyToken>& token) {
+  absl::StrAppend(&out, "{\"status\":", http::ToInt(response.status()), ",\"headers\":{");
+  bool is_json = false;
+  for (std::string_view head = response.head(); !head.empty();) {
+    const std::string_view line = head.substr(0, head.find('\r'));
+    head.remove_prefix(line.size() + 2);
+    const std::string_view name = line.substr(0, line.find(':'));
+    const std::string_view value = line.substr(name.size() + 2);
+    if (name == "Content-Type") is_json = value.find("json") != std::string_view::npos;
+    if (IsOneOf(kHeadersOfTheWhole, name)) continue;
+    if (name == "Consistency-Token") MergeToken(value, token);
+    if (out.back() != '{') out.push_back(',');
+    out.push_back('"');
+    out.append(name).append("\":");  // a header's name needs no escapes
+    AppendJsonString(value, out);
+  }
+  out += "},\"body\":";
+  if (response.body().empty()) {
+    out += "null";
+  } else if (is_json) {
+    out += response.body();
+  } else {
+    AppendJsonString(response.body(), out);
+  }
+  out.push_back('}');
+}
+
+http::Response Join(std::vector<http::DeferredResponse>& responses) {
   std::string out = "{\"responses\":[";
-  std::optional<ConsistencyToken> all;
-  for (const Rendered& one : responses) {
+  out.reserve(responses.size() * kUsualResponseBytes);
+  std::optional<ConsistencyToken> token;
+  for (http::DeferredResponse& one : responses) {
     if (out.back() != '[') out.push_back(',');
-    out += one.json;
-    if (one.token && all) all->Merge(*one.token);
-    if (one.token && !all) all = one.token;
+    AppendResponse(http::BuildResponse(one), out, token);
   }
   out += "]}";
   http::Response response(http::StatusCode::kOk, http::kJson, std::move(out));
-  if (all) response.AddHeader("Consistency-Token", all->Encode());
+  if (token) response.AddHeader("Consistency-Token", token->Encode());
+  ForbidCaching(response);
   return response;
 }
 
@@ -183,7 +192,9 @@ http::Response Join(const std::vector<Rendered>& responses) {
 CallerHandler BatchHandler(runtime::Partition& partition, std::shared_ptr<Admission> admission) {
   return
       [&partition, admission = std::move(admission)](const Caller&, http::Request request, http::Responder responder) {
-        auto read = ReadBatch(request);
+        json::monotonic_resource arena(request.body().size());
+        std::optional<json::value> body;
+        auto read = ReadBatch(request, arena, body);
         if (auto* problem = std::get_if<http::Problem>(&read)) {
           return SendAnswer(responder, request.path(), std::move(*problem));
         }
@@ -191,16 +202,16 @@ CallerHandler BatchHandler(runtime::Partition& partition, std::shared_ptr<Admiss
         if (!requests.empty()) {
           admission->Uncount([&](std::string_view header) { return request.HeaderAll(header); }, request.peer());
         }
-        const auto whole = std::make_shared<const http::Request>(std::move(request));
-        const auto answers = std::make_shared<internal::Gathered<Rendered>>(
-            requests.size(), [whole, responder = std::move(responder)](const std::vector<Rendered>& all) mutable {
-              SendAnswer(responder, whole->path(), Join(all));
+        const auto answers = std::make_shared<internal::Gathered<http::DeferredResponse>>(
+            requests.size(), [responder = std::move(responder)](std::vector<http::DeferredResponse> all) mutable {
+              responder.SendDeferred([all = std::move(all)]() mutable { return Join(all); });
             });
         {
           const runtime::CommandBatch batch(partition);
           for (std::size_t i = 0; i < requests.size(); ++i) {
-            http::ServeInside(*whole, std::move(requests[i]),
-                              [answers, i](const http::Response& response) { answers->Take(i, Render(response)); });
+            http::ServeInsideDeferred(request, std::move(requests[i]), [answers, i](http::DeferredResponse response) {
+              answers->Take(i, std::move(response));
+            });
           }
         }
         answers->Close();

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "daybook/app/json_text.h"
+
 namespace daybook::app {
 
 namespace json = boost::json;
@@ -31,45 +33,6 @@ bool Utf16Less(std::string_view a, std::string_view b) {
   return a.size() < b.size();
 }
 
-void AppendQuoted(std::string_view text, std::string& out) {
-  static constexpr char kHex[] = "0123456789abcdef";
-  out.push_back('"');
-  for (const char c : text) {
-    switch (c) {
-      case '"':
-        out += "\\\"";
-        break;
-      case '\\':
-        out += "\\\\";
-        break;
-      case '\b':
-        out += "\\b";
-        break;
-      case '\f':
-        out += "\\f";
-        break;
-      case '\n':
-        out += "\\n";
-        break;
-      case '\r':
-        out += "\\r";
-        break;
-      case '\t':
-        out += "\\t";
-        break;
-      default:
-        if (static_cast<unsigned char>(c) < 0x20) {
-          out += "\\u00";
-          out.push_back(kHex[(c >> 4) & 15]);
-          out.push_back(kHex[c & 15]);
-        } else {
-          out.push_back(c);
-        }
-    }
-  }
-  out.push_back('"');
-}
-
 template <class Number>
 void AppendNumber(Number number, std::string& out) {
   char buffer[40];
@@ -89,7 +52,7 @@ void AppendObject(const json::object& object, std::string& out) {
   out.push_back('{');
   for (const json::key_value_pair* member : members) {
     if (out.back() != '{') out.push_back(',');
-    AppendQuoted({member->key().data(), member->key().size()}, out);
+    AppendJsonString({member->key().data(), member->key().size()}, out);
     out.push_back(':');
     Append(member->value(), out);
   }
@@ -114,7 +77,7 @@ void Append(const json::value& value, std::string& out) {
       AppendNumber(value.get_double(), out);
       break;
     case json::kind::string:
-      AppendQuoted({value.get_string().data(), value.get_string().size()}, out);
+      AppendJsonString({value.get_string().data(), value.get_string().size()}, out);
       break;
     case json::kind::array: {
       out.push_back('[');

@@ -63,13 +63,14 @@ void Fields::Malformed(std::string_view name, std::string_view code, std::string
 }
 
 const json::value* Fields::Find(std::string_view name) const {
-  return object_ == nullptr ? nullptr : object_->if_contains(json::string_view(name.data(), name.size()));
+  if (object_ == nullptr) return nullptr;
+  for (const json::key_value_pair& member : *object_) {
+    if (std::string_view(member.key().data(), member.key().size()) == name) return &member.value();
+  }
+  return nullptr;
 }
 
-const json::value* Fields::Take(std::string_view name) {
-  known_.emplace_back(name);
-  return Find(name);
-}
+const json::value* Fields::Take(std::string_view name) { return known_.emplace_back(Find(name)); }
 
 bool Fields::IsNull(std::string_view name) const {
   const json::value* value = Find(name);
@@ -86,7 +87,7 @@ std::optional<std::string> Fields::Text(std::string_view name) {
 
 std::optional<std::string> Fields::PatchText(std::string_view name) {
   if (IsNull(name)) {
-    known_.emplace_back(name);
+    Take(name);
     return "";
   }
   return Text(name);
@@ -101,10 +102,7 @@ std::optional<bool> Fields::Bool(std::string_view name) {
 }
 
 std::optional<std::vector<std::string>> Fields::Texts(std::string_view name) {
-  if (!Has(name)) {
-    known_.emplace_back(name);
-    return std::nullopt;
-  }
+  if (!Has(name)) return std::nullopt;
   std::vector<std::string> out;
   for (const auto& [value, pointer] : Elements(name)) {
     if (const json::string* text = value->if_string()) {
@@ -133,9 +131,9 @@ std::vector<std::pair<const json::value*, std::string>> Fields::Elements(std::st
     Malformed(name, "WRONG_TYPE", Expected("an array", *value));
     return out;
   }
-  for (std::size_t i = 0; i < array->size(); ++i) {
-    out.emplace_back(&(*array)[i], absl::StrCat(PointerTo(name), "/", i));
-  }
+  const std::string prefix = PointerTo(name) + "/";
+  out.reserve(array->size());
+  for (std::size_t i = 0; i < array->size(); ++i) out.emplace_back(&(*array)[i], absl::StrCat(prefix, i));
   return out;
 }
 
@@ -143,7 +141,7 @@ void Fields::RejectOthers() {
   if (object_ == nullptr) return;
   for (const auto& entry : *object_) {
     const std::string_view name(entry.key().data(), entry.key().size());
-    if (std::find(known_.begin(), known_.end(), name) == known_.end()) {
+    if (std::find(known_.begin(), known_.end(), &entry.value()) == known_.end()) {
       Malformed(name, "UNKNOWN_FIELD", "There is no such field here.");
     }
   }

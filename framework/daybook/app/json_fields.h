@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "daybook/core/decision.h"
 
 namespace boost::json {
@@ -59,7 +60,7 @@ class Fields {
   const boost::json::object* object_ = nullptr;
   std::string pointer_;
   std::vector<Violation>& malformed_;
-  std::vector<std::string> known_;
+  absl::InlinedVector<const boost::json::value*, 8> known_;
 };
 
 // One step of a JSON pointer, escaped (RFC 6901 section 3).

@@ -9,6 +9,7 @@
 #include "daybook/core/decision.h"
 
 namespace boost::json {
+class storage_ptr;
 class value;
 }  // namespace boost::json
 
@@ -17,6 +18,9 @@ namespace daybook::app {
 // Reads one JSON document (RFC 8259: UTF-8, nesting up to 32, no name twice in an object). Otherwise nullopt and a
 // finding that says at which byte.
 std::optional<boost::json::value> ParseJson(std::string_view text, std::vector<Violation>& malformed);
+// The same, but the value is allocated from `storage`, such as an arena that outlives it.
+std::optional<boost::json::value> ParseJsonIn(const boost::json::storage_ptr& storage, std::string_view text,
+                                              std::vector<Violation>& malformed);
 
 // Appends `text` in quotes, escaped; it must be UTF-8.
 void AppendJsonString(std::string_view text, std::string& out);

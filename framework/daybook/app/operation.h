@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "daybook/http/response.h"
 #include "daybook/runtime/command.h"
 
 namespace daybook::app {
@@ -26,6 +27,9 @@ std::string PathOf(const runtime::CommandOutcome& outcome, const OperationLinks&
 
 // Renders {"id":…,"status":…,"resource":…,"version":…,"consistency_token":…,"pending":[…],"error":…}.
 std::string RenderOperation(const Operation& operation, const OperationLinks& links);
+
+// Returns a response with the rendered operation, and its path in the header Operation-Location.
+http::Response OperationResponse(http::StatusCode status, const Operation& operation, const OperationLinks& links);
 
 }  // namespace daybook::app
 

@@ -74,11 +74,12 @@ struct Pipeline::Impl : ApiContext {
     };
   }
 
-  WriteResult ResultOf(runtime::CommandOutcome outcome) const {
-    WriteResult result;
-    if (!outcome.rejection) result.pending = models.Pending(NamesForCallers(models), LogPlaces{outcome.place()});
-    result.token = history->TokenOf(options.service, outcome.place()).Encode();
-    result.outcome = std::move(outcome);
+  WriteResult ResultOf(runtime::CommandOutcome&& outcome) const {
+    const LogPlace place = outcome.place();
+    WriteResult result = {{std::move(outcome), {}}, history->TokenOf(options.service, place).Encode()};
+    if (!result.outcome.rejection && !caught_up.empty()) {  // it has a key for each read model
+      result.pending = models.Pending(NamesForCallers(models), LogPlaces{place});
+    }
     return result;
   }
 
@@ -112,7 +113,9 @@ absl::StatusOr<Write> Pipeline::ParseWrite(const Caller& caller, const http::Req
   const auto values = [&](std::string_view name) { return request.HeaderAll(name); };
   DAYBOOK_ASSIGN_OR_RETURN(WriteHead head, ReadWriteHead(values, rules, caller.name, std::string(request.path())));
   const std::string target = absl::StrCat(head.resource, "?", ToAbsl(request.raw_query()));
-  return WriteOf(std::move(head), http::MethodName(method), target, request.body());
+  Write write = WriteOf(std::move(head), http::MethodName(method), target, request.body());
+  write.options.rights = RightsOf(caller);
+  return write;
 }
 
 Write Pipeline::WriteOf(WriteHead head, std::string_view verb, std::string_view path, std::string_view content) const {
@@ -143,7 +146,8 @@ void Pipeline::ExecuteWith(std::string_view category, Submit submit, Write write
     }
   }
   runtime::OutcomeHandler decided = [impl = impl_, awaited = std::move(awaited), prefer = std::move(write.prefer),
-                                     done = std::move(done)](absl::StatusOr<runtime::CommandOutcome> outcome) mutable {
+                                     done =
+                                         std::move(done)](absl::StatusOr<runtime::CommandOutcome>&& outcome) mutable {
     if (absl::IsPermissionDenied(outcome.status())) return done(impl->Reword(outcome.status()));
     if (!outcome.ok()) return done(outcome.status());
     if (outcome->rejection || !prefer.wait) return done(impl->ResultOf(*std::move(outcome)));

@@ -92,6 +92,7 @@ class Pipeline {
   void Execute(const Caller& caller, C command, Write write, WriteHandler done) const {
     absl::StatusOr<internal::StateGuard> guard = GuardOf(caller, A::kCategory, command);
     if (!guard.ok()) return done(guard.status());
+    write.options.rights = RightsOf(caller);
     ExecuteGuarded<A>(*std::move(guard), std::move(command), std::move(write), std::move(done));
   }
   // Like Execute, with your own rule instead of the declared owner and roles. A null guard allows every caller.
@@ -99,7 +100,7 @@ class Pipeline {
   void ExecuteGuarded(typename runtime::Executor<A>::Guard guard, typename A::Command command, Write write,
                       WriteHandler done) const {
     auto submit = [guard = std::move(guard), command = std::move(command), repeats = write.creates](
-                      Engine& engine, std::string_view id, runtime::CommandOptions options,
+                      Engine& engine, std::string_view id, runtime::CommandOptions&& options,
                       runtime::OutcomeHandler decided) mutable {
       engine.executor<A>().ExecuteGuarded(id, repeats ? command : std::move(command), std::move(options), guard,
                                           std::move(decided));
@@ -139,7 +140,8 @@ class Pipeline {
   // Returns a list's Missing-Changes: at most 1 for a restricted caller. Call it before reading the list.
   std::uint64_t MissingChanges(std::string_view model, const Caller& caller) const;
 
-  // Internal to this module: Execute without types. `submit` is called more than once only if the write creates.
+  // Internal to this module: Execute without types. Unless the write creates, `submit` is called at most once, and
+  // before this returns.
   using Submit = std::function<void(Engine&, std::string_view id, runtime::CommandOptions, runtime::OutcomeHandler)>;
   void ExecuteWith(std::string_view category, Submit submit, Write write, WriteHandler done) const;
   // Internal to this module: like CheckModel, for a caller that checks Engine::withheld() itself.

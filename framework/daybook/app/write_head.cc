@@ -42,9 +42,7 @@ std::string TraceparentIn(Admission::Values values) {
 
 absl::StatusOr<WriteHead> ReadWriteHead(Admission::Values values, const WriteRules& rules, std::string caller,
                                         std::string resource) {
-  WriteHead head;
-  head.caller = std::move(caller);
-  head.resource = std::move(resource);
+  WriteHead head = {.caller = std::move(caller), .resource = std::move(resource)};
   const std::vector<std::string_view> keys = values("Idempotency-Key");
   if (keys.empty() && rules.needs_key) {
     return Bad("IDEMPOTENCY_KEY_REQUIRED",
@@ -56,9 +54,11 @@ absl::StatusOr<WriteHead> ReadWriteHead(Admission::Values values, const WriteRul
     }
     head.idempotency_key = std::string(keys.front());
   }
-  absl::StatusOr<Prefer> prefer = Prefer::Parse(values("Prefer"));
-  if (!prefer.ok()) return WithReason(std::move(prefer).status(), "PREFER_MALFORMED");
-  head.prefer = *std::move(prefer);
+  if (const std::vector<std::string_view> preferences = values("Prefer"); !preferences.empty()) {
+    absl::StatusOr<Prefer> prefer = Prefer::Parse(preferences);
+    if (!prefer.ok()) return WithReason(std::move(prefer).status(), "PREFER_MALFORMED");
+    head.prefer = *std::move(prefer);
+  }
   if (rules.needs_if_match && values("If-Match").empty()) {
     return WithReason(
         absl::FailedPreconditionError("A PATCH needs the header If-Match with the ETag of what it changes."),

@@ -38,8 +38,12 @@ const char* internal::ReadVarint(const char* at, const char* end, std::uint64_t&
 }
 
 void AppendLengthPrefixed(std::string& out, std::string_view bytes) {
-  AppendVarint(out, bytes.size());
-  out.append(bytes);
+  if (bytes.size() < 0x80) {
+    out.push_back(static_cast<char>(bytes.size()));
+  } else {
+    AppendVarint(out, bytes.size());
+  }
+  if (!bytes.empty()) out.append(bytes);
 }
 
 namespace {

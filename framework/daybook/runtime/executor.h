@@ -114,8 +114,8 @@ class Executor {
   }
 
  private:
-  std::unique_ptr<internal::Request> MakeRequest(std::string_view key, typename A::Command command,
-                                                 CommandOptions options, Guard guard, OutcomeHandler done) {
+  std::unique_ptr<internal::Request> MakeRequest(std::string_view key, typename A::Command&& command,
+                                                 CommandOptions&& options, Guard&& guard, OutcomeHandler&& done) {
     auto request = std::make_unique<internal::TypedRequest<A>>(std::move(command), std::move(guard));
     request->ops = &ops_;
     request->stream = StreamId(A::kCategory, key);

@@ -5,6 +5,8 @@
 #include <boost/json.hpp>
 #include <string_view>
 
+#include "daybook/app/json_text.h"
+
 namespace daybook::app {
 namespace {
 
@@ -26,6 +28,27 @@ TEST(CanonicalJsonTest, BlanksGoAndKindsStay) {
   EXPECT_EQ(Canonical(" { \"b\" : [ 1 , -2, true , null ] , \"a\" : { } } "), R"({"a":{},"b":[1,-2,true,null]})");
   EXPECT_EQ(Canonical("18446744073709551615"), "18446744073709551615");
   EXPECT_EQ(Canonical("0.5"), "0.5");
+}
+
+TEST(JsonTextTest, EachByteIsEscapedAlikeAtEveryOffset) {
+  for (int byte = 0; byte < 256; ++byte) {
+    for (std::size_t at = 0; at < 19; ++at) {
+      std::string text(19, 'a');
+      text[at] = static_cast<char>(byte);
+      std::string quoted;
+      AppendJsonString(text, quoted);
+      ASSERT_EQ(quoted, boost::json::serialize(boost::json::string(text)));
+    }
+  }
+}
+
+TEST(JsonTextTest, EscapesNeitherHideNorFakeADuplicateField) {
+  for (const std::string text : {R"("")", R"(":")", R"("\":")", R"("\\")", R"("\\\":\\\\")"}) {
+    std::vector<Violation> malformed;
+    const std::string start = R"({"a":)" + text;
+    EXPECT_TRUE(ParseJson(start + R"(,"b":1})", malformed)) << text;
+    EXPECT_FALSE(ParseJson(start + R"(,"a":1})", malformed)) << text;
+  }
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/escaping.h"
+#include "daybook/app/internal/base64.h"
 
 namespace daybook::app {
 namespace {
@@ -47,6 +48,38 @@ TEST(IdentifiersTest, ATokenReadsBackAndNothingElseIsOne) {
                                   "1::0:1", "1:beneficiary:0:1:0:2", "1:beneficiary:1:1:0:2", "1:beneficiary:0:1:2",
                                   "1:beneficiary:4294967296:1", "1:beneficiary:0:18446744073709551616"}) {
     EXPECT_FALSE(ConsistencyToken::Parse(absl::WebSafeBase64Escape(plain))) << plain;
+  }
+}
+
+TEST(IdentifiersTest, CanonicalBase64ReadsWhatAnEncoderWrites) {
+  using internal::Base64Form;
+  using internal::DecodeCanonicalBase64;
+  for (std::string bytes; bytes.size() < 300; bytes.push_back(static_cast<char>(bytes.size()))) {
+    ASSERT_EQ(DecodeCanonicalBase64(absl::Base64Escape(bytes), Base64Form::kPadded), bytes);
+    ASSERT_EQ(DecodeCanonicalBase64(absl::WebSafeBase64Escape(bytes), Base64Form::kUrlUnpadded), bytes);
+  }
+  for (const char* text : {"YQ", "YR==", "Y===", "====", "YQ==YQ==", "Y Q=", "-AAA", "AAA\xff"}) {
+    EXPECT_FALSE(DecodeCanonicalBase64(text, Base64Form::kPadded)) << text;
+  }
+}
+
+TEST(IdentifiersTest, ATokenHasOnlyOneSpelling) {
+  const auto expect_canonical = [](const std::string& text) {
+    const auto token = ConsistencyToken::Parse(text);
+    EXPECT_TRUE(!token || token->Encode() == text) << text;
+  };
+  for (const std::string plain : {"1:a:0:1", "2.0.1:a:0:1", "2.ffffffffffffffff.0:a:0:1:2:3"}) {
+    const std::string encoded = absl::WebSafeBase64Escape(plain);
+    ASSERT_TRUE(ConsistencyToken::Parse(encoded)) << plain;
+    for (std::size_t at = 0; at <= encoded.size(); ++at) {
+      for (char c = ' '; c < '~'; ++c) {
+        for (const std::size_t removed : {0, 1}) {
+          expect_canonical(std::string(encoded).replace(at, removed, 1, c));
+          if (at > plain.size()) continue;
+          expect_canonical(absl::WebSafeBase64Escape(std::string(plain).replace(at, removed, 1, c)));
+        }
+      }
+    }
   }
 }
 

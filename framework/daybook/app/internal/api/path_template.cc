@@ -14,7 +14,7 @@ PathTemplate::PathTemplate(std::string_view text) : resource_(text.substr(0, tex
   }
 }
 
-bool PathTemplate::HasId() const { return std::find(variables_.begin(), variables_.end(), "id") != variables_.end(); }
+bool PathTemplate::HasId() const { return std::ranges::count(variables_, std::string_view("id")) > 0; }
 
 std::string PathTemplate::Fill(const std::function<std::string(std::string_view)>& value) const {
   std::string out;
@@ -25,7 +25,8 @@ std::string PathTemplate::Fill(const std::function<std::string(std::string_view)
     out += http::PercentEncode(value(variable));
     copied = begin + variable.size() + 2;
   }
-  return out.append(resource_, copied);
+  if (copied < resource_.size()) out.append(resource_, copied);
+  return out;
 }
 
 bool PathTemplate::IsAtOrBelow(const PathTemplate& other) const {

@@ -24,7 +24,7 @@ struct WriteRequest {
 };
 
 // Fails like Pipeline::Execute, or with BAD_PARAMETER for a new aggregate with an ambiguous key.
-void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest request, WriteHandler done);
+void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest&& request, WriteHandler done);
 
 }  // namespace daybook::app::internal
 

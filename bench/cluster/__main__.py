@@ -20,7 +20,6 @@ the same brokers. Measures command latency, throughput at full load, failover ti
 time to the first response after a restart with many keys. A run needs 20 GB of disk and about ten minutes, mostly to
 store five million keys on each side. Keep the machine otherwise idle."""
 
-WARM_UP_SECONDS = 10
 SIDES: dict[str, type[Side]] = {side.name: side for side in (Daybook, Streams)}
 
 
@@ -29,6 +28,8 @@ def parser() -> argparse.ArgumentParser:
     made.add_argument("--brokers", type=int, default=1, help="number of replicating brokers (default: 1)")
     made.add_argument("--rounds", type=int, default=3, help="latency and throughput rounds (default: 3)")
     made.add_argument("--seconds", type=float, default=3, help="seconds per measurement (default: 3)")
+    made.add_argument("--warm-up", type=command_line.positive(float), default=90,
+                      help="seconds of commands before measuring, for the broker's JIT compiler (default: 90)")
     made.add_argument("--rate", type=int, default=1000, help="commands per second for latency (default: 1000)")
     made.add_argument("--in-flight", type=int, default=16384, help="commands in flight at full load (default: 16384)")
     made.add_argument("--keys", type=int, default=5_000_000, help="keys stored before restart (default: 5 million)")
@@ -44,7 +45,7 @@ def measure(side: Side, given: argparse.Namespace) -> dict[str, list[float]]:
     side.start()
     # Caches and compilers are warm then. A broker that has just started needs longest for single commands.
     side.load(given.in_flight, given.seconds)
-    side.rate(given.rate, WARM_UP_SECONDS)
+    side.rate(given.rate, given.warm_up)
     say(f"{side.label}: measuring")
     found: dict[str, list[float]] = {name: [] for name in report.MEASURES}
     for _ in range(given.rounds):

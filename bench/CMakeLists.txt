@@ -19,6 +19,16 @@ target_link_libraries(archive_topic PRIVATE daybook_warnings daybook::kafka absl
   absl::flags_usage absl::str_format)
 daybook_use_jemalloc(archive_topic)
 
+# For ./dev bench postgres: the service, and the floor.
+if(TARGET PostgreSQL::PostgreSQL)
+  daybook_add_protos(bench_customer_proto ROOT proto PROTOS daybook_bench/v1/customer.proto)
+  add_executable(sql_customers postgres/customers.cc)
+  target_link_libraries(sql_customers PRIVATE daybook_warnings bench_customer_proto daybook::postgres)
+  daybook_use_jemalloc(sql_customers)
+  add_executable(bare_libpq floors/bare_libpq_main.cc)
+  target_link_libraries(bare_libpq PRIVATE daybook_warnings PostgreSQL::PostgreSQL)
+endif()
+
 daybook_add_protos(bench_proto ROOT proto PROTOS daybook_bench/v1/note.proto)
 
 if(DAYBOOK_BUILD_EXAMPLES)
@@ -38,6 +48,11 @@ if(DAYBOOK_BUILD_EXAMPLES)
   target_link_libraries(command_side PRIVATE daybook_warnings bench_commands absl::flags absl::flags_parse
     absl::flags_usage)
   daybook_use_jemalloc(command_side)
+
+  # For ./dev bench counts.
+  add_executable(counted_notes counts/notes_main.cc)
+  target_link_libraries(counted_notes PRIVATE daybook_warnings bench_commands daybook::app)
+  daybook_use_jemalloc(counted_notes)
 
   # For ./dev bench cluster: one of several instances.
   add_executable(cluster_instance cluster/main.cc)
@@ -78,6 +93,12 @@ if(DAYBOOK_BUILD_EXAMPLES)
       DEPS bench_backlog cdc_fixtures)
   endif()
 endif()
+
+# The service of ./dev bench pages.
+daybook_add_protos(bench_listed_proto ROOT proto PROTOS daybook_bench/v1/listed.proto)
+add_executable(listed_accounts pages/main.cc)
+target_link_libraries(listed_accounts PRIVATE daybook_warnings bench_listed_proto daybook::app)
+daybook_use_jemalloc(listed_accounts)
 
 # ./dev bench live: live/ is Python around the real systems, and this is what watches topics and API for it.
 add_executable(live_probe live/probe_main.cc live/record_watch.cc live/visible_watch.cc)

@@ -10,6 +10,7 @@ import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from bench.cluster import report as cluster
+from bench.counts import callgrind, report as counts
 from bench.creates import report as creates
 from bench.growth import cases, report as growth
 from bench.peers import report as peers, sides
@@ -162,7 +163,8 @@ class LongRunTest(unittest.TestCase):
 
     def result(self, last_cpu_us=220, positions=None, **changes):
         intervals = [{"at_second": second, "per_second": 100, "open": 0, "told_slow": 0, "cpu_us": cpu_us,
-                      "load_cpu_us": 90, "others": 0} for second, cpu_us in ((60, 200), (120, last_cpu_us))]
+                      "load_cpu_us": 90, "others": 0, "threads_us": {"decider": cpu_us - 63, "sleeper": 0}}
+                     for second, cpu_us in ((60, 200), (120, last_cpu_us))]
         whole = {"per_second": 100, "slow": 0, "told_slow": 0.001, "p50_us": 4_000, "p99_us": 9_000, "faults": 0,
                  "committed": 12_000, "called_back": 12_000, "aborted": 0, "open": 0, "cpu_us": 210,
                  "bank0.USD": 500.0, "bank1.USD": -500.0, **changes}
@@ -177,6 +179,8 @@ class LongRunTest(unittest.TestCase):
         seen = Page(long_run.page_of(self.result())).seen
         self.assertIn("2.10 times the relay", seen)
         self.assertIn("1.10 times the CPU time", seen)
+        self.assertRegex(seen, r"decider\s*137\s*157")
+        self.assertNotIn("sleeper", seen)
 
     def test_each_failure_misses_its_own_target(self):
         for changes, part in (({"last_cpu_us": 260}, "1.30 times"), ({"told_slow": 0.02}, "over 1 s"),
@@ -201,6 +205,20 @@ class InProcessTest(unittest.TestCase):
         for text in in_process.text_of(result), Page(in_process.page_of(result)).seen:
             self.assertIn("met: a transfer takes the CPU time of 11.0 hot commands, 5.0 to 20.0", text)
             self.assertIn("MISSED: a lone transfer takes 2.50 syncs", text)
+
+
+class CountsTest(unittest.TestCase):
+    def test_calls_and_nested_allocators_count_once(self):
+        profile = ["ob=service", "fn=main", "1 10", "cfn=operator new(unsigned long)", "calls=3 0", "2 90",
+                   "fn=operator new(unsigned long)", "0 30", "cfn=malloc", "calls=3 0", "0 60", "fn=malloc", "0 60"]
+        self.assertEqual(callgrind.read_profile("\n".join(profile)), (100, 3))
+
+    def test_only_measured_figures_get_a_verdict(self):
+        text = counts.text_of({"command": {"allocations": {"decider": 3, "writer": 40}, "system calls": {}},
+                               "atomic": {"CPU µs": {"decider": 200}}, "relay": {"CPU µs": {"http-server": 100}}})
+        self.assertEqual(text.split("\n\n")[-1].splitlines(),
+                         ["command: 43.0 allocations (MISSED: at most 42)",
+                          "atomic: 2.00 times the CPU time of relay (met: at most 2.9)"])
 
 
 if __name__ == "__main__":

@@ -1,0 +1,75 @@
+"""A service with its workload and its client."""
+
+from __future__ import annotations
+
+import contextlib
+import pathlib
+import time
+from collections.abc import Iterator, Sequence
+
+from bench.counts.waves import PATIENCE_SECONDS, Client
+from bench.counts.workloads import WORKLOADS
+from bench.harness.services import metric
+from bench.harness.worker import Worker
+from stack import web
+from stack.base import HOST, Problem, free_ports, say, wait_until
+
+WARM_UP_STEPS = 2
+
+
+class Service:
+    """`work` is the name of a workload, optionally followed by flags for its program."""
+
+    def __init__(self, work: str, build: pathlib.Path, folder: pathlib.Path) -> None:
+        name, *flags = work.split()
+        self.work = work
+        self.folder = folder
+        port, self.admin = free_ports(2)
+        self.client = Client(port)
+        self.workload = WORKLOADS[name](f"{HOST}:{self.client.banks.getsockname()[1]}")
+        self.argv = [build / self.workload.program, *self.workload.flags, *flags, f"--data_dir={folder}/data",
+                     f"--http_address={HOST}:{port}", "--grpc_address=", f"--admin_address={HOST}:{self.admin}"]
+        self.pid = 0
+        self.units = 0  # since the first start
+
+    @contextlib.contextmanager
+    def running(self, wrapper: Sequence[object] = ()) -> Iterator[None]:
+        with Worker([*wrapper, *self.argv], self.folder / "log") as worker:
+            self.pid = worker.pid
+            wait_until(lambda: worker.child.poll() is not None or self.is_ready(), PATIENCE_SECONDS, step=0.2)
+            if not self.is_ready():
+                raise Problem(f"{self.work}: the service did not start:", worker.log.read_text("utf-8")[-2000:])
+            yield
+            worker.child.terminate()
+            worker.child.wait(PATIENCE_SECONDS)
+
+    @contextlib.contextmanager
+    def warmed(self, wrapper: Sequence[object] = ()) -> Iterator[None]:
+        with self.running(wrapper), contextlib.closing(self.client):
+            self.client.run(self.workload.preparation())
+            self.run(WARM_UP_STEPS)
+            self.settle()
+            yield
+        if self.client.repeated_callbacks:
+            say(f"{self.work}: {self.client.repeated_callbacks} callbacks were repeated, so its figures are too high")
+
+    def is_ready(self) -> bool:
+        return web.ask(f"http://{HOST}:{self.admin}/readyz").status == 200
+
+    def run(self, steps: int) -> int:
+        """Returns the number of units."""
+        self.client.run([wave for _ in range(steps) for wave in self.workload.step()])
+        units = steps * self.workload.units_per_step
+        self.units += units
+        return units
+
+    def settle(self) -> None:
+        """Waits for the work that follows the last response."""
+        time.sleep(0.1)  # the results of the last callbacks are not in the log yet
+        if not wait_until(lambda: metric(self.admin, "projection_lag_events") == 0, PATIENCE_SECONDS, step=0.2):
+            raise Problem(f"{self.work}: the read models did not catch up")
+
+    def thread_name(self, thread: str) -> str:
+        with contextlib.suppress(OSError):
+            return pathlib.Path(f"/proc/{self.pid}/task/{thread}/comm").read_text("utf-8", "replace").strip()
+        return "ended"

@@ -1,0 +1,136 @@
+"""The requests of each workload, and the program that serves them."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import random
+import time
+import uuid
+from collections.abc import Sequence
+from typing import Any
+
+from bench.counts.waves import Wave, request
+
+WIDTH = 64  # requests in a wave, or commands in a batch
+AGGREGATES = 128
+BANKS = 8
+MEDIA_TYPE = "application/vnd.interoperability.transfers+json;version=1"
+
+
+class Workload:
+    program = "bench/counted_notes"
+    flags: Sequence[str] = ()
+    units_per_step = WIDTH
+    stores = True
+
+    def __init__(self, banks_address: str) -> None:
+        self.banks_address = banks_address
+        self.random = random.Random(1)
+
+    def preparation(self) -> list[Wave]:
+        return []
+
+    def step(self) -> list[Wave]:
+        raise NotImplementedError
+
+    def new_id(self) -> str:
+        return str(uuid.UUID(bytes=self.random.randbytes(16), version=4))
+
+
+class Command(Workload):
+    """a command over HTTP with an idempotency key, which appends a 200-byte event"""
+
+    sent = 0
+
+    def commands(self) -> list[dict[str, Any]]:
+        self.sent += WIDTH
+        return [{"method": "POST", "path": f"/notes/n{(self.sent + i) % AGGREGATES}:add",
+                 "headers": {"Idempotency-Key": self.new_id()},
+                 "body": {"text": base64.b64encode(self.random.randbytes(192)).decode()}} for i in range(WIDTH)]
+
+    def step(self) -> list[Wave]:
+        return [Wave([request(f"POST {one['path']}", one["body"], one["headers"]) for one in self.commands()])]
+
+
+class Batch(Command):
+    """the same command in a batch of 64"""
+
+    def step(self) -> list[Wave]:
+        return [Wave([request("POST /operations:batch", {"requests": self.commands()})])]
+
+
+class Replay(Batch):
+    """one of these events, folded by runtime::Replay"""
+
+    units_per_step = 256 * WIDTH
+    stores = False
+
+    def preparation(self) -> list[Wave]:
+        return [wave for _ in range(self.units_per_step // WIDTH) for wave in Batch.step(self)]
+
+    def step(self) -> list[Wave]:
+        return [Wave([request("POST /replay")])]
+
+
+def base64url(raw: bytes) -> str:
+    return base64.urlsafe_b64encode(raw).decode().rstrip("=")
+
+
+class Transfer(Workload):
+    """a transfer through the Clearing process: two requests and two callbacks"""
+
+    program = "examples/transfers/transfers"
+
+    def preparation(self) -> list[Wave]:
+        body = {"net_debit_cap": "999999999", "endpoint": self.banks_address}
+        return [Wave([request(f"PUT /accounts/bank{i}.USD", body)]) for i in range(BANKS)]
+
+    def step(self) -> list[Wave]:
+        prepares, fulfils = zip(*(self.transfer() for _ in range(WIDTH)), strict=True)
+        return [Wave(prepares, WIDTH), Wave(fulfils, WIDTH)]
+
+    def transfer(self) -> tuple[bytes, bytes]:
+        def headers(source: str, destination: str) -> dict[str, str]:
+            return {"Content-Type": f"{MEDIA_TYPE}.1", "Date": "Mon, 05 Jan 2026 10:00:00 GMT",
+                    "FSPIOP-Source": source, "FSPIOP-Destination": destination}
+
+        payer, payee = (f"bank{i}" for i in self.random.sample(range(BANKS), 2))
+        key, secret = self.new_id(), self.random.randbytes(32)
+        later = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(time.time() + 3600))
+        terms = {"transferId": key, "payerFsp": payer, "payeeFsp": payee,
+                 "amount": {"currency": "USD", "amount": "1.11"}, "ilpPacket": base64url(self.random.randbytes(384)),
+                 "condition": base64url(hashlib.sha256(secret).digest()), "expiration": later}
+        result = {"fulfilment": base64url(secret), "completedTimestamp": later, "transferState": "COMMITTED"}
+        return (request("POST /transfers", terms, {**headers(payer, payee), "Accept": MEDIA_TYPE}),
+                request(f"PUT /transfers/{key}", result, headers(payee, payer)))
+
+
+class Atomic(Transfer):
+    """the same transfer with --atomic_transfers"""
+
+    flags = ("--atomic_transfers",)
+
+
+class Relay(Transfer):
+    """the same transfer through a relay that stores nothing"""
+
+    program = "bench/transfer_relay"
+    stores = False
+
+
+class Page(Transfer):
+    """a page of 50 transfers from a declared list"""
+
+    units_per_step = 4
+    stores = False
+
+    def preparation(self) -> list[Wave]:
+        return super().preparation() + super().step()
+
+    def step(self) -> list[Wave]:
+        return [Wave([request("GET /ledger?limit=50")] * self.units_per_step)]
+
+
+WORKLOADS: dict[str, type[Workload]] = {
+    kind.__name__.lower(): kind for kind in (Command, Batch, Replay, Transfer, Atomic, Relay, Page)}

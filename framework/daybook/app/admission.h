@@ -18,21 +18,21 @@
 namespace daybook::app {
 
 struct AdmissionOptions {
-  // Who calls, as the proxy in front has established it; the proxy removes what the client itself sent under this name.
-  // Part of an idempotency key's scope, and the actor of the events.
+  // The header with the caller's identity. The proxy must set it, and remove any value that the caller has sent.
+  // The identity scopes idempotency keys, and is stored as the actor of events.
   std::string identity_header = "X-Caller-Identity";
-  // Which clients the caller may read and which it may write: client ids with commas between them, or *. Both or
-  // neither; neither = everybody may do everything.
+  // The headers that list the clients which the caller may read and write: ids separated by commas, or *. Set both or
+  // neither. Without them, every caller may access every client.
   std::string read_clients_header;
   std::string write_clients_header;
 
-  double requests_per_second_max = 0;  // of one caller; 0 = no limit
-  double requests_burst = 0;           // at once, after a pause; at least 1 where there is a limit
-  std::size_t callers_max = 10'000;    // counted apart; those beyond share one count
+  double requests_per_second_max = 0;  // per caller; 0 = no limit
+  double requests_burst = 0;           // the burst size; at least 1 if there is a limit
+  std::size_t callers_max = 10'000;    // callers with their own limit; further ones share one
   const Clock* clock = &Clock::System();
 
-  // Asked with each request until it has been OK once: what must have happened before anybody is answered. A process
-  // whose read models have yet to catch up, or stopped before they did, would say 404 of what it has not read.
+  // Requests are refused until this has returned OK once. Otherwise, a read model that is still catching up would
+  // respond with 404 for resources that exist.
   std::function<absl::Status()> opens_when;
 
   // Called for each request that is not admitted, with the edge's name and the reason; must not block.
@@ -43,16 +43,14 @@ struct AdmissionOptions {
   std::string roles_header = {};
 };
 
-// The first thing that happens to a request, at every edge and for every route and method: whether its caller has asked
-// too often, who it is, and which clients it may read and write. Without a Caller nothing of the service can be called.
+// Rate-limits a request, and identifies its caller and rights. Every REST route and gRPC method calls it first.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(const Caller caller, admission.Admit("rest", values, request.peer()));
 //
 // Thread safety: every method from any thread.
 // Invariants:
-//   1. The headers are trusted to come from the proxy in front, and are hostile until read: one that comes twice, or is
-//      longer or of other characters than it may be, is refused, never read in part, whether clients are restricted
-//      or not.
+//   1. The headers are trusted to come from the proxy, but their syntax is always checked. A header that is repeated,
+//      too long or malformed is refused, even without access control.
 //   2. Where clients or roles are restricted, a request without an identity is refused, and a missing list is an empty
 //      one.
 class Admission {
@@ -62,7 +60,7 @@ class Admission {
   static constexpr std::size_t kClientIdsMax = 1000;
   static constexpr std::size_t kRoleBytesMax = 256;
 
-  // kInvalidArgument: a header's name that is none, one list's header without the other, a limit that is none.
+  // kInvalidArgument: a header name or a limit is invalid, or only one of the two client headers is set.
   static absl::Status Check(const AdmissionOptions& options);
 
   // Returns whether `text` has 1 to 64 ASCII letters, digits, - and _. Every header can list such a name.
@@ -73,15 +71,15 @@ class Admission {
   // Precondition (checked): Check(options) is OK.
   explicit Admission(AdmissionOptions options);
 
-  // Every value that the request has for a header.
+  // Returns all values of a request header.
   using Values = absl::FunctionRef<std::vector<std::string_view>(std::string_view header)>;
 
-  // The caller of a request that came from `peer`. kUnavailable (reason CATCHING_UP) and kResourceExhausted
-  // (RATE_LIMITED): RetryAfterOf says when again. kUnauthenticated (IDENTITY_REQUIRED), kInvalidArgument
+  // Identifies the caller of a request from `peer`. kUnavailable (reason CATCHING_UP) and kResourceExhausted
+  // (RATE_LIMITED): RetryAfterOf gives the delay. kUnauthenticated (IDENTITY_REQUIRED), kInvalidArgument
   // (IDENTITY_MALFORMED, CLIENTS_MALFORMED, ROLES_MALFORMED).
   absl::StatusOr<Caller> Admit(std::string_view edge, Values values, std::string_view peer);
 
-  // Takes an admitted request out of its caller's limit: it holds others, which count instead.
+  // Refunds an admitted batch to its caller's rate limit, because its items are counted individually.
   void Uncount(Values values, std::string_view peer);
 
  private:

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "daybook/runtime/command.h"
+
 namespace daybook::app {
 
 ClientSet ClientSet::All() {
@@ -20,6 +22,12 @@ ClientSet ClientSet::Of(std::vector<std::string> client_ids) {
 
 bool ClientSet::Contains(std::string_view client_id) const {
   return all_ || std::binary_search(ids_.begin(), ids_.end(), client_id);
+}
+
+std::shared_ptr<const runtime::CallerRights> RightsOf(const Caller& caller) {
+  if (caller.writable.IsAll()) return nullptr;
+  return std::make_shared<runtime::CallerRights>(
+      runtime::CallerRights{caller.writable.ids(), caller.readable.ids(), caller.readable.IsAll()});
 }
 
 }  // namespace daybook::app

@@ -1,14 +1,19 @@
 #ifndef DAYBOOK_APP_CALLER_H_
 #define DAYBOOK_APP_CALLER_H_
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+namespace daybook::runtime {
+struct CallerRights;
+}  // namespace daybook::runtime
+
 namespace daybook::app {
 
-// A set of clients, by client_id: all there are, or those named.
+// Either all clients, or a list of client ids.
 //
 //   ClientSet::Of({"EBPCLI000042"}).Contains("EBPCLI000042")
 //
@@ -17,11 +22,11 @@ class ClientSet {
  public:
   ClientSet() = default;  // none
   static ClientSet All();
-  // Equal ones count once.
+  // Ignores duplicates.
   static ClientSet Of(std::vector<std::string> client_ids);
 
   bool Contains(std::string_view client_id) const;
-  // True of All() only: whoever may have every client may know too that there is none.
+  // Returns true only for All(). Only such a caller may learn that a resource does not exist.
   bool IsAll() const { return all_; }
   // Returns the named clients in order; none for All().
   const std::vector<std::string>& ids() const { return ids_; }
@@ -31,11 +36,10 @@ class ClientSet {
   std::vector<std::string> ids_;  // sorted
 };
 
-// A set of roles, by name: all there are, or those named.
+// Either all roles, or a list of role names.
 using RoleSet = ClientSet;
 
-// Who asks, and for whom: what the edge took from the request, once for each. Everything that the service tells or
-// changes, it does for a caller.
+// The identity and rights of a request's sender. Admission reads them once per request.
 //
 // Thread safety: a value type.
 struct Caller {
@@ -44,11 +48,15 @@ struct Caller {
   ClientSet writable;
   RoleSet roles = {};
 
-  // For whom nothing is held back, as where no header says which clients a caller may read or write.
+  // Returns a caller with every right, as in a service without access control.
   static Caller Unlimited(std::string name = "anonymous") {
     return {std::move(name), ClientSet::All(), ClientSet::All(), RoleSet::All()};
   }
 };
+
+// Returns the CommandOptions::rights for this caller's commands. Pipeline sets them. A route that calls an executor
+// directly must set them itself, or its decisions act as the service.
+std::shared_ptr<const runtime::CallerRights> RightsOf(const Caller& caller);
 
 }  // namespace daybook::app
 

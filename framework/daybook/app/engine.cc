@@ -77,6 +77,10 @@ absl::Status Engine::Start(ServiceParts parts, EngineOptions& options) {
   access_ = std::make_unique<internal::AccessRules>(parts);
   options.partition.check_load = std::bind_front(&Engine::CheckStream, this);
   options.partition.check_create = std::bind_front(&Engine::CheckCreate, this);
+  options.partition.check_values = [this](const StreamId& stream) {
+    return HidesValuesOf(stream).value_or(true) ? absl::NotFoundError("they are erased") : CheckStream(stream);
+  };
+  options.partition.check_rights = std::bind_front(&internal::AccessRules::CheckUse, access_.get());
   DAYBOOK_RETURN_IF_ERROR(backend_->Open(parts, options, history_));
   partition_ = backend_->opened().partition;
   partitions_ = partition_->parts();
@@ -90,6 +94,8 @@ absl::Status Engine::Start(ServiceParts parts, EngineOptions& options) {
   projector.on_shown = std::move(options.on_shown);
   models_ = backend_->NewRunner(std::move(projector));
   DAYBOOK_RETURN_IF_ERROR(internal::AddModels(parts, read_models(), *models_));
+  for (const auto& add : options.add_external_models) DAYBOOK_RETURN_IF_ERROR(add(*this));
+  internal::RequestExternalRebuilds(*this);
   for (const std::string& name : models_->Names()) {
     DAYBOOK_RETURN_IF_ERROR(internal::CheckAndRecordRowSchemas(parts, name, read_models()));
     gates_.push_back(std::make_unique<Gate>());

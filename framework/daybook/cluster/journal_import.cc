@@ -21,6 +21,7 @@
 #include "daybook/cluster/internal/merged_logs.h"
 #include "daybook/cluster/journal_place.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/runtime/internal/leader_input.h"
 #include "daybook/store/internal/history.h"
 #include "daybook/v1/outcome.pb.h"
 #include "daybook/v1/process.pb.h"
@@ -30,6 +31,7 @@ namespace {
 
 using internal::ImportTarget;
 using internal::MergedLogs;
+using runtime::internal::OutboxCursors;
 using Pass = ImportTarget::Pass;
 
 constexpr absl::Duration kTellEvery = absl::Seconds(5);
@@ -59,6 +61,7 @@ class Import {
  private:
   absl::Status CheckLog(std::size_t number);
   absl::Status CheckProcesses() const;
+  absl::Status CheckOutboxes(const store::RocksEventReader& log) const;
   absl::Status CheckPlacement() const;
   absl::Status CheckTags(const store::RocksEventReader& log, const std::vector<store::InputPosition>& inputs) const;
   absl::Status Run(Pass pass);
@@ -105,6 +108,23 @@ absl::Status Import::CheckLogs() {
   DAYBOOK_RETURN_IF_ERROR(CheckPlacement());
   keeps_positions_ = logs_.size() == partitions_;
   for (std::size_t i = 0; i < logs_.size(); ++i) DAYBOOK_RETURN_IF_ERROR(CheckLog(i));
+  if (keeps_positions_) return absl::OkStatus();
+  for (const store::RocksEventReader* const log : logs_) DAYBOOK_RETURN_IF_ERROR(CheckOutboxes(*log));
+  return absl::OkStatus();
+}
+
+// The cursors are not imported, so each outbox starts again at the end of the new partitions.
+absl::Status Import::CheckOutboxes(const store::RocksEventReader& log) const {
+  DAYBOOK_ASSIGN_OR_RETURN(const store::StoredRows rows, log.CountRows());
+  for (const store::InputPosition& input : rows.inputs) {
+    if (!input.source.starts_with(OutboxCursors::kSourcePrefix)) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const OutboxCursors cursors, OutboxCursors::Parse(input.value));
+    if (cursors.oldest() >= log.end()) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("the outbox ", input.source.substr(OutboxCursors::kSourcePrefix.size()),
+                     " has unfinished calls or timers, which the import would lose. Run the service until they have "
+                     "finished, stop it, and begin again; or keep the number of partitions"));
+  }
   return absl::OkStatus();
 }
 
@@ -282,6 +302,7 @@ absl::Status Import::AddRows(std::size_t log) {
     if (input.source == kJournalInput || input.source.starts_with(kTagNotes)) continue;
     if (internal::ImportHistory::Translates(input.source)) continue;
     if (!keeps_positions_ && CommandOffsetOf(input)) continue;
+    if (!keeps_positions_ && input.source.starts_with(OutboxCursors::kSourcePrefix)) continue;
     DAYBOOK_RETURN_IF_ERROR(TargetOf(log).Add(input));
   }
   return absl::OkStatus();

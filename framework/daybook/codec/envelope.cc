@@ -248,4 +248,23 @@ Uuid EventIdOf(const CommandId& command_id, std::uint32_t index) {
   return Uuid(bits);
 }
 
+CommandId PartCommandIdOf(const CommandId& lead, std::uint8_t index) {
+  std::array<std::uint8_t, Uuid::kSize> bits = EventIdOf(lead, 0xffffffffU).bytes();
+  bits.back() = index;
+  return CommandId(Uuid(bits));
+}
+
+std::optional<CommandId> LeadCommandOf(const EventMetadata& metadata) {
+  const std::optional<Uuid> cause = Uuid::Parse(metadata.causation_id);
+  if (!cause) return std::nullopt;
+  const CommandId lead(*cause);
+  if (PartCommandIdOf(lead, metadata.command_id.uuid().bytes().back()) != metadata.command_id) return std::nullopt;
+  return lead;
+}
+
+bool IsPart(std::string_view envelope) {
+  EventMetadata metadata;
+  return DecodeEnvelopeInto(envelope, metadata).ok() && LeadCommandOf(metadata).has_value();
+}
+
 }  // namespace daybook::codec

@@ -57,6 +57,16 @@ absl::Status DecodeEnvelopeInto(std::string_view bytes, EventMetadata& metadata)
 // the command id's 16 bytes and the index as 4 big-endian bytes. A repeated command gives the same ids.
 Uuid EventIdOf(const CommandId& command_id, std::uint32_t index);
 
+// The parts of an atomic command (Context::Try) directly precede the events of its lead aggregate. A part's causation
+// id is the lead's command id, and its command id is derived from that id. This identifies it in every event format.
+
+// Returns the command id of a part: EventIdOf(lead, 2^32 - 1), with `index` as its last byte.
+CommandId PartCommandIdOf(const CommandId& lead, std::uint8_t index);
+// Returns the id of the command that this event is a part of; nullopt for any other event.
+std::optional<CommandId> LeadCommandOf(const EventMetadata& metadata);
+// Returns whether the event with this envelope belongs to a part, so that more events of its command follow.
+bool IsPart(std::string_view envelope);
+
 // One row of the map between the envelope and CloudEvents 1.0.
 struct CloudEventAttribute {
   std::string_view field;      // of daybook.v1.Envelope; "" = kept beside the envelope, in the log record

@@ -10,6 +10,7 @@
 
 #include "daybook/core/context.h"
 #include "daybook/core/decision.h"
+#include "daybook/core/internal/parts.h"
 
 namespace daybook {
 
@@ -70,17 +71,19 @@ struct AnyTags : std::false_type {};
 template <class A, class... Es>
 struct AnyTags<A, std::variant<Es...>> : std::bool_constant<(CheckTagsOf<A, Es>::kHasTags || ...)> {};
 
+// Clang 14 does not discard the first branch if this is a generic lambda.
+template <class A, class E>
+std::vector<std::string> TagsOfMessage([[maybe_unused]] const E& message) {
+  if constexpr (TagsEvent<A, E>) {
+    return A::TagsOf(message);
+  } else {
+    return {};
+  }
+}
+
 template <class A>
 std::vector<std::string> TagsOf(const typename A::Event& event) {
-  return std::visit(
-      [](const auto& message) -> std::vector<std::string> {
-        if constexpr (TagsEvent<A, std::remove_cvref_t<decltype(message)>>) {
-          return A::TagsOf(message);
-        } else {
-          return {};
-        }
-      },
-      event);
+  return std::visit([](const auto& message) { return TagsOfMessage<A>(message); }, event);
 }
 
 template <class A>

@@ -6,12 +6,17 @@
 #include <string_view>
 #include <vector>
 
+#include "daybook/core/decision.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/core/strong.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/core/uuid.h"
 
 namespace daybook {
+
+namespace internal {
+class Parts;
+}  // namespace internal
 
 // Name-based ids (RFC 9562 version 5), given to the decider so that it needs no hash library of its own.
 // Implemented by base/uuid_source.h. Thread safety: const and stateless.
@@ -26,8 +31,21 @@ struct TaggedEvent {
   StreamId stream;
   std::string type;  // full message name
   Position position;
+  std::string data = {};  // the serialized message, after upcasting and without erased values
+  Timestamp recorded_at = {};
 
-  friend bool operator==(const TaggedEvent&, const TaggedEvent&) = default;
+  // Parses the event. Returns nullopt if it is not an E.
+  template <class E>
+  std::optional<E> As() const {
+    E event;
+    if (type != event.GetTypeName() || !event.ParseFromString(data)) return std::nullopt;
+    return event;
+  }
+
+  // Compares the fields that identify an event.
+  friend bool operator==(const TaggedEvent& a, const TaggedEvent& b) {
+    return a.stream == b.stream && a.type == b.type && a.position == b.position;
+  }
 };
 
 // The events that have tags, as the command finds them. Thread safety: one thread, while Decide runs.
@@ -36,6 +54,12 @@ class TaggedEvents {
   virtual ~TaggedEvents() = default;
   // The last one with this tag; nullopt = there is none.
   virtual std::optional<TaggedEvent> Last(std::string_view tag) const = 0;
+};
+
+// Selects whose rights apply when a decision uses another aggregate.
+enum class Acting {
+  kAsCaller,   // the aggregate must be shared, or belong to one of the caller's clients
+  kAsService,  // any aggregate; do not use it with a key that the caller may choose freely
 };
 
 // All that a decider may know besides its state and the command: it reads no clock, randomness, I/O or globals.
@@ -53,6 +77,30 @@ struct Context {
   const TaggedEvents* tagged = nullptr;  // likewise
 
   const std::vector<std::string>* processes = nullptr;  // see RunsProcess; nullptr = none
+
+  internal::Parts* parts = nullptr;  // internal to the framework: serves Read and Try
+
+  // Returns another aggregate's state before this command; the empty state if it has no events. No other command can
+  // change that state until this one is decided. A command may read 1,000 times.
+  //
+  //   if (context.Read<Product>(line.sku()).price() != line.price()) return Reject{…, "PRICE_CHANGED"};
+  //
+  // If Read or Try fails, Decide continues with an empty state or a rejection, but its decision is discarded. The
+  // caller gets the error, and nothing is stored. docs/guides/atomic-commands.md lists the errors.
+  template <class A>
+  const typename A::State& Read(std::string_view key, Acting acting = Acting::kAsCaller) const;
+
+  // Lets another aggregate decide a command, as a part of this one. Returns its rejection, or nullopt if it accepts.
+  //
+  //   if (const std::optional<Reject> full = context.Try<Course>(command.course(), TakeSeat())) return *full;
+  //   return Emit(enrolled);
+  //
+  // The part's events are committed with this decision's events, and are discarded if it emits none. A command has at
+  // most 16 parts, each for a different aggregate. A part may call Read, but not Try. With several partitions, all
+  // aggregates of a command must have the same PlacementOf value.
+  template <class A>
+  [[nodiscard]] std::optional<Reject> Try(std::string_view key, const typename A::Command& command,
+                                          Acting acting = Acting::kAsCaller) const;
 
   // Whether the service runs the process manager of this category. Settings can switch one off (App::ProcessIf), and a
   // decision must not leave work to a process manager that will not do it.

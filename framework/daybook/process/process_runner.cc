@@ -76,7 +76,9 @@ absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Call
   kind->agenda.emplace(category, *kind->model, std::move(news), impl_->own, *impl_->options.clock,
                        code.has_local_inputs ? Impl::Agenda::Order::kPerPartition : Impl::Agenda::Order::kCausal);
   // Only a request tells the operations of the process's aggregate.
-  const auto probe = runtime::internal::CaptureRequest(partition_, [&] { take("probe", {}, {}, nullptr); });
+  const auto probe =
+      runtime::internal::CaptureRequest(partition_, [&] { take("probe", v1::ProcessAnswer(), {}, nullptr); });
+  kind->ops = probe->ops;
   kind->inline_steps = internal::InlineSteps::New(
       {category, code, probe->ops, &partition_, static_cast<std::uint32_t>(partition_.parts().size()), &impl_->router,
        impl_->options.clock, &kind->copies},
@@ -152,6 +154,7 @@ void ProcessRunner::Impl::Run(const std::stop_token& stop) {
     for (std::size_t i = 0; i < kinds.size(); ++i) {
       const auto& kind = kinds[(first_kind + i) % kinds.size()];
       if (kind->agenda->Update()) Look(*kind);
+      AdvanceLanes(*kind);
       if (!own.has_any()) BeginAnew(*kind);  // the new leader reports what fails
       if (kind->inline_steps != nullptr) kind->inline_steps->LiftBarriers(*kind->model, kind->agenda->stored());
     }
@@ -162,6 +165,7 @@ void ProcessRunner::Impl::Run(const std::stop_token& stop) {
   is_ending = true;
   TakeResults();
   batch.reset();
+  for (const auto& kind : kinds) FinishLanes(*kind);
 }
 
 void ProcessRunner::Impl::TakeResults() {

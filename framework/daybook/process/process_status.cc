@@ -81,6 +81,10 @@ ProcessStatus ProcessRunner::Impl::StatusOf(const Kind& kind) const {
   status.calls = count(internal::kCalls);
   status.deadlines = count(internal::kDeadlines);
   if (status.deadlines == kCountedAtMost) count(internal::DeadlinesFrom(daybook::internal::kNever.micros()));
+  if (kind.outbox != nullptr) {
+    status.calls = std::min(status.calls + kind.outbox->open_calls, kCountedAtMost);
+    status.deadlines = std::min(status.deadlines + kind.outbox->open_timers, kCountedAtMost);
+  }
   status.not_taken = count(internal::kFailures);
   status.sagas_stuck = stuck.size();
   kind.held.Count(StuckBefore(), stuck, status);

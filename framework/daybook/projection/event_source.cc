@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
+#include "daybook/codec/envelope.h"
 #include "daybook/store/internal/history.h"
 
 namespace daybook::projection {
@@ -15,7 +16,7 @@ class StoreEventFeed final : public EventFeed {
 
   absl::StatusOr<std::vector<store::EventView>> NextBatch(const store::BatchLimits& limits,
                                                           absl::Duration timeout) override {
-    return subscription_->NextBatch(limits, timeout);
+    return subscription_->NextBatch({limits.events_max, limits.bytes_max, &codec::IsPart}, timeout);
   }
   std::string CursorAfter(std::size_t) const override { return {}; }  // the position says it all
   Arrival ArrivalOf(std::size_t) const override { return {}; }

@@ -10,7 +10,7 @@ daybook_module(runtime
           internal/snapshot_writer.cc internal/staged_tags.cc internal/state_cache.cc internal/stream_reader.cc
           internal/spare_rows.cc internal/trace_request.cc command_source.cc remote_partition.cc internal/replayer.cc
           internal/trial_partition.cc internal/follow_ups.cc internal/request_without_tags.cc
-          internal/spill_file.cc internal/state_copies.cc
+          internal/spill_file.cc internal/state_copies.cc internal/cached_parts.cc internal/leader_input.cc
   PUBLIC daybook::store daybook::codec
   PRIVATE daybook::proto)
 
@@ -26,6 +26,7 @@ if(DAYBOOK_BUILD_TESTS)
     SOURCES tests/answerer_test.cc tests/commit_point_test.cc tests/forwarding_partition_test.cc tests/golden_test.cc
             tests/partition_set_test.cc tests/power_loss_test.cc tests/replay_test.cc tests/standing_partition_test.cc
             tests/stored_tags_test.cc tests/tags_power_loss_test.cc tests/tested_store_embedded.cc
+            tests/parts_test.cc
     SHARED partition_tests
     DEPS daybook::rocks daybook::testing_faults daybook::testing_store)
   target_compile_definitions(runtime_test PRIVATE

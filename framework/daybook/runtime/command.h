@@ -3,8 +3,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
@@ -28,6 +30,14 @@ enum class PassedOn {
   kToLookUp,  // nothing is decided: the answer is the stored outcome of its id, or else kUnchanged and the revision
 };
 
+// The clients of a restricted caller. They limit the other aggregates that its command may use (Context::Read and Try).
+struct CallerRights {
+  std::vector<std::string> writable;
+  std::vector<std::string> readable = {};
+  bool reads_all = false;
+  bool is_unknown = false;  // an instance of an earlier release has forwarded the command
+};
+
 // Everything about a command besides what it asks for. Thread safety: a value type.
 struct CommandOptions {
   CommandId id;             // nil: a new one is made (then a retry is a second command)
@@ -47,6 +57,7 @@ struct CommandOptions {
   // is always in the background.
   bool background = false;
   PassedOn passed_on = PassedOn::kNot;
+  std::shared_ptr<const CallerRights> rights = {};  // null = unrestricted; see app::RightsOf
 };
 
 // What a command came to. The same for every duplicate of its id.
@@ -84,6 +95,7 @@ struct CommandOutcome {
 //   kInternal            user code threw, or made an event that cannot be stored; this command only
 //   kDataLoss            the stream cannot be read: damaged, or an event of unknown type (reason UNKNOWN_EVENT_TYPE);
 //                        the message names the position
+// docs/guides/atomic-commands.md has the errors of Context::Read and Context::Try.
 // Every reason is read with ReasonOf (base/reason.h).
 using OutcomeHandler = absl::AnyInvocable<void(absl::StatusOr<CommandOutcome>)>;
 

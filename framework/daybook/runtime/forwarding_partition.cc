@@ -125,6 +125,7 @@ CommandMessage MessageOf(const internal::Request& request) {
   to.source_time = from.source_time;
   to.source_change = from.source_change;
   to.background = from.background;
+  to.rights = from.rights;
   to.passed_on = PassedOn::kToDecide;
   return message;
 }

@@ -26,6 +26,7 @@ namespace daybook::runtime {
 namespace internal {
 class AggregateOps;
 class Request;
+struct AggregateUse;
 }  // namespace internal
 
 struct PartitionOptions {
@@ -55,6 +56,9 @@ struct PartitionOptions {
   using StreamCheck = std::function<absl::Status(const StreamId&)>;
   StreamCheck check_load = {};    // asked by Executor::Load
   StreamCheck check_create = {};  // asked before a command that expects no stream
+  StreamCheck check_values = {};  // fails if a decision must not see the personal values in this stream's events
+  // Internal to the framework: applies the owner rules to Context::Read and Context::Try. It may be empty.
+  std::function<absl::Status(const CallerRights&, const internal::AggregateUse&)> check_rights = {};
 };
 
 // Figures since the start; for metrics.

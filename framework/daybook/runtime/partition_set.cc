@@ -126,7 +126,9 @@ void PartitionSet::SubmitTogether(std::vector<std::unique_ptr<internal::Request>
 void PartitionSet::StoreInput(std::shared_ptr<InputProgress>, OutcomeHandler done) { done(InputOfSeveral()); }
 
 const internal::AggregateOps& PartitionSet::Register(std::unique_ptr<internal::AggregateOps> ops) {
-  return parts_.front()->Register(std::move(ops));
+  const internal::AggregateOps& registered = parts_.front()->Register(std::move(ops));
+  if (parts_.size() > 1) registered.registry->is_partitioned = true;
+  return registered;
 }
 
 void PartitionSet::Place(std::string_view category, const Placement& placement) {

@@ -1,11 +1,10 @@
 #include "daybook/bus/internal/decided_commands.h"
 
-#include <algorithm>
-
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter.h"
 #include "daybook/bus/internal/answered_offsets.h"
 #include "daybook/cloudevents/headers.h"
+#include "daybook/codec/envelope.h"
 
 namespace daybook::bus::internal {
 namespace {
@@ -112,7 +111,7 @@ absl::StatusOr<bool> DecidedCommands::Try(const BusCommand& command, Timestamp n
 
 // The log is as it was until `now`.
 absl::Status DecidedCommands::TryLater(Timestamp now) {
-  while (follows_position_ && !waits_for_) {
+  while (follows_position_ && !is_waiting_) {
     DAYBOOK_ASSIGN_OR_RETURN(const Record* const record, reader_->Peek());
     if (record == nullptr || record->offset <= decided_to_ || record->timestamp > now) break;
     const bool is_letter = letters_.contains({record->offset, IdHeaderOf(*record)});
@@ -120,7 +119,7 @@ absl::Status DecidedCommands::TryLater(Timestamp now) {
     if (const std::optional<BusCommand> command = WithoutOutcome(*record)) {
       DAYBOOK_ASSIGN_OR_RETURN(const bool changes_nothing, Try(*command, now));
       if (!changes_nothing) {
-        waits_for_ = command->stream;
+        is_waiting_ = true;
         break;
       }
     }
@@ -131,17 +130,13 @@ absl::Status DecidedCommands::TryLater(Timestamp now) {
 }
 
 absl::Status DecidedCommands::Before(const EventRecord& first) {
-  const auto own = offsets_.find(first.metadata.command_id);
+  const auto own = offsets_.find(codec::LeadCommandOf(first.metadata).value_or(first.metadata.command_id));
   if (own != offsets_.end()) DAYBOOK_RETURN_IF_ERROR(PassUpTo(own->second, first));
   return TryLater(first.metadata.recorded_at);
 }
 
-absl::Status DecidedCommands::After(const EventRecord& last, const store::StreamAppend& append) {
-  // A decision depends on its stream and on tags.
-  const auto has_tags = [](const store::EventData& event) { return !event.tags.empty(); };
-  if (waits_for_ == append.stream || std::any_of(append.events.begin(), append.events.end(), has_tags)) {
-    waits_for_.reset();
-  }
+absl::Status DecidedCommands::After(const EventRecord& last) {
+  is_waiting_ = false;  // a decision may read any aggregate
   const auto own = offsets_.find(last.metadata.command_id);
   if (own == offsets_.end()) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(const Record* const record, reader_->Peek());

@@ -43,8 +43,8 @@ class DecidedCommands {
 
   // Call it before the first event of a command is added to the writer. It may flush the writer.
   absl::Status Before(const EventRecord& first);
-  // Call it after the last event of that command was added, before the writer is flushed.
-  absl::Status After(const EventRecord& last, const store::StreamAppend& append);
+  // Call it after each append of that command was added, before the writer is flushed.
+  absl::Status After(const EventRecord& last);
 
  private:
   using Letter = std::pair<Offset, std::string>;  // where the record lay, and its id
@@ -68,7 +68,7 @@ class DecidedCommands {
   absl::flat_hash_map<CommandId, Offset> offsets_;  // of the first record of each command with events
   Offset decided_to_ = Offset(-1);                  // the highest of them
   bool follows_position_ = true;                    // no records are missing between the position and the reader
-  std::optional<StreamId> waits_for_;               // the next command would change this stream as it is now
+  bool is_waiting_ = false;                         // the next command would change the log as it is now
 };
 
 }  // namespace daybook::bus::internal

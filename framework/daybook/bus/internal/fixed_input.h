@@ -12,10 +12,12 @@
 
 namespace daybook::bus::internal {
 
-// Stores a value in a partition's log, without waiting. The write may fail unnoticed, so callers repeat it.
+// Stores a value in a partition's log, without waiting. Without `done`, the write may fail unnoticed, so callers repeat
+// it.
 //
 // Thread safety: a free function.
-inline void StoreInputLater(runtime::Partition& partition, store::InputPosition input) {
+inline void StoreInputLater(runtime::Partition& partition, store::InputPosition input,
+                            runtime::OutcomeHandler done = nullptr) {
   class FixedInput final : public runtime::InputProgress {
    public:
     explicit FixedInput(store::InputPosition given) : input_(std::move(given)) {}
@@ -25,8 +27,8 @@ inline void StoreInputLater(runtime::Partition& partition, store::InputPosition 
    private:
     const store::InputPosition input_;
   };
-  partition.StoreInput(std::make_shared<FixedInput>(std::move(input)),
-                       [](const absl::StatusOr<runtime::CommandOutcome>&) {});
+  if (!done) done = [](const absl::StatusOr<runtime::CommandOutcome>&) {};
+  partition.StoreInput(std::make_shared<FixedInput>(std::move(input)), std::move(done));
 }
 
 }  // namespace daybook::bus::internal

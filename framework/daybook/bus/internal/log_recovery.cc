@@ -19,6 +19,7 @@
 #include "daybook/bus/internal/publisher_role.h"
 #include "daybook/bus/internal/recovery_writer.h"
 #include "daybook/bus/internal/topic_tail.h"
+#include "daybook/codec/envelope.h"
 #include "daybook/store/internal/history.h"
 
 namespace daybook::bus::internal {
@@ -141,6 +142,7 @@ absl::StatusOr<RecoveryPlan> PlanRecovery(Bus& bus, const std::vector<LogTopic>&
   RecoveryPlan plan;
   plan.end = log_end;
   plan.missing = log_end.Next();
+  Position append_end = log_end;
   std::deque<Uuid> ids;  // of the events between the log's end and `plan.missing`
   DAYBOOK_RETURN_IF_ERROR(ForEachEvent(bus, topics, "comparing the topics with the log", [&](const EventLane& lane) {
     const EventRecord& event = lane.event;
@@ -153,10 +155,11 @@ absl::StatusOr<RecoveryPlan> PlanRecovery(Bus& bus, const std::vector<LogTopic>&
       return repeats ? absl::OkStatus() : TwoLogsOnTopics(lane);
     }
     if (event.position > plan.missing) return absl::OkStatus();
-    if (event.position != plan.end.Plus(metadata.event_index + 1)) return TwoLogsOnTopics(lane);
+    if (event.position != append_end.Plus(metadata.event_index + 1)) return TwoLogsOnTopics(lane);
     ids.push_back(metadata.event_id);
     plan.missing = event.position.Next();
-    if (metadata.event_index + 1 == metadata.event_count) {
+    if (metadata.event_index + 1 == metadata.event_count) append_end = event.position;
+    if (append_end == event.position && !codec::LeadCommandOf(metadata)) {  // a part needs its lead
       plan.end = event.position;
       plan.commands.insert(metadata.command_id);
     }
@@ -189,8 +192,10 @@ class EventAppender {
   absl::Status Add(const EventRecord& event, const Record& record) {
     if (event.position != next_ || event.position > plan_.end) return absl::OkStatus();
     next_ = next_.Next();
-    if (event.metadata.event_index == 0) {
+    if (!std::exchange(is_inside_command_, true)) {
       for (DecidedCommands& input : inputs_) DAYBOOK_RETURN_IF_ERROR(input.Before(event));
+    }
+    if (event.metadata.event_index == 0) {
       DAYBOOK_RETURN_IF_ERROR(SetTimelines(record));
       const Revision head(event.revision.value() - 1);
       writer_.batch.appends.push_back(
@@ -202,8 +207,10 @@ class EventAppender {
     writer_.bytes += data.type.size() + data.envelope.size() + data.data.size();
     writer_.batch.appends.back().events.push_back(std::move(data));
     if (event.metadata.event_index + 1 < event.metadata.event_count) return absl::OkStatus();
+    for (DecidedCommands& input : inputs_) DAYBOOK_RETURN_IF_ERROR(input.After(event));
+    if (codec::LeadCommandOf(event.metadata)) return absl::OkStatus();
+    is_inside_command_ = false;
     AddOutcome(event);
-    for (DecidedCommands& input : inputs_) DAYBOOK_RETURN_IF_ERROR(input.After(event, writer_.batch.appends.back()));
     return event.position == plan_.end ? writer_.Flush() : writer_.FlushIfFull();
   }
 
@@ -247,6 +254,7 @@ class EventAppender {
   const RecoveryPlan& plan_;
   RecoveryWriter writer_;
   Position next_;
+  bool is_inside_command_ = false;
   std::string timelines_;
   std::deque<DecidedCommands> inputs_;
 };

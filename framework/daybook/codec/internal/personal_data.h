@@ -17,6 +17,9 @@ bool IsErasing(const google::protobuf::Descriptor& type);
 // member of a oneof is emptied, but stays set. Returns whether anything has changed.
 bool ErasePersonalFields(google::protobuf::Message& message);
 
+// Returns whether a serialized message of this program has a value that ErasePersonalFields would remove.
+bool HasPersonalValues(const std::string& type, const std::string& data);
+
 // Adds a name for everything that ErasePersonalFields removes from messages of this type: "shop.v1.Registered:2" for a
 // field, and "shop.v1.Registered:4-6" for reserved numbers.
 void ListErasedFields(const google::protobuf::Descriptor& type, std::set<std::string>& fields);

@@ -7,6 +7,7 @@
 
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/codec/envelope.h"
 #include "daybook/console/internal/scan.h"
 
 namespace daybook::console::internal {
@@ -33,7 +34,19 @@ absl::StatusOr<Scan> ScanFrom(const Source& source, const Entry& entry, store::D
   return Scan(source, std::move(cut), is_forwards ? EndOf(source) : Cut(), direction);
 }
 
+// The parts of an atomic command directly precede its lead. An import into more partitions may have separated them.
+absl::StatusOr<std::optional<Entry>> FindLead(const Source& source, Entry part, CommandId lead) {
+  while (codec::LeadCommandOf(part.metadata) == lead) {
+    const Position next = part.place.position.Plus(part.metadata.event_count - part.metadata.event_index);
+    absl::StatusOr<Entry> entry = ReadEntry(source, {part.place.partition, next});
+    if (absl::IsNotFound(entry.status())) return std::nullopt;
+    DAYBOOK_ASSIGN_OR_RETURN(part, std::move(entry));
+  }
+  return part.metadata.command_id == lead ? std::optional(std::move(part)) : std::nullopt;
+}
+
 absl::StatusOr<std::optional<Entry>> FindParent(const Source& source, const Entry& child, Budget& budget) {
+  if (const auto lead = codec::LeadCommandOf(child.metadata)) return FindLead(source, child, *lead);
   const auto is_parent = [&](const Entry& entry) { return std::ranges::count(entry.effects, child.cause) > 0; };
   if (child.input) {
     DAYBOOK_ASSIGN_OR_RETURN(Entry input, ReadEntry(source, *child.input));
@@ -127,7 +140,17 @@ class Tree {
     if (is_full() || causes_.contains(TextOf(entry.place))) return false;
     for (const std::string& effect : entry.effects) causes_.emplace(effect, entry.place);
     nodes_.push_back(entry);
+    if (entry.metadata.event_index == 0) AddParts(entry);
     return true;
+  }
+
+  void AddParts(const Entry& lead) {
+    for (std::uint64_t position = lead.place.position.value() - 1; position > 0 && !is_full(); --position) {
+      const absl::StatusOr<Entry> part = ReadEntry(source_, {lead.place.partition, Position(position)});
+      if (!part.ok() || codec::LeadCommandOf(part->metadata) != lead.metadata.command_id) return;
+      causes_.emplace(part->cause, lead.place);
+      Add(*part);
+    }
   }
 
   absl::Status AddAround(const Entry& step, Budget& budget) {

@@ -4,6 +4,7 @@
 
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/codec/envelope.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/console/internal/process_steps.h"
 #include "daybook/console/internal/scan.h"
@@ -50,6 +51,7 @@ json::object EventJson(PartitionId partition, const store::EventView& event, con
                         {"correlation_id", metadata.correlation_id},
                         {"causation_id", metadata.causation_id},
                         {"traceparent", metadata.traceparent}};
+  if (const auto lead = codec::LeadCommandOf(metadata)) shown["part_of"] = lead->ToString();
   if (metadata.source_time) shown["source_time"] = FormatTimestamp(*metadata.source_time);
   if (!metadata.source_change.empty()) shown["source_change"] = metadata.source_change;
   return shown;

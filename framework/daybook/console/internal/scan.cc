@@ -39,6 +39,8 @@ absl::StatusOr<Entry> EntryOf(PartitionId partition, const store::EventView& eve
   entry.type = event.type;
   DAYBOOK_RETURN_IF_ERROR(codec::DecodeEnvelopeInto(event.envelope, entry.metadata));
   entry.cause = BytesOf(Uuid::Parse(entry.metadata.causation_id).value_or(entry.metadata.command_id.uuid()));
+  if (codec::LeadCommandOf(entry.metadata))
+    entry.cause.insert(0, "part of ");  // the id alone names a process's command
   entry.effects = {TextOf(entry.place), BytesOf(entry.metadata.event_id)};
   if (event.type == codec::TypeName<v1::ProcessAdvanced>()) {
     v1::ProcessAdvanced step;

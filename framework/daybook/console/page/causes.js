@@ -10,7 +10,8 @@ function causeTree(nodes, events, chosen) {
   const node = (event) => h(`div.node.${isStep(event) ? "process" : "event"}`,
     h("div.row", link(h("b", typeOf(event)), "causes", {event: placeOf(event)}, event === chosen),
       link(`${short(event.stream)} #${event.revision}`, "stream", {name: event.stream, at: event.revision}),
-      h("time.muted", {datetime: event.recorded_at, title: event.recorded_at}, delay(events[0], event))),
+      event.part_of ? h("span.muted", "part of the same command") :
+        h("time.muted", {datetime: event.recorded_at, title: event.recorded_at}, delay(events[0], event))),
     isStep(event) ? stepLines(event, short) : preview(event));
   const children = (event) => events.filter((other) => other.parent === placeOf(event) && other !== event);
   // The steps of one process stay on one level, because retries would nest without end.
@@ -34,6 +35,7 @@ function commandCard(event, events) {
   const command = sent.find((one) => one.id === btoa(String.fromCharCode(...bytes)));
   return card("Command", facts({
     "Id": event.command_id, "Type": command?.type, "Caller": callerOf(event), "Executed": time(event.recorded_at),
+    "Part of command": event.part_of,
     "Correlation id": event.correlation_id, "Causation id": event.causation_id, "Trace": event.traceparent,
     "Source commit": time(event.source_time), "Source change": event.source_change,
   }));

@@ -16,23 +16,20 @@
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/todo.h"
 #include "daybook/process/todo_list.h"
+#include "daybook/runtime/internal/leader_input.h"
 #include "daybook/v1/process.pb.h"
 
 namespace daybook::erasure::internal {
 namespace {
 
 bool HasPersonalValues(const Message* type, const std::string& bytes) {
-  if (type == nullptr) return false;
-  const std::unique_ptr<Message> message(type->New());
-  return message->ParseFromString(bytes) && codec::internal::ErasePersonalFields(*message);
+  return type != nullptr && codec::internal::HasPersonalValues(std::string(type->GetTypeName()), bytes);
 }
 
 template <class Requests>
 bool HavePersonalValues(const Requests& requests) {
   return std::any_of(requests.begin(), requests.end(), [](const auto& request) {
-    const auto* const type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(request.type());
-    auto* const factory = google::protobuf::MessageFactory::generated_factory();
-    return type != nullptr && HasPersonalValues(factory->GetPrototype(type), request.payload());
+    return codec::internal::HasPersonalValues(request.type(), request.payload());
   });
 }
 
@@ -65,7 +62,7 @@ struct InstanceFold {
   const AggregatePart& process;
   const LogPlace erased;
   v1::ProcessState state = {};
-  Revision last_erasure = {};             // of a saga: the last event that took a ProcessErasure
+  Revision last_erasure = {};             // of a saga or an outbox: the last event that took a ProcessErasure
   bool has_personal_values = false;       // in any state or payload
   std::optional<Revision> boundary = {};  // set once the instance has reached the erasing event
   Revision current = {};                  // of the event that set the current state
@@ -105,10 +102,24 @@ absl::Status InspectOtherProcess(const StreamId& instance, const Exposure& expos
   return absl::OkStatus();
 }
 
+bool IsOutbox(const AggregatePart& process) {
+  return process.fold.instance_state == &v1::OutboxState::default_instance();
+}
+
+// After a crash, the outbox reads the events after its cursors again, and needs their original values.
+absl::Status CheckOutboxHasPassed(app::Engine& engine, std::string_view outbox, const LogPlace& place) {
+  const auto cursors =
+      runtime::internal::OutboxCursors::Read(engine.partitions()[place.partition.value()]->store(), outbox);
+  if (absl::IsNotFound(cursors.status())) return absl::OkStatus();  // it will start at the end of the log
+  if (!cursors.ok() || cursors->oldest() >= place.position) return cursors.status();
+  return absl::UnavailableError(absl::StrCat("the outbox ", ToAbsl(outbox), " has not finished the stream's events"));
+}
+
 }  // namespace
 
 // An instance takes a stream's events in order, so only the last one matters. It may never have been an input.
 absl::Status CheckNoInputWaits(app::Engine& engine, const StreamId& instance, const Exposure& exposure) {
+  if (IsOutbox(*exposure.process)) return CheckOutboxHasPassed(engine, instance.category(), exposure.last_input);
   const std::string list = absl::StrCat(ToAbsl(process::kTodoListPrefix), ToAbsl(instance.category()));
   for (const std::string& name : {list, list + ".now"}) {
     const absl::StatusOr<projection::ReadModel> todo = engine.models().Model(name);
@@ -135,6 +146,10 @@ absl::StatusOr<ErasedInstance> InspectInstance(app::Engine& engine, const std::v
       VisitStream(log, instance, found.head.revision, [&](const store::EventView& event) { return fold.Add(event); }));
   for (const v1::SentCommand& command : fold.state.waiting()) found.unanswered.insert(command.id());
   for (const v1::SentCall& call : fold.state.calls()) found.unanswered.insert(call.id());
+  if (IsOutbox(*exposure.process)) {
+    found.boundary = fold.last_erasure;
+    return found;
+  }
   DAYBOOK_RETURN_IF_ERROR(IsSaga(*exposure.process) ? InspectSaga(engine, instance, exposure, erasure, fold, found)
                                                     : InspectOtherProcess(instance, exposure, fold, found));
   return found;

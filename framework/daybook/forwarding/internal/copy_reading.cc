@@ -12,6 +12,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/topic_tail.h"
+#include "daybook/codec/envelope.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/core/uuid.h"
 #include "daybook/store/internal/history.h"
@@ -124,7 +125,7 @@ absl::Status FetchEvents(runtime::Partition& partition, const v1::FetchRequest& 
   DAYBOOK_RETURN_IF_ERROR(CheckFetchPosition(partition, request));
   if (request.events_max() > 0) {
     const store::BatchLimits limits = {request.events_max(),
-                                       std::clamp<std::size_t>(request.bytes_max(), 1, kAnswerBytes)};
+                                       std::clamp<std::size_t>(request.bytes_max(), 1, kAnswerBytes), &codec::IsPart};
     const auto subscription = partition.store().Subscribe(Position(request.after()).Next());
     DAYBOOK_ASSIGN_OR_RETURN(const auto events, subscription->NextBatch(limits, kReadWaitMax));
     for (const store::EventView& event : events) {

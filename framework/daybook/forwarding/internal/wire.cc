@@ -57,6 +57,22 @@ std::string ReasonToSend(const absl::Status& error) {
   return reason == "INSTANCE_ISOLATED" ? "COMMAND_SERVICE_AWAY" : reason;
 }
 
+void ToWire(const runtime::CallerRights& rights, v1::ForwardedCommand::Rights& wire) {
+  for (const std::string& client : rights.writable) wire.add_writable(client);
+  for (const std::string& client : rights.readable) wire.add_readable(client);
+  wire.set_reads_all(rights.reads_all);
+}
+
+std::shared_ptr<const runtime::CallerRights> RightsFrom(const v1::ForwardedCommand& wire) {
+  if (wire.is_unrestricted()) return nullptr;
+  auto rights = std::make_shared<runtime::CallerRights>();
+  rights->writable.assign(wire.rights().writable().begin(), wire.rights().writable().end());
+  rights->readable.assign(wire.rights().readable().begin(), wire.rights().readable().end());
+  rights->reads_all = wire.rights().reads_all();
+  rights->is_unknown = !wire.has_rights();
+  return rights;
+}
+
 }  // namespace
 
 void ToWire(const runtime::CommandMessage& command, absl::Time now, v1::ForwardedCommand& wire) {
@@ -80,6 +96,8 @@ void ToWire(const runtime::CommandMessage& command, absl::Time now, v1::Forwarde
   wire.set_source_change(options.source_change);
   wire.set_background(options.background);
   wire.set_only_look_up(options.passed_on == PassedOn::kToLookUp);
+  wire.set_is_unrestricted(options.rights == nullptr);
+  if (options.rights != nullptr && !options.rights->is_unknown) ToWire(*options.rights, *wire.mutable_rights());
 }
 
 absl::StatusOr<runtime::CommandMessage> FromWire(const v1::ForwardedCommand& wire, absl::Time now) {
@@ -105,6 +123,7 @@ absl::StatusOr<runtime::CommandMessage> FromWire(const v1::ForwardedCommand& wir
   if (wire.has_source_time_us()) options.source_time = Timestamp::FromMicros(wire.source_time_us());
   options.source_change = wire.source_change();
   options.background = wire.background();
+  options.rights = RightsFrom(wire);
   options.passed_on = wire.only_look_up() ? PassedOn::kToLookUp : PassedOn::kToDecide;
   return command;
 }

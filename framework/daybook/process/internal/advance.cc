@@ -170,7 +170,8 @@ Cause CauseOf(const ProcessInput& input, const ProcessState& process) {
 }
 
 Cause CauseOf(const EventMetadata& input) {
-  return {input.correlation_id.empty() ? input.command_id.ToString() : input.correlation_id, input.event_id.ToString()};
+  const CommandId command = codec::LeadCommandOf(input).value_or(input.command_id);
+  return {input.correlation_id.empty() ? command.ToString() : input.correlation_id, input.event_id.ToString()};
 }
 
 Cause CauseOf(const v1::SentCommand& answered) { return {answered.correlation_id(), answered.causation_id()}; }

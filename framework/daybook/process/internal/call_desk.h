@@ -2,6 +2,7 @@
 #define DAYBOOK_PROCESS_INTERNAL_CALL_DESK_H_
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -17,7 +18,8 @@ namespace daybook::process::internal {
 // Thread safety: every method from any thread.
 class CallDesk {
  public:
-  CallDesk();
+  // `on_room` is called when a full destination accepts calls again.
+  explicit CallDesk(std::function<void()> on_room);
   ~CallDesk();
 
   // Whoever carries out the calls to this name; it replaces the one before.
@@ -30,9 +32,9 @@ class CallDesk {
   CallOptions OptionsOf(std::string_view to) const;
 
   // Makes the call. `done` is called once: with the first answer, or with kDeadlineExceeded after the time limit; not
-  // after Stop. Precondition: there is room, and no call with this id is in flight.
-  void Start(std::string_view to, const std::string& destination, OutsideCall call, absl::Duration now,
-             AnswerHandler done);
+  // after Stop. Precondition: there is room. `cause` is the traceparent of its span's parent, or "".
+  void Start(std::string_view to, const std::string& destination, OutsideCall call, const std::string& cause,
+             absl::Duration now, AnswerHandler done);
 
   // Ends the calls whose time is over.
   void EndLate(absl::Duration now);

@@ -1,5 +1,8 @@
 #include "daybook/process/internal/failure_report.h"
 
+#include <algorithm>
+
+#include "daybook/base/internal/backoff.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/process/internal/refusals.h"
@@ -9,6 +12,15 @@ namespace daybook::process::internal {
 
 bool IsRetried(const absl::Status& error, const std::optional<RetryPolicy>& policy) {
   return absl::IsCancelled(error) || (!error.ok() && policy && ReasonOf(error) != kCallRefused);
+}
+
+absl::Duration PolicyDelay(const RetryPolicy& policy, std::uint32_t failures, const absl::Status& error) {
+  constexpr std::uint32_t kDoublingsMax = 40;
+  const absl::Duration first = std::max(policy.delay_min, absl::Milliseconds(1));
+  const absl::Duration limit =
+      std::min(first * (std::uint64_t{1} << std::min(failures, kDoublingsMax)), std::max(first, policy.delay_max));
+  const absl::Duration requested = RetryAfterOf(error).value_or(absl::ZeroDuration());
+  return std::max(daybook::internal::Backoff(limit, limit).Next(), std::min(requested, policy.retry_after_max));
 }
 
 void FailureReport::NoteCall(const StreamId& process, const std::string& to, const absl::Status& error,

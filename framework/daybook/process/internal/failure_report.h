@@ -16,6 +16,8 @@ namespace daybook::process::internal {
 
 // Whether the runner retries a call after this error, instead of passing the error to the process instance.
 bool IsRetried(const absl::Status& error, const std::optional<RetryPolicy>& policy);
+// Returns the backoff after a failed call, which had `failures` before.
+absl::Duration PolicyDelay(const RetryPolicy& policy, std::uint32_t failures, const absl::Status& error);
 
 // Counts the failed calls and misrouted commands of one process manager, and logs them and its sagas' problems at a
 // limited rate.

@@ -40,9 +40,11 @@ void ListNews::OnShown(const LogPlace& place) {
   for (const TodoRow& row : batch.added) bytes += sizeof(TodoRow) + row.key.size() + row.value.size();
   for (const std::string& key : batch.removed) bytes += sizeof(std::string) + key.size();
   std::sort(batch.added.begin(), batch.added.end(), [](const TodoRow& a, const TodoRow& b) { return a.key < b.key; });
+  bool is_urgent = !batch.added.empty() || !batch.removed.empty();
   {
     absl::MutexLock lock(&mu_);
     RaiseTo(place, shown_);
+    is_urgent = is_urgent || shown_.size() > 1;  // an input may wait for the progress of another partition
     bytes_ += bytes;
     if (bytes_ > kNewsBytesMax) {
       bytes_ = 0;
@@ -52,7 +54,7 @@ void ListNews::OnShown(const LogPlace& place) {
       news_.batches.push_back(std::move(batch));
     }
   }
-  waker_->Wake();
+  if (is_urgent) waker_->Wake();
 }
 
 void ListNews::OnStored(const LogPlace& place) {

@@ -60,9 +60,14 @@ v1::Refusal BadKeyRefusal(std::string_view type) {
 std::string DestinationOf(const CallOptions& options, const std::string& row_value) {
   v1::TodoCall todo;
   todo.ParseFromString(row_value);
+  return DestinationOf(options, OutsideCallOf(todo.process_key(), todo.call()));
+}
+
+std::string DestinationOf(const CallOptions& options, const OutsideCall& call) {
+  if (options.destination_of == nullptr) return "";
   std::string destination;
-  const absl::Status named = runtime::internal::GuardUserCode(
-      "destination_of", [&] { destination = options.destination_of(OutsideCallOf(todo.process_key(), todo.call())); });
+  const absl::Status named =
+      runtime::internal::GuardUserCode("destination_of", [&] { destination = options.destination_of(call); });
   return named.ok() ? destination : "";
 }
 

@@ -32,6 +32,7 @@ v1::Refusal BadKeyRefusal(std::string_view type);
 
 // Returns the destination of the call in a to-do row; "" if `destination_of` throws.
 std::string DestinationOf(const CallOptions& options, const std::string& row_value);
+std::string DestinationOf(const CallOptions& options, const OutsideCall& call);
 
 // A stored call as its handler sees it, without the time limit.
 OutsideCall OutsideCallOf(std::string_view process_key, const v1::SentCall& call);

@@ -7,11 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/internal/backoff.h"
-#include "daybook/base/internal/trace_context.h"
 #include "daybook/base/log.h"
-#include "daybook/base/reason.h"
-#include "daybook/base/trace.h"
 #include "daybook/process/internal/refusals.h"
 #include "daybook/process/internal/runner_impl.h"
 #include "daybook/process/internal/trace_of.h"
@@ -27,15 +23,6 @@ constexpr absl::Duration kHandlerWait = absl::Seconds(10);  // a service may reg
 constexpr absl::Duration kWithheldPause = absl::Seconds(1);
 constexpr std::size_t kQueuedCallsMax = 1'000'000;  // to one name; further calls wait on disk
 constexpr std::size_t kCallsAtOnce = 1024;          // queued or started, before other work has its turn
-constexpr std::uint32_t kDoublingsMax = 40;
-
-absl::Duration PolicyDelay(const RetryPolicy& policy, std::uint32_t failures, const absl::Status& error) {
-  const absl::Duration first = std::max(policy.delay_min, absl::Milliseconds(1));
-  const absl::Duration limit =
-      std::min(first * (std::uint64_t{1} << std::min(failures, kDoublingsMax)), std::max(first, policy.delay_max));
-  const absl::Duration requested = RetryAfterOf(error).value_or(absl::ZeroDuration());
-  return std::max(daybook::internal::Backoff(limit, limit).Next(), std::min(requested, policy.retry_after_max));
-}
 
 }  // namespace
 
@@ -150,6 +137,12 @@ bool ProcessRunner::Impl::IsWithheld(const StreamId& process, std::string_view c
   return withholding && withholding(process, call_id);
 }
 
+// An outbox has no code that could react to a failure, so its calls are always retried.
+std::optional<RetryPolicy> ProcessRunner::Impl::PolicyOf(const Kind& kind, std::string_view to) const {
+  const std::optional<RetryPolicy> own_policy = desk.OptionsOf(to).retry;
+  return own_policy || kind.outbox == nullptr ? own_policy : RetryPolicy();
+}
+
 void ProcessRunner::Impl::MakeCall(Kind& kind, const std::string& row, const std::string& destination,
                                    v1::TodoCall todo) {
   const std::string to = todo.call().to();
@@ -157,18 +150,12 @@ void ProcessRunner::Impl::MakeCall(Kind& kind, const std::string& row, const std
   todo.mutable_call()->clear_payload();
   StreamId process(kind.category, todo.process_key());
   const std::string cause = internal::TraceOfCall(row, process, partition);
-  std::optional<Span> span = NextSpan(cause, SpanKind::kClient, "call " + to, Clock::System().Now());
-  const daybook::internal::CurrentTrace trace(span ? span->context : cause);
   const runtime::internal::StateCopies::Scope copies(&kind.copies);
-  desk.Start(to, destination, std::move(call), options.clock->Monotonic(),
-             [this, span, process = std::move(process), made = std::move(*todo.mutable_call()),
+  desk.Start(to, destination, std::move(call), cause, options.clock->Monotonic(),
+             [this, process = std::move(process), made = std::move(*todo.mutable_call()),
               result = Result{&kind, Side::kCalls, row, absl::OkStatus(), std::nullopt}](
                  absl::StatusOr<OutsideAnswer> answer) mutable {
-               if (span) {
-                 span->error = ErrorOf(internal::WithoutResponse(answer.status()));
-                 EndSpan(*std::move(span));
-               }
-               const auto policy = answer.ok() ? std::nullopt : desk.OptionsOf(made.to()).retry;
+               const auto policy = answer.ok() ? std::nullopt : PolicyOf(*result.kind, made.to());
                if (!answer.ok()) result.kind->report.NoteCall(process, made.to(), answer.status(), policy);
                if (internal::IsRetried(answer.status(), policy)) {
                  result.status = answer.status();
@@ -196,8 +183,9 @@ void ProcessRunner::Impl::TakeCallResult(Result result) {
     return kind.held.Release(call.held);
   }
   const std::string to(internal::ReadCallee(result.turn));
-  const std::optional<RetryPolicy> policy = desk.OptionsOf(to).retry;
-  const absl::Duration delay = policy ? PolicyDelay(*policy, call.failures, result.status) : DelayAfter(call.failures);
+  const std::optional<RetryPolicy> policy = PolicyOf(kind, to);
+  const absl::Duration delay =
+      policy ? internal::PolicyDelay(*policy, call.failures, result.status) : DelayAfter(call.failures);
   ++call.failures;
   Hold(kind, call.held, result.turn, {process_key, to, "", "", call.failures, {}}, result.status);
   if (!result.is_reported && IsWorthLogging(result.status) && !kind.report.IsLogLimited("held/" + to)) {

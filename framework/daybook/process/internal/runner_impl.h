@@ -19,6 +19,7 @@
 #include "daybook/process/internal/failure_report.h"
 #include "daybook/process/internal/held_work.h"
 #include "daybook/process/internal/inline_steps.h"
+#include "daybook/process/internal/outbox_lane.h"
 #include "daybook/process/internal/own_processes.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/runtime/command_batch.h"
@@ -63,6 +64,7 @@ struct ProcessRunner::Impl {
     std::string todo;  // the name of its to-do list
     Calls calls = Calls::kNone;
     Take take;
+    const runtime::internal::AggregateOps* ops = nullptr;
     CommandSender send;  // null: the router
     std::optional<projection::ReadModel> model;
     std::optional<Agenda> agenda;
@@ -70,8 +72,10 @@ struct ProcessRunner::Impl {
     runtime::internal::StateCopies copies;                // for call handlers
     internal::FailureReport report;
     internal::HeldWork held;
+    std::unique_ptr<internal::OutboxSetup> outbox;  // set if this is the process manager of an outbox
     // The runner's thread only.
-    int begun = 0;  // as the agenda
+    std::vector<std::unique_ptr<internal::OutboxLane>> lanes;  // by log; null where another instance leads
+    int begun = 0;                                             // as the agenda
     std::array<Turns, kSidesWithTurns> turns;
     std::multimap<absl::Duration, std::pair<Side, std::string>> retries;
     std::map<std::string, Callee, std::less<>> callees;
@@ -138,6 +142,11 @@ struct ProcessRunner::Impl {
   void MakeCall(Kind& kind, const std::string& row, const std::string& destination, v1::TodoCall todo);
   void TakeCallResult(Result result);
 
+  // In runner_outboxes.cc. The last two are the thread's.
+  absl::Status AttachOutbox(Kind& kind, const internal::OutboxCode& code);
+  void AdvanceLanes(Kind& kind);
+  static void FinishLanes(Kind& kind);
+
   // The thread's, in process_status.cc.
   // Completes `failure` from the row with this key and from the status, and shows it to operators.
   void Hold(Kind& kind, internal::HeldWork::Handle& handle, std::string_view row, ProcessFailure failure,
@@ -149,6 +158,7 @@ struct ProcessRunner::Impl {
 
   // From any thread.
   Kind* Find(std::string_view category) const;
+  std::optional<RetryPolicy> PolicyOf(const Kind& kind, std::string_view to) const;
   Timestamp StuckBefore() const;
   void Return(Result result) ABSL_LOCKS_EXCLUDED(mu);
   void Finish(Result result) ABSL_LOCKS_EXCLUDED(mu);
@@ -161,7 +171,7 @@ struct ProcessRunner::Impl {
   internal::OwnProcesses own;
   internal::ClockWatch clock_watch;
   const std::shared_ptr<daybook::internal::Waker> waker = std::make_shared<daybook::internal::Waker>();
-  internal::CallDesk desk;
+  internal::CallDesk desk{[this] { waker->Wake(); }};
   std::vector<std::unique_ptr<Kind>> kinds;  // fixed once it runs
   // The thread's.
   std::optional<runtime::CommandBatch> batch;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -49,6 +50,13 @@ struct Decided {
   Kind kind = Kind::kUnchanged;
   std::vector<store::EventData> events;  // of kEvents: type, data and tags. Old ones are overwritten
   std::optional<Reject> rejection;
+};
+
+// Another aggregate that a decision reads, or sends a command to.
+struct AggregateUse {
+  std::string_view category;
+  const google::protobuf::Message& state;
+  const google::protobuf::Message* command;  // null for a read
 };
 
 class AggregateOps;
@@ -123,9 +131,18 @@ class AggregateOps {
   virtual absl::Status ParseState(std::string_view bytes, StateBox& state) const = 0;
   // Decodes one event and folds it in. kNotFound: unknown type; kDataLoss: damaged; kInternal: Evolve threw.
   virtual absl::Status Fold(std::string_view type, std::string_view data, StateBox& state) const = 0;
-  // The type that an event with this tag is read as. Of a split event, it is the last part with the tag; "" if none has
-  // it. Errors as Fold.
-  virtual absl::StatusOr<std::string> TaggedType(const store::EventView& event, std::string_view tag) const = 0;
+  // Decodes an event with this tag. Of a split event, it returns the last part with the tag; null if none has it.
+  // Errors as Fold.
+  using MessagePointer = std::unique_ptr<google::protobuf::Message>;
+  virtual absl::StatusOr<MessagePointer> DecodeTagged(const store::EventView& event, std::string_view tag) const = 0;
+
+  // In these, `events` is a std::vector<A::Event>, and `command` is an A::Command. Encode reuses the entries of `out`.
+  virtual absl::Status Encode(const void* events, std::vector<store::EventData>& out) const = 0;
+  virtual absl::Status Evolve(const void* events, StateBox& state) const = 0;
+  virtual AggregateUse UseOf(const StateBox& state, const void* command) const = 0;
+  // Points to the A::State.
+  virtual const void* ValueOf(const StateBox& state) const = 0;
+  virtual daybook::internal::Parts::PlacementFunction placement() const = 0;
 
   const OpsRegistry* registry = nullptr;  // that owns it
 };
@@ -137,6 +154,9 @@ class OpsRegistry {
   const AggregateOps& Register(std::unique_ptr<AggregateOps> ops);
   // Null if the category is unknown.
   const AggregateOps* Find(std::string_view category) const;
+
+  // Set by a PartitionSet that spreads these aggregates over several partitions.
+  mutable std::atomic<bool> is_partitioned = false;
 
  private:
   mutable absl::Mutex mu_;
@@ -161,6 +181,11 @@ absl::Status CheckTagLimits(const std::vector<std::string>& tags);
 // number.
 Fingerprint FingerprintOf(const StreamId& stream, std::string_view given, const google::protobuf::Message& command,
                           std::size_t& bytes);
+
+template <class... Messages>
+const google::protobuf::Message* MessageIn(const std::variant<Messages...>& any) {
+  return std::visit([](const auto& one) -> const google::protobuf::Message* { return &one; }, any);
+}
 
 template <class State>
 class TypedState final : public StateBox {
@@ -195,10 +220,7 @@ class TypedOps final : public AggregateOps {
         fingerprint_(
             StateFingerprint(codec::SchemaFingerprint(*State::descriptor()), FoldVersionOf<A>(), codec_.upcasters())) {}
 
-  static const void* TypeTag() {
-    static const char tag = 0;
-    return &tag;
-  }
+  static const void* TypeTag() { return &daybook::internal::kTypeTag<A>; }
 
   std::string_view category() const override { return A::kCategory; }
   const void* type_tag() const override { return TypeTag(); }
@@ -226,21 +248,56 @@ class TypedOps final : public AggregateOps {
       return GuardUserCode("Evolve", [&] { Apply(event, Of(state)); });
     });
   }
-  absl::StatusOr<std::string> TaggedType(const store::EventView& stored, std::string_view tag) const override {
+  absl::StatusOr<MessagePointer> DecodeTagged(const store::EventView& stored, std::string_view tag) const override {
     if (!codec_.Knows(stored.type)) return UnknownTaggedType(stored.type);
-    if (!codec_.upcasters().IsSplit(stored.type)) return std::string(codec_.CurrentType(stored.type));
-    std::string type;
-    if constexpr (kHasTags<A>) {
-      Event event;
-      DAYBOOK_RETURN_IF_ERROR(codec_.DecodeEach(stored.type, stored.data, event, [&](std::uint32_t /*part*/) {
-        return GuardUserCode("TagsOf", [&] {
+    MessagePointer found;
+    Event event;
+    DAYBOOK_RETURN_IF_ERROR(codec_.DecodeEach(stored.type, stored.data, event, [&](std::uint32_t /*part*/) {
+      return GuardUserCode("TagsOf", [&] {
+        if (codec_.upcasters().IsSplit(stored.type)) {
           const std::vector<std::string> tags = daybook::internal::TagsOf<A>(event);
-          if (std::find(tags.begin(), tags.end(), tag) != tags.end()) type = codec_.TypeOf(event);
-        });
-      }));
-    }
-    return type;
+          if (std::find(tags.begin(), tags.end(), tag) == tags.end()) return;
+        }
+        found.reset(MessageIn(event)->New());
+        found->CopyFrom(*MessageIn(event));
+      });
+    }));
+    return found;
   }
+
+  absl::Status Encode(const void* decided, std::vector<store::EventData>& out) const override {
+    const auto& events = *static_cast<const std::vector<Event>*>(decided);
+    if (absl::Status limits = CheckEventLimits(events.size(), A::kCategory); !limits.ok()) return limits;
+    out.resize(events.size());
+    auto next = out.begin();
+    for (const auto& event : events) {
+      store::EventData& data = *next++;
+      data.data.clear();
+      data.tags.clear();
+      data.type = codec_.TypeOf(event);
+      codec_.EncodeTo(event, data.data);
+      absl::Status checked = std::visit([&](const auto& message) { return CheckEvent(message, data.data); }, event);
+      if (!checked.ok()) return checked;
+      if constexpr (kHasTags<A>) {
+        absl::Status tagged = GuardUserCode("TagsOf", [&] { data.tags = daybook::internal::TagsOf<A>(event); });
+        if (tagged.ok()) tagged = CheckTagLimits(data.tags);
+        if (!tagged.ok()) return tagged;
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Evolve(const void* events, StateBox& state) const override {
+    return GuardUserCode("Evolve", [&] {
+      for (const Event& event : *static_cast<const std::vector<Event>*>(events)) Apply(event, Of(state));
+    });
+  }
+  AggregateUse UseOf(const StateBox& state, const void* command) const override {
+    const auto* const typed = static_cast<const typename A::Command*>(command);
+    return {A::kCategory, Of(state), typed == nullptr ? nullptr : MessageIn(*typed)};
+  }
+  const void* ValueOf(const StateBox& state) const override { return &Of(state); }
+  daybook::internal::Parts::PlacementFunction placement() const override { return &daybook::internal::PlacementOf<A>; }
 
   static void Apply(const Event& event, State& state) {
     std::visit([&](const auto& message) { A::Evolve(state, message); }, event);
@@ -262,9 +319,7 @@ class TypedRequest final : public Request {
   // Fills in what the intake needs to know of the content.
   void Identify() { fingerprint = FingerprintOf(stream, options.fingerprint, *message(), bytes); }
 
-  const google::protobuf::Message* message() const override {
-    return std::visit([](const auto& one) -> const google::protobuf::Message* { return &one; }, command_);
-  }
+  const google::protobuf::Message* message() const override { return MessageIn(command_); }
 
   bool IsGuarded() const override { return guard_ != nullptr; }
 
@@ -282,6 +337,8 @@ class TypedRequest final : public Request {
       const typename A::State& constant = state;
       decision.emplace(
           std::visit([&](const auto& message) { return A::Decide(constant, message, context); }, command_));
+      // The decider reports the failure. The state stays untouched, so it need not be loaded again.
+      if (!context.parts->End<A>(*decision)) decision.emplace(Unchanged{});
     });
     if (!status.ok()) return status;
     if (decision->rejected()) {
@@ -294,36 +351,11 @@ class TypedRequest final : public Request {
       return absl::OkStatus();
     }
     decided.kind = Decided::Kind::kEvents;
-    status = Encode(typed.codec(), decision->events(), decided);
-    if (!status.ok()) return status;
-    return GuardUserCode("Evolve", [&] {
-      for (const auto& event : decision->events()) TypedOps<A>::Apply(event, state);
-    });
+    status = typed.Encode(&decision->events(), decided.events);
+    return status.ok() ? typed.Evolve(&decision->events(), box) : status;
   }
 
  private:
-  static absl::Status Encode(const codec::EventCodec<typename A::Event>& codec,
-                             const std::vector<typename A::Event>& events, Decided& decided) {
-    if (absl::Status limits = CheckEventLimits(events.size(), A::kCategory); !limits.ok()) return limits;
-    decided.events.resize(events.size());
-    auto next = decided.events.begin();
-    for (const auto& event : events) {
-      store::EventData& data = *next++;
-      data.data.clear();
-      data.tags.clear();
-      data.type = codec.TypeOf(event);
-      codec.EncodeTo(event, data.data);
-      absl::Status checked = std::visit([&](const auto& message) { return CheckEvent(message, data.data); }, event);
-      if (!checked.ok()) return checked;
-      if constexpr (kHasTags<A>) {
-        absl::Status tagged = GuardUserCode("TagsOf", [&] { data.tags = daybook::internal::TagsOf<A>(event); });
-        if (tagged.ok()) tagged = CheckTagLimits(data.tags);
-        if (!tagged.ok()) return tagged;
-      }
-    }
-    return absl::OkStatus();
-  }
-
   const typename A::Command command_;
   const Guard guard_;  // may be empty
 };

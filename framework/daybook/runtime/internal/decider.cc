@@ -1,6 +1,7 @@
 #include "daybook/runtime/internal/decider.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -36,7 +37,12 @@ store::ExpectedRevision Exactly(Revision revision) {
 }  // namespace
 
 Decider::Decider(const PartitionOptions& options, store::EventStore& store, Position log_end)
-    : options_(options), store_(store), cache_(options), log_end_(log_end), tags_(store) {}
+    : options_(options),
+      store_(store),
+      cache_(options),
+      log_end_(log_end),
+      tags_(options, store),
+      parts_(options, std::bind_front(&Decider::FindUnbroken, this)) {}
 
 void Decider::BeginChunk(std::uint64_t chunk, std::uint64_t durable_chunk) {
   chunk_ = chunk;
@@ -168,12 +174,15 @@ absl::StatusOr<CommandOutcome> Decider::DecideOn(Request& request, CachedState& 
   context.tagged = &tags_;
   context.processes = &options_.processes;
   tags_.BeginCommand(*request.ops->registry);
+  parts_.BeginCommand(request, context);
   Decided decided;
   decided.events.swap(spare_.NextAppend().events);
   absl::Status status = request.Decide(*state.state, context, decided);
   if (decided.kind != Decided::Kind::kEvents) decided.events.swap(spare_.NextAppend().events);
-  if (status.ok()) status = CheckTags(decided);
   request.stream = std::move(context.stream);
+  if (parts_.failure()) return parts_.error();  // no state has changed
+  if (status.ok()) status = CheckTags(decided.events);
+  if (status.ok() && !parts_.accepted().empty()) status = ApplyParts();
   if (!status.ok()) {
     state.broken = true;
     any_broken_ = true;
@@ -182,10 +191,19 @@ absl::StatusOr<CommandOutcome> Decider::DecideOn(Request& request, CachedState& 
   return Stage(request, state, std::move(decided), work);
 }
 
+absl::Status Decider::ApplyParts() {
+  DAYBOOK_RETURN_IF_ERROR(parts_.Encode());
+  for (const CachedParts::Encoded& part : parts_.encoded()) DAYBOOK_RETURN_IF_ERROR(CheckTags(part.events));
+  return parts_.Evolve();
+}
+
 absl::StatusOr<CachedState*> Decider::FindUnbroken(const AggregateOps& ops, const StreamId& stream) {
   if (CachedState* const cached = cache_.Find(stream)) {
-    if (cached->broken) return absl::UnavailableError("the state must be loaded again");
-    return cached;
+    if (!cached->broken) return cached;
+    if (cached->staged_in > durable_chunk_) {
+      return absl::UnavailableError(
+          "An aggregate is being reloaded after a failed command. Nothing was written; try again.");
+    }
   }
   InputRequest load;
   load.ops = &ops;
@@ -203,10 +221,10 @@ CommandOutcome Decider::LookedUp(const Request& request, const CachedState& stat
   return outcome;
 }
 
-absl::Status Decider::CheckTags(const Decided& decided) const {
+absl::Status Decider::CheckTags(const std::vector<store::EventData>& events) const {
   if (!tags_.error().ok()) return tags_.error();
   const auto tagged = [](const store::EventData& event) { return !event.tags.empty(); };
-  if (std::none_of(decided.events.begin(), decided.events.end(), tagged)) return absl::OkStatus();
+  if (std::none_of(events.begin(), events.end(), tagged)) return absl::OkStatus();
   return store_.CheckTags();
 }
 
@@ -285,7 +303,7 @@ CommandOutcome Decider::Stage(Request& request, CachedState& state, Decided deci
   switch (decided.kind) {
     case Decided::Kind::kEvents:
       outcome.result = CommandOutcome::Result::kCommitted;
-      StageEvents(request, state, std::move(decided.events), work);
+      StageCommand(request, state, std::move(decided.events), work);
       break;
     case Decided::Kind::kUnchanged:
       outcome.result = CommandOutcome::Result::kUnchanged;
@@ -306,8 +324,8 @@ CommandOutcome Decider::Stage(Request& request, CachedState& state, Decided deci
   return outcome;
 }
 
-void Decider::StageEvents(const Request& request, CachedState& state, std::vector<store::EventData> events,
-                          Work& work) {
+void Decider::StageCommand(const Request& request, CachedState& lead, std::vector<store::EventData> events,
+                           Work& work) {
   const CommandOptions& options = request.options;
   codec::EnvelopeFields fields;
   fields.command_id = options.id;
@@ -318,13 +336,27 @@ void Decider::StageEvents(const Request& request, CachedState& state, std::vecto
   fields.recorded_at = now_;
   fields.source_time = options.source_time;
   fields.source_change = options.source_change;
+  for (CachedParts::Encoded& part : parts_.encoded()) {
+    const std::string lead_id = options.id.ToString();
+    codec::EnvelopeFields of_part = fields;
+    of_part.command_id = part.id;
+    of_part.causation_id = lead_id;
+    StageEvents(of_part, *part.state, part.events, work);
+  }
+  StageEvents(fields, lead, events, work);
+  // The first part took the spare append whose events the lead had borrowed.
+  if (!parts_.encoded().empty()) parts_.encoded().front().events.swap(events);
+}
+
+void Decider::StageEvents(codec::EnvelopeFields fields, CachedState& state, std::vector<store::EventData>& events,
+                          Work& work) {
   fields.event_count = static_cast<std::uint32_t>(events.size());
   const std::size_t bytes_before = work.bytes;
   for (store::EventData& event : events) {
-    fields.event_id = codec::EventIdOf(options.id, fields.event_index);
+    fields.event_id = codec::EventIdOf(fields.command_id, fields.event_index);
     event.envelope.clear();
     codec::EncodeEnvelope(fields, event.envelope);
-    tags_.Stage(event, request.stream, log_end_.Plus(fields.event_index + 1), chunk_);
+    tags_.Stage(event, state.stream, log_end_.Plus(fields.event_index + 1), now_, chunk_);
     ++fields.event_index;
     work.bytes += event.type.size() + event.envelope.size() + event.data.size() + 64;
   }
@@ -333,9 +365,9 @@ void Decider::StageEvents(const Request& request, CachedState& state, std::vecto
     work.batch.first_position = log_end_.Next();
   }
   store::StreamAppend& append = work.batch.appends.emplace_back(spare_.TakeAppend());
-  append.stream = request.stream;
+  append.stream = state.stream;
   append.expected = Exactly(state.revision);
-  append.events = std::move(events);
+  append.events.swap(events);
   log_end_ = log_end_.Plus(count);
   state.revision = state.revision.Plus(count);
   state.position = log_end_;

@@ -12,7 +12,9 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "daybook/codec/envelope.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
+#include "daybook/runtime/internal/cached_parts.h"
 #include "daybook/runtime/internal/follow_ups.h"
 #include "daybook/runtime/internal/spare_rows.h"
 #include "daybook/runtime/internal/staged_tags.h"
@@ -83,12 +85,14 @@ class Decider {
   // The stream as it is, for a command that is not to be decided.
   CommandOutcome LookedUp(const Request& request, const CachedState& state) const;
   // Whether what a command looked up, and the tags of its events, are good.
-  absl::Status CheckTags(const Decided& decided) const;
+  absl::Status CheckTags(const std::vector<store::EventData>& events) const;
+  // Encodes and checks the accepted parts, and then folds them into their states.
+  absl::Status ApplyParts();
   absl::StatusOr<CommandOutcome> DecideOne(Request& request, Work& work);
   // Runs Decide and stages the events, but not the outcome.
   absl::StatusOr<CommandOutcome> DecideOn(Request& request, CachedState& state, Work& work);
   CommandId NewId() const { return CommandId(options_.ids->New(now_)); }
-  // Like FindState, for follow-ups. They cannot wait until a broken state can be loaded again.
+  // Like FindState, for follow-ups and parts. They cannot wait until a broken state can be loaded again.
   absl::StatusOr<CachedState*> FindUnbroken(const AggregateOps& ops, const StreamId& stream);
   // The outcome of an earlier command with this id; nullopt if there is none.
   absl::StatusOr<std::optional<CommandOutcome>> FindEarlier(const Request& request);
@@ -100,7 +104,10 @@ class Decider {
   const StagedOutcome* FindStaged(CommandId id) const;
   void ForgetStaged(std::uint64_t durable_chunk);
   CommandOutcome Stage(Request& request, CachedState& state, Decided decided, Work& work);
-  void StageEvents(const Request& request, CachedState& state, std::vector<store::EventData> events, Work& work);
+  // Stages the parts, and then the lead, so that the position of the outcome covers all of them.
+  void StageCommand(const Request& request, CachedState& lead, std::vector<store::EventData> events, Work& work);
+  // Swaps `events` with spare ones.
+  void StageEvents(codec::EnvelopeFields fields, CachedState& state, std::vector<store::EventData>& events, Work& work);
   void StageOutcome(const Request& request, const CommandOutcome& outcome, Work& work);
   void NoteSnapshotDue(CachedState& state);
   void NoteInput(const Request& request);
@@ -123,6 +130,7 @@ class Decider {
   std::vector<CommandId> looked_up_;
   std::vector<std::optional<store::OutcomeRow>> stored_outcomes_;  // of looked_up_
   StagedTags tags_;
+  CachedParts parts_;
   SpareRows spare_;
   std::vector<CachedState*> snapshots_due_;             // of this chunk
   std::vector<std::shared_ptr<InputProgress>> inputs_;  // of this chunk's commands, each once

@@ -1,5 +1,7 @@
 #include "daybook/runtime/internal/load_state.h"
 
+#include <algorithm>
+#include <limits>
 #include <optional>
 #include <utility>
 
@@ -15,6 +17,7 @@ namespace daybook::runtime::internal {
 namespace {
 
 constexpr std::size_t kChecksumBytes = 8;
+constexpr Revision kWholeStream(std::numeric_limits<std::uint64_t>::max());
 
 std::uint64_t ChecksumOf(const store::SnapshotRow& row, std::string_view state) {
   std::string covered;
@@ -32,9 +35,10 @@ std::string Place(const StreamId& stream, const store::EventView& event) {
                       event.revision.value(), ", type ", ToAbsl(event.type), ")");
 }
 
-// Folds the events behind `loaded.revision`. If a snapshot was used, the first event read is the snapshot's own, which
-// must lie where the snapshot says: kFailedPrecondition if not.
-absl::Status FoldRest(store::EventStore& store, const AggregateOps& ops, const StreamId& stream, LoadedState& loaded) {
+// Folds the events behind `loaded.revision`, up to `last`. If a snapshot was used, the first event read is the
+// snapshot's own, which must lie where the snapshot says: kFailedPrecondition if not.
+absl::Status FoldRest(store::EventStore& store, const AggregateOps& ops, const StreamId& stream, Revision last,
+                      LoadedState& loaded) {
   const bool from_snapshot = loaded.revision != Revision();
   const auto cursor =
       store.ReadStream(stream, from_snapshot ? loaded.revision : Revision(1), store::Direction::kForwards);
@@ -44,7 +48,7 @@ absl::Status FoldRest(store::EventStore& store, const AggregateOps& ops, const S
       return absl::FailedPreconditionError("the snapshot is not on the log");
     }
   }
-  while (true) {
+  while (loaded.revision < last) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, cursor->Next());
     if (!more) return absl::OkStatus();
     const store::EventView& event = cursor->event();
@@ -58,6 +62,7 @@ absl::Status FoldRest(store::EventStore& store, const AggregateOps& ops, const S
     loaded.revision = event.revision;
     loaded.position = event.position;
   }
+  return absl::OkStatus();
 }
 
 // True if the row may stand for the events up to its revision; what only the log can say is left to FoldRest.
@@ -74,8 +79,8 @@ bool IsTrustworthy(const AggregateOps& ops, const StreamId& stream, const store:
 // The state from the snapshot and the events behind it; nullopt if the snapshot is in doubt.
 absl::StatusOr<std::optional<LoadedState>> LoadFromSnapshot(store::EventStore& store, const AggregateOps& ops,
                                                             const StreamId& stream, const store::SnapshotRow& row,
-                                                            const store::StreamHead& head) {
-  if (!IsTrustworthy(ops, stream, row, head)) return std::nullopt;
+                                                            const store::StreamHead& head, Revision last) {
+  if (row.revision > last || !IsTrustworthy(ops, stream, row, head)) return std::nullopt;
   LoadedState loaded;
   loaded.state = ops.NewState();
   const std::size_t size = row.state.size() < kChecksumBytes ? 0 : row.state.size() - kChecksumBytes;
@@ -84,18 +89,20 @@ absl::StatusOr<std::optional<LoadedState>> LoadFromSnapshot(store::EventStore& s
   loaded.position = row.position;
   loaded.snapshot_revision = row.revision;
   if (daybook::internal::SeededBug("snapshot_unchecked") && row.revision >= head.revision) return loaded;
-  const absl::Status folded = FoldRest(store, ops, stream, loaded);
+  const absl::Status folded = FoldRest(store, ops, stream, last, loaded);
   if (folded.code() == absl::StatusCode::kFailedPrecondition) return std::nullopt;
   DAYBOOK_RETURN_IF_ERROR(folded);
-  if (loaded.revision < head.revision) return std::nullopt;
+  if (loaded.revision < std::min(head.revision, last)) return std::nullopt;
   return loaded;
 }
 
-absl::StatusOr<LoadedState> LoadOnce(store::EventStore& store, const AggregateOps& ops, const StreamId& stream) {
+absl::StatusOr<LoadedState> LoadOnce(store::EventStore& store, const AggregateOps& ops, const StreamId& stream,
+                                     Revision last) {
   LoadedState loaded;
   DAYBOOK_ASSIGN_OR_RETURN(store::StreamHead head, store.Head(stream));
   if (head.revision != Revision()) {
-    if (std::optional<LoadedState> copy = StateCopies::Take(ops, stream, head)) return *std::move(copy);
+    std::optional<LoadedState> copy = StateCopies::Take(ops, stream, head);
+    if (copy && copy->revision <= last) return *std::move(copy);
     const absl::StatusOr<std::optional<store::SnapshotRow>> row = store.FindSnapshot(stream);
     if (!row.ok()) {
       loaded.snapshots_ignored = 1;  // the events themselves will show whether the store can be read
@@ -103,15 +110,16 @@ absl::StatusOr<LoadedState> LoadOnce(store::EventStore& store, const AggregateOp
       if ((*row)->revision > head.revision) {  // taken since the head was read, perhaps
         DAYBOOK_ASSIGN_OR_RETURN(head, store.Head(stream));
       }
-      DAYBOOK_ASSIGN_OR_RETURN(std::optional<LoadedState> quick, LoadFromSnapshot(store, ops, stream, **row, head));
+      DAYBOOK_ASSIGN_OR_RETURN(std::optional<LoadedState> quick,
+                               LoadFromSnapshot(store, ops, stream, **row, head, last));
       if (quick.has_value()) return *std::move(quick);
       loaded.snapshots_ignored = 1;
     }
   }
   loaded.state = ops.NewState();
   if (head.revision == Revision()) return loaded;
-  DAYBOOK_RETURN_IF_ERROR(FoldRest(store, ops, stream, loaded));
-  if (loaded.revision < head.revision) {
+  DAYBOOK_RETURN_IF_ERROR(FoldRest(store, ops, stream, last, loaded));
+  if (loaded.revision < std::min(head.revision, last)) {
     return absl::DataLossError(absl::StrCat("stream ", stream.text(), " ends at revision ", loaded.revision.value(),
                                             ", but its head says ", head.revision.value()));
   }
@@ -121,13 +129,18 @@ absl::StatusOr<LoadedState> LoadOnce(store::EventStore& store, const AggregateOp
 }  // namespace
 
 absl::StatusOr<LoadedState> LoadState(store::EventStore& store, const AggregateOps& ops, const StreamId& stream) {
+  return LoadStateAt(store, ops, stream, kWholeStream);
+}
+
+absl::StatusOr<LoadedState> LoadStateAt(store::EventStore& store, const AggregateOps& ops, const StreamId& stream,
+                                        Revision revision) {
   if (!stream.IsValid()) {
     return WithReason(absl::InvalidArgumentError(absl::StrCat("\"", stream.text(), "\" is not a valid stream")),
                       "BAD_STREAM_KEY");
   }
-  absl::StatusOr<LoadedState> loaded = LoadOnce(store, ops, stream);
+  absl::StatusOr<LoadedState> loaded = LoadOnce(store, ops, stream, revision);
   // In a cluster, the store can switch between two reads to a copy that is a little behind. Real damage shows again.
-  if (absl::IsDataLoss(loaded.status())) return LoadOnce(store, ops, stream);
+  if (absl::IsDataLoss(loaded.status())) return LoadOnce(store, ops, stream, revision);
   return loaded;
 }
 

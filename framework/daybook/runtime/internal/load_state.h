@@ -27,6 +27,10 @@ struct LoadedState {
 // UNKNOWN_EVENT_TYPE), naming position and stream. kInternal: user code threw. Errors of the store are passed on.
 absl::StatusOr<LoadedState> LoadState(store::EventStore& store, const AggregateOps& ops, const StreamId& stream);
 
+// Like LoadState, up to a revision that the stream has reached.
+absl::StatusOr<LoadedState> LoadStateAt(store::EventStore& store, const AggregateOps& ops, const StreamId& stream,
+                                        Revision revision);
+
 // A snapshot row of `state`, whose last event is `revision` at `position`. The row's bytes end with a checksum over the
 // whole row (docs/internals/formats/envelope.md).
 store::SnapshotRow MakeSnapshot(const AggregateOps& ops, const StreamId& stream, Revision revision, Position position,

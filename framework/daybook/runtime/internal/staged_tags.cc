@@ -6,6 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/status.h"
+#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/personal_data.h"
 
 namespace daybook::runtime::internal {
 
@@ -21,9 +23,10 @@ void StagedTags::Clear() {
   order_.clear();
 }
 
-void StagedTags::Stage(const store::EventData& event, const StreamId& stream, Position position, std::uint64_t chunk) {
+void StagedTags::Stage(const store::EventData& event, const StreamId& stream, Position position, Timestamp now,
+                       std::uint64_t chunk) {
   for (const std::string& tag : event.tags) {
-    staged_.insert_or_assign(tag, Staged{{stream, event.type, position}, chunk});
+    staged_.insert_or_assign(tag, Staged{{stream, event.type, position, event.data, now}, chunk});
     order_.emplace_back(chunk, tag);
   }
 }
@@ -51,14 +54,29 @@ absl::StatusOr<std::optional<TaggedEvent>> StagedTags::FindStored(std::string_vi
   if (!stream) return absl::DataLossError(absl::StrCat("position ", position.value(), " does not have a valid stream"));
   const AggregateOps* const ops = aggregates_->Find(stream->category());
   const store::EventView& event = events.front();
-  absl::StatusOr<std::string> type = ops == nullptr ? std::string(event.type) : ops->TaggedType(event, tag);
-  if (type.ok() && type->empty()) {
+  DAYBOOK_ASSIGN_OR_RETURN(const EventMetadata metadata, codec::DecodeEnvelope(event.envelope));
+  TaggedEvent tagged = {*stream, std::string(event.type), position, std::string(event.data), metadata.recorded_at};
+  const absl::Status upcast = ops == nullptr ? absl::OkStatus() : Upcast(*ops, event, tag, tagged);
+  if (!upcast.ok()) return FoldError(upcast, absl::StrCat("the tagged event at position ", position.value()));
+  return tagged;
+}
+
+absl::Status StagedTags::Upcast(const AggregateOps& ops, const store::EventView& event, std::string_view tag,
+                                TaggedEvent& tagged) const {
+  DAYBOOK_ASSIGN_OR_RETURN(const AggregateOps::MessagePointer message, ops.DecodeTagged(event, tag));
+  if (message == nullptr) {
     // The index does not have the tag's previous event, and reporting none could give out a taken value.
-    type = absl::InternalError(absl::StrCat("the upcaster of ", ToAbsl(event.type),
+    return absl::InternalError(absl::StrCat("the upcaster of ", ToAbsl(event.type),
                                             " loses one of its tags; upcast it to an event that has the tag"));
   }
-  if (!type.ok()) return FoldError(type.status(), absl::StrCat("the tagged event at position ", position.value()));
-  return TaggedEvent{*stream, *std::move(type), position};
+  tagged.type = message->GetTypeName();
+  tagged.data = codec::SerializeDeterministically(*message);
+  // Until the next sweep, the log still has erased values, which a decision could copy into a new event.
+  if (options_.check_values && codec::internal::ErasePersonalFields(*message) &&
+      !options_.check_values(tagged.stream).ok()) {
+    tagged.data = codec::SerializeDeterministically(*message);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace daybook::runtime::internal

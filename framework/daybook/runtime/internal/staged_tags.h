@@ -13,6 +13,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/core/context.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
+#include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::runtime::internal {
@@ -24,14 +25,15 @@ namespace daybook::runtime::internal {
 // Invariant: a tag that was staged is found until the store has it.
 class StagedTags final : public TaggedEvents {
  public:
-  explicit StagedTags(store::EventStore& store) : store_(store) {}
+  StagedTags(const PartitionOptions& options, store::EventStore& store) : options_(options), store_(store) {}
 
   // What was staged up to this chunk is in the store now.
   void Forget(std::uint64_t durable_chunk);
   void Clear();
 
   // Adds the tags of an event that is staged in `chunk`. Positions rise from call to call.
-  void Stage(const store::EventData& event, const StreamId& stream, Position position, std::uint64_t chunk);
+  void Stage(const store::EventData& event, const StreamId& stream, Position position, Timestamp now,
+             std::uint64_t chunk);
 
   // Begins the decision of a command. `aggregates` say what the types of stored events are read as.
   void BeginCommand(const OpsRegistry& aggregates) {
@@ -49,7 +51,11 @@ class StagedTags final : public TaggedEvents {
   };
 
   absl::StatusOr<std::optional<TaggedEvent>> FindStored(std::string_view tag) const;
+  // Replaces the type and data of `tagged` with those that a decision sees today.
+  absl::Status Upcast(const AggregateOps& ops, const store::EventView& event, std::string_view tag,
+                      TaggedEvent& tagged) const;
 
+  const PartitionOptions& options_;
   store::EventStore& store_;
   const OpsRegistry* aggregates_ = nullptr;
   StringMap<Staged> staged_;

@@ -16,19 +16,36 @@ class LogReader {
  public:
   virtual ~LogReader() = default;
 
-  // Appends to `out` the events from `from` (at least 1) up to `to`, until AtLimit says so. `to` is durable and ends a
+  // Appends to `out` the events from `from` (at least 1) up to `to`, until BatchEnd says so. `to` is durable and ends a
   // command. The views live until the next call.
   virtual absl::Status Read(Position from, Position to, const BatchLimits& limits, std::vector<EventView>& out) = 0;
 };
 
-// True if a subscriber's batch of `events` events and `bytes` bytes that ends with `last` is complete.
-inline bool AtLimit(const BatchLimits& limits, std::size_t events, std::size_t bytes, const EventView& last) {
-  return (events >= limits.events_max || bytes >= limits.bytes_max) && last.index + 1 >= last.count;
-}
-
 inline std::size_t BytesOf(const EventView& event) {
   return event.stream.size() + event.type.size() + event.envelope.size() + event.data.size();
 }
+
+// Finds the end of one subscriber's batch.
+class BatchEnd {
+ public:
+  explicit BatchEnd(const BatchLimits& limits) : limits_(limits) {}
+
+  // Counts the batch's next event, and returns whether the batch ends with it.
+  bool IsAt(const EventView& event) {
+    bytes_ += BytesOf(event);
+    if ((++events_ < limits_.events_max && bytes_ < limits_.bytes_max) || event.index + 1 < event.count) return false;
+    return limits_.more_follows == nullptr || !limits_.more_follows(event.envelope) || ++extra_ > kExtraAppendsMax;
+  }
+
+ private:
+  // An import into more partitions can leave any number of parts without their lead.
+  static constexpr std::size_t kExtraAppendsMax = 16;
+
+  const BatchLimits limits_;
+  std::size_t events_ = 0;
+  std::size_t bytes_ = 0;
+  std::size_t extra_ = 0;
+};
 
 // The Subscription of every store. It keeps nothing between two calls but its position; may outlive the store, and
 // says kCancelled then.

@@ -203,11 +203,10 @@ std::unique_ptr<EventCursor> MemoryEventStore::ReadStream(const StreamId& stream
 void MemoryEventStore::Collect(Position from, Position to, const BatchLimits& limits,
                                std::vector<EventView>& out) const {
   absl::ReaderMutexLock lock(&mu_);
-  std::size_t bytes = 0;
+  internal::BatchEnd end(limits);
   for (Position at = from; at <= to; at = at.Next()) {
     out.push_back(ViewOf(log_[at.value() - 1], at));
-    bytes += internal::BytesOf(out.back());
-    if (internal::AtLimit(limits, out.size(), bytes, out.back())) return;
+    if (end.IsAt(out.back())) return;
   }
 }
 

@@ -54,6 +54,7 @@ class HeldSender {
       done(HeldCommandWaits(client.status()));
       return absl::OkStatus();
     }
+    options.rights = RightsOf({.readable = *client, .writable = *client});
     const auto guard_of = [&](const Message& parsed) {
       return engine_.access().OwnerGuardOf(*client, command.stream.category(), parsed);
     };

@@ -251,7 +251,7 @@ class PageLogReader : public LogReader {
     LogPages pages(*families_.db, families_.events, options);
     const std::string& path = families_.db->GetName();
     std::size_t used = 0;
-    std::size_t bytes = 0;
+    BatchEnd end(limits);
     for (Position at = from; at <= to;) {
       DAYBOOK_RETURN_IF_ERROR(at == from ? pages.Seek(at) : pages.Follow(at));
       DAYBOOK_ASSIGN_OR_RETURN(PageReader page, Copy(pages, used++));
@@ -260,8 +260,7 @@ class PageLogReader : public LogReader {
         EventView event;
         DAYBOOK_RETURN_IF_ERROR(Annotate(page.Read(event), path));
         out.push_back(event);
-        bytes += BytesOf(event);
-        if (AtLimit(limits, out.size(), bytes, event)) return absl::OkStatus();
+        if (end.IsAt(event)) return absl::OkStatus();
       }
     }
     return absl::OkStatus();

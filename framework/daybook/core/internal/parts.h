@@ -1,0 +1,253 @@
+#ifndef DAYBOOK_CORE_INTERNAL_PARTS_H_
+#define DAYBOOK_CORE_INTERNAL_PARTS_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "daybook/core/context.h"
+#include "daybook/core/decision.h"
+#include "daybook/core/stream_id.h"
+
+namespace daybook {
+namespace internal {
+
+// Defined in aggregate.h.
+template <class A>
+std::vector<std::string> TagsOf(const typename A::Event& event);
+template <class A>
+std::string PlacementOf(std::string_view key);
+
+template <class A>
+std::vector<std::string> TagsOfAll(const std::vector<typename A::Event>& events) {
+  std::vector<std::string> all;
+  for (const auto& event : events) {
+    for (std::string& tag : TagsOf<A>(event)) all.push_back(std::move(tag));
+  }
+  return all;
+}
+
+// Its address identifies an aggregate type.
+template <class A>
+inline constexpr char kTypeTag = 0;
+
+// The events that another aggregate has emitted in Context::Try.
+class Part {
+ public:
+  using SerializedEvents = std::vector<std::pair<std::string, std::string>>;  // type and data
+
+  virtual ~Part() = default;
+
+  // Points to a std::vector<A::Event>.
+  virtual const void* events() const = 0;
+  virtual std::vector<std::string> Tags() const = 0;
+
+  // For testing::Spec, which does not know A. `state` is an A::State, or null for the empty state.
+  virtual std::shared_ptr<const void> Evolved(const void* state) const = 0;
+  virtual SerializedEvents Serialize() const = 0;
+
+  StreamId stream;
+  CommandId id;
+};
+
+template <class A>
+class PartOf final : public Part {
+ public:
+  using State = typename A::State;
+
+  explicit PartOf(std::vector<typename A::Event> events) : events_(std::move(events)) {}
+
+  const void* events() const override { return &events_; }
+
+  std::vector<std::string> Tags() const override { return TagsOfAll<A>(events_); }
+
+  std::shared_ptr<const void> Evolved(const void* state) const override {
+    auto after = std::make_shared<State>(state == nullptr ? State() : *static_cast<const State*>(state));
+    for (const auto& event : events_) std::visit([&](const auto& message) { A::Evolve(*after, message); }, event);
+    return after;
+  }
+
+  SerializedEvents Serialize() const override {
+    SerializedEvents all;
+    const auto add = [&](const auto& message) { all.emplace_back(message.GetTypeName(), message.SerializeAsString()); };
+    for (const auto& event : events_) std::visit(add, event);
+    return all;
+  }
+
+ private:
+  const std::vector<typename A::Event> events_;
+};
+
+// Implements Context::Read and Context::Try, and enforces their rules. The runtime and the test kits supply the states.
+//
+// Thread safety: one thread.
+// Invariants:
+//   1. No state changes here. The owner applies accepted() once the lead has emitted events.
+//   2. After the first failure, nothing more is read or accepted.
+class Parts {
+ public:
+  static constexpr std::size_t kPartsMax = 16;
+  static constexpr std::size_t kReadsMax = 1000;
+
+  using PlacementFunction = std::string (*)(std::string_view key);
+
+  virtual ~Parts() = default;
+
+  // Begins a command. `lead` outlives its decision. `placement` is the lead's, or null if there is only one partition.
+  void Begin(Context& lead, PlacementFunction placement) {
+    lead.parts = this;
+    lead_ = &lead;
+    placement_ = placement;
+    reads_ = 0;
+    inside_part_.reset();
+    tried_.clear();
+    accepted_.clear();
+    failure_.reset();
+  }
+
+  template <class A>
+  const typename A::State& Read(std::string_view key, Acting acting) {
+    const StreamId stream(A::kCategory, key);
+    CheckRead(stream);
+    return StateOf<A>(Open<A>(stream, nullptr, inside_part_ == Acting::kAsService ? *inside_part_ : acting));
+  }
+
+  template <class A>
+  std::optional<Reject> Try(const Context& lead, std::string_view key, const typename A::Command& command,
+                            Acting acting) {
+    Context context = {lead.now,       {},  lead.actor, StreamId(A::kCategory, key), {}, lead.ids, lead.tagged,
+                       lead.processes, this};
+    CheckTry(context.stream);
+    const Found found = Open<A>(context.stream, &command, acting);
+    if (failure_) return failure_;
+    context.command_id = IdOfPart(lead.command_id, static_cast<std::uint8_t>(tried_.size()));
+    context.revision = found.revision;
+    tried_.push_back(context.stream);
+    inside_part_ = acting;
+    auto decision = std::visit([&](const auto& one) { return A::Decide(StateOf<A>(found), one, context); }, command);
+    inside_part_.reset();
+    if (failure_) return failure_;
+    if (decision.rejected()) return decision.rejection();
+    if (decision.unchanged()) return std::nullopt;
+    Part& part = *accepted_.emplace_back(std::make_unique<PartOf<A>>(std::move(decision.events())));
+    part.stream = std::move(context.stream);
+    part.id = context.command_id;
+    return std::nullopt;
+  }
+
+  // Ends the command with the lead's decision. Returns false if that decision must be discarded.
+  template <class A>
+  bool End(const Decision<typename A::Event>& decision) {
+    if (!decision.emits()) accepted_.clear();
+    if (accepted_.empty()) return !failure_;
+    CheckTags(TagsOfAll<A>(decision.events()));
+    return !failure_;
+  }
+
+  const std::vector<std::unique_ptr<Part>>& accepted() const { return accepted_; }
+  // A failure without a reason is a mistake in the program, not in the request.
+  const std::optional<Reject>& failure() const { return failure_; }
+
+ protected:
+  struct Use {
+    const StreamId& stream;
+    const void* type_tag;
+    const void* command;  // an A::Command; null for Read
+    Acting acting;
+  };
+  struct Found {
+    const void* state = nullptr;  // an A::State that outlives the decision; null for the empty state
+    Revision revision;
+  };
+
+  // Calls Fail if the aggregate cannot be used.
+  virtual Found Find(const Use& use) = 0;
+  virtual CommandId IdOfPart(CommandId lead, std::uint8_t index) const = 0;
+
+  void Fail(std::string message, std::string reason = "", Code code = Code::kInvalidArgument) {
+    if (!failure_) failure_ = Reject{code, std::move(reason), std::move(message), {}};
+  }
+
+ private:
+  template <class A>
+  static const typename A::State& StateOf(const Found& found) {
+    return found.state == nullptr ? A::State::default_instance() : *static_cast<const typename A::State*>(found.state);
+  }
+
+  template <class A>
+  Found Open(const StreamId& stream, const void* command, Acting acting) {
+    if (!stream.IsValid()) {
+      Fail("The key of the " + std::string(A::kCategory) + " must be 1 to 255 bytes without control characters.",
+           "BAD_STREAM_KEY");
+    } else if (placement_ != nullptr && placement_(lead_->stream.key()) != PlacementOf<A>(stream.key())) {
+      Fail("One command cannot use both " + lead_->stream.text() + " and " + stream.text() +
+               ", because they may be in different partitions. Give them the same PlacementOf value, or use a saga.",
+           "ACROSS_PARTITIONS", Code::kFailedPrecondition);
+    }
+    return failure_ ? Found() : Find({stream, &kTypeTag<A>, command, acting});
+  }
+
+  void CheckRead(const StreamId& stream) {
+    if (++reads_ > kReadsMax)
+      Fail("A command can read at most 1,000 aggregates. Split the request.", "TOO_MANY_AGGREGATES");
+    if (std::any_of(accepted_.begin(), accepted_.end(), [&](const auto& part) { return part->stream == stream; })) {
+      Fail("The command reads " + stream.text() +
+               " after it has changed it. Name another aggregate, or call Read before Try.",
+           "AGGREGATE_REPEATED");
+    }
+  }
+
+  void CheckTry(const StreamId& stream) {
+    if (inside_part_) Fail("a part calls Context::Try for " + stream.text() + "; only the lead's Decide may call it");
+    if (tried_.size() == kPartsMax) {
+      Fail("A command can change at most 16 other aggregates. Split the request.", "TOO_MANY_AGGREGATES");
+    }
+    if (stream == lead_->stream || std::find(tried_.begin(), tried_.end(), stream) != tried_.end()) {
+      Fail("The command uses " + stream.text() + " twice. Name each aggregate once.", "AGGREGATE_REPEATED");
+    }
+  }
+
+  // The parts do not see each other's tags, so two of them could both find a value free.
+  void CheckTags(std::vector<std::string> claimed) {
+    for (const std::unique_ptr<Part>& part : accepted_) {
+      const std::vector<std::string> tags = part->Tags();
+      if (std::find_first_of(tags.begin(), tags.end(), claimed.begin(), claimed.end()) != tags.end()) {
+        Fail("The command gives " + part->stream.text() +
+                 " and another aggregate the same indexed value (a tag). Send separate commands.",
+             "BAD_TAG");
+      }
+      claimed.insert(claimed.end(), tags.begin(), tags.end());
+    }
+  }
+
+  const Context* lead_ = nullptr;
+  PlacementFunction placement_ = nullptr;
+  std::size_t reads_ = 0;
+  std::optional<Acting> inside_part_;
+  std::vector<StreamId> tried_;
+  std::vector<std::unique_ptr<Part>> accepted_;
+  std::optional<Reject> failure_;
+};
+
+}  // namespace internal
+
+template <class A>
+const typename A::State& Context::Read(std::string_view key, Acting acting) const {
+  return parts->Read<A>(key, acting);
+}
+
+template <class A>
+std::optional<Reject> Context::Try(std::string_view key, const typename A::Command& command, Acting acting) const {
+  return parts->Try<A>(*this, key, command, acting);
+}
+
+}  // namespace daybook
+
+#endif  // DAYBOOK_CORE_INTERNAL_PARTS_H_

@@ -1,0 +1,74 @@
+// Erasure of the values that outboxes and tagged events pass on.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "daybook/erasure/tests/patients.h"
+
+namespace daybook::erasure {
+namespace {
+
+struct Letters {
+  static constexpr std::string_view kCategory = "letters";
+  using Input = std::variant<pb::Admitted, pb::Forgotten>;
+
+  static void On(const pb::PatientState& patient, const Recorded<pb::Admitted>& recorded, Outgoing& out) {
+    pb::Letter letter;
+    letter.set_name(patient.name());
+    out.Call("post", letter);
+    out.Schedule("reminder", Timestamp::FromMicros(2 * recorded.metadata.recorded_at.micros()), recorded.stream,
+                 letter);
+  }
+  static void On(const pb::PatientState& /*patient*/, const Recorded<pb::Forgotten>& /*recorded*/, Outgoing& out) {
+    out.Call("post", pb::Letter());
+  }
+};
+
+using OutboxSweepTest = PatientsTest;
+
+TEST_F(OutboxSweepTest, PendingWorkWithErasedValuesIsDroppedAndSwept) {
+  App app = PatientApp();
+  Start(std::move(app.Outbox<Letters, Patient>()));
+  std::atomic<bool> is_told = false;
+  engine().processes().AnswerCalls<pb::Letter, pb::Letter>(
+      "post", {.retry = process::RetryPolicy{absl::Milliseconds(1)}},
+      [&](const auto& /*call*/, const pb::Letter& letter, auto done) {
+        if (!letter.name().empty()) return done(absl::UnavailableError("the post is closed"));
+        is_told = true;
+        done(letter);
+      });
+  EXPECT_TRUE(Admit("7", kName));
+  EXPECT_TRUE(testing::Eventually([&] { return engine().processes().Failures("letters").contains("7"); }));
+  Forget("7");
+  EXPECT_TRUE(testing::Eventually([&] {
+    const process::ProcessStatus status = engine().processes().Status().front();
+    return is_told && status.calls + status.deadlines == 0;
+  }));
+  SweepNow();
+  Stop();
+  EXPECT_THAT(Traces(), ::testing::IsEmpty());
+}
+
+struct Curious : Patient {
+  using Patient::Decide;
+  static Decision<Event> Decide(const State& /*state*/, const pb::Discharge& /*command*/, const Context& context) {
+    const TaggedEvent last = context.LastTagged(std::string("name:") + kName).value_or(TaggedEvent());
+    const pb::Admitted admitted = last.As<pb::Admitted>().value_or(pb::Admitted());
+    return Reject{Code::kAlreadyExists, "FOUND", admitted.ward() + ":" + admitted.name() + "."};
+  }
+};
+
+TEST_F(OutboxSweepTest, ATaggedEventHasNoErasedValuesBeforeTheSweep) {
+  Start(PatientApp<Curious>());
+  ASSERT_TRUE(Admit("7", kName));
+  EXPECT_THAT(Api("DELETE", "/patients/8/stay").body, ::testing::HasSubstr(kName));
+  Forget("7");
+  EXPECT_THAT(Api("DELETE", "/patients/8/stay").body, ::testing::HasSubstr("east:."));
+}
+
+}  // namespace
+}  // namespace daybook::erasure

@@ -32,6 +32,19 @@ def cpu_seconds(pids: Collection[int]) -> float:
     return sum(ticks for pid, ticks in used.items() if is_below(pid)) / TICKS
 
 
+def thread_seconds(pids: Collection[int]) -> dict[str, float]:
+    """The CPU time of these processes' running threads, by thread name."""
+    used: dict[str, float] = {}
+    for pid in pids:
+        for stat in pathlib.Path(f"/proc/{pid}/task").glob("*/stat"):
+            try:
+                name, _, fields = stat.read_text("utf-8", "replace").partition("(")[2].rpartition(")")
+            except OSError:
+                continue
+            used[name] = used.get(name, 0) + sum(map(int, fields.split()[11:13])) / TICKS
+    return used
+
+
 class Meter:
     """Charges processes for their background work too, including what they do between two measurements."""
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import functools
+import os
 import pathlib
 import sys
 
@@ -33,10 +34,11 @@ def parser() -> argparse.ArgumentParser:
     made.add_argument("--rate", type=positive(int), help="measure only this number of transfers per second")
     made.add_argument("--packet-characters", type=positive(int), metavar="N",
                       help="length of each transfer's ILP packet (default: 512)")
+    made.add_argument("--atomic", action="store_true", help="run the service with --atomic_transfers")
     mode = made.add_mutually_exclusive_group()
     mode.add_argument("--long", action="store_true",
                       help=f"keep one rate (default: {long_run.RATE:,}) with one profile (default: A), report each "
-                           "minute, and check the callbacks and the money")
+                           "minute and thread, and check the callbacks and the money")
     mode.add_argument("--in-process", action="store_true",
                       help="measure without HTTP: CPU time per transfer relative to one command on a cached "
                            "aggregate, and the syncs of a lone transfer; takes half a minute")
@@ -81,6 +83,10 @@ def run_in_process(given: argparse.Namespace, flags: tuple[str, ...]) -> None:
 def run(given: argparse.Namespace) -> None:
     chosen = [profile for profile in steps.PROFILES if given.only in (None, profile.name)]
     flags = (f"--packet_characters={given.packet_characters}",) if given.packet_characters else ()
+    if given.atomic:
+        if given.in_process or given.instances > 1:
+            raise Problem("--atomic measures one instance over HTTP: leave out --in-process and --instances")
+        os.environ["TRANSFERS_ATOMIC_TRANSFERS"] = "true"
     if given.long:
         run_long(given, chosen[0], flags)
     elif given.in_process:

@@ -102,11 +102,22 @@ def notes_of(result: Mapping[str, Any]) -> list[str]:
     ]
 
 
+def thread_table(intervals: list[Told]) -> tuple[list[str], list[list[str]]]:
+    """The head and rows of a table of each thread's CPU time per transfer, without idle threads."""
+    names = {name for row in intervals for name, used in row["threads_us"].items() if used >= 1}
+    series = {name: [row["threads_us"].get(name, 0) for row in intervals] for name in names}
+    busiest = sorted(names, key=lambda name: -sum(series[name]))
+    return (["thread, CPU us", *(cells_of(row)[0] for row in intervals)],
+            [[name, *(f"{used:,.0f}" for used in series[name])] for name in busiest])
+
+
 def text_of(result: Mapping[str, Any]) -> str:
-    return text_table(HEAD, [cells_of(row) for row in result["intervals"]], notes_of(result))
+    return "\n".join([text_table(*thread_table(result["intervals"]), []),
+                      text_table(HEAD, [cells_of(row) for row in result["intervals"]], notes_of(result))])
 
 
 def page_of(result: Mapping[str, Any]) -> str:
     about = f"Profile {result['profile']} at {result['rate']:,} transfers per second for {result['seconds']:,.0f} s."
-    parts = [table(HEAD, [cells_of(row) for row in result["intervals"]]), items(notes_of(result))]
+    parts = [table(HEAD, [cells_of(row) for row in result["intervals"]]), items(notes_of(result)),
+             table(*thread_table(result["intervals"]))]
     return document("Money transfers: long run", result["machine"], about, parts)

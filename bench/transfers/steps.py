@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
-from bench.harness.processor import busy_seconds, cpu_seconds
+from bench.harness.processor import busy_seconds, cpu_seconds, thread_seconds
 from bench.harness.services import Services
 from bench.harness.worker import ANSWER_SECONDS, Worker
 from stack.base import ROOT, say
@@ -51,13 +51,16 @@ class Usage:
     service: float
     load: float
     machine: float
+    threads: Mapping[str, float]  # of the service, by name
 
     def since(self, before: Usage, transfers: float) -> Told:
         """CPU time per transfer of the service and of the load, and the cores that other programs used."""
         service, load = self.service - before.service, self.load - before.load
         others = (self.machine - before.machine - service - load) / (self.at - before.at)
+        threads = {name: 1e6 * (used - before.threads.get(name, 0)) / max(transfers, 1)
+                   for name, used in self.threads.items()}
         return {"cpu_us": 1e6 * service / max(transfers, 1), "load_cpu_us": 1e6 * load / max(transfers, 1),
-                "others": max(others, 0)}
+                "others": max(others, 0), "threads_us": threads}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -68,7 +71,8 @@ class Trial:
     load: Worker
 
     def usage(self) -> Usage:
-        return Usage(time.monotonic(), cpu_seconds(self.services.pids), cpu_seconds({self.load.pid}), busy_seconds())
+        return Usage(time.monotonic(), cpu_seconds(self.services.pids), cpu_seconds({self.load.pid}), busy_seconds(),
+                     thread_seconds(self.services.pids))
 
     def run(self, rate: int, seconds: float) -> Told:
         before = self.usage()

@@ -11,7 +11,7 @@ add_custom_command(
   VERBATIM)
 
 add_library(transfers_service STATIC ${page} account.cc api.cc callbacks.cc clearing.cc fspiop.cc money.cc requests.cc
-  service.cc transfer.cc)
+  notices.cc service.cc transfer.cc)
 target_include_directories(transfers_service PUBLIC ${PROJECT_SOURCE_DIR}/examples
                            PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(transfers_service PUBLIC transfers_proto daybook::app PRIVATE daybook_warnings)

@@ -9,10 +9,15 @@
 #include "absl/time/time.h"
 #include "daybook/app/answers.h"
 #include "daybook/app/engine.h"
+#include "daybook/base/config.h"
+#include "daybook/base/status.h"
 #include "transfers/page.h"
 #include "transfers/requests.h"
 #include "transfers/transfer.h"
 #include "transfers/views.h"
+
+DAYBOOK_FLAG(bool, atomic_transfers, "Transfers", false,
+             "book each new transfer and its accounts in one commit, which is cheaper; needs one partition");
 
 namespace transfers {
 
@@ -35,6 +40,7 @@ struct Pending {
   http::Responder responder;
   StatusCode accepted;
   app::ClientSet participants;  // for whom the caller may act
+  bool is_atomic = false;       // for a new transfer
   Participant sender = {};
   std::string id = {};
 };
@@ -97,12 +103,14 @@ daybook::runtime::OutcomeHandler Responding(Pending pending, OnRepeat on_repeat)
 daybook::runtime::CommandOptions FromSender(const RequestReader& reader) {
   daybook::runtime::CommandOptions options;
   options.actor = reader.sender().name;
+  options.fingerprint = "fspiop";  // Transfer itself recognises a repeated request, so its body need not be hashed
   return options;
 }
 
 void TakeRequest(const http::Request& request, Pending pending) {
   RequestReader reader(request);
   v1::Prepare command = reader.ReadPrepare();
+  command.set_is_atomic(pending.is_atomic);
   if (!Admit(reader, pending)) return;
   auto& transfers = pending.engine.executor<Transfer>();
   transfers.Execute(reader.id(), std::move(command), FromSender(reader),
@@ -164,9 +172,19 @@ void TakeQuery(const http::Request& request, Pending pending) {
                            });
 }
 
+absl::Status CheckPartitions(std::size_t partitions) {
+  if (!daybook::FlagValue(FLAGS_atomic_transfers) || partitions <= 1) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "--atomic_transfers needs one partition, because any two accounts can meet in a transfer. Remove it, and "
+      "Clearing books the transfers across the partitions");
+}
+
 }  // namespace
 
+absl::Status FspiopApi::ReadSettings(const app::Settings& settings) { return CheckPartitions(settings.partitions); }
+
 absl::Status FspiopApi::Start(app::Engine& engine, app::Host& host) {
+  DAYBOOK_RETURN_IF_ERROR(CheckPartitions(engine.partitions().size()));  // a cluster's journal sets their number
   callbacks_ = &host.Keep(std::make_unique<Callbacks>(engine));
   host.AtStop([callbacks = callbacks_] { callbacks->Stop(); });
   return absl::OkStatus();
@@ -174,15 +192,16 @@ absl::Status FspiopApi::Start(app::Engine& engine, app::Host& host) {
 
 absl::Status FspiopApi::Serve(const app::ApiContext& context, http::Router& router,
                               std::vector<daybook::rpc::ServiceEntry>&) {
+  const bool is_atomic = daybook::FlagValue(FLAGS_atomic_transfers);
   const auto route = [&](http::Method method, std::string_view path, auto serve) {
     const StatusCode accepted = method == http::Method::kPut ? StatusCode::kOk : StatusCode::kAccepted;
     router.Add(method, path,
                app::Admitting(context.admission, "transfers",
-                              [engine = context.engine, callbacks = callbacks_, serve, accepted, method](
+                              [engine = context.engine, callbacks = callbacks_, serve, accepted, method, is_atomic](
                                   const app::Caller& caller, http::Request request, http::Responder responder) {
-                                serve(request,
-                                      Pending{*engine, *callbacks, std::move(responder), accepted,
-                                              method == http::Method::kGet ? caller.readable : caller.writable});
+                                serve(request, Pending{*engine, *callbacks, std::move(responder), accepted,
+                                                       method == http::Method::kGet ? caller.readable : caller.writable,
+                                                       is_atomic});
                               }));
   };
   route(http::Method::kPost, "/transfers", TakeRequest);

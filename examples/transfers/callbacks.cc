@@ -25,10 +25,6 @@ static std::string ParticipantOf(const daybook::process::OutsideCall& call) {
   return notice.ParseFromString(call.question) ? notice.participant() : "";
 }
 
-static std::string AccountOf(const std::string& participant, const TransferState& transfer) {
-  return participant + "." + transfer.terms().currency();
-}
-
 static bool HasEnded(const TransferState& transfer) { return transfer.phase() >= TransferState::COMMITTED; }
 static bool AnyRow(const TransferState&) { return true; }
 static void IgnoreResult(const absl::StatusOr<v1::Told>&) {}
@@ -63,25 +59,37 @@ void Callbacks::Carry(std::string_view whom, const std::string& id, bool is_requ
   const auto loaded = engine_.executor<Transfer>().Load(id);
   if (!loaded.ok()) return done(loaded.status());
   const TransferState& transfer = loaded->state;
-  if (is_request && HasEnded(transfer)) return done(v1::Told());  // the process is about to cancel this call
+  if (is_request && HasEnded(transfer)) return done(v1::Told());  // a retry has become pointless
   const bool is_payer = whom == Clearing::kPayer;
   const Participant to = is_payer ? Participant{transfer.terms().payer(), transfer.fspiop_version()}
                                   : Participant{transfer.terms().payee(), ""};
-  const absl::StatusOr<std::string> endpoint = EndpointOf(AccountOf(to.name, transfer));
+  const absl::StatusOr<std::string> endpoint = EndpointOf(AccountOf(to.name, transfer.terms()));
+  if (is_request && transfer.is_atomic() && endpoint.ok() && endpoint->empty())
+    return AbortUnpayable(id, std::move(done));
   if (is_request) return Send(to, endpoint, RequestMessage(transfer), std::move(done));
   const bool is_patch = !is_payer && transfer.is_notification_requested();
   Send(to, endpoint, is_patch ? NotificationMessage(id, transfer) : ResultMessage(to, id, transfer), std::move(done));
 }
 
+void Callbacks::AbortUnpayable(const std::string& id, Done done) {
+  v1::Abort abort;
+  abort.set_cause(v1::Abort::CAUSE_REFUSED);
+  abort.set_code(v1::Error::PAYEE_UNKNOWN);
+  engine_.executor<Transfer>().Execute(id, abort, {}, [done = std::move(done)](const auto& outcome) mutable {
+    if (!outcome.ok()) return done(outcome.status());
+    done(v1::Told());
+  });
+}
+
 void Callbacks::SendState(const Participant& to, const std::string& id, const TransferState& transfer) {
-  Send(to, EndpointOf(AccountOf(to.name, transfer)), ResultMessage(to, id, transfer), IgnoreResult);
+  Send(to, EndpointOf(AccountOf(to.name, transfer.terms())), ResultMessage(to, id, transfer), IgnoreResult);
 }
 
 void Callbacks::RepeatResult(const Participant& to, const std::string& id) {
   const auto transfer = Find<Transfers, Transfer>(engine_, id, HasEnded);
   if (!transfer.ok() || !HasEnded(*transfer)) return;
   if (to.name == transfer->terms().payer()) return SendState(to, id, *transfer);
-  Send(to, EndpointOf(AccountOf(to.name, *transfer)), NotificationMessage(id, *transfer), IgnoreResult);
+  Send(to, EndpointOf(AccountOf(to.name, transfer->terms())), NotificationMessage(id, *transfer), IgnoreResult);
 }
 
 bool Callbacks::SendError(const Participant& to, const std::string& id, std::string body) {
@@ -95,7 +103,7 @@ absl::StatusOr<std::string> Callbacks::AnyEndpointOf(const std::string& particip
   DAYBOOK_ASSIGN_OR_RETURN(const auto transfer, (Find<Transfers, Transfer>(engine_, id, AnyRow)));
   std::string endpoint;
   if (participant == transfer.terms().payer() || participant == transfer.terms().payee()) {
-    DAYBOOK_ASSIGN_OR_RETURN(endpoint, EndpointOf(AccountOf(participant, transfer)));
+    DAYBOOK_ASSIGN_OR_RETURN(endpoint, EndpointOf(AccountOf(participant, transfer.terms())));
   }
   DAYBOOK_ASSIGN_OR_RETURN(const auto accounts, engine_.models().Model(Accounts::kName));
   const auto cursor = accounts.ScanPrefix(participant + ".");

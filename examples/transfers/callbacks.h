@@ -41,6 +41,8 @@ class Callbacks {
   using Done = daybook::process::AnswerOf<v1::Told>;
 
   void Carry(std::string_view whom, const std::string& id, bool is_request, Done done);
+  // For a payee that was suspended before it could be asked. Unlike Clearing, an outbox does not react to responses.
+  void AbortUnpayable(const std::string& id, Done done);
   // "" = the account is not open, or it is suspended.
   absl::StatusOr<std::string> EndpointOf(const std::string& account);
   // Prefers the account in the currency of the transfer `id`. "" = the participant has no open account.

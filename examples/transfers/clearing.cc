@@ -67,11 +67,16 @@ void Finish(v1::ClearingState& state, Reaction& out) {
   Tell(Clearing::kPayer, state, out);
 }
 
+template <class End>
+Route RouteOfEnd(const Recorded<End>& recorded) {
+  return recorded.event.is_atomic() ? Route::Ignore() : Route::Continue(recorded.stream.key());
+}
+
 }  // namespace
 
 Route Clearing::RouteOf(const Recorded<v1::Prepared>& recorded) { return Route::Start(recorded.stream.key()); }
-Route Clearing::RouteOf(const Recorded<v1::Committed>& recorded) { return Route::Continue(recorded.stream.key()); }
-Route Clearing::RouteOf(const Recorded<v1::Aborted>& recorded) { return Route::Continue(recorded.stream.key()); }
+Route Clearing::RouteOf(const Recorded<v1::Committed>& recorded) { return RouteOfEnd(recorded); }
+Route Clearing::RouteOf(const Recorded<v1::Aborted>& recorded) { return RouteOfEnd(recorded); }
 
 void Clearing::React(State& state, const Recorded<v1::Prepared>& recorded, Reaction& out) {
   const v1::Terms& terms = recorded.event.terms();

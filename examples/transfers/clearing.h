@@ -10,7 +10,7 @@
 namespace transfers {
 
 // What a transfer sets in motion: the payer's money is reserved, the payee is checked and asked, the payee is credited
-// or the reservation released, and both hear what became of it. One process for each transfer.
+// or the reservation released, and both hear what became of it. One process for each transfer that is not atomic.
 struct Clearing {
   static constexpr std::string_view kCategory = "clearing";
   static constexpr std::string_view kPayer = "payer";  // whom it calls

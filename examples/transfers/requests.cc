@@ -17,6 +17,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/strings.h"
 #include "transfers/money.h"
+#include "transfers/transfer.h"
 
 namespace transfers {
 
@@ -132,6 +133,7 @@ v1::Prepare RequestReader::ReadPrepare() {
   command.set_request(std::string(request_.body()));
   command.set_headers(ForwardedHeaders());
   command.set_fspiop_version(sender_.version);
+  command.set_attachments_hash(AttachmentsHashOf(body));
   return command;
 }
 
@@ -221,7 +223,9 @@ void RequestReader::CheckExtensions(const v1::Extensions& extensions) {
 
 // Only the headers that the API defines: credentials for the switch must reach neither the log nor a participant.
 std::string RequestReader::ForwardedHeaders() {
+  constexpr std::size_t kUsualBytes = 256;
   std::string lines;
+  lines.reserve(kUsualBytes);
   const auto forward = [&](const char* name, const char* if_contains = "") {
     const std::string value = HeaderOf(name);
     if (value.empty()) return;

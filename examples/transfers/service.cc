@@ -4,6 +4,7 @@
 
 #include "transfers/api.h"
 #include "transfers/clearing.h"
+#include "transfers/notices.h"
 #include "transfers/views.h"
 
 namespace transfers {
@@ -13,6 +14,7 @@ daybook::App MakeService() {
   app.Add<Account>().Add<Transfer>();
   app.Project<Accounts, Account>().Project<Transfers, Transfer>();
   app.Process<Clearing, daybook::process::From::kBeginning, Transfer>();
+  app.Outbox<Notices, Transfer>();  // both run in either mode, so that open transfers finish as they began
   app.Command<Account, v1::Open>(daybook::http::Method::kPut, "/accounts/{id}");
   app.View<Accounts, v1::AccountState>("/accounts/{id}").List<Accounts, v1::AccountState>("/accounts");
   app.View<Transfers, v1::TransferState>("/ledger/{id}").List<Transfers, v1::TransferState>("/ledger");

@@ -1,11 +1,16 @@
 #include "transfers/transfer.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "daybook/app/message_json.h"
+#include "daybook/base/hash.h"
+#include "daybook/base/strings.h"
+#include "transfers/account.h"
 #include "transfers/money.h"
 
 namespace transfers {
@@ -39,12 +44,80 @@ v1::Aborted AbortedFor(v1::Abort::Cause cause, Error::Code code, const Context& 
   return aborted;
 }
 
-// The parameters of a request that are not among its terms, in a form that does not depend on the JSON's layout.
 std::string AttachmentsOf(const std::string& request) {
   v1::TransferRequest body;
   std::vector<daybook::Violation> malformed;
   daybook::app::ReadJson(request, body, malformed);
-  return body.ilp_packet() + " " + body.extension_list().SerializeAsString();
+  return AttachmentsHashOf(body);
+}
+
+bool Repeats(const v1::TransferState& state, const v1::Prepare& command) {
+  if (state.terms().SerializeAsString() != command.terms().SerializeAsString()) return false;
+  if (state.is_atomic()) return state.attachments_hash() == command.attachments_hash();
+  return state.request() == command.request() || AttachmentsOf(state.request()) == AttachmentsOf(command.request());
+}
+
+// Returns a Reserve, Release or Credit for this transfer.
+template <class Command>
+Command BookingOf(const v1::Terms& terms, const Context& context) {
+  Command command;
+  command.set_transfer_id(std::string(context.stream.key()));
+  command.set_amount(terms.amount());
+  return command;
+}
+
+// An accepted part cannot be taken back, so the payee is checked first. The payer's error still has precedence.
+std::optional<Reject> ReserveFunds(const v1::Terms& terms, const Context& context) {
+  const std::string payer = AccountOf(terms.payer(), terms);
+  const Account::Decision payee =
+      Account::Decide(context.Read<Account>(AccountOf(terms.payee(), terms)), v1::CheckPayee(), context);
+  if (!payee.rejected()) return context.Try<Account>(payer, BookingOf<v1::Reserve>(terms, context));
+  const Account::Decision reserved =
+      Account::Decide(context.Read<Account>(payer), BookingOf<v1::Reserve>(terms, context), context);
+  return reserved.rejected() ? reserved.rejection() : payee.rejection();
+}
+
+template <class Prepared>
+Prepared PreparedOf(const v1::Prepare& command) {
+  Prepared prepared;
+  *prepared.mutable_terms() = command.terms();
+  prepared.set_request(command.request());
+  prepared.set_headers(command.headers());
+  prepared.set_fspiop_version(command.fspiop_version());
+  return prepared;
+}
+
+Transfer::Decision PrepareAtomically(const v1::Prepare& command, const Context& context) {
+  auto event = PreparedOf<v1::PreparedAtomically>(command);
+  event.set_attachments_hash(command.attachments_hash());
+  const std::optional<Reject> refusal = ReserveFunds(command.terms(), context);
+  if (!refusal) return Emit(std::move(event), v1::FundsReserved());
+  Error::Code code = Error::INTERNAL_ERROR;
+  Error::Code_Parse(refusal->reason, &code);
+  v1::Aborted aborted = AbortedFor(v1::Abort::CAUSE_REFUSED, code, context);
+  aborted.set_is_atomic(true);
+  return Emit(std::move(event), std::move(aborted));
+}
+
+// Ends a transfer. An atomic one also sends the Booking to the participant that gets the reserved money.
+template <class Booking, class End>
+Transfer::Decision EndWith(End event, const std::string& participant, const v1::TransferState& state,
+                           const Context& context) {
+  if (!state.is_atomic()) return Emit(std::move(event));
+  const v1::Terms& terms = state.terms();
+  if (const auto refusal = context.Try<Account>(AccountOf(participant, terms), BookingOf<Booking>(terms, context)))
+    return *refusal;
+  event.set_is_atomic(true);
+  return Emit(std::move(event));
+}
+
+template <class Prepared>
+void Receive(v1::TransferState& state, const Prepared& event) {
+  state.set_phase(v1::TransferState::RECEIVED);
+  *state.mutable_terms() = event.terms();
+  state.set_request(event.request());
+  state.set_request_headers(event.headers());
+  state.set_fspiop_version(event.fspiop_version());
 }
 
 template <class End>
@@ -54,27 +127,33 @@ void Complete(v1::TransferState& state, const End& event, std::int64_t at_us) {
   state.set_is_notification_requested(event.is_notification_requested());
   state.set_completed_at_us(at_us);
   state.clear_request_headers();
+  // Compaction would rewrite this text with the ledger again and again. The log still has it.
+  if (state.is_atomic()) std::string().swap(*state.mutable_request());
 }
 
 }  // namespace
 
+std::string AttachmentsHashOf(const v1::TransferRequest& body) {
+  std::string hash;
+  daybook::AppendBigEndian64(
+      hash, daybook::Hash64(absl::StrCat(body.ilp_packet(), " ", body.extension_list().SerializeAsString())));
+  return hash;
+}
+
+std::string AccountOf(const std::string& participant, const v1::Terms& terms) {
+  return participant + "." + terms.currency();
+}
+
 Transfer::Decision Transfer::Decide(const State& state, const v1::Prepare& command, const Context& context) {
   if (state.phase() != State::UNKNOWN) {
-    if (state.terms().SerializeAsString() == command.terms().SerializeAsString() &&
-        (state.request() == command.request() || AttachmentsOf(state.request()) == AttachmentsOf(command.request()))) {
-      return Unchanged{};
-    }
+    if (Repeats(state, command)) return Unchanged{};
     return Refused(Code::kAlreadyExists, Error::MODIFIED_REQUEST, "This id belongs to a transfer with other terms.");
   }
   if (command.terms().expires_at_us() <= context.now.micros()) {
     return Refused(Code::kInvalidArgument, Error::NOT_VALID, "The transfer has expired already.");
   }
-  v1::Prepared prepared;
-  *prepared.mutable_terms() = command.terms();
-  prepared.set_request(command.request());
-  prepared.set_headers(command.headers());
-  prepared.set_fspiop_version(command.fspiop_version());
-  return Emit(std::move(prepared));
+  if (command.is_atomic()) return PrepareAtomically(command, context);
+  return Emit(PreparedOf<v1::Prepared>(command));
 }
 
 Transfer::Decision Transfer::Decide(const State& state, const v1::ConfirmReservation&, const Context&) {
@@ -103,7 +182,7 @@ Transfer::Decision Transfer::Decide(const State& state, const v1::Fulfil& comman
     v1::Aborted aborted = is_late ? AbortedFor(v1::Abort::CAUSE_EXPIRY, Error::TRANSFER_EXPIRED, context)
                                   : AbortedFor(v1::Abort::CAUSE_REFUSED, Error::NOT_VALID, context);
     aborted.set_is_notification_requested(wants_result);
-    return Emit(aborted);
+    return EndWith<v1::Release>(aborted, state.terms().payer(), state, context);
   }
   v1::Committed committed;
   committed.set_fulfilment(command.fulfilment());
@@ -111,7 +190,7 @@ Transfer::Decision Transfer::Decide(const State& state, const v1::Fulfil& comman
   committed.set_headers(command.headers());
   committed.set_is_notification_requested(wants_result);
   committed.set_committed_at_us(context.now.micros());
-  return Emit(std::move(committed));
+  return EndWith<v1::Credit>(std::move(committed), state.terms().payee(), state, context);
 }
 
 Transfer::Decision Transfer::Decide(const State& state, const v1::Abort& command, const Context& context) {
@@ -122,15 +201,15 @@ Transfer::Decision Transfer::Decide(const State& state, const v1::Abort& command
   v1::Aborted aborted = AbortedFor(command.cause(), command.code(), context);
   aborted.set_answer(command.answer());
   aborted.set_headers(command.headers());
-  return Emit(aborted);
+  return EndWith<v1::Release>(aborted, state.terms().payer(), state, context);
 }
 
-void Transfer::Evolve(State& state, const v1::Prepared& event) {
-  state.set_phase(State::RECEIVED);
-  *state.mutable_terms() = event.terms();
-  state.set_request(event.request());
-  state.set_request_headers(event.headers());
-  state.set_fspiop_version(event.fspiop_version());
+void Transfer::Evolve(State& state, const v1::Prepared& event) { Receive(state, event); }
+
+void Transfer::Evolve(State& state, const v1::PreparedAtomically& event) {
+  Receive(state, event);
+  state.set_is_atomic(true);
+  state.set_attachments_hash(event.attachments_hash());
 }
 
 void Transfer::Evolve(State& state, const v1::FundsReserved&) { state.set_phase(State::RESERVED); }

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_TRANSFERS_TRANSFER_H_
 #define DAYBOOK_TRANSFERS_TRANSFER_H_
 
+#include <string>
 #include <string_view>
 #include <variant>
 
@@ -17,11 +18,14 @@ namespace transfers {
 //
 // A valid fulfilment is final: nothing aborts the transfer after it. The payee sends it with the state COMMITTED, or
 // with RESERVED if it wants to be notified of the result. The state RECEIVED changes nothing, and ABORTED is refused.
+//
+// An atomic transfer books the accounts in its own decisions, and Notices calls the participants. For any other
+// transfer, Clearing does both.
 struct Transfer {
   static constexpr std::string_view kCategory = "transfer";
   using State = v1::TransferState;
   using Command = std::variant<v1::Prepare, v1::ConfirmReservation, v1::Fulfil, v1::Abort>;
-  using Event = std::variant<v1::Prepared, v1::FundsReserved, v1::Committed, v1::Aborted>;
+  using Event = std::variant<v1::Prepared, v1::FundsReserved, v1::Committed, v1::Aborted, v1::PreparedAtomically>;
   using Decision = daybook::Decision<Event>;
 
   static Decision Decide(const State& state, const v1::Prepare& command, const daybook::Context& context);
@@ -29,11 +33,18 @@ struct Transfer {
   static Decision Decide(const State& state, const v1::Fulfil& command, const daybook::Context& context);
   static Decision Decide(const State& state, const v1::Abort& command, const daybook::Context& context);
   static void Evolve(State& state, const v1::Prepared& event);
+  static void Evolve(State& state, const v1::PreparedAtomically& event);
   static void Evolve(State& state, const v1::FundsReserved& event);
   static void Evolve(State& state, const v1::Committed& event);
   static void Evolve(State& state, const v1::Aborted& event);
 };
 static_assert(daybook::Aggregate<Transfer>);
+
+// Hashes the parameters of a request that are not among its terms, whatever the layout of its JSON.
+std::string AttachmentsHashOf(const v1::TransferRequest& body);
+
+// Returns the key of a participant's account for a transfer: "alpha.USD".
+std::string AccountOf(const std::string& participant, const v1::Terms& terms);
 
 }  // namespace transfers
 

@@ -14,6 +14,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "daybook/base/config.h"
 #include "daybook/http/router.h"
 #include "daybook/http/server.h"
 #include "daybook/http/testing/client.h"
@@ -23,6 +24,8 @@
 #include "transfers/account.h"
 #include "transfers/tests/messages.h"
 #include "transfers/transfer.h"
+
+DAYBOOK_DECLARE_FLAG(bool, atomic_transfers);
 
 namespace transfers {
 namespace {
@@ -83,9 +86,11 @@ class Bank {
   std::unique_ptr<http::Server> server_;
 };
 
-class TransfersTest : public testing::Test {
+// The parameter is --atomic_transfers.
+class TransfersTest : public testing::TestWithParam<bool> {
  protected:
   void SetUp() override {
+    absl::SetFlag(&FLAGS_atomic_transfers, GetParam());
     ASSERT_NO_FATAL_FAILURE(Start());
     Open("alpha.USD", alpha_);
     Open("beta.USD", beta_);
@@ -164,7 +169,24 @@ class TransfersTest : public testing::Test {
   std::string last_;
 };
 
-TEST_F(TransfersTest, MoneyMovesAndBothAreCalled) {
+INSTANTIATE_TEST_SUITE_P(Modes, TransfersTest, testing::Bool(),
+                         [](const auto& mode) { return mode.param ? "Atomic" : "Clearing"; });
+
+TEST_P(TransfersTest, OpenTransfersFinishAsTheyBeganAfterAChangeOfMode) {
+  Begin("t1");
+  absl::SetFlag(&FLAGS_atomic_transfers, !GetParam());
+  ASSERT_NO_FATAL_FAILURE(Start());
+  Begin("t2");
+  for (const std::string id : {"t1", "t2"}) {
+    ASSERT_EQ(Fulfil(id), 200) << last_;
+    alpha_.Take("PUT /transfers/" + id);
+  }
+  EXPECT_TRUE(Shows(GetParam() ? "/ledger/t1" : "/ledger/t2", R"("is_atomic":true)"));
+  EXPECT_TRUE(Shows("/accounts/alpha.USD", R"("position":22200)"));
+  EXPECT_TRUE(Shows("/accounts/beta.USD", R"("position":-22200)"));
+}
+
+TEST_P(TransfersTest, MoneyMovesAndBothAreCalled) {
   ASSERT_EQ(Prepare("t1", "1.11"), 202) << last_;
   ASSERT_TRUE(Eventually([&] { return beta_.Heard(R"(POST /transfers {"transferId":"t1")"); }));
   EXPECT_EQ(Fulfil("t1", "alpha"), 403) << last_;
@@ -177,7 +199,7 @@ TEST_F(TransfersTest, MoneyMovesAndBothAreCalled) {
   EXPECT_EQ(Fulfil("t1"), 200) << "a repeated answer changes nothing";
 }
 
-TEST_F(TransfersTest, ARestrictedCallerActsOnlyForItsParticipants) {
+TEST_P(TransfersTest, ARestrictedCallerActsOnlyForItsParticipants) {
   daybook::app::AdmissionOptions admission;
   admission.read_clients_header = "X-Read";
   admission.write_clients_header = "X-Write";
@@ -191,7 +213,7 @@ TEST_F(TransfersTest, ARestrictedCallerActsOnlyForItsParticipants) {
   EXPECT_EQ(raised->status, 403) << "it must not raise its own cap, or lift its suspension";
 }
 
-TEST_F(TransfersTest, AChangedAccountAppliesToTheNextCall) {
+TEST_P(TransfersTest, AChangedAccountAppliesToTheNextCall) {
   Begin("t1");
   Bank moved;
   Open("beta.USD", moved);
@@ -203,7 +225,7 @@ TEST_F(TransfersTest, AChangedAccountAppliesToTheNextCall) {
   EXPECT_THAT(alpha_.Take("PUT /transfers/t3/error"), HasSubstr(R"("errorCode":"3203")"));
 }
 
-TEST_F(TransfersTest, ASuspendedPayeeIsNotCreditedHoweverSoonItFulfils) {
+TEST_P(TransfersTest, ASuspendedPayeeIsNotCreditedHoweverSoonItFulfils) {
   Put("/accounts/beta.USD",
       absl::StrCat(R"({"net_debit_cap":"10.00","suspended":true,"endpoint":")", beta_.endpoint(), R"("})"));
   ASSERT_EQ(Post(RequestOf("t1")), 202) << last_;
@@ -212,7 +234,7 @@ TEST_F(TransfersTest, ASuspendedPayeeIsNotCreditedHoweverSoonItFulfils) {
   EXPECT_TRUE(Shows("/ledger/t1", R"("version":2)")) << "it was never reserved";
 }
 
-TEST_F(TransfersTest, ThePayersLimitHolds) {
+TEST_P(TransfersTest, ThePayersLimitHolds) {
   ASSERT_EQ(Prepare("t1", "10.01"), 202) << last_;
   EXPECT_TRUE(
       Eventually([&] { return alpha_.Heard(R"(PUT /transfers/t1/error {"errorInformation":{"errorCode":"4200")"); }));
@@ -220,7 +242,7 @@ TEST_F(TransfersTest, ThePayersLimitHolds) {
   EXPECT_FALSE(beta_.Heard("t1"));
 }
 
-TEST_F(TransfersTest, ARejectionReleasesTheMoney) {
+TEST_P(TransfersTest, ARejectionReleasesTheMoney) {
   ASSERT_EQ(Prepare("t1", "6.00"), 202) << last_;
   ASSERT_TRUE(Eventually([&] { return beta_.Heard("t1"); }));
   const std::string error = R"({"errorInformation":{"errorCode":"5104","errorDescription":"closed"}})";
@@ -253,13 +275,13 @@ TEST(ExpiryTest, AnExpiredTransferReleasesTheMoney) {
   EXPECT_TRUE(Eventually([&] { return position() == 0; }));
 }
 
-TEST_F(TransfersTest, AnUnknownPayeeIsNamed) {
+TEST_P(TransfersTest, AnUnknownPayeeIsNamed) {
   ASSERT_EQ(Prepare("t1", "1.00", absl::Hours(1), "gamma"), 202) << last_;
   EXPECT_TRUE(Eventually([&] { return alpha_.Heard(R"("errorCode":"3203")"); }));
   EXPECT_TRUE(Shows("/accounts/alpha.USD", R"("position":0)"));
 }
 
-TEST_F(TransfersTest, WhatIsWrongWithARequestIsSaid) {
+TEST_P(TransfersTest, WhatIsWrongWithARequestIsSaid) {
   EXPECT_EQ(Prepare("t1", "1,11"), 400);
   EXPECT_THAT(last_, HasSubstr(R"("errorCode":"3101")"));
   EXPECT_THAT(last_, HasSubstr("/amount/amount is not an amount like 1.11"));
@@ -269,7 +291,7 @@ TEST_F(TransfersTest, WhatIsWrongWithARequestIsSaid) {
   EXPECT_THAT(last_, HasSubstr("has expired already"));
 }
 
-TEST_F(TransfersTest, AnIdCannotLeadToAnotherPathOfAParticipant) {
+TEST_P(TransfersTest, AnIdCannotLeadToAnotherPathOfAParticipant) {
   for (const char* const id : {"../participants", "t1/error", "t1?a=b", "t 1", "t%2F1"}) {
     EXPECT_EQ(Prepare(id, "1.11"), 400) << id;
     EXPECT_THAT(last_, HasSubstr("/transferId must have letters"));
@@ -278,7 +300,7 @@ TEST_F(TransfersTest, AnIdCannotLeadToAnotherPathOfAParticipant) {
   EXPECT_EQ(Fulfil("t1%3Fa"), 400);
 }
 
-TEST_F(TransfersTest, WhoeverAsksIsCalled) {
+TEST_P(TransfersTest, WhoeverAsksIsCalled) {
   ASSERT_EQ(Prepare("t1", "1.11"), 202) << last_;
   ASSERT_TRUE(Eventually([&] { return beta_.Heard("t1"); }));
   EXPECT_EQ(client_->Get("/transfers/t1", {{"FSPIOP-Source", "alpha"}})->status, 202);
@@ -286,7 +308,7 @@ TEST_F(TransfersTest, WhoeverAsksIsCalled) {
   EXPECT_EQ(client_->Get("/transfers/t1", {{"FSPIOP-Source", "gamma"}})->status, 404) << "others must not see it";
 }
 
-TEST_F(TransfersTest, ErrorsAboutATransferComeAsCallbacks) {
+TEST_P(TransfersTest, ErrorsAboutATransferComeAsCallbacks) {
   Bank gamma;
   Bank namesake;
   Open("gamma.A.EUR", namesake);
@@ -306,7 +328,7 @@ TEST_F(TransfersTest, ErrorsAboutATransferComeAsCallbacks) {
   EXPECT_TRUE(Shows("/accounts/beta.USD", R"("position":-11100)"));
 }
 
-TEST_F(TransfersTest, OnlyCommittedAndReservedMoveMoney) {
+TEST_P(TransfersTest, OnlyCommittedAndReservedMoveMoney) {
   Begin("t1");
   for (const char* const state : {"ABORTED", "UNKNOWN", "committed", "PENDING", "3", ""}) {
     EXPECT_EQ(Report("t1", state), 400) << state;
@@ -319,7 +341,7 @@ TEST_F(TransfersTest, OnlyCommittedAndReservedMoveMoney) {
   alpha_.Take(R"(PUT /transfers/t1 {"transferState":"RESERVED"})");
 }
 
-TEST_F(TransfersTest, APayeeThatReservesIsNotifiedAndThePayerIsToldCommitted) {
+TEST_P(TransfersTest, APayeeThatReservesIsNotifiedAndThePayerIsToldCommitted) {
   Begin("t1");
   const std::string extensions = R"("extensionList":{"extension":[{"key":"a","value":"b"}]})";
   const std::string answer =
@@ -338,7 +360,7 @@ TEST_F(TransfersTest, APayeeThatReservesIsNotifiedAndThePayerIsToldCommitted) {
   EXPECT_THAT(alpha_.Take("PUT /transfers/t1 "), is_result);
 }
 
-TEST_F(TransfersTest, APayeeThatReservesIsNotifiedOfAnAbort) {
+TEST_P(TransfersTest, APayeeThatReservesIsNotifiedOfAnAbort) {
   Begin("t1");
   for (const char* const fulfilment : {tests::kCondition, tests::kFulfilment}) {
     ASSERT_EQ(Report("t1", "RESERVED", fulfilment), 200) << last_;
@@ -348,7 +370,7 @@ TEST_F(TransfersTest, APayeeThatReservesIsNotifiedOfAnAbort) {
   EXPECT_TRUE(Shows("/accounts/alpha.USD", R"("position":0)"));
 }
 
-TEST_F(TransfersTest, TheSendersHeadersAreForwardedButNotItsCredentials) {
+TEST_P(TransfersTest, TheSendersHeadersAreForwardedButNotItsCredentials) {
   ASSERT_EQ(Post(RequestOf("t1"), {{"FSPIOP-Signature", "s: 1"}, {"Date", "then"}, {"Cookie", "secret"}}), 202);
   EXPECT_THAT(beta_.Take("POST"),
               AllOf(HasSubstr("FSPIOP-Source: alpha"), HasSubstr("FSPIOP-Signature: s: 1"), HasSubstr("Date: then"),
@@ -365,7 +387,7 @@ TEST_F(TransfersTest, TheSendersHeadersAreForwardedButNotItsCredentials) {
   EXPECT_THAT(misrouted->body, HasSubstr("FSPIOP-Destination is not the payer"));
 }
 
-TEST_F(TransfersTest, ProtobufsSpellingOfAnElementIsRefused) {
+TEST_P(TransfersTest, ProtobufsSpellingOfAnElementIsRefused) {
   for (const char* name : {"transfer_state", R"(transfer\u005fstate)"}) {
     EXPECT_EQ(Answer("/transfers/t1", absl::StrCat(R"({")", name, R"(" : "RECEIVED"})")), 400);
     EXPECT_THAT(last_, HasSubstr("is not an element of FSPIOP"));
@@ -375,7 +397,7 @@ TEST_F(TransfersTest, ProtobufsSpellingOfAnElementIsRefused) {
   EXPECT_THAT(last_, ::testing::Not(HasSubstr("is not an element")));
 }
 
-TEST_F(TransfersTest, MissingElementsAreNamed) {
+TEST_P(TransfersTest, MissingElementsAreNamed) {
   EXPECT_EQ(Post(absl::StrReplaceAll(RequestOf("t1"), {{R"("ilpPacket":"AYI",)", ""}})), 400);
   EXPECT_THAT(last_, AllOf(HasSubstr("3102"), HasSubstr("/ilpPacket is missing")));
   EXPECT_EQ(Post(absl::StrReplaceAll(RequestOf("t1"), {{"AYI", std::string(32'769, 'A')}})), 400);
@@ -391,7 +413,7 @@ TEST_F(TransfersTest, MissingElementsAreNamed) {
   EXPECT_EQ(client_->Get("/transfers/t1")->status, 400) << "no source";
 }
 
-TEST_F(TransfersTest, TheVersionIsNegotiated) {
+TEST_P(TransfersTest, TheVersionIsNegotiated) {
   const std::string type = "application/vnd.interoperability.transfers+json";
   for (const std::string& refused : {type + ";version=9", type + ";version=1.10", type + ";version=1;q=0",
                                      std::string("application/vnd.interoperability.quotes+json;version=1")}) {
@@ -408,7 +430,7 @@ TEST_F(TransfersTest, TheVersionIsNegotiated) {
 }
 
 // These commands give the events of release 0.2.0: without headers, and committed whatever state the payee gave.
-TEST_F(TransfersTest, TransfersOfAnEarlierReleaseFinishWithTheirTrueState) {
+TEST_P(TransfersTest, TransfersOfAnEarlierReleaseFinishWithTheirTrueState) {
   running_.reset();
   {
     daybook::app::EngineOptions options;

@@ -37,6 +37,21 @@ TEST(SimulationTest, NoMoneyIsLostAndEachTransferEndsOnce) {
   EXPECT_GT(aborted, 0u);
 }
 
+TEST(SimulationTest, RacingAtomicTransfersKeepThePayersCap) {
+  daybook::testing::Simulation<Clearing, Account, Transfer> simulation({.seed = 1});
+  v1::Open open;
+  open.set_net_debit_cap("5.00");
+  open.set_endpoint("127.0.0.1:1");
+  for (const char* const account : {"alpha.USD", "beta.USD"}) simulation.Send<Account>(account, open);
+  ASSERT_TRUE(simulation.Run().ok());
+  v1::Prepare prepare = tests::Prepare();
+  prepare.set_is_atomic(true);
+  prepare.mutable_terms()->set_expires_at_us(2 * simulation.now().micros());
+  for (int i = 0; i < 10; ++i) simulation.Send<Transfer>(std::to_string(i), prepare);
+  ASSERT_TRUE(simulation.Run().ok());
+  EXPECT_EQ(simulation.StateOf<Account>("alpha.USD").position(), 4 * 11'100);
+}
+
 // Releases the money at the expiry, without asking whether a fulfilment came first.
 struct Hasty : Clearing {
   using Clearing::React;

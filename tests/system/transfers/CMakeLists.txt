@@ -5,7 +5,7 @@ if(TARGET transfers_banks)
     daybook::testing Boost::json absl::flags absl::flags_parse)
   add_test(NAME TransfersTest.KillsUnderLoadLoseNoMoney
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/kill_test.py $<TARGET_FILE:transfers>
-                   $<TARGET_FILE:transfers_witness> --transfers=1000 --kills=2)
+                   $<TARGET_FILE:transfers_witness> --transfers=1500 --kills=4)
   add_test(NAME TransfersTest.KillsLoseNoMoneyInSeveralPartitions
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/kill_test.py $<TARGET_FILE:transfers>
                    $<TARGET_FILE:transfers_witness> --transfers=600 --kills=1 --partitions=3)

@@ -75,7 +75,8 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(access_test SOURCES tests/access_test.cc tests/event_history_test.cc tests/indexed_list_test.cc
                                    tests/list_model_test.cc tests/query_test.cc tests/sorted_list_test.cc
                                    tests/held_saga_test.cc
-    DEPS daybook::app daybook::http_testing daybook::testing daybook_access_test_proto Boost::json gRPC::grpc++)
+    DEPS daybook::app daybook::http_testing daybook::testing daybook_access_test_proto Boost::json gRPC::grpc++
+    SLOW ListModelTest.*)
   target_include_directories(access_test SYSTEM PRIVATE
     $<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>)
   add_dependencies(access_test daybook_rpc_proto)

@@ -16,7 +16,7 @@
 #include "daybook/app/checkpoints.h"
 #include "daybook/app/data_wait.h"
 #include "daybook/app/health_watch.h"
-#include "daybook/app/internal/data_copy.h"
+#include "daybook/app/internal/erased_data.h"
 #include "daybook/http/router.h"
 #include "daybook/observe/admin_endpoints.h"
 #include "daybook/observe/health.h"

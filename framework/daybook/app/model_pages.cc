@@ -50,6 +50,7 @@ http::Response Models(const ProjectionRunner& runner) {
         {"parked_events", status.parked.events},
         {"parked_keys", status.parked.keys},
         {"oldest_parked_at", ParkedTime(status.parked.oldest)},
+        {"waiting", status.waiting.ok() ? nullptr : json::value(std::string(status.waiting.message()))},
         {"error", status.error.ok() ? nullptr : json::value(status.error.ToString())}});
   }
   return JsonLine({{"models", models}});

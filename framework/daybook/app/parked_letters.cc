@@ -12,6 +12,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/dead_letter_mark.h"
+#include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/parked_messages.h"
 
 namespace daybook::app {
@@ -21,6 +22,14 @@ namespace {
 constexpr std::size_t kKeysAtOnce = 1000;
 
 std::string PlaceOf(const std::string& model) { return absl::StrCat("read-models/", model); }
+
+absl::StatusOr<std::vector<projection::ParkedMessage>> OldestParkedIn(const projection::ProjectionRunner& runner,
+                                                                      const std::string& model,
+                                                                      const projection::ParkedKey& parked) {
+  if (const auto* const external = runner.External(model)) return external->OldestParked(parked);
+  DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel rows, runner.Model(model));
+  return projection::OldestParked(rows, parked.key);
+}
 
 }  // namespace
 
@@ -85,9 +94,8 @@ std::map<std::string, std::uint64_t> ParkedLetters::Counts() const {
 
 absl::StatusOr<bus::DeadLetterContent> ParkedLetters::Read(std::string_view id) {
   DAYBOOK_ASSIGN_OR_RETURN(const Letter letter, Find(id));
-  DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, runner_.Model(letter.model));
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<projection::ParkedMessage> command,
-                           projection::OldestParked(model, letter.parked.key));
+                           OldestParkedIn(runner_, letter.model, letter.parked));
   bus::DeadLetterContent content;
   content.key = letter.parked.key;
   if (command.empty()) return content;  // another version is served, and has not parked it

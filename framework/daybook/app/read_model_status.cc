@@ -174,7 +174,7 @@ absl::Status ReadinessForCallers(const projection::ProjectionRunner& runner) {
   if (!absl::IsUnavailable(all)) return all;  // ready, or one has stopped
   bool todo_list_is_behind = false;
   for (const projection::ProjectionStatus& status : runner.Status()) {
-    if (status.caught_up || !status.served) continue;
+    if (status.caught_up || !status.served || status.is_external) continue;
     if (!IsTodoList(status.name)) return all;
     todo_list_is_behind = true;
   }
@@ -186,6 +186,7 @@ absl::Status CheckFollowing(const projection::ProjectionRunner& runner, const La
   std::uint64_t position = std::numeric_limits<std::uint64_t>::max();
   std::uint64_t end = 0;
   for (const projection::ProjectionStatus& status : runner.Status()) {
+    if (status.is_external) continue;
     if (!status.served || IsTodoList(status.name) || !status.error.ok()) continue;  // an error is told elsewhere
     if (!status.waiting.ok()) return Annotate(status.waiting, status.name);
     position = std::min(position, status.position.value());

@@ -177,7 +177,7 @@ absl::Status FileFeed::Readiness() const {
   // By position: a read model that could not apply the last change is not waited for.
   std::vector<std::string> pending;
   for (const projection::ProjectionStatus& status : impl_->engine.models().Status()) {
-    if (status.served && !status.IsPast(impl_->visible_from)) pending.push_back(status.name);
+    if (status.served && !status.is_external && !status.IsPast(impl_->visible_from)) pending.push_back(status.name);
   }
   if (pending.empty()) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat("not yet shown by ", absl::StrJoin(pending, ", ")));

@@ -6,7 +6,7 @@ daybook_module(projection
           internal/index_writer.cc internal/parked_events.cc internal/row_index.cc
           internal/pieces.cc internal/progress_board.cc internal/staged_writer.cc internal/versions.cc
           internal/worker.cc internal/worker_parked.cc event_source.cc model_origin.cc projector.cc
-          projector_versions.cc read_model.cc
+          projector_external.cc projector_versions.cc read_model.cc
   PUBLIC daybook::codec daybook::store absl::any_invocable
   PRIVATE absl::synchronization)
 

@@ -100,6 +100,7 @@ ProjectionRunner::~ProjectionRunner() { Stop(); }
 
 absl::Status ProjectionRunner::AddBody(std::unique_ptr<internal::ProjectionBody> body) {
   DAYBOOK_CHECK(!impl_->started, "projections are added before Start");
+  DAYBOOK_CHECK(impl_->externals.empty(), "external read models are added last");
   if (impl_->board.Find(body->name())) {
     return absl::AlreadyExistsError(absl::StrCat("projection ", ToAbsl(body->name()), " was added before"));
   }
@@ -160,12 +161,14 @@ void ProjectionRunner::Start() {
       }
     }
   }
+  impl_->StartExternals();
 }
 
 void ProjectionRunner::Stop() {
   for (const auto& worker : impl_->workers) worker->Cancel();
   {
     absl::MutexLock lock(&impl_->stop_mu);
+    for (std::jthread& thread : impl_->threads) thread.request_stop();
     impl_->threads.clear();  // joins
   }
   impl_->board.Stop();
@@ -178,7 +181,21 @@ internal::Worker* ProjectionRunner::Find(std::string_view name) const {
   return nullptr;
 }
 
+const internal::ParkedEvents* ProjectionRunner::Impl::ParkedOf(std::string_view name) const {
+  for (const auto& worker : workers) {
+    if (worker->name() == name) return &worker->parked();
+  }
+  for (const ExternalEntry& entry : externals) {
+    if (entry.model->name() == name) return &entry.parked;
+  }
+  return nullptr;
+}
+
 absl::StatusOr<ReadModel> ProjectionRunner::Model(std::string_view name) const {
+  if (External(name) != nullptr) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the rows of ", ToAbsl(name), " are in another database: read them there"));
+  }
   const internal::Worker* const worker = Find(name);
   if (worker == nullptr) return NoSuchProjection(name);
   if (const auto* const family = impl_->versions.Find(name)) return ReadModel(impl_->models, family->table);
@@ -187,9 +204,9 @@ absl::StatusOr<ReadModel> ProjectionRunner::Model(std::string_view name) const {
 
 absl::StatusOr<std::vector<ParkedKey>> ProjectionRunner::Parked(std::string_view name, std::string_view after,
                                                                 std::size_t limit) const {
-  const internal::Worker* const worker = Find(name);
-  if (worker == nullptr) return NoSuchProjection(name);
-  std::vector<ParkedKey> keys = worker->parked().List(after, limit);
+  const internal::ParkedEvents* const parked = impl_->ParkedOf(name);
+  if (parked == nullptr) return NoSuchProjection(name);
+  std::vector<ParkedKey> keys = parked->List(after, limit);
   for (ParkedKey& key : keys) {
     key.partition = impl_->options.partition.Plus(static_cast<std::uint32_t>(internal::LogOf(key.first)));
     key.first = internal::Unpack(key.first);
@@ -198,17 +215,18 @@ absl::StatusOr<std::vector<ParkedKey>> ProjectionRunner::Parked(std::string_view
 }
 
 std::uint64_t ProjectionRunner::ParkedEvents(std::string_view name) const {
-  const internal::Worker* const worker = FindServed(name);
-  return worker == nullptr ? 0 : worker->parked().events();
+  const internal::ParkedEvents* const parked = impl_->ParkedOfServed(name);
+  return parked == nullptr ? 0 : parked->events();
 }
 
 bool ProjectionRunner::IsParked(std::string_view name, std::string_view stream_key) const {
-  const internal::Worker* const worker = FindServed(name);
-  return worker != nullptr && worker->parked().HasStreamKey(stream_key);
+  const internal::ParkedEvents* const parked = impl_->ParkedOfServed(name);
+  return parked != nullptr && parked->HasStreamKey(stream_key);
 }
 
 void ProjectionRunner::Release(std::string_view name, Unpark how, std::optional<std::string> key,
                                UnparkedHandler done) {
+  if (auto* const external = External(name)) return external->Release(how, std::move(key), std::move(done));
   internal::Worker* const worker = Find(name);
   if (worker == nullptr) return done(NoSuchProjection(name));
   worker->Release(how, std::move(key), std::move(done));
@@ -285,18 +303,21 @@ std::vector<ProjectionStatus> ProjectionRunner::Status() const {
   const std::vector<ProgressBoard::Row> rows = impl_->board.Rows();
   const std::size_t logs = impl_->sources.size();
   std::vector<Position> ends;
-  Position log_end;
-  for (const EventSource* const source : impl_->sources) {
-    log_end = log_end.Plus(ends.emplace_back(source->end()).value());
-  }
-  for (std::size_t i = 0; i < impl_->workers.size(); ++i) {
+  for (const EventSource* const source : impl_->sources) ends.push_back(source->end());
+  for (std::size_t i = 0; i < rows.size() / logs; ++i) {
     const std::span<const ProgressBoard::Row> own = std::span(rows).subspan(i * logs, logs);
     const Progress row = Sum(own);
     if (impl_->versions.IsRemoved(own.front().name)) continue;
     ProjectionStatus& status = out.emplace_back();
     status.name = own.front().name;
+    status.is_external = i >= impl_->workers.size();
+    Position log_end;
     for (std::uint32_t log = 0; log < logs; ++log) {
-      status.partitions.push_back({impl_->options.partition.Plus(log), own[log].position, ends[log]});
+      // Another instance can write an external model from events that this one lacks.
+      const Position end =
+          status.is_external ? std::max({ends[log], own[log].position, own[log].start_end}) : ends[log];
+      status.partitions.push_back({impl_->options.partition.Plus(log), own[log].position, end});
+      log_end = log_end.Plus(end.value());
     }
     status.position = row.position;
     status.log_end = log_end;
@@ -304,9 +325,13 @@ std::vector<ProjectionStatus> ProjectionRunner::Status() const {
     status.events = row.events;
     status.caught_up = row.caught_up;
     status.error = row.error;
-    status.waiting = impl_->workers[i]->stall(*impl_->options.clock);
-    if (status.waiting.ok()) status.waiting = impl_->workers[i]->waiting();
-    status.parked = impl_->workers[i]->parked().Count();
+    if (status.is_external) {
+      status.waiting = External(status.name)->waiting();
+    } else {
+      status.waiting = impl_->workers[i]->stall(*impl_->options.clock);
+      if (status.waiting.ok()) status.waiting = impl_->workers[i]->waiting();
+    }
+    status.parked = own.front().parked->Count();
     status.served = !impl_->versions.IsIdle(status.name);
     status.time_left = TimeLeft(row, log_end, *impl_->options.clock);
   }

@@ -32,6 +32,7 @@
 namespace daybook::projection {
 
 namespace internal {
+class ExternalModel;
 struct RowIndex;
 class Worker;
 }  // namespace internal
@@ -75,6 +76,7 @@ struct ProjectionStatus {
   std::optional<absl::Duration> time_left;  // until it has caught up, if it goes on as since the start
   // With several, `position` and `log_end` are sums: numbers of events.
   std::vector<PartitionProgress> partitions;
+  bool is_external = false;  // its rows are in another database, so Readiness ignores it
 
   // Whether it has come so far, with what it has parked.
   bool IsPast(const LogPlaces& places) const;
@@ -170,6 +172,12 @@ class ProjectionRunner {
   // up. Preconditions (checked): it was added, and the runner has not started.
   void Index(std::string_view name, const internal::RowIndex& index);
 
+  // Internal to the framework: adds a read model whose rows are in another database. Call it after the last Add, and
+  // before Start. kAlreadyExists: the name was added.
+  absl::Status AddExternal(std::shared_ptr<internal::ExternalModel> model);
+  // Internal to the framework: returns null unless AddExternal has added this read model.
+  internal::ExternalModel* External(std::string_view name) const;
+
   // Starts one thread per projection. A projection that cannot start (damaged checkpoint, or a read model of another
   // log) stops alone, with its error in Status(). One whose source cannot be reached tries again until it can.
   void Start();
@@ -177,7 +185,7 @@ class ProjectionRunner {
   // Ends the threads after their present batch and answers every waiter with kCancelled. Idempotent.
   void Stop();
 
-  // kNotFound: no such projection.
+  // kNotFound: no such projection. kFailedPrecondition: its rows are in another database.
   absl::StatusOr<ReadModel> Model(std::string_view name) const;
   std::vector<std::string> Names() const;
 
@@ -252,7 +260,6 @@ class ProjectionRunner {
   // kInvalidArgument: there are several partitions.
   absl::StatusOr<LogPlaces> PlacesOf(Position position) const;
   internal::Worker* Find(std::string_view name) const;
-  internal::Worker* FindServed(std::string_view name) const;
   absl::Status AddBody(std::unique_ptr<internal::ProjectionBody> body);
   void RecogniseTypes(internal::KnowsType knows);
 

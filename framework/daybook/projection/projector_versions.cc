@@ -17,26 +17,31 @@ using internal::Versions;
 absl::Status ProjectionRunner::Replace(std::string_view newer, std::string_view older) {
   DAYBOOK_CHECK(!impl_->started, "versions are declared before Start");
   const auto version = [&](std::string_view name) -> absl::StatusOr<std::unique_ptr<Versions::Version>> {
-    const internal::Worker* const worker = Find(name);
-    if (worker == nullptr) {
+    const std::optional<std::size_t> index = impl_->board.Find(name);
+    if (!index) {
       return absl::NotFoundError(absl::StrCat("there is no projection ", ToAbsl(name), ", so ", ToAbsl(newer),
                                               " cannot replace ", ToAbsl(older), ": add both"));
     }
     auto out = std::make_unique<Versions::Version>();
     out->name = name;
-    out->table = worker->table();
-    out->index = *impl_->board.Find(name);
+    out->is_external = External(name) != nullptr;
+    if (!out->is_external) out->table = Find(name)->table();
+    out->index = *index;
     return out;
   };
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Versions::Version> with, version(newer));
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Versions::Version> what, version(older));
   if (newer == older) return absl::InvalidArgumentError(absl::StrCat(ToAbsl(newer), " cannot replace itself"));
+  if (with->is_external != what->is_external) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(ToAbsl(newer), " cannot replace ", ToAbsl(older), ": keep both in the same database"));
+  }
   return impl_->versions.Declare(std::move(with), std::move(what));
 }
 
-internal::Worker* ProjectionRunner::FindServed(std::string_view name) const {
-  const Versions::Family* const family = impl_->versions.Find(name);
-  return Find(family == nullptr ? name : family->Served().name);
+const internal::ParkedEvents* ProjectionRunner::Impl::ParkedOfServed(std::string_view name) const {
+  const Versions::Family* const family = versions.Find(name);
+  return ParkedOf(family == nullptr ? name : family->Served().name);
 }
 
 std::string ProjectionRunner::ServedVersion(std::string_view name) const {
@@ -90,9 +95,8 @@ struct Switch {
 }  // namespace
 
 void ProjectionRunner::Serve(std::string_view name, absl::Duration timeout, ReachedHandler done) {
-  if (Find(name) == nullptr) return done(absl::NotFoundError(absl::StrCat("there is no projection ", ToAbsl(name))));
-  Versions::Family* const family = impl_->versions.Find(name);
-  if (family == nullptr) {
+  if (!impl_->board.Find(name)) return done(absl::NotFoundError(absl::StrCat("there is no projection ", ToAbsl(name))));
+  if (impl_->versions.Find(name) == nullptr) {
     return done(absl::FailedPreconditionError(absl::StrCat("there is only one version of ", ToAbsl(name))));
   }
   if (impl_->versions.IsRemoved(name)) {
@@ -109,38 +113,49 @@ void ProjectionRunner::Serve(std::string_view name, absl::Duration timeout, Reac
                                                        status.log_end.value(), ": switch when it is built")),
                    "CATCHING_UP"));
   }
-  const Clock& clock = *impl_->options.clock;
-  Switch::Try(std::make_shared<Switch>(Switch{impl_->board, impl_->versions, *family, Versions::PlaceOf(*family, name),
-                                              clock, clock.Monotonic() + timeout}),
+  if (auto* const external = External(name)) return external->Serve(timeout, std::move(done));
+  impl_->SwitchTo(name, timeout, std::move(done));
+}
+
+void ProjectionRunner::Impl::SwitchTo(std::string_view version, absl::Duration timeout, ReachedHandler done) {
+  Versions::Family& family = *versions.Find(version);
+  const Clock& clock = *options.clock;
+  Switch::Try(std::make_shared<Switch>(Switch{board, versions, family, Versions::PlaceOf(family, version), clock,
+                                              clock.Monotonic() + timeout}),
               std::move(done));
 }
 
+bool ProjectionRunner::Impl::MarkRemoved(std::string_view name) {
+  Versions::Family* const family = versions.Find(name);
+  if (family == nullptr) return false;
+  Versions::Version& version = *family->versions[Versions::PlaceOf(*family, name)];
+  // Under the lock under which versions are switched: each is level with itself.
+  board.IfLevel([&] { return version.index; }, version.index,
+                [&] {
+                  if (&family->Served() != &version) version.is_removed = true;
+                });
+  return version.is_removed;
+}
+
 absl::Status ProjectionRunner::RemoveVersion(std::string_view name) {
+  const std::optional<std::size_t> index = impl_->board.Find(name);
+  if (!index) return absl::NotFoundError(absl::StrCat("there is no projection ", ToAbsl(name)));
   internal::Worker* const worker = Find(name);
-  if (worker == nullptr) return absl::NotFoundError(absl::StrCat("there is no projection ", ToAbsl(name)));
-  Versions::Family* const family = impl_->versions.Find(name);
-  Versions::Version* const version =
-      family == nullptr ? nullptr : family->versions[Versions::PlaceOf(*family, name)].get();
-  bool is_served = family == nullptr;
-  if (family != nullptr) {
-    // Under the lock under which versions are switched: each is level with itself.
-    impl_->board.IfLevel([&] { return version->index; }, version->index,
-                         [&] {
-                           is_served = &family->Served() == version;
-                           if (!is_served) version->is_removed = true;
-                         });
+  if (worker == nullptr && impl_->versions.IsIdle(name)) {
+    if (impl_->versions.IsRemoved(name)) return absl::OkStatus();
+    return Await([&](ReachedHandler done) { External(name)->RemoveVersion(std::move(done)); });
   }
-  if (is_served) {
+  if (worker == nullptr || !impl_->MarkRemoved(name)) {
     return absl::FailedPreconditionError(
         absl::StrCat(ToAbsl(name), " is served: only a version that another one has replaced can be removed"));
   }
-  DAYBOOK_RETURN_IF_ERROR(impl_->versions.Store(*family));
+  DAYBOOK_RETURN_IF_ERROR(impl_->versions.Store(*impl_->versions.Find(name)));
   worker->Cancel();
   std::vector<std::jthread> ended;
   {
     absl::MutexLock lock(&impl_->stop_mu);
-    for (std::size_t i = 0; i < impl_->sources.size() && version->index + i < impl_->threads.size(); ++i) {
-      ended.push_back(std::move(impl_->threads[version->index + i]));
+    for (std::size_t i = 0; i < impl_->sources.size() && *index + i < impl_->threads.size(); ++i) {
+      ended.push_back(std::move(impl_->threads[*index + i]));
     }
   }
   if (ended.empty() || !ended.front().joinable()) return absl::OkStatus();  // it was removed before

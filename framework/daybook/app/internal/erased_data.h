@@ -4,12 +4,15 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "daybook/core/log_place.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/store/event_store.h"
 
@@ -22,6 +25,18 @@ class Engine;
 }  // namespace daybook::app
 
 namespace daybook::app::internal {
+
+// A place outside the data directory that holds copies of the service's data. `daybook erasures` lists it.
+// The functions are called from any thread, until the host stops.
+struct DataCopy {
+  std::string place;  // "journal payee.journal"
+  // Returns how long a record may remain after it was written: infinite if for ever, and nullopt if that is unknown. It
+  // may ask a broker, and then blocks for a few seconds at most.
+  std::function<std::optional<absl::Duration>()> lifetime;
+  std::string remedy = {};  // tells an operator how to remove copies that do not expire
+  // Set if the place is fed from the log. Returns whether it has all events up to this one. It does not block.
+  std::function<bool(LogPlace)> has_passed = {};
+};
 
 // The states and rows that are not served, because a restore has undone their erasure. Thread safety: const.
 struct Withheld {

@@ -2,6 +2,7 @@
 
 function modelState(model) {
   if (model.error) return [chip("stopped", "bad"), h("p", model.error)];
+  if (model.waiting) return [chip("waiting", "warn"), h("p", model.waiting)];
   if (isPresent(model.seconds_left)) return chip(`building, about ${number(model.seconds_left)} s left`, "warn");
   if (model.served === undefined) return chip("stored");
   return model.served ? chip("served", "good") : chip("not served");

@@ -65,7 +65,8 @@ std::vector<std::string> LostErasures::ModelsOf(const Names& categories) const {
   if (models_ == nullptr) return names;
   const auto is_affected = [&](const std::string& category) { return categories.contains(category); };
   for (const app::internal::ModelPart& model : *models_) {
-    const bool is_served = model.process.empty() && engine_.models().Model(model.name).ok();
+    const bool runs = engine_.models().Model(model.name).ok() || engine_.models().External(model.name) != nullptr;
+    const bool is_served = model.process.empty() && runs;
     if (is_served && std::ranges::any_of(model.categories, is_affected)) names.push_back(model.name);
   }
   return names;
@@ -74,6 +75,7 @@ std::vector<std::string> LostErasures::ModelsOf(const Names& categories) const {
 Names LostErasures::ModelsOfStates() const {
   Names names;
   for (const std::string& name : engine_.models().Names()) {
+    if (engine_.models().External(name) != nullptr) continue;
     if (projection::internal::HasStatesAsRows(engine_.read_models(), name)) names.insert(name);
   }
   return names;
@@ -140,7 +142,9 @@ bool LostErasures::WithholdsCallsOf(const StreamId& instance) const {
 bool LostErasures::AffectsEveryone() const {
   const std::shared_ptr<const Withheld> now = withheld();
   if (is_empty_ || now == nullptr) return false;
-  const auto is_withheld = [&](const std::string& model) { return now->models.contains(model); };
+  const auto is_withheld = [&](const std::string& model) {
+    return now->models.contains(model) && engine_.models().External(model) == nullptr;
+  };
   return models_ == nullptr || std::ranges::any_of(engine_.models().ServedNames(), is_withheld);
 }
 

@@ -10,7 +10,7 @@
 #include "absl/time/time.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
-#include "daybook/app/internal/data_copy.h"
+#include "daybook/app/internal/erased_data.h"
 #include "daybook/erasure/internal/erasure_list.h"
 #include "daybook/v1/erasure.pb.h"
 

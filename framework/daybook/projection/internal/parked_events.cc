@@ -9,6 +9,7 @@
 #include "daybook/codec/envelope.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/projection/internal/checkpoint.h"
+#include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/internal/keys.h"
 #include "daybook/projection/internal/packed_position.h"
 #include "daybook/projection/parked_messages.h"
@@ -93,6 +94,19 @@ absl::Status ParkedEvents::Load(const store::KeyValueReader& models, store::Tabl
   if (places_.size() != expected) return DamagedParking(absl::StrCat(places_.size(), " instead of ", expected));
   count_.store(places_.size(), std::memory_order_release);
   return absl::OkStatus();
+}
+
+void ParkedEvents::Assign(std::size_t log, std::span<const ParkedReference> parked) {
+  absl::MutexLock lock(&mu_);
+  for (auto next = places_.lower_bound(Pack(log, Position())); next != places_.end() && LogOf(next->first) == log;) {
+    Erase((next++)->first);
+  }
+  for (const ParkedReference& event : parked) {
+    const Position position = Pack(log, event.place.position);
+    Insert(position, {event.key, KeyOfStream(event.stream), Pack(log, event.command), event.recorded_at});
+    if (Queue& queue = queues_[event.key]; *queue.events.begin() == position) queue.why = event.why;
+  }
+  count_.store(places_.size(), std::memory_order_release);
 }
 
 absl::Status ParkedEvents::Add(const store::EventView& event, std::string_view key, const Limits& limits,

@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -26,6 +27,8 @@
 #include "daybook/store/key_value.h"
 
 namespace daybook::projection::internal {
+
+struct ParkedReference;
 
 // A parked event as it is stored. The view points into the row.
 struct ParkedEvent {
@@ -48,6 +51,8 @@ class ParkedEvents {
 
   // Reads the table. kDataLoss: a row is damaged, or there are not `expected` of them.
   absl::Status Load(const store::KeyValueReader& models, store::TableId table, std::uint64_t expected);
+  // For a model without a table: replaces the events of one log.
+  void Assign(std::size_t log, std::span<const ParkedReference> parked);
 
   // Parks an event. kFailedPrecondition PARKED_EVENTS_FULL: there is no room.
   absl::Status Add(const store::EventView& event, std::string_view key, const Limits& limits, StagedWriter& out);

@@ -188,6 +188,7 @@ void ProgressBoard::WhenReached(const std::vector<std::string>& names, const Log
       for (const auto& [index, position] : pending) {
         (*waiter)->pending.emplace_back(index, by_position_[index].emplace(position, waiter));
         pauses_[index].interrupted.Signal();
+        pauses_[index - rows_[index].log].any_awaited.Signal();
       }
       (*waiter)->deadline = by_deadline_.end();
       if (timeout != absl::InfiniteDuration()) {
@@ -216,6 +217,14 @@ void ProgressBoard::Pause(std::size_t index, absl::Duration duration) {
   while (by_position_[index].empty() && !pauses_[index].have_ended) {
     if (pauses_[index].interrupted.WaitWithTimeout(&mu_, until - MonotonicNow())) return;
   }
+}
+
+bool ProgressBoard::PauseUnlessAwaited(std::size_t index, absl::Duration duration) {
+  absl::MutexLock lock(&mu_);
+  for (std::size_t log = 0; log < partitions_; ++log) {
+    if (!by_position_[index + log].empty()) return true;
+  }
+  return !pauses_[index].any_awaited.WaitWithTimeout(&mu_, duration);
 }
 
 void ProgressBoard::EndPauses(std::size_t index) {

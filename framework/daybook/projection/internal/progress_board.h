@@ -89,6 +89,8 @@ class ProgressBoard {
   absl::Duration TimeSinceAwaited(std::size_t index) const;
   // Blocks for `duration` of real time, or until somebody waits for the row `index`.
   void Pause(std::size_t index, absl::Duration duration);
+  // Like Pause, for all rows of the projection `index`. Returns whether somebody waits.
+  bool PauseUnlessAwaited(std::size_t index, absl::Duration duration);
   // Ends the current and all later pauses of the row `index`.
   void EndPauses(std::size_t index);
   std::vector<Row> Rows() const;
@@ -110,6 +112,7 @@ class ProgressBoard {
 
   struct Pauses {
     absl::CondVar interrupted;
+    absl::CondVar any_awaited;  // in a projection's first row
     bool have_ended = false;
     absl::Duration awaited_at = -absl::InfiniteDuration();  // monotonic; in a projection's first row
   };

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_PROJECTION_INTERNAL_PROJECTOR_IMPL_H_
 #define DAYBOOK_PROJECTION_INTERNAL_PROJECTOR_IMPL_H_
 
+#include <deque>
 #include <memory>
 #include <string_view>
 #include <thread>
@@ -13,6 +14,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/synchronization/notification.h"
 #include "daybook/projection/event_source.h"
+#include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/internal/progress_board.h"
 #include "daybook/projection/internal/typed_body.h"
 #include "daybook/projection/internal/versions.h"
@@ -40,6 +42,13 @@ inline absl::Status Await(absl::FunctionRef<void(ReachedHandler)> ask) {
 
 // What a runner consists of. Thread safety: as the members say.
 struct ProjectionRunner::Impl {
+  class Mirror;
+  struct ExternalEntry {
+    std::shared_ptr<internal::ExternalModel> model;
+    std::size_t index = 0;  // on the board
+    internal::ParkedEvents parked;
+  };
+
   // Sources that are not in `owned` outlive it.
   Impl(std::vector<std::unique_ptr<EventSource>> owned, std::vector<EventSource*> all, store::KeyValue& models,
        ProjectorOptions options)
@@ -61,6 +70,15 @@ struct ProjectionRunner::Impl {
     return false;
   }
 
+  // Returns null if there is no such projection.
+  const internal::ParkedEvents* ParkedOf(std::string_view name) const;
+  const internal::ParkedEvents* ParkedOfServed(std::string_view name) const;
+  // Precondition: the read model has several versions.
+  void SwitchTo(std::string_view version, absl::Duration timeout, ReachedHandler done);
+  // Returns false, and does nothing, if the version is served.
+  bool MarkRemoved(std::string_view name);
+  void StartExternals() ABSL_EXCLUSIVE_LOCKS_REQUIRED(stop_mu);
+
   // Constant after Start.
   const std::vector<std::unique_ptr<EventSource>> owned_sources;
   const std::vector<EventSource*> sources;  // of options.partition and those that follow it
@@ -68,12 +86,13 @@ struct ProjectionRunner::Impl {
   const ProjectorOptions options;
   std::vector<internal::KnowsType> recognised;
   std::vector<std::unique_ptr<internal::Worker>> workers;
+  std::deque<ExternalEntry> externals;  // on the board, they follow the workers
   bool started = false;
 
   internal::Versions versions;
   internal::ProgressBoard board;
   absl::Mutex stop_mu;
-  std::vector<std::jthread> threads ABSL_GUARDED_BY(stop_mu);  // as the rows of the board
+  std::vector<std::jthread> threads ABSL_GUARDED_BY(stop_mu);  // as the workers' rows, then the externals
 };
 
 }  // namespace daybook::projection

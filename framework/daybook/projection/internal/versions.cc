@@ -33,6 +33,7 @@ absl::Status Versions::Load(bool builds_old) {
   if (empty()) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, models_.OpenTable(kVersionsTable));
   for (const auto& family : families_) {
+    if (family->Served().is_external) continue;
     DAYBOOK_RETURN_IF_ERROR(LoadFamily(table, builds_old, *family));
     DAYBOOK_RETURN_IF_ERROR(Store(*family));
   }
@@ -90,6 +91,7 @@ bool Versions::IsRemoved(std::string_view name) const {
 }
 
 absl::Status Versions::Store(const Family& family) {
+  if (family.Served().is_external) return absl::OkStatus();
   absl::MutexLock lock(&mu_);
   DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, models_.OpenTable(kVersionsTable));
   store::WriteBatch batch;

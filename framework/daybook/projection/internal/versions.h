@@ -26,7 +26,8 @@ class Versions {
   struct Version {
     std::string name;
     store::TableId table;
-    std::size_t index = 0;  // of the projection
+    std::size_t index = 0;     // of the projection
+    bool is_external = false;  // it has no table, and its own database stores which version is served
     std::atomic<bool> is_removed = false;
   };
   // The versions of one read model.

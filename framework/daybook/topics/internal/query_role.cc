@@ -224,7 +224,7 @@ void QueryRole::ConfirmPartitions() {
     return;
   }
   for (const projection::ProjectionStatus& status : engine_->models().Status()) {
-    if (status.position != Position()) confirms_partitions_ = false;
+    if (!status.is_external && status.position != Position()) confirms_partitions_ = false;
   }
 }
 
@@ -243,7 +243,7 @@ absl::Status QueryRole::CheckFirstLoad() const {
   std::uint64_t position = std::numeric_limits<std::uint64_t>::max();
   std::uint64_t end = 0;
   for (const projection::ProjectionStatus& status : engine_->models().Status()) {
-    if (!status.served) continue;
+    if (!status.served || status.is_external) continue;
     position = std::min(position, status.position.value());
     end = std::max(end, status.log_end.value());
   }
@@ -263,6 +263,7 @@ void QueryRole::SaveSource() {
     file.partitions.push_back({end.position, history_->OfCommandService(end.partition)});
   bool has_events = false;
   for (const projection::ProjectionStatus& status : engine_->models().Status()) {
+    if (status.is_external) continue;
     has_events = has_events || status.position != Position();
     for (std::size_t i = 0; status.served && i < partitions_; ++i) {
       file.partitions[i].complete_at = std::min(file.partitions[i].complete_at, status.partitions[i].position);

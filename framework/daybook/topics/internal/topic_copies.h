@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "daybook/app/internal/data_copy.h"
+#include "daybook/app/internal/erased_data.h"
 #include "daybook/bus/admin.h"
 #include "daybook/bus/event_publisher.h"
 #include "daybook/core/log_place.h"

@@ -15,6 +15,7 @@ absl::Status CheckNeeds(const ServiceParts& parts, const SharedLog& log) {
   if (log.has_all_partitions()) return absl::OkStatus();
   std::vector<std::string> models;
   for (const ModelPart& model : parts.models) {
+    if (model.is_external) continue;  // each partition's leader writes its share
     if (!model.is_wanted || model.is_wanted()) models.push_back(model.name);
   }
   if (models.empty()) return absl::OkStatus();

@@ -9,6 +9,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/console/internal/page.h"
+#include "daybook/projection/internal/external_model.h"
 #include "daybook/store/internal/data_layout.h"
 
 namespace daybook::app::internal {
@@ -31,7 +32,7 @@ absl::Status Withdraw(const Engine& engine, const std::string& model) {
 
 absl::Status ChangeRequest(const ServiceParts& parts, Engine& engine, const http::Request& request) {
   const std::string model(request.PathParam("model"));
-  DAYBOOK_RETURN_IF_ERROR(engine.models().Model(model).status());
+  if (engine.models().External(model) == nullptr) DAYBOOK_RETURN_IF_ERROR(engine.models().Model(model).status());
   if (request.method() == http::Method::kDelete) return Withdraw(engine, model);
   DAYBOOK_RETURN_IF_ERROR(engine.conflict());
   if (engine.models().ServedVersion(model) != model &&
@@ -75,6 +76,20 @@ absl::Status DropModelsToRebuild(Engine& engine) {
     DAYBOOK_RETURN_IF_ERROR(Withdraw(engine, model));
   }
   return absl::OkStatus();
+}
+
+void RequestExternalRebuilds(Engine& engine) {
+  if (engine.directory().path.empty() || !engine.conflict().ok()) return;
+  for (const std::string& model : engine.models().Names()) {
+    auto* const external = engine.models().External(model);
+    if (external == nullptr || !IsRequested(engine, model)) continue;
+    external->RebuildAtStart([&engine, model] {
+      Log(LogLevel::kInfo, "rebuilding a read model, as requested", {{"projection", model}});
+      const absl::Status withdrawn = Withdraw(engine, model);
+      if (!withdrawn.ok())
+        Log(LogLevel::kWarning, "the next start rebuilds it again", {{"error", withdrawn.ToString()}});
+    });
+  }
 }
 
 }  // namespace daybook::app::internal

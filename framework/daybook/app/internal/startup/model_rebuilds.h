@@ -14,6 +14,8 @@ void AddRebuildRoutes(const ServiceParts& parts, Engine& engine, http::Router& r
 
 // Drops the requested tables. Call it after the log was checked against them, and before the projections open them.
 absl::Status DropModelsToRebuild(Engine& engine);
+// Passes the requests on to the read models in other databases. Call it before they start.
+void RequestExternalRebuilds(Engine& engine);
 
 }  // namespace daybook::app::internal
 

@@ -1,0 +1,84 @@
+#ifndef DAYBOOK_PROJECTION_INTERNAL_EXTERNAL_MODEL_H_
+#define DAYBOOK_PROJECTION_INTERNAL_EXTERNAL_MODEL_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "daybook/core/log_place.h"
+#include "daybook/projection/parked.h"
+#include "daybook/projection/parked_messages.h"
+#include "daybook/projection/projector.h"
+#include "daybook/store/event_store.h"
+
+// The contract between a ProjectionRunner and a read model in another database. That database holds the checkpoints,
+// the parked events and the choice of the served version, because all instances share them. The runner mirrors them.
+namespace daybook::projection::internal {
+
+// A parked event whose content stays in the log. Thread safety: a value type.
+struct ParkedReference {
+  LogPlace place;
+  Position command;  // of its command's first event
+  std::string stream;
+  std::string key;
+  std::optional<Timestamp> recorded_at;
+  std::string why;
+};
+
+// What an external model tells its runner. Logs count from 0. Thread safety: use it within ExternalModel::Run.
+class ExternalProgress {
+ public:
+  virtual ~ExternalProgress() = default;
+
+  virtual const ProjectorOptions& options() const = 0;
+
+  // Clears the log's error, and may move back. The model has caught up once it reaches `log_end`.
+  virtual void Started(std::size_t log, Position position, std::uint64_t events, Position log_end) = 0;
+  // Precondition: the position is committed, and SetParked has the events up to there.
+  virtual void Reached(std::size_t log, Position position, std::uint64_t events) = 0;
+  virtual void Failed(std::size_t log, absl::Status why) = 0;
+  // Replaces the log's parked events, which are in the order of their positions.
+  virtual void SetParked(std::size_t log, std::span<const ParkedReference> parked) = 0;
+
+  // Switches this process to a version of the model, as soon as it shows everything that the served one does.
+  virtual void SwitchTo(std::string_view version, absl::Duration timeout, ReachedHandler done) = 0;
+  // Returns false, and does nothing, while this process still serves the model.
+  virtual bool NoteRemoved() = 0;
+
+  // Blocks for `duration`, but returns true as soon as somebody waits for the model.
+  virtual bool PauseUnlessAwaited(absl::Duration duration) = 0;
+};
+
+// Thread safety: Run on the runner's thread; everything else from any thread. Each handler is called exactly once.
+class ExternalModel {
+ public:
+  virtual ~ExternalModel() = default;
+
+  virtual std::string_view name() const = 0;
+
+  // Makes Run delete the rows first, and then call `done`. Call it before Run.
+  virtual void RebuildAtStart(std::function<void()> done) = 0;
+  virtual void Run(ExternalProgress& progress, const std::stop_token& stop) = 0;
+
+  // Returns OK, or why the model makes no progress for now.
+  virtual absl::Status waiting() const = 0;
+  virtual absl::StatusOr<std::vector<ParkedMessage>> OldestParked(const ParkedKey& key) const = 0;
+
+  // These are the methods of ProjectionRunner, with effect on all instances.
+  virtual void Release(Unpark how, std::optional<std::string> key, UnparkedHandler done) = 0;
+  virtual void Serve(absl::Duration timeout, ReachedHandler done) = 0;
+  virtual void RemoveVersion(ReachedHandler done) = 0;
+};
+
+}  // namespace daybook::projection::internal
+
+#endif  // DAYBOOK_PROJECTION_INTERNAL_EXTERNAL_MODEL_H_

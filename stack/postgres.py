@@ -106,6 +106,9 @@ class Postgres(Component):
     def is_ready(self):
         return "ready to accept connections" in self.said() and accepts(self.port)
 
+    def url(self, database="postgres"):
+        return f"postgresql://{USER}@{HOST}:{self.port}/{database}"
+
     def about(self):
         return {"address": f"{HOST}:{self.port}", "user": USER,
                 "psql": f"psql -h {HOST} -p {self.port} -U {USER} bos_uk"}

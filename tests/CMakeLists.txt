@@ -13,6 +13,6 @@ if(NOT DAYBOOK_SANITIZE)  # about the schemas alone
 endif()
 foreach(folder accounts archive beneficiary beneficiary-command beneficiary-gateway beneficiary-query beneficiary-switch
         cluster console consolidation deployments mistakes mongo_outbox parcels stack subscriptions transfers lake
-        credentials bench)
+        credentials postgres bench)
   add_subdirectory(system/${folder})
 endforeach()

@@ -129,6 +129,15 @@ groups:
           do: "Open http://{{ $labels.instance }}/cluster, which names them, and correct the topic. Commands are still accepted."
           runbook_url: docs/operate/monitor.md#alerts
 
+      - alert: ReadModelStalled
+        expr: postgres_model_stalled > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "The read model {{ $labels.projection }} is not being written to PostgreSQL"
+          do: "Open http://{{ $labels.instance }}/readyz?verbose, which names the cause. Commands are still accepted."
+          runbook_url: docs/operate/monitor.md#alerts
+
       - alert: EventsParked
         expr: projection_parked_events > 0
         for: 5m

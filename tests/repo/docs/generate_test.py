@@ -54,7 +54,7 @@ class GeneratorsTest(unittest.TestCase):
     def test_the_settings_of_listeners_and_of_the_sweep_name_their_extension(self):
         self.write(f"{FRAMEWORK}/app/a.cc", 'DAYBOOK_FLAG(List, listen, "Listeners", {},\n "a, "\n "b");')
         helps = {"beneficiary": 'Erasure:\n  --erasure_sweep  (default "")\n      c\n'}
-        page = settings.split(helps, {"erasure_sweep"}, set(), settings.of_listeners(self.root))[FRAMEWORK]
+        page = settings.split(helps, {"erasure_sweep"}, set(), settings.of_other_extensions(self.root))[FRAMEWORK]
         self.assertIn("| `--listen` |  | Listen | a, b |", page)
         self.assertIn("| `--erasure_sweep` |  | Sweep | c |", page)
 

@@ -28,7 +28,8 @@ SECTIONS = {
                 "app/process_metrics": "Process managers", "app/app_every": "Ticks", "app/|observe/": "General",
                 "topics/cluster|cluster/": "Cluster", "topics/command": "Command service",
                 "topics/internal/(query|remote)": "Query service", "capture/": "Change data capture",
-                "bus/|topics/": "Kafka clients", "subscriptions/": "Subscriptions", "erasure/": "Erasure"},
+                "bus/|topics/": "Kafka clients", "subscriptions/": "Subscriptions", "erasure/": "Erasure",
+                "postgres/": "Read models"},
     EXAMPLE: {"api/": "API", "screening/": "Screening", "write_back/": "Write-back", "switch/": "Switch"},
 }
 # The type and labels of metrics that need a broker and are registered through a helper. The first match counts.

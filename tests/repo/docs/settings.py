@@ -42,12 +42,13 @@ def defined_in(root: pathlib.Path, folder: str) -> set[str]:
     return {name for _, text in sources(root, folder) for name in re.findall(r"DAYBOOK_FLAG\([^,]+,\s*(\w+),", text)}
 
 
-def of_listeners(root: pathlib.Path) -> Iterator[Setting]:
-    """No example has a listener, so these settings are read from the sources."""
-    flag = rf'DAYBOOK_FLAG\([^,]+,\s*(\w+),\s*"Listeners",\s*([^,]+),\s*({STRING})\)'
+def of_other_extensions(root: pathlib.Path) -> Iterator[Setting]:
+    """Reads the settings that none of the PROGRAMS has from the sources."""
+    flag = rf'DAYBOOK_FLAG\([^,]+,\s*(\w+),\s*"(Listeners|PostgreSQL)",\s*([^,]+),\s*({STRING})\)'
     for _, text in sources(root, FRAMEWORK):
-        for name, default, meaning in re.findall(flag, text):
-            yield Setting("Listeners", name, default.strip('"{}'), re.sub(r'"\s*"', "", meaning)[1:-1])
+        for name, group, value, meaning in re.findall(flag, text):
+            default = re.sub(r"absl::Seconds\((\d+)\)", r"\1s", value)
+            yield Setting(group, name, default.strip('"{}'), re.sub(r'"\s*"', "", meaning)[1:-1])
 
 
 def extension_of(setting: Setting) -> str:
@@ -72,7 +73,7 @@ def render(users: dict[Setting, list[str]]) -> str:
 
 
 def split(helps: dict[str, str], of_framework: set[str], of_switch: set[str],
-          listeners: Iterable[Setting] = ()) -> dict[str, str]:
+          others: Iterable[Setting] = ()) -> dict[str, str]:
     framework, example = collections.defaultdict(list), collections.defaultdict(list)
     of_app: dict[str, Setting] = {}
     for program, text in helps.items():
@@ -90,10 +91,10 @@ def split(helps: dict[str, str], of_framework: set[str], of_switch: set[str],
                     of_app[common.name] = common
             if program.startswith("beneficiary") and (is_own or setting != common):
                 example[setting].append(program.removeprefix("beneficiary-"))
-    framework.update({setting: ["Listen"] for setting in listeners})
+    framework.update({setting: ["Listen" if setting.group == "Listeners" else "Postgres"] for setting in others})
     return {FRAMEWORK: render(framework), EXAMPLE: render(example)}
 
 
 def tables(root: pathlib.Path, binaries: dict[str, pathlib.Path]) -> dict[str, str]:
     helps = {name: subprocess.check_output([binaries[name], "--help"], text=True, timeout=60) for name in PROGRAMS}
-    return split(helps, defined_in(root, FRAMEWORK), defined_in(root, f"{EXAMPLE}/switch"), of_listeners(root))
+    return split(helps, defined_in(root, FRAMEWORK), defined_in(root, f"{EXAMPLE}/switch"), of_other_extensions(root))

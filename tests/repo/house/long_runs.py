@@ -118,6 +118,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests/system/transfers/kill_test.py",
         [TRANSFERS, WITNESS, "--kills", 100],
     ),
+    "postgres": (
+        "read models in PostgreSQL equal a replay after 60 kills and freezes of three instances and of the database",
+        "tests/system/postgres/faults_test.py",
+        [RELEASE / "tests/system/postgres/wallets", "--instances=3", "--faults=60"],
+    ),
     "accounts": (
         "50 kills of the example accounts while 1,000 accounts go through sagas with a failing partner: 1 minute",
         "tests/system/accounts/kill_test.py",

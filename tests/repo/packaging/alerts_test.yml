@@ -211,6 +211,19 @@ tests:
         exp_samples:
           - {labels: '{instance="lost:1"}', value: 1}
 
+  - name: a read model in PostgreSQL is reported unless it recovers soon
+    interval: 1m
+    input_series:
+      - series: 'postgres_model_stalled{instance="stalled:1"}'
+        values: '1x10'
+      - series: 'postgres_model_stalled{instance="restarting:1"}'
+        values: '0x7 1x3'
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="ReadModelStalled", alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{instance="stalled:1"}', value: 1}
+
   - name: an erasure is overdue only after three days, and a failed sweep may be retried first
     interval: 1m
     input_series:

@@ -1,0 +1,205 @@
+#include "daybook/postgres/database.h"
+
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/synchronization/mutex.h"
+#include "daybook/app/app.h"
+#include "daybook/base/secret_file.h"
+#include "daybook/base/status.h"
+#include "daybook/postgres/internal/model.h"
+#include "daybook/postgres/internal/query_pool.h"
+
+namespace daybook::postgres {
+namespace {
+
+using app::internal::ServiceParts;
+using internal::Definition;
+
+absl::Status CheckOptions(const DatabaseOptions& options) {
+  if (absl::StripAsciiWhitespace(options.url).empty() || !internal::IsWellFormedUrl(options.url)) {
+    return absl::InvalidArgumentError(
+        "--postgres_url must have the form postgresql://USER@HOST:PORT/DATABASE. Percent-encode special characters, "
+        "and "
+        "prefer --postgres_password_file for the password");
+  }
+  if (options.query_connections < 1 || options.query_connections > 256) {
+    return absl::InvalidArgumentError("--postgres_query_connections must be from 1 to 256");
+  }
+  if (options.query_timeout < absl::Milliseconds(1) || options.query_timeout > absl::Hours(1)) {
+    return absl::InvalidArgumentError("--postgres_query_timeout must be from 1ms to 1h");
+  }
+  if (options.password_file.empty()) return absl::OkStatus();
+  return Annotate(ReadSecretFile(options.password_file).status(), "--postgres_password_file");
+}
+
+absl::Status CheckNames(const std::string& service, const std::vector<Definition>& definitions) {
+  std::set<std::string> schemas = {internal::SchemaOf(service, "daybook")};
+  for (const Definition& definition : definitions) {
+    const std::string& name = definition.name;
+    if (name.empty() || name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_.") != std::string::npos) {
+      return absl::InvalidArgumentError(absl::StrCat("the read model \"", name, "\" needs a name of [a-z0-9_.]"));
+    }
+    const std::string schema = internal::SchemaOf(service, name);
+    if (schema.size() > internal::kIdentifierBytesMax || !schemas.insert(schema).second) {
+      return absl::InvalidArgumentError(absl::StrCat("the schema name ", schema, " is taken, or has more than ",
+                                                     internal::kIdentifierBytesMax, " bytes: rename the read model ",
+                                                     name));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Returns all versions of a read model, oldest first.
+std::vector<std::string> VersionsOf(const ServiceParts& parts, const std::string& model) {
+  std::vector<std::string> versions = {parts.FirstVersionOf(model)};
+  for (const app::internal::VersionPart& version : parts.versions) {
+    if (parts.FirstVersionOf(version.newer) == versions.front()) versions.push_back(version.newer);
+  }
+  return versions;
+}
+
+std::string DescribeTrouble(const projection::ProjectionRunner& runner, const std::string& model) {
+  for (const projection::ProjectionStatus& status : runner.Status()) {
+    if (status.name == model) return internal::StorableText(status.error.ok() ? status.waiting : status.error);
+  }
+  return "";
+}
+
+app::internal::DataCopy CopyIn(const std::string& schema) {
+  return {
+      .place = "PostgreSQL schema " + schema,
+      .lifetime = [] { return std::nullopt; },
+      .remedy = "Old row versions stay in its files until VACUUM FULL, and in its WAL and backups until they expire."};
+}
+
+}  // namespace
+
+class Database::Impl final : public app::Extension {
+ public:
+  explicit Impl(OptionsSource options) : options_(std::move(options)) {}
+
+  bool is_enabled() const { return options_().has_value(); }
+  void Declare(Definition definition) { definitions_.push_back(std::move(definition)); }
+
+  void AdjustSettings(const App& app, app::Settings& /*settings*/) override { service_ = app.info().name; }
+  bool RunsEverywhere() const override { return true; }
+
+  absl::Status ReadSettings(const app::Settings& /*settings*/) override {
+    // Tasks such as --verify need no database.
+    const std::optional<DatabaseOptions> options = options_();
+    return options && !options->url.empty() ? CheckOptions(*options) : absl::OkStatus();
+  }
+
+  absl::Status Configure(app::EngineOptions& engine_options, app::Host& /*host*/) override {
+    const std::optional<DatabaseOptions> options = options_();
+    if (!options || engine_options.log_only) return absl::OkStatus();
+    DAYBOOK_RETURN_IF_ERROR(CheckOptions(*options));
+    DAYBOOK_RETURN_IF_ERROR(CheckNames(service_, definitions_));
+    engine_options.add_external_models.emplace_back([this, options, parts = engine_options.parts](app::Engine& engine) {
+      return AddModels(*options, *parts, engine);
+    });
+    return absl::OkStatus();
+  }
+
+  absl::Status Start(app::Engine& engine, app::Host& host) override {
+    const std::optional<DatabaseOptions> options = options_();
+    const projection::ProjectionRunner& runner = engine.models();
+    if (!options || runner.External(definitions_.front().name) == nullptr) return absl::OkStatus();
+    for (const Definition& definition : definitions_) {
+      const std::string& name = definition.name;
+      host.health().AddNote("postgres." + name, [&runner, name] { return DescribeTrouble(runner, name); });
+      host.metrics().AddCallback("postgres_model_stalled", "1 if the read model in PostgreSQL waits or has stopped",
+                                 {{"projection", name}},
+                                 [&runner, name] { return DescribeTrouble(runner, name).empty() ? 0.0 : 1.0; });
+      host.copies().push_back(CopyIn(internal::SchemaOf(service_, name)));
+    }
+    const absl::MutexLock lock(&mu_);
+    if (pool_ != nullptr) {
+      return absl::FailedPreconditionError("this postgres::Database is in use: give each running service its own");
+    }
+    runner_ = &runner;
+    pool_ = std::make_unique<internal::QueryPool>(*options, service_);
+    host.AtStop([this] { StopQueries(); });
+    return absl::OkStatus();
+  }
+
+  void Submit(std::string_view model, const app::Caller& caller, internal::QueryPool::Read read) {
+    if (!IsDeclared(model)) {
+      return read(absl::InternalError(
+          absl::StrCat("Database::Read: add ", ToAbsl(model), " to this database with App::ProjectTo")));
+    }
+    const absl::ReaderMutexLock lock(&mu_);
+    if (pool_ == nullptr) return read(absl::UnavailableError("The service is stopping. Try again."));
+    const auto& served = static_cast<const internal::Model&>(*runner_->External(runner_->ServedVersion(model)));
+    pool_->Submit(served, caller, std::move(read));
+  }
+
+ private:
+  bool IsDeclared(std::string_view model) const {
+    return std::ranges::count(definitions_, model, &Definition::name) > 0;
+  }
+
+  absl::Status AddModels(const DatabaseOptions& options, const ServiceParts& parts, app::Engine& engine) const {
+    std::vector<std::string> replaced = parts.replaced_models;
+    std::erase_if(replaced, [this](const std::string& name) { return IsDeclared(name); });  // it was embedded before
+    for (const Definition& definition : definitions_) {
+      DAYBOOK_ASSIGN_OR_RETURN(auto translator, internal::Translator::Make(
+                                                    definition, internal::SchemaOf(service_, definition.name), engine));
+      internal::Model::Options model = {options, definition, {service_, VersionsOf(parts, definition.name)}, replaced};
+      DAYBOOK_RETURN_IF_ERROR(engine.models().AddExternal(
+          std::make_shared<internal::Model>(std::move(model), std::move(translator), engine)));
+    }
+    for (const auto& [newer, older] : parts.versions) {
+      if (!IsDeclared(newer)) continue;
+      if (!IsDeclared(older)) {
+        return absl::InvalidArgumentError(
+            absl::StrCat("App::Replaces: ", newer, " cannot replace ", older, ": project both to the same database"));
+      }
+      DAYBOOK_RETURN_IF_ERROR(engine.models().Replace(newer, older));
+    }
+    return absl::OkStatus();
+  }
+
+  void StopQueries() {
+    std::unique_ptr<internal::QueryPool> stopped;  // its threads are joined without the lock
+    const absl::MutexLock lock(&mu_);
+    stopped.swap(pool_);
+  }
+
+  // Constant while the service runs.
+  const OptionsSource options_;
+  std::vector<Definition> definitions_;
+  std::string service_;
+
+  absl::Mutex mu_;
+  const projection::ProjectionRunner* runner_ ABSL_GUARDED_BY(mu_) = nullptr;  // valid while there is a pool
+  std::unique_ptr<internal::QueryPool> pool_ ABSL_GUARDED_BY(mu_);
+};
+
+Database::Database(DatabaseOptions options)
+    : Database(std::in_place, [options = std::move(options)] { return options; }) {}
+
+Database::Database(std::in_place_t /*tag*/, OptionsSource options)
+    : impl_(std::make_shared<Impl>(std::move(options))) {}
+
+app::internal::ModelPart Database::Add(Definition definition,
+                                       std::vector<std::shared_ptr<app::Extension>>& extensions) const {
+  if (std::find(extensions.begin(), extensions.end(), impl_) == extensions.end()) extensions.push_back(impl_);
+  app::internal::ModelPart part;
+  part.name = definition.name;
+  part.add = [](auto& /*runner*/, const auto& /*upcasters*/) { return absl::OkStatus(); };
+  part.is_wanted = [impl = impl_] { return impl->is_enabled(); };
+  part.is_external = true;
+  for (const Definition::Input& input : definition.inputs) part.categories.push_back(input.category);
+  impl_->Declare(std::move(definition));
+  return part;
+}
+
+void Database::Submit(std::string_view model, const app::Caller& caller, internal::QueryPool::Read read) const {
+  impl_->Submit(model, caller, std::move(read));
+}
+
+}  // namespace daybook::postgres

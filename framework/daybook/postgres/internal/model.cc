@@ -1,0 +1,187 @@
+#include "daybook/postgres/internal/model.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
+#include "daybook/base/log.h"
+#include "daybook/base/status.h"
+
+namespace daybook::postgres::internal {
+namespace {
+
+// Events collect for this long, unless somebody waits for them.
+constexpr absl::Duration kWriteInterval = absl::Milliseconds(20);
+// How often the checkpoints are read: while a request waits for another writer, while that has work, and otherwise.
+constexpr absl::Duration kPollWhileAwaited = absl::Milliseconds(3);
+constexpr absl::Duration kPollWhileBehind = absl::Milliseconds(100);
+constexpr absl::Duration kPollWhileIdle = absl::Seconds(1);
+constexpr absl::Duration kSilenceReported = absl::Seconds(5);
+
+// A writer loads its states before it begins, so only a frozen or disconnected one keeps the server waiting.
+// idle_in_transaction_session_timeout would not end it in the middle of a pipeline.
+absl::Status EndStalledWriters(Connection& database) {
+  DAYBOOK_ASSIGN_OR_RETURN(
+      const Result ended,
+      database.Query("SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
+                     "WHERE datname = current_database() AND usename = session_user "
+                     "AND application_name = current_setting('application_name') AND xact_start IS NOT NULL "
+                     "AND wait_event_type = 'Client' AND state_change < now() - interval '5 seconds'"));
+  if (ended.rows() > 0) {
+    Log(LogLevel::kWarning, "ended the PostgreSQL sessions of stalled writers",
+        {{"sessions", std::int64_t{ended.rows()}}});
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+Model::Model(Options options, std::unique_ptr<Translator> translator, app::Engine& engine)
+    : options_(std::move(options)),
+      schema_(SchemaOf(options_.catalog.service(), options_.definition.name)),
+      checkpoints_(schema_, engine.models().partitions()),
+      translator_(std::move(translator)),
+      engine_(engine),
+      highest_shown_(engine.models().partitions()) {}
+
+void Model::Run(projection::internal::ExternalProgress& progress, const std::stop_token& stop) {
+  progress_ = &progress;
+  const ModelContext context = {options_.definition.name, schema_, engine_, *translator_, checkpoints_, progress};
+  for (std::uint32_t i = 0; i < highest_shown_.size(); ++i)
+    partitions_.emplace_back(context, PartitionId(i), highest_shown_[i]);
+  do {
+    const absl::Status ended = RunSession(stop);
+    if (ended.ok() || stop.stop_requested()) break;
+    // After a successful start, the same errors usually mean that the schema was dropped for a rebuild.
+    const bool needs_repair = !is_prepared_ && (absl::IsFailedPrecondition(ended) || absl::IsInvalidArgument(ended));
+    if (needs_repair) {
+      for (PartitionSync& partition : partitions_) partition.ShowError(ended);
+    }
+    SetWaiting(needs_repair ? absl::OkStatus() : ended);
+    AnswerRequests(absl::UnavailableError(ended.message()));
+  } while (!daybook::internal::WaitForStop(stop, backoff_.Next()));
+  partitions_.clear();
+  translator_->Reset();
+  {
+    const absl::MutexLock lock(&mu_);
+    has_ended_ = true;
+  }
+  AnswerRequests(absl::CancelledError("the read model no longer runs"));
+}
+
+absl::Status Model::RunSession(const std::stop_token& stop) {
+  is_prepared_ = false;
+  const auto on_silence = [this, &stop](absl::Duration silence) { return OnSilence(silence, stop); };
+  DAYBOOK_ASSIGN_OR_RETURN(
+      Connection database,
+      Connection::Open(options_.database, "daybook writer " + options_.catalog.service(), on_silence));
+  DAYBOOK_RETURN_IF_ERROR(database.Script(
+      "SET lock_timeout = '2s'; SET statement_timeout = 0; SET search_path = " + Quote(schema_) + ", public"));
+  while (!stop.stop_requested() && !(is_removed_ && progress_->NoteRemoved())) {
+    const absl::Status status = Step(database);
+    if (status.ok()) continue;
+    if (!absl::IsAborted(status)) return status;
+    SetWaiting(status);
+    checkpoints_due_ = absl::ZeroDuration();
+    DAYBOOK_RETURN_IF_ERROR(EndStalledWriters(database));
+    AnswerRequests(absl::UnavailableError(absl::StrCat(status.message(), ". Try again")));
+    daybook::internal::WaitForStop(stop, kWriteInterval);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Model::OnSilence(absl::Duration silence, const std::stop_token& stop) {
+  if (stop.stop_requested()) return absl::CancelledError("the service is stopping");
+  if (silence < kSilenceReported) return absl::OkStatus();
+  const absl::Status silent =
+      absl::UnavailableError("PostgreSQL does not respond: check the server and pg_stat_activity");
+  SetWaiting(silent);
+  // A batch may take any time, but an operator's request must not hang.
+  return open_requests_ > 0 ? silent : absl::OkStatus();
+}
+
+absl::Status Model::Step(Connection& database) {
+  // The previous leader may have run another release, which has added columns.
+  for (PartitionSync& partition : partitions_) {
+    if (partition.BeginTerm()) is_prepared_ = false;
+  }
+  if (!is_prepared_) DAYBOOK_RETURN_IF_ERROR(Prepare(database));
+  if (MonotonicNow() >= versions_due_) DAYBOOK_RETURN_IF_ERROR(PollVersions(database));
+  if (is_removed_) {  // this process may still have to switch to another version
+    AnswerRequests(absl::NotFoundError(absl::StrCat("the data of ", options_.definition.name, " was removed")));
+    daybook::internal::Sleep(kWriteInterval);
+    return absl::OkStatus();
+  }
+  if (MonotonicNow() >= checkpoints_due_) DAYBOOK_RETURN_IF_ERROR(PollCheckpoints(database));
+  bool has_backlog = false;
+  absl::Status leaders;
+  for (PartitionSync& partition : partitions_) {
+    if (partition.awaits_leader()) leaders.Update(partition.CheckLeader());
+    if (!partition.has_work()) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const bool has_more, partition.WriteBatch(database));
+    has_backlog = has_backlog || has_more;
+  }
+  SetWaiting(leaders);
+  backoff_.Reset();
+  AnswerRequests(&database);
+  if (!has_backlog) Pause();
+  return absl::OkStatus();
+}
+
+void Model::Pause() {
+  const bool is_awaited = progress_->PauseUnlessAwaited(kWriteInterval);
+  if (is_awaited && !std::ranges::all_of(partitions_, &PartitionSync::leads)) {
+    checkpoints_due_ = absl::ZeroDuration();
+  } else if (std::ranges::any_of(partitions_, &PartitionSync::awaits_leader)) {
+    checkpoints_due_ = std::min(checkpoints_due_, MonotonicNow() + kPollWhileBehind);
+  }
+  if (is_awaited && std::ranges::none_of(partitions_, &PartitionSync::has_work))
+    daybook::internal::Sleep(kPollWhileAwaited);
+}
+
+absl::Status Model::PollVersions(Connection& database) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> live, options_.catalog.LiveVersions(database));
+  if (live.empty()) return absl::UnavailableError("another release has removed this read model, so it is built again");
+  progress_->SwitchTo(live.front(), kPollWhileIdle, [](const absl::Status& /*the next poll tries again*/) {});
+  is_removed_ = std::ranges::count(live, name()) == 0;
+  versions_due_ = MonotonicNow() + kPollWhileIdle;
+  return absl::OkStatus();
+}
+
+absl::Status Model::PollCheckpoints(Connection& database) {
+  DAYBOOK_ASSIGN_OR_RETURN(std::vector<Checkpoint> stored, checkpoints_.Read(database));
+  for (std::size_t i = 0; i < stored.size(); ++i)
+    DAYBOOK_RETURN_IF_ERROR(partitions_[i].Observe(database, std::move(stored[i])));
+  checkpoints_due_ = MonotonicNow() + kPollWhileIdle;
+  return absl::OkStatus();
+}
+
+void Model::SetWaiting(const absl::Status& why) {
+  const absl::Status next = why.ok() ? why : absl::UnavailableError(why.message());
+  {
+    const absl::MutexLock lock(&mu_);
+    if (std::exchange(waiting_, next) == next) return;
+  }
+  if (why.ok()) return Log(LogLevel::kInfo, "a read model no longer waits", {{"projection", options_.definition.name}});
+  Log(LogLevel::kWarning, "a read model waits, and keeps trying",
+      {{"projection", options_.definition.name}, {"error", StorableText(why)}});
+}
+
+absl::Status Model::waiting() const {
+  const absl::MutexLock lock(&mu_);
+  return waiting_;
+}
+
+absl::Status Model::BeginRead(Connection& database) const {
+  const std::vector<std::uint64_t> shown(highest_shown_.begin(), highest_shown_.end());  // before the snapshot
+  DAYBOOK_RETURN_IF_ERROR(database.Script(
+      "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL search_path = " + Quote(schema_) + ", public"));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Checkpoint> stored, checkpoints_.Read(database));
+  for (std::size_t i = 0; i < stored.size(); ++i) {
+    if (stored[i].mark.position.value() < shown[i]) return absl::FailedPreconditionError("the tables have gone back");
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace daybook::postgres::internal

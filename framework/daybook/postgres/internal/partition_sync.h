@@ -1,0 +1,89 @@
+#ifndef DAYBOOK_POSTGRES_INTERNAL_PARTITION_SYNC_H_
+#define DAYBOOK_POSTGRES_INTERNAL_PARTITION_SYNC_H_
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "daybook/base/clock.h"
+#include "daybook/postgres/internal/writer.h"
+
+namespace daybook::postgres::internal {
+
+// Keeps one partition of a read model in step. While this process leads the partition, it writes the events. In any
+// case, it shows the stored checkpoint to the runner.
+//
+// The methods return only errors that concern the session. An error of the partition goes to the runner, and the work
+// is tried again, so a repair in the database needs no restart.
+//
+// Thread safety: one thread at a time.
+// Invariant: a process that has the log neither shows a checkpoint nor writes after it, unless the log has its event.
+class PartitionSync {
+ public:
+  // Raises `highest_shown` before it shows a position.
+  PartitionSync(const ModelContext& model, PartitionId partition, std::atomic<std::uint64_t>& highest_shown)
+      : model_(model), partition_(partition), highest_shown_(highest_shown), writer_(model, partition) {}
+
+  // Returns true once each time that this process has become the leader. Until then, there is no work.
+  bool BeginTerm();
+  // Takes the checkpoint that the database has now. Call it first in each session, and after kAborted.
+  absl::Status Observe(Connection& database, Checkpoint stored);
+  // Returns whether WriteBatch has something to do.
+  bool has_work() const;
+  // Returns true if the batch did not reach the end that the log had before.
+  absl::StatusOr<bool> WriteBatch(Connection& database);
+  absl::Status Release(Connection& database, projection::Unpark how, const std::optional<std::string>& key,
+                       projection::Unparked& out);
+  // Shows an error, until Observe finds none.
+  void ShowError(const absl::Status& error);
+
+  bool leads() const { return term() != 0; }
+  // Returns whether another process is expected to move the checkpoint.
+  bool awaits_leader() const;
+  // Returns an error if it has not done so for a while.
+  absl::Status CheckLeader() const;
+
+ private:
+  std::uint64_t term() const;
+  bool has_log() const { return model_.engine.has_whole_log() || leads(); }
+  store::EventStore& log() const { return model_.engine.partitions()[partition_.value()]->store(); }
+  // Compares the checkpoint with the log, and sets is_verified_ and conflict_.
+  absl::Status Verify();
+  absl::Status AwaitReplica();
+  absl::Status Conflict(store::internal::Lineage lineage) const;
+  absl::Status CurrentError() const;
+  void Show();
+  void ShowPosition(const Checkpoint& checkpoint);
+  void MeasureLag(std::span<const Command> commands) const;
+
+  const ModelContext& model_;
+  const PartitionId partition_;
+  std::atomic<std::uint64_t>& highest_shown_;
+  Writer writer_;
+  std::unique_ptr<store::Subscription> events_;  // continues after the checkpoint; may be null
+
+  std::uint64_t begun_term_ = 0;
+  bool is_verified_ = false;
+  absl::Status conflict_;
+  std::optional<Checkpoint> ahead_;  // a checkpoint that this replica has yet to reach
+  absl::Duration ahead_since_;
+  absl::Status failure_;  // why the next command cannot be written
+  absl::Duration retry_at_;
+  bool has_retried_parked_ = false;
+  absl::Duration moved_at_ = MonotonicNow();  // when the checkpoint last changed, or had no reason to
+
+  // What the runner knows.
+  std::optional<Position> shown_;
+  std::string shown_stamp_;
+  absl::Status shown_error_;
+  Position start_end_;
+};
+
+}  // namespace daybook::postgres::internal
+
+#endif  // DAYBOOK_POSTGRES_INTERNAL_PARTITION_SYNC_H_

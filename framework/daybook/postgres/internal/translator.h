@@ -1,0 +1,95 @@
+#ifndef DAYBOOK_POSTGRES_INTERNAL_TRANSLATOR_H_
+#define DAYBOOK_POSTGRES_INTERNAL_TRANSLATOR_H_
+
+#include <cstddef>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "daybook/app/engine.h"
+#include "daybook/base/strings.h"
+#include "daybook/postgres/internal/connection.h"
+#include "daybook/postgres/internal/definition.h"
+#include "daybook/postgres/internal/state_table.h"
+
+namespace daybook::postgres::internal {
+
+// The events of one command, which may span several streams.
+using Command = std::span<const store::EventView>;
+
+// Precondition: the events are whole commands.
+std::vector<Command> SplitIntoCommands(std::span<const store::EventView> events);
+
+// Turns commands into a projection's statements. Nearby changes of a state are written once, unless one of the
+// projection's own statements comes in between.
+//
+// Thread safety: one thread at a time; Reads from any thread.
+class Translator {
+ public:
+  // The engine outlives it. kInvalidArgument: an aggregate was not added, or a name cannot be used.
+  static absl::StatusOr<std::unique_ptr<Translator>> Make(const Definition& definition, std::string_view schema,
+                                                          app::Engine& engine);
+
+  std::vector<StateTable*> tables() const;
+  bool has_own_statements() const;
+  // Returns whether the event belongs to one of the projection's aggregates.
+  bool Reads(const store::EventView& event) const { return InputOf(event) != nullptr; }
+  // "" means that the event cannot be parked.
+  std::string ParkingKey(const store::EventView& event) const;
+
+  // Errors are as those of Connection; several commands are also refused if they need too much memory together.
+  // LoadStates comes first. It may be slow, so call it before the transaction begins.
+  absl::Status LoadStates(Connection& database, PartitionId partition, std::span<const Command> commands);
+  // Adds the statements to the connection's pipeline. Call Reset unless they are committed.
+  absl::Status Translate(Connection& database, PartitionId partition, std::span<const Command> commands);
+  // Forgets all states.
+  void Reset();
+
+ private:
+  struct Input {
+    std::string prefix;  // of its streams
+    app::internal::StateFold fold;
+    std::unique_ptr<StateTable> table;  // may be null
+    Handler handler;                    // may be empty
+  };
+  struct State {
+    const Input* input = nullptr;
+    std::string key;
+    Revision revision;
+    std::unique_ptr<google::protobuf::Message> message;
+    std::size_t bytes = 0;  // its share of cache_bytes_
+    bool is_changed = false;
+  };
+
+  explicit Translator(app::Engine& engine) : engine_(engine) {}
+
+  const Input* InputOf(const store::EventView& event) const;
+  State& StateOf(const Input& input, std::string_view stream);
+  absl::Status LoadStatesOf(const Input& input, Connection& database, PartitionId partition,
+                            std::span<const Command> commands);
+  absl::Status TranslateOne(PartitionId partition, Command command, std::vector<Statement>& out);
+  absl::Status Evolve(const Input& input, PartitionId partition, const store::EventView& event);
+  absl::Status ReplayUpTo(PartitionId partition, const store::EventView& event, State& state);
+  void WriteChangedStates(std::vector<Statement>& out);
+  void Append(Statement statement, std::vector<Statement>& out);
+  absl::Status CheckBatchSize(std::span<const Command> commands) const;
+
+  // Constant after Make.
+  app::Engine& engine_;
+  std::vector<Input> inputs_;
+  decltype(Definition::parking_key) parking_key_;
+
+  StringMap<std::unique_ptr<State>> states_;  // by stream
+  std::vector<State*> changed_;
+  std::size_t cache_bytes_ = 0;
+  std::size_t batch_bytes_ = 0;  // loaded and generated since LoadStates began
+  EventMetadata metadata_;
+};
+
+}  // namespace daybook::postgres::internal
+
+#endif  // DAYBOOK_POSTGRES_INTERNAL_TRANSLATOR_H_

@@ -1,0 +1,14 @@
+# Read models in a real PostgreSQL.
+daybook_add_protos(wallets_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto DEPS daybook::proto
+  PROTOS wallets/v1/wallets.proto)
+add_executable(wallets wallets.cc)
+target_link_libraries(wallets PRIVATE wallets_proto daybook::erasure daybook::postgres daybook::topics daybook_warnings)
+
+add_test(NAME postgres.models
+         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/models_test.py $<TARGET_FILE:wallets>)
+set(faults_test Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/faults_test.py $<TARGET_FILE:wallets>)
+add_test(NAME postgres.kills COMMAND ${faults_test})
+add_test(NAME postgres.cluster COMMAND ${faults_test} --instances=3)
+set_tests_properties(postgres.models postgres.kills PROPERTIES TIMEOUT 600 LABELS system)
+set_tests_properties(postgres.cluster PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
+set_tests_properties(postgres.models postgres.kills postgres.cluster PROPERTIES SKIP_RETURN_CODE 77)

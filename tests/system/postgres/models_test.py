@@ -1,0 +1,332 @@
+#!/usr/bin/env python3
+"""Read models in a real PostgreSQL, as callers and operators see them. Usage: models_test.py WALLETS [TEST…]"""
+
+import concurrent.futures
+import pathlib
+import shutil
+import signal
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from stack.base import free_ports, scratch_folder
+from tests.data_fault import data_fault
+from tests.system.postgres.wallets import WRITERS, Wallets, running_postgres, signal_postgres
+from tests.system.service import run_program, wait_for
+
+DETAILS = {
+    "user": "O'Hara \\ \"É\" {,} 🙂", "order": 2**64 - 1, "limit": 2**32 - 1, "xmin": -2**31, "ratio": 0.1 + 0.2,
+    "weight": "-Infinity", "default": True, "photo": "AP9cIg==", "tier": "TIER_GOLD", "nickName": "NULL",
+    "when": "2026-03-04T05:06:07.123456Z", "address": {"city": "Köln", "code": 2**64 - 1}, "labels": ["a", '"b"'],
+    "counts": {"x": -2**63},
+}
+TOO_LARGE = 2**40  # for the column entry.cents
+
+
+class Case(unittest.TestCase):
+    binary = server = None
+
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.server.start().sql("DROP DATABASE IF EXISTS test WITH (FORCE); CREATE DATABASE test")
+
+    def start(self, *flags, data="data", url=None):
+        return self.enterContext(
+            Wallets(self.binary, self.folder / data, f"--postgres_url={url or self.server.url('test')}", *flags))
+
+    def sql(self, text):
+        return self.server.sql(f"SET search_path = wallets_balances_v1, wallets_totals_v1; {text}", "test").strip()
+
+    def schemas(self):
+        return self.sql("SELECT nspname FROM pg_namespace WHERE nspname ~ 'totals' ORDER BY 1").split()
+
+    def wait_total(self, service, total):
+        wait_for(lambda: service.total() == total, f"the total is {total}")
+
+    def wait_blocked(self, writers=1):
+        blocked = f"SELECT count(*) FROM {WRITERS} AND wait_event_type = 'Lock'"
+        wait_for(lambda: self.sql(blocked) == str(writers), "the writers wait for a lock")
+
+
+class TablesTest(Case):
+    def test_every_kind_of_field_has_a_typed_column_and_reads_back(self):
+        service = self.start("--partitions=2").wait_caught_up()
+        self.assertEqual(service.send("a", "describe", {"details": DETAILS})[2]["pending"], [])
+        self.assertEqual(self.sql('SELECT "order" + 1, xmin_, address->>\'city\', "when"::date, length(photo) '
+                                  'FROM wallet WHERE "default"'), f"{2**64}|{-2**31}|Köln|2026-03-04|4")
+        self.assertEqual(service.get("/wallet?id=a"), {"id": "a", "version": 1, "cents": 0, **DETAILS})
+        empty = service.get("/wallet?id=b", service.deposit("b", 5, wait=0))
+        self.assertEqual([empty[name] for name in ("cents", "nickName", "when", "labels")], [5, None, None, []])
+        self.assertEqual(service.request("GET", "/wallet?id=nobody")[0], 404)
+        self.assertEqual(service.request("GET", "/wallet?id=a%00")[0], 400)
+        service.wait_model("balances.v1", "commands_shown", "2")
+
+    def test_after_a_restart_a_state_comes_from_its_row_or_else_from_the_log(self):
+        service = self.start()
+        for wallet in "aabb":
+            service.deposit(wallet, 1)
+        self.assertEqual(service.stop(), 0)
+        run_program(self.binary, "--verify", f"--data_dir={service.data_dir}")
+        self.sql("UPDATE wallet SET daybook_state = 'of another layout' WHERE id = 'b'")
+        service = self.start()
+        service.deposit("a", 1)
+        service.deposit("b", 2)
+        self.assertEqual(self.sql("SELECT cents FROM wallet ORDER BY id"), "3\n4")
+
+    def test_a_new_field_adds_a_column_and_a_removed_one_is_cleared(self):
+        service = self.start()
+        for wallet in "ab":
+            service.send(wallet, "describe", {"details": {"user": "Ann"}})
+        service.stop()
+        self.sql('ALTER TABLE wallet RENAME "user" TO old; ALTER TABLE wallet ADD own int; UPDATE wallet SET own = 7')
+        self.start().deposit("a", 1)
+        self.assertEqual(self.sql('SELECT id, "user", old, own FROM wallet ORDER BY 1'), "a|Ann||7\nb||Ann|7")
+
+    def test_a_changed_type_stops_the_model_until_it_is_rebuilt(self):
+        self.start().wait_caught_up().stop()
+        self.sql("ALTER TABLE wallet ALTER cents TYPE text")
+        service = self.start()
+        service.wait_model("balances.v1", "error", "is text, but its field needs bigint")
+        self.assertEqual(service.get("/wallet?id=a", service.deposit("a", 1)), "READ_MODEL_STOPPED")
+        self.sql("DROP SCHEMA wallets_balances_v1 CASCADE")
+        self.assertEqual(service.wait_caught_up().get("/wallet?id=a")["cents"], 1)
+
+    def test_an_erasure_waits_for_the_tables(self):
+        service = self.start("--erasure_sweep=24h")
+        service.send("a", "describe", {"details": {"user": "Marker"}})
+        self.server.stop()
+        service.send("a", "forget", wait=0)
+        service.admin("POST", "/erasures/sweep")
+        wait_for(lambda: "balances.v1 is behind" in str(service.admin("GET", "/erasures")), "the erasure waits")
+        self.server.start()
+        service.wait_caught_up().admin("POST", "/erasures/sweep")
+        wait_for(lambda: service.admin("GET", "/erasures")["erasures"][0]["state"] == "swept", "it is swept")
+        self.assertIn("PostgreSQL schema wallets_balances_v1", str(service.admin("GET", "/erasures")))
+        self.assertNotRegex(self.sql("TABLE wallet"), f"Marker|{b'Marker'.hex()}")
+
+
+class ParkingTest(Case):
+    def test_nul_is_parked_until_a_later_event_replaces_it(self):
+        service = self.start().wait_caught_up()
+        _, token, outcome = service.send("a", "describe", {"details": {"user": "A\0nn"}})
+        self.assertIn("balances.v1", outcome["pending"])
+        service.send("b", "describe", {"details": {"labels": ["\0"]}})
+        self.assertEqual(service.get("/wallet?id=a", token), "CHANGES_PARKED")
+        self.assertEqual(service.get("/wallet?id=c", service.deposit("c", 1))["cents"], 1)
+        self.assertRegex(str(service.admin("GET", "/models/balances.v1/parked")), "wallet/a.*NUL.*wallet/b.*22P05")
+        letter = service.admin("GET", "/dead-letters")["letters"][0]["id"]
+        self.assertIn("wallets.v1.Described", str(service.admin("GET", f"/dead-letters/{letter}")))
+        service.send("a", "describe", {"details": {"user": "Ann"}})
+        service.stop()
+        service = self.start().wait_caught_up()
+        self.assertEqual(service.get("/wallet?id=a", token)["user"], "Ann")
+        self.assertEqual(service.admin("POST", "/models/balances.v1/parked:drop?key=wallet/b")["dropped"], 1)
+        self.assertEqual(service.admin("POST", "/models/balances.v1/parked:drop?all")["status"], 404)
+
+    def test_only_the_refused_streams_of_a_batch_wait(self):
+        self.server.stop()
+        service = self.start()
+        for wallet, cents in [("a", 1), ("b", 2), ("a", TOO_LARGE), ("throws", 4), ("a", 8), ("b", 16)]:
+            service.deposit(wallet, cents, wait=0)
+        self.server.start()
+        self.assertEqual(service.wait_caught_up().total(), 19)
+        retried = service.admin("POST", "/models/totals.v1/parked:retry?key=wallet/a")
+        self.assertEqual(retried["parked"], 2)
+        self.assertIn("out of range for type integer", retried["error"])
+        self.assertNotIn(str(TOO_LARGE), "".join(service.lines), "values are not logged")
+        skipped = service.admin("POST", "/models/totals.v1/parked:skip?all")
+        self.assertEqual((skipped["dropped"], skipped["applied"], service.total()), (2, 1, 27))
+
+    def test_an_atomic_command_is_parked_and_retried_as_a_whole(self):
+        service = self.start().wait_caught_up()
+        self.sql("ALTER TABLE entry ADD CONSTRAINT positive CHECK (cents > 0)")
+        service.send("a2", "pay", {"to": "a3", "cents": 5})
+        service.send("a3", "pay", {"to": "a1", "cents": 2})
+        service.deposit("a1", 1)
+        self.assertEqual(self.sql("TABLE entry"), "", data_fault("a part of a command was committed"))
+        self.sql("ALTER TABLE entry DROP CONSTRAINT positive")
+        self.assertEqual(service.admin("POST", "/models/totals.v1/parked:retry?key=wallet/a1")["applied"], 0)
+        self.assertEqual(service.admin("POST", "/models/totals.v1/parked:retry?all")["applied"], 5)
+        self.assertEqual(self.sql("SELECT cents FROM entry").split(), ["5", "-5", "2", "-2", "1"])
+
+    def test_a_full_parking_stops_the_model_until_there_is_room(self):
+        service = self.start().wait_caught_up()
+        self.sql("SET search_path = wallets_totals_v1; BEGIN; UPDATE daybook_checkpoints SET parked_stamp = 'new'; "
+                 "INSERT INTO daybook_parked SELECT 0, n, n, 'x/y', 'x/y', 0, '' FROM generate_series(101, 10100) n; "
+                 "COMMIT")
+        service.deposit("a", TOO_LARGE)
+        service.wait_model("totals.v1", "error", "PARKED_EVENTS_FULL")
+        service.deposit("b", 1)
+        self.assertEqual(service.admin("POST", "/models/totals.v1/parked:drop?all")["dropped"], 10_000)
+        self.wait_total(service, 1)
+
+    def test_a_deferred_constraint_parks_and_a_wrong_statement_stops(self):
+        service = self.start().wait_caught_up()
+        self.sql("ALTER TABLE entry ADD UNIQUE (cents) INITIALLY DEFERRED")
+        service.deposit("a", 1)
+        self.assertEqual(service.total(service.deposit("b", 1)), "CHANGES_PARKED")
+        self.sql("ALTER TABLE entry RENAME TO gone")
+        self.assertEqual(service.total(service.deposit("c", 2)), "READ_MODEL_STOPPED")
+        self.sql("ALTER TABLE gone RENAME TO entry")
+        self.wait_total(service, 3)
+
+
+class OutageTest(Case):
+    def test_commands_and_readiness_do_not_need_the_database(self):
+        service = self.start()
+        self.assertEqual(service.total(service.deposit("a", 1)), 1)
+        self.server.stop()
+        service.deposit("a", 2, wait=0)
+        service.wait_model("totals.v1", "waiting", "PostgreSQL")
+        self.assertIn("PostgreSQL", service.admin("GET", "/models")["models"][1]["waiting"])
+        self.assertEqual(service.total(), "DATABASE_UNAVAILABLE")
+        status, _, text = service.request("GET", "/readyz?verbose", edge="admin")
+        self.assertEqual((status, b"postgres.totals.v1" in text), (200, True))
+        self.server.start()
+        self.wait_total(service, 3)
+
+    def test_a_frozen_database_delays_neither_responses_nor_the_stop(self):
+        service = self.start("--postgres_query_timeout=1s", "--postgres_query_connections=1")
+        service.deposit("a", 1)
+        self.wait_total(service, 1)
+        self.addCleanup(signal_postgres, self.server, signal.SIGCONT)
+        signal_postgres(self.server, signal.SIGSTOP)
+        service.deposit("a", 2, wait=0)
+        self.assertIn(service.total(), ("QUERY_TIMEOUT", "DATABASE_UNAVAILABLE"))  # the latter if it had to connect
+        self.assertEqual(service.stop(), 0)
+
+    def test_slow_and_failing_queries_do_not_block_others(self):
+        service = self.start("--postgres_query_timeout=10m").wait_caught_up()
+        sleeping = "FROM pg_stat_activity WHERE datname = 'test' AND wait_event = 'PgSleep'"
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            slow = [pool.submit(service.get, "/total?sleep_s=600") for _ in range(3)]
+            wait_for(lambda: self.sql(f"SELECT count(*) {sleeping}") == "3", "three queries run")
+            self.assertEqual(service.request("GET", "/total?sleep_s=-1")[0], 500)
+            self.assertEqual(service.total(service.deposit("a", 1)), 1)
+            self.sql(f"SELECT pg_cancel_backend(pid) {sleeping}")
+        self.assertEqual({one.result() for one in slow}, {"QUERY_TIMEOUT"})
+
+    def test_a_deadlock_is_retried(self):
+        service = self.start().wait_caught_up()
+        deposits = 0
+        while not any("40P01" in line for line in service.lines):  # the server looks only once, after a second
+            with self.server.session("test") as run:
+                run("SET deadlock_timeout = '1h'; BEGIN; LOCK wallets_totals_v1.entry")
+                service.deposit("a", 1, wait=0)
+                deposits += 1
+                self.wait_blocked()
+                run("LOCK wallets_totals_v1.total; COMMIT")
+            self.assertEqual(service.wait_caught_up().total(), deposits)
+
+    def test_no_message_has_the_password(self):
+        address = self.server.url("test").split("@")[1]
+        for url in (f"postgresql://u:sec@ret@{address}", f"postgresql://u:sec/ret@{address}", "password='secret", ""):
+            done = run_program(self.binary, f"--data_dir={self.folder}/unused", "--admin_address=127.0.0.1:0",
+                               f"--postgres_url={url}", code=2 if url else 1)
+            self.assertIn("--postgres_url must", done.stderr)
+            self.assertNotRegex(done.stderr, "sec|ret")
+        rules = self.server.data / "pg_hba.conf"
+        rules.write_text("host all app 127.0.0.1/32 scram-sha-256\n" + rules.read_text("utf-8"), "utf-8")
+        self.sql("CREATE USER app PASSWORD 'secret-2'; GRANT CREATE ON DATABASE test TO app; SELECT pg_reload_conf()")
+        (password := self.folder / "password").write_text("secret-1\n")
+        service = self.start(f"--postgres_password_file={password}", url=f"postgresql://app:secret-0@{address}")
+        service.wait_model("totals.v1", "waiting", "password authentication failed")
+        self.assertNotIn("secret-", f"{service.lines} {service.admin('GET', '/status')}")
+        password.write_text("secret-2\n")
+        self.assertEqual(service.total(service.deposit("a", 1)), 1)
+
+
+class HistoryTest(Case):
+    def twins(self, *flags):
+        """Returns the total after two processes with the same log have raced to apply its only event."""
+        service = self.start().wait_caught_up()
+        with self.server.session("test") as run:
+            run("BEGIN; LOCK wallets_totals_v1.total")
+            service.deposit("a", 1, wait=0)
+            service.stop()
+            shutil.copytree(self.folder / "data", self.folder / "twin")
+            self.sql(f"SELECT pg_terminate_backend(pid, 60000) FROM {WRITERS}")
+            twins = [self.start(*flags, data=data) for data in ("data", "twin")]
+            self.wait_blocked(2)
+        return [twin.wait_caught_up() for twin in twins][0].total()
+
+    def test_two_leaders_apply_an_event_once(self):
+        self.assertEqual(self.twins(), 1, data_fault("an event was applied twice"))
+
+    def test_goes_red_when_the_checkpoint_is_not_compared(self):
+        for _ in range(5):  # a writer that is between two attempts misses the race
+            if self.twins("--seeded_bug") == 2:
+                return
+            self.doCleanups()
+            self.setUp()
+        self.fail("the seeded bug had no effect")
+
+    def test_a_restored_database_is_not_served_until_it_has_caught_up(self):
+        service = self.start()
+        service.deposit("a", 1)
+        self.sql("CREATE TABLE public.saved AS TABLE wallets_totals_v1.daybook_checkpoints")
+        token = service.deposit("a", 2)
+        with self.server.session("test") as run:
+            run("BEGIN; LOCK wallets_totals_v1.entry")
+            self.sql("BEGIN; UPDATE total SET cents = 1; "
+                     "UPDATE wallets_totals_v1.daybook_checkpoints SET mark = (SELECT mark FROM public.saved); COMMIT")
+            self.assertEqual(service.total(), "CATCHING_UP")
+            service.wait_line("were restored or dropped")
+        self.assertEqual(service.wait_caught_up().total(token), 3)
+
+    def test_a_restored_log_leaves_the_tables_alone(self):
+        self.start().stop()
+        shutil.copytree(self.folder / "data", self.folder / "backup")
+        service = self.start()
+        service.deposit("a", 1)
+        service.stop()
+        service = self.start(data="backup")
+        service.wait_model("totals.v1", "error", "ends before it")
+        for cents in (2, 4):
+            self.assertEqual(service.total(service.deposit("a", cents)), "READ_MODEL_STOPPED")
+        service.wait_model("totals.v1", "error", "has another event there")
+        self.assertEqual(self.sql("SELECT cents FROM total"), "1", data_fault("two histories were mixed"))
+        self.sql("DROP SCHEMA wallets_totals_v1 CASCADE")
+        self.wait_total(service, 6)
+
+    def test_the_console_requests_a_rebuild(self):
+        service = self.start()
+        service.deposit("a", 1)
+        self.sql("UPDATE total SET cents = 99")
+        service.admin("PUT", "/console/rebuilds/totals.v1")
+        service.stop()
+        service = self.start().wait_caught_up()
+        self.assertEqual((service.total(), service.admin("GET", "/console/rebuilds")["models"]), (1, []))
+
+
+class VersionsTest(Case):
+    def test_all_processes_switch_to_a_version_that_was_built_beside_the_served_one(self):
+        service = self.start()
+        service.deposit("a", 1)
+        service.stop()
+        flags = ["--release=2", f"--writes_address=127.0.0.1:{free_ports(1)[0]}"]
+        service = self.start(*flags).wait_caught_up()
+        queries = self.start(*flags, "--queries_only", "--events_from=command_side", data="queries").wait_caught_up()
+        self.assertEqual(queries.get("/total", queries.deposit("a", 2, wait=0)),
+                         {"cents": 3, "deposits": 2, "schema": "wallets_totals_v1"})
+        self.assertIn("is served", service.admin("DELETE", "/models/totals.v1")["detail"])
+        self.assertEqual(service.admin("POST", "/models/totals.v2:serve"), {"served": True})
+        queries.wait_model("totals.v2", "served", "True")
+        self.assertEqual(queries.get("/total"), {"cents": 3, "deposits": 2, "schema": "wallets_totals_v2"})
+        self.assertEqual(queries.admin("DELETE", "/models/totals.v1"), {"removed": True})
+        wait_for(lambda: "totals.v1" not in service.models(), "the other process drops the version")
+        service.stop()
+        self.assertEqual(self.start(*flags).wait_caught_up().total(), 3)
+        self.assertEqual(self.schemas(), ["wallets_totals_v2"])
+
+    def test_a_new_database_gets_only_the_newest_version_and_replaced_drops_a_schema(self):
+        for release, versions in ((2, [2]), (1, [1, 2]), (3, [2])):
+            self.start(f"--release={release}").wait_caught_up().stop()
+            self.assertEqual(self.schemas(), [f"wallets_totals_v{version}" for version in versions])
+
+
+if __name__ == "__main__":
+    Case.binary = sys.argv.pop(1)
+    with scratch_folder("postgres-") as scratch, running_postgres(scratch) as Case.server:
+        unittest.main()

@@ -1,4 +1,4 @@
-"""Runs the Account Details service with a stand-in partner and a legacy application, and shows it at work.
+"""Runs the Account Details service with PostgreSQL, a stand-in partner and a legacy application, and shows it at work.
 
 Everything listens on free loopback ports. The data is temporary, and is kept only if the demo fails.
 """
@@ -13,6 +13,7 @@ import threading
 from examples.accounts.demo.deployment import BINARY, Deployment, enter_environment
 from examples.accounts.demo.tour import Tour
 from stack.base import Problem
+from stack.postgres import why_missing
 
 
 def serve(deployment: Deployment) -> None:
@@ -26,6 +27,10 @@ Everything keeps running until you press Ctrl-C. gRPC is at {instance.grpc}. Try
   curl {caller} http://{instance.http}/openapi.json
   curl {deployment.partner.url}/records
   sqlite3 {deployment.legacies[0].database} 'SELECT * FROM accounts'""", flush=True)
+    if deployment.postgres:
+        print(f"  curl {caller} http://{instance.http}/reports/acme\n"
+              f"  psql {deployment.postgres.url()} -c 'SELECT holder, status FROM accounts_report_v1.account'",
+              flush=True)
     threading.Event().wait()
 
 
@@ -43,6 +48,10 @@ def main() -> None:
     folder = pathlib.Path(tempfile.mkdtemp(prefix="daybook-accounts-"))
     try:
         with Deployment() as deployment:
+            if missing := why_missing():
+                print(f"The SQL report is left out: {missing}.")
+            else:
+                deployment.start_postgres(folder)
             deployment.start(arguments.binary, folder, instances=arguments.instances, kafka=arguments.kafka)
             Tour(deployment).run()
             if arguments.serve:

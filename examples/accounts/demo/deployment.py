@@ -1,4 +1,4 @@
-"""Runs the service, the partner, the legacy applications and optionally Kafka, on free loopback ports."""
+"""Runs the service, the partner, the legacy applications and optionally Kafka and PostgreSQL, on loopback ports."""
 
 import contextlib
 import http.client
@@ -14,6 +14,7 @@ from examples.accounts.demo.partner import Partner
 from stack import process, python
 from stack.base import HOST, RELEASE, Problem, free_ports, wait_until
 from stack.kafka_cluster import Cluster
+from stack.postgres import Postgres
 
 HERE = pathlib.Path(__file__).resolve().parent
 BINARY = RELEASE / "examples/accounts/accounts"
@@ -91,6 +92,13 @@ class Deployment(contextlib.ExitStack):
     instances: list[Instance]
     legacies: list[Legacy]
     schemas: pathlib.Path  # the service's .proto files, as a descriptor set
+    postgres: Postgres | None = None
+
+    def start_postgres(self, folder: pathlib.Path) -> None:
+        """Enables the SQL report. Call it before start."""
+        self.postgres = Postgres(folder / "postgres")
+        self.callback(self.postgres.remove)
+        self.postgres.start()
 
     def start(self, binary: pathlib.Path, folder: pathlib.Path, *, instances: int, kafka: bool,
               seed: int | None = None) -> Self:
@@ -122,6 +130,8 @@ class Deployment(contextlib.ExitStack):
             flags += [f"--{partner}_url={self.partner.url}", f"--{partner}_timeout=500ms"]
         if brokers:
             flags += [f"--kafka_brokers={brokers}", "--publish_events"]
+        if self.postgres:
+            flags.append(f"--postgres_url={self.postgres.url()}")
         ports = free_ports(4 * count)
         self.instances = []
         for number in range(1, count + 1):

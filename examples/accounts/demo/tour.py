@@ -1,5 +1,6 @@
 """The steps of the demo. Each one prints what it did, and fails if the result is not the expected one."""
 
+import collections
 from collections.abc import Callable
 
 from examples.accounts.demo.client import Client, Json
@@ -44,6 +45,8 @@ class Tour:
         self.disable(account)
         self.compensate()
         self.compare()
+        if self.deployment.postgres:
+            self.report()
 
     def create(self, holder: str, email: str) -> Json:
         account = self.acme.call("POST", "/accounts", {"client_id": "acme", "holder": holder, "email": email})
@@ -99,6 +102,19 @@ class Tour:
         self.partner.faults = Faults()
         deactivated = self.acme.call("POST", f"/accounts/{account['id']}:deactivate")
         show("POST /accounts/{id}:deactivate", deactivated, "STATUS_DEACTIVATED")
+
+    def report(self) -> None:
+        print("\nThe service also keeps tables in PostgreSQL, and GET /reports/acme queries them.")
+        counts = collections.Counter(account["status"] for account in self.acme.accounts().values())
+        statuses = [{"status": status, "accounts": count} for status, count in sorted(counts.items())]
+        expect(lambda: self.acme.call("GET", "/reports/acme")["statuses"] == statuses, "the report has every account")
+        for status, count in sorted(counts.items()):
+            print(f"  {status:34}{count}")
+        days = self.acme.call("GET", "/reports/acme")["days"]
+        if [day["cards"] for day in days] != [1]:
+            raise Problem(f"The report should have one card, but has {days}.", "See the service's log.")
+        print(f"  cards issued on {days[0]['day']:18}{days[0]['cards']}")
+        show_refusal("another client reads it", self.other.send("GET", "/reports/acme"), 403)
 
     def compare(self) -> None:
         legacies = self.deployment.legacies

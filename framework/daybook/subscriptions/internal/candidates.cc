@@ -13,10 +13,18 @@ void Candidates::Assign(const Catalog& catalog, const std::vector<store::EventVi
   buckets_.assign(std::bit_ceil(events.size()), nullptr);
   types_.clear();
   by_stream_.clear();
+  // Consecutive events often have the same type and category, and then need no lookup.
+  const Catalog::StoredType* type = nullptr;
+  std::string_view type_name;
+  std::string_view category;  // with its slash
   for (const store::EventView& event : events) {
-    if (Catalog::IsProcessEvent(event.type)) continue;
-    const Catalog::StoredType* const type = catalog.Find(event);
-    if (std::find(types_.begin(), types_.end(), type) == types_.end()) types_.push_back(type);
+    if (category.empty() || event.type != type_name || !event.stream.starts_with(category)) {
+      if (Catalog::IsProcessEvent(event.type)) continue;
+      type = catalog.Find(event);
+      type_name = event.type;
+      category = event.stream.substr(0, event.stream.find('/') + 1);
+      if (std::find(types_.begin(), types_.end(), type) == types_.end()) types_.push_back(type);
+    }
     const Entry*& first = buckets_[BucketOf(event.stream)];
     entries_.push_back({{event.position, type, event.stream}, first});
     first = &entries_.back();

@@ -108,6 +108,7 @@ void ProcessRunner::SendCommandsThrough(std::string_view category, CommandSender
 }
 
 void ProcessRunner::Start() {
+  impl_->WarnOfMissingOutboxes();
   if (impl_->kinds.empty()) return;
   const absl::Status noted = partition_.AtEachTerm([names = Names()](runtime::Partition& log) {
     runtime::NoteProcesses(names, log);
@@ -272,7 +273,7 @@ void ProcessRunner::Impl::Look(Kind& kind) {
   CancelCalls(kind);
   SkipRequestedBackoffs(kind);
   Retry(kind);
-  const Timestamp now = options.clock->Now();
+  const Timestamp now = DeadlineTime(kind);
   OfferAll(kind, Side::kTakes, [&] { return kind.agenda->NextDeadline(now); });
   OfferAll(kind, Side::kSends, [&] { return kind.agenda->NextCommand(); });
   OfferAll(kind, Side::kTakes, [&] { return kind.agenda->NextInput(); });

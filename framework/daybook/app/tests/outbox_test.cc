@@ -203,6 +203,40 @@ TEST_F(OutboxTest, ATimerCanBeCancelledAfterItsHandoverAndARestart) {
   EXPECT_EQ(Events("invoice", "paid"), 2U);
 }
 
+TEST_F(OutboxTest, AStoredTimerWaitsUntilTheOutboxHasReadItsCancellation) {
+  Open();
+  Issue("paid");
+  Issue("late", absl::Hours(25));
+  ASSERT_TRUE(HasPending(2, 2));
+  clock_.Advance(absl::Minutes(1));
+  ASSERT_TRUE(Eventually([&] { return engine_->processes().KeysWithDeadlines("reminders").size() == 2; }));
+  StopGracefully();
+  engine_.reset();
+  engine_ = Billing().OpenAggregates(options_).value();
+  Pay("paid");
+  clock_.Advance(absl::Hours(25));
+  Open();
+  ASSERT_TRUE(Eventually([&] { return Events("invoice", "late") == 2; }));
+  ASSERT_TRUE(HasPending(3, 0));
+  EXPECT_EQ(Events("invoice", "paid"), 2U);
+}
+
+TEST_F(OutboxTest, AnOperatorCanEndACall) {
+  Open();
+  Issue("a");
+  ASSERT_TRUE(HasPending(1, 1));
+  clock_.Advance(absl::Minutes(1));
+  ASSERT_TRUE(Eventually([&] { return Events("reminders", "a") == 2; }));
+  const auto end = [&](const std::string& call) {
+    const auto verdict = Text<daybook::v1::ProcessResolution>("outcome: OUTCOME_FAILED step: '" + call + "'");
+    auto& instances = engine_->executor<process::internal::OutboxProcess<Reminders, Invoice>>();
+    return instances.ExecuteAndWait("a", process::internal::AsSagaCommand(verdict), {})->rejection.value_or(Reject());
+  };
+  EXPECT_EQ(end("post").reason, "NO_PENDING_STEP");
+  EXPECT_EQ(end("mail").reason, "");
+  EXPECT_TRUE(HasPending(0, 1));
+}
+
 TEST_F(OutboxTest, AReplayFiresNeitherACancelledTimerNorOneThatHasFired) {
   Open();
   Issue("open");  // holds the cursor back
@@ -224,6 +258,27 @@ TEST_F(OutboxTest, ACursorWaitsForItsHandover) { EXPECT_TRUE(KeepsATimerWhoseHan
 TEST_F(OutboxTest, GoesRedIfACursorDoesNotWaitForItsHandover) {
   const daybook::testing::SeededBug bug("cursor_before_handover");
   EXPECT_FALSE(KeepsATimerWhoseHandoverFails());
+}
+
+struct Nagging : Reminders {
+  static constexpr int kTimers = 100;
+  using Input = std::variant<v1::Issued>;
+  static void On(const v1::InvoiceState& /*invoice*/, const Recorded<v1::Issued>& issued, Outgoing& out) {
+    const Timestamp due = Timestamp::FromMicros(issued.event.due_us());
+    for (int i = 0; i < kTimers; ++i) out.Schedule(absl::StrCat(i), due, issued.stream, v1::MarkOverdue());
+  }
+};
+
+TEST_F(OutboxTest, ManyStoredTimersOfOneAggregateKeepItsEventsSmall) {
+  Open(Billing<Nagging>());
+  Issue("a");
+  ASSERT_TRUE(HasPending(0, Nagging::kTimers));
+  clock_.Advance(absl::Minutes(1));
+  ASSERT_TRUE(Eventually([&] { return Events("reminders", "a") == Nagging::kTimers; }));
+  clock_.Advance(absl::Hours(24));
+  ASSERT_TRUE(HasPending(0, 0));
+  EXPECT_EQ(Events("invoice", "a"), 1U + Nagging::kTimers);
+  for (const auto log = engine_->store().ReadAll({}); log->Next().value();) ASSERT_LT(log->event().data.size(), 500U);
 }
 
 struct Throwing : Reminders {

@@ -48,7 +48,10 @@ void OutboxLane::Advance() {
   StartWaitingCalls();
   if (!IsFull()) TakeNews();
   RingAlarms();
-  for (const Ticket ticket : handovers_.Advance()) Close(ticket);
+  for (const Ticket ticket : handovers_.Advance()) {
+    cancelling_.erase(ticket);
+    Close(ticket);
+  }
   if (MonotonicNow() >= next_store_) StoreCursors();
 }
 
@@ -164,13 +167,19 @@ void OutboxLane::StoreCursors() {
 
 // ---- Timers ----
 
+void OutboxLane::HandOverCancellation(OutboxWork&& work) {
+  const Ticket ticket = Add(std::move(work));
+  cancelling_.emplace(ticket, read_until_);
+  HandOver(ticket);
+}
+
 void OutboxLane::ChangeTimer(OutboxWork&& work) {
   if (const auto earlier = named_.find(Names(work.key, work.action.name)); earlier != named_.end()) {
     Close(earlier->second);
   } else if (handovers_.MayHold(work.key)) {
     OutboxWork cancellation = work;
     cancellation.action = {Outgoing::Action::Kind::kCancel, work.action.name};
-    HandOver(Add(std::move(cancellation)));
+    HandOverCancellation(std::move(cancellation));
   }
   if (work.action.kind == Outgoing::Action::Kind::kCancel) return;
   const Ticket ticket = Add(std::move(work));
@@ -188,7 +197,7 @@ void OutboxLane::Erase(OutboxWork&& work) {
     }
   }
   for (const Ticket ticket : pending) HandOver(ticket);
-  if (handovers_.MayHold(work.key)) HandOver(Add(std::move(work)));
+  if (handovers_.MayHold(work.key)) HandOverCancellation(std::move(work));
 }
 
 void OutboxLane::RingAlarms() {

@@ -29,7 +29,8 @@ namespace daybook::process::internal {
 // Invariants:
 //   1. A cursor passes an event only when its work has finished, or its handover is durable. The next lane reads the
 //      log from the cursors, so it repeats work, but never loses any.
-//   2. A timer fires only after the lane has read every event that was durable when the timer became due.
+//   2. A timer fires only after the lane has read every event that was durable when the timer became due. For the
+//      process manager's timers, the runner ensures this with settled_until().
 //   3. A timer's name is set in memory or in the process manager. Setting it here cancels it there.
 //   4. At the memory limit, the lane stops reading and hands over early. So one destination never blocks another.
 class OutboxLane {
@@ -43,6 +44,8 @@ class OutboxLane {
   void Finish();
 
   std::uint64_t term() const { return term_; }
+  // The process manager has the cancellations of all events that were durable at this time.
+  Timestamp settled_until() const { return cancelling_.empty() ? read_until_ : cancelling_.begin()->second; }
 
  private:
   enum class Stage : std::uint8_t { kWaiting, kInFlight, kFailed, kHandingOver };
@@ -68,6 +71,7 @@ class OutboxLane {
   void SetAlarm(Ticket ticket, Open& open, Timestamp at);
   void HandOver(Ticket ticket);
 
+  void HandOverCancellation(OutboxWork&& work);
   void ChangeTimer(OutboxWork&& work);
   void Erase(OutboxWork&& work);
   void RingAlarms();
@@ -95,6 +99,7 @@ class OutboxLane {
   std::size_t bytes_ = 0;
   std::size_t firing_ = 0;
   absl::flat_hash_map<Names, Ticket> named_;  // the waiting timers, which own the texts
+  std::map<Ticket, Timestamp> cancelling_;    // handovers that remove timers, with read_until_ before their event
   std::set<std::pair<Timestamp, Ticket>> alarms_;
   std::map<Destination, std::deque<Ticket>> queues_;  // they may still name calls that were handed over
 

@@ -9,7 +9,7 @@ namespace daybook::process::internal {
 namespace {
 
 // Each step costs time in proportion to the instance's pending work.
-constexpr int kHandedOverMax = 10'000;
+constexpr int kHandedOverCallsMax = 10'000;
 
 // Builds the next event of an instance.
 class OutboxStep {
@@ -31,6 +31,7 @@ class OutboxStep {
   void SetTimer(const v1::OutboxTimer& timer) {
     CancelTimer(timer.name());
     *state_.add_timers() = timer;
+    *added_.add_timers() = timer;
     Describe(timer, *event.add_deadlines());
   }
 
@@ -50,16 +51,9 @@ class OutboxStep {
   Decision<HandedOverWork::Event> Finish() {
     const int answered = event.answered().empty() && event.call_answered().empty() ? 0 : 1;
     const int pending = state_.timers_size() + process_.calls_size() + event.calls_size() + process_.waiting_size() +
-                        event.commands_size() - answered;
-    if (pending > kHandedOverMax) {
-      return Reject{
-          Code::kFailedPrecondition,
-          "OUTBOX_FULL",
-          "10,000 calls and timers of one aggregate are pending, so further ones wait; repair the failing calls",
-          {}};
-    }
+                        event.commands_size() - event.calls_cancelled_size() - answered;
     event.set_ended(pending == 0);
-    event.set_state(state_.SerializeAsString());
+    event.set_state((event.has_erasure() ? state_ : added_).SerializeAsString());
     return Emit(std::move(event));
   }
 
@@ -73,6 +67,7 @@ class OutboxStep {
 
   const v1::ProcessState& process_;
   v1::OutboxState state_;
+  v1::OutboxState added_;
 };
 
 bool HasPersonalCommand(const v1::OutboxTimer& timer) {
@@ -86,6 +81,12 @@ auto HandedOverWork::Decide(const State& process, const v1::OutboxHandover& hand
   OutboxStep step(process);
   if (handover.has_call() && FindCall(process, handover.call().id()) == nullptr)
     *step.event.add_calls() = handover.call();
+  if (process.calls_size() + step.event.calls_size() > kHandedOverCallsMax) {
+    return Reject{Code::kFailedPrecondition,
+                  "OUTBOX_FULL",
+                  "10,000 calls of one aggregate are pending, so further work waits; repair or end the failing calls",
+                  {}};
+  }
   if (handover.has_timer()) step.SetTimer(handover.timer());
   if (handover.has_command()) step.Send(handover.command());
   if (handover.has_cancelled_timer()) step.CancelTimer(handover.cancelled_timer());
@@ -122,6 +123,43 @@ auto HandedOverWork::Decide(const State& process, const v1::ProcessCallAnswer& a
   step.event.set_call_answered(answer.call_id());
   step.event.set_failure_reason(answer.failure().reason());
   return step.Finish();
+}
+
+auto HandedOverWork::Decide(const State& process, const v1::ProcessInput& input, const Context& /*context*/)
+    -> Decision<Event> {
+  OutboxStep step(process);
+  v1::ProcessResolution& verdict = *step.event.mutable_resolution();
+  if (input.type() != codec::TypeName<v1::ProcessResolution>() || !verdict.ParseFromString(input.event())) {
+    return Reject{Code::kInvalidArgument, "BAD_RESOLUTION", "An outbox takes only an operator's verdict.", {}};
+  }
+  verdict.clear_response();
+  verdict.clear_wall_us();
+  for (const v1::SentCall& call : process.calls()) {
+    if (call.to() == verdict.step()) step.event.add_calls_cancelled(call.id());
+  }
+  if (step.event.calls_cancelled_size() > 0) return step.Finish();
+  return Reject{Code::kFailedPrecondition,
+                "NO_PENDING_STEP",
+                "This instance has no pending call with that name. Check its key and its calls.",
+                {}};
+}
+
+void HandedOverWork::Evolve(State& process, const v1::ProcessAdvanced& event) {
+  std::string kept = event.has_erasure() ? "" : std::move(*process.mutable_state());
+  if (event.has_reached() || event.cancelled_size() > 0) {
+    const auto has_ended = [&](const v1::OutboxTimer& timer) {
+      const auto is_it = [&](const v1::SetDeadline& deadline) { return deadline.name() == timer.name(); };
+      return (event.has_reached() && is_it(event.reached())) ||
+             std::any_of(event.cancelled().begin(), event.cancelled().end(), is_it);
+    };
+    v1::OutboxState state;
+    state.ParseFromString(kept);
+    auto& timers = *state.mutable_timers();
+    timers.erase(std::remove_if(timers.begin(), timers.end(), has_ended), timers.end());
+    kept = state.SerializeAsString();
+  }
+  internal::Evolve(process, event);
+  process.set_state(std::move(kept) + event.state());  // protobuf merges concatenated messages
 }
 
 }  // namespace daybook::process::internal

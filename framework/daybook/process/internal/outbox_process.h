@@ -25,19 +25,23 @@ namespace daybook::process::internal {
 
 // The built-in process manager of an outbox, as an aggregate. Its events are those of every process manager, so the
 // runner and the console treat it like one. An instance has the key of its aggregate, and ends when it has no work.
+// An event's `state` has only the timers that it adds. An erasure has all, because a sweep clears the earlier states.
 //
 // Invariant: repeating the latest handovers of an instance, in their order, leaves it with the same timers.
 struct HandedOverWork {
   using State = v1::ProcessState;
   using InstanceState = v1::OutboxState;
-  using Command = std::variant<v1::OutboxHandover, v1::ProcessAnswer, v1::ProcessDeadline, v1::ProcessCallAnswer>;
+  using Command =
+      std::variant<v1::OutboxHandover, v1::ProcessAnswer, v1::ProcessDeadline, v1::ProcessCallAnswer, v1::ProcessInput>;
   using Event = std::variant<v1::ProcessAdvanced>;
 
   static Decision<Event> Decide(const State& process, const v1::OutboxHandover& handover, const Context& context);
   static Decision<Event> Decide(const State& process, const v1::ProcessAnswer& answer, const Context& context);
   static Decision<Event> Decide(const State& process, const v1::ProcessDeadline& deadline, const Context& context);
   static Decision<Event> Decide(const State& process, const v1::ProcessCallAnswer& answer, const Context& context);
-  static void Evolve(State& process, const v1::ProcessAdvanced& event) { internal::Evolve(process, event); }
+  // An operator's verdict (AsSagaCommand) ends the calls to the name in its `step`.
+  static Decision<Event> Decide(const State& process, const v1::ProcessInput& input, const Context& context);
+  static void Evolve(State& process, const v1::ProcessAdvanced& event);
 };
 
 template <class O, class A>

@@ -142,9 +142,12 @@ struct ProcessRunner::Impl {
   void MakeCall(Kind& kind, const std::string& row, const std::string& destination, v1::TodoCall todo);
   void TakeCallResult(Result result);
 
-  // In runner_outboxes.cc. The last two are the thread's.
+  // In runner_outboxes.cc. The last three are the thread's.
   absl::Status AttachOutbox(Kind& kind, const internal::OutboxCode& code);
+  void WarnOfMissingOutboxes() const;
   void AdvanceLanes(Kind& kind);
+  // Returns the time up to which deadlines may fire. It is now, unless an outbox is behind its log.
+  Timestamp DeadlineTime(const Kind& kind) const;
   static void FinishLanes(Kind& kind);
 
   // The thread's, in process_status.cc.

@@ -1,10 +1,12 @@
 // How the runner adds outboxes, and keeps one lane of each for every partition that it leads.
+#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <memory>
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
@@ -14,6 +16,7 @@
 #include "daybook/bus/internal/fixed_input.h"
 #include "daybook/process/internal/runner_impl.h"
 #include "daybook/runtime/internal/leader_input.h"
+#include "daybook/runtime/noted_processes.h"
 
 namespace daybook::process {
 namespace {
@@ -78,6 +81,19 @@ absl::Status ProcessRunner::Impl::AttachOutbox(Kind& kind, const internal::Outbo
   return partition.AtEachTerm(std::bind_front(DeclareOutbox, code.category));
 }
 
+void ProcessRunner::Impl::WarnOfMissingOutboxes() const {
+  store::EventStore& log = own.logs().front()->store();
+  const absl::StatusOr<std::vector<std::string>> noted = runtime::NotedProcesses(log);
+  if (!noted.ok()) return;  // this instance does not store the partition
+  for (const std::string& category : *noted) {
+    if (Find(category) != nullptr || !OutboxCursors::Read(log, category).ok()) continue;
+    Log(LogLevel::kWarning,
+        "an outbox that has run on this log is not in the program, so its calls and timers wait until it is added "
+        "again",
+        {{"outbox", category}});
+  }
+}
+
 void ProcessRunner::Impl::AdvanceLanes(Kind& kind) {
   for (std::size_t i = 0; i < kind.lanes.size(); ++i) {
     std::unique_ptr<internal::OutboxLane>& lane = kind.lanes[i];
@@ -92,6 +108,17 @@ void ProcessRunner::Impl::AdvanceLanes(Kind& kind) {
     }
     if (lane != nullptr) lane->Advance();
   }
+}
+
+Timestamp ProcessRunner::Impl::DeadlineTime(const Kind& kind) const {
+  Timestamp time = options.clock->Now();
+  for (std::size_t i = 0; i < kind.lanes.size(); ++i) {
+    if (!own.HasLog(i)) continue;
+    const internal::OutboxLane* const lane = kind.lanes[i].get();
+    const bool is_current = lane != nullptr && lane->term() == own.logs()[i]->term();
+    time = std::min(time, is_current ? lane->settled_until() : Timestamp());
+  }
+  return time;
 }
 
 void ProcessRunner::Impl::FinishLanes(Kind& kind) {

@@ -92,6 +92,10 @@ class TablesTest(Case):
         self.sql("DROP SCHEMA wallets_balances_v1 CASCADE")
         self.assertEqual(service.wait_caught_up().get("/wallet?id=a")["cents"], 1)
 
+    def test_nanoseconds_are_not_rounded_into_the_next_year(self):
+        self.start().wait_caught_up().send("a", "describe", {"details": {"when": "9999-12-31T23:59:59.999999999Z"}})
+        self.assertIn("59.999999", self.sql('SELECT "when" FROM wallet'))
+
     def test_an_erasure_waits_for_the_tables(self):
         service = self.start("--erasure_sweep=24h")
         service.send("a", "describe", {"details": {"user": "Marker"}})
@@ -107,6 +111,14 @@ class TablesTest(Case):
 
 
 class ParkingTest(Case):
+    def test_a_drop_still_applies_an_erasure(self):
+        service = self.start().wait_caught_up()
+        service.send("a", "describe", {"details": {"user": "Marker"}})
+        service.send("a", "describe", {"details": {"user": "A\0nn"}})
+        service.send("a", "forget")
+        service.admin("POST", "/models/balances.v1/parked:drop?all")
+        self.assertNotIn("Marker", self.sql("TABLE wallet"))
+
     def test_nul_is_parked_until_a_later_event_replaces_it(self):
         service = self.start().wait_caught_up()
         _, token, outcome = service.send("a", "describe", {"details": {"user": "A\0nn"}})

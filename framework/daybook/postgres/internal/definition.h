@@ -72,10 +72,15 @@ Handler MakeHandler(const codec::Upcasters& upcasters) {
   };
 }
 
+template <class P, class A, class Events = typename A::Event>
+inline constexpr bool kHasStatements = false;
 template <class P, class A, class... Es>
-Definition::Input InputOf(const std::variant<Es...>* /*events*/) {
+inline constexpr bool kHasStatements<P, A, std::variant<Es...>> = !KeepsStateOf<P, A> || (MeansToHandle<P, Es> || ...);
+
+template <class P, class A>
+Definition::Input InputOf() {
   Definition::Input input = {std::string(A::kCategory), KeepsStateOf<P, A>};
-  if constexpr (!KeepsStateOf<P, A> || (MeansToHandle<P, Es> || ...)) input.make_handler = &MakeHandler<P, A>;
+  if constexpr (kHasStatements<P, A>) input.make_handler = &MakeHandler<P, A>;
   return input;
 }
 
@@ -88,10 +93,14 @@ Definition Define() {
   }
   Definition definition;
   definition.name = P::kName;
-  definition.inputs = {InputOf<P, As>(static_cast<const typename As::Event*>(nullptr))...};
+  definition.inputs = {InputOf<P, As>()...};
   if constexpr (requires { P::kSchema; }) definition.schema_sql = P::kSchema;
   if constexpr (requires { &P::ParkingKey; }) {
     definition.parking_key = [](const StreamId& stream) { return std::string(P::ParkingKey(stream)); };
+  } else {
+    // Any caller can send a value that PostgreSQL refuses, and only the author knows which streams may then continue.
+    static_assert(sizeof...(As) == 1 || !(kHasStatements<P, As> || ...),
+                  "statements for several aggregates need: static std::string ParkingKey(const StreamId&)");
   }
   return definition;
 }

@@ -57,11 +57,19 @@ StreamId StreamOf(const store::EventView& event) { return StreamId::Parse(event.
 
 }  // namespace
 
+bool ContinuesPart(std::string_view part_envelope, const store::EventView& next) {
+  EventMetadata metadata;
+  if (!codec::DecodeEnvelopeInto(part_envelope, metadata).ok()) return false;
+  const std::optional<CommandId> lead = codec::LeadCommandOf(metadata);
+  if (!lead || !codec::DecodeEnvelopeInto(next.envelope, metadata).ok()) return false;
+  return codec::LeadCommandOf(metadata).value_or(metadata.command_id) == *lead;
+}
+
 std::vector<Command> SplitIntoCommands(std::span<const store::EventView> events) {
   std::vector<Command> commands;
   for (std::size_t first = 0, end = 1; end <= events.size(); ++end) {
     const store::EventView& last = events[end - 1];
-    if (end < events.size() && (last.index + 1 < last.count || codec::IsPart(last.envelope))) continue;
+    if (end < events.size() && (last.index + 1 < last.count || ContinuesPart(last.envelope, events[end]))) continue;
     commands.push_back(events.subspan(first, end - first));
     first = end;
   }
@@ -109,8 +117,7 @@ const Translator::Input* Translator::InputOf(const store::EventView& event) cons
 }
 
 std::string Translator::ParkingKey(const store::EventView& event) const {
-  // Statements for several aggregates may depend on the order among their streams.
-  if (!parking_key_) return inputs_.size() > 1 && has_own_statements() ? "" : std::string(event.stream);
+  if (!parking_key_) return std::string(event.stream);
   std::string key;
   return runtime::internal::GuardUserCode("ParkingKey", [&] { key = parking_key_(StreamOf(event)); }).ok() ? key : "";
 }

@@ -23,6 +23,8 @@ using Command = std::span<const store::EventView>;
 
 // Precondition: the events are whole commands.
 std::vector<Command> SplitIntoCommands(std::span<const store::EventView> events);
+// Returns whether the event after a part belongs to the same command. An import into more partitions separates them.
+bool ContinuesPart(std::string_view part_envelope, const store::EventView& next);
 
 // Turns commands into a projection's statements. Nearby changes of a state are written once, unless one of the
 // projection's own statements comes in between.

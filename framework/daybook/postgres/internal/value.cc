@@ -67,7 +67,11 @@ bool IsTimestamp(const google::protobuf::Descriptor& type) { return type.full_na
 std::string MessageText(const google::protobuf::Message& message) {
   std::string json;
   app::AppendJson(message, json);
-  if (IsTimestamp(*message.GetDescriptor())) std::erase(json, '"');
+  if (!IsTimestamp(*message.GetDescriptor())) return json;
+  std::erase(json, '"');
+  // PostgreSQL would round the nanoseconds, which can change the day, or give the year 10000.
+  constexpr std::size_t kMicrosecondsEnd = std::string_view("9999-12-31T23:59:59.999999").size();
+  if (json.size() > kMicrosecondsEnd) json.replace(kMicrosecondsEnd, std::string::npos, "Z");
   return json;
 }
 

@@ -97,7 +97,7 @@ absl::Status Writer::Commit(Connection& database, std::span<const Command> comma
     }
     for (ParkedReference& event : ReferencesOf(command, refusal.ok() ? kWaitsForEarlier : StorableText(refusal))) {
       if (event.key.empty())
-        return absl::FailedPreconditionError(event.why + ". Without a ParkingKey, it cannot be parked");
+        return absl::FailedPreconditionError(event.why + ". Its ParkingKey is empty, so it cannot be parked");
       bookkeeping.push_back(model_.checkpoints.Park(event));
       added_keys.insert(event.key);
       added.push_back(std::move(event));

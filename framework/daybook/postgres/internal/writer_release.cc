@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/personal_data.h"
 #include "daybook/postgres/internal/writer.h"
 
 namespace daybook::postgres::internal {
@@ -31,19 +32,41 @@ class CopiedEvents {
   std::size_t bytes_ = 0;
 };
 
+// Clang 14 cannot compile the result of std::ranges::equal_range.
+template <class References>
+auto EventsOfCommand(References& parked, Position command) {
+  return std::span(std::ranges::lower_bound(parked, command, {}, &ParkedReference::command),
+                   std::ranges::upper_bound(parked, command, {}, &ParkedReference::command));
+}
+
+// A command that cannot be read counts as erasing.
+bool HasErasingEvent(store::EventStore& log, Position command) {
+  bool erases = false;
+  const absl::Status visited = VisitCommand(log, command, [&](const store::EventView& event) {
+    const auto* const type =
+        google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(std::string(event.type));
+    erases = erases || (type != nullptr && codec::internal::IsErasing(*type));
+  });
+  return erases || !visited.ok();
+}
+
 }  // namespace
 
 absl::Status VisitCommand(store::EventStore& log, Position first,
                           absl::FunctionRef<void(const store::EventView&)> visit) {
+  std::string part;  // the envelope of the last finished part
   for (const auto cursor = log.ReadAll(first);;) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool found, cursor->Next());
+    if (!part.empty() && (!found || !ContinuesPart(part, cursor->event()))) return absl::OkStatus();
     if (!found) {
       return absl::UnavailableError(
           absl::StrCat("this instance lacks the event at position ", first.value(), ": ask the partition's leader"));
     }
     const store::EventView& event = cursor->event();
     visit(event);
-    if (event.index + 1 >= event.count && !codec::IsPart(event.envelope)) return absl::OkStatus();
+    if (event.index + 1 < event.count) continue;
+    if (!codec::IsPart(event.envelope)) return absl::OkStatus();
+    part = event.envelope;
   }
 }
 
@@ -79,7 +102,10 @@ std::vector<Position> Writer::CommandsToDrop(projection::Unpark how, const std::
   StringSet seen;
   for (const ParkedReference& event : parked_) {
     const bool has_failed = seen.insert(event.key).second && event.why != kWaitsForEarlier;
-    if (keys.contains(event.key) && (has_failed || how == projection::Unpark::kDrop)) commands.push_back(event.command);
+    if (!keys.contains(event.key)) continue;
+    // Without its erasing event, a row would keep personal values.
+    if (has_failed || (how == projection::Unpark::kDrop && !HasErasingEvent(log(), event.command)))
+      commands.push_back(event.command);
   }
   return commands;
 }
@@ -88,12 +114,12 @@ std::vector<Position> Writer::ReadyCommands(const std::string& key) const {
   std::vector<Position> ready;
   for (const ParkedReference& own : parked_) {
     if (own.key != key || (!ready.empty() && ready.back() == own.command)) continue;
-    const auto command = std::ranges::equal_range(parked_, own.command, {}, &ParkedReference::command);
+    const auto command = EventsOfCommand(parked_, own.command);
     for (const ParkedReference& other : command) {
       const auto blocks = [&](const ParkedReference& earlier) {
         return earlier.key == other.key && !std::ranges::binary_search(ready, earlier.command);
       };
-      if (other.key != key && std::any_of(parked_.begin(), command.begin(), blocks)) return ready;
+      if (other.key != key && std::any_of(parked_.data(), command.data(), blocks)) return ready;
     }
     ready.push_back(own.command);
   }
@@ -137,7 +163,7 @@ absl::Status Writer::Unpark(Connection& database, std::span<const Position> remo
 }
 
 absl::Status Writer::Explain(Connection& database, Position command, const std::string& why) {
-  const auto events = std::ranges::equal_range(parked_, command, {}, &ParkedReference::command);
+  const auto events = EventsOfCommand(parked_, command);
   if (events.front().why == why) return absl::OkStatus();
   Checkpoint next = checkpoint_;
   next.parked_stamp = Checkpoints::NewStamp();

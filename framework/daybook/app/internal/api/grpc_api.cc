@@ -21,6 +21,7 @@
 #include "daybook/app/internal/api/writes.h"
 #include "daybook/app/internal/lists/grpc_list_request.h"
 #include "daybook/app/internal/lists/list_pages.h"
+#include "daybook/app/read_model_status.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -52,14 +53,24 @@ void Admitted(const Api& api, rpc::BytesCall& call, F serve) {
 
 // --- Writes ----------------------------------------------------------------------------------------------------------
 
-absl::StatusOr<WriteRequest> ReadWrite(const CommandRoute& route, const Caller& caller, const std::string& bytes,
-                                       const rpc::UnaryCall& call) {
+// Unless the caller asks for it, a write does not wait for another database, so that it outlasts an outage there.
+void WaitByDefault(const projection::ProjectionRunner& models, Prefer& prefer) {
+  if (prefer.wait) return;
+  if (prefer.models.empty()) {
+    prefer.models = NamesForCallers(models);
+    std::erase_if(prefer.models, [&](const std::string& name) { return models.External(name) != nullptr; });
+  }
+  if (!prefer.models.empty()) prefer.wait = kShownWithin;
+}
+
+absl::StatusOr<WriteRequest> ReadWrite(const Api& api, const CommandRoute& route, const Caller& caller,
+                                       const std::string& bytes, const rpc::UnaryCall& call) {
   std::unique_ptr<Message> command(route.part->type->New());
   if (!command->ParseFromString(bytes)) return NotOfType(*command->GetDescriptor());
   const auto values = [&](std::string_view name) { return call.MetadataAll(name); };
   absl::StatusOr<WriteRequest> write = ReadCommand(route, caller, std::move(command), values, call.deadline());
   if (!write.ok()) return write;
-  if (!write->head.prefer.wait) write->head.prefer.wait = kShownWithin;
+  WaitByDefault(api.engine.models(), write->head.prefer);
   if (route.shows != nullptr) write->shown_by = route.shows->part->model;
   return write;
 }
@@ -93,7 +104,7 @@ Handle HandlerOf(const SharedApi& api, const CommandRoute& route, bool empty) {
   return [api, &route, empty](const std::string& request, rpc::BytesCall call) {
     Admitted(*api, call, [&](const Caller& caller) {
       if (!api->write_refusal.ok()) return call.Refuse(api->write_refusal, api->service);
-      absl::StatusOr<WriteRequest> write = ReadWrite(route, caller, request, call.call());
+      absl::StatusOr<WriteRequest> write = ReadWrite(*api, route, caller, request, call.call());
       if (!write.ok()) return call.Refuse(write.status(), api->service);
       std::shared_ptr<Message> command(write->command->New());
       command->CopyFrom(*write->command);

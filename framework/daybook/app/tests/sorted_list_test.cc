@@ -21,6 +21,7 @@ class SortedListTest : public CoursesTest {
 };
 
 TEST(TextFoldingTest, IgnoresCaseAccentsAndPresentationButNotLetters) {
+  EXPECT_EQ(internal::FoldText("Hawaiʻi Əli \u0645\u0640\u062d"), "hawaii eli \u0645\u062d");
   EXPECT_EQ(internal::FoldText("Émile E\u0301mile STRAẞE Łódź İı ﬁ Ａ co\u00adop"),
             "emile emile strasse lodz ii fi a coop");
   EXPECT_EQ(internal::FoldText("ΟΔΌΣ"), internal::FoldText("οδος"));

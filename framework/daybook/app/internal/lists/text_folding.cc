@@ -17,15 +17,18 @@ namespace {
 using CodePoint = utf8proc_int32_t;
 
 // Unicode does not decompose these lowercase letters, but people type them in this way.
-constexpr std::pair<CodePoint, std::string_view> kPlainSpellings[] = {{U'æ', "ae"}, {U'ð', "d"}, {U'ø', "o"},
-                                                                      {U'þ', "th"}, {U'đ', "d"}, {U'ħ', "h"},
-                                                                      {U'ı', "i"},  {U'ł', "l"}, {U'œ', "oe"}};
+constexpr std::pair<CodePoint, std::string_view> kPlainSpellings[] = {
+    {U'æ', "ae"}, {U'ð', "d"}, {U'ø', "o"}, {U'þ', "th"}, {U'đ', "d"},
+    {U'ħ', "h"},  {U'ı', "i"}, {U'ł', "l"}, {U'œ', "oe"}, {U'ə', "e"}};
 
 // Accents and the vowel points of Hebrew and Arabic. Other marks, such as Indic vowel signs, distinguish words.
 bool IsAccent(CodePoint point) {
   const int combining_class = utf8proc_get_property(point)->combining_class;
   return (point >= 0x300 && point <= 0x36f) || (combining_class >= 10 && combining_class <= 35);
 }
+
+// Unicode counts these as letters, but people leave them out: the marks in Hawaiʻi and Sanʿaʾ, and the Arabic tatweel.
+bool IsUsuallyOmitted(CodePoint point) { return (point >= 0x2b9 && point <= 0x2bf) || point == 0x640; }
 
 bool IsPartOfWord(CodePoint point) {
   const utf8proc_category_t category = utf8proc_category(point);
@@ -59,7 +62,7 @@ void AppendFoldedPoint(CodePoint point, std::string& out) {
   std::array<CodePoint, kPartsMax> parts = {};
   const utf8proc_ssize_t count = utf8proc_decompose_char(point, parts.data(), kPartsMax, kOptions, nullptr);
   for (const CodePoint part : std::span(parts).first(static_cast<std::size_t>(std::clamp(count, {}, kPartsMax)))) {
-    if (!IsAccent(part)) AppendPlainSpelling(part, out);
+    if (!IsAccent(part) && !IsUsuallyOmitted(part)) AppendPlainSpelling(part, out);
   }
 }
 

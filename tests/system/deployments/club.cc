@@ -79,10 +79,15 @@ struct Member {
     return Emit(event);
   }
   // The remaining commands are not idempotent, so a duplicate would show.
-  static Decision Decide(const State& state, const v1::PayFee& command, const Context&) {
+  static Decision Decide(const State& state, const v1::PayFee& command, const Context& context) {
     if (state.client_id().empty()) return Reject{Code::kNotFound, "NOT_A_MEMBER"};
     v1::FeePaid event;
     event.set_month(command.month());
+    if (command.also_for().empty()) return Emit(event);
+    v1::PayFee other = command;
+    other.clear_also_for();
+    if (const std::optional<Reject> refusal = context.Try<Member>(command.also_for(), other)) return *refusal;
+    event.set_is_shared(true);
     return Emit(event);
   }
   static Decision Decide(const State&, const v1::OrderCard&, const Context&) { return Emit(v1::CardOrdered()); }
@@ -162,6 +167,16 @@ struct Issuing {
   static void React(State&, const daybook::CommandRefused&, Reaction& out) { out.End(); }
 };
 
+// Orders a gift card for a member who has paid for another.
+struct Gifts {
+  static constexpr std::string_view kCategory = "gifts";
+  using Input = std::variant<v1::FeePaid>;
+
+  static void On(const v1::MemberState&, const Recorded<v1::FeePaid>& recorded, daybook::Outgoing& out) {
+    if (recorded.event.is_shared()) out.Call("gift", v1::OrderCard());
+  }
+};
+
 absl::StatusOr<v1::RecordCard> CardIn(const absl::StatusOr<daybook::http::ClientResponse>& response) {
   if (!response.ok()) return response.status();
   if (response->status != daybook::http::StatusCode::kOk) return absl::UnavailableError("the partner is down");
@@ -174,13 +189,17 @@ struct Partner final : daybook::app::Extension {
   absl::Status Start(daybook::app::Engine& engine, daybook::app::Host& host) override {
     daybook::http::Clients& clients = host.Keep(std::make_unique<daybook::http::Clients>());
     host.AtStop([&clients] { clients.Stop(); });
-    engine.processes().AnswerCalls<v1::OrderCard, v1::RecordCard>(
-        "partner", {},
-        [&clients, address = daybook::FlagValue(FLAGS_partner_address)](
-            const daybook::process::OutsideCall& call, const auto&, daybook::process::AnswerOf<v1::RecordCard> done) {
-          clients.Send(address, {Method::kPost, "/" + call.process_key, {{"Idempotency-Key", call.key}}},
-                       [done = std::move(done)](const auto& response) mutable { done(CardIn(response)); });
-        });
+    const auto post_below = [&clients](const std::string& path) {
+      return
+          [&clients, path, address = daybook::FlagValue(FLAGS_partner_address)](
+              const daybook::process::OutsideCall& call, const auto&, daybook::process::AnswerOf<v1::RecordCard> done) {
+            clients.Send(address, {Method::kPost, path + call.process_key, {{"Idempotency-Key", call.key}}},
+                         [done = std::move(done)](const auto& response) mutable { done(CardIn(response)); });
+          };
+    };
+    const daybook::process::RetryPolicy retry = {absl::Milliseconds(100), absl::Seconds(1)};
+    engine.processes().AnswerCalls<v1::OrderCard, v1::RecordCard>("partner", {}, post_below("/"));
+    engine.processes().AnswerCalls<v1::OrderCard, v1::RecordCard>("gift", {.retry = retry}, post_below("/gift/"));
     return absl::OkStatus();
   }
 };
@@ -203,6 +222,7 @@ daybook::App MakeClub() {
   app.Project<Members<1>, Member>();
   if (kIsUpgraded) app.Project<Members<2>, Member>().Replaces<Members<1>>();
   app.Process<Issuing, daybook::process::From::kBeginning, Member>();
+  if (kIsUpgraded) app.Outbox<Gifts, Member>();
   app.Command<Member, v1::SignUp>(Method::kPut, "/members/{id}");
   app.Command<Member, v1::PayFee>(Method::kPost, "/members/{id}:pay");
   app.Command<Member, v1::OrderCard>(Method::kPost, "/members/{id}:orderCard");

@@ -14,6 +14,7 @@ class Partner:
     def __init__(self) -> None:
         self.is_up = False
         self.keys: dict[str, list[str]] = collections.defaultdict(list)  # of all attempts, by member
+        self.served: set[str] = set()  # the keys of the successful attempts
         partner = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -24,7 +25,9 @@ class Partner:
             def do_POST(self) -> None:
                 key = self.headers["Idempotency-Key"]
                 partner.keys[self.path[1:]].append(key)
-                self.send_response(200 if partner.is_up else 503)
+                if partner.is_up:
+                    partner.served.add(key)
+                self.send_response(200 if key in partner.served else 503)
                 self.send_header("Content-Length", str(len(key)))
                 self.end_headers()
                 self.wfile.write(key.encode())

@@ -78,7 +78,8 @@ class Scenario:
             self.check_restricted_caller(process)
             self.switch_read_model(process)
         self.pay_conditionally(2)
-        self.pay_in_batch(range(3, 5))
+        self.pay_in_pairs(3)
+        self.pay_in_batch(range(4, 5))
         self.order_cards()
         self.restore(5)
         self.import_payments(range(7, 12))
@@ -87,6 +88,7 @@ class Scenario:
         self.deployment.partner.is_up = True
         for process in self.deployment.processes:
             self.check_rows(process)
+        self.check_gifts()
         self.sign_up(OLD_MEMBERS)  # changes nothing, and the logs now end in events of the process manager
         self.check_events()
         for process in self.deployment.instances:
@@ -192,6 +194,27 @@ class Scenario:
             written = self.request(200, f"POST /members/{member}:pay", {"month": month}, headers)
             check.assertEqual(json.loads(written.body)["months"][-1], month)
             self.request(412, f"POST /members/{member}:pay", {"month": 99}, headers | {"Idempotency-Key": "stale"})
+
+    def pay_in_pairs(self, month: int) -> None:
+        """Pays for two members with each command."""
+        def pay(expected: int, payer: str, other: str, clients: str, at: Process | None = None) -> web.Answer:
+            return self.request(expected, f"POST /members/{payer}:pay", {"month": month, "also_for": other},
+                                rights(clients) | {"Idempotency-Key": other + clients}, at)
+
+        for process in self.deployment.processes:
+            pay(403, "c1-ann", "c1-nobody", "c1", process)  # the caller's rights reach the leader
+            pay(404, "c1-ann", "c1-nobody", "*", process)
+            pay(403 if self.deployment.partitions == 1 else 409, "c1-ann", "c2-bob", "c1", process)
+        for client, payer, other in zip(CLIENTS, OLD_MEMBERS, NEW_MEMBERS, strict=True):
+            row = self.read_everywhere(f"/members/{other}", pay(202, payer, other, client))
+            check.assertIn(month, row["months"], data_fault("the token does not cover a part of its command"))
+
+    def check_gifts(self) -> None:
+        partner = self.deployment.partner
+        for payer in OLD_MEMBERS:
+            attempts = partner.keys[f"gift/{payer}"]
+            wait_until(partner.served.intersection, "the outbox has ordered each gift", attempts)
+            check.assertEqual(len(set(attempts)), 1, data_fault("a call of the outbox has changed its key"))
 
     def pay_in_batch(self, months: range) -> None:
         def is_paid(month: int) -> bool:

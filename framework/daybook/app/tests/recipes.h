@@ -16,7 +16,7 @@
 #include "daybook/core/outbox.h"
 #include "recipes_test/v1/recipes.pb.h"
 
-// The recipes of docs/guides/atomic-commands.md and docs/guides/outbox.md.
+// The recipes of the guides to modelling, atomic commands and the outbox.
 namespace recipes_test {
 
 using daybook::Acting;
@@ -42,8 +42,8 @@ Message Text(const std::string& text) {
 struct Course {
   static constexpr std::string_view kCategory = "course";
   using State = v1::CourseState;
-  using Command = std::variant<v1::Offer, v1::TakeSeat>;
-  using Event = std::variant<v1::Offered, v1::SeatTaken>;
+  using Command = std::variant<v1::Offer, v1::TakeSeat, v1::CancelCourse>;
+  using Event = std::variant<v1::Offered, v1::SeatTaken, v1::CourseCancelled>;
   using Decision = daybook::Decision<Event>;
 
   // [placement]
@@ -55,7 +55,11 @@ struct Course {
     course.set_free_seats(event.seats());
     course.set_client_id(event.client_id());
   }
-  static void Evolve(State& course, const v1::SeatTaken& /*event*/) { course.set_free_seats(course.free_seats() - 1); }
+  static void Evolve(State& course, const v1::SeatTaken& event) {
+    course.set_free_seats(course.free_seats() - 1);
+    course.add_students(event.student());
+  }
+  static void Evolve(State& course, const v1::CourseCancelled& /*event*/) { course.set_free_seats(0); }
 
   static Decision Decide(const State& /*course*/, const v1::Offer& command, const Context& /*context*/) {
     v1::Offered offered;
@@ -72,13 +76,16 @@ struct Course {
     return Emit(taken);
   }
   // [course]
+  static Decision Decide(const State& /*course*/, const v1::CancelCourse& /*command*/, const Context& /*context*/) {
+    return Emit(v1::CourseCancelled());
+  }
 };
 
 struct Student {
   static constexpr std::string_view kCategory = "student";
   using State = v1::StudentState;
-  using Command = std::variant<v1::Enrol>;
-  using Event = std::variant<v1::Enrolled>;
+  using Command = std::variant<v1::Enrol, v1::Withdraw>;
+  using Event = std::variant<v1::Enrolled, v1::Withdrawn>;
   using Decision = daybook::Decision<Event>;
 
   static std::string PlacementOf(std::string_view key) { return Course::PlacementOf(key); }
@@ -86,6 +93,10 @@ struct Student {
   static void Evolve(State& student, const v1::Enrolled& event) {
     student.add_courses(event.course());
     student.set_client_id(event.client_id());
+  }
+  static void Evolve(State& student, const v1::Withdrawn& event) {
+    auto& courses = *student.mutable_courses();
+    courses.erase(std::remove(courses.begin(), courses.end(), event.course()), courses.end());
   }
 
   // [student]
@@ -101,7 +112,27 @@ struct Student {
     return Emit(enrolled);
   }
   // [student]
+  static Decision Decide(const State& /*student*/, const v1::Withdraw& command, const Context& /*context*/) {
+    v1::Withdrawn withdrawn;
+    withdrawn.set_course(command.course());
+    return Emit(withdrawn);
+  }
 };
+
+// [fan-out]
+struct Withdrawals {
+  static constexpr std::string_view kCategory = "withdrawals";
+  using Input = std::variant<v1::CourseCancelled>;
+
+  static void On(const v1::CourseState& course, const Recorded<v1::CourseCancelled>& cancelled, Outgoing& out) {
+    v1::Withdraw withdraw;
+    withdraw.set_course(std::string(cancelled.stream.key()));
+    for (const std::string& student : course.students()) {
+      out.Schedule(student, cancelled.metadata.recorded_at, {Student::kCategory, student}, withdraw);
+    }
+  }
+};
+// [fan-out]
 
 struct Series {
   static constexpr std::string_view kCategory = "series";
@@ -173,7 +204,7 @@ struct Reminders {
 struct User {
   static constexpr std::string_view kCategory = "user";
   using State = v1::UserState;
-  using Command = std::variant<v1::Claim, v1::Release>;
+  using Command = std::variant<v1::Claim, v1::Release, v1::Rename>;
   using Event = std::variant<v1::Claimed, v1::Released>;
   using Decision = daybook::Decision<Event>;
 
@@ -184,14 +215,19 @@ struct User {
   static std::vector<std::string> TagsOf(const v1::Claimed& event) { return {"name:" + event.name()}; }
   static std::vector<std::string> TagsOf(const v1::Released& event) { return {"name:" + event.name()}; }
 
+  static std::optional<Reject> CheckName(const std::string& name, const Context& context) {
+    const std::optional<daybook::TaggedEvent> last = context.LastTagged("name:" + name);
+    if (!last) return std::nullopt;
+    const std::optional<v1::Released> released = last->As<v1::Released>();
+    if (!released) return Reject{Code::kAlreadyExists, "NAME_TAKEN"};
+    const bool is_reserved = context.now.micros() < last->recorded_at.micros() + released->reserved_days() * kDayUs;
+    if (is_reserved && last->stream != context.stream) return Reject{Code::kAlreadyExists, "NAME_RESERVED"};
+    return std::nullopt;
+  }
+
   static Decision Decide(const State& user, const v1::Claim& command, const Context& context) {
     if (!user.name().empty()) return Reject{Code::kFailedPrecondition, "HAS_A_NAME"};
-    if (const std::optional<daybook::TaggedEvent> last = context.LastTagged("name:" + command.name())) {
-      const std::optional<v1::Released> released = last->As<v1::Released>();
-      if (!released) return Reject{Code::kAlreadyExists, "NAME_TAKEN"};
-      const bool is_reserved = context.now.micros() < last->recorded_at.micros() + released->reserved_days() * kDayUs;
-      if (is_reserved && last->stream != context.stream) return Reject{Code::kAlreadyExists, "NAME_RESERVED"};
-    }
+    if (const std::optional<Reject> taken = CheckName(command.name(), context)) return *taken;
     v1::Claimed claimed;
     claimed.set_name(command.name());
     return Emit(claimed);
@@ -204,6 +240,18 @@ struct User {
     released.set_reserved_days(3);
     return Emit(released);
   }
+  // [rename]
+  static Decision Decide(const State& user, const v1::Rename& command, const Context& context) {
+    if (user.name().empty()) return Reject{Code::kNotFound, "NO_SUCH_USER"};
+    if (user.name() == command.name()) return Unchanged{};
+    if (const std::optional<Reject> taken = CheckName(command.name(), context)) return *taken;
+    v1::Released released;
+    released.set_name(user.name());
+    v1::Claimed claimed;
+    claimed.set_name(command.name());
+    return Emit(released, claimed);
+  }
+  // [rename]
 };
 
 struct Product {

@@ -17,6 +17,7 @@
 #include "daybook/http/testing/client.h"
 #include "daybook/projection/event_source.h"
 #include "daybook/testing/data_fault.h"
+#include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"
 #include "daybook/testing/spec.h"
 #include "daybook/testing/temporary_directory.h"
@@ -163,6 +164,33 @@ TEST_F(RecipesTest, AReleasedNameIsReservedForItsDays) {
   EXPECT_EQ(claim("2"), "NAME_RESERVED");
   clock_.Advance(absl::Hours(1));
   EXPECT_EQ(claim("2"), "");
+}
+
+TEST_F(RecipesTest, ARenameFreesTheOldNameAndTakesTheNewOne) {
+  const auto engine = Reopen();
+  const auto refusal = [&](const char* user, const User::Command& command) {
+    return engine->executor<User>().ExecuteAndWait(user, command, {})->rejection.value_or(Reject()).reason;
+  };
+  EXPECT_EQ(refusal("1", Text<v1::Claim>("name: 'ada'")), "");
+  EXPECT_EQ(refusal("1", Text<v1::Rename>("name: 'eve'")), "");
+  EXPECT_EQ(refusal("2", Text<v1::Claim>("name: 'ada'")), "");
+  EXPECT_EQ(refusal("2", Text<v1::Rename>("name: 'eve'")), "NAME_TAKEN");
+}
+
+TEST_F(RecipesTest, ACancellationReachesEveryStudent) {
+  constexpr int kStudents = 1500;  // more than an outbox sends at once
+  const auto engine = RecipesApp().Outbox<Withdrawals, Course>().Open({.partitions = 3}).value();
+  auto& students = engine->executor<Student>();
+  ASSERT_TRUE(engine->executor<Course>().ExecuteAndWait("north.art", Text<v1::Offer>("seats: 2000"), {}).ok());
+  for (int i = 0; i < kStudents; ++i) {
+    students.Execute(absl::StrCat("north.", i), Text<v1::Enrol>("course: 'north.art'"), {},
+                     [](const auto& /*outcome*/) {});
+  }
+  ASSERT_TRUE(engine->executor<Course>().ExecuteAndWait("north.art", v1::CancelCourse(), {}).ok());
+  for (int i = 0; i < kStudents; ++i) {
+    ASSERT_TRUE(
+        daybook::testing::Eventually([&] { return students.Load(absl::StrCat("north.", i))->revision.value() == 2; }));
+  }
 }
 
 TEST_F(RecipesTest, ACartIsCheckedAgainstCurrentPrices) {

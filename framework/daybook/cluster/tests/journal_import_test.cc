@@ -235,6 +235,26 @@ TEST_P(JournalImportTest, TagsThatDecisionsWouldNoLongerFindAreRefused) {
   EXPECT_THAT(std::string(done.message()), HasSubstr("Give the aggregate a PlacementOf"));
 }
 
+TEST_P(JournalImportTest, AnOutboxMustHaveFinishedAndThenStartsAgain) {
+  const std::string source = "daybook.outbox/mails";
+  const auto store_cursors = [&](std::uint64_t behind) {
+    const std::uint64_t end = logs_.front()->end().value();
+    logs_.front().reset();
+    store::Batch batch;
+    batch.inputs.push_back({source, absl::StrCat(end, " ", end - behind)});
+    auto log = store::OpenRocksEventStore({.path = PathOf(0)}).value();
+    batch.epoch = log->ClaimEpoch().value();
+    ASSERT_TRUE(log->Append(batch).ok());
+    log.reset();
+    logs_.front() = store::RocksEventReader::Open(PathOf(0)).value();
+  };
+  store_cursors(1);
+  EXPECT_THAT(Import().status().ToString(), HasSubstr("the outbox mails has unfinished"));
+  store_cursors(0);
+  ASSERT_TRUE(Import().ok());
+  EXPECT_EQ(copies_.front()->FindInputPosition(source).value(), std::nullopt);
+}
+
 TEST_P(JournalImportTest, AJournalThatIsInUseIsRefused) {
   ASSERT_TRUE(Import().ok());
   ExpectTheSameFromTheJournal();  // writes to it

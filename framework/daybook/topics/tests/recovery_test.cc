@@ -45,8 +45,11 @@ struct Level {
   using Command = std::variant<pb::Deposit>;
   using Event = std::variant<pb::Deposited>;
 
-  static Decision<Event> Decide(const State& state, const pb::Deposit& command, const Context& /*context*/) {
+  static Decision<Event> Decide(const State& state, const pb::Deposit& command, const Context& context) {
     if (state.balance() == command.amount()) return Unchanged{};
+    if (!command.note().empty()) {  // frees that name in the same commit
+      if (const auto refusal = context.Try<Named>("1", command)) return *refusal;
+    }
     pb::Deposited event;
     event.set_amount(command.amount());
     if (command.amount() % 2 == 0) return Emit(event, event);
@@ -412,6 +415,22 @@ TEST_F(RecoveryTest, ARecoveryStopsAtAGapAndKeepsWhatIsBeforeIt) {
   Start();
   Settle();
   EXPECT_EQ(side_->store().Head(StreamId("level", "a"))->revision, Revision(2)) << "the command is decided again";
+}
+
+TEST_F(RecoveryTest, AnAtomicCommandIsRecoveredWholeOrNotAtAll) {
+  WriteAndSettle(TakeName("1", "ada"));
+  pb::Deposit both;
+  both.set_amount(2);
+  both.set_note("ada");
+  SendAndSettle(CommandOf(StreamId("level", "a"), both));
+  const std::vector<std::string> events = Events();
+  ASSERT_EQ(events.size(), 4U);
+  LoseDirectory();
+  RecoverAndStart();
+  EXPECT_EQ(Events(), events);
+  LoseDirectory();
+  Recreate("level.events");  // the part at position 2 is still on its topic
+  EXPECT_THAT(RecoverFromTopics(Options(), *bus_).status().ToString(), HasSubstr("up to position 1."));
 }
 
 TEST_F(RecoveryTest, AnExpiredTopicThatIsAheadIsNotToBeRecreatedButRecovered) {

@@ -32,6 +32,11 @@ class CopiedEvents {
   std::size_t bytes_ = 0;
 };
 
+absl::Status MissingEvent(Position position) {
+  return absl::UnavailableError(
+      absl::StrCat("this instance lacks the event at position ", position.value(), ": ask the partition's leader"));
+}
+
 // Clang 14 cannot compile the result of std::ranges::equal_range.
 template <class References>
 auto EventsOfCommand(References& parked, Position command) {
@@ -39,15 +44,28 @@ auto EventsOfCommand(References& parked, Position command) {
                    std::ranges::upper_bound(parked, command, {}, &ParkedReference::command));
 }
 
-// A command that cannot be read counts as erasing.
-bool HasErasingEvent(store::EventStore& log, Position command) {
-  bool erases = false;
-  const absl::Status visited = VisitCommand(log, command, [&](const store::EventView& event) {
-    const auto* const type =
-        google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(std::string(event.type));
-    erases = erases || (type != nullptr && codec::internal::IsErasing(*type));
-  });
-  return erases || !visited.ok();
+// Returns the erasing commands that only wait for others. Nearby ones share a cursor, because a seek is slow.
+absl::StatusOr<std::set<Position>> ErasingCommands(store::EventStore& log, const std::vector<ParkedReference>& parked) {
+  constexpr std::uint64_t kSkippedMax = 1024;
+  const auto* const types = google::protobuf::DescriptorPool::generated_pool();
+  std::set<Position> erasing;
+  std::unique_ptr<store::EventCursor> cursor;
+  Position next;
+  for (const ParkedReference& event : parked) {
+    if (event.why != kWaitsForEarlier) continue;
+    if (cursor == nullptr || next.Plus(kSkippedMax) < event.command) {
+      next = event.command;
+      cursor = log.ReadAll(next);
+    }
+    for (; next <= event.place.position; next = next.Next()) {
+      DAYBOOK_ASSIGN_OR_RETURN(const bool found, cursor->Next());
+      if (!found) return MissingEvent(next);
+      if (next < event.command) continue;
+      const auto* const type = types->FindMessageTypeByName(std::string(cursor->event().type));
+      if (type != nullptr && codec::internal::IsErasing(*type)) erasing.insert(event.command);
+    }
+  }
+  return erasing;
 }
 
 }  // namespace
@@ -58,10 +76,7 @@ absl::Status VisitCommand(store::EventStore& log, Position first,
   for (const auto cursor = log.ReadAll(first);;) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool found, cursor->Next());
     if (!part.empty() && (!found || !ContinuesPart(part, cursor->event()))) return absl::OkStatus();
-    if (!found) {
-      return absl::UnavailableError(
-          absl::StrCat("this instance lacks the event at position ", first.value(), ": ask the partition's leader"));
-    }
+    if (!found) return MissingEvent(first);
     const store::EventView& event = cursor->event();
     visit(event);
     if (event.index + 1 < event.count) continue;
@@ -74,7 +89,8 @@ absl::Status Writer::Release(Connection& database, projection::Unpark how, const
                              projection::Unparked& out) {
   const std::set<std::string> keys = key ? std::set{*key} : std::set(parked_keys_.begin(), parked_keys_.end());
   const absl::Cleanup index = [this] { IndexParked(); };
-  if (const std::vector<Position> dropped = CommandsToDrop(how, keys); !dropped.empty()) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Position> dropped, CommandsToDrop(how, keys));
+  if (!dropped.empty()) {
     const std::size_t before = parked_.size();
     DAYBOOK_RETURN_IF_ERROR(Unpark(database, dropped, {}));
     out.dropped += before - parked_.size();
@@ -96,15 +112,20 @@ absl::Status Writer::Release(Connection& database, projection::Unpark how, const
   return absl::OkStatus();
 }
 
-std::vector<Position> Writer::CommandsToDrop(projection::Unpark how, const std::set<std::string>& keys) const {
+absl::StatusOr<std::vector<Position>> Writer::CommandsToDrop(projection::Unpark how,
+                                                             const std::set<std::string>& keys) const {
   std::vector<Position> commands;
   if (how == projection::Unpark::kRetry) return commands;
+  std::set<Position> erasing;
+  if (how == projection::Unpark::kDrop) {
+    DAYBOOK_ASSIGN_OR_RETURN(erasing, ErasingCommands(log(), parked_));
+  }
   StringSet seen;
   for (const ParkedReference& event : parked_) {
     const bool has_failed = seen.insert(event.key).second && event.why != kWaitsForEarlier;
     if (!keys.contains(event.key)) continue;
     // Without its erasing event, a row would keep personal values.
-    if (has_failed || (how == projection::Unpark::kDrop && !HasErasingEvent(log(), event.command)))
+    if (has_failed || (how == projection::Unpark::kDrop && !erasing.contains(event.command)))
       commands.push_back(event.command);
   }
   return commands;

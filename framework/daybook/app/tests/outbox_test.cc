@@ -276,6 +276,7 @@ TEST_F(OutboxTest, ManyStoredTimersOfOneAggregateKeepItsEventsSmall) {
   clock_.Advance(absl::Minutes(1));
   ASSERT_TRUE(Eventually([&] { return Events("reminders", "a") == Nagging::kTimers; }));
   clock_.Advance(absl::Hours(24));
+  ASSERT_TRUE(Eventually([&] { return Events("invoice", "a") > Nagging::kTimers; }));
   ASSERT_TRUE(HasPending(0, 0));
   EXPECT_EQ(Events("invoice", "a"), 1U + Nagging::kTimers);
   for (const auto log = engine_->store().ReadAll({}); log->Next().value();) ASSERT_LT(log->event().data.size(), 500U);

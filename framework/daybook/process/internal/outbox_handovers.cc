@@ -56,7 +56,7 @@ void OutboxHandovers::Add(Ticket ticket, const OutboxWork& work, Timer timer) {
   }
   if (!work.cause.traceparent.empty()) NoteTracedInput();
   Line& line = lines_[work.key];
-  if (line.waiting.empty()) next_rounds_.emplace(setup_.clock.Monotonic(), work.key);
+  if (line.waiting.empty()) next_rounds_.emplace(MonotonicNow(), work.key);
   line.waiting.push_back({ticket, std::move(message), daybook::internal::ReadTraceparent(work.cause.traceparent)});
   ++size_;
 }
@@ -77,7 +77,7 @@ std::vector<Ticket> OutboxHandovers::Advance() {
     --in_flight_;
     if (--line.unanswered == 0) EndRound(sent.first, durable);
   }
-  const absl::Duration now = setup_.clock.Monotonic();
+  const absl::Duration now = MonotonicNow();
   while (in_flight_ < kInFlightMax && !next_rounds_.empty() && next_rounds_.begin()->first <= now) {
     SendRound(next_rounds_.extract(next_rounds_.begin()).mapped());
   }
@@ -126,7 +126,7 @@ void OutboxHandovers::EndRound(const std::string& key, std::vector<Ticket>& dura
   if (line.waiting.empty()) {
     lines_.erase(key);
   } else {
-    next_rounds_.emplace(setup_.clock.Monotonic() + (failure.ok() ? absl::ZeroDuration() : kHandoverRetryDelay), key);
+    next_rounds_.emplace(MonotonicNow() + (failure.ok() ? absl::ZeroDuration() : kHandoverRetryDelay), key);
   }
 }
 

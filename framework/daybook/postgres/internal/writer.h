@@ -73,6 +73,8 @@ class Writer {
 
   // These are in writer_release.cc. A parked command is identified by its first position.
   absl::StatusOr<std::vector<Position>> CommandsToDrop(projection::Unpark how, const std::set<std::string>& keys) const;
+  // Returns the erasing commands that only wait for others.
+  absl::StatusOr<std::set<Position>> ErasingCommands() const;
   // Returns the key's commands, up to the first that waits for a command without this key.
   std::vector<Position> ReadyCommands(const std::string& key) const;
   // kInvalidArgument: one was refused again, and stays parked with all later ones.

@@ -44,30 +44,6 @@ auto EventsOfCommand(References& parked, Position command) {
                    std::ranges::upper_bound(parked, command, {}, &ParkedReference::command));
 }
 
-// Returns the erasing commands that only wait for others. Nearby ones share a cursor, because a seek is slow.
-absl::StatusOr<std::set<Position>> ErasingCommands(store::EventStore& log, const std::vector<ParkedReference>& parked) {
-  constexpr std::uint64_t kSkippedMax = 1024;
-  const auto* const types = google::protobuf::DescriptorPool::generated_pool();
-  std::set<Position> erasing;
-  std::unique_ptr<store::EventCursor> cursor;
-  Position next;
-  for (const ParkedReference& event : parked) {
-    if (event.why != kWaitsForEarlier) continue;
-    if (cursor == nullptr || next.Plus(kSkippedMax) < event.command) {
-      next = event.command;
-      cursor = log.ReadAll(next);
-    }
-    for (; next <= event.place.position; next = next.Next()) {
-      DAYBOOK_ASSIGN_OR_RETURN(const bool found, cursor->Next());
-      if (!found) return MissingEvent(next);
-      if (next < event.command) continue;
-      const auto* const type = types->FindMessageTypeByName(std::string(cursor->event().type));
-      if (type != nullptr && codec::internal::IsErasing(*type)) erasing.insert(event.command);
-    }
-  }
-  return erasing;
-}
-
 }  // namespace
 
 absl::Status VisitCommand(store::EventStore& log, Position first,
@@ -112,13 +88,37 @@ absl::Status Writer::Release(Connection& database, projection::Unpark how, const
   return absl::OkStatus();
 }
 
+// Nearby commands share a cursor, because a seek is slow.
+absl::StatusOr<std::set<Position>> Writer::ErasingCommands() const {
+  constexpr std::uint64_t kSkippedMax = 1024;
+  const auto* const types = google::protobuf::DescriptorPool::generated_pool();
+  std::set<Position> erasing;
+  std::unique_ptr<store::EventCursor> cursor;
+  Position next;
+  for (const ParkedReference& event : parked_) {
+    if (event.why != kWaitsForEarlier) continue;
+    if (cursor == nullptr || next.Plus(kSkippedMax) < event.command) {
+      next = event.command;
+      cursor = log().ReadAll(next);
+    }
+    for (; next <= event.place.position; next = next.Next()) {
+      DAYBOOK_ASSIGN_OR_RETURN(const bool found, cursor->Next());
+      if (!found) return MissingEvent(next);
+      if (next < event.command) continue;
+      const auto* const type = types->FindMessageTypeByName(std::string(cursor->event().type));
+      if (type != nullptr && codec::internal::IsErasing(*type)) erasing.insert(event.command);
+    }
+  }
+  return erasing;
+}
+
 absl::StatusOr<std::vector<Position>> Writer::CommandsToDrop(projection::Unpark how,
                                                              const std::set<std::string>& keys) const {
   std::vector<Position> commands;
   if (how == projection::Unpark::kRetry) return commands;
   std::set<Position> erasing;
   if (how == projection::Unpark::kDrop) {
-    DAYBOOK_ASSIGN_OR_RETURN(erasing, ErasingCommands(log(), parked_));
+    DAYBOOK_ASSIGN_OR_RETURN(erasing, ErasingCommands());
   }
   StringSet seen;
   for (const ParkedReference& event : parked_) {

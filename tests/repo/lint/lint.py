@@ -21,6 +21,7 @@ from tests import ROOT
 LINE_MAX = 120
 FUNCTION_MAX = 70
 FILE_MAX = 700
+EXEMPT_FROM_TIDY = set(pathlib.Path(__file__).with_name("existing_files.txt").read_text("utf-8").splitlines())
 
 # (rule, path pattern, reason). One that no longer excuses anything is itself reported.
 ALLOWED = [
@@ -193,6 +194,17 @@ def check_parameters(source):
         yield source.line_at(m.start()), "raw_id", f"{m.group().strip()}: use the strong type of core/strong.h"
 
 
+def check_using(source):
+    """clang-tidy finds these only in its slow run per file, because a unity file hides them."""
+    if not source.is_cpp or source.path in EXEMPT_FROM_TIDY:
+        return
+    for m in re.finditer(r"^using [\w:]+::(\w+);", source.code, re.MULTILINE):
+        line = source.line_at(m.start())
+        is_used = re.search(rf"(?<![\w:.]){m[1]}\b", source.code[m.end() :])
+        if not is_used and "NOLINT" not in source.lines[line - 1]:
+            yield line, "unused_using", f"this file does not use {m[1]}: declare it in the files that do"
+
+
 def check_todo(source):
     where = source.comments if source.is_cpp else source.text
     if source.path.endswith((".h", ".cc", ".proto", ".cmake", "CMakeLists.txt")):
@@ -239,6 +251,7 @@ def findings_in(source, list_of=read_list):
     """(line, rule, message) of one file, before the allow-list."""
     for check in (check_includes, check_forbidden, check_guard, check_lengths, check_parameters, check_todo):
         yield from check(source)
+    yield from check_using(source)
     yield from check_example_words(source)
     yield from check_listed(source, list_of)
 

@@ -26,6 +26,13 @@ def header(path, body):
     return f"#ifndef {guard}\n#define {guard}\n{body}\n#endif  // {guard}\n"
 
 
+class UsingTest(unittest.TestCase):
+    def test_a_using_declaration_is_used_in_its_own_file(self):
+        path = "framework/daybook/store/new.cc"
+        self.assertEqual(rules(path, "using a::B;\na::B b;  // B\n"), ["unused_using"])
+        self.assertEqual(rules(path, "using a::B;\nB b;\n"), [])
+
+
 class LayersTest(unittest.TestCase):
     def red(self, path, include):
         self.assertEqual(rules(path, f"#include {include}\n"), ["layers"], f"{include} in {path}")

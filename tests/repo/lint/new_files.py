@@ -41,7 +41,6 @@ from tests import ROOT
 BUILD = ROOT / "build" / "clang"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "daybook-clang-tidy"
 BY_HAND = "./dev build --clang"
-EXEMPT = pathlib.Path(__file__).with_name("existing_files.txt")
 SUFFIXES = (".cc", ".h", ".py")
 
 
@@ -200,7 +199,7 @@ def check_python(paths: list[str]) -> Iterator[str]:
 
 
 def read_exempt() -> set[str]:
-    return {line for line in EXEMPT.read_text("utf-8").splitlines() if not line.startswith("#")}
+    return {line for line in lint.EXEMPT_FROM_TIDY if not line.startswith("#")}
 
 
 def module_of(path: str) -> str:

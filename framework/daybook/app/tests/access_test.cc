@@ -18,6 +18,10 @@
 namespace daybook::app::owned {
 namespace {
 
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
 struct Plan {
   static constexpr std::string_view kCategory = "plan";
   using State = v1::PlanState;

@@ -20,7 +20,6 @@ using daybook::Context;
 using daybook::Emit;
 using daybook::Recorded;
 using daybook::Reject;
-using daybook::process::Saga;
 using daybook::process::SagaStep;
 
 // Returns a message whose first field is `text`.

@@ -10,6 +10,9 @@
 namespace daybook::app::owned {
 namespace {
 
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
 App HistoryApp() {
   App app = BasicApp();
   app.OwnedBy("tenant");

@@ -12,6 +12,8 @@
 namespace daybook::app::owned {
 namespace {
 
+using ::testing::HasSubstr;
+
 struct Counter {
   static constexpr std::string_view kCategory = "counter";
   using State = v1::PlanState;

@@ -15,6 +15,10 @@
 namespace daybook::app::owned {
 namespace {
 
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
 struct Accounts2 : Accounts {
   static constexpr std::string_view kName = "accounts.v2";
 };

@@ -24,6 +24,8 @@
 namespace daybook::app::owned {
 namespace {
 
+using ::testing::HasSubstr;
+
 struct ModelValue {
   int rank;
   std::string text;

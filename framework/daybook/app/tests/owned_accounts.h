@@ -31,9 +31,6 @@ namespace v1 = ::access_test::v1;
 using http::Method;
 using http::testing::Headers;
 using http::testing::Reply;
-using ::testing::ElementsAre;
-using ::testing::HasSubstr;
-using ::testing::IsEmpty;
 
 template <class EnabledEvent>
 struct AccountWith {

@@ -13,6 +13,8 @@
 namespace daybook::app::owned {
 namespace {
 
+using ::testing::HasSubstr;
+
 // [handler]
 absl::StatusOr<v1::SeatCount> CountSeats(const v1::CountSeats& request, const daybook::QueryRows& rows) {
   v1::SeatCount count;

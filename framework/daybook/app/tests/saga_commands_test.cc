@@ -16,6 +16,8 @@
 namespace saga_test {
 namespace {
 
+using daybook::process::Saga;
+
 class SagaCommandsTest : public ::testing::Test {
  protected:
   using Process = daybook::process::ProcessAggregate<Saga<Checkout>>;

@@ -30,6 +30,8 @@ DAYBOOK_PARTNER(Bank, bank);  // --bank_url, --bank_token_file and --bank_timeou
 namespace saga_test {
 namespace {
 
+using daybook::process::Saga;
+
 namespace app = daybook::app;
 namespace http = daybook::http;
 namespace process = daybook::process;

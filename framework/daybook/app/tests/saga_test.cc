@@ -19,6 +19,7 @@ namespace saga_test {
 namespace {
 
 using daybook::process::OutsideCall;
+using daybook::process::Saga;
 using daybook::testing::ProcessSpec;
 using daybook::v1::SagaState;
 using ::testing::HasSubstr;

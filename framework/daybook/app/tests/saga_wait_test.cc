@@ -13,6 +13,8 @@
 namespace saga_test {
 namespace {
 
+using daybook::process::Saga;
+
 class SagaWaitTest : public ::testing::Test {
  protected:
   SagaWaitTest() { spec_.When("order/7", v1::Placed()); }

@@ -10,6 +10,10 @@
 namespace daybook::app::owned {
 namespace {
 
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
 class SortedListTest : public CoursesTest {
  protected:
   void StartWithCourses(const App& app) {

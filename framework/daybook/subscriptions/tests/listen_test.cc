@@ -20,6 +20,7 @@ namespace daybook::listening {
 namespace {
 
 using subscriptions::Listen;
+using ::testing::HasSubstr;
 
 constexpr char kCheckpointRow[] = "daybook.listener/tabs";
 

@@ -33,7 +33,6 @@ namespace daybook::listening {
 namespace pb = daybook_test::v1;
 using subscriptions::Commands;
 using testing::Eventually;
-using ::testing::HasSubstr;
 
 inline std::atomic<bool> has_bugs = true;
 inline std::function<void()> on_deposit;  // set only while no listener runs

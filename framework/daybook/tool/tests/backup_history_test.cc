@@ -22,6 +22,8 @@
 namespace daybook::tool::backup_history_test {
 namespace {
 
+using testing::ContentsOf;
+
 namespace fs = std::filesystem;
 using ::testing::AllOf;
 using ::testing::ElementsAre;

@@ -20,6 +20,8 @@
 namespace daybook::tool::promote_test {
 namespace {
 
+using testing::ContentsOf;
+
 namespace fs = std::filesystem;
 using store::internal::ReadHistoryFile;
 using ::testing::AllOf;

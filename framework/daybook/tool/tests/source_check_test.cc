@@ -18,6 +18,8 @@
 namespace daybook::tool::source_check_test {
 namespace {
 
+using testing::ContentsOf;
+
 namespace fs = std::filesystem;
 using ::testing::AllOf;
 using ::testing::HasSubstr;

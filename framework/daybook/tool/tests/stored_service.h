@@ -25,8 +25,6 @@
 
 namespace daybook::tool {
 
-using testing::ContentsOf;
-
 // Writes a data directory as a service does. No two events are equal.
 struct StoredService {
   std::string data;

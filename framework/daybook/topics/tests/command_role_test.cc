@@ -21,6 +21,8 @@
 namespace daybook::listening {
 namespace {
 
+using ::testing::HasSubstr;
+
 // Stores one event for each order.
 struct Waiter {
   static constexpr std::string_view kCategory = "waiter";

@@ -26,6 +26,7 @@
 namespace daybook::listening::consuming {
 namespace {
 
+using ::testing::HasSubstr;
 using topics::internal::Consuming;
 using Orders = std::map<std::string, std::vector<std::int64_t>>;  // the serial numbers, by key
 

@@ -18,6 +18,8 @@ DAYBOOK_DECLARE_FLAG(std::vector<std::string>, listen_topics);
 namespace daybook::listening {
 namespace {
 
+using ::testing::HasSubstr;
+
 constexpr char kTabsTopic[] = "tabs.events.v1";
 constexpr absl::Duration kBusTimeout = absl::Minutes(1);
 

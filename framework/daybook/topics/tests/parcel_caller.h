@@ -27,8 +27,6 @@
 namespace daybook::topics {
 
 namespace pb = daybook_test::v1;
-using app::MakeParcelApp;
-using app::ParcelAggregate;
 using http::testing::Client;
 using http::testing::Headers;
 using http::testing::Reply;

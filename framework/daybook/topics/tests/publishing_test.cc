@@ -31,6 +31,7 @@
 namespace daybook::listening {
 namespace {
 
+using ::testing::HasSubstr;
 using topics::internal::Publishing;
 using Revisions = std::map<std::string, std::vector<std::uint64_t>>;  // by stream
 

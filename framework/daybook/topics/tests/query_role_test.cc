@@ -33,6 +33,8 @@
 namespace daybook::topics {
 namespace {
 
+using app::MakeParcelApp;
+using app::ParcelAggregate;
 using internal::EventsFrom;
 
 // Weighs each parcel that is sent.

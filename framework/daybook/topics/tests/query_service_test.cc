@@ -30,6 +30,8 @@
 namespace daybook::topics {
 namespace {
 
+using app::MakeParcelApp;
+using app::ParcelAggregate;
 using ::testing::Not;
 
 struct QueryOptions : internal::QueryRoleOptions {

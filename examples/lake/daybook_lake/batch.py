@@ -11,6 +11,7 @@ import pyarrow as pa
 
 from . import captured, log, messages
 from .columns import ARROW_TYPES, ENVELOPE, ORIGIN, Field
+from .policy import Policy, captured_tables
 
 _CONVERT_BYTES = 1 << 20  # decoded events take several times more memory than on the wire
 _FULL_BYTES = 32 << 20
@@ -19,7 +20,10 @@ _FULL_BYTES = 32 << 20
 class Batch:
     """Adds the columns that it needs to `fields`."""
 
-    def __init__(self, fields: list[Field], type_patterns: Sequence[str]) -> None:
+    def __init__(self, fields: list[Field], type_patterns: Sequence[str], policy: Policy,
+                 known_rules: dict[str, messages.Personal]) -> None:
+        self.known_rules = known_rules  # by column path, as the service last defined them
+        self._policy = policy
         self._fields = fields
         self._patterns = type_patterns
         self._types: Mapping[str, Any] | None = None
@@ -48,16 +52,18 @@ class Batch:
         return days
 
     def personal_columns(self) -> dict[str, messages.Personal]:
-        """Captured rows are personal, and data without a served schema may be."""
+        """Data without a served schema may be personal."""
         rules: dict[str, messages.Personal] = {field["name"]: True for field in self._fields
-                                               if field["metadata"].get(ORIGIN, "").startswith(("event ", "table "))}
+                                               if field["metadata"].get(ORIGIN, "").startswith("event ")}
+        rules |= {table["name"]: self._policy.rule_for(table) for table in captured_tables(self._fields)}
         rules |= {column: converter.personal for column, converter in self._plans.values()}
         rules["data"] = True
         return {name: rule for name, rule in rules.items() if rule}
 
     def _plan(self, types: Mapping[str, Any]) -> None:
         self._types = types
-        self._plans = {name: messages.plan_event(self._fields, message) for name, message in types.items()
+        self._plans = {name: messages.plan_event(self._fields, message, self.known_rules)
+                       for name, message in types.items()
                        if name not in captured.TYPES and _matches(name, self._patterns)}
 
     def _convert(self) -> None:
@@ -65,6 +71,8 @@ class Batch:
         for event in self._events:
             if "kafkatopic" in event.attributes:  # as in the archive, a producer's attribute erases nothing
                 event.erases = False
+            elif event.type in captured.TYPES and self._policy.anonymises(event.data):
+                event.erases = True
             # The service's own type filter would also drop the erasing events.
             if self._patterns and not event.erases and not _matches(event.type, self._patterns):
                 continue
@@ -93,15 +101,22 @@ class Batch:
         inexact = {index for index, size in enumerate(map(methods.ByteSize, data)) if size != len(raw[index])}
         if kind in captured.TYPES:
             arrays = captured.convert(self._fields, data, inexact)
+            if captured.lacks_values(data[0]):
+                arrays["erased"] = pa.repeat(True, len(data))
+                self._warn_once(f"Some rows of {data[0].table} were deleted before the lake read them, so the service "
+                                "withholds their values. Their events are marked as erased.")
         else:
             column, converter = self._plans[kind]
             arrays = {column: converter.convert(data)}
         if inexact:
             arrays["data"] = pa.array([one if index in inexact else None for index, one in enumerate(raw)], pa.binary())
-            if kind not in self._warned:
-                self._warned.add(kind)
-                log.warning("Some %s events have values that fit no column. The column data has their bytes.", kind)
+            self._warn_once(f"Some {kind} events have values that fit no column. The column data has their bytes.")
         return arrays
+
+    def _warn_once(self, text: str) -> None:
+        if text not in self._warned:
+            self._warned.add(text)
+            log.warning("%s", text)
 
 
 def _matches(name: str, patterns: Sequence[str]) -> bool:

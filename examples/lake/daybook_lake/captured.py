@@ -46,6 +46,10 @@ def convert(fields: list[Field], rows: Sequence[Any], inexact: set[int]) -> dict
     return arrays
 
 
+def lacks_values(row: Any) -> bool:
+    return hasattr(row, "cells") and not row.cells
+
+
 def _cells_of(row: Any) -> list[Any]:
     return getattr(row, "cells", [])[:]
 

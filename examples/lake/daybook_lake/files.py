@@ -37,9 +37,9 @@ class Files:
             for group in range(file.num_row_groups):
                 yield file.read_row_group(group, columns, use_threads=False)
 
-    def column_names(self, path: str) -> list[str]:
+    def schema(self, path: str) -> pa.Schema:
         with self._store.open_input_file(path) as source:
-            return pq.read_schema(source).names
+            return pq.read_schema(source)
 
     def write(self, day: datetime.date, version: int, schema: pa.Schema, tables: Iterable[pa.Table]) -> list[AddAction]:
         """Writes a file for the commit with this version, unless there are no rows."""
@@ -53,13 +53,24 @@ class Files:
         if not keys:
             return []
         path, content = f"day={day}/lake-{version:010}-{uuid.uuid4().hex}.parquet", output.getvalue()
-        self._store.create_dir(f"day={day}")
-        # Delta's stream takes only `bytes`, which pyarrow passes only from a buffered stream.
-        with self._store.open_output_stream(path, buffer_size=content.size + 1) as file:
-            file.write(content)
-        self.sync(path, f"day={day}", ".")
+        self.put(path, content)
         statistics = _statistics(pa.concat_tables(keys))
         return [AddAction(path, content.size, {"day": str(day)}, int(time.time() * 1000), True, statistics)]
+
+    def put(self, path: str, content: bytes | pa.Buffer) -> None:
+        self._store.create_dir(os.path.dirname(path))
+        # Delta's stream takes only `bytes`, which pyarrow passes only from a buffered stream.
+        with self._store.open_output_stream(path, buffer_size=len(content) + 1) as file:
+            file.write(content)
+        self.sync(path, os.path.dirname(path), ".")
+
+    def get(self, path: str) -> bytes:
+        with self._store.open_input_file(path) as source:
+            return source.read()
+
+    def paths_in(self, folder: str) -> list[str]:
+        listing = self._store.get_file_info(fs.FileSelector(folder, allow_not_found=True))
+        return sorted(file.path for file in listing if file.is_file)
 
     def versions(self) -> dict[str, int]:
         """Lists the files that `write` has made, committed or not, with their versions."""

@@ -1,4 +1,4 @@
-"""Erasure, compaction and vacuum. Each yields between short steps, so that new events are committed meanwhile.
+"""Erasure and compaction. Each yields between short steps, so that new events are committed meanwhile.
 
 The table's rows are the list of erasures, and its state changes only after the last step, so a crash repeats the work.
 """
@@ -11,9 +11,10 @@ from collections.abc import Iterator
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from . import log
 from .messages import Personal
+from .policy import captured_tables, origin_name
 from .table import File, Table
+from .vacuum import Vacuum
 
 _ERASURES_MAX = 500_000  # in memory at once
 _FILE_ROWS_MAX = 250_000
@@ -22,16 +23,19 @@ _MERGED_FILES_MAX = 50
 _KEYS = ["subject", "attributes", "sequence", "erases", "erased", "lake_version"]
 
 
-def rewrite(table: Table, personal: dict[str, Personal]) -> Iterator[str]:
+def rewrite(table: Table, personal: dict[str, Personal], vacuum: Vacuum) -> Iterator[str]:
     """Applies the erasures, and compacts. If the personal columns have changed, it repeats the earlier erasures."""
     state, version = table.state, table.version
-    rules = int.from_bytes(hashlib.sha256(json.dumps(personal, sort_keys=True).encode()).digest()[:7])
+    rules, layouts = _digest(personal), _map_layouts(table.schema)
+    kept = [origin_name(one) for one in captured_tables(table.fields) if one["name"] not in personal]
     repeat = rules != state.applied_rules
     if state.erasures > (0 if repeat else state.erasures_applied):
         after, found = 0 if repeat else state.applied_version, []
         files = [file for file in table.live_files() if file.last_version > after]
         for file in files:
-            for rows in table.read(file, _KEYS):
+            for rows in table.read(file, [*_KEYS, "captured"] if kept else _KEYS):
+                if "captured" in rows.column_names:
+                    rows = rows.filter(~pc.field("captured", "table").isin(kept))
                 rows = rows.filter(pc.and_(rows["erases"], pc.greater(rows["lake_version"], after)))
                 found.append(pa.table({"stream": _streams(rows), "sequence": rows["sequence"]}))
             yield "finding erasures"
@@ -40,19 +44,40 @@ def rewrite(table: Table, personal: dict[str, Personal]) -> Iterator[str]:
                 yield from _erase(table, latest_first, personal, repeat=repeat)
                 found = []
     yield from _compact(table)
+    if layouts and _digest(layouts) != state.map_layouts:
+        yield from _widen_maps(table, layouts)
+    vacuum.schedule(state.erasures)
     table.record(erasures_applied=state.erasures, applied_version=version, applied_rules=rules, needs_vacuum=1,
-                 maintained_at_ms=int(time.time() * 1000))
+                 maintained_at_ms=int(time.time() * 1000), map_layouts=_digest(layouts))
 
 
-def vacuum(table: Table) -> Iterator[str]:
-    paths = table.dead_files()
-    for number, path in enumerate(paths, 1):
-        table.files.delete(path)
-        yield f"vacuuming file {number:,} of {len(paths):,}"
-    completed = table.state.erasures_applied - table.state.erasures_vacuumed
-    table.record(erasures_vacuumed=table.state.erasures_applied, needs_vacuum=0)
-    if paths or completed:
-        log.info("The vacuum deleted %d file(s), and completed %d erasure(s).", len(paths), completed)
+def _digest(value: object) -> int:
+    return int.from_bytes(hashlib.sha256(json.dumps(value, sort_keys=True).encode()).digest()[:7])
+
+
+def _map_layouts(schema: pa.Schema) -> dict[str, list[str]]:
+    """For each column with messages in a map, the paths of their fields."""
+    def paths(kind: pa.DataType, path: str) -> Iterator[str]:
+        if pa.types.is_map(kind):
+            yield from paths(kind.item_type, f"{path}[]")
+        elif pa.types.is_list(kind):
+            yield from paths(kind.value_type, path)
+        elif pa.types.is_struct(kind):
+            for field in kind:
+                yield from paths(field.type, f"{path}.{field.name}")
+        elif "[]." in path:
+            yield path
+
+    return {field.name: found for field in schema if (found := list(paths(field.type, "")))}
+
+
+def _widen_maps(table: Table, layouts: dict[str, list[str]]) -> Iterator[str]:
+    """DataFusion fills in a file's missing fields everywhere except in maps."""
+    files = table.live_files()
+    for number, file in enumerate(files, 1):
+        if any(paths != layouts.get(name) for name, paths in _map_layouts(table.files.schema(file.path)).items()):
+            table.replace([file], table.read(file), data_change=False)
+        yield f"adding fields in file {number:,} of {len(files):,}"
 
 
 def _compact(table: Table) -> Iterator[str]:

@@ -13,7 +13,7 @@ from google.protobuf import descriptor_pb2, message_factory, unknown_fields
 from google.protobuf.descriptor import FieldDescriptor as Proto
 
 from . import log
-from .columns import ARROW_TYPES, MICROS, TIMESTAMP, DeltaType, Field, array_of, column_for, map_of, struct_of
+from .columns import ARROW_TYPES, MICROS, ORIGIN, TIMESTAMP, DeltaType, Field, array_of, column_for, map_of, struct_of
 
 Personal: TypeAlias = bool | dict[str, "Personal"]  # what an erasure clears: all, nothing, or these fields
 
@@ -27,11 +27,33 @@ class Converter(NamedTuple):
     personal: Personal = False
 
 
-def plan_event(fields: list[Field], message: Any) -> tuple[str, Converter]:
-    """Returns the column and the converter of an event type. Adds what is missing to `fields`."""
+def plan_event(fields: list[Field], message: Any, known: dict[str, Personal]) -> tuple[str, Converter]:
+    """Returns the column and the converter of an event type. Adds what is missing to `fields` and `known`."""
     name = re.sub(r"(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])", "_", message.name).lower()
     column = column_for(fields, f"event {message.full_name}", name, _message_type(message, ()))
-    return column["name"], _plan_message(message, column["type"], ())
+    convert, personal = _plan_message(message, column["type"], ())
+    return column["name"], Converter(convert, _restore_rules(message, column["type"], personal, known, column["name"]))
+
+
+def _restore_rules(message: Any, kind: Any, rule: Personal, known: dict[str, Personal], path: str) -> Personal:
+    """Records the rules of the served fields in `known`, and returns `rule` with those of the others restored.
+
+    A rollback leaves out the newer release's fields without reserving their numbers, so their last rules still hold."""
+    if not isinstance(rule, dict):
+        return rule
+    if kind["type"] == "map":
+        message = message.fields[1].message_type
+    message.CopyToProto(definition := descriptor_pb2.DescriptorProto())
+    rules = {}
+    for column in (kind.get("valueType") or kind.get("elementType") or kind)["fields"]:
+        name, number = column["name"], int(column["metadata"][ORIGIN].split()[1])
+        key = f"{path}.{name}"
+        if field := message.fields_by_number.get(number):
+            known[key] = _restore_rules(field.message_type, column["type"], rule[name], known, key)
+        elif any(one.start <= number < one.end for one in definition.reserved_range):
+            known[key] = True
+        rules[name] = known.get(key, True)
+    return {name: one for name, one in rules.items() if one}
 
 
 def _message_type(message: Any, parents: tuple[Any, ...]) -> DeltaType:
@@ -70,8 +92,7 @@ def _plan_message(message: Any, kind: DeltaType, parents: tuple[Any, ...]) -> Co
         readers[column["name"]] = _read_field(field, values)
         personal[column["name"]] = _is_personal(field) or values.personal
     return Converter(lambda messages: pa.StructArray.from_arrays([read(messages) for read in readers.values()],
-                                                                 list(readers)),
-                     {name: rule for name, rule in personal.items() if rule})
+                                                                 list(readers)), personal)
 
 
 def _read_field(field: Any, values: Converter) -> Callable[[Sequence[Any]], pa.Array]:

@@ -12,9 +12,11 @@ import daybook
 import grpc
 
 from . import LakeError
+from .policy import ALL, NONE
 
 _UNITS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86400}
 _EPILOG = """For S3, set AWS_REGION and the usual credentials; for another store, also AWS_ENDPOINT_URL.
+Azure and Google Cloud take the AZURE_ and GOOGLE_ variables of deltalake.
 Exit codes: 1 for an error, 2 for invalid arguments, 3 if the table is not from this service's log."""
 
 
@@ -42,7 +44,8 @@ def parse(arguments: Sequence[str]) -> Settings:
     add = parser.add_argument
     add("--follow", required=True, type=_addresses, metavar="HOST:PORT",
         help="the service's gRPC address; separate a cluster's addresses by commas")
-    add("--table", required=True, type=_location, help="a folder, or s3://BUCKET/PATH; created if it is missing")
+    add("--table", required=True, type=_location,
+        help="a folder, s3://BUCKET/PATH, az://CONTAINER/PATH or gs://BUCKET/PATH; created if it is missing")
     for flag, default, about in (("--every", "10s", "the interval between commits"),
                                  ("--maintain_every", "1h", "the interval between runs of erasure and compaction"),
                                  ("--retain", "10m", "how long replaced files stay for running queries")):
@@ -54,6 +57,10 @@ def parse(arguments: Sequence[str]) -> Settings:
         help="only this event type, and the envelopes of erasing events; a trailing * matches any suffix (repeatable)")
     add("--subject", dest="subjects", action="append", default=[], metavar="SUBJECT",
         help="only this stream, such as payee/42 or payee/* (repeatable)")
+    add("--personal", action="extend", default=[], type=_personal, metavar="SCHEMA.TABLE[.COLUMN]",
+        help="what a deletion erases in captured tables, or all, or none (repeatable; default: as last given, or all)")
+    add("--erase_when", action="append", default=[], type=_condition, metavar="SCHEMA.TABLE.COLUMN=PATTERN",
+        help="a captured change to this value erases like a deletion, or none (repeatable; default: as last given)")
     add("--name", default="lake", help="labels this subscriber in the service's metrics (default: lake)")
     add("--admin_address", metavar="HOST:PORT", help="serve Prometheus metrics at /metrics")
     add("--header", action="append", default=[], type=_header, metavar="NAME:VALUE", help="gRPC metadata (repeatable)")
@@ -102,7 +109,23 @@ def _location(text: str) -> str:
         return _folder(urllib.parse.unquote(rest))
     if scheme.lower() in ("s3", "s3a") and rest:
         return f"s3://{rest.rstrip('/')}"
-    raise argparse.ArgumentTypeError(f"expected a folder or s3://BUCKET/PATH, not {text!r}")
+    if scheme.lower() in ("az", "abfs", "abfss", "gs") and rest:
+        return f"{scheme.lower()}://{rest.rstrip('/')}"
+    raise argparse.ArgumentTypeError(f"expected a folder, or a URL with s3://, az://, abfss:// or gs://, not {text!r}")
+
+
+def _personal(text: str) -> list[str]:
+    names = [name.strip().lower() for name in text.split(",")]
+    if not all(name in (ALL, NONE) or re.fullmatch(r"[^.*]+(\.[^.*]+)+", name) for name in names):
+        raise argparse.ArgumentTypeError(f"expected a name such as public.client or public.client.email, not {text!r}")
+    return names
+
+
+def _condition(text: str) -> str:
+    name, has_pattern, pattern = (part.strip() for part in text.partition("="))
+    if text.strip().lower() != NONE and not (has_pattern and name.count(".") >= 2):
+        raise argparse.ArgumentTypeError(f"expected a condition such as public.client.name=REDACTED*, not {text!r}")
+    return name.lower() + has_pattern + pattern
 
 
 def _folder(path: str) -> str:

@@ -41,7 +41,8 @@ class State:
     applied_version: int = 0  # the erasing events up to this lake_version are applied
     applied_rules: int = 0  # a hash of the personal columns at that time
     maintained_at_ms: int = 0
-    needs_vacuum: int = 0
+    needs_vacuum: int = 0  # read by 0.3.0 only
+    map_layouts: int = 0  # a hash of the messages in maps, as all files have them
 
 
 class File(NamedTuple):
@@ -65,7 +66,7 @@ def create(location: str, filters: str) -> None:
 class Table:
     def __init__(self, location: str, filters: str) -> None:
         self._delta = deltalake.DeltaTable(location)
-        properties = self._delta.metadata().configuration
+        properties = self.properties
         if properties.get("daybook.format") != _FORMAT:
             raise LakeError(f"{location} belongs to another program, or to a newer daybook-lake. Use another --table.")
         if properties["daybook.filters"] != filters:
@@ -83,6 +84,21 @@ class Table:
                             "changed or restored it. Undo that, or use a new --table.")
         self._list_files()
 
+    @property
+    def schema(self) -> pa.Schema:
+        return pa.schema(self._delta.schema().to_arrow())
+
+    @property
+    def properties(self) -> dict[str, str]:
+        return self._delta.metadata().configuration
+
+    def set_properties(self, wanted: dict[str, str]) -> None:
+        """Commits only if one differs."""
+        if changed := dict(wanted.items() - self.properties.items()):
+            self._delta.alter.set_table_properties(changed, raise_if_not_exists=False,
+                                                   commit_properties=deltalake.CommitProperties(max_commit_retries=0))
+            self._advance()
+
     def live_files(self) -> list[File]:
         """Returns the oldest first."""
         return sorted(File(add.get("max.lake_version") or self.version, add["partition.day"], add["path"],
@@ -90,7 +106,7 @@ class Table:
                       for add in pa.table(self._delta.get_add_actions(flatten=True)).to_pylist())
 
     def read(self, file: File, columns: list[str] | None = None) -> Iterator[pa.Table]:
-        schema = pa.schema(self._delta.schema().to_arrow())
+        schema = self.schema
         for rows in self.files.read(file.path, columns):
             yield rows.cast(pa.schema(map(schema.field, rows.column_names)))
 
@@ -117,7 +133,7 @@ class Table:
 
     def replace(self, old: Sequence[File], tables: Iterable[pa.Table], *, data_change: bool) -> None:
         """Replaces files of one day with one file."""
-        added = self._write(old[0].day, {name for file in old for name in self.files.column_names(file.path)}, tables)
+        added = self._write(old[0].day, {name for file in old for name in self.files.schema(file.path).names}, tables)
         removed = [RemoveAction(path=file.path, data_change=data_change, deletion_timestamp=int(time.time() * 1000),
                                 size=file.size, partition_values={"day": str(file.day)}) for file in old]
         self._commit([*removed, *(dataclasses.replace(add, data_change=data_change) for add in added)], {},
@@ -144,7 +160,7 @@ class Table:
 
     def _write(self, day: datetime.date, names: set[str], tables: Iterable[pa.Table]) -> list[AddAction]:
         """Leaves out the other columns, which readers take as NULL."""
-        schema = pa.schema(field for field in pa.schema(self._delta.schema().to_arrow()) if field.name in names)
+        schema = pa.schema(field for field in self.schema if field.name in names)
         return self.files.write(day, self.version + 1, schema, tables)
 
     def _commit(self, actions: list[Any], marks: dict[str, int], **changes: int) -> None:

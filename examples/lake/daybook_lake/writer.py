@@ -1,6 +1,9 @@
 """Follows the subscription, commits at intervals, and runs maintenance in between."""
 
 import concurrent.futures
+import dataclasses
+import json
+import math
 import time
 from collections.abc import Iterator
 
@@ -10,12 +13,15 @@ from deltalake.exceptions import CommitFailedError, DeltaError
 
 from . import log, maintenance
 from .batch import Batch
+from .policy import NONE, Policy
 from .settings import Settings
 from .status import Status
 from .table import Table, create
+from .vacuum import Vacuum
 
 _RETRY_SECONDS = 2
 _IDLE_SECONDS = 0.2
+_POLICY, _KNOWN_RULES = "daybook.policy", "daybook.rules"  # table properties
 
 
 def run(settings: Settings, status: Status) -> None:
@@ -65,7 +71,12 @@ class _Writer:
         self._settings = settings
         self._status = status
         self.table = Table(settings.table, settings.filters)
-        self._batch = Batch(self.table.fields, settings.types)
+        stored = Policy(**json.loads(self.table.properties.get(_POLICY, "{}")))
+        self._policy = Policy(settings.personal or stored.personal,
+                              [one for one in settings.erase_when or stored.erase_when if one != NONE])
+        self._batch = Batch(self.table.fields, settings.types, self._policy,
+                            json.loads(self.table.properties.get(_KNOWN_RULES, "{}")))
+        self._vacuum = Vacuum(self.table, settings.retain)
         self.cursor = ""  # of the last page
         self._current_at = status.current_at
         self._steps: Iterator[str] | None = None
@@ -107,18 +118,30 @@ class _Writer:
         self._batch.add(page)
 
     def _commit(self) -> None:
+        self._store_properties()
         self.table.append(self._batch.take(), self.cursor)
         self._status.state, self._status.current_at = self.table.state, self._current_at
         self._status.report()
 
+    def _store_properties(self) -> None:
+        """The table keeps the policy, so that a start without its flags cannot erase the history."""
+        properties = {_POLICY: json.dumps(dataclasses.asdict(self._policy)),
+                      _KNOWN_RULES: json.dumps(self._batch.known_rules, sort_keys=True)}
+        if (days := math.ceil(self._settings.retain / 86400)) > 1:  # time travel needs the log too
+            properties["delta.logRetentionDuration"] = f"interval {days} days"
+        self.table.set_properties(properties)
+
     def _due_maintenance(self) -> Iterator[str] | None:
-        """Rewrites and vacuums alternate, so every replaced file is kept for --retain."""
+        if self._vacuum.is_due:
+            return self._vacuum.run()
         age = abs(time.time() - self.table.state.maintained_at_ms / 1000)
-        if self.table.state.needs_vacuum:
-            return maintenance.vacuum(self.table) if age >= self._settings.retain else None
         if self.cursor and age >= self._settings.maintain_every and not self._settings.until_caught_up:
-            return maintenance.rewrite(self.table, self._batch.personal_columns())
+            return self._rewrite()
         return None
+
+    def _rewrite(self) -> Iterator[str]:
+        self._policy.check(self.table.fields)
+        return maintenance.rewrite(self.table, self._batch.personal_columns(), self._vacuum)
 
     def _step(self) -> bool:
         activity = next(self._steps, "") if self._steps else ""
@@ -129,10 +152,8 @@ class _Writer:
         return bool(activity)
 
     def _finish(self) -> None:
+        self._complete(self._rewrite())
         self._complete(self._due_maintenance())
-        if not self.table.state.needs_vacuum:
-            self._complete(maintenance.rewrite(self.table, self._batch.personal_columns()))
-            self._complete(self._due_maintenance())
         state = self.table.state
         log.info("Caught up. The table has %s events.", f"{state.rows:,}")
         if pending := state.erasures - state.erasures_vacuumed:

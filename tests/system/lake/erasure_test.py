@@ -8,7 +8,7 @@ from unittest import mock
 
 import deltalake
 
-from examples.lake.daybook_lake import files, maintenance
+from examples.lake.daybook_lake import files, maintenance, vacuum
 from examples.lake.daybook_lake.files import Files
 from examples.lake.daybook_lake.table import Table
 from stack import lake
@@ -107,9 +107,30 @@ class ErasureTest(ScriptedCase):
         self.deliver()
         self.check_erased()
 
+    def test_retention_delays_only_the_vacuum_and_counts_for_each_file(self):
+        def deliver_on(day, *events):
+            with mock.patch.object(vacuum, "time", mock.Mock(time=lambda: day * 86400)):
+                return self.deliver(*events, flags=("--retain=7d",)).metrics()
+
+        deliver_on(0, self.joined(SECRET), self.event("Forgotten", erases=True))
+        deliver_on(5, self.joined("second-name"), self.event("Forgotten", erases=True))
+        self.assertEqual(self.select("id", "joined.name NOTNULL"), [])
+        self.assertIn("lake_erasures_pending 1", deliver_on(8))
+        self.assertEqual((self.files_with(SECRET), len(self.files_with("second-name"))), ([], 1))
+        self.assertIn("lake_erasures_pending 0", deliver_on(13))
+        self.assertEqual(self.files_with("second-name"), [])
+
+    def test_fields_that_a_rollback_leaves_out_keep_their_marking(self):
+        self.release("message A { message B { string c = 1; string d = 2 PERSONAL; } string a = 1; B b = 2; }")
+        self.deliver(self.event("A", f'b {{c: "kept" d: "{SECRET}"}}'))
+        self.release("message A { string a = 1; }")
+        self.deliver(self.event("A", erases=True))
+        self.assertEqual((self.select("a.b.c")[0], self.files_with(SECRET)), (("kept",), []))
+
     def test_files_that_another_engine_has_compacted_are_erased(self):
         self.deliver(self.joined(SECRET), flags=("--retain=1h",))
-        self.deliver(self.joined("other", subject="user/2"), flags=("--retain=1h",))
+        with mock.patch.object(maintenance, "_MERGED_FILES_MAX", 1):
+            self.deliver(self.joined("other", subject="user/2"), flags=("--retain=1h",))
         self.assertEqual(deltalake.DeltaTable(self.table).optimize.compact()["numFilesAdded"], 1)
         self.deliver(self.event("Forgotten", erases=True))
         self.assertEqual(self.select("joined.name"), [(None,), ("other",), (None,)])

@@ -4,6 +4,7 @@ import datetime
 import decimal
 import json
 
+import deltalake
 import grpc
 
 from tests import ROOT
@@ -97,3 +98,10 @@ class SchemaTest(ScriptedCase):
         self.assertEqual(self.select("public_shift.*", "captured.table = 'public.shift'"),
                          [("24:00:00.000000", datetime.datetime(1970, 1, 1, microsecond=1), "1.234")])
         self.assertEqual(self.files_with("q7Zx9K"), [])
+
+    def test_datafusion_reads_a_map_whose_message_gained_a_field(self):
+        for day, added in enumerate(("", "string c = 2;")):
+            self.release(f"message A {{ message B {{ string b = 1; {added} }} map<string, B> m = 1; }}")
+            self.deliver(self.event("A", 'm {key: "k" value {b: "x"}}', day=day))
+        rows = deltalake.DeltaTable(self.table).to_pyarrow_table(engine="datafusion")
+        self.assertCountEqual(rows["a"].to_pylist(), [{"m": [("k", {"b": "x", "c": c})]} for c in (None, "")])

@@ -144,7 +144,7 @@ class Connect(Component):
 
     def command(self):
         """The first one that is stopped in peace leaves the class-data archive: the next start in half the time."""
-        jars = java.jars("connect")
+        jars = [*java.jars("connect"), plugins() / "daybook-as-text.jar"]  # Debezium loads its converters itself
         archive = java.archive_of(jars, MAIN)
         self._new_archive = None if archive.exists() else archive.with_suffix(f".{os.getpid()}")
         return java.command(jars, MAIN, [self.directory / "worker.properties"], archive, self._new_archive,
@@ -229,8 +229,8 @@ def plugins():
     with locked("connect-plugins"):
         if not folder.is_dir():
             scratch = folder.with_suffix(".part")
-            done = subprocess.run([SHIPPED / "plugin" / "build.sh", libraries, scratch], capture_output=True, text=True,
-                                  check=False)
+            done = subprocess.run([SHIPPED / "plugin" / "build.sh", libraries, scratch, scratch], capture_output=True,
+                                  text=True, check=False)
             if done.returncode != 0:
                 raise Problem(f"the plugin for Connect cannot be built:\n{done.stderr}", "It needs Java 17 or later.")
             scratch.rename(folder)

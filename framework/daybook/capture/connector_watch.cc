@@ -86,6 +86,33 @@ absl::Status CheckStates(const std::string& name, const json::value& connector) 
   return absl::OkStatus();
 }
 
+void CheckValueSettings(const Database& database, const cdc::ConnectorConfiguration& configuration,
+                        ConnectorReport& report) {
+  std::erase_if(report.problems,
+                [&](const auto& problem) { return database.value_settings.contains(problem.setting); });
+  for (const auto& [name, accepted] : database.value_settings) {
+    const auto found = configuration.find(name);
+    const std::string value = found == configuration.end() ? "" : found->second;
+    const auto matches = [&](const std::string& one) { return absl::EqualsIgnoreCase(one, value); };
+    if (accepted.empty() || std::ranges::any_of(accepted, matches)) continue;
+    report.problems.push_back(
+        {name, "values can arrive changed. " +
+                   (accepted.front().empty() ? "Remove the setting" : "Set it to " + accepted.front())});
+  }
+  if (database.is_mirror && !configuration.contains("value.converter")) {
+    report.problems.push_back({"value.converter",
+                               "the worker's converter cannot be checked, and may replace NULL with a column's "
+                               "default. Name the converter in the connector"});
+  }
+  const auto families = {"value.converter", "converters", "binary.", "decimal.", "time.", "unavailable.", "column."};
+  for (const cdc::SettingProblem& problem : report.problems) {
+    const auto contains = [&](const char* family) { return problem.setting.starts_with(family); };
+    if (database.value_settings.contains(problem.setting) || std::ranges::any_of(families, contains)) {
+      report.corrupting_setting = problem.setting;
+    }
+  }
+}
+
 ConnectorReport ReportOf(const json::object& connectors, const Database& database, const Source& source) {
   ConnectorReport report;
   std::vector<std::string> names;
@@ -101,6 +128,7 @@ ConnectorReport ReportOf(const json::object& connectors, const Database& databas
     report.name = names.front();
     report.running = CheckStates(report.name, connector.value());
     report.problems = cdc::CheckConfiguration(database.catalog, configuration);
+    CheckValueSettings(database, configuration, report);
     report.left_to_worker = cdc::LeftToTheWorker(configuration);
   }
   if (names.empty()) {
@@ -186,6 +214,7 @@ std::vector<ConnectorReport> ConnectorWatch::Impl::Ask() {
     failed = read.status();
   }
   ConnectorReport silent;
+  silent.is_reachable = false;
   silent.running = absl::UnavailableError(
       absl::StrCat("Kafka Connect does not answer at ", options.address, " (--kafka_connect): ", failed.message()));
   return {options.sources.size(), silent};

@@ -21,7 +21,9 @@ struct ConnectorReport {
   std::vector<cdc::SettingProblem> problems;
   // Converters that the connector leaves to the worker: Connect shows their settings to nobody.
   std::vector<std::string> left_to_worker;
-  absl::Duration asked_at;  // by the monotonic clock; the answer is at least as new
+  absl::Duration asked_at;              // by the monotonic clock; the answer is at least as new
+  bool is_reachable = true;             // whether Kafka Connect has responded
+  std::string corrupting_setting = {};  // the name of one of the problems that can change values; "" = none
 };
 
 // Reads the answer to GET /connectors?expand=info&expand=status. One report for each source, in their order; a

@@ -57,7 +57,16 @@ absl::StatusOr<std::vector<Source>> ParseSources(const Database& database, std::
 std::vector<std::string> TableTopics(const Database& database, const Source& source) {
   std::vector<std::string> topics;
   for (const cdc::Table& table : database.catalog.tables()) {
-    topics.push_back(absl::StrCat(source.prefix, ".", table.name));
+    std::string& topic = topics.emplace_back(source.prefix + ".");
+    // Debezium writes an underscore for each UTF-16 code unit that Kafka does not allow.
+    for (const char letter : table.name) {
+      const auto byte = static_cast<unsigned char>(letter);
+      if (absl::ascii_isalnum(byte) || letter == '.' || letter == '-') {
+        topic += letter;
+      } else if ((byte & 0xC0) != 0x80) {
+        topic += byte >= 0xF0 ? "__" : "_";
+      }
+    }
   }
   return topics;
 }

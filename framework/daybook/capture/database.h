@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_CAPTURE_DATABASE_H_
 #define DAYBOOK_CAPTURE_DATABASE_H_
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -51,6 +52,12 @@ struct Database {
   // Set it if each row is an aggregate, and the commands must reproduce the tables exactly. Rows then do not wait for
   // their transactions. A row that does not match the catalog is held back, and makes the service unready.
   bool is_mirror = false;
+  // For a mirror; see cdc::GatewayOptions::accepts_truncation. It is called on the gateway's thread. May be empty.
+  std::function<bool(const std::string& instance, const std::string& table, std::uint64_t lsn)> accepts_truncation =
+      nullptr;
+  // Connector settings that the mappings rely on, with the accepted values. The first is recommended, and "" stands for
+  // an absent setting. They replace the gateway's own rules for these settings.
+  std::map<std::string, std::vector<std::string>> value_settings = {};
 
   // Returns an instance's display name, such as "BOS uk".
   std::string Called(const std::string& instance) const { return title + " " + instance; }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -86,6 +87,9 @@ absl::StatusOr<std::unique_ptr<InstanceGateway>> InstanceGateway::Open(InstanceG
   engine.sink_may_be_ahead = options.sink_may_be_ahead;
   engine.describe = database.describe;
   engine.is_mirror = database.is_mirror;
+  if (database.accepts_truncation) {
+    engine.accepts_truncation = std::bind_front(database.accepts_truncation, options.instance);
+  }
   if (database.is_mirror) engine.transactions = cdc::TransactionMode::kIgnore;
   DAYBOOK_ASSIGN_OR_RETURN(impl->gateway, cdc::Gateway::Open(std::move(engine), kv, sink));
   return std::unique_ptr<InstanceGateway>(new InstanceGateway(std::move(impl)));
@@ -162,9 +166,9 @@ void LogSnapshotCheck(const Database& database, const std::string& instance, con
 
 absl::Status CheckMirror(const Database& database, const std::string& instance, const cdc::GatewayCounters& counters) {
   if (!database.is_mirror || counters.parked == 0) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat("rows of ", database.Called(instance), " are held back (",
-                                                    counters.parked, "). Last cause: ", counters.mismatch,
-                                                    ". Declare the table as it is now, and take a snapshot of it"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "rows of ", database.Called(instance), " are held back (", counters.parked, "). Last cause: ", counters.mismatch,
+      ". Correct the table's declaration or the connector, and take a snapshot"));
 }
 
 absl::Status DryRun(const InstanceGatewayOptions& options, const std::string& path, std::ostream& out) {

@@ -33,6 +33,7 @@ constexpr absl::Duration kInit = absl::Seconds(10);
 constexpr absl::Duration kAgain = absl::Milliseconds(200);
 constexpr absl::Duration kAgainIfRefused = absl::Seconds(1);  // the brokers log each refusal
 constexpr absl::Duration kLeave = absl::Seconds(5);
+constexpr absl::Duration kMirrorWatchInterval = absl::Seconds(1);  // a wrong setting is written until it is noticed
 // How often in a row commands are handed over that answers let out, before records are read again.
 constexpr int kDeliveriesInARow = 20;
 
@@ -62,6 +63,7 @@ struct LiveGateway::Impl {
   absl::Status Work(const std::stop_token& stop);
   absl::Status Prepare(const std::stop_token& stop);
   absl::Status MakeTopics();
+  absl::Status CheckConnectorsKnown() const;
   absl::Status Step(const std::stop_token& stop);
   absl::Status Join();
   absl::Status FollowOwnership();
@@ -157,7 +159,16 @@ absl::Status LiveGateway::Impl::MakeTopics() {
   return bus::internal::CreateMissingTopics(topics.admin(), specs, kAskBroker);
 }
 
+// A mirror reads nothing until the connectors' settings have been checked once.
+absl::Status LiveGateway::Impl::CheckConnectorsKnown() const {
+  if (connectors == nullptr || !options.database->is_mirror) return absl::OkStatus();
+  const std::vector<ConnectorReport> reports = connectors->reports();
+  if (reports.empty()) return absl::UnavailableError("the connectors' settings have not been checked yet");
+  return reports.front().is_reachable ? absl::OkStatus() : reports.front().running;
+}
+
 absl::Status LiveGateway::Impl::Prepare(const std::stop_token& stop) {
+  while (!stop.stop_requested() && !CheckConnectorsKnown().ok()) daybook::internal::WaitForStop(stop, kPoll);
   bool said = false;
   while (!stop.stop_requested()) {
     absl::Status status = IsShared() ? MakeTopics() : absl::OkStatus();
@@ -312,6 +323,7 @@ absl::Status LiveGateway::Impl::Step(const std::stop_token& stop) {
     DAYBOOK_RETURN_IF_ERROR(inputs->Resend());
     resend_requests -= requests;
   }
+  if (connectors != nullptr && options.database->is_mirror) inputs->NoteConnectors(connectors->reports());
   const auto make_room = [&]() -> absl::Status {
     if (stop.stop_requested()) return absl::CancelledError("stopping");
     NoteAlive();
@@ -388,9 +400,10 @@ absl::StatusOr<std::unique_ptr<LiveGateway>> LiveGateway::Start(bus::Bus& bus, L
   }
   DAYBOOK_ASSIGN_OR_RETURN(impl->inputs, internal::LiveInputs::Open(bus, impl->options, impl->publisher.get()));
   if (!impl->options.connect_address.empty()) {
-    DAYBOOK_ASSIGN_OR_RETURN(impl->connectors, ConnectorWatch::Start({.address = impl->options.connect_address,
-                                                                      .database = impl->options.database,
-                                                                      .sources = impl->options.sources}));
+    ConnectorWatchOptions watch{
+        .address = impl->options.connect_address, .database = impl->options.database, .sources = impl->options.sources};
+    if (watch.database->is_mirror) watch.interval = kMirrorWatchInterval;
+    DAYBOOK_ASSIGN_OR_RETURN(impl->connectors, ConnectorWatch::Start(std::move(watch)));
   }
   std::unique_ptr<LiveGateway> live(new LiveGateway(std::move(impl)));
   live->impl_->thread = daybook::internal::StartThread(
@@ -467,6 +480,7 @@ LiveGatewayStatus LiveGateway::status() const {
 absl::Status LiveGateway::Readiness() const {
   const LiveGatewayStatus now = status();
   DAYBOOK_RETURN_IF_ERROR(now.error);
+  if (now.phase == Phase::kStarting) DAYBOOK_RETURN_IF_ERROR(impl_->CheckConnectorsKnown());
   if (now.phase == Phase::kStarting && !absl::IsPermissionDenied(now.bus))
     return absl::UnavailableError("has not begun to read yet");
   if (now.phase == Phase::kStopped) return absl::UnavailableError("stopped");
@@ -476,11 +490,13 @@ absl::Status LiveGateway::Readiness() const {
   }
   if (!now.caught_up) return absl::UnavailableError("has not read every topic to its end yet");
   for (const LiveGatewayStatus::Instance& one : now.instances) {
-    DAYBOOK_RETURN_IF_ERROR(CheckMirror(database(), one.source.instance, one.counters));
     if (!database().is_mirror || !one.connector || one.connector->problems.empty()) continue;
     const cdc::SettingProblem& problem = one.connector->problems.front();
     return absl::FailedPreconditionError(absl::StrCat("the connector of ", database().Called(one.source.instance),
                                                       " has a wrong ", problem.setting, ": ", problem.what));
+  }
+  for (const LiveGatewayStatus::Instance& one : now.instances) {
+    DAYBOOK_RETURN_IF_ERROR(CheckMirror(database(), one.source.instance, one.counters));
   }
   const bool holds_back = !impl_->IsShared() && (now.phase != Phase::kActive || IsResending(now.instances));
   if (!impl_->has_settled.load() && (holds_back || Unpublished(now.instances) > 0)) {

@@ -6,7 +6,7 @@ daybook_module(cdc
           internal/column_reader.cc internal/column_text.cc internal/frontier.cc internal/batch_parser.cc
           internal/dead_letters.cc internal/likely_cause.cc internal/outbox.cc internal/recent_keys.cc
           internal/file_bytes.cc internal/record_text.cc internal/row_store.cc internal/transactions.cc record_file.cc
-          table_schema.cc
+          gateway_truncate.cc table_schema.cc
   PUBLIC daybook::base daybook::store absl::status absl::statusor absl::time
   PRIVATE absl::btree absl::flat_hash_map absl::flat_hash_set absl::synchronization absl::strings absl::str_format
           simdjson::simdjson ZLIB::ZLIB)

@@ -608,6 +608,8 @@ absl::Status ChangeParser::Impl::Finish(const Record& record, Change& change) {
   }
   if (op == "t") {
     change.kind = Change::Kind::kTruncate;
+    change.operation = Operation::kDelete;
+    change.lsn = envelope.lsn;
     return absl::OkStatus();
   }
   if (op != "c" && op != "u" && op != "d" && op != "r")

@@ -192,6 +192,15 @@ std::vector<std::string> TablesLeftOut(const Catalog& catalog, const ConnectorCo
   return missing;
 }
 
+// Hexadecimal digits are valid base64, so no record reveals this setting.
+bool MisencodesBytes(const Catalog& catalog, const ConnectorConfiguration& configuration) {
+  const std::string mode = ValueIn(configuration, "binary.handling.mode");
+  return !mode.empty() && mode != "bytes" && mode != "base64" &&
+         std::ranges::any_of(catalog.tables(), [](const Table& table) {
+           return std::ranges::count(table.columns, ColumnType::kBytes, &Column::type) > 0;
+         });
+}
+
 std::optional<std::pair<int, int>> MajorAndMinor(std::string_view version) {
   const std::vector<absl::string_view> parts = absl::StrSplit(ToAbsl(version), absl::MaxSplits('.', 2));
   std::pair<int, int> numbers;
@@ -266,6 +275,9 @@ std::vector<SettingProblem> CheckConfiguration(const Catalog& catalog, const Con
     const std::string_view value = found == configuration.end() ? setting.preset : std::string_view(found->second);
     if (IsAsNeeded(setting, value) || IsToldBySchemas(setting.name, value, configuration)) continue;
     if (!IsMetOtherwise(setting.name, value, configuration)) problems.push_back(ProblemWith(setting.name));
+  }
+  if (MisencodesBytes(catalog, configuration)) {
+    problems.push_back({"binary.handling.mode", "bytea values are decoded to other bytes. Set it to bytes"});
   }
   if (const auto groups = configuration.find("topic.creation.groups"); groups != configuration.end()) {
     for (const absl::string_view group : absl::StrSplit(groups->second, absl::ByAnyChar(", "), absl::SkipEmpty())) {

@@ -22,7 +22,7 @@ constexpr char kFormat = 1;
 constexpr std::size_t kCachedAggregatesMax = 100'000;
 
 // First bytes of the keys of the table cdc.state; 'c', 'i', 't', 'x' and 'y' are Transactions', 's' is the snapshot's,
-// 'r' the restarts', 'w' the shared work's, 'a' the resend's.
+// 'r' the restarts', 'w' the shared work's, 'a' the resend's, 'e' the truncations'.
 constexpr char kFormatEntry = 'm';
 constexpr char kPositionEntry = 'p';
 constexpr char kDirtyEntry = 'd';
@@ -150,6 +150,7 @@ absl::Status Gateway::Impl::Load(CommandSink* sink) {
   DAYBOOK_RETURN_IF_ERROR(LoadRestart());
   DAYBOOK_RETURN_IF_ERROR(LoadShared());
   DAYBOOK_RETURN_IF_ERROR(LoadResend());
+  DAYBOOK_RETURN_IF_ERROR(LoadTruncations());
   DAYBOOK_ASSIGN_OR_RETURN(const auto mismatch, kv->Get(state_table, StateKey(kMismatchEntry, "")));
   count.mismatch = mismatch.value_or("");
   return LoadAggregates();
@@ -271,6 +272,7 @@ void Gateway::Impl::AppendState(store::WriteBatch& batch) {
   AppendSnapshot(batch);
   AppendRestart(batch);
   AppendResend(batch);
+  AppendTruncations(batch);
   if (!std::exchange(mismatch_stored, true)) batch.Put(state_table, StateKey(kMismatchEntry, ""), count.mismatch);
   for (const std::string& id : InOrder(dirty_touched)) {
     const auto found = dirty.find(std::string_view(id));
@@ -447,11 +449,14 @@ absl::Status Gateway::IngestAndPrefetch(std::span<const Record> records, const s
 
 void Gateway::NoteBehind() { impl_->behind_at = impl_->options.clock->Monotonic(); }
 
+void Gateway::DistrustValues(std::string cause) { impl_->distrust = std::move(cause); }
+
 absl::Status Gateway::Tick() {
   Impl& g = *impl_;
   DAYBOOK_RETURN_IF_ERROR(g.failed);
   g.now = g.options.clock->Monotonic();
   g.ReportLongParked();
+  if (absl::Status s = g.ApplyTruncations(); !s.ok()) return g.Fail(s);
   if (absl::Status s = g.PublishOutbox(); !s.ok()) return g.Fail(s);
   if (absl::Status s = g.EmitDue(g.now); !s.ok()) return g.Fail(s);
   if (absl::Status s = g.Commit(); !s.ok()) return g.Fail(s);
@@ -463,11 +468,13 @@ absl::Status Gateway::Tick() {
 absl::Status Gateway::Flush() {
   Impl& g = *impl_;
   g.flushing = true;
+  const auto is_deleting = [](const auto& entry) { return entry.second.is_accepted && !entry.second.is_applied; };
   absl::Status status;
   do {
     status = Tick();
   } while (status.ok() &&
-           (g.dirty.size() > g.held.size() || !g.fan_outs.empty() || (g.resend_from && g.role == Role::kActive)));
+           (g.dirty.size() > g.held.size() || !g.fan_outs.empty() || std::ranges::any_of(g.truncations, is_deleting) ||
+            (g.resend_from && g.role == Role::kActive)));
   g.flushing = false;
   return status;
 }

@@ -82,6 +82,9 @@ struct GatewayOptions {
   bool sink_may_be_ahead = false;
   // Rule R16: the commands must reproduce the tables exactly, and each row is an aggregate.
   bool is_mirror = false;
+  // Rule R8, for a mirror: returns whether the rows that a TRUNCATE at `lsn` has removed may be deleted. It is called at
+  // each Tick until it agrees, so it must be quick. Without it, a TRUNCATE stops the gateway.
+  std::function<bool(const std::string& table, std::uint64_t lsn)> accepts_truncation = nullptr;
 };
 
 // What the gateway counted since it was opened, and gauges of its state.
@@ -222,6 +225,9 @@ class Gateway {
   // The inputs hold more than was read, and what an open transaction lacks may lie there: its time-out begins anew. For
   // who lags behind, or reads a file; called again as long as that is so.
   void NoteBehind();
+
+  // Rule R16: while `cause` is not empty, a mirror holds back every row that it reads, because its values may be wrong.
+  void DistrustValues(std::string cause);
 
   // Emits everything that is open, also of incomplete transactions. Parked aggregates stay parked.
   absl::Status Flush();

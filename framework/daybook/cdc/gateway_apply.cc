@@ -66,11 +66,7 @@ absl::Status Gateway::Impl::Handle(const Record& record, absl::Status parsed) {
       ++count.ignored;
       return absl::OkStatus();
     case Change::Kind::kTruncate:
-      return absl::FailedPreconditionError(absl::StrCat(
-          ToAbsl(record.topic), "[", record.partition, "]@", record.offset, ": table ",
-          catalog.tables()[static_cast<std::size_t>(change.table)].name,
-          " was truncated at the source. Bulk deletes are not applied: check the source, move the folder of the "
-          "captured rows aside and keep it, then take a new snapshot"));
+      return NoteTruncation(record, change);
     case Change::Kind::kTransactionEnd:
       NoteEnd(change);
       return absl::OkStatus();
@@ -82,6 +78,7 @@ absl::Status Gateway::Impl::Handle(const Record& record, absl::Status parsed) {
       NoteDatabase(change);
       CheckSettings(record, change);
       CheckConnectorVersion(change);
+      if (!distrust.empty()) change.mismatch = distrust;
       return ApplyRow(change);
   }
   return absl::OkStatus();
@@ -249,6 +246,7 @@ absl::Status Gateway::Impl::ApplyRow(Change& c) {
       row.snapshot_lsn = SnapshotOf(c, row);
       if (c.lsn && *c.lsn > row.moved_lsn) row.moved_lsn = 0;  // read after it had left, so it is back
     }
+    OrderAgainstTruncation(c, row);
   }
   bool arrived = false;
   if (!awaited_by.empty()) {

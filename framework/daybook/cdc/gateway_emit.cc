@@ -173,7 +173,7 @@ absl::StatusOr<Gateway::Impl::Attempt> Gateway::Impl::Emit(const std::string& id
   const int root_node = catalog.roots()[static_cast<std::size_t>(aggregate)];
   const int root_table = catalog.nodes()[static_cast<std::size_t>(root_node)].table;
   DAYBOOK_ASSIGN_OR_RETURN(const StoredRow* root, rows->Find(root_table, key));
-  if (root == nullptr || !root->Visible()) return EmitGone(id, entry, root);
+  if (root == nullptr || !root->Visible() || IsTruncated(root_table, *root)) return EmitGone(id, entry, root);
   if (role == Role::kStandby) {
     // Of which nobody has published anything: whatever its rows say by now, a standby holds it.
     DAYBOOK_ASSIGN_OR_RETURN(const Emitted* state, EmittedOf(id));

@@ -353,6 +353,19 @@ absl::Status LiveInputs::PollAndApply(absl::Duration timeout, absl::FunctionRef<
   return absl::OkStatus();
 }
 
+void LiveInputs::NoteConnectors(const std::vector<ConnectorReport>& reports) {
+  for (std::size_t i = 0; i < reports.size(); ++i) {
+    Lane& lane = *lanes_[i];
+    if (!reports[i].corrupting_setting.empty()) {
+      lane.distrusted_at = options_.clock->Monotonic();
+      lane.engine().DistrustValues("the connector had a wrong " + reports[i].corrupting_setting);
+    } else if (lane.distrusted_at && reports[i].is_reachable && WasReadToEnds(lane, *lane.distrusted_at)) {
+      lane.distrusted_at.reset();  // the records from before the correction have been read
+      lane.engine().DistrustValues("");
+    }
+  }
+}
+
 absl::Status LiveInputs::Tick() {
   for (const std::unique_ptr<Lane>& lane : lanes_) {
     DAYBOOK_RETURN_IF_ERROR(Annotate(lane->gateway->Tick(), database().Called(lane->source.instance)));

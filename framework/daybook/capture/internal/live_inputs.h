@@ -43,6 +43,9 @@ class LiveInputs {
   // if a full snapshot was read to its end, looks at some rows for such as it lacks.
   absl::Status PollAndApply(absl::Duration timeout, absl::FunctionRef<absl::Status()> make_room);
 
+  // Makes a mirror hold back the rows of each source whose connector changes values. Takes one report for each source.
+  void NoteConnectors(const std::vector<ConnectorReport>& reports);
+
   absl::Status Tick();
   // Ticks until the outboxes are empty, for at most `timeout` each.
   absl::Status WaitForAnswers(absl::Duration timeout);
@@ -75,6 +78,7 @@ class LiveInputs {
     std::vector<cdc::Record> records;
     std::vector<ReadBack> read_back;
     std::uint64_t dead_letters_logged = 0;
+    std::optional<absl::Duration> distrusted_at;  // when its connector was last known to change values
     std::map<std::pair<std::string, std::int32_t>, cdc::InputPosition> places;
 
     cdc::Gateway& engine() { return gateway->engine(); }

@@ -78,6 +78,25 @@ TEST(ConnectorWatchTest, SettingsAreNamedAndTheirValuesAreNot) {
   EXPECT_THAT(reports[0].problems[1].what, HasSubstr(Depot().catalog.tables()[0].name));
 }
 
+TEST(ConnectorWatchTest, SettingsThatChangeValuesAreToldFromOthers) {
+  Database database;
+  database.catalog = *cdc::Catalog::Make({{"public.file", {{"id", cdc::ColumnType::kBytes}}, {"id"}}}, {});
+  database.value_settings = {{"converters", {"text", ""}}, {"interval.handling.mode", {"string", ""}}};
+  const auto corrupting = [&](const std::string& name, const std::string& value) {
+    const std::string connector = Connector("uk", kRunning, absl::StrCat(",\"", name, "\":\"", value, "\""));
+    return ReadConnectors("{\"uk\":" + connector + "}", database, {{"uk", "uk"}})->front().corrupting_setting;
+  };
+  for (const auto& [name, value] : {std::pair("binary.handling.mode", "hex"),
+                                    {"interval.handling.mode", "numeric"},
+                                    {"decimal.handling.mode", "double"},
+                                    {"value.converter.replace.null.with.default", "true"},
+                                    {"converters", "other"}}) {
+    EXPECT_EQ(corrupting(name, value), name);
+  }
+  EXPECT_EQ(corrupting("converters", "text"), "");
+  EXPECT_EQ(corrupting("heartbeat.interval.ms", "0"), "");
+}
+
 TEST(ConnectorWatchTest, OfNoneAndOfTwoThePrefixIsNamed) {
   EXPECT_THAT(std::string(Read("{}")[0].running.message()), HasSubstr("topic.prefix is depot-uk"));
   const std::string one = Connector("depot-uk", kRunning);

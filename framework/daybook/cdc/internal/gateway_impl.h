@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -27,10 +28,11 @@
 
 namespace daybook::cdc {
 
-// The engine behind Gateway, in eight parts: gateway.cc opens, commits and counts, gateway_apply.cc changes rows and
+// The engine behind Gateway, in nine parts: gateway.cc opens, commits and counts, gateway_apply.cc changes rows and
 // marks aggregates, gateway_order.cc tells which of two changes is the newer, gateway_emit.cc turns marked aggregates
 // into commands, gateway_share.cc shares the work with others, gateway_snapshot.cc looks for what a snapshot lacks,
-// gateway_resend.cc sends aggregates again, gateway_incomplete.cc reports transactions that stay incomplete.
+// gateway_resend.cc sends aggregates again, gateway_incomplete.cc reports transactions that stay incomplete, and
+// gateway_truncate.cc deletes the rows of truncated tables.
 struct Gateway::Impl {
   // Why an aggregate is looked at again: because of a transaction, or of a change outside any.
   struct Cause {
@@ -102,6 +104,16 @@ struct Gateway::Impl {
     std::set<std::string> in_doubt;  // ids of the first rows of those tables
     bool stored = true;              // lsn, stage and tables are as on disk, or in no need to be
     bool shown = false;              // to other threads
+  };
+
+  // The newest TRUNCATE of a mirror's table (rule R8).
+  struct Truncation {
+    std::uint64_t count = 0;  // Restart::number at its time
+    std::uint64_t lsn = 0;
+    bool is_applied = false;
+    bool is_accepted = false;
+    bool is_stored = false;
+    std::string next_key = {};  // where the deletion continues
   };
 
   enum class Attempt { kDone, kWaits };
@@ -244,6 +256,15 @@ struct Gateway::Impl {
   absl::Status MarkForResend();
   absl::Status ForgetLastCommands();
 
+  // gateway_truncate.cc
+  absl::Status LoadTruncations();
+  void AppendTruncations(store::WriteBatch& batch);
+  absl::Status NoteTruncation(const Record& record, const Change& c);
+  void OrderAgainstTruncation(const Change& c, internal::StoredRow& row);
+  bool IsTruncated(int table, const internal::StoredRow& row) const;
+  absl::Status ApplyTruncations();
+  absl::Status DeleteTruncatedRows(int table, Truncation& truncation);
+
   // gateway_share.cc
   absl::Status LoadShared();
   void AppendShared(store::WriteBatch& batch);
@@ -288,6 +309,8 @@ struct Gateway::Impl {
   Restart restart;
   Database database;
   FullSnapshot snapshot;
+  std::map<int, Truncation> truncations;  // by table
+  std::string distrust;                   // see DistrustValues
   std::string position_key;
 
   // Aggregates are named by two bytes of number and the root row's key.

@@ -46,6 +46,35 @@ TEST_F(GatewayMirrorTest, AMismatchHoldsItsRowBackAcrossRestartsUntilARecordMatc
   }
 }
 
+TEST_F(GatewayMirrorTest, DistrustedRowsAreHeldBackUntilTheyArriveAgain) {
+  Open().DistrustValues("a wrong setting");
+  EXPECT_EQ(Sent({make_.Owner(1, "wrong", 1)}), Lines());
+  EXPECT_EQ(Open().counters().mismatch, "a wrong setting");
+  EXPECT_EQ(Sent({make_.Owner(1, "right", 2, "", 'r')}), Lines{"owner/1 right"});
+}
+
+TEST_F(GatewayMirrorTest, AnAcceptedTruncationDeletesOnlyOlderRows) {
+  std::uint64_t accepted = 0;
+  options_.accepts_truncation = [&](const std::string& /*table*/, std::uint64_t lsn) { return lsn == accepted; };
+  options_.fan_out_chunk = 1;
+  const auto truncate = [&] { return make_.Make({.table = "owner", .operation = 't', .key = "", .lsn = 10}); };
+  Sent({make_.Owner(1, "a", 1), make_.Owner(2, "b", 2), make_.Owner(3, "c", 3, "", 'r')});
+  EXPECT_EQ(Sent({truncate(), make_.Owner(2, "again", 11)}), Lines{"owner/2 again"});
+  EXPECT_EQ(Sent({make_.Make({.table = "owner",
+                              .operation = 'r',
+                              .key = R"({"id":4})",
+                              .after = R"({"id":4,"name":"read"})",
+                              .lsn = std::nullopt})}),
+            Lines{"owner/4 read"});
+  accepted = 10;
+  EXPECT_EQ(Open().Flush(), absl::OkStatus());
+  EXPECT_EQ(Quiet(), (Lines{"owner/1 forgotten", "owner/3 forgotten"}));
+  accepted = 0;
+  Open();
+  EXPECT_EQ(Sent({make_.Owner(1, "repeated", 1), truncate(), make_.Owner(5, "late", 5)}), Lines());
+  EXPECT_EQ(Sent({make_.Owner(1, "new", 12)}), Lines{"owner/1 new"});
+}
+
 TEST_F(GatewayMirrorTest, AWiderPrimaryKeyIsDeadLettered) {
   EXPECT_EQ(Sent({Update(R"({"id":1,"name":"a"})", R"({"id":1,"name":"a"})")}), Lines());
   EXPECT_EQ(counters().dead_letters, 1U);

@@ -1,4 +1,4 @@
-// beneficiary: the whole service. Its settings choose the roles of each process.
+// beneficiary: the whole service. Its settings choose the modes of each process.
 #include <functional>
 #include <memory>
 

@@ -276,7 +276,7 @@ class App {
 
   // The remaining methods expose the parts separately, for tests, tools and programs with a different structure.
 
-  // Opens the log, aggregates, read models and process managers, without any listener. It runs no schedules and no
+  // Opens the log, aggregates, read models and process managers, without any server. It runs no schedules and no
   // extensions, such as calls and erasure sweeps, and logs a warning if the app has any. Embed runs them.
   absl::StatusOr<std::unique_ptr<app::Engine>> Open(app::EngineOptions options) const;
   // Like Open, but without read models and process managers.

@@ -18,12 +18,12 @@
 
 namespace daybook::app {
 
-// Creates the admission control that all listeners of a program share, so that a caller has one rate limit for REST and
+// Creates the admission control that all servers of a program share, so that a caller has one rate limit for REST and
 // gRPC. Refusals are counted in the host's metrics. `opens_when` may be empty; see AdmissionOptions.
 std::shared_ptr<Admission> MakeAdmission(const EdgeSettings& settings, std::function<absl::Status()> opens_when,
                                          Host& host);
 
-// The public listeners of a program: REST and gRPC, each on its own address.
+// The public servers of a program: REST and gRPC, each on its own address.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(const Edges* edges, Edges::Serve(settings, std::move(router), services, host));
 //
@@ -32,12 +32,12 @@ class Edges {
  public:
   // Starts both servers, which are listening when this returns. The host drains them before it stops the parts that
   // were started earlier: they accept no new connections, and requests in flight get drain_timeout to finish. The
-  // services must outlive the listeners. kFailedPrecondition: an address is in use. kInvalidArgument: a route is
+  // services must outlive the servers. kFailedPrecondition: an address is in use. kInvalidArgument: a route is
   // invalid.
   static absl::StatusOr<const Edges*> Serve(const EdgeSettings& settings, http::Router router,
                                             std::vector<rpc::ServiceEntry> services, Host& host);
 
-  // Return the addresses and ports that were actually bound; "-" and 0 if a listener is disabled.
+  // Return the addresses and ports that were actually bound; "-" and 0 if a server is disabled.
   std::string rest_address() const;
   std::string grpc_address() const;
   std::uint16_t rest_port() const;

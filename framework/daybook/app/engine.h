@@ -43,7 +43,7 @@ class LogBackend;
 // The events of a log that another process holds, as in a query service.
 //
 // An engine with such sources stores only read models, and runs no process managers. EngineOptions::shared_log must be
-// set: it is opened without stores, and forwards or refuses the commands. Whoever supplies the sources also passes the
+// set: it is opened without stores, and forwards or refuses the commands. The supplier of the sources also passes the
 // log's timelines to History::Follow.
 struct ExternalEvents {
   // One for each partition of the shared log; empty = the engine holds the log. They must outlive the engine.
@@ -97,7 +97,7 @@ struct EngineOptions {
   std::size_t read_model_cache_bytes_max = std::size_t{64} << 20;
 };
 
-// A service's log, aggregates, read models and process managers, without any listener. App::Open creates it.
+// A service's log, aggregates, read models and process managers, without any server. App::Open creates it.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(auto engine, app.Open({.data_dir = "/var/lib/payee"}));
 //   engine->executor<Payee>().Execute(id, command, options, done);

@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -23,7 +24,7 @@ class Engine;
 class History;
 struct EngineOptions;
 
-// The dependencies of an extension's routes. All of them outlive the listeners.
+// The dependencies of an extension's routes. All of them outlive the servers.
 struct ApiContext {
   projection::ProjectionRunner& models;
   Engine* engine;  // nullptr if this program only serves queries
@@ -71,6 +72,10 @@ class Extension {
 
   // Adds the extension's routes and gRPC services. The extension owns the services.
   virtual absl::Status Serve(const ApiContext& context, http::Router& router, std::vector<rpc::ServiceEntry>& services);
+
+  // Describes the extension's routes for /openapi.json, as a JSON object from paths to OpenAPI path items. It may be
+  // called before Serve.
+  virtual std::string OpenApiPaths() const { return "{}"; }
 };
 
 }  // namespace daybook::app

@@ -73,10 +73,10 @@ class Host {
   void AtStop(std::function<void()> end) { ends_.push_back(std::move(end)); }
 
   // Like AtStop, but `end` runs before all AtStop callbacks. Use it to end requests that would stay open for ever,
-  // because the listeners wait for requests in flight.
+  // because the servers wait for requests in flight.
   void BeforeStop(std::function<void()> end) { first_ends_.push_back(std::move(end)); }
 
-  // Registers `notify` to be called by NoteStopping, while the program still serves. A listener calls
+  // Registers `notify` to be called by NoteStopping, while the program still serves. An HTTP edge calls
   // http::Server::EndKeepAlive there.
   void AtStopNotice(std::function<void()> notify) { stop_notices_.push_back(std::move(notify)); }
 

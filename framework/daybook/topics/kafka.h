@@ -18,7 +18,7 @@ struct KafkaTopics {
   std::vector<bus::EventRoute> routes = {};
 };
 
-// Returns the extension that lets settings choose a service's roles. It does nothing until they are set.
+// Returns the extension that lets settings choose a service's modes. It does nothing until they are set.
 //
 //   app.With(daybook::topics::Kafka());
 //
@@ -29,7 +29,7 @@ struct KafkaTopics {
 //
 // A standalone service that publishes refuses commands until it has compared its log with the topics, and for as long
 // as they have events that the log lacks. Add this extension before any that executes commands in its Start. Use it
-// with App::Main: RunCommands and RunQueries have these roles built in. docs/operate/scaling.md shows the deployments.
+// with App::Main: RunCommands and RunQueries have these modes built in. docs/operate/scaling.md shows the deployments.
 //
 // Thread safety: as app::Extension.
 std::unique_ptr<app::Extension> Kafka(KafkaTopics topics = {});

@@ -16,7 +16,7 @@ target_include_directories(tables_postgres PUBLIC ${PROJECT_SOURCE_DIR}/examples
 target_link_libraries(tables_postgres PUBLIC daybook::base absl::synchronization
                       PRIVATE PostgreSQL::PostgreSQL daybook_warnings)
 
-add_library(tables_capture STATIC connector.cc mapping.cc schema.cc)
+add_library(tables_capture STATIC connector.cc coverage.cc mapping.cc review.cc schema.cc truncations.cc)
 target_link_libraries(tables_capture PUBLIC tables_plan tables_postgres daybook::capture
                       PRIVATE Boost::json daybook_warnings)
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/string.hpp>
+#include <ostream>
 #include <set>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/substitute.h"
+#include "consolidation/coverage.h"
 #include "consolidation/plan.h"
 #include "consolidation/schema.h"
 #include "daybook/base/status.h"
@@ -24,12 +26,20 @@ using postgres::Connection;
 // Each query returns one row for each problem. $1 lists the plan's tables.
 constexpr char kReplicationQuery[] = R"sql(
 SELECT c.oid::regclass || problem FROM pg_class c, LATERAL (VALUES
-  (relreplident NOT IN ('d', 'f'), ' needs ALTER TABLE ... REPLICA IDENTITY DEFAULT.'),
+  (relkind <> 'f' AND relreplident NOT IN ('d', 'f') AND NOT coalesce((
+     SELECT indisreplident FROM pg_index WHERE indrelid = c.oid ORDER BY indisprimary DESC, 1 DESC LIMIT 1), false),
+   ' needs ALTER TABLE ... REPLICA IDENTITY DEFAULT.'),
+  (relkind = 'f', ' is a foreign partition, whose changes are not replicated. Use plan --skip_tables.'),
+  (relispartition AND EXISTS (
+     SELECT FROM pg_constraint JOIN pg_class i ON i.oid = conindid WHERE confrelid = c.oid AND NOT i.relispartition
+       AND coalesce(pg_partition_root(conrelid), conrelid) = ANY ($1::regclass[])),
+   ' is referenced by a key that is unique only in this partition. Refer to a key of the whole table.'),
   (relpersistence <> 'p', ' needs ALTER TABLE ... SET LOGGED.'),
   (EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p' AND condeferrable),
    ' has a deferrable primary key. Make it NOT DEFERRABLE, or use plan --skip_tables.'),
   (relkind = 'r' AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = c.oid),
-   ' has child tables, whose rows its snapshot would repeat. Use plan --skip_tables.')) checks (fails, problem)
+   ' has child tables, whose rows its snapshot would repeat. Move its own rows to a child, and leave it out with '
+   'plan --skip_tables. The children are carried as separate tables.')) checks (fails, problem)
 WHERE fails AND coalesce(pg_partition_root(c.oid), c.oid) = ANY ($1::regclass[]))sql";
 
 constexpr char kSetupQuery[] = R"sql(
@@ -44,6 +54,9 @@ WHERE NOT has_table_privilege(to_regclass('public.dbz_signal'), 'INSERT')
 UNION ALL
 SELECT format(problem, t, current_user) FROM unnest($1::regclass[]) t, LATERAL (VALUES
   (NOT has_table_privilege(t, 'SELECT'), 'Execute GRANT SELECT ON %s TO %I.'),
+  (EXISTS (SELECT FROM pg_class c WHERE t IN (c.oid, pg_partition_root(c.oid)) AND relreplident = 'd')
+     AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = t AND indisprimary),
+   '%s has no replica identity. Execute the output of daybook-tables sql.'),
   (row_security_active(t), 'Row security can hide rows of %s. Execute ALTER ROLE %I BYPASSRLS.'),
   (NOT EXISTS (SELECT FROM pg_publication p JOIN pg_publication_rel r ON prpubid = p.oid
                WHERE pubname = 'daybook_tables' AND prrelid = t AND to_jsonb(r) ->> 'prqual' IS NULL
@@ -56,10 +69,27 @@ CREATE TABLE IF NOT EXISTS public.dbz_signal (id varchar(64) PRIMARY KEY, type v
 DO 'BEGIN CREATE PUBLICATION daybook_tables; EXCEPTION WHEN duplicate_object THEN END';
 ALTER PUBLICATION daybook_tables SET (publish = 'insert, update, delete, truncate', publish_via_partition_root = true);
 ALTER PUBLICATION daybook_tables SET TABLE public.dbz_signal$0;
-COMMIT;
+$1COMMIT;
 )sql";
 
-std::string SqlName(const v1::Table& table) { return '"' + absl::StrReplaceAll(table.name(), {{".", "\".\""}}) + '"'; }
+// PostgreSQL refuses updates and deletions in a published table that has no replica identity.
+constexpr char kIdentitySql[] = R"sql(DO $$ DECLARE t regclass; BEGIN
+  FOR t IN SELECT c.oid FROM pg_publication p JOIN pg_publication_rel ON prpubid = p.oid
+    JOIN pg_class c ON prrelid = coalesce(pg_partition_root(c.oid), c.oid)
+    WHERE pubname = 'daybook_tables' AND relreplident = 'd'
+      AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = prrelid AND indisprimary)
+  LOOP EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL', t); END LOOP;
+END $$;
+)sql";
+
+// Debezium parses values as its session prints them. These override the server's, database's and role's settings.
+constexpr char kSessionOptions[] =
+    "-c bytea_output=hex -c IntervalStyle=postgres -c extra_float_digits=3 -c lc_monetary=C";
+
+// Returns a regular expression for a name, without the separators of Debezium's lists.
+std::string Literal(const std::string& name) {
+  return "\\Q" + absl::StrReplaceAll(name, {{",", R"(\E\x2C\Q)"}, {":", R"(\E\x3A\Q)"}, {";", R"(\E\x3B\Q)"}}) + "\\E";
+}
 
 absl::Status CheckQuery(Connection& source, const v1::Plan& plan, const char* query) {
   postgres::Array names;
@@ -87,7 +117,7 @@ std::set<std::string> Definitions(const v1::Plan& schema, const v1::Plan& plan) 
   return lines;
 }
 
-absl::Status CheckSchema(Connection& source, const v1::Plan& plan) {
+absl::Status CheckSchema(Connection& source, const v1::Plan& plan, std::ostream& warnings) {
   DAYBOOK_ASSIGN_OR_RETURN(const v1::Plan schema, ReadSchema(source));
   std::set<std::string> actual = Definitions(schema, plan);
   std::string problems;
@@ -95,6 +125,10 @@ absl::Status CheckSchema(Connection& source, const v1::Plan& plan) {
     if (actual.erase(line) == 0) absl::StrAppend(&problems, "\n  Only the plan has ", line, ".");
   }
   for (const std::string& line : actual) absl::StrAppend(&problems, "\n  Only the source has ", line, ".");
+  DAYBOOK_ASSIGN_OR_RETURN(const auto omissions, FindOmissions(source, plan));
+  for (const Omission& omission : omissions) {
+    warnings << "Warning: the source has " << omission.what << ", which the plan neither carries nor skips.\n";
+  }
   if (problems.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError("the source differs from the plan. Migrate it, or update the plan:" + problems);
 }
@@ -110,7 +144,7 @@ daybook::cdc::ConnectorConfiguration FixedSettings() {
       {"time.precision.mode", "adaptive"},
       {"interval.handling.mode", "string"},
       {"binary.handling.mode", "bytes"},
-      {"event.converting.failure.handling.mode", "fail"},  // by default, such a value becomes NULL
+      {"driver.options", kSessionOptions},
       {"key.converter.schemas.enable", "false"},
       {"value.converter.schemas.enable", "false"},
       {"topic.creation.default.partitions", "1"},  // keeps both halves of a key change in order
@@ -124,7 +158,53 @@ daybook::cdc::ConnectorConfiguration FixedSettings() {
   return settings;
 }
 
+void AddConnection(const Connection& source, daybook::cdc::ConnectorConfiguration& settings, std::ostream& warnings) {
+  for (const std::string name : {"port", "dbname", "user", "sslmode"})
+    settings["database." + name] = source.Option(name);
+  const std::string host = source.Option(source.Option("host").empty() ? "hostaddr" : "host");
+  settings["database.hostname"] = host.empty() || host.starts_with('/') ? "localhost" : host;
+  settings["database.password"] = "";
+  for (const std::string name : {"sslrootcert", "sslcert", "sslkey"}) {
+    if (source.Option(name).empty()) continue;
+    settings["database." + name] = source.Option(name);
+    warnings << "Warning: database." << name << " must name a file on every Kafka Connect worker"
+             << (name == "sslkey" ? ", in PKCS #8 DER or PKCS #12 format.\n" : ".\n");
+  }
+  for (const char* name : {"sslpassword", "sslcrl", "sslcrldir", "options", "requirepeer", "require_auth"}) {
+    if (!source.Option(name).empty()) warnings << "Warning: " << name << " of --from is not passed to the connector.\n";
+  }
+  for (const char* name : {"channel_binding", "gssencmode"}) {
+    if (source.Option(name) == "require")
+      warnings << "Warning: " << name << " of --from is not passed to the connector.\n";
+  }
+}
+
 }  // namespace
+
+std::map<std::string, std::vector<std::string>> ValueSettings(const v1::Plan& plan) {
+  // By default, a value that cannot be converted becomes NULL.
+  std::map<std::string, std::vector<std::string>> settings = {{"event.converting.failure.handling.mode", {"fail"}}};
+  if (plan.version() >= kPlanVersion) settings["driver.options"] = {kSessionOptions};
+  std::vector<std::string> keys, texts;
+  for (const v1::Table& table : plan.tables()) {
+    const auto append = [](std::string* out, const std::string& name) { *out += Literal(name); };
+    if (table.uses_unique_key())
+      keys.push_back(Literal(table.name()) + ":" + absl::StrJoin(table.primary_key(), ",", append));
+    for (const v1::Column& column : table.columns()) {
+      if (column.as_text()) texts.push_back(Literal(table.name() + "." + column.name()));
+      if (column.type() == v1::TIME) settings["time.precision.mode"] = {"adaptive", ""};
+      if (column.sql_type().starts_with("interval")) settings["interval.handling.mode"] = {"string"};
+    }
+  }
+  if (!keys.empty()) settings["message.key.columns"] = {absl::StrJoin(keys, ";")};
+  if (texts.empty()) return settings;
+  settings["converters"] = {"text"};
+  settings["text.type"] = {"daybook.AsText"};
+  settings["text.columns"] = {absl::StrJoin(texts, "|")};
+  settings["include.unknown.datatypes"] = {"true"};
+  settings["driver.binaryTransfer"] = {"false"};  // the driver would drop the bounds of arrays
+  return settings;
+}
 
 absl::Status CheckReplication(Connection& source, const v1::Plan& plan) {
   return CheckQuery(source, plan, kReplicationQuery);
@@ -133,30 +213,29 @@ absl::Status CheckReplication(Connection& source, const v1::Plan& plan) {
 std::string SetupSql(const v1::Plan& plan) {
   std::string names;
   for (const v1::Table& table : plan.tables()) absl::StrAppend(&names, ",\n  ", SqlName(table));
-  return absl::Substitute(kSetupSql, names);
+  const bool needs_identity = std::any_of(plan.tables().begin(), plan.tables().end(),
+                                          [](const v1::Table& table) { return table.uses_unique_key(); });
+  return absl::Substitute(kSetupSql, names, needs_identity ? kIdentitySql : "");
 }
 
 std::string SlotName(const std::string& topic_prefix) {
   return "daybook_tables_" + absl::StrReplaceAll(absl::AsciiStrToLower(topic_prefix), {{"-", "_"}, {".", "_"}});
 }
 
-absl::StatusOr<std::string> ConnectorJson(Connection& source, const v1::Plan& plan, const std::string& topic_prefix) {
-  DAYBOOK_RETURN_IF_ERROR(CheckSchema(source, plan));
+absl::StatusOr<std::string> ConnectorJson(Connection& source, const v1::Plan& plan, const std::string& topic_prefix,
+                                          std::ostream& warnings) {
+  DAYBOOK_RETURN_IF_ERROR(CheckSchema(source, plan, warnings));
   DAYBOOK_RETURN_IF_ERROR(CheckReplication(source, plan));
   DAYBOOK_RETURN_IF_ERROR(CheckQuery(source, plan, kSetupQuery));
   daybook::cdc::ConnectorConfiguration settings = FixedSettings();
-  for (const std::string name : {"port", "dbname", "user", "sslmode"})
-    settings["database." + name] = source.Option(name);
-  const std::string host = source.Option("host");
-  settings["database.hostname"] = host.empty() || host.starts_with('/') ? "localhost" : host;
-  settings["database.password"] = "";
+  for (const auto& [name, accepted] : ValueSettings(plan)) settings[name] = accepted.front();
+  AddConnection(source, settings, warnings);
   settings["topic.prefix"] = topic_prefix;
   settings["slot.name"] = SlotName(topic_prefix);
   std::vector<std::string> skipped;
   for (const v1::Table& table : plan.tables()) {
-    settings["table.include.list"] += table.name() + ",";
-    for (const std::string& name : table.skipped_columns())
-      skipped.push_back("\\Q" + table.name() + "." + name + "\\E");
+    settings["table.include.list"] += absl::StrReplaceAll(table.name(), {{"$", "\\$"}, {" ", "\\x20"}}) + ",";
+    for (const std::string& name : table.skipped_columns()) skipped.push_back(Literal(table.name() + "." + name));
   }
   settings["table.include.list"] += "public.dbz_signal";
   if (!skipped.empty()) settings["column.exclude.list"] = absl::StrJoin(skipped, ",");

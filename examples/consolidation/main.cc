@@ -1,16 +1,21 @@
 // daybook-tables captures PostgreSQL tables as events, and merges them into another database.
 #include <algorithm>
+#include <functional>
 #include <iostream>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "consolidation/apply/apply.h"
 #include "consolidation/connector.h"
 #include "consolidation/mapping.h"
 #include "consolidation/plan.h"
+#include "consolidation/review.h"
 #include "consolidation/row.h"
 #include "consolidation/schema.h"
+#include "consolidation/truncations.h"
 #include "daybook/app/app.h"
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
@@ -27,6 +32,16 @@ DAYBOOK_FLAG(std::vector<std::string>, skip_tables, "Planning", {}, "tables to l
 DAYBOOK_FLAG(std::vector<std::string>, skip_columns, "Planning", {}, "columns to leave out, such as client.photo");
 DAYBOOK_FLAG(std::vector<std::string>, references, "Planning", {},
              "foreign keys to add or ignore, such as note.owner_id=client,client.country_id=none");
+DAYBOOK_FLAG(std::vector<std::string>, keys, "Planning", {},
+             "how numeric keys are translated, such as orders=renumber,country=keep,event=compact");
+DAYBOOK_FLAG(std::vector<std::string>, sequences, "Planning", {},
+             "sequences that the application takes keys from, such as client=client_seq");
+DAYBOOK_FLAG(std::vector<std::string>, merge_equal, "Planning", {},
+             "tables in which colliding rows become one row if they are equal");
+DAYBOOK_FLAG(std::vector<std::string>, triggers, "Planning", {},
+             "whether the destination's triggers fire for merged rows, such as client.audit=fire,client.touch=skip");
+DAYBOOK_FLAG(std::vector<std::string>, accept_truncations, "Tables", {},
+             "tables whose rows are deleted after a TRUNCATE without accept-truncation");
 
 namespace tables {
 namespace {
@@ -43,6 +58,7 @@ constexpr char kAbout[] = R"(Captures PostgreSQL tables as events, and merges th
   daybook-tables --plan=FILE --sources=NAME,... [--into=URI]      runs the service
   daybook-tables collisions --into=URI                            lists the rows that need a decision
   daybook-tables resolve SOURCE TABLE KEY --into=URI              records one, with --same_as or --set
+  daybook-tables accept-truncation SOURCE TABLE --data_dir=DIR    deletes the rows that a TRUNCATE has removed
   daybook-tables verify --from=NAME=URI,... --into=URI            compares the destination with the sources)";
 
 absl::StatusOr<v1::Plan> GivenPlan() { return ReadPlan(FlagValue(FLAGS_plan)); }
@@ -59,12 +75,24 @@ class PlanSettings final : public app::Extension {
     }
     DAYBOOK_ASSIGN_OR_RETURN(const v1::Plan plan, GivenPlan());
     DAYBOOK_ASSIGN_OR_RETURN(database_, DatabaseOf(plan));
+    std::set<std::string> always;
+    for (const std::string& name : FlagValue(FLAGS_accept_truncations)) {
+      if (FindTable(plan, name) == nullptr) {
+        return absl::InvalidArgumentError("--accept_truncations names \"" + name + "\", which is not in the plan");
+      }
+      always.insert(QualifiedName(name));
+    }
+    truncations_ = std::make_shared<Truncations>(settings.data_dir, std::move(always));
+    if (daybook::SettingText("dry_run") != "true") {  // which must write no file
+      database_.accepts_truncation = std::bind_front(&Truncations::IsAccepted, truncations_);
+    }
     if (daybook::SettingText("sources") != "" || daybook::SettingText("instance") != "") return absl::OkStatus();
     return absl::InvalidArgumentError(
         "name the sources with --sources and --kafka_brokers, or with --instance and --records");
   }
 
   absl::Status Start(app::Engine& /*engine*/, app::Host& host) override {
+    host.health().AddCheck("truncations", std::bind_front(&Truncations::Check, truncations_));
     host.AddSharedCheck("follows", [&host] {
       for (const daybook::bus::DeadLetterBox* box : host.dead_letters()) {
         for (const auto& [place, count] : box->Counts()) {
@@ -79,6 +107,7 @@ class PlanSettings final : public app::Extension {
 
  private:
   daybook::capture::Database& database_;
+  std::shared_ptr<Truncations> truncations_;
 };
 
 int Serve(int argc, char** argv) {
@@ -105,10 +134,14 @@ absl::StatusOr<Connection> GivenSource() {
 absl::StatusOr<std::string> PlanCommand() {
   DAYBOOK_ASSIGN_OR_RETURN(Connection source, GivenSource());
   DAYBOOK_ASSIGN_OR_RETURN(const v1::Plan schema, ReadSchema(source));
-  const Selection selection = {FlagValue(FLAGS_tables), FlagValue(FLAGS_skip_tables), FlagValue(FLAGS_skip_columns),
-                               FlagValue(FLAGS_references)};
-  DAYBOOK_ASSIGN_OR_RETURN(const v1::Plan plan, Select(schema, selection));
+  const Selection selection = {
+      FlagValue(FLAGS_tables), FlagValue(FLAGS_skip_tables), FlagValue(FLAGS_skip_columns), FlagValue(FLAGS_references),
+      FlagValue(FLAGS_keys),   FlagValue(FLAGS_sequences),   FlagValue(FLAGS_merge_equal),  FlagValue(FLAGS_triggers)};
+  DAYBOOK_ASSIGN_OR_RETURN(v1::Plan plan, Select(schema, selection));
   DAYBOOK_RETURN_IF_ERROR(CheckReplication(source, plan));
+  DAYBOOK_RETURN_IF_ERROR(DatabaseOf(plan).status());
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string review, Review(source, schema, plan));
+  std::cerr << review;
   return PlanJson(plan);
 }
 
@@ -123,7 +156,15 @@ absl::StatusOr<std::string> ConnectorCommand() {
   DAYBOOK_ASSIGN_OR_RETURN(const auto named, ParseSources(database, daybook::SettingText("sources").value_or("")));
   if (named.size() != 1) return absl::InvalidArgumentError("--sources must name the one source at --from, such as uk");
   DAYBOOK_ASSIGN_OR_RETURN(Connection source, GivenSource());
-  return ConnectorJson(source, plan, named[0].prefix);
+  return ConnectorJson(source, plan, named[0].prefix, std::cerr);
+}
+
+absl::StatusOr<std::string> AcceptCommand(const std::vector<std::string>& arguments) {
+  if (arguments.size() != 2) return absl::InvalidArgumentError("usage: accept-truncation SOURCE TABLE --data_dir=DIR");
+  const std::string given = daybook::SettingText("data_dir").value_or("");
+  const Truncations truncations(given.empty() ? std::string(kProgram) + "-data" : given, {});
+  DAYBOOK_RETURN_IF_ERROR(truncations.Accept(arguments[0], QualifiedName(arguments[1])));
+  return "Accepted. The service deletes the rows that the table had before it was truncated.\n";
 }
 
 absl::Status Print(const absl::StatusOr<std::string>& text) {
@@ -135,6 +176,7 @@ absl::Status Execute(const std::string& command, const std::vector<std::string>&
   if (command == "plan" && arguments.empty()) return Print(PlanCommand());
   if (command == "sql" && arguments.empty()) return Print(SqlCommand());
   if (command == "connector" && arguments.empty()) return Print(ConnectorCommand());
+  if (command == "accept-truncation") return Print(AcceptCommand(arguments));
   if (command == "collisions") return Collisions(arguments, std::cout);
   if (command == "resolve") return Resolve(arguments, std::cout);
   if (command == "verify") return Verify(arguments, FlagValue(FLAGS_from), std::cout);

@@ -1,12 +1,15 @@
 #include "consolidation/mapping.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "consolidation/connector.h"
 #include "consolidation/plan.h"
 #include "consolidation/row.h"
 #include "consolidation/types.h"
@@ -92,6 +95,20 @@ class RowMapping final : public cdc::AggregateMapping {
   std::vector<SqlType> types_;
 };
 
+absl::Status CheckTopicNames(const daybook::capture::Database& database) {
+  std::map<std::string, std::string> tables;
+  auto table = database.catalog.tables().begin();
+  for (std::string& topic : TableTopics(database, {})) {
+    std::ranges::replace(topic, '.', '_');  // Kafka refuses topics that differ only in these
+    if (const auto [other, is_new] = tables.emplace(topic, table->name); !is_new) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          other->second, " and ", table->name, " would share a Kafka topic. Rename one, or use plan --skip_tables"));
+    }
+    ++table;
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<daybook::capture::Database> DatabaseOf(const v1::Plan& plan) {
@@ -115,7 +132,9 @@ absl::StatusOr<daybook::capture::Database> DatabaseOf(const v1::Plan& plan) {
   database.title = "source";
   database.service = "daybook-tables";
   database.is_mirror = true;
+  database.value_settings = ValueSettings(plan);
   DAYBOOK_ASSIGN_OR_RETURN(database.catalog, cdc::Catalog::Make(std::move(captured), std::move(shapes)));
+  DAYBOOK_RETURN_IF_ERROR(CheckTopicNames(database));
   database.mappings = [plan](const std::string& source) {
     daybook::capture::Database::Mappings mappings;
     for (const v1::Table& table : plan.tables()) mappings.push_back(std::make_unique<RowMapping>(source, table));

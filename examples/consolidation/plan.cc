@@ -23,11 +23,33 @@ using Problems = std::vector<std::string>;
 constexpr std::streamsize kPlanBytesMax = 16 << 20;
 constexpr std::size_t kTableNameMax = 127;
 
-// Debezium replaces other characters in the name of the table's topic.
+// Other punctuation has a meaning in the connector's lists.
 bool IsTableName(const std::string& name) {
-  const auto is_plain = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '_' || c == '-' || c == '.'; };
+  const auto is_plain = [](unsigned char c) {
+    return absl::ascii_isalnum(c) || c >= 0x80 || c == '_' || c == '-' || c == '.' || c == ' ' || c == '$';
+  };
   return name.size() <= kTableNameMax && std::count(name.begin(), name.end(), '.') == 1 && !name.starts_with('.') &&
          !name.ends_with('.') && std::all_of(name.begin(), name.end(), is_plain);
+}
+
+void CheckRules(v1::Table& table, Problems& problems) {
+  for (const std::string& trigger : table.fired_triggers()) {
+    if (Lists(table.skipped_triggers(), trigger))
+      problems.push_back(table.name() + " both fires and skips " + trigger + ".");
+  }
+  std::set<std::string> folded;
+  for (v1::Column& column : *table.mutable_columns()) {
+    const std::string name = table.name() + "." + column.name();
+    if (!folded.insert(absl::AsciiStrToLower(column.name())).second) {
+      problems.push_back(name + " must differ from the other columns in more than case. Rename it.");
+    }
+    if (!v1::Numbering_IsValid(column.numbering())) problems.push_back(name + " has an unknown numbering.");
+    if (!column.sequence().empty() && column.numbering() == v1::NUMBERING_UNSPECIFIED)
+      column.set_numbering(v1::RENUMBER);
+    if (IsRenumbered(column) && (!IsNumber(column) || Refers(table, column.name()))) {
+      problems.push_back(name + " cannot be renumbered, because it is a reference or is not a number.");
+    }
+  }
 }
 
 void CheckColumns(v1::Table& table, Problems& problems) {
@@ -41,21 +63,25 @@ void CheckColumns(v1::Table& table, Problems& problems) {
     const v1::Type type = ParseSqlType(column.sql_type()).type;
     if (column.type() == v1::TYPE_UNSPECIFIED) column.set_type(type);
     if (type != v1::TYPE_UNSPECIFIED) {
+      if (column.as_text()) problems.push_back(name + " must not have as_text.");
       if (column.type() != type) problems.push_back(name + " must have the type " + v1::Type_Name(type) + ".");
-    } else if (column.type() != v1::TEXT || column.sql_type().ends_with("[]")) {  // an enum is TEXT
-      problems.push_back(name + " has the unsupported type \"" + column.sql_type() + "\". Use plan --skip_columns.");
+    } else if (column.type() != v1::TEXT ||
+               (column.sql_type().ends_with("[]") && !column.as_text())) {  // an enum is TEXT
+      problems.push_back(name + " is " + column.sql_type() + ", so it needs the type TEXT and as_text.");
     }
   }
   if (table.primary_key().empty()) {
-    problems.push_back(table.name() + " has no primary key. Add one, or use plan --skip_tables.");
+    problems.push_back(table.name() +
+                       " has no primary key, and no unique key of NOT NULL columns. Add one in every database, such as "
+                       "an identity column, or use plan --skip_tables.");
   }
   for (const std::string& name : table.primary_key()) {
     const v1::Column* const column = FindColumn(table, name);
     const std::string part = "The primary key of " + table.name() + " has \"" + name + "\"";
     if (column == nullptr) {
       problems.push_back(part + ", which is not a captured column.");
-    } else if (column->type() == v1::FLOAT) {
-      problems.push_back(part + ", which is a float. Use plan --skip_tables.");
+    } else if (column->type() == v1::FLOAT || column->sql_type() == "money") {
+      problems.push_back(part + ", which is " + column->sql_type() + ". Use plan --skip_tables.");
     } else if (names.erase(name) == 0) {
       problems.push_back(part + " twice.");
     }
@@ -83,18 +109,29 @@ std::string CheckReference(const v1::Plan& plan, const v1::Table& table, v1::Ref
 
 }  // namespace
 
+bool Refers(const v1::Table& table, std::string_view column) {
+  return std::any_of(table.references().begin(), table.references().end(),
+                     [column](const v1::Reference& reference) { return Lists(reference.columns(), column); });
+}
+
+std::string SqlName(const v1::Table& table) { return '"' + absl::StrReplaceAll(table.name(), {{".", "\".\""}}) + '"'; }
+
 absl::StatusOr<v1::Plan> CheckPlan(v1::Plan plan) {
   Problems problems;
   if (plan.tables().empty()) problems.emplace_back("It has no tables.");
+  if (plan.version() > kPlanVersion) problems.emplace_back("A newer release wrote it. Use that release.");
   std::set<std::string> names;
+  for (std::string& name : *plan.mutable_skipped_tables()) names.insert(name = QualifiedName(name));
   for (v1::Table& table : *plan.mutable_tables()) {
     table.set_name(QualifiedName(table.name()));
     if (!names.insert(table.name()).second) problems.push_back(table.name() + " is listed twice.");
     if (!IsTableName(table.name())) {
-      problems.push_back("\"" + table.name() +
-                         "\" needs a name of ASCII letters, digits, _ and -. Rename it, or use plan --skip_tables.");
+      problems.push_back(
+          "\"" + table.name() +
+          "\" needs a name of letters, digits, spaces, $, _ and -. Rename it, or use plan --skip_tables.");
     }
     CheckColumns(table, problems);
+    CheckRules(table, problems);
   }
   for (v1::Table& table : *plan.mutable_tables()) {
     for (v1::Reference& reference : *table.mutable_references()) {
@@ -136,6 +173,10 @@ std::string PlanJson(const v1::Plan& plan) {
                                     {R"(]},{"name":)", "]},\n  {\"name\":"},
                                     {R"({"name":)", "\n    {\"name\":"},
                                     {R"({"columns":)", "\n    {\"columns\":"},
+                                    {R"(_key":true},{"name":)", "_key\":true},\n  {\"name\":"},
+                                    {R"(_equal":true},{"name":)", "_equal\":true},\n  {\"name\":"},
+                                    {R"("skipped_triggers":)", "\n   \"skipped_triggers\":"},
+                                    {R"("skipped_tables":)", "\n \"skipped_tables\":"},
                                     {R"("primary_key":)", "\n   \"primary_key\":"},
                                     {R"("skipped_columns":)", "\n   \"skipped_columns\":"}}) +
          "\n";

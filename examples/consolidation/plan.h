@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_CONSOLIDATION_PLAN_H_
 #define DAYBOOK_CONSOLIDATION_PLAN_H_
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 
@@ -8,6 +9,8 @@
 #include "tables/v1/plan.pb.h"
 
 namespace tables {
+
+inline constexpr int kPlanVersion = 2;
 
 // Validates a plan, and reports all of its problems at once. In the result, every table name has its schema, every
 // table has a primary key, every reference has `to`, and all tables and columns that keys and references name exist.
@@ -39,6 +42,22 @@ inline const v1::Column* FindColumn(const v1::Table& table, std::string_view nam
   }
   return nullptr;
 }
+
+inline bool Lists(const google::protobuf::RepeatedPtrField<std::string>& names, std::string_view name) {
+  return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+inline bool IsNumber(const v1::Column& column) { return column.type() == v1::INTEGER || column.type() == v1::DECIMAL; }
+
+inline bool IsRenumbered(const v1::Column& column) {
+  return column.numbering() == v1::RENUMBER || column.numbering() == v1::COMPACT;
+}
+
+// Returns whether a column is part of a reference.
+bool Refers(const v1::Table& table, std::string_view column);
+
+// Returns a checked table's name in quotes, for SQL.
+std::string SqlName(const v1::Table& table);
 
 }  // namespace tables
 

@@ -18,6 +18,7 @@ namespace {
 
 constexpr char kSqlState[] = "postgresql.org/sqlstate";
 constexpr char kConstraint[] = "postgresql.org/constraint";
+constexpr char kInFunction[] = "postgresql.org/in-function";
 constexpr int kStopPollMs = 100;
 
 // libpq quotes a malformed URI in its errors. An unescaped @ or / moves parts of a password into other fields, which
@@ -46,6 +47,7 @@ absl::Status ErrorOf(const PGresult* result) {
                      state.empty() ? PQresultErrorMessage(result) : field(PG_DIAG_MESSAGE_PRIMARY));
   error.SetPayload(kSqlState, absl::Cord(state));
   error.SetPayload(kConstraint, absl::Cord(field(PG_DIAG_CONSTRAINT_NAME)));
+  if (!field(PG_DIAG_CONTEXT).empty()) error.SetPayload(kInFunction, absl::Cord());
   return error;
 }
 
@@ -104,7 +106,8 @@ absl::StatusOr<Connection> Connection::Open(const std::string& uri, const absl::
   if (PQstatus(raw) != CONNECTION_OK || PQsetnonblocking(raw, 1) != 0) return opened.Lost();
   DAYBOOK_RETURN_IF_ERROR(opened.Execute(
       "SET client_encoding = 'UTF8'; SET TimeZone = 'UTC'; SET DateStyle = 'ISO, YMD'; SET IntervalStyle = 'postgres';"
-      "SET bytea_output = 'hex'; SET extra_float_digits = 3; SET client_min_messages = 'error'"));
+      "SET bytea_output = 'hex'; SET extra_float_digits = 3; SET client_min_messages = 'error';"
+      "SET lc_monetary = 'C'; SET array_nulls = on; SET xmloption = content; SET jit = off"));
   return opened;
 }
 
@@ -170,6 +173,8 @@ std::string Connection::Option(std::string_view keyword) const {
 std::string SqlStateOf(const absl::Status& error) {
   return std::string(error.GetPayload(kSqlState).value_or(absl::Cord()));
 }
+
+bool IsFromFunction(const absl::Status& error) { return error.GetPayload(kInFunction).has_value(); }
 
 std::string ConstraintOf(const absl::Status& error) {
   return std::string(error.GetPayload(kConstraint).value_or(absl::Cord()));

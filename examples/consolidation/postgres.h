@@ -84,6 +84,8 @@ class Connection {
 // Return the SQLSTATE, and the violated constraint, of an error from Query; "" if it has none.
 std::string SqlStateOf(const absl::Status& error);
 std::string ConstraintOf(const absl::Status& error);
+// Returns whether the error arose within a function that the statement called, such as a trigger.
+bool IsFromFunction(const absl::Status& error);
 
 }  // namespace tables::postgres
 

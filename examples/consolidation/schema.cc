@@ -11,12 +11,14 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "consolidation/plan.h"
+#include "consolidation/types.h"
 #include "daybook/base/status.h"
 
 namespace tables {
 namespace {
 
-// Returns the plan as JSON. Logical replication omits generated columns.
+// Returns the plan as JSON. Logical replication omits generated columns. A table has the foreign keys of its
+// partitions, and of the tables that it inherits from.
 constexpr char kSchemaQuery[] = R"sql(
 WITH RECURSIVE tables AS (
   SELECT c.oid, nspname || '.' || relname AS name FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
@@ -28,32 +30,53 @@ WITH RECURSIVE tables AS (
   UNION ALL
   SELECT attrelid, attnum, attname, attnotnull OR typnotnull, attgenerated, typbasetype, typtypmod
   FROM columns JOIN pg_type ON oid = atttypid WHERE typtype = 'd'
-), keys AS (
-  SELECT conrelid, conname, contype, (SELECT name FROM tables WHERE oid = confrelid) AS target,
+), relatives AS (
+  SELECT coalesce(pg_partition_root(oid), oid)::oid AS owner, oid AS relative FROM pg_class WHERE relkind IN ('r', 'p')
+  UNION SELECT owner, inhparent FROM relatives JOIN pg_inherits ON inhrelid = relative
+), links AS MATERIALIZED (
+  SELECT owner, (SELECT name FROM tables WHERE oid = coalesce(pg_partition_root(confrelid), confrelid)) AS target,
     ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = conrelid AND attnum = ANY (conkey)
           ORDER BY array_position(conkey, attnum)) AS own,
     ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = confrelid AND attnum = ANY (confkey)
-          ORDER BY array_position(confkey, attnum)) AS other
-  FROM pg_constraint WHERE contype IN ('p', 'f') AND conparentid = 0
+          ORDER BY array_position(confkey, attnum)) AS other, min(conname::text) AS conname
+  FROM pg_constraint JOIN relatives ON relative = conrelid WHERE contype = 'f' AND conparentid = 0 GROUP BY 1, 2, 3, 4
+), keys AS (
+  SELECT DISTINCT ON (indrelid) indrelid, indisprimary, own FROM pg_index, LATERAL (
+    SELECT array_agg(attname ORDER BY n) AS own, bool_and(attnotnull AND attgenerated = '') AS is_usable
+    FROM unnest(indkey[:indnkeyatts - 1]) WITH ORDINALITY k(number, n)
+    JOIN pg_attribute ON (attrelid, attnum) = (indrelid, number)) parts
+  WHERE indisprimary OR indisunique AND indisvalid AND indimmediate AND is_usable
+    AND indpred IS NULL AND indexprs IS NULL
+  ORDER BY indrelid, indisprimary DESC, indisreplident DESC, indnkeyatts, own
+), triggers AS MATERIALIZED (
+  SELECT coalesce(pg_partition_root(tgrelid), tgrelid)::oid AS owner, tgname FROM pg_trigger WHERE NOT tgisinternal
+  UNION SELECT coalesce(pg_partition_root(ev_class), ev_class), rulename FROM pg_rewrite
 )
 SELECT json_build_object('tables', json_agg(json_build_object(
   'name', name,
   'columns', (SELECT json_agg(json_build_object(
                 'name', attname, 'sql_type', format_type(atttypid, atttypmod), 'nullable', NOT attnotnull,
-                'type', CASE typtype WHEN 'e' THEN 'TEXT' END) ORDER BY attnum)
+                'type', CASE typtype WHEN 'e' THEN 'TEXT' END, 'sequence', (
+                  SELECT min(seqrelid::regclass::text) FROM pg_sequence WHERE seqrelid = ANY (ARRAY(
+                    SELECT objid FROM pg_depend WHERE refclassid = 'pg_class'::regclass AND classid = refclassid
+                      AND (refobjid, refobjsubid) = (attrelid, attnum)
+                    UNION SELECT refobjid FROM pg_attrdef JOIN pg_depend ON classid = 'pg_attrdef'::regclass
+                      AND objid = pg_attrdef.oid WHERE (adrelid, adnum) = (attrelid, attnum))))) ORDER BY attnum)
               FROM columns JOIN pg_type y ON y.oid = atttypid
               WHERE attrelid = t.oid AND typtype <> 'd' AND attgenerated = ''),
   'skipped_columns', (SELECT json_agg(DISTINCT attname) FROM columns WHERE attrelid = t.oid AND attgenerated <> ''),
-  'primary_key', (SELECT own FROM keys WHERE conrelid = t.oid AND contype = 'p'),
+  'primary_key', keys.own, 'uses_unique_key', NOT indisprimary,
+  'skipped_triggers', (SELECT json_agg(tgname ORDER BY tgname) FROM triggers WHERE owner = t.oid),
   'references', (SELECT json_agg(json_build_object('columns', own, 'table', target, 'to', other) ORDER BY conname)
-                 FROM keys WHERE conrelid = t.oid AND contype = 'f')) ORDER BY name))
-FROM tables t)sql";
+                 FROM links WHERE owner = t.oid)) ORDER BY name))
+FROM tables t LEFT JOIN keys ON indrelid = t.oid)sql";
 
 // Matches names against a selection's patterns, and remembers the patterns that have matched nothing.
 class Matcher {
  public:
   explicit Matcher(const Selection& s) {
-    for (const auto* list : {&s.tables, &s.skip_tables, &s.skip_columns, &s.references}) {
+    for (const auto* list : {&s.tables, &s.skip_tables, &s.skip_columns, &s.references, &s.keys, &s.sequences,
+                             &s.merge_equal, &s.triggers}) {
       unused_.insert(list->begin(), list->end());
     }
   }
@@ -73,6 +96,12 @@ class Matcher {
       }
     }
     return found;
+  }
+
+  // The same, for patterns without *.
+  std::optional<std::string> FindExact(std::vector<std::string> patterns, const std::string& name) {
+    std::erase_if(patterns, [](const std::string& entry) { return entry.find('*') != std::string::npos; });
+    return Find(patterns, name);
   }
 
   const std::set<std::string>& unused() const { return unused_; }
@@ -100,12 +129,58 @@ v1::Table SelectColumns(const v1::Table& whole, const Selection& selection, Matc
     } else {
       *table.add_columns() = column;
     }
+    if (target == "none") table.add_ignored_references(column.name());
     if (!target || target == "none") continue;
     v1::Reference& added = *references.Add();
     added.add_columns(column.name());
     added.set_table(*target);
   }
   return table;
+}
+
+absl::Status SelectNumbering(v1::Table& table, const Selection& selection, Matcher& matcher) {
+  for (v1::Column& column : *table.mutable_columns()) {
+    // A table's rule spares a line number or a version within its key.
+    const bool is_own_key = IsNumber(column) && Lists(table.primary_key(), column.name()) &&
+                            !Refers(table, column.name()) &&
+                            (table.primary_key_size() == 1 || !column.sequence().empty());
+    const auto find = [&](const std::vector<std::string>& patterns) {
+      const auto of_table = is_own_key ? matcher.Find(patterns, table.name()) : std::nullopt;
+      const auto of_column = matcher.FindExact(patterns, table.name() + "." + column.name());
+      return of_column ? of_column : of_table;
+    };
+    const std::optional<std::string> sequence = find(selection.sequences);
+    if (sequence == "") return absl::InvalidArgumentError("--sequences must list TABLE=SEQUENCE");
+    column.set_sequence(sequence.value_or(""));
+    v1::Numbering numbering = v1::NUMBERING_UNSPECIFIED;
+    if (const auto rule = find(selection.keys);
+        rule && !v1::Numbering_Parse(absl::AsciiStrToUpper(*rule), &numbering)) {
+      return absl::InvalidArgumentError("--keys must list TABLE=renumber, TABLE=compact or TABLE=keep");
+    }
+    column.set_numbering(numbering);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SelectTriggers(v1::Table& table, const Selection& selection, Matcher& matcher) {
+  std::set<std::string> names(table.skipped_triggers().begin(), table.skipped_triggers().end());
+  // The destination can have triggers that the source lacks.
+  for (const std::string& entry : selection.triggers) {
+    const std::string name(absl::StripAsciiWhitespace(entry.substr(0, entry.find('='))));
+    const std::size_t dot = name.rfind('.');
+    if (dot != std::string::npos && !name.ends_with('*') && QualifiedName(name.substr(0, dot)) == table.name()) {
+      names.insert(name.substr(dot + 1));
+    }
+  }
+  table.clear_skipped_triggers();
+  for (const std::string& name : names) {
+    const std::string choice = matcher.Find(selection.triggers, table.name() + "." + name).value_or("skip");
+    if (choice != "skip" && choice != "fire") {
+      return absl::InvalidArgumentError("--triggers must list TABLE.TRIGGER=fire or TABLE.TRIGGER=skip");
+    }
+    *(choice == "fire" ? table.add_fired_triggers() : table.add_skipped_triggers()) = name;
+  }
+  return absl::OkStatus();
 }
 
 // Snapshots follow this order, so few rows have to wait for the rows that they refer to.
@@ -122,23 +197,38 @@ absl::StatusOr<v1::Plan> ReadSchema(postgres::Connection& source) {
   v1::Plan schema;
   const auto parsed = google::protobuf::util::JsonStringToMessage(std::string(rows.text(0, 0)), &schema);
   if (!parsed.ok()) return absl::InternalError("the source's schema cannot be read: " + parsed.ToString());
+  for (v1::Table& table : *schema.mutable_tables()) {
+    for (v1::Column& column : *table.mutable_columns()) {
+      if (column.type() == v1::TEXT) continue;  // an enum
+      const v1::Type type = ParseSqlType(column.sql_type()).type;
+      column.set_as_text(type == v1::TYPE_UNSPECIFIED);
+      column.set_type(column.as_text() ? v1::TEXT : type);
+    }
+  }
   return schema;
 }
 
 absl::StatusOr<v1::Plan> Select(const v1::Plan& schema, const Selection& selection) {
   Matcher matcher(selection);
   v1::Plan selected;
+  v1::Plan plan;
+  plan.set_version(kPlanVersion);
   for (const v1::Table& table : schema.tables()) {
     const bool is_named = selection.tables.empty() || matcher.Find(selection.tables, table.name());
-    if (matcher.Find(selection.skip_tables, table.name()) || !is_named) continue;
-    *selected.add_tables() = SelectColumns(table, selection, matcher);
+    if (matcher.Find(selection.skip_tables, table.name()) || !is_named) {
+      plan.add_skipped_tables(table.name());
+      continue;
+    }
+    v1::Table& added = *selected.add_tables() = SelectColumns(table, selection, matcher);
+    added.set_merge_equal(matcher.Find(selection.merge_equal, table.name()).has_value());
+    DAYBOOK_RETURN_IF_ERROR(SelectNumbering(added, selection, matcher));
+    DAYBOOK_RETURN_IF_ERROR(SelectTriggers(added, selection, matcher));
   }
   if (!matcher.unused().empty()) {
-    return absl::InvalidArgumentError("no table or selected column matches \"" +
+    return absl::InvalidArgumentError("no table, selected column, numeric key or trigger matches \"" +
                                       absl::StrJoin(matcher.unused(), "\", \"") +
                                       "\". Write TABLE or TABLE.COLUMN, in the database's case and without quotes");
   }
-  v1::Plan plan;
   std::set<const v1::Table*> seen;
   for (const v1::Table& table : selected.tables()) AddParentsFirst(selected, &table, seen, plan);
   return CheckPlan(std::move(plan));

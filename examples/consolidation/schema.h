@@ -10,7 +10,8 @@
 
 namespace tables {
 
-// Reads all tables of a database, including those that cannot be captured.
+// Reads all tables of a database, including those that cannot be captured. Each column has its own sequence, and
+// all triggers are skipped.
 absl::StatusOr<v1::Plan> ReadSchema(postgres::Connection& source);
 
 // The settings of `plan`. A name may omit the schema "public", and may end in *.
@@ -19,6 +20,10 @@ struct Selection {
   std::vector<std::string> skip_tables;
   std::vector<std::string> skip_columns;
   std::vector<std::string> references;  // TABLE.COLUMN=TABLE, or TABLE.COLUMN=none
+  std::vector<std::string> keys;        // TABLE=RULE, or TABLE.COLUMN=RULE
+  std::vector<std::string> sequences;   // TABLE=SEQUENCE, or TABLE.COLUMN=SEQUENCE
+  std::vector<std::string> merge_equal;
+  std::vector<std::string> triggers;  // TABLE.TRIGGER=fire, or TABLE.TRIGGER=skip
 };
 
 // Returns a checked plan in which referenced tables come first. A name that matches nothing is an error.

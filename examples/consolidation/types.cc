@@ -32,8 +32,10 @@ constexpr auto kTypes = std::to_array<std::pair<const char*, SqlType>>({
 }  // namespace
 
 SqlType ParseSqlType(const std::string& name) {
+  if (name.ends_with("[]")) return {};
   std::vector<std::string> parts = absl::StrSplit(absl::AsciiStrToLower(name), absl::ByAnyChar("()"));
   parts.resize(3);
+  if (parts[0].starts_with("interval ")) parts[0] = "interval";  // such as "interval day to second"
   SqlType found;
   for (const auto& [names, type] : kTypes) {
     if (absl::StrContains(names, "|" + parts[0] + parts[2] + "|")) found = type;
@@ -47,6 +49,11 @@ SqlType ParseSqlType(const std::string& name) {
   found.is_millis = digits <= 3;
   if (found.type == v1::TIMESTAMP && found.is_millis) found.captured = ColumnType::kTimestampMillis;
   return found;
+}
+
+std::int64_t HighestKey(const std::string& type) {
+  if (type == "smallint") return INT16_MAX;
+  return type == "integer" ? INT32_MAX : INT64_MAX;
 }
 
 }  // namespace tables

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_CONSOLIDATION_TYPES_H_
 #define DAYBOOK_CONSOLIDATION_TYPES_H_
 
+#include <cstdint>
 #include <string>
 
 #include "daybook/cdc/table_schema.h"
@@ -19,6 +20,9 @@ struct SqlType {
 
 // Takes a name as format_type prints it, such as "timestamp(3) without time zone".
 SqlType ParseSqlType(const std::string& name);
+
+// Returns the highest key that a numeric type can get.
+std::int64_t HighestKey(const std::string& type);
 
 }  // namespace tables
 

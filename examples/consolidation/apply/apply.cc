@@ -23,6 +23,7 @@ using daybook::MonotonicNow;
 constexpr absl::Duration kPollInterval = absl::Milliseconds(200);
 constexpr absl::Duration kReconnectDelayMax = absl::Seconds(5);
 constexpr absl::Duration kRetryIntervalMax = absl::Seconds(30);
+constexpr absl::Duration kBrokenTablesInterval = absl::Seconds(2);
 constexpr absl::Duration kLogInterval = absl::Seconds(2);
 // Counting and retrying the waiting rows are each followed by a pause of this many times their duration.
 constexpr int kPauseFactor = 10;
@@ -43,7 +44,7 @@ class Follower {
 
   // A destination that does not fit prevents the start. One that is unreachable only makes the program unready.
   absl::Status Start(app::Host& host) {
-    absl::StatusOr<Session> first = Session::Open(engine_, plan_, stop_);
+    absl::StatusOr<Session> first = Session::Open(engine_, plan_, broken_, stop_);
     if (!first.ok() && !absl::IsUnavailable(first.status())) return first.status();
     Expose(host);
     const auto failures =
@@ -71,15 +72,21 @@ class Follower {
       }
       Publish(next);
       if (stop_.WaitForNotificationWithTimeout(delay)) return;
-      session = Session::Open(engine_, plan_, stop_);
+      session = Session::Open(engine_, plan_, broken_, stop_);
     }
   }
 
   absl::Status Follow(Session& session) {
     Progress next = progress();
-    next.error = absl::OkStatus();
+    next.error = session.problems();
+    broken_ = Session::BrokenTables::kHoldRows;
     next.is_settled = false;
     for (bool is_busy = true; !stop_.HasBeenNotified();) {
+      if (!next.error.ok() && MonotonicNow() >= read_tables_at_) {
+        DAYBOOK_RETURN_IF_ERROR(session.ReadTables(plan_));
+        next.error = session.problems();
+        read_tables_at_ = MonotonicNow() + kBrokenTablesInterval;
+      }
       DAYBOOK_ASSIGN_OR_RETURN(const bool had_events,
                                session.ApplyEvents(is_busy ? absl::ZeroDuration() : kPollInterval));
       const absl::Duration began = MonotonicNow();
@@ -180,9 +187,11 @@ class Follower {
   // Only the thread uses these. The times are monotonic.
   absl::Duration count_at_;
   absl::Duration log_at_;
+  absl::Duration read_tables_at_;
   absl::Duration retry_at_;
   absl::Duration retry_interval_;
   bool is_retrying_ = false;
+  Session::BrokenTables broken_ = Session::BrokenTables::kRefuse;  // until the destination has matched once
   Progress logged_;
 
   absl::Mutex mu_;

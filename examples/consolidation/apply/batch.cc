@@ -7,6 +7,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
+#include "consolidation/apply/folded_keys.h"
+#include "consolidation/apply/triggers.h"
 #include "daybook/base/status.h"
 
 namespace tables::apply {
@@ -47,7 +49,8 @@ void RequestKeys(Change& change, KeyMap& keys) {
   }
   // In a key such as (id, version), all rows with one id get the same new id.
   for (const std::size_t column : table.serials) {
-    change.serials.push_back(table.key.size() == 1 ? change.entry : request({column}, table, {column}));
+    change.serials.push_back(table.key.size() == 1 && table.key.front() == column ? change.entry
+                                                                                  : request({column}, table, {column}));
   }
 }
 
@@ -106,6 +109,7 @@ absl::Status SaveWaiting(Batch& batch) {
 bool IsAboutData(const absl::Status& error) {
   if (absl::IsInvalidArgument(error)) return true;
   const std::string kind = postgres::SqlStateOf(error).substr(0, 2);
+  if (postgres::IsFromFunction(error) && (kind == "0A" || kind == "3F" || kind == "42")) return true;
   const auto others = {"", "08", "0A", "25", "3F", "40", "42", "53", "55", "57", "58", "XX"};
   return !absl::c_linear_search(others, kind);
 }
@@ -134,7 +138,9 @@ void Change::Translate() {
   };
   // Where references share a column, the first one decides.
   for (auto link = links.rbegin(); link != links.rend(); ++link) assign(link->reference->columns, TargetOf(*link));
-  for (std::size_t i = 0; i < serials.size(); ++i) assign({table->serials[i]}, serials[i]->second.target);
+  for (std::size_t i = 0; i < serials.size(); ++i) {
+    if (serials[i] != nullptr) assign({table->serials[i]}, serials[i]->second.target);
+  }
   for (const auto& [column, value] : mapping().overrides) {
     if (const auto index = table->Find(column)) next[*index] = value;
   }
@@ -191,6 +197,7 @@ absl::Status Batch::LoadKeys() {
     if (!changes[i].is_deleted) RequestKeys(changes[i], keys);
   }
   DAYBOOK_RETURN_IF_ERROR(keys.Load(database));
+  DAYBOOK_RETURN_IF_ERROR(LinkFoldedKeys(*this));
   for (; loaded < changes.size(); ++loaded) {
     Change& change = changes[loaded];
     const auto is_overridden = [&](std::size_t index) {
@@ -204,10 +211,16 @@ absl::Status Batch::LoadKeys() {
 
 absl::Status Batch::Apply() {
   DAYBOOK_RETURN_IF_ERROR(LoadCycles(*this));
+  for (Change& change : changes) {
+    if (!change.table->problems.empty()) change.wait = {kRejected, std::nullopt, change.table->problems.front()};
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string enable_triggers, DisableTriggers(*this));
   // Deletions come first, because they free unique values.
   DAYBOOK_RETURN_IF_ERROR(DeleteRows(*this));
   DAYBOOK_RETURN_IF_ERROR(WriteRows(*this));
+  if (!enable_triggers.empty()) DAYBOOK_RETURN_IF_ERROR(database.Execute(enable_triggers));
   DAYBOOK_RETURN_IF_ERROR(SaveWaiting(*this));
+  DAYBOOK_RETURN_IF_ERROR(WakeFoldedKeys(*this));
   return keys.Save(database);
 }
 

@@ -51,7 +51,7 @@ struct Change {
 
   KeyMap::Entry* entry = nullptr;
   std::vector<KeyMap::Entry*> alternates = {};  // for Table::alternate_keys; null if a value is NULL
-  std::vector<KeyMap::Entry*> serials = {};     // for Table::serials
+  std::vector<KeyMap::Entry*> serials = {};     // for Table::serials; null if the value is NULL
   std::vector<Link> links = {};
   Values values = {};  // as in the destination
   Wait wait = {};
@@ -97,8 +97,9 @@ struct Batch {
   const Schema& schema;
   KeyMap keys = {};
   std::deque<Change> changes = {};
-  std::size_t loaded = 0;        // the number of changes that LoadKeys has seen
-  postgres::Array changed = {};  // the obstacles whose waiting rows become due
+  std::deque<KeyMap::Entry> spellings = {};  // parents as their children spell them; never stored
+  std::size_t loaded = 0;                    // the number of changes that LoadKeys has seen
+  postgres::Array changed = {};              // the obstacles whose waiting rows become due
   // The definitions of the violated unique indexes.
   std::map<std::pair<const Table*, std::string>, std::optional<postgres::Result>> indexes = {};
 };

@@ -88,7 +88,7 @@ absl::StatusOr<Values> ParseKey(Connection& database, const Table& table, const 
 }
 
 absl::Status DecideSameAs(Batch& batch, const Change& change, const std::string& text) {
-  if (change.mapping().exists()) {
+  if (change.mapping().state == Mapping::kWritten) {
     return absl::FailedPreconditionError("the row is already in the destination as " + Describe(change.address()) +
                                          ", and only its update waits. Use --set, or change the other row");
   }
@@ -97,6 +97,10 @@ absl::Status DecideSameAs(Batch& batch, const Change& change, const std::string&
   DAYBOOK_ASSIGN_OR_RETURN(const Values row, ReadRow(batch.database, table, key));
   if (row.empty())
     return absl::NotFoundError("the destination has no row " + Describe(AddressOf(table, key)) + ". Check --same_as");
+  if (change.mapping().exists() && change.mapping().target != table.Pick(table.key, row)) {
+    return absl::FailedPreconditionError("the row is already merged with " + Describe(change.address()) +
+                                         ". Pass that key");
+  }
   change.mapping().Set(Mapping::kSameAs, table.Pick(table.key, row));
   DAYBOOK_ASSIGN_OR_RETURN(
       const auto holder,
@@ -159,16 +163,16 @@ absl::Status Decide(Batch& batch, const std::string& name, std::ostream& out) {
   const std::string same_as = daybook::FlagValue(FLAGS_same_as);
   DAYBOOK_RETURN_IF_ERROR(same_as.empty() ? DecideValues(batch, change, daybook::FlagValue(FLAGS_set))
                                           : DecideSameAs(batch, change, same_as));
+  const Value overrides = same_as.empty() ? Json(change.mapping().overrides) : Value();
+  DAYBOOK_RETURN_IF_ERROR(batch.database.Execute(
+      "INSERT INTO daybook_tables.decisions (author, name, same_as, overrides) VALUES ($1, $2, $3, $4)",
+      {Author(), name, overrides ? Value() : Json(change.mapping().target), overrides}));
   DAYBOOK_RETURN_IF_ERROR(batch.Apply());
   if (change.waits() && change.wait.reason != kParent) {
     return absl::FailedPreconditionError(
         "nothing was changed, because the row then " + Explain(change.wait) +
         R"(. Choose another value, or set several columns with --set='{"a":"x","b":null}')");
   }
-  const Value overrides = same_as.empty() ? Json(change.mapping().overrides) : Value();
-  DAYBOOK_RETURN_IF_ERROR(batch.database.Execute(
-      "INSERT INTO daybook_tables.decisions (author, name, same_as, overrides) VALUES ($1, $2, $3, $4)",
-      {Author(), name, overrides ? Value() : Json(change.mapping().target), overrides}));
   DAYBOOK_RETURN_IF_ERROR(batch.database.Execute("COMMIT"));
   out << Describe(name) << " " << (change.waits() ? Explain(change.wait) : "is now " + Describe(change.address()))
       << (overrides ? ", with " + *overrides : "") << ".\n";
@@ -200,7 +204,8 @@ absl::Status Collisions(const std::vector<std::string>& arguments, std::ostream&
   out << "Collisions: " << counts.text(0, 0) << ". Rejected: " << counts.text(0, 1)
       << ". Still referenced: " << counts.text(0, 2) << ". Waiting for a parent: " << counts.text(0, 3) << ".\n";
   if (counts.number(0, 0) + counts.number(0, 1) > 0)
-    out << "Decide with: daybook-tables resolve SOURCE TABLE KEY --same_as=KEY, or --set=COLUMN=VALUE\n";
+    out << "Decide with: daybook-tables resolve SOURCE TABLE KEY --same_as=KEY, or --set=COLUMN=VALUE\n"
+           "For a whole table, use plan --keys=TABLE=renumber, or --merge_equal=TABLE\n";
   return absl::OkStatus();
 }
 

@@ -24,7 +24,8 @@ using Referrer = std::tuple<std::string, std::string, std::string, std::string>;
 constexpr char kReferrersSql[] = R"(
 SELECT nspname, relname, string_agg('c."' || replace(c.attname, '"', '""') || '"', ', ' ORDER BY n),
   string_agg('t."' || replace(t.attname, '"', '""') || '"', ', ' ORDER BY n)
-FROM pg_constraint k JOIN pg_class ON pg_class.oid = conrelid JOIN pg_namespace ON pg_namespace.oid = relnamespace,
+FROM pg_constraint k JOIN pg_class ON pg_class.oid = coalesce(pg_partition_root(conrelid), conrelid)
+  JOIN pg_namespace ON pg_namespace.oid = relnamespace,
   unnest(conkey, confkey) WITH ORDINALITY AS pair(child, parent, n), pg_attribute c, pg_attribute t
 WHERE $1::regclass IN (confrelid, pg_partition_root(confrelid)) AND conparentid = 0
   AND (c.attrelid, c.attnum, t.attrelid, t.attnum) = (conrelid, child, confrelid, parent)
@@ -60,6 +61,10 @@ absl::Status FindChildren(Batch& batch, const Changes& parents, const Referrer& 
   const auto& [name, quoted, columns, to] = referrer;
   const Table& table = *parents.front()->table;
   const Table* const child = batch.schema.contains(name) ? &batch.schema.at(name) : nullptr;
+  if (child != nullptr && !child->problems.empty()) {
+    for (Change* parent : parents) parent->wait = {kRejected, std::nullopt, child->problems.front()};
+    return absl::OkStatus();
+  }
   const Changes candidates = deleted.contains(child) ? deleted.at(child) : Changes();
   Values parameters;
   const std::string joined = absl::Substitute("$0 v JOIN $1 t ON $2 JOIN $3 c ON ($4) = ($5)",
@@ -191,7 +196,7 @@ absl::Status DeleteWritten(Batch& batch, const Changes& changes) {
 absl::Status DeleteRows(Batch& batch) {
   Changes written;
   for (Change& change : batch.changes) {
-    if (!change.is_deleted || change.mapping().state != Mapping::kWritten) continue;
+    if (!change.is_deleted || change.waits() || change.mapping().state != Mapping::kWritten) continue;
     change.values = change.table->RowWithKey(change.mapping().target);
     written.push_back(&change);
   }

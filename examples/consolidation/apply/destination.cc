@@ -45,10 +45,16 @@ CREATE TABLE daybook_tables.sources (name text PRIMARY KEY, prefix text UNIQUE D
 INSERT INTO daybook_tables.sources
   SELECT name::json ->> 0 FROM daybook_tables.keys UNION SELECT name::json ->> 0 FROM daybook_tables.waiting)";
 
+constexpr char kRangesSql[] = R"(
+CREATE TABLE daybook_tables.ranges (
+  counter text COLLATE "C", source text COLLATE "C", low bigint NOT NULL, high bigint, target bigint NOT NULL,
+  PRIMARY KEY (counter, source, high));
+CREATE INDEX ON daybook_tables.ranges (counter, target))";
+
 // Statistics lag behind a load, and a scan for each batch would take quadratic time. Row security must fail rather
 // than hide a child. The keepalives release the locks of an instance whose machine has failed.
 constexpr char kSessionSql[] = R"(
-SET enable_seqscan = off; SET enable_bitmapscan = off; SET enable_mergejoin = off; SET jit = off;
+SET enable_seqscan = off; SET enable_bitmapscan = off; SET enable_mergejoin = off;
 SET random_page_cost = 1.1; SET max_parallel_workers_per_gather = 0; SET statement_timeout = 0; SET row_security = off;
 SET tcp_keepalives_idle = 15; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3)";
 
@@ -69,9 +75,9 @@ absl::StatusOr<std::optional<Checkpoint>> ReadCheckpoint(Connection& database) {
   if (table.is_null(0, 0)) return std::nullopt;
   DAYBOOK_ASSIGN_OR_RETURN(
       const auto row, database.Query("SELECT format, token, position, event, plan FROM daybook_tables.checkpoint"));
-  if (row.size() == 1 && row.number(0, 0) != 1) {
+  if (row.size() == 1 && row.number(0, 0) != 1 && row.number(0, 0) != 2) {
     return absl::FailedPreconditionError("the schema daybook_tables has format " + *row.value(0, 0) +
-                                         ", but this release reads format 1. Use the release that wrote it");
+                                         ", but this release reads formats 1 and 2. Use the release that wrote it");
   }
   v1::Plan plan;
   if (row.size() != 1 || !google::protobuf::util::JsonStringToMessage(*row.value(0, 4), &plan).ok()) {
@@ -90,7 +96,27 @@ absl::StatusOr<std::optional<Checkpoint>> ReadCheckpoint(Connection& database) {
 
 absl::Status CreateBookkeeping(Connection& database) {
   DAYBOOK_RETURN_IF_ERROR(database.Execute(kBookkeepingSql));
-  return database.Execute(kSourcesSql);
+  DAYBOOK_RETURN_IF_ERROR(database.Execute(kSourcesSql));
+  return AddRanges(database);
+}
+
+absl::StatusOr<bool> UsesRanges(Connection& database, const v1::Plan& plan) {
+  for (const v1::Table& table : plan.tables()) {
+    for (const v1::Column& column : table.columns()) {
+      if (column.numbering() == v1::RENUMBER) return true;
+    }
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const auto found, database.Query(R"(
+    SELECT max(tablename::text) FROM pg_tables
+    WHERE schemaname = 'daybook_tables' AND tablename IN ('checkpoint', 'ranges'))"));
+  return found.text(0, 0) != "checkpoint";
+}
+
+absl::Status AddRanges(Connection& database) {
+  DAYBOOK_ASSIGN_OR_RETURN(
+      const auto upgraded,
+      database.Query("UPDATE daybook_tables.checkpoint SET format = 2 WHERE format = 1 RETURNING 1"));
+  return upgraded.size() == 0 ? absl::OkStatus() : database.Execute(kRangesSql);
 }
 
 absl::StatusOr<std::string> BeginExclusive(Connection& database) {
@@ -115,7 +141,8 @@ absl::StatusOr<Destination> Destination::Open() {
   if (!checkpoint) return absl::FailedPreconditionError("nothing has been applied to this database. Check --into");
   DAYBOOK_ASSIGN_OR_RETURN(const v1::Plan plan, CheckPlan(checkpoint->plan));
   DAYBOOK_ASSIGN_OR_RETURN(Schema schema, ReadSchema(database, plan));
-  return Destination{std::move(database), std::move(schema), checkpoint->token, checkpoint->sources};
+  DAYBOOK_RETURN_IF_ERROR(CheckProblems(schema));
+  return Destination{std::move(database), std::move(schema), checkpoint->token, checkpoint->sources, plan};
 }
 
 }  // namespace tables::apply

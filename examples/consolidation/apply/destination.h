@@ -30,6 +30,11 @@ absl::StatusOr<Connection> ConnectToDestination(const absl::Notification* stop =
 absl::StatusOr<std::optional<Checkpoint>> ReadCheckpoint(Connection& database);
 absl::Status CreateBookkeeping(Connection& database);
 
+// Format 2 adds the table `ranges`, which keeps keys in order. A destination in format 1 numbers rows as they arrive,
+// until a plan asks for RENUMBER. AddRanges does nothing in format 2.
+absl::StatusOr<bool> UsesRanges(Connection& database, const v1::Plan& plan);
+absl::Status AddRanges(Connection& database);
+
 // Begins a transaction that excludes every other change to the bookkeeping. Returns Checkpoint::event.
 absl::StatusOr<std::string> BeginExclusive(Connection& database);
 
@@ -41,6 +46,7 @@ struct Destination {
   Schema schema;
   std::string token;
   std::set<std::string> sources;
+  v1::Plan plan;
 };
 
 }  // namespace tables::apply

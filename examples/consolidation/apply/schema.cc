@@ -9,6 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "consolidation/apply/destination.h"
+#include "consolidation/apply/triggers.h"
 #include "consolidation/plan.h"
 #include "daybook/base/status.h"
 
@@ -39,7 +41,25 @@ WHERE NOT has_table_privilege($1, p))";
 // The columns that refer to one of the tables in $2.
 constexpr char kForeignColumnsSql[] = R"(
 SELECT attname, conname FROM pg_constraint JOIN pg_attribute ON attrelid = conrelid AND attnum = ANY (conkey)
-WHERE conrelid = $1::regclass AND confrelid = ANY ($2::regclass[]))";
+WHERE conrelid = ANY ($1::regclass || ARRAY(SELECT relid FROM pg_partition_tree($1::regclass)))
+  AND coalesce(pg_partition_root(confrelid), confrelid) = ANY (ARRAY(SELECT to_regclass(unnest($2::text[])))))";
+
+// Returns the problems of a whole table. $2 lists the columns of its key.
+constexpr char kTableProblemsSql[] = R"(
+SELECT problem FROM pg_class c, LATERAL (VALUES
+  (row_security_active(c.oid), ' has row security, so the user needs BYPASSRLS'),
+  (relkind = 'r' AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = c.oid),
+   ' has child tables, whose rows can have the same keys'),
+  (NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisunique AND indisvalid AND indpred IS NULL
+     AND indkey[:indnkeyatts - 1] <@ ARRAY(
+       SELECT attnum FROM pg_attribute WHERE attrelid = c.oid AND attname = ANY ($2))),
+   ' needs a unique index on the columns of its key')) checks (fails, problem)
+WHERE c.oid = $1::regclass AND fails)";
+
+constexpr char kSequenceSql[] = R"(
+SELECT seqrelid::regclass, seqincrement, seqmax, has_sequence_privilege(seqrelid, 'SELECT'),
+  has_sequence_privilege(seqrelid, 'USAGE, UPDATE'), has_sequence_privilege(seqrelid, 'UPDATE')
+FROM pg_sequence WHERE seqrelid = to_regclass($1))";
 
 // Within a family, PostgreSQL rejects a value that does not fit. Other conversions could round it silently.
 std::string FamilyOf(const std::string& type) {
@@ -53,10 +73,19 @@ Columns Indexes(const Table& table, const google::protobuf::RepeatedPtrField<std
   return indexes;
 }
 
-absl::Status ReadTable(Connection& database, const v1::Table& planned, Table& table, Problems& problems) {
+absl::StatusOr<Sequence> ReadSequence(Connection& database, const std::string& name) {
+  if (name.empty()) return Sequence();
+  DAYBOOK_ASSIGN_OR_RETURN(const auto row, database.Query(kSequenceSql, {name}));
+  if (row.size() == 0) return Sequence();
+  return Sequence{*row.value(0, 0), row.number(0, 1), row.number(0, 2), row.flag(0, 3) && row.flag(0, 4),
+                  row.flag(0, 3) && row.flag(0, 5)};
+}
+
+absl::Status ReadTable(Connection& database, const v1::Table& planned, Table& table) {
+  Problems& problems = table.problems;
+  table.planned = planned;
   table.name = planned.name();
-  const std::size_t dot = table.name.find('.');
-  table.sql = postgres::Quote(table.name.substr(0, dot)) + "." + postgres::Quote(table.name.substr(dot + 1));
+  table.sql = SqlName(planned);
   for (const v1::Column& column : planned.columns()) {
     table.all.push_back(table.columns.size());
     table.columns.emplace_back().source = column;
@@ -67,8 +96,10 @@ absl::Status ReadTable(Connection& database, const v1::Table& planned, Table& ta
     problems.push_back(table.name + " is missing");
     return absl::OkStatus();
   }
-  DAYBOOK_ASSIGN_OR_RETURN(const auto hidden, database.Query("SELECT row_security_active($1::regclass)", {table.sql}));
-  if (hidden.flag(0, 0)) problems.push_back(table.name + " has row security, so the user needs BYPASSRLS");
+  postgres::Array key;
+  for (const std::string& name : planned.primary_key()) key.Add(name);
+  DAYBOOK_ASSIGN_OR_RETURN(const auto whole, database.Query(kTableProblemsSql, {table.sql, key.text()}));
+  for (int row = 0; row < whole.size(); ++row) problems.push_back(table.name + *whole.value(row, 0));
   for (int row = 0; row < found.size(); ++row) {
     const std::string name(found.text(row, 0));
     const auto report = [&](const std::string& what) { problems.push_back(absl::StrCat(table.name, ".", name, what)); };
@@ -81,11 +112,17 @@ absl::Status ReadTable(Connection& database, const v1::Table& planned, Table& ta
     column.sql = postgres::Quote(name);
     column.type = found.text(row, 1);
     column.base_type = found.text(row, 2);
-    column.sequence = found.text(row, 3);
+    const std::string& chosen = column.source.sequence();
+    DAYBOOK_ASSIGN_OR_RETURN(column.sequence,
+                             ReadSequence(database, chosen.empty() ? std::string(found.text(row, 3)) : chosen));
+    if (column.sequence.sql.empty() && (!chosen.empty() || column.source.numbering() == v1::COMPACT)) {
+      report(chosen.empty() ? " needs a sequence for compact keys" : " needs the sequence " + chosen);
+    }
     column.is_nullable = found.flag(row, 4);
     column.is_always_identity = found.flag(row, 5);
     if (found.flag(row, 6)) report(" is generated, so it belongs in skipped_columns");
-    if (found.flag(row, 8) != absl::c_linear_search(table.key, *index)) report(" is in only one of the primary keys");
+    if (!planned.uses_unique_key() && found.flag(row, 8) != absl::c_linear_search(table.key, *index))
+      report(" is in only one of the primary keys");
     if (FamilyOf(column.type) != FamilyOf(column.source.sql_type())) {
       report(absl::StrCat(" is ", column.type, " instead of ", column.source.sql_type()));
     }
@@ -146,17 +183,23 @@ void Classify(Table& table) {
     }
   }
   std::ranges::stable_sort(table.references, {}, &Reference::is_cyclic);
-  for (const std::size_t index : table.key) {
+  for (const std::size_t index : table.all) {
     const Column& column = table.columns[index];
-    const bool is_number = column.source.type() == v1::INTEGER || column.source.type() == v1::DECIMAL;
     const bool is_inherited = std::ranges::any_of(table.references, [&](const Reference& reference) {
       return !(reference.is_cyclic && reference.columns.size() > 1) && absl::c_linear_search(reference.columns, index);
     });
-    if (is_number && !column.sequence.empty() && !is_inherited) table.serials.push_back(index);
+    const bool is_serial = IsNumber(column.source) && !column.sequence.sql.empty() && !is_inherited;
+    const bool is_open_key = absl::c_linear_search(table.key, index) && column.source.numbering() != v1::KEEP;
+    if (IsRenumbered(column.source) || (is_serial && is_open_key)) {
+      table.serials.push_back(index);
+    } else if (is_serial) {
+      table.copied_serials.push_back(index);
+    }
   }
 }
 
-absl::Status CheckTable(Connection& database, const Table& table, const std::string& planned, Problems& problems) {
+absl::Status CheckTable(Connection& database, Table& table, const std::string& planned) {
+  Problems& problems = table.problems;
   DAYBOOK_ASSIGN_OR_RETURN(const auto lacking, database.Query(kLackingRightsSql, {table.sql}));
   if (!lacking.is_null(0, 0)) {
     problems.push_back(absl::StrCat(table.name, " needs GRANT ", *lacking.value(0, 0)));
@@ -164,34 +207,29 @@ absl::Status CheckTable(Connection& database, const Table& table, const std::str
   }
   DAYBOOK_ASSIGN_OR_RETURN(const auto foreign, database.Query(kForeignColumnsSql, {table.sql, planned}));
   for (int row = 0; row < foreign.size(); ++row) {
-    if (const auto column = table.Find(foreign.text(row, 0)); column && table.CountReferences(*column) == 0) {
-      problems.push_back(
-          absl::StrCat(table.name, " has the foreign key ", *foreign.value(row, 1), ", which the plan lacks"));
+    const auto column = table.Find(foreign.text(row, 0));
+    if (column && table.CountReferences(*column) == 0) {
+      problems.push_back(absl::StrCat(table.name, ".", *foreign.value(row, 0), " has the foreign key ",
+                                      *foreign.value(row, 1), ", which the plan lacks"));
     }
   }
   for (const std::size_t index : table.serials) {
     const Column& column = table.columns[index];
-    DAYBOOK_ASSIGN_OR_RETURN(const auto usable, database.Query(R"(
-      SELECT has_sequence_privilege($1, 'SELECT') AND has_sequence_privilege($1, 'USAGE, UPDATE'))",
-                                                               {column.sequence}));
-    if (!usable.flag(0, 0)) {
-      problems.push_back(column.sequence + " needs GRANT SELECT, USAGE");
+    const Sequence& sequence = column.sequence;
+    if (sequence.sql.empty()) continue;
+    if (!(column.keeps_order ? sequence.is_settable : sequence.is_usable)) {
+      problems.push_back(sequence.sql + " needs GRANT SELECT, USAGE" + (column.keeps_order ? ", UPDATE" : ""));
       continue;
     }
-    const std::string sql =
-        absl::StrCat("SELECT format('SELECT setval(%L, %s)', seqrelid::regclass, top) FROM pg_sequence, (SELECT max(",
-                     column.sql, ") top FROM ", table.sql, ") t, ", column.sequence,
-                     " WHERE seqrelid = $1::regclass AND seqincrement > 0 AND top - is_called::int >= last_value");
-    DAYBOOK_ASSIGN_OR_RETURN(const auto behind, database.Query(sql, {column.sequence}));
+    const std::string sql = absl::StrCat(
+        "SELECT format('SELECT setval(%L, %s)', seqrelid::regclass, top) FROM pg_sequence, (SELECT max(", column.sql,
+        ") top FROM ", table.sql, ") t, ", sequence.sql,
+        " WHERE seqrelid = $1::regclass AND seqincrement > 0 AND top - is_called::int * seqincrement >= last_value");
+    DAYBOOK_ASSIGN_OR_RETURN(const auto behind, database.Query(sql, {sequence.sql}));
     if (behind.size() > 0)
       problems.push_back(absl::StrCat(table.name, " is ahead of its sequence, and needs ", *behind.value(0, 0)));
   }
-  return absl::OkStatus();
-}
-
-absl::Status Refusal(const Problems& problems) {
-  return absl::FailedPreconditionError("the destination does not match the plan: " + absl::StrJoin(problems, "; ") +
-                                       ". Change the destination or the plan");
+  return FindTriggerProblems(database, table);
 }
 
 }  // namespace
@@ -260,11 +298,9 @@ Values Table::RowWithKey(const Values& values) const {
 
 absl::StatusOr<Schema> ReadSchema(Connection& database, const v1::Plan& plan) {
   Schema schema;
-  Problems problems;
   for (const v1::Table& planned : plan.tables()) {
-    DAYBOOK_RETURN_IF_ERROR(ReadTable(database, planned, schema[planned.name()], problems));
+    DAYBOOK_RETURN_IF_ERROR(ReadTable(database, planned, schema[planned.name()]));
   }
-  if (!problems.empty()) return Refusal(problems);
   for (const v1::Table& planned : plan.tables()) {
     Table& table = schema.at(planned.name());
     for (const v1::Reference& reference : planned.references()) {
@@ -273,16 +309,32 @@ absl::StatusOr<Schema> ReadSchema(Connection& database, const v1::Plan& plan) {
                    {Indexes(table, reference.columns()), &parent, Indexes(parent, reference.to())});
     }
   }
-  for (auto& [name, table] : schema) Classify(table);
+  DAYBOOK_ASSIGN_OR_RETURN(const bool has_ranges, UsesRanges(database, plan));
+  for (auto& [name, table] : schema) {
+    Classify(table);
+    for (Column& column : table.columns) {
+      column.keeps_order = has_ranges && column.source.numbering() != v1::COMPACT && column.sequence.increment > 0;
+    }
+  }
   return schema;
 }
 
-absl::Status CheckWritable(Connection& database, const Schema& schema) {
+absl::Status FindWriteProblems(Connection& database, Schema& schema) {
   postgres::Array names;
   for (const auto& [name, table] : schema) names.Add(table.sql);
+  for (auto& [name, table] : schema) {
+    if (table.problems.empty()) DAYBOOK_RETURN_IF_ERROR(CheckTable(database, table, names.text()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckProblems(const Schema& schema) {
   Problems problems;
-  for (const auto& [name, table] : schema) DAYBOOK_RETURN_IF_ERROR(CheckTable(database, table, names.text(), problems));
-  return problems.empty() ? absl::OkStatus() : Refusal(problems);
+  for (const auto& [name, table] : schema)
+    problems.insert(problems.end(), table.problems.begin(), table.problems.end());
+  if (problems.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError("the destination does not match the plan: " + absl::StrJoin(problems, "; ") +
+                                       ". Change the destination or the plan");
 }
 
 absl::StatusOr<std::vector<Values>> ReadRows(Connection& database, const Table& table, const Columns& chosen,

@@ -2,6 +2,7 @@
 #define DAYBOOK_CONSOLIDATION_APPLY_SCHEMA_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -18,13 +19,22 @@ using postgres::Value;
 using Values = std::vector<Value>;
 using Columns = std::vector<std::size_t>;  // indexes into Table::columns
 
+struct Sequence {
+  std::string sql;  // the quoted name; "" if the column has none
+  std::int64_t increment = 1;
+  std::int64_t highest = INT64_MAX;
+  bool is_usable = false;    // the user may read it and take values
+  bool is_settable = false;  // the user may also skip values
+};
+
 struct Column {
   v1::Column source;
   std::string sql;   // the quoted name
   std::string type;  // with its length or precision
   // The type without them. An explicit cast to varchar(n) would truncate a value that an assignment rejects.
   std::string base_type;
-  std::string sequence;
+  Sequence sequence;
+  bool keeps_order = false;  // if it gets new values
   bool is_nullable = false;
   bool is_always_identity = false;
 
@@ -49,10 +59,13 @@ struct Table {
   std::vector<Column> columns;
   Columns all;
   Columns key;
-  Columns serials;                      // the key columns that get new values from a sequence
+  Columns serials;                      // the columns that get new values
+  Columns copied_serials;               // the columns that keep their values, although they have a sequence
   std::vector<Columns> alternate_keys;  // the other unique keys that references use
   std::vector<Reference> references;    // the cyclic ones are last
   std::size_t rank = 0;                 // lower for a parent than for its children, except in a cycle
+  v1::Table planned;
+  std::vector<std::string> problems;  // why no row can be written
 
   std::optional<std::size_t> Find(std::string_view column) const;
   // Returns whether a column is part of the primary key, or of an alternate key.
@@ -73,10 +86,12 @@ struct Table {
 // The tables refer to each other, so a schema must be moved rather than copied.
 using Schema = std::map<std::string, Table>;
 
-// kFailedPrecondition names everything that prevents the destination from storing the plan's rows.
+// Each table's `problems` name what prevents the destination from storing its rows.
 absl::StatusOr<Schema> ReadSchema(Connection& database, const v1::Plan& plan);
-// kFailedPrecondition names missing rights, lagging sequences, and foreign keys that would not be translated.
-absl::Status CheckWritable(Connection& database, const Schema& schema);
+// Adds missing rights, lagging sequences, undecided triggers, and foreign keys that would not be translated.
+absl::Status FindWriteProblems(Connection& database, Schema& schema);
+// kFailedPrecondition names the problems of all tables.
+absl::Status CheckProblems(const Schema& schema);
 
 // Reads the chosen columns of the rows with the primary keys of `rows`, in that order. A missing row is empty.
 absl::StatusOr<std::vector<Values>> ReadRows(Connection& database, const Table& table, const Columns& chosen,

@@ -9,6 +9,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "consolidation/apply/folded_keys.h"
+#include "consolidation/apply/numbers.h"
 #include "consolidation/cell.h"
 #include "consolidation/connector.h"
 #include "consolidation/mapping.h"
@@ -73,6 +75,26 @@ absl::Status CheckPrimaryKeys(const v1::Plan& stored, const v1::Plan& plan) {
   return absl::OkStatus();
 }
 
+// Rows with the same value in a part of their key must keep sharing it.
+absl::Status CheckNumbering(const v1::Plan& stored, const Schema& schema) {
+  for (const auto& [name, table] : schema) {
+    const v1::Table* const before = FindTable(stored, name);
+    if (before == nullptr || table.key.size() == 1) continue;
+    for (const std::size_t index : table.key) {
+      const Column& column = table.columns[index];
+      const auto gets_new_values = [&](const v1::Column& planned) {
+        const bool has_own_sequence = !column.sequence.sql.empty() && column.source.sequence().empty();
+        return IsRenumbered(planned) || (planned.numbering() != v1::KEEP && has_own_sequence);
+      };
+      if (gets_new_values(*FindColumn(*before, column.source.name())) == gets_new_values(column.source)) continue;
+      return absl::FailedPreconditionError(absl::StrCat(name, ".", column.source.name(),
+                                                        " is part of a composite key, so its numbering cannot change. "
+                                                        "Keep the earlier rule, or use a new destination"));
+    }
+  }
+  return absl::OkStatus();
+}
+
 template <class Event>
 absl::Status AddRow(const Event& event, const google::protobuf::RepeatedPtrField<v1::Cell>& cells, Batch& batch) {
   const auto found = batch.schema.find(event.table());
@@ -101,7 +123,7 @@ absl::Status AddRow(const Event& event, const google::protobuf::RepeatedPtrField
 
 }  // namespace
 
-absl::StatusOr<Session> Session::Open(daybook::app::Engine& engine, const v1::Plan& plan,
+absl::StatusOr<Session> Session::Open(daybook::app::Engine& engine, const v1::Plan& plan, BrokenTables broken,
                                       const absl::Notification& stop) {
   DAYBOOK_ASSIGN_OR_RETURN(Connection database, ConnectToDestination(&stop));
   DAYBOOK_ASSIGN_OR_RETURN(
@@ -115,8 +137,8 @@ absl::StatusOr<Session> Session::Open(daybook::app::Engine& engine, const v1::Pl
       daybook::SettingText("sources").value_or("") + "," + daybook::SettingText("instance").value_or("");
   DAYBOOK_ASSIGN_OR_RETURN(session.sources_, ParseSources(captured, named));
   DAYBOOK_RETURN_IF_ERROR(session.CheckNotASource());
-  DAYBOOK_ASSIGN_OR_RETURN(session.schema_, ReadSchema(session.database_, plan));
-  DAYBOOK_RETURN_IF_ERROR(CheckWritable(session.database_, session.schema_));
+  DAYBOOK_RETURN_IF_ERROR(session.ReadTables(plan));
+  if (broken == BrokenTables::kRefuse) DAYBOOK_RETURN_IF_ERROR(session.problems());
   const std::string marker = engine.directory().path.empty() ? "" : engine.directory().path + "/destination";
   DAYBOOK_RETURN_IF_ERROR(session.Resume(plan, marker));
   DAYBOOK_ASSIGN_OR_RETURN(const auto checkpoint, ReadCheckpoint(session.database_));
@@ -126,6 +148,11 @@ absl::StatusOr<Session> Session::Open(daybook::app::Engine& engine, const v1::Pl
   }
   session.subscription_ = engine.store().Subscribe(Position(session.position() + 1));
   return session;
+}
+
+absl::Status Session::ReadTables(const v1::Plan& plan) {
+  DAYBOOK_ASSIGN_OR_RETURN(schema_, ReadSchema(database_, plan));
+  return FindWriteProblems(database_, schema_);
 }
 
 absl::Status Session::CheckNotASource() {
@@ -187,6 +214,7 @@ absl::Status Session::Resume(const v1::Plan& plan, const std::string& marker) {
   DAYBOOK_RETURN_IF_ERROR(RegisterSources());
   if (stored) {
     DAYBOOK_RETURN_IF_ERROR(CheckPrimaryKeys(stored->plan, plan));
+    if (stored->position > 0) DAYBOOK_RETURN_IF_ERROR(CheckNumbering(stored->plan, schema_));
     DAYBOOK_ASSIGN_OR_RETURN(const bool is_same_log, Contains(*log_, *stored));
     const std::string advice =
         "To write every row again under its present key, pass --reapply=" + stored->token + ", and then run verify";
@@ -207,6 +235,11 @@ absl::Status Session::Resume(const v1::Plan& plan, const std::string& marker) {
       return absl::FailedPreconditionError("the plan's tables or references have changed. " + advice);
     }
   }
+  DAYBOOK_ASSIGN_OR_RETURN(const bool uses_ranges, UsesRanges(database_, plan));
+  if (uses_ranges) DAYBOOK_RETURN_IF_ERROR(AddRanges(database_));
+  DAYBOOK_RETURN_IF_ERROR(IndexFoldedKeys(database_, schema_));
+  Batch batch{database_, schema_};
+  DAYBOOK_RETURN_IF_ERROR(AdvanceAllSequences(batch));
   std::string json;
   if (!google::protobuf::util::MessageToJsonString(plan, &json).ok())
     return absl::InternalError("the plan has no JSON form");
@@ -248,6 +281,9 @@ absl::StatusOr<bool> Session::ApplyEvents(absl::Duration timeout) {
                                          "name was a mistake, use a new data directory");
   }
   DAYBOOK_RETURN_IF_ERROR(CheckNotASource());  // a connector can be created after the start
+  DAYBOOK_RETURN_IF_ERROR(Begin());
+  DAYBOOK_RETURN_IF_ERROR(ExtendRanges(batch));
+  DAYBOOK_RETURN_IF_ERROR(database_.Execute("SET LOCAL synchronous_commit = off; COMMIT"));  // the next one syncs it
   DAYBOOK_RETURN_IF_ERROR(Begin());
   DAYBOOK_RETURN_IF_ERROR(batch.Apply());
   checkpoint_.position = events.back().position.value();

@@ -20,10 +20,17 @@ namespace tables::apply {
 //   2. The checkpoint names an event of this log, and is committed together with the changes up to that event.
 class Session {
  public:
+  // What Open does about tables that do not match the plan. With kHoldRows, their rows wait, and the others continue.
+  enum class BrokenTables { kRefuse, kHoldRows };
+
   // kFailedPrecondition: the destination does not match the plan or the log. kUnavailable: it cannot be reached, or
   // another instance has the lock.
-  static absl::StatusOr<Session> Open(daybook::app::Engine& engine, const v1::Plan& plan,
+  static absl::StatusOr<Session> Open(daybook::app::Engine& engine, const v1::Plan& plan, BrokenTables broken,
                                       const absl::Notification& stop);
+
+  // Reads the destination's tables again.
+  absl::Status ReadTables(const v1::Plan& plan);
+  absl::Status problems() const { return CheckProblems(schema_); }
 
   // Each applies one batch, and returns whether there was one.
   absl::StatusOr<bool> ApplyEvents(absl::Duration timeout);

@@ -10,6 +10,8 @@
 #include "consolidation/apply/apply.h"
 #include "consolidation/apply/batch.h"
 #include "consolidation/apply/destination.h"
+#include "consolidation/apply/equal_rows.h"
+#include "consolidation/coverage.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -18,6 +20,20 @@ namespace tables::apply {
 namespace {
 
 constexpr char kSnapshotSql[] = "SET row_security = off; BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SELECT";
+
+constexpr char kReorderedSql[] = R"(
+SELECT count(*) FROM (
+  SELECT new < lag(new) OVER (ORDER BY old) AS descends FROM (
+    SELECT split_part(name, '"', -2)::numeric AS old, split_part(target, '"', 2)::numeric AS new
+    FROM daybook_tables.keys WHERE name > $1 AND name < $2 AND state <> 's' AND target <> '[]') pairs) steps
+WHERE descends)";
+
+// Returns the bounds of the names that a source's rows have by this key.
+Values NameBounds(const std::string& source, const Table& table, const Columns& key) {
+  std::string prefix = NameOf(source, table, key, {});
+  prefix.pop_back();
+  return {prefix + ",", prefix + "-"};
+}
 
 // Passes a query's rows to `visit`, in batches whose size adapts to that of the rows.
 absl::Status Scan(Connection& database, const std::string& sql, const Values& parameters, std::size_t columns,
@@ -46,6 +62,7 @@ Columns AlteredColumns(const Change& change, const Values& actual) {
     const bool lacks_parent = std::ranges::any_of(change.links, [&](const Link& link) {
       return !link.parent->second.exists() && std::ranges::count(link.reference->columns, index) > 0;
     });
+    if (change.mapping().state == Mapping::kSameAs && std::ranges::count(table.serials, index) > 0) return true;
     return !lacks_parent && expected[index] == found[index];
   });
   return altered;
@@ -59,6 +76,7 @@ class Verifier {
     for (const std::string& name : destination_.sources) {
       if (!sources.contains(name)) out_ << "The source " << name << " is not in --from, and is not verified.\n";
     }
+    DAYBOOK_RETURN_IF_ERROR(CheckCatalogs(sources));
     for (const auto& [name, table] : destination_.schema) {
       owned_ = 0;
       for (auto& [source, database] : sources) {
@@ -76,6 +94,11 @@ class Verifier {
     if (counts_["kept"] > 0) out_ << "Deleted rows that a decision keeps: " << counts_["kept"] << ".\n";
     out_ << "Rows compared: " << compared_ << ". Altered: " << counts_["altered"] << ". Missing: " << counts_["missing"]
          << ". Surplus: " << counts_["surplus"] << "." << std::endl;
+    if (counts_["unplanned"] > 0) {
+      return absl::DataLossError(
+          "the sources have tables, columns or foreign keys that the plan lacks. Run plan again to carry or skip them, "
+          "and restart the service with it");
+    }
     if (differences_ == 0) return absl::OkStatus();
     std::string advice =
         "the destination differs from the sources. First check that --from gives each name its own database. Then let "
@@ -90,14 +113,40 @@ class Verifier {
   }
 
  private:
+  absl::Status CheckCatalogs(std::map<std::string, Connection>& sources) {
+    for (auto& [source, database] : sources) {
+      DAYBOOK_ASSIGN_OR_RETURN(const auto omissions, FindOmissions(database, destination_.plan));
+      for (const Omission& omission : omissions) {
+        out_ << (omission.is_error ? "unplanned: " : "not verified: ") << source << " has " << omission.what << "\n";
+        if (omission.is_error) ++counts_["unplanned"];
+      }
+    }
+    for (const std::string& column : LikelyReferences(destination_.plan)) {
+      out_ << "not verified: " << column << " looks like a reference, but is copied unchanged. See plan --references\n";
+    }
+    return absl::OkStatus();
+  }
+
+  // Written keys cannot change, so this only informs.
+  absl::Status CheckOrder(const std::string& source, const Table& table) {
+    for (const std::size_t index : table.serials) {
+      if (table.columns[index].source.numbering() == v1::COMPACT) continue;
+      DAYBOOK_ASSIGN_OR_RETURN(const auto count,
+                               destination_.database.Query(kReorderedSql, NameBounds(source, table, {index})));
+      if (count.number(0, 0) == 0) continue;
+      out_ << "reordered: " << source << " " << table.name << " sorts differently by " << table.columns[index].sql
+           << " in the destination. Keys out of order: " << count.text(0, 0) << "\n";
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status CheckTable(const std::string& source, Connection& database, const Table& table) {
     mapped_ = 0;
     DAYBOOK_RETURN_IF_ERROR(Scan(database, absl::StrCat("SELECT ", table.List(table.all), " FROM ", table.sql), {},
                                  table.all.size(),
                                  [&](std::vector<Values> rows) { return Compare(source, table, std::move(rows)); }));
-    std::string prefix = NameOf(source, table, table.key, {});
-    prefix.pop_back();
-    const Values range = {prefix + ",", prefix + "-"};
+    DAYBOOK_RETURN_IF_ERROR(CheckOrder(source, table));
+    const Values range = NameBounds(source, table, table.key);
     const std::string written = " FROM daybook_tables.keys WHERE name > $1 AND name < $2 AND state = 'w'";
     DAYBOOK_ASSIGN_OR_RETURN(const auto count, destination_.database.Query("SELECT count(*)" + written, range));
     if (count.number(0, 0) == mapped_) return absl::OkStatus();
@@ -121,14 +170,18 @@ class Verifier {
     for (std::size_t i = 0; i < mapped.size(); ++i) {
       const Change& change = *mapped[i];
       if (actual[i].empty()) Report("missing", change.name(), ", which was " + Describe(change.address()));
-      if (change.mapping().state == Mapping::kSameAs) continue;
-      ++mapped_;
+      const bool is_own = change.mapping().state == Mapping::kWritten;
+      if (is_own) ++mapped_;
       if (actual[i].empty()) continue;
-      ++owned_;
-      if (const Columns altered = AlteredColumns(change, actual[i]); !altered.empty()) {
-        Report("altered", change.name(),
-               absl::StrCat(", which is ", Describe(change.address()), ", in ", table.List(altered)));
+      if (is_own) ++owned_;
+      const Columns altered = AlteredColumns(change, actual[i]);
+      if (altered.empty()) continue;
+      if (!is_own) {
+        DAYBOOK_ASSIGN_OR_RETURN(const bool is_by_rule, IsMergedByRule(destination_.database, change));
+        if (!is_by_rule) continue;
       }
+      Report("altered", change.name(),
+             absl::StrCat(", which is ", Describe(change.address()), ", in ", table.List(altered)));
     }
     compared_ += rows.size();
     if (daybook::MonotonicNow() - reported_at_ > absl::Seconds(2)) {

@@ -11,6 +11,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
 #include "consolidation/apply/batch.h"
+#include "consolidation/apply/equal_rows.h"
+#include "consolidation/apply/numbers.h"
 #include "consolidation/apply/unique.h"
 #include "daybook/base/status.h"
 
@@ -51,25 +53,6 @@ Changes WithParents(std::span<const Changes> groups) {
     }
     return Wait();
   });
-}
-
-absl::Status ReserveKeys(Connection& database, const Changes& changes) {
-  std::map<std::string, std::vector<Mapping*>> by_sequence;
-  for (const Change* change : changes) {
-    for (std::size_t i = 0; i < change->serials.size(); ++i) {
-      Mapping& mapping = change->serials[i]->second;
-      if (!mapping.target.empty() || change->mapping().exists()) continue;
-      mapping.Set(Mapping::kReserved, {Value()});
-      by_sequence[change->table->columns[change->table->serials[i]].sequence].push_back(&mapping);
-    }
-  }
-  for (const auto& [sequence, mappings] : by_sequence) {
-    DAYBOOK_ASSIGN_OR_RETURN(const auto numbers, database.Query("SELECT nextval($1) FROM generate_series(1, $2)",
-                                                                {sequence, absl::StrCat(mappings.size())}));
-    int row = 0;
-    for (Mapping* mapping : mappings) mapping->target = {numbers.value(row++, 0)};
-  }
-  return absl::OkStatus();
 }
 
 // Returns the name of a parent that a statement with `members` would lack, and sets such references to NULL.
@@ -150,6 +133,34 @@ absl::Status Adopt(Batch& batch, Change& change) {
   return absl::OkStatus();
 }
 
+// Returns whether the row was equal to the one that it collides with, and is now the same row.
+absl::StatusOr<bool> MergeIfEqual(Batch& batch, Change& change, const std::string& holder) {
+  if (!change.table->planned.merge_equal() || change.mapping().exists()) return false;
+  // Within one source, the holder is an earlier row that is about to change or disappear.
+  DAYBOOK_ASSIGN_OR_RETURN(
+      const auto leaving,
+      batch.database.Query("SELECT FROM daybook_tables.waiting WHERE address = $1 AND name::json ->> 0 = $2",
+                           {holder, change.source}));
+  DAYBOOK_ASSIGN_OR_RETURN(const bool is_equal, EqualsRow(batch, change, KeyIn(holder)));
+  if (!is_equal || leaving.size() > 0) return false;
+  change.mapping().Set(Mapping::kSameAs, KeyIn(holder));
+  change.mapping().owner = holder;
+  batch.changed.Add(change.name());
+  DAYBOOK_RETURN_IF_ERROR(Adopt(batch, change));
+  return true;
+}
+
+absl::Status CheckStillEqual(Batch& batch, Change& change) {
+  DAYBOOK_ASSIGN_OR_RETURN(const bool is_by_rule, IsMergedByRule(batch.database, change));
+  if (!is_by_rule) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const bool is_equal, EqualsRow(batch, change, change.mapping().target));
+  if (!is_equal)
+    change.wait = {kCollision, change.address(), "values that were equal when they merged", change.address()};
+  return absl::OkStatus();
+}
+
+bool IsSameAsAnother(const Change* change) { return change->mapping().state == Mapping::kSameAs; }
+
 // Writes all of `changes` or none. `prepare` runs first, in the same savepoint.
 absl::Status TryWrite(Batch& batch, const Changes& changes, absl::FunctionRef<absl::Status()> prepare,
                       absl::Status& refusal) {
@@ -174,18 +185,21 @@ absl::Status TryWrite(Batch& batch, const Changes& changes, absl::FunctionRef<ab
   return absl::OkStatus();
 }
 
-absl::Status RecordRefusal(Batch& batch, const Changes& group, const absl::Status& refusal) {
+absl::Status RecordRefusal(Batch& batch, Changes group, const absl::Status& refusal) {
   const bool is_collision = postgres::SqlStateOf(refusal) == kUniqueViolation;
   const std::string detail = is_collision ? postgres::ConstraintOf(refusal) : std::string(refusal.message());
   const ChangeSet members(group.begin(), group.end());
   for (Change* change : is_collision ? group : Changes()) {
     DAYBOOK_ASSIGN_OR_RETURN(const Value holder, FindHolder(batch, *change, detail));
     if (!holder) continue;
+    // Another writer may have bypassed the sequence and taken the reserved key. The retry then gets a new one.
+    const bool has_lost_key = change->mapping().state == Mapping::kReserved && holder == change->address();
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_merged, MergeIfEqual(batch, *change, *holder));
+    if (is_merged) continue;
     change->wait = {kCollision, holder, detail, holder};
-    // If another writer has bypassed the sequence and taken the reserved key, the retry gets a new one.
-    if (change->mapping().state == Mapping::kReserved && holder == change->address())
-      change->mapping().Set(Mapping::kReserved, {});
+    if (has_lost_key) DAYBOOK_RETURN_IF_ERROR(ReplaceKey(batch, *change));
   }
+  std::erase_if(group, IsSameAsAnother);
   for (Change* change : WithParents({&group, 1})) {
     change->wait = {is_collision ? kCollision : kRejected, Postpone(*change, members), detail};
   }
@@ -248,8 +262,9 @@ absl::Status BreakDeadlocks(Batch& batch, const Changes& changes) {
 absl::Status WriteRows(Batch& batch) {
   Changes changes;
   for (Change& change : batch.changes) {
-    if (change.is_deleted) continue;
-    if (change.mapping().state == Mapping::kSameAs) {
+    if (change.is_deleted || change.waits()) continue;
+    if (IsSameAsAnother(&change)) {
+      DAYBOOK_RETURN_IF_ERROR(CheckStillEqual(batch, change));
       DAYBOOK_RETURN_IF_ERROR(Adopt(batch, change));
     } else {
       changes.push_back(&change);
@@ -257,9 +272,10 @@ absl::Status WriteRows(Batch& batch) {
   }
   const std::vector<Changes> groups = SortByDependency(changes, RequiredParents);
   const Changes ready = WithParents(groups);
-  DAYBOOK_RETURN_IF_ERROR(ReserveKeys(batch.database, ready));
+  DAYBOOK_RETURN_IF_ERROR(ReserveKeys(batch, ready));
   // A row in a cycle can precede its parent. This first pass gives it the parent's key.
   for (Change* change : ready) change->Translate();
+  DAYBOOK_RETURN_IF_ERROR(AdvanceSequences(batch, ready));
   DAYBOOK_RETURN_IF_ERROR(Bisect(groups, [&](std::span<const Changes> range) -> absl::StatusOr<bool> {
     const Changes rows = WithParents(range);
     absl::Status refusal;
@@ -267,6 +283,7 @@ absl::Status WriteRows(Batch& batch) {
     if (!refusal.ok() && range.size() == 1) DAYBOOK_RETURN_IF_ERROR(RecordRefusal(batch, rows, refusal));
     return refusal.ok();
   }));
+  std::erase_if(changes, IsSameAsAnother);
   return BreakDeadlocks(batch, changes);
 }
 

@@ -82,8 +82,8 @@ struct GatewayOptions {
   bool sink_may_be_ahead = false;
   // Rule R16: the commands must reproduce the tables exactly, and each row is an aggregate.
   bool is_mirror = false;
-  // Rule R8, for a mirror: returns whether the rows that a TRUNCATE at `lsn` has removed may be deleted. It is called at
-  // each Tick until it agrees, so it must be quick. Without it, a TRUNCATE stops the gateway.
+  // Rule R8, for a mirror: returns whether the rows that a TRUNCATE at `lsn` has removed may be deleted. It is called
+  // at each Tick until it agrees, so it must be quick. Without it, a TRUNCATE stops the gateway.
   std::function<bool(const std::string& table, std::uint64_t lsn)> accepts_truncation = nullptr;
 };
 

@@ -256,8 +256,7 @@ absl::Status Gateway::Impl::ApplyRow(Change& c) {
   }
   DAYBOOK_RETURN_IF_ERROR(Replace(c.table, c.key, std::move(row), cause));
   if (c.old_key) DAYBOOK_RETURN_IF_ERROR(LeaveOldKey(c, cause));
-  if (arrived) DAYBOOK_RETURN_IF_ERROR(ReleaseHeld(c.table, awaited_by, cause));
-  return absl::OkStatus();
+  return arrived ? ReleaseHeld(c.table, awaited_by, cause) : absl::OkStatus();
 }
 
 void Gateway::Impl::NoteVersion(const Change& c, StoredRow& row) {

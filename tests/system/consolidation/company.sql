@@ -24,3 +24,19 @@ CREATE TABLE sample (
   markup xml, bytes bytea, day date, time6 time, time3 time(3), clock clock, stamp6 timestamp, stamp0 timestamp(0),
   moment moment, zoned timestamptz, span interval, host inet, net cidr, mac macaddr, ints int4range, bigs int8range,
   nums numrange, days daterange, stamps tsrange, zones tstzrange);
+
+-- A table without a primary key, and types that arrive as text.
+CREATE TABLE "Équipe member" (
+  team_id int NOT NULL REFERENCES team, "who, exactly" bigint NOT NULL REFERENCES person, badge uuid UNIQUE,
+  UNIQUE ("who, exactly", team_id));
+CREATE EXTENSION hstore;
+CREATE TYPE pair AS (a text, b int[]);
+CREATE DOMAIN labels AS varchar(5)[];
+CREATE DOMAIN fee AS money;
+CREATE DOMAIN flag AS bit;
+CREATE DOMAIN opening AS timetz;
+CREATE TABLE exotic (
+  name text PRIMARY KEY, texts text[] NOT NULL DEFAULT '{}', grid int[], floats float8[], blobs bytea[], moods mood[],
+  moments timestamptz[], labels labels, terms tsvector, query tsquery, map hstore DEFAULT '', cost money DEFAULT 0,
+  zoned timetz, one bit DEFAULT '0', bits varbit, pair pair, spot point, area polygon, ranges int4multirange,
+  letter "char", span interval day to second, fee fee, flag flag, opening opening, n int);

@@ -30,3 +30,12 @@ INSERT INTO sample (name, single, double, free, fixed, words, bytes, day, time6,
    '0001-01-01 00:00+00', '45 days'),
   (:'tag' || ' ancient', 'NaN', 1e308, 'NaN', NULL, NULL, NULL, '0044-03-15 BC', NULL, '0044-03-15 12:00 BC', NULL,
    '0044-03-15 12:00+00 BC', NULL);
+
+INSERT INTO "Équipe member" VALUES (:team, :clerk), (:team, :lead);
+INSERT INTO exotic (name, map, cost, one) VALUES (:'tag' || ' null', NULL, NULL, NULL);
+INSERT INTO exotic VALUES (
+  :'tag', ARRAY['a,b', NULL, '', 'NULL', '"é\'], '[0:1][2:3]={{1,2},{3,NULL}}',
+  ARRAY(SELECT random() FROM generate_series(1, 900)), ARRAY['\x00ff'::bytea], '{"very busy"}',
+  '{infinity,2024-01-01 10:00+02}', '{a}', 'fat:1A,2 cat', 'a & !b', '"a\"\\"=>NULL, b=>"NULL"', -92233720368547758.07,
+  '10:00:00.000001+05:45', '1', '0010', '("a b","{1}")', '(0.1,1e-300)', '((0,0),(1,1),(2,0.5))', '{[1,2),[5,9)}', 'x',
+  '30 days 1 second', 12345678901234567.89, '1', '10:00:00.000001+05:45');

@@ -1,10 +1,14 @@
 """Merges two databases whose schema is unlike BOS's, and then changes that schema."""
 
+import json
 import pathlib
+import re
 import shutil
 import subprocess
 
+from stack import web
 from stack.tables import Connectors, servers, uri
+from tests.data_fault import data_fault
 from tests.system.consolidation.case import TablesCase
 
 HERE = pathlib.Path(__file__).parent
@@ -13,6 +17,9 @@ SELECTION = ("--skip_columns=person.tags", "--references=Sales.Order.Sold by=per
 
 # Follows every reference, and shows no translated key.
 CONTENTS = """
+SET bytea_output = hex; SET IntervalStyle = postgres; SET extra_float_digits = 3;
+SELECT t.name, p.name FROM "Équipe member" m JOIN team t ON t.id = m.team_id JOIN person p ON p.id = "who, exactly";
+SELECT name, key, value FROM exotic, each(hstore(exotic));
 SELECT p.shout, b.name, t.name, l.name FROM person p LEFT JOIN person b ON b.id = p.boss_id
   JOIN team t ON t.id = p.team_id LEFT JOIN person l ON l.id = t.lead_id;
 SELECT name, day, task.id IS NULL FROM shift JOIN person p ON p.id = person_id LEFT JOIN task USING (person_id, day);
@@ -53,6 +60,8 @@ class CompanyTest(TablesCase):
         for name in (*SOURCES, "merged"):
             self.postgres.ensure_database(name)
             self.postgres.sql((HERE / "company.sql").read_text("utf-8"), name)
+        for setting in ("bytea_output = escape", "IntervalStyle = sql_standard", "extra_float_digits = 0"):
+            self.postgres.sql(f"ALTER DATABASE south SET {setting}")
         self.add_rows("snapshot")
         self.tables.write_plan(uri(self.postgres, "north"), *SELECTION)
         self.connect = Connectors(self.broker, self.postgres, self.tables, {name: name for name in SOURCES})
@@ -60,6 +69,7 @@ class CompanyTest(TablesCase):
         self.connect.start()
         (self.folder / "erasures").touch()
         self.tables.settings |= {"into": uri(self.postgres, "merged"), "kafka_connect": self.connect.url,
+                                 "accept_truncations": "task",
                                  "erasure_sweep": "24h", "erasure_register": self.folder / "erasures"}
         self.tables.launch()
         self.add_rows("stream")
@@ -67,12 +77,16 @@ class CompanyTest(TablesCase):
         self.change_keys_and_keep_large_values()
         self.erase_and_insert_again()
         self.change_the_schema()
+        self.break_a_table()
+        self.encode_bytes_wrongly()
         if self.given.long:
             self.correct_the_connector()
         self.truncate()
 
     def change_keys_and_keep_large_values(self):
-        self.postgres.sql("""UPDATE "Sales"."Order" SET "Sold by" = 2;
+        self.postgres.sql("""UPDATE "Sales"."Order" SET "Sold by" = 2; UPDATE exotic SET n = 1;
+                             DELETE FROM "Équipe member" WHERE "who, exactly" = 1;
+                             UPDATE "Équipe member" SET team_id = 1;
                              UPDATE shift SET day = day + 101 WHERE day <> '2024-02-29'""", "north")
         self.postgres.sql("""UPDATE "Sales"."Order" SET id = gen_random_uuid();
                              UPDATE word SET meaning = repeat('x', 2000000) WHERE a = 'south-stream,a'""", "south")
@@ -103,7 +117,37 @@ class CompanyTest(TablesCase):
         self.tables.launch()
         self.eventually(lambda: "public.word.origin: missing column" in self.tables.readiness())
         for source in self.connect.sources:
-            self.connect.snapshot_again(source, "word", "sample")
+            self.connect.snapshot_again(source, "word", "sample", "exotic")
+        self.assert_merged()
+
+    def break_a_table(self):
+        self.postgres.sql("ALTER TABLE word RENAME meaning TO sense", "merged")
+        self.postgres.sql("INSERT INTO word VALUES ('held', 'back')", "north")
+        self.eventually(lambda: "public.word.meaning is missing" in self.tables.readiness())
+        self.assert_continues("north", "beside a broken table")
+        self.postgres.sql("ALTER TABLE word RENAME sense TO meaning", "merged")
+        self.assert_merged()
+
+    def assert_continues(self, source, name):
+        self.postgres.sql(f"INSERT INTO team (name) VALUES ('{name}')", source)
+        self.eventually(lambda: name in self.postgres.sql("SELECT name FROM team", "merged"))
+
+    def encode_bytes_wrongly(self):
+        def configure(mode):
+            url, starts = f"{self.connect.url}/connectors/north/config", self.connect.said().count("Starting streaming")
+            settings = json.loads(web.ask(url).body) | {"binary.handling.mode": mode}
+            self.eventually(lambda: web.ask(url, "PUT", settings, seconds=120).status == 200)
+            self.eventually(lambda: self.connect.said().count("Starting streaming") > starts)
+            self.eventually(lambda: ("has a wrong binary.handling.mode" in self.tables.readiness()) == (mode == "hex"))
+
+        before = self.contents("merged")
+        configure("hex")
+        self.postgres.sql("UPDATE sample SET bytes = 'abcdef' WHERE flag", "north")
+        self.eventually(lambda: re.search(rb'"parked": ?[1-9]', web.ask(f"http://{self.tables.admin}/gateway").body))
+        self.assert_continues("south", "beside a wrong connector")
+        self.assertEqual(self.contents("merged"), before, data_fault("wrong bytes were written"))
+        configure("bytes")
+        self.connect.snapshot_again(self.connect.sources[0], "sample")
         self.assert_merged()
 
     def correct_the_connector(self):
@@ -122,18 +166,12 @@ class CompanyTest(TablesCase):
 
     def truncate(self):
         self.postgres.sql("TRUNCATE shift, task; INSERT INTO shift VALUES (1, '2030-01-01')", "north")
-        self.assert_stays_unready("was truncated")
-        if not self.given.long:
-            return
+        self.assert_stays_unready("accept-truncation north 'public.shift'")
+        self.assert_continues("north", "beside a truncated table")
+        self.assert_refused(["accept-truncation", "south", "shift"], "no truncation")
+        self.tables.run("accept-truncation", "north", "shift")
+        self.assert_merged()
         self.tables.stop()
-        self.connect.stop()
-        topics = ["tables-north.public.shift", "tables-north.public.task"]
-        self.broker.delete_topics(topics)
-        self.connect.extra["snapshot.mode"] = "always"
-        self.connect.start()
-        self.tables.settings["forget_positions"] = ",".join(topics)
-        self.tables.start()
-        self.eventually(lambda: "the snapshot lacks rows" in self.tables.said())
-        self.eventually(lambda: "public.shift" in self.tool("prune-missing"))
-        self.tool("prune-missing", "--yes", "--empty-tables")
+        shutil.rmtree(self.tables.data / "gateway-north")
+        self.tables.launch()
         self.assert_merged()

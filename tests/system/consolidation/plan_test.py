@@ -23,19 +23,45 @@ class PlanTest(TablesCase):
 
     def test_plan_names_everything_that_it_cannot_carry(self):
         plan = ["plan", "--from=" + self.source("odd", """
-            CREATE TABLE z (id int PRIMARY KEY); CREATE TABLE log (line text); CREATE TABLE "x y" (id int PRIMARY KEY);
+            CREATE TABLE z (id int PRIMARY KEY); CREATE TABLE log (line text); CREATE TABLE "x,y" (id int PRIMARY KEY);
             CREATE TABLE a (id int PRIMARY KEY, tags varchar(5)[], cost money, z_id int REFERENCES z);
             CREATE TABLE b1 (id int PRIMARY KEY DEFERRABLE); CREATE UNLOGGED TABLE b2 (id int PRIMARY KEY);
             CREATE TABLE b3 (id int PRIMARY KEY); ALTER TABLE b3 REPLICA IDENTITY NOTHING;
             CREATE TABLE b4 (id int PRIMARY KEY); CREATE TABLE child () INHERITS (b4)""")]
-        self.assert_refused(plan, "a.tags has the unsupported", '"money"', "log has no primary key", "x y")
+        self.assert_refused(plan, "log has no primary key", "x,y")
         self.assert_refused([*plan, "--tables=b*"], "b1 has a deferrable", "b2 needs", "b3 needs", "b4 has child")
         self.assert_refused([*plan, "--tables=a,typo"], '"typo"')
         plan.append("--skip_columns=a.tags, public.a.cost")
         self.assert_refused([*plan, "--tables=a"], "refers to public.z, which is not in the plan")
-        self.assertNotIn("references", self.tables.run(*plan, "--tables=a", "--references=a.z_id=none"))
+        self.assertNotIn('"references"', self.tables.run(*plan, "--tables=a", "--references=a.z_id=none"))
         parent, child = json.loads(self.tables.run(*plan, "--tables=a,z"))["tables"]
         self.assertEqual(child["references"], [{"columns": ["z_id"], "table": parent["name"], "to": ["id"]}])
+
+    def test_plan_names_every_choice(self):
+        plan = ["plan", "--from=" + self.source("choices", """
+            CREATE SEQUENCE spare; CREATE TABLE clients (id int PRIMARY KEY, code text UNIQUE, tags text[]);
+            CREATE TABLE note (id smallserial PRIMARY KEY, "clientId" int, owner_id int, number serial, scan oid);
+            INSERT INTO note VALUES (30000); ALTER TABLE note ADD CONSTRAINT late CHECK (id < 9) NOT VALID;
+            CREATE RULE keep AS ON DELETE TO note DO INSTEAD NOTHING; ALTER TABLE note ENABLE ROW LEVEL SECURITY;
+            CREATE TABLE base (payer smallint REFERENCES clients);
+            CREATE TABLE heir (id uuid PRIMARY KEY) INHERITS (base);
+            CREATE VIEW shown AS SELECT; CREATE MATERIALIZED VIEW stored AS SELECT"""), "--skip_tables=base"]
+        said = self.tables.attempt(*plan).stderr
+        for heading, name in (
+                ("undeclared", "note.clientId=public.clients\n  public.note.owner_id"), ("no sequence", "clients"),
+                ("quarter", "note.id"), ("smaller type", "heir.payer"), ("NOT VALID", "note.late"),
+                ("large objects", "note.scan"), ("constraints can", "clients.clients_code_key"),
+                ("advanced past", "note.number"), ("not advanced", "spare"), ("not fire", "note.keep"),
+                ("AsText", "clients.tags"), ("row security", "note"), ("are skipped", "base"), ("Refresh", "stored"),
+                ("no rows", "shown")):
+            self.assertRegex(said, f"{heading}.*:\n  public.{name}")
+        chosen = self.tables.attempt(*plan, "--references=note.clientId=clients,note.owner_id=none",
+                                     "--sequences=clients=spare")
+        self.assertEqual(chosen.returncode, 0)
+        self.assertNotRegex(chosen.stderr, "undeclared|no sequence|spare")
+        for flag, cause in {"keys=note=new": "must list", "keys=heir.payer=renumber": "cannot be renumbered",
+                            "merge_equal=notes": '"notes"', "triggers=note.keep": "must list"}.items():
+            self.assert_refused([*plan, f"--{flag}"], cause)
 
     def test_connector_checks_the_source(self):
         source = self.source("drift", "CREATE TABLE a (id int PRIMARY KEY, at time(3)); CREATE ROLE reader LOGIN")
@@ -45,6 +71,9 @@ class PlanTest(TablesCase):
         self.source("drift", 2 * self.tables.run("sql") + "ALTER ROLE reader REPLICATION;"
                     "GRANT SELECT ON a TO reader; GRANT SELECT, INSERT ON dbz_signal TO reader")
         self.assertNotIn("secret", self.tables.run(*connector))
+        secured = self.tables.attempt(*connector, f"--from={source}?sslrootcert=ca.pem&sslcrl=revoked.pem")
+        self.assertEqual(json.loads(secured.stdout)["database.sslrootcert"], "ca.pem")
+        self.assertIn("sslcrl of --from is not passed", secured.stderr)
         self.source("drift", "ALTER TABLE a ENABLE ROW LEVEL SECURITY")
         self.assert_refused(connector, "BYPASSRLS")
         self.source("drift", "ALTER TABLE a ALTER at TYPE time, ADD more text")

@@ -15,7 +15,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=pathlib.Path, help="daybook-tables")
     parser.add_argument("tool", type=pathlib.Path, help="daybook")
-    parser.add_argument("--long", action="store_true", help="20 kills, wrong connector settings, and a TRUNCATE repair")
+    parser.add_argument("--long", action="store_true", help="20 kills, and more wrong connector settings")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 31))
     parser.add_argument("-k", default="*", help="only the tests whose name contains this")
     TablesCase.given = arguments = parser.parse_args()

@@ -41,11 +41,15 @@ class ApplyCase(unittest.TestCase):
             self.postgres.sql("DROP SCHEMA IF EXISTS public, daybook_tables CASCADE; CREATE SCHEMA public;" + schema,
                               name)
         self.service = self.instance("service")
-        self.service.write_plan(uri(self.postgres, "eu"), *plan_flags)
+        self.source(RECORDER)
+        self.plan(*plan_flags)
         self.keys = {table["name"].removeprefix("public."): table["primary_key"]
                      for table in json.loads(self.service.plan.read_text())["tables"]}
-        self.source(RECORDER + "".join(f"""CREATE TRIGGER "A" AFTER INSERT OR UPDATE OR DELETE ON "{table}"
-                                           FOR EACH ROW EXECUTE FUNCTION record('{table}');""" for table in self.keys))
+        self.source("".join(f"""CREATE TRIGGER "A" AFTER INSERT OR UPDATE OR DELETE ON "{table}"
+                                FOR EACH ROW EXECUTE FUNCTION record('{table}');""" for table in self.keys))
+
+    def plan(self, *flags):
+        self.service.write_plan(uri(self.postgres, "eu"), "--skip_tables=recorded", *flags)
 
     def instance(self, name, **settings):
         service = Tables(self.folder / name, self.given.program, into=uri(self.postgres, "merged"), instance="eu",
@@ -105,6 +109,13 @@ class ApplyCase(unittest.TestCase):
         done = self.service.attempt(*arguments)
         self.assertIn(done.returncode, (1, 2), done.stdout + done.stderr)
         return done.stdout + done.stderr
+
+    def refused_start(self):
+        self.service.stop()
+        self.service.settings.pop("records", None)
+        self.service.launch()
+        self.assertTrue(wait_until(lambda: not self.service.is_running(), 60))
+        return self.service.said()
 
     def verify(self):
         return self.service.attempt("verify", f"--from=eu={uri(self.postgres, 'eu')}")

@@ -74,7 +74,7 @@ class DecisionsTest(ApplyCase):
         self.check("TABLE client", [])
 
     def test_rejected_rows_are_listed_and_retried(self):
-        self.create(CLIENTS)
+        self.create(CLIENTS, "--triggers=client.skip=fire")
         self.merged("""ALTER TABLE client ALTER name TYPE varchar(4), ADD CONSTRAINT picky CHECK (name <> 'bad');
                        CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
                        CREATE TRIGGER skip BEFORE INSERT ON client FOR EACH ROW WHEN (NEW.name = 'skip')
@@ -103,7 +103,7 @@ class DecisionsTest(ApplyCase):
         self.check("TABLE client", [])
 
     def test_verify_names_differences_and_reapply_repairs_them(self):
-        self.create(CLIENTS)
+        self.create(CLIENTS, "--keys=*=compact")
         self.apply("INSERT INTO client VALUES (11, 'a'), (12, 'b'), (13, 'c'); INSERT INTO account VALUES (5, 'x', 11)")
         self.merged("""UPDATE client SET name = '' WHERE id = 1; DELETE FROM client WHERE id = 2;
                        INSERT INTO client (ref) VALUES ('own'); UPDATE account SET client_id = 4""")

@@ -117,10 +117,11 @@ class OrderTest(ApplyCase):
                                  FOREIGN KEY (tenant, up) REFERENCES folder);
             CREATE TABLE file (id serial, version int, tenant int, folder int, payer int, PRIMARY KEY (id, version),
                                FOREIGN KEY (tenant, folder) REFERENCES folder)""", "--references=file.payer=tenant")
+        self.merged("SELECT setval('tenant_id_seq', 10), setval('folder_id_seq', 20), setval('file_id_seq', 30)")
         changes = self.change("""INSERT INTO tenant VALUES (5);
                                  INSERT INTO folder VALUES (5, 7, 'a', 8), (5, 8, 'b', 7);
                                  INSERT INTO file VALUES (4, 1, 5, NULL, 5), (4, 2, 5, 8, NULL)""")
         self.deliver(changes[1:], parent=4)
         self.deliver(changes[:1])
         self.check("""SELECT f.id, version, f.tenant, payer, up.name FROM file f LEFT JOIN folder d ON d.id = f.folder
-                      LEFT JOIN folder up ON up.id = d.up ORDER BY 2""", ["1|1|1|1|", "1|2|1||a"])
+                      LEFT JOIN folder up ON up.id = d.up ORDER BY 2""", ["34|1|15|15|", "34|2|15||a"])

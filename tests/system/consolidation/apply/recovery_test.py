@@ -4,7 +4,6 @@ import re
 import shutil
 import socket
 
-from stack.base import wait_until
 from stack.tables import uri
 from tests.system.consolidation.apply.case import ACCOUNTS, CLIENTS, ApplyCase
 
@@ -17,13 +16,6 @@ def add(name):
 class RecoveryTest(ApplyCase):
     def setUp(self):
         self.create(CLIENTS)
-
-    def refused_start(self):
-        self.service.stop()
-        self.service.settings.pop("records", None)
-        self.service.launch()
-        self.assertTrue(wait_until(lambda: not self.service.is_running(), 60))
-        return self.service.said()
 
     def confirm(self, cause):
         refusal = self.refused_start()
@@ -160,8 +152,8 @@ class RecoveryTest(ApplyCase):
 
     def test_a_lost_key_map_or_a_newer_format_is_refused(self):
         self.apply(add("a"))
-        self.merged("UPDATE daybook_tables.checkpoint SET format = 2")
-        self.assertIn("has format 2", self.refused_start())
+        self.merged("UPDATE daybook_tables.checkpoint SET format = 3")
+        self.assertIn("has format 3", self.refused_start())
         self.merged("DROP SCHEMA daybook_tables CASCADE")
         self.confirm("has no key map")
         self.merged("TRUNCATE client CASCADE")
@@ -186,8 +178,9 @@ class RecoveryTest(ApplyCase):
 
     def test_a_reference_that_is_added_later_is_translated_in_earlier_rows(self):
         self.create("CREATE TABLE node (id serial PRIMARY KEY, up int)")
+        self.merged("SELECT setval('node_id_seq', 10)")
         self.apply("INSERT INTO node VALUES (7, 7)")
         self.service.write_plan(uri(self.postgres, "eu"), "--tables=node", "--references=node.up=node")
         self.confirm("references have changed")
         self.deliver([])
-        self.check("TABLE node", ["1|1"])
+        self.check("TABLE node", ["17|17"])

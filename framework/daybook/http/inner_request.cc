@@ -10,42 +10,34 @@
 #include "daybook/http/problem.h"
 
 namespace daybook::http {
-namespace internal {
-
-struct InnerExchange {
-  static const std::shared_ptr<const Exchange>& Of(const Request& request) { return request.exchange_; }
-
-  static std::shared_ptr<Exchange> Make(const std::shared_ptr<const Exchange>& outer, InnerRequest&& inner) {
-    auto exchange = std::make_shared<Exchange>();
-    auto& message = exchange->parser.get();
-    message.target(inner.target);
-    for (const auto& [name, value] : inner.headers) message.insert(name, value);
-    message.body() = std::move(inner.body);
-    const std::string_view target = exchange->target();
-    const std::size_t question = target.find('?');
-    exchange->path = target.substr(0, question);
-    if (question != std::string_view::npos) exchange->raw_query = target.substr(question + 1);
-    exchange->method = inner.method;
-    exchange->peer = outer->peer;
-    exchange->router = outer->router;
-    exchange->match = outer->router->Find(exchange->method, exchange->path);
-    exchange->around = outer;
-    if (inner.parsed_body == nullptr || exchange->match.route == nullptr) return exchange;
-    const RouteOptions& options = exchange->match.route->options;
-    if (options.takes_parsed_body && !options.body_bytes_max) {  // a limit applies to the text
-      exchange->parsed_body = inner.parsed_body;
-    } else {
-      message.body() = boost::json::serialize(*inner.parsed_body);
-    }
-    return exchange;
-  }
-};
-
-}  // namespace internal
-
 namespace {
 
 using internal::Exchange;
+
+std::shared_ptr<Exchange> MakeInnerExchange(const std::shared_ptr<const Exchange>& outer, InnerRequest&& inner) {
+  auto exchange = std::make_shared<Exchange>();
+  auto& message = exchange->parser.get();
+  message.target(inner.target);
+  for (const auto& [name, value] : inner.headers) message.insert(name, value);
+  message.body() = std::move(inner.body);
+  const std::string_view target = exchange->target();
+  const std::size_t question = target.find('?');
+  exchange->path = target.substr(0, question);
+  if (question != std::string_view::npos) exchange->raw_query = target.substr(question + 1);
+  exchange->method = inner.method;
+  exchange->peer = outer->peer;
+  exchange->router = outer->router;
+  exchange->match = outer->router->Find(exchange->method, exchange->path);
+  exchange->around = outer;
+  if (inner.parsed_body == nullptr || exchange->match.route == nullptr) return exchange;
+  const RouteOptions& options = exchange->match.route->options;
+  if (options.takes_parsed_body && !options.body_bytes_max) {  // a limit applies to the text
+    exchange->parsed_body = inner.parsed_body;
+  } else {
+    message.body() = boost::json::serialize(*inner.parsed_body);
+  }
+  return exchange;
+}
 
 // Why the route that was found does not get the request.
 std::optional<Problem> RefusalOf(const Exchange& outer, const Exchange& inner) {
@@ -67,7 +59,7 @@ void ServeInside(const Request& outer, InnerRequest inner, absl::AnyInvocable<vo
 
 void ServeInsideDeferred(const Request& outer, InnerRequest inner, absl::AnyInvocable<void(DeferredResponse)> done) {
   const std::shared_ptr<const Exchange>& around = internal::InnerExchange::Of(outer);
-  const std::shared_ptr<Exchange> exchange = internal::InnerExchange::Make(around, std::move(inner));
+  const std::shared_ptr<Exchange> exchange = MakeInnerExchange(around, std::move(inner));
   exchange->answer_to = std::move(done);
   if (exchange->match.route == nullptr) return exchange->Answer(internal::AnswerWithoutRoute(*exchange));
   if (std::optional<Problem> refusal = RefusalOf(*around, *exchange)) {

@@ -129,6 +129,8 @@ void Connection::GiveWay() {
 }
 
 void Connection::CheckDeadline(absl::Duration now) {
+  if (stream_ != nullptr && now >= stream_->cut_off_at) return Close();
+  if (stream_ != nullptr && shard_.draining() && !stream_->is_ending()) return PostPart("");
   if (now < deadline_) return;
   if (state_ == State::kHead || state_ == State::kBody) {
     Reject(Problem(StatusCode::kRequestTimeout, state_ == State::kHead
@@ -191,6 +193,7 @@ void Connection::OnRead(const boost::system::error_code& error, std::size_t size
   if (state_ == State::kGoodbye) return;
   if (state_ == State::kLingering && (!error || channel_.is_secured())) return Read();
   if (error) return Close();
+  if (stream_ != nullptr) return Read();  // no further request is served
   if (state_ == State::kWriting) return;  // a rejection; the rest is read when it is written
   buffer_.commit(size);
   Process();
@@ -375,7 +378,9 @@ Connection::Next Connection::Reject(Problem problem, std::string_view header, st
 }
 
 void Connection::OnAnswer(const Exchange* exchange, Response response) {
-  if (exchange_.get() == exchange && state_ == State::kHandling) WriteResponse(std::move(response));
+  if (exchange_.get() != exchange || state_ != State::kHandling) return;
+  if (exchange->is_streamed) BeginStream();
+  WriteResponse(std::move(response));
 }
 
 void Connection::PostAnswer(Exchange* exchange, Response response) {
@@ -401,7 +406,9 @@ void Connection::BuildHead(const Response& response) {
   head_.push_back(' ');
   head_.append(ReasonPhrase(response.status())).append("\r\nDate: ").append(shard_.date()).append("\r\n");
   head_.append(response.head());
-  if (HasBody(response.status())) {
+  if (stream_ != nullptr) {
+    if (stream_->is_chunked) head_.append("Transfer-Encoding: chunked\r\n");
+  } else if (HasBody(response.status())) {
     head_.append("Content-Length: ");
     AppendNumber(head_, response.body().size());
     head_.append("\r\n");
@@ -454,6 +461,10 @@ void Connection::Write() {
   written_ += channel_.TryWrite(Unwritten(), error);
   if (error && error != asio::error::would_block) return Close();
   if (asio::buffer_size(Unwritten()) == 0) return Finish();
+  WriteLater();
+}
+
+void Connection::WriteLater() {
   Enter(State::kWriting, shard_.options().write_timeout);
   channel_.Write(Unwritten(), [self = shared_from_this()](const boost::system::error_code& failed, std::size_t size) {
     self->OnWritten(failed, size);
@@ -469,6 +480,12 @@ void Connection::OnWritten(const boost::system::error_code& error, std::size_t s
 }
 
 void Connection::Finish() {
+  if (stream_ != nullptr) return FinishPart();
+  Report();
+  FinishExchange();
+}
+
+void Connection::Report() {
   ++shard_.counters().answered;
   if (const auto& observer = shard_.options().on_answered) {
     Answered answered{Method::kOther, {}, response_.status(), absl::ZeroDuration(), response_.body().size()};
@@ -482,6 +499,9 @@ void Connection::Finish() {
     }
     observer(answered);
   }
+}
+
+void Connection::FinishExchange() {
   DropExchange();
   response_ = Response(StatusCode::kOk);
   GiveRoomBack();

@@ -6,6 +6,7 @@
 #include <boost/asio/ip/address.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <cstddef>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,7 +23,7 @@
 namespace daybook::http::internal {
 
 // One client's connection: reads a request, has it answered, writes, and reads the next. Lives on its shard's thread;
-// only PostAnswer and OnOwnThread are for others.
+// only PostAnswer, PostPart and OnOwnThread are for others.
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   Connection(Shard& shard, Socket socket);
@@ -46,14 +47,25 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // The same from another thread.
   void PostAnswer(Exchange* exchange, Response response);
   void PostAnswer(Exchange* exchange, DeferredResponse response);
+  // Queues a part of a streamed body, from any thread. An empty part ends the body.
+  void PostPart(std::string part);
 
   // The shard's bookkeeping.
   ConnectionList::iterator place;
   ConnectionList* list = nullptr;
 
  private:
-  enum class State { kHandshake, kIdle, kHead, kBody, kHandling, kWriting, kGoodbye, kLingering, kClosed };
+  enum class State { kHandshake, kIdle, kHead, kBody, kHandling, kWriting, kStreaming, kGoodbye, kLingering, kClosed };
   enum class Next { kContinue, kWait };
+  // A streamed body. Between its parts, the state is kStreaming.
+  struct Stream {
+    bool is_ending() const { return cut_off_at != absl::InfiniteDuration(); }
+
+    std::deque<std::string> parts;  // not yet being written
+    bool is_chunked = true;         // in HTTP/1.0, the end of the connection ends the body
+    bool is_reported = false;
+    absl::Duration cut_off_at = absl::InfiniteDuration();
+  };
 
   void Handshake(void (Connection::*then)());
   void BeginServing();
@@ -80,17 +92,26 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Whether an answer of this size may wait here for its client. If so, it counts until it is written.
   bool TakeRoom(std::size_t bytes);
   void GiveRoomBack();
+  // Every response gets its head here, including streams and the server's own errors.
   void BuildHead(const Response& response);
   std::array<boost::asio::const_buffer, 2> Unwritten() const;
   void Write();
+  void WriteLater();
   void OnWritten(const boost::system::error_code& error, std::size_t size);
   void Finish();
+  void Report();
+  void FinishExchange();
   void Linger();
   void SayGoodbye();
   void Enter(State state, absl::Duration limit);
   // Tells the shard which requests are still arriving.
   void NoteArrival(State state);
   void DropExchange();
+
+  void BeginStream();
+  void QueuePart(std::string part);
+  void WriteNextPart();
+  void FinishPart();
 
   Shard& shard_;
   Channel channel_;
@@ -112,8 +133,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::string head_;  // of the answer; its memory is used again
   Response response_{StatusCode::kOk};
   bool send_body_ = true;
-  std::size_t written_ = 0;      // of head_ and body together
-  std::size_t taken_bytes_ = 0;  // of the budget for answers
+  std::size_t written_ = 0;         // of head_ and body together
+  std::size_t taken_bytes_ = 0;     // of the budget for answers
+  std::unique_ptr<Stream> stream_;  // null unless the response is streamed
 };
 
 }  // namespace daybook::http::internal

@@ -172,6 +172,37 @@ void Exchange::Attach(Connection* connection) {
 void Exchange::Detach() {
   absl::MutexLock lock(&mu_);
   connection_ = nullptr;
+  if (on_stream_change_) on_stream_change_();
+}
+
+void Exchange::OpenStream(std::function<void()> on_change) {
+  const absl::MutexLock lock(&mu_);
+  is_streamed = true;
+  unwritten_parts_ = 1;
+  on_stream_change_ = std::move(on_change);
+}
+
+void Exchange::SendPart(std::string part) {
+  const absl::MutexLock lock(&mu_);
+  ++unwritten_parts_;
+  if (connection_ != nullptr) connection_->PostPart(std::move(part));
+}
+
+void Exchange::EndStream() {
+  const absl::MutexLock lock(&mu_);
+  on_stream_change_ = nullptr;
+  if (connection_ != nullptr) connection_->PostPart("");
+}
+
+ResponseStream::State Exchange::stream_state() {
+  const absl::MutexLock lock(&mu_);
+  if (connection_ == nullptr) return ResponseStream::State::kClosed;
+  return unwritten_parts_ == 0 ? ResponseStream::State::kReady : ResponseStream::State::kWriting;
+}
+
+void Exchange::OnPartWritten() {
+  const absl::MutexLock lock(&mu_);
+  if (--unwritten_parts_ == 0 && on_stream_change_) on_stream_change_();
 }
 
 void Exchange::Answer(Response response) {

@@ -8,6 +8,7 @@
 #include <boost/beast/http/parser.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,6 +24,7 @@
 #include "daybook/base/trace.h"
 #include "daybook/http/responder.h"
 #include "daybook/http/response.h"
+#include "daybook/http/response_stream.h"
 #include "daybook/http/router.h"
 #include "daybook/http/types.h"
 
@@ -105,6 +107,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   std::shared_ptr<const Exchange> around;
   absl::AnyInvocable<void(DeferredResponse)> answer_to;
   const boost::json::value* parsed_body = nullptr;  // see Request
+  bool is_streamed = false;                         // set before the response is handed to the connection
 
   std::string_view target() const { return ToStdView(parser.get().target()); }
   // Every value of a header, in order. A request inside another one has the headers of that one too, but for those that
@@ -132,6 +135,13 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   void Answer(Response response) ABSL_LOCKS_EXCLUDED(mu_);
   void AnswerDeferred(DeferredResponse response) ABSL_LOCKS_EXCLUDED(mu_);
 
+  // The two sides of a ResponseStream. The head counts as the first part.
+  void OpenStream(std::function<void()> on_change) ABSL_LOCKS_EXCLUDED(mu_);
+  void SendPart(std::string part) ABSL_LOCKS_EXCLUDED(mu_);
+  void EndStream() ABSL_LOCKS_EXCLUDED(mu_);
+  ResponseStream::State stream_state() ABSL_LOCKS_EXCLUDED(mu_);
+  void OnPartWritten() ABSL_LOCKS_EXCLUDED(mu_);
+
  private:
   // A filter over the header names, including inherited ones, because most lookups are for absent headers.
   std::uint64_t header_bits_ = ~std::uint64_t{0};
@@ -141,6 +151,13 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
 
   absl::Mutex mu_;
   Connection* connection_ ABSL_GUARDED_BY(mu_) = nullptr;
+  std::size_t unwritten_parts_ ABSL_GUARDED_BY(mu_) = 0;
+  std::function<void()> on_stream_change_ ABSL_GUARDED_BY(mu_);
+};
+
+// Exposes the exchange inside a Request to this module.
+struct InnerExchange {
+  static const std::shared_ptr<const Exchange>& Of(const Request& request) { return request.exchange_; }
 };
 
 }  // namespace daybook::http::internal

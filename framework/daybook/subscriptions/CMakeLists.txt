@@ -14,11 +14,13 @@ daybook_module(subscriptions
           internal/catalog.cc internal/cursor.cc internal/filter.cc internal/grpc_events.cc
           internal/http_events.cc internal/hub.cc internal/page_reader.cc internal/scheduler.cc internal/state_cache.cc
           listen.cc listen_settings.cc internal/dispatcher.cc internal/listener.cc internal/listener_letters.cc
-          internal/listener_store.cc internal/subscription_reader.cc internal/conversion.cc presented_event.cc
+          internal/listener_store.cc internal/subscription_reader.cc internal/conversion.cc
+          cloud_event_parser.cc presented_event.cc
+          internal/foreign_event.cc
           $<TARGET_OBJECTS:daybook_subscriptions_proto> $<TARGET_OBJECTS:daybook_listener_proto>
   PUBLIC daybook::app
   PRIVATE daybook::cloudevents daybook::proto gRPC::grpc++ protobuf::libprotobuf absl::flat_hash_set
-          absl::synchronization)
+          absl::synchronization Boost::json)
 get_target_property(missing daybook_subscriptions DAYBOOK_MISSING)
 if(missing)
   return()
@@ -32,6 +34,7 @@ set_source_files_properties(listen_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLU
 if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_subscriptions_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS daybook_test/v1/tab.proto daybook_test/v1/tab_forgotten.proto daybook_test/v1/tab_public.proto
+           daybook_test/v1/sale.proto
     DEPS daybook::proto)
   daybook_test(subscriptions_test
     SOURCES tests/cursor_test.cc tests/follow_test.cc tests/poll_test.cc tests/presenter_test.cc

@@ -3,6 +3,10 @@
 
 #include <google/protobuf/message.h>
 
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,6 +16,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "daybook/app/extension.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/core/aggregate.h"
@@ -61,17 +66,84 @@ struct Source {
   std::vector<std::pair<std::string, std::string>> metadata = {};  // for a source that restricts its callers
 };
 
+// The attributes of another producer's CloudEvent. Thread safety: a value type.
+struct CloudEventContext {
+  // Returns "" if the event lacks the attribute.
+  std::string_view Attribute(std::string_view name) const;
+
+  std::map<std::string, std::string, std::less<>> attributes = {};  // id, source, type, subject, extensions and so on
+  Timestamp time = {};  // the attribute `time`, or else the timestamp of the Kafka record
+};
+
 namespace internal {
 
-// A listener without its C++ types.
+// A string literal as a template argument.
+template <std::size_t kSize>
+struct TypePattern {
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  constexpr TypePattern(const char (&literal)[kSize]) { std::copy_n(literal, kSize, text); }
+  char text[kSize] = {};
+};
+
+}  // namespace internal
+
+// An input of a listener to other producers' CloudEvents, on a topic or in an archive.
+//
+//   using Accepted = CloudEvent<"quote.accepted", v1::Quote>;
+//   using Input = std::variant<Accepted>;
+//   static void On(const Accepted& event, Commands& out);
+//
+// A trailing * in the type matches any suffix, and the most specific input gets the event. Data is a protobuf message,
+// which is filled from the JSON members that it declares, or std::string for the unparsed data.
+// On may return an absl::Status. An error makes the event a dead letter, and none of its commands are executed.
+// Thread safety: a value type.
+template <internal::TypePattern kPattern, class Data = std::string>
+struct CloudEvent : CloudEventContext {
+  static constexpr std::string_view kType = kPattern.text;
+  static_assert(!kType.empty() && kType.find('*') >= kType.size() - 1, "name a type, with * only at its end");
+
+  Data data = {};
+};
+
+namespace internal {
+
+// A listener without its C++ types. It has one kind of handlers.
 struct ListenerPart {
   struct Handler {
     const google::protobuf::Message* type;
     void (*call)(const Recorded<google::protobuf::Message>&, Commands&);
   };
+  struct ForeignHandler {
+    std::string_view pattern;
+    absl::Status (*call)(const CloudEventContext&, const std::string& data, Commands&);
+  };
+  bool is_foreign() const { return !foreign_handlers.empty(); }
+
   std::string name;
   std::vector<Handler> handlers;
+  std::vector<ForeignHandler> foreign_handlers = {};
 };
+
+// UNREADABLE_EVENT: the data is not JSON, or a declared member has another type.
+absl::Status ReadForeignData(std::string_view json, google::protobuf::Message& message);
+
+template <class L, class E>
+absl::Status CallForeignListener(const CloudEventContext& context, const std::string& data, Commands& out) {
+  static_assert(
+      requires(const E& event) { L::On(event, out); }, "listener lacks: static void On(const E&, Commands&)");
+  E event{context};
+  if constexpr (std::is_same_v<decltype(event.data), std::string>) {
+    event.data = data;
+  } else {
+    if (absl::Status read = ReadForeignData(data, event.data); !read.ok()) return read;
+  }
+  if constexpr (std::is_void_v<decltype(L::On(std::as_const(event), out))>) {
+    L::On(std::as_const(event), out);
+    return absl::OkStatus();
+  } else {
+    return L::On(std::as_const(event), out);
+  }
+}
 
 template <class L, class E>
 void CallListener(const Recorded<google::protobuf::Message>& r, Commands& out) {
@@ -83,7 +155,15 @@ void CallListener(const Recorded<google::protobuf::Message>& r, Commands& out) {
 
 template <class L, class... Es>
 ListenerPart ListenerPartOf(const std::variant<Es...>* /*input*/) {
-  return {std::string(L::kName), {ListenerPart::Handler{&Es::default_instance(), &CallListener<L, Es>}...}};
+  if constexpr ((std::is_base_of_v<CloudEventContext, Es> || ...)) {
+    static_assert((std::is_base_of_v<CloudEventContext, Es> && ...),
+                  "CloudEvent inputs and a Daybook service's events need separate listeners");
+    constexpr auto kInputsFor = [](std::string_view type) { return ((Es::kType == type ? 1 : 0) + ...); };
+    static_assert(((kInputsFor(Es::kType) == 1) && ...), "two inputs have the same CloudEvent type");
+    return {std::string(L::kName), {}, {ListenerPart::ForeignHandler{Es::kType, &CallForeignListener<L, Es>}...}};
+  } else {
+    return {std::string(L::kName), {ListenerPart::Handler{&Es::default_instance(), &CallListener<L, Es>}...}};
+  }
 }
 template <class L>
 ListenerPart ListenerPartOf() {
@@ -106,6 +186,7 @@ std::unique_ptr<app::Extension> ListenTo(ListenerPart listener, Source source);
 //   };
 //   app.With(subscriptions::Listen<OnPayees>());   // --listen=payees=HOST:PORT
 //
+// For other producers' events, the inputs are CloudEvent types instead.
 // The service does not start unless the setting `listen` gives the listener a source, or turns it off.
 // docs/guides/listening.md describes the settings and operations.
 //

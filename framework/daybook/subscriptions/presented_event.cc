@@ -15,18 +15,30 @@ std::string_view PresentedEvent::Attribute(std::string_view name) const {
 }
 
 void PresentedEvent::AppendJson(std::string& out) const {
+  // A server-sent event ends at a line break, which in JSON can only be whitespace.
+  const auto append_line = [&out](const std::string& json) {
+    std::ranges::remove_copy_if(json, std::back_inserter(out), [](char c) { return c == '\n' || c == '\r'; });
+  };
   out += '{';
   for (const auto& [name, value] : attributes) {
     if (out.back() != '{') out += ',';
+    if (const auto sent = json_members.find(name); sent != json_members.end()) {
+      append_line(sent->second);
+      continue;
+    }
     app::AppendJsonString(name, out);
     out += ':';
     app::AppendJsonString(value, out);
   }
+  for (const auto& [name, member] : json_members) {
+    if (attributes.contains(name)) continue;
+    out += ',';
+    append_line(member);
+  }
+  if (json_members.contains("data")) return out.push_back('}');
   if (is_json) {
     out += R"(,"data":)";
-    // A server-sent event ends at a line break, which in JSON can only be whitespace.
-    const auto is_line_break = [](char c) { return c == '\n' || c == '\r'; };
-    std::ranges::remove_copy_if(data, std::back_inserter(out), is_line_break);
+    append_line(data);
   } else if (!data.empty() && Attribute("datacontenttype").starts_with("text/plain") && IsValidUtf8(data)) {
     out += R"(,"data":)";
     app::AppendJsonString(data, out);

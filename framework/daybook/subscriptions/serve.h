@@ -5,12 +5,14 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "daybook/app/extension.h"
+#include "daybook/cloudevents/headers.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/store/event_store.h"
 
@@ -44,7 +46,23 @@ struct PresentedEvent {
   Timestamp time = {};  // for gRPC, where every event has one
   std::string data = {};
   bool is_json = false;  // `data` is valid JSON, so the JSON format embeds it
+  // The members of a structured event as they were sent, such as "priority":5, by attribute name or under "data".
+  // AppendJson prefers them, so erase the entry of whatever you change.
+  std::map<std::string, std::string, std::less<>> json_members = {};
 };
+
+// Parses a Kafka record of any producer, in binary or structured mode. Attribute names become lower case, and invalid
+// JSON data is kept as bytes. If the time is missing or unreadable, `time` is `record_time`.
+// kInvalidArgument (reason NOT_A_CLOUD_EVENT) names the cause, and quotes no value.
+absl::StatusOr<PresentedEvent> ParseCloudEvent(std::span<const cloudevents::Header> headers, std::string_view value,
+                                               Timestamp record_time);
+
+// Returns whether a record has its attributes in the headers, rather than in a JSON value.
+bool HasAttributeHeaders(std::span<const cloudevents::Header> headers);
+
+// Parses RFC 3339 and its common variants: a space instead of T, no seconds, a bare date, GMT, or a zone name in
+// brackets. It also takes seconds (10 digits) or milliseconds (13 digits) since 1970. The default zone is UTC.
+std::optional<Timestamp> ParseEventTime(std::string_view text);
 
 // Returns what subscribers get for a stored event, which is not upcast, or nullopt to leave it out. An error ends the
 // subscription. It is called from several threads, and must not throw.

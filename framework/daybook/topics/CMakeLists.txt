@@ -44,7 +44,7 @@ if(DAYBOOK_BUILD_TESTS)
          daybook::topic_source daybook_test_proto daybook_tool_parts
     SLOW ClusterBackupTest.*:ClusterRecoveryTest.*:*DamagedDirectoryTest.*:JournalRetentionTest.*)
   daybook_test(topics_listen_test SOURCES tests/listen_test.cc tests/publishing_test.cc tests/consuming_test.cc
-                                          tests/command_role_test.cc
+                                          tests/command_role_test.cc tests/foreign_listen_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook_subscriptions_test_proto
          daybook::topic_source daybook_test_proto
     SLOW PublishingTest.ACluster*:ConsumingTest.ACluster*)

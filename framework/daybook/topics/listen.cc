@@ -18,6 +18,7 @@
 #include "daybook/bus/dead_letter.h"
 #include "daybook/bus/event_record.h"
 #include "daybook/subscriptions/internal/listener_source.h"
+#include "daybook/subscriptions/serve.h"
 #include "daybook/topics/kafka_settings.h"
 
 DAYBOOK_FLAG(std::vector<std::string>, listen_topics, "Listeners", {},
@@ -95,16 +96,41 @@ absl::Status AddExpiredPartitions(bus::Consumer& consumer, const std::string& to
   return absl::OkStatus();
 }
 
-ReceivedEvent ReceivedEventOf(const bus::Record& record, const bus::TopicPartition& partition,
-                              absl::StatusOr<bus::EventRecord> decoded) {
+ReceivedEvent MalformedEvent(const bus::Record& record, const std::string& origin, absl::Status why) {
   ReceivedEvent event;
-  event.origin = bus::RecordPlace{partition, record.offset}.ToString();
+  event.origin = origin;
   event.data = record.value.value_or("");
-  if (!decoded.ok()) {
-    event.malformed = decoded.status();
-    event.metadata.event_id = NameBasedUuid(Uuid(), absl::StrCat(event.origin, " ", record.timestamp.micros()));
-    return event;
-  }
+  event.malformed = std::move(why);
+  event.metadata.event_id = NameBasedUuid(Uuid(), absl::StrCat(origin, " ", record.timestamp.micros()));
+  return event;
+}
+
+ReceivedEvent ForeignEventOf(const bus::Record& record, const std::string& origin) {
+  auto parsed = subscriptions::ParseCloudEvent(record.headers, record.value.value_or(""), record.timestamp);
+  if (!parsed.ok()) return MalformedEvent(record, origin, parsed.status());
+  ReceivedEvent event;
+  SetForeign({std::move(parsed->attributes), parsed->time}, std::move(parsed->data), event);
+  event.origin = origin;
+  event.lane = absl::StrCat("topic:", std::string(record.topic), "/", record.partition.value());
+  event.position = Position(static_cast<std::uint64_t>(record.offset.Next().value()));
+  event.metadata.recorded_at = record.timestamp;
+  return event;
+}
+
+absl::Status WhyNotADaybookEvent(const bus::Record& record, const absl::Status& error) {
+  const auto parsed = subscriptions::ParseCloudEvent(record.headers, record.value.value_or(""), record.timestamp);
+  if (!parsed.ok() || parsed->Attribute("source").starts_with("/daybook/")) return error;
+  return WithReason(absl::InvalidArgumentError("it is another producer's CloudEvent. To handle such events, add a "
+                                               "listener with subscriptions::CloudEvent types in its Input"),
+                    "NOT_AN_EVENT");
+}
+
+ReceivedEvent ReceivedEventOf(const bus::Record& record, const std::string& origin,
+                              absl::StatusOr<bus::EventRecord> decoded) {
+  if (!decoded.ok()) return MalformedEvent(record, origin, WhyNotADaybookEvent(record, decoded.status()));
+  ReceivedEvent event;
+  event.origin = origin;
+  event.data = record.value.value_or("");
   event.type = decoded->type;
   event.stream = std::move(decoded->stream);
   event.revision = decoded->revision;
@@ -116,9 +142,10 @@ ReceivedEvent ReceivedEventOf(const bus::Record& record, const bus::TopicPartiti
 
 class TopicReader final : public SourceReader {
  public:
-  TopicReader(std::unique_ptr<bus::Consumer> consumer, std::vector<std::string> topics, Places places,
-              absl::Status expired)
-      : consumer_(std::move(consumer)),
+  TopicReader(const ListenerPart& listener, std::unique_ptr<bus::Consumer> consumer, std::vector<std::string> topics,
+              Places places, absl::Status expired)
+      : is_foreign_(listener.is_foreign()),
+        consumer_(std::move(consumer)),
         topics_(std::move(topics)),
         expired_(std::move(expired)),
         places_(std::move(places)) {}
@@ -131,10 +158,17 @@ class TopicReader final : public SourceReader {
     for (const bus::Record& record : polled->records()) {
       const bus::TopicPartition partition = {std::string(record.topic), record.partition};
       places_[partition] = {partition, record.offset.Next(), bus::ReadMark{record.offset, record.timestamp}};
+      const std::string origin = bus::RecordPlace{partition, record.offset}.ToString();
+      if (is_foreign_) {
+        ReceivedEvent event = ForeignEventOf(record, origin);
+        const bool is_tombstone = !record.value && !event.foreign;
+        if (!is_tombstone) batch.events.push_back(std::move(event));
+        continue;
+      }
       absl::StatusOr<bus::EventRecord> decoded = bus::DecodeEvent(record);
       if (decoded.ok()) batch.partitions = decoded->partitions;
       if (decoded.ok() && decoded->type == bus::kOmittedType) continue;
-      batch.events.push_back(ReceivedEventOf(record, partition, std::move(decoded)));
+      batch.events.push_back(ReceivedEventOf(record, origin, std::move(decoded)));
     }
     for (const bus::PartitionProgress& one : consumer_->Progress()) {
       const auto place = places_.find(one.partition);
@@ -158,20 +192,21 @@ class TopicReader final : public SourceReader {
     return "";
   }
 
+  const bool is_foreign_;
   const std::unique_ptr<bus::Consumer> consumer_;
   const std::vector<std::string> topics_;
   const absl::Status expired_;
   Places places_;
 };
 
-absl::StatusOr<Connector> TopicConnector(const std::string& listener, bus::Bus& bus, std::vector<std::string> topics) {
+absl::StatusOr<Connector> TopicConnector(const ListenerPart& listener, bus::Bus& bus, std::vector<std::string> topics) {
   if (topics.empty()) return absl::InvalidArgumentError("it has no topics");
   std::sort(topics.begin(), topics.end());
   topics.erase(std::unique(topics.begin(), topics.end()), topics.end());
   return Connector([listener, &bus, topics = std::move(topics)](
                        const std::string& cursor) -> absl::StatusOr<std::unique_ptr<SourceReader>> {
     DAYBOOK_ASSIGN_OR_RETURN(Places places, ParseCursor(cursor, topics));
-    DAYBOOK_ASSIGN_OR_RETURN(auto consumer, bus.NewConsumer({.name = "listener-" + listener}));
+    DAYBOOK_ASSIGN_OR_RETURN(auto consumer, bus.NewConsumer({.name = "listener-" + listener.name}));
     absl::Status expired;
     for (const std::string& topic : topics) {
       DAYBOOK_RETURN_IF_ERROR(AddExpiredPartitions(*consumer, topic, places, expired));
@@ -179,7 +214,7 @@ absl::StatusOr<Connector> TopicConnector(const std::string& listener, bus::Bus& 
     std::vector<bus::Start> starts;
     for (const auto& entry : places) starts.push_back(entry.second);
     DAYBOOK_RETURN_IF_ERROR(AsLogReplaced(consumer->AssignTopics(topics, starts, kAssignTimeout)));
-    return std::make_unique<TopicReader>(std::move(consumer), topics, std::move(places), std::move(expired));
+    return std::make_unique<TopicReader>(listener, std::move(consumer), topics, std::move(places), std::move(expired));
   });
 }
 
@@ -198,7 +233,7 @@ absl::StatusOr<Connector> KafkaConnectorBySettings(const ListenerPart& listener,
   DAYBOOK_ASSIGN_OR_RETURN(const bus::KafkaOptions kafka, ReadKafkaSettings("listener-" + listener.name));
   if (kafka.brokers.empty()) return absl::InvalidArgumentError("--listen_topics needs --kafka_brokers");
   DAYBOOK_ASSIGN_OR_RETURN(auto opened, bus::OpenKafkaBus(kafka));
-  return TopicConnector(listener.name, host.Keep(std::move(opened)), std::move(topics));
+  return TopicConnector(listener, host.Keep(std::move(opened)), std::move(topics));
 }
 
 }  // namespace
@@ -212,7 +247,7 @@ std::unique_ptr<app::Extension> ListenBySettings(ListenerPart listener) {
 std::unique_ptr<app::Extension> ListenTo(ListenerPart listener, bus::Bus& bus, std::vector<std::string> topics) {
   return subscriptions::internal::MakeListenerExtension(
       std::move(listener), [&bus, topics = std::move(topics)](const ListenerPart& part, app::Host&) {
-        return TopicConnector(part.name, bus, topics);
+        return TopicConnector(part, bus, topics);
       });
 }
 

@@ -18,7 +18,8 @@ std::unique_ptr<app::Extension> ListenTo(subscriptions::internal::ListenerPart l
                                          std::vector<std::string> topics);
 }  // namespace internal
 
-// Like subscriptions::Listen, but the source can also be the event topics of another Daybook service.
+// Like subscriptions::Listen, but the source can also be the event topics of another Daybook service, or topics
+// with any producer's CloudEvents, in binary or structured mode.
 //
 //   app.With(topics::Listen<OnPayees>());   // --listen_topics=payees=demo.payee.events.v1 --kafka_brokers=…
 //

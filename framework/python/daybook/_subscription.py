@@ -137,6 +137,8 @@ def follow(
     retry_for: float | None = None,
     silence_timeout: float = 15.0,
     channel_options: Mapping[str, int | str] | None = None,
+    sources: str | Iterable[str] | None = None,
+    since: str = "",
 ) -> Subscription:
     """Subscribes to a service's events: first the history, then new events as they are committed.
 
@@ -155,6 +157,8 @@ def follow(
         retry_for: The seconds after a failure until reconnecting is given up. By default, it never is.
         silence_timeout: The seconds to wait for a page before reconnecting. The service sends one every five seconds.
         channel_options: gRPC channel arguments.
+        sources: The producers whose events an archive sends. A trailing * matches any suffix.
+        since: A date or an RFC 3339 time. Events with an earlier time are left out.
 
     Raises:
         ValueError: An argument is invalid.
@@ -177,6 +181,8 @@ def follow(
         subjects=[] if subjects is None else _to_list("subjects", subjects),
         slice=slice,
         name=name,
+        sources=[] if sources is None else _to_list("sources", sources),
+        since=since,
     )
     options = ConnectionOptions(credentials, metadata or {}, channel_options or {}, silence_timeout)
     source = _PageSource(request, options, Retry(addresses, retry_for))

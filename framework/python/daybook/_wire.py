@@ -41,6 +41,8 @@ FollowRequest = _define(
     "repeated string subjects = 3",
     "string slice = 4",
     "string name = 5",
+    "repeated string sources = 6",
+    "string since = 7",
 )
 EventAttribute = _define("daybook.v1.EventAttribute", "string name = 1", "string value = 2")
 Event = _define(

@@ -12,9 +12,11 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/status.h"
 #include "daybook/base/trace.h"
 #include "daybook/base/uuid_source.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
+#include "daybook/subscriptions/internal/filter.h"
 
 namespace daybook::subscriptions::internal {
 namespace {
@@ -50,6 +52,25 @@ const ListenerPart::Handler* Dispatcher::FindHandler(const std::string& type) co
   return nullptr;
 }
 
+const ListenerPart::ForeignHandler* Dispatcher::FindForeignHandler(std::string_view type) const {
+  const ListenerPart::ForeignHandler* best = nullptr;
+  for (const ListenerPart::ForeignHandler& handler : listener_.foreign_handlers) {
+    if (handler.pattern == type) return &handler;
+    if (!MatchesPattern(handler.pattern, type)) continue;
+    if (best == nullptr || handler.pattern.size() > best->pattern.size()) best = &handler;
+  }
+  return best;
+}
+
+absl::Status Dispatcher::Call(const ReceivedEvent& event, Commands& out) const {
+  if (event.foreign) return FindForeignHandler(event.type)->call(*event.foreign, event.data, out);
+  const ListenerPart::Handler& handler = *FindHandler(event.type);
+  const std::unique_ptr<google::protobuf::Message> message(handler.type->New());
+  DAYBOOK_RETURN_IF_ERROR(WithReason(codec::ParseStrictly(event.data, *message), "UNREADABLE_EVENT"));
+  handler.call({*message, event.stream, event.revision, event.position, event.partition, event.metadata}, out);
+  return absl::OkStatus();
+}
+
 EventJob Dispatcher::Prepare(ReceivedEvent received) const {
   EventJob job;
   job.event = std::move(received);
@@ -59,19 +80,14 @@ EventJob Dispatcher::Prepare(ReceivedEvent received) const {
   job.key = NameBasedUuid(event.metadata.event_id,
                           absl::StrCat(listener_.name, "\n", event.stream.text(), "\n", event.revision.value()));
   job.hash = Hash64(job.key.raw());
-  const ListenerPart::Handler* const handler = FindHandler(event.type);
-  if (handler == nullptr) {
+  if (!Handles(event)) {
     job.failure = event.malformed;
     job.failure.Update(absl::FailedPreconditionError("the listener has no function for this event"));
     return job;
   }
-  const std::unique_ptr<google::protobuf::Message> message(handler->type->New());
-  job.failure = WithReason(codec::ParseStrictly(event.data, *message), "UNREADABLE_EVENT");
-  if (!job.failure.ok()) return job;
   Commands out;
-  job.failure = runtime::internal::GuardUserCode("On", [&] {
-    handler->call({*message, event.stream, event.revision, event.position, event.partition, event.metadata}, out);
-  });
+  const absl::Status thrown = runtime::internal::GuardUserCode("On", [&] { job.failure = Call(event, out); });
+  job.failure.Update(thrown);
   if (job.failure.ok()) job.commands = out.all();
   return job;
 }

@@ -30,7 +30,9 @@ class Dispatcher {
   Dispatcher(ListenerPart listener, const bus::CommandRouter& router, const ListenerStore& store,
              observe::Metrics& metrics);
 
-  bool Handles(const ReceivedEvent& event) const { return FindHandler(event.type) != nullptr; }
+  bool Handles(const ReceivedEvent& event) const {
+    return event.foreign ? FindForeignHandler(event.type) != nullptr : FindHandler(event.type) != nullptr;
+  }
 
   // Calls the function for the event's type. A failure is part of the result.
   EventJob Prepare(ReceivedEvent event) const;
@@ -47,6 +49,9 @@ class Dispatcher {
   };
 
   const ListenerPart::Handler* FindHandler(const std::string& type) const;
+  const ListenerPart::ForeignHandler* FindForeignHandler(std::string_view type) const;
+  // Precondition: Handles(event). Throws what the listener throws.
+  absl::Status Call(const ReceivedEvent& event, Commands& out) const;
   void Submit(const Step& step, OutcomeInbox& inbox, std::size_t tag) const;
   absl::Status Complete(const Step& step, const absl::StatusOr<runtime::CommandOutcome>& outcome) const;
 

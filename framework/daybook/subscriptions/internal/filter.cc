@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -20,10 +21,6 @@ namespace {
 constexpr int kPatternsMax = 100;
 constexpr std::size_t kPatternBytesMax = 512;
 constexpr std::uint32_t kSlicesMax = 1024;
-
-bool MatchesPattern(std::string_view pattern, std::string_view text) {
-  return pattern.ends_with('*') ? text.starts_with(pattern.substr(0, pattern.size() - 1)) : text == pattern;
-}
 
 bool MatchesAny(const std::vector<std::string>& patterns, std::string_view text) {
   const auto matches = [text](const std::string& pattern) { return MatchesPattern(pattern, text); };
@@ -81,6 +78,17 @@ absl::StatusOr<Filter> Filter::Parse(const v1::FollowRequest& request, const Cat
   Filter filter;
   DAYBOOK_ASSIGN_OR_RETURN(filter.types_, ParsePatterns("type", request.types()));
   DAYBOOK_ASSIGN_OR_RETURN(filter.subjects_, ParsePatterns("subject", request.subjects()));
+  DAYBOOK_ASSIGN_OR_RETURN(filter.sources_, ParsePatterns("source", request.sources()));
+  if (!filter.sources_.empty() && !catalog.presenter()) {
+    return BadParameter("source", "this service has only its own events. Use subject=CATEGORY/* instead.");
+  }
+  if (!request.since().empty()) {
+    const bool is_date = request.since().size() == std::string_view("2026-03-01").size();
+    const absl::StatusOr<Timestamp> since = ParseTimestamp(request.since() + (is_date ? "T00:00:00Z" : ""));
+    if (!since.ok())
+      return BadParameter("since", "expected 2026-03-01 or 2026-03-01T12:00:00Z. In a URL, write + as %2B.");
+    filter.since_ = *since;
+  }
   for (std::string& pattern : filter.types_) {
     absl::StripAsciiWhitespace(&pattern);
     if (!catalog.presenter()) DAYBOOK_RETURN_IF_ERROR(CheckTypePattern(pattern, catalog.types()));
@@ -122,7 +130,8 @@ bool Filter::MayMatchAny(Candidates& events, Position after) const {
 bool Filter::MatchesType(std::string_view type) const { return MatchesAny(types_, type); }
 
 bool Filter::MatchesPresented(const PresentedEvent& event) const {
-  return MatchesType(event.Attribute("type")) && MatchesAny(presented_subjects_, event.Attribute("subject"));
+  return MatchesType(event.Attribute("type")) && MatchesAny(presented_subjects_, event.Attribute("subject")) &&
+         MatchesAny(sources_, event.Attribute("source")) && MatchesTime(event.time);
 }
 
 std::string Filter::SliceText() const { return absl::StrCat(slice_ + 1, "/", slices_); }

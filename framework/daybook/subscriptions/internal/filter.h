@@ -2,6 +2,7 @@
 #define DAYBOOK_SUBSCRIPTIONS_INTERNAL_FILTER_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,7 +24,12 @@ absl::Status BadParameter(std::string_view name, const std::string& problem);
 bool IsSubscriberName(std::string_view name);
 inline constexpr char kNameRule[] = "1 to 64 letters, digits, -, _ or dots";
 
-// Selects a subscriber's events by type, subject and slice.
+// A trailing * matches any suffix.
+inline bool MatchesPattern(std::string_view pattern, std::string_view text) {
+  return pattern.ends_with('*') ? text.starts_with(pattern.substr(0, pattern.size() - 1)) : text == pattern;
+}
+
+// Selects a subscriber's events by type, subject, source, time and slice.
 //
 // Thread safety: a value type.
 class Filter {
@@ -39,6 +45,7 @@ class Filter {
   // Returns whether an event after `after` may match.
   bool MayMatchAny(Candidates& events, Position after) const;
   bool MatchesType(std::string_view type) const;
+  bool MatchesTime(Timestamp time) const { return !since_ || time >= *since_; }
   bool MatchesPresented(const PresentedEvent& event) const;
   // Returns "2/8", or "1/1" if there is no slice.
   std::string SliceText() const;
@@ -49,6 +56,8 @@ class Filter {
   absl::Status ParseSlice(const std::string& text);
 
   std::vector<std::string> types_;
+  std::vector<std::string> sources_;
+  std::optional<Timestamp> since_;
   std::vector<std::string> subjects_;
   std::vector<std::string> presented_subjects_;  // instead of subjects_, if the catalog has a presenter
   std::vector<std::uint8_t> wanted_;             // indexed like Catalog::stored_types()

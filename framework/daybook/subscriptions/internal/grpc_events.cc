@@ -16,6 +16,7 @@
 #include "daybook/base/status.h"
 #include "daybook/cloudevents/binary_mode.h"
 #include "daybook/grpc/status.h"
+#include "daybook/subscriptions/internal/page_pace.h"
 #include "daybook/v1/subscriptions.grpc.pb.h"
 
 namespace daybook::subscriptions::internal {
@@ -24,7 +25,6 @@ namespace {
 using Reactor = ::grpc::ServerWriteReactor<::grpc::ByteBuffer>;
 
 constexpr std::string_view kErrorDomain = "daybook";
-constexpr absl::Duration kHeartbeat = absl::Seconds(5);
 constexpr absl::Duration kLastWriteTimeout = absl::Milliseconds(500);  // at shutdown
 constexpr std::size_t kResponseBytesMax = 64 << 20;                    // an upcaster may enlarge an event of 16 MiB
 constexpr std::size_t kReusedPageBytesMax = 1 << 20;
@@ -124,13 +124,10 @@ class FollowCall final : public Subscriber, public Reactor {
       return absl::OkStatus();
     };
     DAYBOOK_ASSIGN_OR_RETURN(const PageReader::End end, reader().Read(PageReader::Commands::kMaySplit, add));
-    const bool is_caught_up = end == PageReader::End::kCaughtUp;
-    const bool has_news =
-        page.events_size() > 0 || (is_caught_up && !was_caught_up_) || (is_first_ && reader().cursor().is_known());
-    if (!has_news && MonotonicNow() < heartbeat_at_) return WaitAfter(end, heartbeat_at_);
+    if (page.events().empty() && !pace_.IsEmptyPageDue(reader(), end)) return WaitAfter(end, pace_.heartbeat_at());
     DAYBOOK_ASSIGN_OR_RETURN(*page.mutable_cursor(), reader().FormatCursor());
-    page.set_caught_up(is_caught_up);
-    if (std::exchange(is_first_, false)) {
+    page.set_caught_up(end == PageReader::End::kCaughtUp);
+    if (pace_.is_first()) {
       page.set_schemas(reader().catalog().schemas());
       for (const std::string& type : reader().catalog().types()) page.add_types(type);
     }
@@ -138,8 +135,7 @@ class FollowCall final : public Subscriber, public Reactor {
     page.SerializeWithCachedSizesToArray(const_cast<std::uint8_t*>(bytes.begin()));
     if (bytes.size() > kReusedPageBytesMax) v1::Page().Swap(&page);
     written_ = ::grpc::ByteBuffer(&bytes, 1);
-    was_caught_up_ = is_caught_up;
-    heartbeat_at_ = MonotonicNow() + kHeartbeat;
+    pace_.NoteSent(end);
     is_writing_ = true;
     StartWrite(&written_);
     return Wait();
@@ -179,9 +175,7 @@ class FollowCall final : public Subscriber, public Reactor {
   ::grpc::ByteBuffer written_;  // belongs to gRPC while is_writing_
 
   // Used only by Run.
-  bool is_first_ = true;
-  bool was_caught_up_ = false;
-  absl::Duration heartbeat_at_ = MonotonicNow() + kHeartbeat;
+  PagePace pace_;
   std::optional<absl::Duration> cancel_at_;
 };
 

@@ -22,6 +22,8 @@
 #include "daybook/bus/event_record.h"
 #include "daybook/cloudevents/binary_mode.h"
 #include "daybook/http/query.h"
+#include "daybook/http/response_stream.h"
+#include "daybook/subscriptions/internal/page_pace.h"
 #include "daybook/v1/subscriptions.pb.h"
 
 namespace daybook::subscriptions::internal {
@@ -29,6 +31,7 @@ namespace {
 
 constexpr std::string_view kEventStream = "text/event-stream";
 constexpr int kWaitSecondsMax = 60;
+constexpr absl::Duration kReconnectDelay = absl::Seconds(1);
 
 struct PollRequest {
   v1::FollowRequest follow;
@@ -47,6 +50,11 @@ absl::Status SetParameter(const std::string& name, const std::string& value, Pol
     poll.follow.add_types(value);
   } else if (name == "subject") {
     poll.follow.add_subjects(value);
+  } else if (name == "source") {
+    poll.follow.add_sources(value);
+  } else if (name == "since") {
+    if (value.empty()) return BadParameter(name, "it is empty.");
+    poll.follow.set_since(value);
   } else if (name == "after") {
     poll.follow.set_after(value);
   } else if (name == "slice") {
@@ -54,7 +62,7 @@ absl::Status SetParameter(const std::string& name, const std::string& value, Pol
   } else if (name == "name") {
     poll.follow.set_name(value);
   } else if (name != "wait") {
-    return BadParameter(name, "it is unknown. Use after, type, subject, slice, name or wait.");
+    return BadParameter(name, "it is unknown. Use after, type, subject, source, since, slice, name or wait.");
   } else if (int seconds = 0; absl::SimpleAtoi(value, &seconds) && seconds >= 0 && seconds <= kWaitSecondsMax) {
     poll.wait = absl::Seconds(seconds);
   } else {
@@ -66,7 +74,7 @@ absl::Status SetParameter(const std::string& name, const std::string& value, Pol
 absl::StatusOr<PollRequest> ParsePoll(const http::Request& request) {
   const absl::StatusOr<http::Query> query = http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict);
   if (!query.ok()) return WithReason(query.status(), "BAD_PARAMETER");
-  for (const std::string_view name : {"after", "slice", "name", "wait"}) {
+  for (const std::string_view name : {"after", "since", "slice", "name", "wait"}) {
     if (query->All(name).size() > 1) return BadParameter(name, "it may be given only once.");
   }
   PollRequest poll;
@@ -117,16 +125,58 @@ std::string StreamPreamble(const http::Request& request, absl::Duration retry) {
   return preamble + "\n";
 }
 
+bool IsTemporary(const absl::Status& why) { return absl::IsUnavailable(why) || absl::IsResourceExhausted(why); }
+
+std::string ErrorEvent(const absl::Status& why, const http::Request& request) {
+  return absl::StrCat("event: ", IsTemporary(why) ? "unavailable" : "failed",
+                      "\ndata: ", absl::StripAsciiWhitespace(app::RefuseWithProblem(why, request).body()), "\n\n");
+}
+
 // EventSource gives up after any status but 200, so it gets a temporary error as an event.
 http::Response RefuseSubscriber(const absl::Status& why, const http::Request& request) {
-  const bool is_temporary = absl::IsUnavailable(why) || absl::IsResourceExhausted(why);
-  http::Response problem = app::RefuseWithProblem(why, request);
-  if (!is_temporary || !WantsEventStream(request)) return problem;
-  const absl::Duration retry = std::max(RetryAfterOf(why).value_or(absl::ZeroDuration()), absl::Seconds(1));
-  return {http::StatusCode::kOk, kEventStream,
-          absl::StrCat(StreamPreamble(request, retry),
-                       "event: unavailable\ndata: ", absl::StripAsciiWhitespace(problem.body()), "\n\n")};
+  if (!IsTemporary(why) || !WantsEventStream(request)) return app::RefuseWithProblem(why, request);
+  const absl::Duration retry = std::max(RetryAfterOf(why).value_or(absl::ZeroDuration()), kReconnectDelay);
+  return {http::StatusCode::kOk, kEventStream, StreamPreamble(request, retry) + ErrorEvent(why, request)};
 }
+
+// Reads a subscriber's pages as JSON or as server-sent events.
+class PageFormatter {
+ public:
+  PageFormatter(PageReader& reader, const PollRequest& poll, const http::Request& request)
+      : reader_(reader),
+        is_event_stream_(WantsEventStream(request)),
+        lists_types_(!reader.cursor().is_known() || poll.follow.after().empty()) {}
+
+  bool is_event_stream() const { return is_event_stream_; }
+
+  absl::StatusOr<PageReader::End> Read(std::string& events) {
+    // A client resumes with a cursor, so the page cannot end inside a command.
+    return reader_.Read(PageReader::Commands::kWhole, [&](const PublishedEvent& event) -> absl::Status {
+      events += is_event_stream_ ? "data: " : events.empty() ? "" : ",";
+      DAYBOOK_RETURN_IF_ERROR(AppendCloudEvent(event, events));
+      if (is_event_stream_) events += "\n\n";
+      return absl::OkStatus();
+    });
+  }
+
+  // Returns the events of the last Read with their cursor.
+  absl::StatusOr<std::string> Format(const std::string& events, PageReader::End end) {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::string cursor, reader_.FormatCursor());
+    std::string members = absl::StrCat(R"("cursor":")", cursor, R"(","caught_up":)",
+                                       end == PageReader::End::kCaughtUp ? "true" : "false");
+    if (std::exchange(lists_types_, false)) {
+      const auto quote = [](std::string* out, const std::string& type) { app::AppendJsonString(type, *out); };
+      absl::StrAppend(&members, R"(,"types":[)", absl::StrJoin(reader_.catalog().types(), ",", quote), "]");
+    }
+    if (!is_event_stream_) return absl::StrCat(R"({"events":[)", events, "],", members, "}\n");
+    return absl::StrCat(events, "event: cursor\nid: ", cursor, "\ndata: {", members, "}\n\n");
+  }
+
+ private:
+  PageReader& reader_;
+  const bool is_event_stream_;
+  bool lists_types_;
+};
 
 // One request, which waits until there is a page to send.
 class PollCall final : public Subscriber {
@@ -135,70 +185,108 @@ class PollCall final : public Subscriber {
       : Subscriber(std::move(reader)),
         request_(std::move(request)),
         responder_(std::move(responder)),
-        is_stream_(WantsEventStream(request_)),
+        pages_(this->reader(), poll, request_),
         starts_at_end_(!this->reader().cursor().is_known()),
-        is_first_(starts_at_end_ || poll.follow.after().empty()),
         deadline_(MonotonicNow() + (starts_at_end_ ? std::max(poll.wait, absl::Seconds(2)) : poll.wait)) {}
 
   std::optional<Wait> Run(const absl::Status& stopping) override {
     const absl::StatusOr<std::optional<Wait>> wait = stopping.ok() ? SendPage() : stopping;
     if (wait.ok()) return *wait;
-    Refuse(wait.status());
+    app::SendAnswer(responder_, request_.path(), RefuseSubscriber(wait.status(), request_));
     return std::nullopt;
-  }
-
-  void Refuse(const absl::Status& why) {
-    app::SendAnswer(responder_, request_.path(), RefuseSubscriber(why, request_));
   }
 
  private:
   absl::StatusOr<std::optional<Wait>> SendPage() {
     std::string events;
-    const auto add = [&](const PublishedEvent& event) -> absl::Status {
-      events += is_stream_ ? "data: " : events.empty() ? "" : ",";
-      DAYBOOK_RETURN_IF_ERROR(AppendCloudEvent(event, events));
-      if (is_stream_) events += "\n\n";
-      return absl::OkStatus();
-    };
-    // The next request needs a cursor, so the page cannot end inside a command.
-    DAYBOOK_ASSIGN_OR_RETURN(const PageReader::End end, reader().Read(PageReader::Commands::kWhole, add));
+    DAYBOOK_ASSIGN_OR_RETURN(const PageReader::End end, pages_.Read(events));
     // A client that starts at the end gets its cursor immediately. It would miss events if it had to ask again.
     const bool has_news = !events.empty() || (starts_at_end_ && reader().cursor().is_known());
     if (!has_news && MonotonicNow() < deadline_) return WaitAfter(end, deadline_);
-    DAYBOOK_ASSIGN_OR_RETURN(const std::string cursor, reader().FormatCursor());
-    app::SendAnswer(responder_, request_.path(), ResponseOf(events, cursor, end));
+    DAYBOOK_ASSIGN_OR_RETURN(std::string page, pages_.Format(events, end));
+    if (pages_.is_event_stream()) page.insert(0, StreamPreamble(request_, kReconnectDelay));
+    const std::string_view type = pages_.is_event_stream() ? kEventStream : http::kJson;
+    app::SendAnswer(responder_, request_.path(), http::Response(http::StatusCode::kOk, type, std::move(page)));
     return std::nullopt;
-  }
-
-  http::Response ResponseOf(const std::string& events, const std::string& cursor, PageReader::End end) {
-    std::string members = absl::StrCat(R"("cursor":")", cursor, R"(","caught_up":)",
-                                       end == PageReader::End::kCaughtUp ? "true" : "false");
-    if (is_first_) {
-      const auto quote = [](std::string* out, const std::string& type) { app::AppendJsonString(type, *out); };
-      absl::StrAppend(&members, R"(,"types":[)", absl::StrJoin(reader().catalog().types(), ",", quote), "]");
-    }
-    if (!is_stream_)
-      return {http::StatusCode::kOk, http::kJson, absl::StrCat(R"({"events":[)", events, "],", members, "}\n")};
-    return {http::StatusCode::kOk, kEventStream,
-            absl::StrCat(StreamPreamble(request_, absl::Milliseconds(1)), events, "event: cursor\nid: ", cursor,
-                         "\ndata: {", members, "}\n\n")};
   }
 
   const http::Request request_;
   http::Responder responder_;
-  const bool is_stream_;
+  PageFormatter pages_;
   const bool starts_at_end_;
-  const bool is_first_;
   const absl::Duration deadline_;
+};
+
+// One open response of server-sent events. It reads a page only after the previous one was written, which is the flow
+// control. The response begins with the first page, so that an error in that page gets its HTTP status.
+class EventStreamCall final : public Subscriber {
+ public:
+  EventStreamCall(PageReader reader, const PollRequest& poll, http::Request request, http::Responder responder,
+                  Scheduler& scheduler)
+      : Subscriber(std::move(reader)),
+        request_(std::move(request)),
+        responder_(std::move(responder)),
+        scheduler_(scheduler),
+        pages_(this->reader(), poll, request_) {}
+
+  std::optional<Wait> Run(const absl::Status& stopping) override {
+    const absl::StatusOr<Wait> wait = stopping.ok() ? SendPage() : stopping;
+    if (wait.ok() && state() != State::kClosed) return *wait;
+    if (!stream_) {
+      app::SendAnswer(responder_, request_.path(), RefuseSubscriber(wait.status(), request_));
+    } else if (!wait.ok()) {
+      stream_->Write(ErrorEvent(wait.status(), request_));
+    }
+    stream_.reset();  // the destructor runs under the scheduler's lock, which the stream's callback takes
+    return std::nullopt;
+  }
+
+ private:
+  using State = http::ResponseStream::State;
+
+  State state() const { return stream_ ? stream_->state() : State::kReady; }
+
+  absl::StatusOr<Wait> SendPage() {
+    if (state() != State::kReady) return Wait();
+    std::string events;
+    DAYBOOK_ASSIGN_OR_RETURN(const PageReader::End end, pages_.Read(events));
+    if (events.empty() && !pace_.IsEmptyPageDue(reader(), end)) return WaitAfter(end, pace_.heartbeat_at());
+    DAYBOOK_ASSIGN_OR_RETURN(std::string page, pages_.Format(events, end));
+    if (!stream_) Open();
+    stream_->Write(std::move(page));
+    pace_.NoteSent(end);
+    return Wait();
+  }
+
+  void Open() {
+    http::Response head(http::StatusCode::kOk, kEventStream, StreamPreamble(request_, kReconnectDelay));
+    app::ForbidCaching(head);
+    head.AddHeader("X-Accel-Buffering", "no");  // nginx would hold events back until its buffer is full
+    stream_ = std::make_unique<http::ResponseStream>(request_, std::move(responder_), std::move(head),
+                                                     [this] { scheduler_.Wake(*this); });
+  }
+
+  const http::Request request_;
+  http::Responder responder_;  // until the stream is open
+  Scheduler& scheduler_;
+  PageFormatter pages_;
+  PagePace pace_;
+  std::unique_ptr<http::ResponseStream> stream_;
 };
 
 void ServePoll(const Entrance& entrance, const app::Caller& caller, http::Request request, http::Responder responder) {
   const absl::StatusOr<PollRequest> poll = ParsePoll(request);
   absl::StatusOr<PageReader> reader = poll.ok() ? entrance.NewReader(caller, poll->follow) : poll.status();
   if (!reader.ok()) return app::SendAnswer(responder, request.path(), RefuseSubscriber(reader.status(), request));
-  const auto call = std::make_shared<PollCall>(*std::move(reader), *poll, std::move(request), std::move(responder));
-  const absl::Status added = (*entrance.hub)->scheduler().Add(call);
-  if (!added.ok()) call->Refuse(added);
+  Scheduler& scheduler = (*entrance.hub)->scheduler();
+  std::shared_ptr<Subscriber> call;
+  if (WantsEventStream(request) && poll->wait > absl::ZeroDuration() && http::ResponseStream::IsPossible(request)) {
+    call = std::make_shared<EventStreamCall>(*std::move(reader), *poll, std::move(request), std::move(responder),
+                                             scheduler);
+  } else {
+    call = std::make_shared<PollCall>(*std::move(reader), *poll, std::move(request), std::move(responder));
+  }
+  if (const absl::Status added = scheduler.Add(call); !added.ok()) call->Run(added);
 }
 
 }  // namespace

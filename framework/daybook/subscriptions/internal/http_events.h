@@ -6,7 +6,7 @@
 
 namespace daybook::subscriptions::internal {
 
-// Adds GET /events, which responds with one page, as JSON or as server-sent events.
+// Adds GET /events, which responds with one page of JSON, or with a stream of server-sent events.
 void AddEventsRoute(const Entrance& entrance, http::Router& router);
 
 }  // namespace daybook::subscriptions::internal

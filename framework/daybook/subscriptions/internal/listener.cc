@@ -28,10 +28,13 @@ observe::Counter EventCounter(observe::Metrics& metrics, const std::string& list
 }
 
 std::string MarkKey(const ReceivedEvent& event) {
+  if (event.foreign) return event.lane;
   return absl::StrCat(ToAbsl(event.stream.category()), "/", event.partition.value());
 }
 
 bool IsAfterMark(const ReceivedEvent& event, const Checkpoint::Mark& mark) {
+  // Other producers' timestamps can go backwards.
+  if (event.foreign && event.position.value() > mark.position()) return true;
   return std::pair(event.metadata.recorded_at.micros(), event.position.value()) >
          std::pair(mark.recorded_us(), mark.position());
 }
@@ -46,7 +49,7 @@ bool PrecedesResume(const ReceivedEvent& event, const Checkpoint& checkpoint) {
 void NoteLatest(const ReceivedEvent& event, Checkpoint& checkpoint) {
   Checkpoint::Mark& mark = (*checkpoint.mutable_latest())[MarkKey(event)];
   if (!IsAfterMark(event, mark)) return;
-  mark.set_recorded_us(event.metadata.recorded_at.micros());
+  mark.set_recorded_us(std::max(mark.recorded_us(), event.metadata.recorded_at.micros()));
   mark.set_position(event.position.value());
 }
 
@@ -60,6 +63,14 @@ absl::Status NotePartitions(std::uint32_t partitions, Checkpoint& checkpoint) {
   }
   checkpoint.set_source_partitions(partitions);
   return absl::OkStatus();
+}
+
+// No source lists other producers' types, so only the log can reveal a misspelt one.
+void LogSkippedType(const std::string& listener, const std::string& type, std::set<std::string>& logged) {
+  constexpr std::size_t kLoggedTypesMax = 100;
+  if (logged.size() == kLoggedTypesMax || !logged.insert(type).second) return;
+  Log(LogLevel::kInfo, "a listener skips a CloudEvent type that is not in its Input",
+      {{"listener", listener}, {"type", type}});
 }
 
 bool IsCursorRefused(const absl::Status& problem) { return ReasonOf(problem) == "LOG_REPLACED"; }
@@ -140,6 +151,7 @@ absl::Status Listener::Handle(ReceivedBatch batch, Session& session) {
   DAYBOOK_RETURN_IF_ERROR(NotePartitions(batch.partitions, checkpoint));
   std::vector<EventJob> jobs;
   for (const ReceivedEvent& event : batch.events) {
+    if (event.foreign && !dispatcher_.Handles(event)) LogSkippedType(name_, event.type, session.skipped_types);
     if (event.malformed.ok() && (!dispatcher_.Handles(event) || PrecedesResume(event, checkpoint))) continue;
     jobs.push_back(dispatcher_.Prepare(event));
   }

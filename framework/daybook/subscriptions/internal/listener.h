@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <thread>
@@ -56,6 +57,7 @@ class Listener {
     v1::ListenerCheckpoint checkpoint;
     std::string stored_cursor;
     absl::Duration next_idle_write;
+    std::set<std::string> skipped_types;
   };
 
   void Run(const std::stop_token& stop);

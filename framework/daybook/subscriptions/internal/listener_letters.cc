@@ -65,6 +65,9 @@ std::string EncodeLetter(const EventJob& job) {
   codec::EncodeEnvelope(job.event.metadata, *letter.mutable_envelope());
   letter.set_data(job.event.data);
   letter.mutable_executed()->Add(job.executed.begin(), job.executed.end());
+  if (const auto& foreign = job.event.foreign) {
+    letter.mutable_attributes()->insert(foreign->attributes.begin(), foreign->attributes.end());
+  }
   return letter.SerializeAsString();
 }
 
@@ -77,6 +80,10 @@ absl::StatusOr<ReceivedEvent> EventOfLetter(const v1::ListenerLetter& letter) {
   event.partition = PartitionId(letter.partition());
   DAYBOOK_ASSIGN_OR_RETURN(event.metadata, codec::DecodeEnvelope(letter.envelope()));
   event.data = letter.data();
+  if (letter.attributes().empty()) return event;
+  CloudEventContext& context = event.foreign.emplace();
+  for (const auto& attribute : letter.attributes()) context.attributes.emplace(attribute.first, attribute.second);
+  context.time = event.metadata.source_time.value_or(Timestamp());
   return event;
 }
 
@@ -147,6 +154,9 @@ absl::StatusOr<bus::DeadLetterContent> ListenerLetterBox::Read(std::string_view 
   content.key = letter.stream();
   content.value = letter.data();
   content.headers.Add("ce_type", letter.type());
+  for (const auto& attribute : letter.attributes()) {
+    if (attribute.first != "type") content.headers.Add("ce_" + attribute.first, attribute.second);
+  }
   return content;
 }
 

@@ -30,7 +30,14 @@ struct ReceivedEvent {
   EventMetadata metadata;
   std::string data;
   absl::Status malformed;  // why it is not an event; only `origin`, `data` and a unique event id are then set
+  // Set for another producer's event. `position` and `recorded_at` are then those of its record in `lane`, which is a
+  // partition of a topic or of an archive.
+  std::optional<CloudEventContext> foreign;
+  std::string lane;
 };
+
+// Sets what follows from the event itself, and is therefore equal on a topic and in an archive.
+void SetForeign(CloudEventContext context, std::string data, ReceivedEvent& event);
 
 struct ReceivedBatch {
   std::vector<ReceivedEvent> events;

@@ -128,6 +128,9 @@ absl::Status PageReader::Present(const store::EventView& event, Page& page) cons
 absl::Status PageReader::Send(const store::EventView& event, std::uint32_t part, std::string_view type,
                               std::string_view data, Page& page, const PresentedEvent* presented) const {
   DAYBOOK_RETURN_IF_ERROR(codec::DecodeEnvelopeInto(event.envelope, page.metadata));
+  if (presented == nullptr && !filter_.MatchesTime(page.metadata.source_time.value_or(page.metadata.recorded_at))) {
+    return absl::OkStatus();
+  }
   if (part > 0) page.metadata.event_id = codec::internal::PartIdOf(page.metadata.event_id, part);
   page.metadata.event_index = event.index;
   page.metadata.event_count = event.count;

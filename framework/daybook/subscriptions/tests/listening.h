@@ -86,7 +86,7 @@ class Service {
   absl::Status TryStart(std::unique_ptr<app::Extension> listener = nullptr) {
     Stop();
     App app({.name = "test", .about = "A test.", .version = "1"});
-    app.Add<Tab>().Add<Account>().With(subscriptions::Serve()).With(std::make_unique<Probe>(*this));
+    app.Add<Tab>().Add<Account>().With(subscriptions::Serve(present)).With(std::make_unique<Probe>(*this));
     if (listener != nullptr) app.With(std::move(listener));
     declare(app);
     DAYBOOK_ASSIGN_OR_RETURN(running_, app.Start(settings));
@@ -148,6 +148,7 @@ class Service {
   app::Settings settings = app::Settings::ForTests(directory.path() + "/data");
   std::function<void(app::EngineOptions&)> configure = [](app::EngineOptions&) {};
   std::function<void(App&)> declare = [](App&) {};
+  subscriptions::Presenter present;
   app::Engine* engine = nullptr;
 
  private:

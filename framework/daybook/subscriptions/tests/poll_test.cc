@@ -105,10 +105,11 @@ TEST_F(PollTest, AnEventStreamResumesAtItsLastEventId) {
   Order("a");
   const std::string cursor = CursorOf(Poll(""));
   Order("b");
-  const auto reply = client_->Get("/events?after=end", {{"Accept", "text/event-stream"}, {"Last-Event-ID", cursor}});
+  const auto reply =
+      client_->Get("/events?after=end&wait=0", {{"Accept", "text/event-stream"}, {"Last-Event-ID", cursor}});
   ASSERT_TRUE(reply.ok()) << reply.status();
   EXPECT_EQ(reply->Header("Content-Type"), "text/event-stream");
-  EXPECT_THAT(reply->body, StartsWith("retry: 1\nid: " + cursor + "\n\ndata: {\"specversion\""));
+  EXPECT_THAT(reply->body, StartsWith("retry: 1000\nid: " + cursor + "\n\ndata: {\"specversion\""));
   EXPECT_THAT(reply->body, HasSubstr(R"("subject":"tab/b")"));
   EXPECT_THAT(reply->body, HasSubstr("}\n\nevent: cursor\nid: 0:2:"));
 }
@@ -120,16 +121,28 @@ TEST_F(PollTest, AnEventStreamGetsATemporaryErrorWithStatus200) {
   const auto reply = waiting.ReadReply();
   ASSERT_TRUE(reply.ok()) << reply.status();
   EXPECT_EQ(reply->status, 200);
-  EXPECT_THAT(reply->body, StartsWith("retry: 1000\n\nevent: unavailable\ndata: {"));
+  EXPECT_THAT(reply->body, StartsWith("retry: 1000\n\n"));
+  EXPECT_THAT(reply->body, HasSubstr("\n\nevent: unavailable\ndata: {"));
+}
+
+TEST_F(PollTest, SinceLeavesOutEarlierEvents) {
+  Order("a");
+  Order("b");
+  const boost::json::array all = Poll("since=2000-01-01").at("events").as_array();
+  ASSERT_EQ(all.size(), 2);
+  const boost::json::array later = Poll("since=" + std::string(all[1].at("time").as_string())).at("events").as_array();
+  ASSERT_EQ(later.size(), 1);
+  EXPECT_EQ(later[0], all[1]);
 }
 
 TEST_F(PollTest, APermanentErrorIsAProblem) {
-  for (const char* const query : {"types=x", "wait=61", "wait=soon", "after=&after=", "name=a%20b", "type=%"}) {
+  for (const char* const query : {"types=x", "wait=61", "wait=soon", "after=&after=", "name=a%20b", "type=%",
+                                  "since=", "since=today", "source=/a"}) {
     const auto reply = client_->Get(absl::StrCat("/events?", query), {{"Accept", "text/event-stream"}});
     ASSERT_TRUE(reply.ok()) << reply.status();
     EXPECT_EQ(reply->status, 400) << query;
   }
-  const auto reply = client_->Get("/events?after=0:1:" + std::string(32, '0'));
+  const auto reply = client_->Get("/events?after=0:1:" + std::string(32, '0'), {{"Accept", "text/event-stream"}});
   ASSERT_TRUE(reply.ok()) << reply.status();
   EXPECT_EQ(reply->status, 409);
   EXPECT_THAT(reply->body, HasSubstr("urn:daybook:problem:log-replaced"));

@@ -46,6 +46,18 @@ TEST_F(PresenterTest, AWaitingSubscriberIsFilteredByThePresentedAttributes) {
   EXPECT_EQ(Follower(channel_, After("", "bought")).CatchUp().events_size(), 0);
 }
 
+TEST_F(PresenterTest, SourceAndSinceApplyToThePresentedEvent) {
+  Order("a");
+  const auto matches = [&](const std::string& query) {
+    const http::testing::Reply reply = client_->Get("/events?wait=0&" + query).value();
+    EXPECT_EQ(reply.status, 200) << reply.body;
+    return reply.body.find("sold") != std::string::npos;
+  };
+  EXPECT_TRUE(matches("source=/shop&source=/b*&since=1970-01-01"));
+  EXPECT_FALSE(matches("source=/b"));
+  EXPECT_FALSE(matches("since=1970-01-02"));
+}
+
 TEST_F(PresenterTest, JsonDataStaysOnOneLineAndOtherDataIsEncoded) {
   Order("a", 1);
   Order("a", 2);

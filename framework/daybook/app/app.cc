@@ -131,6 +131,7 @@ absl::StatusOr<app::internal::PublicAddresses> Assembly::StartEdges() {
   app::internal::Routes routes = {app::MakeAdmission(settings.edges, std::move(opens_when), host)};
   const app::ApiContext context = {engine->models(), external.write_refusal.ok() ? engine : nullptr, routes.admission,
                                    &engine->history()};
+  for (const auto& extension : extensions) routes.openapi_paths.push_back(extension->OpenApiPaths());
   // In a query service, the extensions come first: they had to serve the declared paths themselves in earlier releases.
   if (is_query_service()) DAYBOOK_RETURN_IF_ERROR(ServeAll(extensions, context, routes.rest, routes.grpc));
   DAYBOOK_RETURN_IF_ERROR(app::internal::AddDeclaredRoutes(info, parts, *engine, external.write_refusal, routes, host));

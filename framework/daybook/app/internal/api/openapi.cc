@@ -426,13 +426,25 @@ json::object DescribeOperations() {
 
 }  // namespace
 
-std::string DescribeApi(const Api& api, const std::string& about, const std::string& version) {
+absl::StatusOr<std::string> DescribeApi(const Api& api, const std::string& about, const std::string& version,
+                                        const std::vector<std::string>& extension_paths) {
   Schemas schemas;
   json::object paths;
   const auto at = [&](const std::string& path) -> json::object& {
     if (!paths.contains(path)) paths[path] = json::object();
     return paths[path].as_object();
   };
+  for (const std::string& text : extension_paths) {
+    boost::system::error_code error;
+    const json::value items = json::parse(text, error);
+    const auto is_item = [](const json::key_value_pair& item) { return item.value().is_object(); };
+    if (!items.is_object() || !std::ranges::all_of(items.get_object(), is_item)) {
+      return absl::InvalidArgumentError("Extension::OpenApiPaths must return a JSON object of path items");
+    }
+    for (const auto& item : items.get_object()) {
+      at(item.key()).insert(item.value().get_object().begin(), item.value().get_object().end());
+    }
+  }
   for (const CommandRoute& route : api.commands) {
     const std::string method = absl::AsciiStrToLower(std::string(http::MethodName(route.part->method)));
     at(route.part->path)[method] = WithRoles(DescribeCommand(route, schemas),

@@ -2,13 +2,16 @@
 #define DAYBOOK_APP_INTERNAL_API_OPENAPI_H_
 
 #include <string>
+#include <vector>
 
+#include "absl/status/statusor.h"
 #include "daybook/app/internal/api/api.h"
 
 namespace daybook::app::internal {
 
-// The OpenAPI 3.1 description of the service's REST routes.
-std::string DescribeApi(const Api& api, const std::string& about, const std::string& version);
+// The OpenAPI 3.1 description of the service's REST routes. kInvalidArgument: malformed `extension_paths`.
+absl::StatusOr<std::string> DescribeApi(const Api& api, const std::string& about, const std::string& version,
+                                        const std::vector<std::string>& extension_paths);
 
 }  // namespace daybook::app::internal
 

@@ -116,7 +116,8 @@ absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, E
   }
   DAYBOOK_ASSIGN_OR_RETURN(const auto api,
                            Api::Make(info.name, parts, engine, routes.admission, write_refusal, long_reads));
-  AddRestRoutes(MakeRoutes(api, DescribeApi(*api, info.about, info.version)), routes.rest);
+  DAYBOOK_ASSIGN_OR_RETURN(std::string document, DescribeApi(*api, info.about, info.version, routes.openapi_paths));
+  AddRestRoutes(MakeRoutes(api, std::move(document)), routes.rest);
   AddGrpcServices(MakeServices(api), routes.grpc, host);
   return absl::OkStatus();
 }

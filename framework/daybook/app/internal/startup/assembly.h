@@ -44,6 +44,7 @@ struct Routes {
   std::shared_ptr<Admission> admission;
   http::Router rest = {};
   std::vector<rpc::ServiceEntry> grpc = {};
+  std::vector<std::string> openapi_paths = {};  // of the extensions
 };
 
 struct PublicAddresses {

@@ -11,8 +11,9 @@ endforeach()
 if(NOT DAYBOOK_SANITIZE)  # about the schemas alone
   add_subdirectory(repo/schema_compat)
 endif()
-foreach(folder accounts archive beneficiary beneficiary-command beneficiary-gateway beneficiary-query beneficiary-switch
+foreach(folder accounts archive auth
+               beneficiary beneficiary-command beneficiary-gateway beneficiary-query beneficiary-switch
         cluster console consolidation deployments mistakes mongo_outbox parcels stack subscriptions transfers lake
-        credentials postgres bench)
+        credentials postgres avro bench)
   add_subdirectory(system/${folder})
 endforeach()

@@ -1,4 +1,12 @@
 # Capture of databases through Debezium and Kafka: joins cdc/ and bus/, which do not know each other.
+set(avro_source internal/avro_absent.cc)
+set(avro_library)
+set(avro_test)
+if(TARGET avro::avro)
+  set(avro_source internal/avro_schema.cc)
+  set(avro_library avro::avro)
+  set(avro_test tests/avro_test.cc)
+endif()
 daybook_module(capture
   HEADERS capture.h connector_watch.h database.h dead_letter_files.h executor_sink.h file_feed.h first_snapshot.h
           gateway_letters.h gateway_program.h gateway_status.h instance_gateway.h live_gateway.h live_part.h
@@ -9,17 +17,21 @@ daybook_module(capture
           live_part.cc live_settings.cc missing_rows.cc missing_rows_page.cc output_records.cc replay.cc
           running_missing_rows.cc source_watch.cc stored_missing_rows.cc topic_publisher.cc transaction_traces.cc
           internal/incomplete_page.cc internal/live_inputs.cc internal/log_lineage.cc
+          internal/avro_records.cc internal/schema_registry.cc ${avro_source}
   PUBLIC daybook::app daybook::bus daybook::bus_runtime daybook::cdc daybook::kafka daybook::observe daybook::store
          daybook::topics
-  PRIVATE daybook::erasure daybook::http daybook::rocks Boost::json absl::synchronization protobuf::libprotobuf)
+  PRIVATE daybook::erasure daybook::http daybook::rocks Boost::json absl::synchronization protobuf::libprotobuf
+          ${avro_library})
 # A program has the settings of the objects that it links. Each of these is an object of its own, so that a program can
 # have other settings under the same names.
 set_source_files_properties(capture.cc gateway_program.cc live_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# Avro's header defines macros with common names.
+set_source_files_properties(${avro_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(capture_test
     SOURCES tests/capture_test.cc tests/connector_watch_test.cc tests/database_test.cc tests/dead_letter_files_test.cc
             tests/first_snapshot_test.cc tests/missing_rows_test.cc tests/parcel_database.cc tests/source_watch_test.cc
-            tests/topic_publisher_test.cc tests/transaction_traces_test.cc
+            tests/topic_publisher_test.cc tests/transaction_traces_test.cc ${avro_test}
     DEPS daybook::capture daybook::http_testing daybook::testing daybook_app_test_proto)
 endif()

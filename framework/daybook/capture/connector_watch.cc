@@ -104,6 +104,11 @@ void CheckValueSettings(const Database& database, const cdc::ConnectorConfigurat
                                "the worker's converter cannot be checked, and may replace NULL with a column's "
                                "default. Name the converter in the connector"});
   }
+  const auto transforms = configuration.find("transforms");
+  if (transforms != configuration.end() && !transforms->second.empty() &&
+      std::ranges::count(report.problems, "transforms", &cdc::SettingProblem::setting) > 0) {
+    report.corrupting_setting = "transforms";  // such as MaskField
+  }
   const auto families = {"value.converter", "converters", "binary.", "decimal.", "time.", "unavailable.", "column."};
   for (const cdc::SettingProblem& problem : report.problems) {
     const auto contains = [&](const char* family) { return problem.setting.starts_with(family); };

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,17 @@
 #include "daybook/store/rocks/rocks_checkpoint.h"
 
 namespace daybook::capture {
+
+// A Confluent-compatible schema registry, for change records in Avro.
+struct SchemaRegistryOptions {
+  std::string url = {};   // "" = none, and Avro records are dead-lettered
+  std::string user = {};  // for basic authentication
+  std::string password_file = {};
+  std::string ca_file = {};                  // PEM; "" = the system's CAs
+  std::set<std::uint32_t> skipped_ids = {};  // records with these schemas are dead-lettered instead of waiting
+  // Avro converters can replace NULL with a column's default. Unless this is set, capture pauses at such a column.
+  bool trusts_defaults = false;
+};
 
 struct LiveGatewayOptions {
   const Database* database = nullptr;  // what is captured; outlives the gateway
@@ -59,6 +71,8 @@ struct LiveGatewayOptions {
   // Is called on the gateway's thread if the brokers refuse the settings of its first join, such as session_timeout.
   // The gateway then stops. After a first join, it retries such a refusal like a missing right.
   std::function<void(const absl::Status&)> on_join_refused = nullptr;
+
+  SchemaRegistryOptions schema_registry = {};
 };
 
 // What a live gateway is doing, for people and metrics.
@@ -81,7 +95,7 @@ struct LiveGatewayStatus {
   const Database* database = nullptr;
   Phase phase = Phase::kStarting;
   absl::Status error;           // why it has stopped, or, while its thread hangs, for how long
-  absl::Status bus;             // OK, or why the brokers cannot be reached, or what they refuse
+  absl::Status bus;             // OK, or why the brokers or the schema registry cannot be used
   absl::Status delivery;        // OK, or why what waits to be published could not be: it is tried again and again
   bool caught_up = false;       // has read every topic to its end at least once
   std::uint64_t takeovers = 0;  // how often it became active

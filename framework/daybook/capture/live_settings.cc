@@ -3,9 +3,11 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
+#include "daybook/capture/internal/schema_registry.h"
 #include "daybook/topics/internal/forget_positions.h"
 
 DAYBOOK_FLAG(std::string, sources, "Capture", "",
@@ -18,12 +20,46 @@ DAYBOOK_FLAG(absl::Duration, heartbeat_timeout, "Capture", absl::Seconds(30),
              "three times its heartbeat.interval.ms; 0 = not monitored");
 DAYBOOK_FLAG(std::string, missing_history, "Capture", "refuse",
              "what to do about a topic whose first records are gone when it is first read: refuse, or accept");
+DAYBOOK_FLAG(std::string, schema_registry, "Capture", "",
+             "the URL of a Confluent-compatible schema registry, for connectors that write Avro; empty = JSON only");
+DAYBOOK_FLAG(std::string, schema_registry_user, "Capture", "", "the user name or API key for the schema registry");
+DAYBOOK_FLAG(std::string, schema_registry_password_file, "Capture", "", "a file with that user's password");
+DAYBOOK_FLAG(std::string, schema_registry_ca_file, "Capture", "",
+             "TLS: CA certificates for verifying the schema registry (PEM); empty = the system's");
+DAYBOOK_FLAG(std::vector<std::string>, schema_registry_skip_ids, "Capture", {},
+             "ids of lost or unsupported schemas, separated by commas; their records are dead-lettered instead of "
+             "pausing capture");
+DAYBOOK_FLAG(bool, avro_trust_defaults, "Capture", false,
+             "read nullable columns with defaults from Avro; set it only if the converter keeps NULL, or if NULL may "
+             "arrive as the default");
 
 DAYBOOK_FLAG(std::string, missing_rows, "Instead of serving", "",
              "what to do about rows that the newest full snapshot does not have, because they were deleted unnoticed: "
              "list, forget, or forget_all, which also forgets the rows of tables that are not in the snapshot at all");
 
 namespace daybook::capture {
+namespace {
+
+absl::StatusOr<SchemaRegistryOptions> ReadRegistrySettings() {
+  SchemaRegistryOptions registry = {.url = FlagValue(FLAGS_schema_registry),
+                                    .user = FlagValue(FLAGS_schema_registry_user),
+                                    .password_file = FlagValue(FLAGS_schema_registry_password_file),
+                                    .ca_file = FlagValue(FLAGS_schema_registry_ca_file)};
+  registry.trusts_defaults = FlagValue(FLAGS_avro_trust_defaults);
+  for (const std::string& text : FlagValue(FLAGS_schema_registry_skip_ids)) {
+    std::uint32_t id = 0;
+    if (!absl::SimpleAtoi(text, &id)) return absl::InvalidArgumentError("--schema_registry_skip_ids must list numbers");
+    registry.skipped_ids.insert(id);
+  }
+  if (!registry.url.empty()) {
+    DAYBOOK_RETURN_IF_ERROR(internal::SchemaRegistry::Check(registry).status());
+  } else if (!(registry.user + registry.password_file + registry.ca_file).empty() || !registry.skipped_ids.empty()) {
+    return absl::InvalidArgumentError("the settings --schema_registry_* need --schema_registry");
+  }
+  return registry;
+}
+
+}  // namespace
 
 absl::StatusOr<MissingRowsAction> ReadMissingRowsAction() {
   return ParseMissingRowsAction(FlagValue(FLAGS_missing_rows));
@@ -36,6 +72,7 @@ absl::StatusOr<LiveGatewayOptions> ReadLiveSettings(const Database& database) {
   if (!sources.ok()) return Annotate(sources.status(), "--" + SettingName("sources"));
   live.sources = *std::move(sources);
   live.connect_address = FlagValue(FLAGS_kafka_connect);
+  DAYBOOK_ASSIGN_OR_RETURN(live.schema_registry, ReadRegistrySettings());
   live.heartbeat_timeout = FlagValue(FLAGS_heartbeat_timeout);
   if (live.heartbeat_timeout < absl::ZeroDuration()) {
     return absl::InvalidArgumentError("--heartbeat_timeout must not be negative");

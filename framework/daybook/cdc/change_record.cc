@@ -90,8 +90,6 @@ struct Envelope {
   bool has_counts = false;
   // CloudEvents.
   bool is_cloud_event = false;
-
-  void Clear() { *this = Envelope(); }
 };
 
 // The first element of Debezium's `sequence`, ["end of the last commit","lsn"] as text. nullopt: null, or not that.
@@ -595,6 +593,9 @@ absl::Status ChangeParser::Impl::Finish(const Record& record, Change& change) {
   const std::string& op = envelope.operation;
   change.kind = Change::Kind::kIgnored;
   if (op.empty()) return FinishWithoutOperation(record, change);
+  if (!envelope.connector.empty() && envelope.connector != "postgresql") {
+    return Misread("source.connector", internal::UnsupportedConnector(envelope.connector));
+  }
   if (op == "m") {
     change.kind = Change::Kind::kMessage;
     return absl::OkStatus();
@@ -603,9 +604,6 @@ absl::Status ChangeParser::Impl::Finish(const Record& record, Change& change) {
     return Misread("source.table", absl::StrCat("missing: ", internal::LikelyCause(*record.value)));
   }
   if (change.table < 0) return FinishOtherTable(record, change);
-  if (!envelope.connector.empty() && envelope.connector != "postgresql") {
-    return Misread("source.connector", "only records of Debezium's PostgreSQL connector are understood");
-  }
   if (op == "t") {
     change.kind = Change::Kind::kTruncate;
     change.operation = Operation::kDelete;
@@ -618,7 +616,7 @@ absl::Status ChangeParser::Impl::Finish(const Record& record, Change& change) {
 }
 
 absl::Status ChangeParser::Impl::ReadAgainWithoutRow(simdjson::padded_string_view text, Change& change) {
-  envelope.Clear();
+  envelope = Envelope();
   change.event_counts.clear();
   json::document document;
   json::object object;
@@ -643,7 +641,7 @@ absl::Status ChangeParser::Impl::ParseValue(const Record& record, Change& change
   const simdjson::padded_string_view text = value_copy.Of(*record.value);
   columns.set_forms(nullptr);
   for (int pass = 0; pass < 3; ++pass) {
-    envelope.Clear();
+    envelope = Envelope();
     change.event_counts.clear();
     json::document document;
     json::object object;

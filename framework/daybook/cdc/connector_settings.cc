@@ -25,6 +25,8 @@ namespace {
 namespace dom = simdjson::dom;
 
 constexpr std::string_view kJsonConverter = "org.apache.kafka.connect.json.JsonConverter";
+constexpr std::string_view kConfluentAvro = "io.confluent.connect.avro.AvroConverter";
+constexpr std::string_view kApicurioAvro = "io.apicurio.registry.utils.converter.AvroConverter";
 constexpr std::string_view kKeyConverter = "key.converter";
 constexpr std::string_view kValueConverter = "value.converter";
 constexpr std::string_view kTables = "table.include.list";
@@ -136,10 +138,19 @@ bool IsOfTheWorker(std::string_view name, const ConnectorConfiguration& configur
          !configuration.contains(std::string(kValueConverter));
 }
 
+bool WritesAvro(std::string_view converter, const ConnectorConfiguration& configuration) {
+  const auto found = configuration.find(std::string(converter));
+  return found != configuration.end() && (found->second == kConfluentAvro || found->second == kApicurioAvro);
+}
+
 // A schema in each record names the scale of binary decimals, and the unit of times.
 bool IsToldBySchemas(std::string_view name, std::string_view value, const ConnectorConfiguration& configuration) {
   const bool is_told = (name == kTimeMode && value != "isostring") || (name == kDecimalMode && value == "precise");
   if (!is_told) return false;
+  if (WritesAvro(kValueConverter, configuration)) {
+    const auto names_types = configuration.find("value.converter.connect.meta.data");
+    return names_types == configuration.end() || absl::EqualsIgnoreCase(names_types->second, "true");
+  }
   const auto enabled = configuration.find("value.converter.schemas.enable");
   return configuration.contains(std::string(kValueConverter)) &&
          (enabled == configuration.end() || absl::EqualsIgnoreCase(enabled->second, "true"));
@@ -160,6 +171,8 @@ bool KeepsTopics(const ConnectorConfiguration& configuration, absl::string_view 
 
 // Whether another value than the listed one, or another setting, has the same effect.
 bool IsMetOtherwise(std::string_view name, std::string_view value, const ConnectorConfiguration& configuration) {
+  if (name == kKeyConverter) return WritesAvro(kKeyConverter, configuration);
+  if (name.starts_with(kValueConverter)) return WritesAvro(kValueConverter, configuration);
   std::int64_t interval = 0;
   if (name == kHeartbeatInterval) return absl::SimpleAtoi(ToAbsl(value), &interval) && interval > 0;
   if (name == kHeartbeatQuery) {
@@ -167,6 +180,32 @@ bool IsMetOtherwise(std::string_view name, std::string_view value, const Connect
   }
   if (name == kResumeType) return ValueIn(configuration, "transforms") != "resume";  // that setting is reported
   return name == kRetention && KeepsTopics(configuration, "default");
+}
+
+// Like ProblemWith, but it names an unsupported connector, converter or transform.
+SettingProblem ProblemWithValue(std::string_view name, std::string_view value,
+                                const ConnectorConfiguration& configuration) {
+  std::vector<std::string> unsupported;
+  if (name == "transforms") {
+    for (const absl::string_view alias : absl::StrSplit(ToAbsl(value), absl::ByAnyChar(", "), absl::SkipEmpty())) {
+      const auto type = configuration.find(absl::StrCat("transforms.", alias, ".type"));
+      if (type != configuration.end() && type->second != "daybook.ResumeAtCommit") unsupported.push_back(type->second);
+    }
+  } else if (!value.empty() && (name == "connector.class" || name == kKeyConverter || name == kValueConverter)) {
+    unsupported.emplace_back(value);
+  }
+  SettingProblem problem = ProblemWith(name);
+  if (unsupported.empty()) return problem;
+  absl::StrAppend(&problem.what, ". The gateway does not support ", absl::StrJoin(unsupported, " or "),
+                  ". If other consumers need that, give the gateway its own connector, slot and topic prefix");
+  return problem;
+}
+
+void CheckAvroNulls(const ConnectorConfiguration& configuration, std::vector<SettingProblem>& problems) {
+  const std::string setting = "value.converter.ignore.default.for.nullables";
+  if (!absl::EqualsIgnoreCase(ValueIn(configuration, std::string(kValueConverter)), ToAbsl(kConfluentAvro))) return;
+  if (ValueIn(configuration, setting) == "true") return;
+  problems.push_back({setting, "NULL in a column that has a default arrives as that default. Set it to true"});
 }
 
 // `list`: patterns of columns, "public.owner.name". True also if it cannot be told.
@@ -274,8 +313,10 @@ std::vector<SettingProblem> CheckConfiguration(const Catalog& catalog, const Con
     if (found == configuration.end() && IsOfTheWorker(setting.name, configuration)) continue;
     const std::string_view value = found == configuration.end() ? setting.preset : std::string_view(found->second);
     if (IsAsNeeded(setting, value) || IsToldBySchemas(setting.name, value, configuration)) continue;
-    if (!IsMetOtherwise(setting.name, value, configuration)) problems.push_back(ProblemWith(setting.name));
+    if (IsMetOtherwise(setting.name, value, configuration)) continue;
+    problems.push_back(ProblemWithValue(setting.name, value, configuration));
   }
+  CheckAvroNulls(configuration, problems);
   if (MisencodesBytes(catalog, configuration)) {
     problems.push_back({"binary.handling.mode", "bytea values are decoded to other bytes. Set it to bytes"});
   }

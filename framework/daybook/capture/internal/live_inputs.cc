@@ -70,6 +70,10 @@ absl::StatusOr<std::unique_ptr<LiveInputs>> LiveInputs::Open(bus::Bus& bus, cons
                                                              TopicPublisher* publisher) {
   if (options.sources.empty()) return absl::InvalidArgumentError("a live gateway needs a source to read from");
   std::unique_ptr<LiveInputs> inputs(new LiveInputs(options));
+  if (!options.schema_registry.url.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(auto registry, SchemaRegistry::Open(options.schema_registry));
+    inputs->avro_ = std::make_unique<AvroRecords>(std::move(registry), options);
+  }
   for (const Source& source : options.sources) DAYBOOK_RETURN_IF_ERROR(inputs->OpenLane(source, publisher));
   inputs->AddRoutes(publisher);
   // Its output counts as soon as it is there (docs/internals/design/capture.md); a connector's changes are facts of the
@@ -297,11 +301,12 @@ absl::Status LiveInputs::Apply(Lane& lane, absl::FunctionRef<absl::Status()> mak
 void LiveInputs::NoteWhetherBehind() {
   const absl::Duration now = options_.clock->Monotonic();
   // The last known end of a refused topic is stale: the rest of a transaction or a snapshot may wait behind it.
-  const bool is_refused = absl::IsPermissionDenied(changes_->health());
-  bool behind = is_refused;
+  // It may also be in a held batch.
+  const bool is_blocked = absl::IsPermissionDenied(changes_->health()) || !held_.empty();
+  bool behind = is_blocked;
   for (const bus::PartitionProgress& progress : changes_->Progress()) {
     const auto at_end = at_end_.try_emplace(progress.partition, -absl::InfiniteDuration()).first;
-    if (!is_refused && progress.end && progress.next >= *progress.end) at_end->second = now;
+    if (!is_blocked && progress.end && progress.next >= *progress.end) at_end->second = now;
     behind |= now - at_end->second > kBehindAfter;
   }
   if (!behind) return;
@@ -334,6 +339,20 @@ absl::StatusOr<bus::RecordBatch> LiveInputs::Poll(bus::Consumer& consumer, absl:
   return batch;
 }
 
+absl::StatusOr<bus::RecordBatch> LiveInputs::PollChanges(absl::Duration timeout) {
+  if (avro_ == nullptr) return Poll(*changes_, timeout);
+  if (held_.empty()) {
+    absl::StatusOr<bus::RecordBatch> polled = changes_->Poll({.timeout = timeout});
+    if (!polled.ok()) return WithAdvice(database(), polled.status());
+    held_ = *std::move(polled);
+  }
+  if (!avro_->FetchSchemas(held_, timeout)) return bus::RecordBatch();
+  bus::RecordBatch batch = avro_->Convert(std::exchange(held_, {}));
+  has_converted_backlog_ = changes_->CaughtUp();
+  for (const bus::Record& record : batch.records()) DAYBOOK_RETURN_IF_ERROR(Sort(record));
+  return batch;
+}
+
 absl::Status LiveInputs::PollAndApply(absl::Duration timeout, absl::FunctionRef<absl::Status()> make_room) {
   bus::RecordBatch output;
   if (output_ != nullptr) {
@@ -341,7 +360,7 @@ absl::Status LiveInputs::PollAndApply(absl::Duration timeout, absl::FunctionRef<
   }
   // A long history of output is read without a pause.
   const absl::Duration wait = output.empty() ? timeout : absl::ZeroDuration();
-  DAYBOOK_ASSIGN_OR_RETURN(const bus::RecordBatch changes, Poll(*changes_, wait));
+  DAYBOOK_ASSIGN_OR_RETURN(const bus::RecordBatch changes, PollChanges(wait));
   NoteWhetherBehind();
   for (const std::unique_ptr<Lane>& lane : lanes_) {
     DAYBOOK_RETURN_IF_ERROR(Apply(*lane, make_room));
@@ -443,6 +462,7 @@ absl::Status LiveInputs::FindEnds(absl::Duration timeout, absl::Duration until) 
 }
 
 bool LiveInputs::AtEnds() const {
+  if (!held_.empty()) return false;
   const std::vector<bus::PartitionProgress> all = Progress();
   return std::all_of(all.begin(), all.end(), [this](const bus::PartitionProgress& progress) {
     const auto end = ends_.find(progress.partition);
@@ -451,11 +471,15 @@ bool LiveInputs::AtEnds() const {
 }
 
 absl::Status LiveInputs::health() const {
+  if (avro_ != nullptr) DAYBOOK_RETURN_IF_ERROR(avro_->health());
   DAYBOOK_RETURN_IF_ERROR(changes_->health());
   return output_ == nullptr ? absl::OkStatus() : output_->health();
 }
 
-bool LiveInputs::CaughtUp() const { return changes_->CaughtUp() && (output_ == nullptr || output_->CaughtUp()); }
+bool LiveInputs::CaughtUp() const {
+  if (avro_ != nullptr && !has_converted_backlog_) return false;
+  return changes_->CaughtUp() && (output_ == nullptr || output_->CaughtUp());
+}
 
 std::vector<bus::PartitionProgress> LiveInputs::Progress() const {
   std::vector<bus::PartitionProgress> all = changes_->Progress();

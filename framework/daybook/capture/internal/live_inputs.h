@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_CAPTURE_INTERNAL_LIVE_INPUTS_H_
 #define DAYBOOK_CAPTURE_INTERNAL_LIVE_INPUTS_H_
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -17,6 +18,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/bus/bus.h"
 #include "daybook/capture/instance_gateway.h"
+#include "daybook/capture/internal/avro_records.h"
 #include "daybook/capture/live_gateway.h"
 #include "daybook/capture/output_records.h"
 #include "daybook/capture/topic_publisher.h"
@@ -98,6 +100,8 @@ class LiveInputs {
                             absl::Duration timeout);
   // Puts what it gives with its lanes, which refer to it from then on.
   absl::StatusOr<bus::RecordBatch> Poll(bus::Consumer& consumer, absl::Duration timeout);
+  // Like Poll, but holds a batch back until its Avro schemas are known, and returns empty ones meanwhile.
+  absl::StatusOr<bus::RecordBatch> PollChanges(absl::Duration timeout);
   absl::Status CheckHistory(const std::vector<bus::Start>& starts, absl::Duration timeout);
   absl::Status Sort(const bus::Record& record);
   absl::Status SortReadBack(const bus::Record& record, const Route& route);
@@ -112,6 +116,9 @@ class LiveInputs {
   StringMap<Route> routes_;
   std::unique_ptr<bus::Consumer> changes_;
   std::unique_ptr<bus::Consumer> output_;  // nullptr: it is not read back
+  std::unique_ptr<AvroRecords> avro_;      // nullptr: there is no schema registry
+  bus::RecordBatch held_;                  // waits for a schema, although the consumer counts it as read
+  std::atomic<bool> has_converted_backlog_ = false;
   std::map<bus::TopicPartition, bus::Offset> ends_;
   std::set<std::string> counted_;                         // topics whose partitions were all assigned, since ForgetEnds
   std::map<bus::TopicPartition, absl::Duration> at_end_;  // when each was last read to its end; of changes

@@ -90,6 +90,7 @@ TEST(ConnectorWatchTest, SettingsThatChangeValuesAreToldFromOthers) {
                                     {"interval.handling.mode", "numeric"},
                                     {"decimal.handling.mode", "double"},
                                     {"value.converter.replace.null.with.default", "true"},
+                                    {"transforms", "resume,mask"},
                                     {"converters", "other"}}) {
     EXPECT_EQ(corrupting(name, value), name);
   }

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "absl/strings/escaping.h"
+
 namespace daybook::cdc::internal {
 namespace {
 
@@ -30,7 +32,8 @@ std::string CauseInObject(const simdjson::dom::object& object) {
 
 std::string LikelyCause(std::string_view bytes) {
   if (!bytes.empty() && bytes.front() == '\0') {
-    return std::string("it was written by a schema registry's serializer. ").append(kUseJson);
+    return "it was written by a schema registry's serializer. For Avro, set --schema_registry and resend the record. "
+           "If that is set, the record is damaged, lacks Confluent's framing, or has a skipped schema";
   }
   simdjson::dom::parser parser;
   simdjson::dom::element root;
@@ -40,6 +43,11 @@ std::string LikelyCause(std::string_view bytes) {
   simdjson::dom::object object;
   if (root.get(object) != simdjson::SUCCESS) return std::string("it is not a JSON object. ").append(kUseJson);
   return CauseInObject(object);
+}
+
+std::string UnsupportedConnector(std::string_view name) {
+  return "Debezium's " + absl::CHexEscape(std::string(name.substr(0, 32))) +
+         " connector is not supported. Only records of its PostgreSQL connector are understood";
 }
 
 bool HasKeyOf(const Table& table, const Record& record) {

@@ -25,6 +25,9 @@ bool HasRelatedName(std::string_view table, std::string_view captured);
 // Whether `table` ("public.owner_2026_01") is named as a partition of `captured` ("public.owner") usually is.
 bool LooksLikePartition(std::string_view table, std::string_view captured);
 
+// The refusal of a record whose source.connector is not "postgresql".
+std::string UnsupportedConnector(std::string_view name);
+
 }  // namespace daybook::cdc::internal
 
 #endif  // DAYBOOK_CDC_INTERNAL_LIKELY_CAUSE_H_

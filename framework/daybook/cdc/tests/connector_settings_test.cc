@@ -184,6 +184,30 @@ TEST_F(ConnectorSettingsTest, AConnectorThatCanLoseRowsFillADiskOrExpireTopicsIs
   }
 }
 
+TEST_F(ConnectorSettingsTest, AnAvroConverterIsAcceptedIfItKeepsNull) {
+  ConnectorConfiguration configuration = AsDocumented();
+  configuration["key.converter"] = configuration["value.converter"] = "io.confluent.connect.avro.AvroConverter";
+  configuration.erase("value.converter.replace.null.with.default");
+  configuration.erase("decimal.handling.mode");
+  EXPECT_THAT(Wrong(configuration), ElementsAre("value.converter.ignore.default.for.nullables"));
+  configuration["value.converter.ignore.default.for.nullables"] = "true";
+  EXPECT_THAT(Wrong(configuration), IsEmpty());
+}
+
+TEST_F(ConnectorSettingsTest, UnsupportedConnectorsConvertersAndTransformsAreNamed) {
+  ConnectorConfiguration configuration = AsDocumented();
+  configuration["connector.class"] = "MySqlConnector";
+  configuration["value.converter"] = "ProtobufConverter";
+  configuration["transforms"] = "resume, unwrap,route";
+  configuration["transforms.unwrap.type"] = "ExtractNewRecordState";
+  configuration["transforms.route.type"] = "RegexRouter";
+  std::string all;
+  for (const SettingProblem& problem : CheckConfiguration(options_.catalog, configuration)) all += problem.what;
+  for (const char* name : {"MySqlConnector", "ProtobufConverter", "ExtractNewRecordState or RegexRouter"}) {
+    EXPECT_THAT(all, ::testing::HasSubstr(absl::StrCat("does not support ", name, ".")));
+  }
+}
+
 TEST_F(ConnectorSettingsTest, OtherWaysToAdvanceTheSlotAndKeepTopicsAreAccepted) {
   ConnectorConfiguration configuration = AsDocumented();
   configuration["heartbeat.interval.ms"] = "1000";

@@ -45,6 +45,8 @@ TEST_F(RecordShapeTest, EachNamesTheSettingToChangeBeforeAndAfterARestart) {
        "extension.attributes.enable"},
       {"\0\0\0\0\7\2\4ab"s, "schema registry"},
       {"\0\0\0\0\7{\"id\":1}"s, "schema registry"},
+      {R"({"op":"c","after":{"id":1},"source":{"connector":"mysql","db":"public","table":"owner"}})",
+       "mysql connector is not supported"},
       {"Struct{after=Struct{id=1}}", "value.converter"},
       {R"("{\"op\":\"c\"}")", "value.converter"},
       {R"({"schema":{},"payload":"text"})", "ExtractNewRecordState"},

@@ -4,12 +4,13 @@ if(NOT TARGET mongo::mongoc_shared)
   return()
 endif()
 
-add_library(mongo_outbox_events STATIC document.cc event.cc json.cc)
+add_library(mongo_outbox_events STATIC document.cc event.cc json.cc subject.cc)
 target_include_directories(mongo_outbox_events PUBLIC ${PROJECT_SOURCE_DIR}/examples)
 target_link_libraries(mongo_outbox_events PUBLIC daybook::base mongo::bson_shared
                       PRIVATE absl::str_format daybook_warnings)
 
-add_executable(daybook-mongo capture.cc client.cc main.cc outbox.cc publisher.cc settings.cc sidecar.cc)
+add_executable(daybook-mongo backfill.cc capture.cc client.cc history.cc main.cc outbox.cc problems.cc publisher.cc
+               settings.cc sidecar.cc versions.cc)
 target_compile_definitions(daybook-mongo PRIVATE MONGO_OUTBOX_VERSION="${PROJECT_VERSION}")
 target_link_libraries(daybook-mongo PRIVATE mongo_outbox_events daybook::app daybook::topics mongo::mongoc_shared
                       absl::str_format absl::synchronization daybook_warnings)
@@ -20,3 +21,5 @@ if(DAYBOOK_BUILD_TESTS)
   set_source_files_properties(tests/event_test.cc PROPERTIES
                               COMPILE_DEFINITIONS RECORDING="${CMAKE_CURRENT_SOURCE_DIR}/tests/changes.ndjson")
 endif()
+
+add_subdirectory(billing)

@@ -1,12 +1,16 @@
 #include "mongo_outbox/capture.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/hash.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "mongo_outbox/history.h"
+#include "mongo_outbox/versions.h"
 
 namespace mongo_outbox {
 namespace {
@@ -15,31 +19,6 @@ using daybook::MonotonicNow;
 
 // An idle stream's token is stored this often. Otherwise, writes to other collections would push it out of the oplog.
 constexpr absl::Duration kIdleInterval = absl::Seconds(5);
-
-// Checks that the collection can be watched, and sets the feed's position to the next cluster time.
-absl::Status StartNow(const Collection& collection, Outbox& outbox, Feed& feed) {
-  DAYBOOK_ASSIGN_OR_RETURN(const Document hello, outbox.client().Execute("admin", Document("hello", 1)));
-  if (!hello["setName"].exists())
-    return absl::FailedPreconditionError("--uri must name a replica set. One member is enough");
-  const Document list("listCollections", 1, "filter", Document("name", collection.name));
-  DAYBOOK_ASSIGN_OR_RETURN(const Document listed, outbox.client().Execute(collection.database, list));
-  const Value found = listed["cursor.firstBatch.0"];
-  if (!found.exists())
-    return absl::FailedPreconditionError(collection.ToString() + " does not exist. Check --collection, or create it");
-  if (!found["options.changeStreamPreAndPostImages.enabled"].is_true()) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        collection.ToString(), " records no document images. On MongoDB 6 or later, run db.runCommand({collMod: \"",
-        collection.name, "\", changeStreamPreAndPostImages: {enabled: true}})"));
-  }
-  return outbox.Append(feed, Document("start", ClusterTime(listed["operationTime"].number() + 1)));
-}
-
-absl::Status CheckNotStopped(const Settings& settings, const Feed& live) {
-  if (!live.position["stopped"].exists()) return absl::OkStatus();
-  return absl::DataLossError(absl::StrCat(
-      "the capture of ", settings.collection.ToString(), " has stopped (", std::string(live.position["stopped"].text()),
-      "). To recover, run daybook-mongo backfill with a new --name, and start the sidecar again"));
-}
 
 Document WatchCommand(const Settings& settings, const Document& position) {
   // "required" would fail a whole batch for one missing image, and lose the changes before it.
@@ -50,72 +29,86 @@ Document WatchCommand(const Settings& settings, const Document& position) {
                   Document::Array(Document("$changeStream", options), ChangeProjection(settings.format)));
 }
 
-absl::StatusOr<Feed> OpenBackfill(const Settings& settings, const std::string& name, Outbox& outbox) {
-  DAYBOOK_ASSIGN_OR_RETURN(Feed live, outbox.ReadFeed(kLiveFeed));
-  DAYBOOK_ASSIGN_OR_RETURN(Feed feed, outbox.ReadFeed(BackfillFeed(name)));
-  if (live.number == 0)
-    return absl::FailedPreconditionError("no sidecar has watched " + settings.collection.ToString() +
-                                         " yet. Start it first, so that no change is missed");
-  if (live.topic == settings.topic)
-    return absl::FailedPreconditionError(live.topic + " has the live events. Choose another --topic for the backfill");
-  if (live.format != settings.format.ToString())
-    return absl::FailedPreconditionError("a backfill needs the same settings as the sidecar: " + live.format);
-  if (feed.topic != settings.topic)
-    return absl::FailedPreconditionError("the backfill " + name + " uses --topic=" + feed.topic +
-                                         ". Choose a new --name for another topic");
-  if (const absl::Status stopped = CheckNotStopped(settings, live); !stopped.ok()) {
-    if (feed.number > 0) return stopped;
-    DAYBOOK_RETURN_IF_ERROR(StartNow(settings.collection, outbox, live));
-  }
-  if (feed.number == 0) DAYBOOK_RETURN_IF_ERROR(StartNow(settings.collection, outbox, feed));
-  return feed;
-}
-
-// Returns whether the end of the topic has events of this source.
-absl::StatusOr<bool> HasPublished(const Settings& settings, daybook::bus::Bus& bus) {
-  constexpr absl::Duration kTimeout = absl::Seconds(30);
-  DAYBOOK_ASSIGN_OR_RETURN(const auto topic, bus.admin().DescribeTopic(settings.topic, kTimeout));
-  for (daybook::bus::BusPartition number; number.value() < topic.partitions; number = number.Next()) {
-    const auto tail = daybook::bus::ReadTail(bus, {settings.topic, number}, 100, kTimeout);
-    if (absl::IsPermissionDenied(tail.status())) return tail.status();
-    if (!tail.ok()) return absl::UnavailableError(tail.status().message());
-    for (const daybook::bus::Record& record : tail->records()) {
-      if (daybook::cloudevents::FindHeader(record.headers, "ce_source") == settings.format.source) return true;
-    }
-  }
-  return false;
-}
-
-absl::Status StartLiveFeed(const Settings& settings, Outbox& outbox, daybook::bus::Bus& bus, Feed& live) {
-  DAYBOOK_ASSIGN_OR_RETURN(const bool has_published, HasPublished(settings, bus));
-  if (has_published)
-    return outbox.Append(live, Document("stopped", std::string("the topic has events of an outbox that is missing")));
-  DAYBOOK_RETURN_IF_ERROR(StartNow(settings.collection, outbox, live));
+absl::Status StartLiveFeed(Settings settings, Outbox& outbox, daybook::bus::Bus& bus, Feed& live) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<SubjectStyle> published, FindPublished(settings, bus));
+  if (!settings.format.subjects) settings.format.subjects = published.value_or(SubjectStyle::kPlain);
+  live.format = settings.format.ToString();
+  if (published) return outbox.Append(live, Document("stopped", "the topic has events of an outbox that is missing"));
+  // A change stream can start before its collection exists.
+  const absl::Status watchable = CheckCollection(settings.collection, outbox.client());
+  if (!absl::IsNotFound(watchable)) DAYBOOK_RETURN_IF_ERROR(watchable);
+  DAYBOOK_RETURN_IF_ERROR(StartNow(settings, outbox, live));
   daybook::Log(daybook::LogLevel::kWarning, "the outbox is new, so events start now: earlier changes need a backfill");
   return absl::OkStatus();
 }
 
+// Stores this instance's format, which fences the leader. An instance that restarts with a replaced format leaves the
+// feed as it is, because it may still have --change_format from an earlier update.
+absl::Status ChangeFormat(const Settings& settings, Outbox& outbox, daybook::bus::Bus& bus) {
+  const auto hash = [](const std::string& format) { return static_cast<std::int64_t>(daybook::Hash64(format)); };
+  const std::string own = settings.format.ToString();
+  DAYBOOK_ASSIGN_OR_RETURN(Feed live, ReadVerifiedFeed(settings, outbox, bus));
+  const bool was_replaced = std::erase(live.replaced_formats, hash(own)) > 0;
+  if (live.format == own || (was_replaced && !settings.revert_format)) return absl::OkStatus();
+  if (!was_replaced && !settings.change_format) {
+    return absl::FailedPreconditionError("this outbox captures with " + live.format +
+                                         ". Use these settings, or replace them with --change_format");
+  }
+  live.replaced_formats.push_back(hash(std::exchange(live.format, own)));
+  return outbox.Append(live, Document::CopyOf(live.position.view()));
+}
+
 }  // namespace
 
-absl::StatusOr<Feed> OpenLiveFeed(const Settings& settings, Outbox& outbox, daybook::bus::Bus& bus) {
+absl::Status CheckCollection(const Collection& collection, Client& client) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Document found, client.Describe(collection));
+  if (found.count() == 0) {
+    return absl::NotFoundError(collection.ToString() +
+                               " does not exist. Check --collection, or create it with changeStreamPreAndPostImages");
+  }
+  if (found["options.changeStreamPreAndPostImages.enabled"].is_true()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      collection.ToString(), " records no document images. On MongoDB 6 or later, run db.runCommand({collMod: \"",
+      collection.name, "\", changeStreamPreAndPostImages: {enabled: true}})"));
+}
+
+absl::Status CheckNotStopped(const Settings& settings, const Feed& live) {
+  if (!live.position["stopped"].exists()) return absl::OkStatus();
+  return absl::DataLossError(absl::StrCat(
+      "the capture of ", settings.collection.ToString(), " has stopped (", std::string(live.position["stopped"].text()),
+      "). To recover, run daybook-mongo backfill with a new --name, and start the sidecar again"));
+}
+
+absl::Status StartNow(const Settings& settings, Outbox& outbox, Feed& feed) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Document hello, outbox.client().Execute("admin", Document("hello", 1)));
+  if (!hello["setName"].exists())
+    return absl::FailedPreconditionError("--uri must name a replica set. One member is enough");
+  const std::int64_t start = hello["operationTime"].number() + 1;
+  if (feed.name == kLiveFeed) {
+    DAYBOOK_RETURN_IF_ERROR(outbox.CreateIndex());
+    DAYBOOK_ASSIGN_OR_RETURN(feed.identity, ReadIdentity(settings, outbox.client()));
+    feed.generation = start;
+  }
+  return outbox.Append(feed, Document("start", ClusterTime(start)));
+}
+
+absl::StatusOr<Feed> OpenLiveFeed(Settings& settings, Outbox& outbox, daybook::bus::Bus& bus) {
   DAYBOOK_ASSIGN_OR_RETURN(Feed live, outbox.ReadFeed(kLiveFeed));
   if (live.number == 0) DAYBOOK_RETURN_IF_ERROR(StartLiveFeed(settings, outbox, bus, live));
+  if (!settings.format.subjects) settings.format.subjects = SubjectStyleIn(live.format);
   if (live.topic != settings.topic)
     return absl::FailedPreconditionError("this outbox publishes to --topic=" + live.topic +
                                          ". Another topic needs another --outbox_database");
-  if (live.format != settings.format.ToString() && !settings.change_format)
-    return absl::FailedPreconditionError(
-        "this outbox captures with " + live.format +
-        ". Use these settings, or stop all instances and start once with --change_format");
+  if (live.format != settings.format.ToString()) DAYBOOK_RETURN_IF_ERROR(ChangeFormat(settings, outbox, bus));
   DAYBOOK_RETURN_IF_ERROR(outbox.CreateIndex());
   return live;
 }
 
-absl::Status CaptureChanges(const Settings& settings, Outbox& outbox,
+absl::Status CaptureChanges(const Settings& settings, Outbox& outbox, daybook::bus::Bus& bus,
                             absl::FunctionRef<bool(std::size_t, daybook::Timestamp)> proceed) {
-  DAYBOOK_ASSIGN_OR_RETURN(Feed live, outbox.ReadFeed(kLiveFeed));
-  if (live.number == 0)
-    return absl::DataLossError("the outbox was deleted. Start the sidecar again, and run a backfill");
+  DAYBOOK_ASSIGN_OR_RETURN(Feed live, ReadVerifiedFeed(settings, outbox, bus));
+  if (live.format != settings.format.ToString())
+    return absl::AlreadyExistsError("another format has replaced this one");
   DAYBOOK_RETURN_IF_ERROR(CheckNotStopped(settings, live));
   DAYBOOK_RETURN_IF_ERROR(outbox.Append(live, Document::CopyOf(live.position.view())));  // the fence
 
@@ -135,12 +128,18 @@ absl::Status CaptureChanges(const Settings& settings, Outbox& outbox,
   do {
     const absl::StatusOr<std::vector<Value>> changes = stream.Next();
     if (!changes.ok()) return fail(changes.status());
+    std::vector<Write> writes;
+    absl::Status ended;
     for (const Value change : *changes) {
-      const absl::StatusOr<Document> event = EventOfChange(settings.format, change);
-      if (!event.ok()) return fail(event.status());
-      events.Push(*event);
-      if (Outbox::IsFull(events)) DAYBOOK_RETURN_IF_ERROR(store(Document("token", change["_id"])));
+      if (ended.ok()) ended = AddWrites(settings.format, change, writes);
     }
+    DAYBOOK_RETURN_IF_ERROR(RankVersions(settings, outbox.client(), writes));
+    for (const Write& write : writes) {
+      events.Push(EventOfWrite(settings.format, write));
+      if (!Outbox::IsFull(events) || write.is_departure) continue;
+      DAYBOOK_RETURN_IF_ERROR(store(Document("token", write.change["_id"])));
+    }
+    if (!ended.ok()) return fail(ended);
     if (events.count() > 0 || MonotonicNow() - stored_at >= kIdleInterval) {
       DAYBOOK_RETURN_IF_ERROR(store(Document("token", stream.resume_token())));
     }
@@ -151,43 +150,6 @@ absl::Status CaptureChanges(const Settings& settings, Outbox& outbox,
     if (!proceed(changes->size(), live.until)) return absl::OkStatus();
   } while (stream.has_more());
   return absl::UnavailableError("MongoDB has closed the change stream");
-}
-
-absl::StatusOr<std::string> Backfill(const Settings& settings, Outbox& outbox) {
-  const std::string name = settings.name.empty() ? "initial" : settings.name;
-  DAYBOOK_ASSIGN_OR_RETURN(Feed feed, OpenBackfill(settings, name, outbox));
-  if (feed.position["finished"].is_true())
-    return "The backfill " + name + " has finished before, so nothing was added.";
-  const Value start = feed.position["start"];
-  std::int64_t count = feed.position["documents"].number();
-  Document find("find", settings.collection.name, "sort", Document("_id", 1), "hint", Document("_id", 1), "readConcern",
-                Document("level", "majority", "afterClusterTime", start));
-  std::string last_subject;
-  if (count > 0) {
-    find.Add("min", Document("_id", feed.position["key"]));  // $gt would skip keys of other types
-    last_subject = SubjectOf(settings.format, feed.position["key"]);
-  }
-  Cursor cursor(settings.uri, settings.collection, std::move(find));
-  Document events = Document::Array();
-  absl::Duration logged_at = MonotonicNow();
-  do {
-    DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Value> documents, cursor.Next());
-    for (const Value& document : documents) {
-      const Document event = EventOfBackfill(settings.format, name, start, document);
-      if (event["subject"].text() == last_subject) continue;  // min is inclusive
-      events.Push(event);
-      ++count;
-      if (!Outbox::IsFull(events) && &document != &documents.back()) continue;
-      Document position("start", start, "documents", count, "key", document["_id"]);
-      DAYBOOK_RETURN_IF_ERROR(outbox.Append(feed, std::move(position), std::exchange(events, Document::Array())));
-    }
-    if (MonotonicNow() - logged_at < absl::Seconds(5)) continue;
-    logged_at = MonotonicNow();
-    daybook::Log(daybook::LogLevel::kInfo, "backfilling", {{"documents", count}});
-  } while (cursor.has_more());
-  DAYBOOK_RETURN_IF_ERROR(outbox.Append(feed, Document("start", start, "documents", count, "finished", true), events));
-  return absl::StrCat("The backfill ", name, " has stored ", count, " documents with the sequence ", SequenceOf(start),
-                      ". The sidecar publishes them to ", feed.topic, ".");
 }
 
 }  // namespace mongo_outbox

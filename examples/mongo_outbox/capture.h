@@ -11,18 +11,25 @@
 
 namespace mongo_outbox {
 
+// kNotFound: the collection does not exist. kFailedPrecondition: it records no document images.
+absl::Status CheckCollection(const Collection& collection, Client& client);
+
+// kDataLoss: the live feed needs a backfill.
+absl::Status CheckNotStopped(const Settings& settings, const Feed& live);
+
+// Sets the feed's position to the next cluster time.
+absl::Status StartNow(const Settings& settings, Outbox& outbox, Feed& feed);
+
 // Returns the live feed. The first call for an outbox starts it at the current cluster time, unless the
-// topic shows that an earlier outbox was lost.
-absl::StatusOr<Feed> OpenLiveFeed(const Settings& settings, Outbox& outbox, daybook::bus::Bus& bus);
+// topic shows that an earlier outbox was lost. It stores a changed format, and decides `settings.format.subjects`.
+absl::StatusOr<Feed> OpenLiveFeed(Settings& settings, Outbox& outbox, daybook::bus::Bus& bus);
 
 // Fences the previous writer, and copies the change stream to the outbox. After each read, `proceed` gets the number
 // of stored events and the latest event time, and returns whether to continue.
-// kAlreadyExists: this writer is fenced. kDataLoss: the stream has ended, and only a new backfill restarts it.
-absl::Status CaptureChanges(const Settings& settings, Outbox& outbox,
+// kAlreadyExists: this writer is fenced or outdated.
+// kDataLoss: the stream has ended, and only a new backfill restarts it.
+absl::Status CaptureChanges(const Settings& settings, Outbox& outbox, daybook::bus::Bus& bus,
                             absl::FunctionRef<bool(std::size_t, daybook::Timestamp)> proceed);
-
-// Copies each document to the outbox, and returns a summary. It resumes an interrupted backfill of the same name.
-absl::StatusOr<std::string> Backfill(const Settings& settings, Outbox& outbox);
 
 }  // namespace mongo_outbox
 

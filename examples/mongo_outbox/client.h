@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "mongo_outbox/document.h"
 
 namespace mongo_outbox {
@@ -17,7 +18,7 @@ namespace mongo_outbox {
 using Uri = std::shared_ptr<mongoc_uri_t>;
 
 // Initializes the driver. A non-empty `password` replaces that of the URI. Errors never repeat either.
-absl::StatusOr<Uri> ParseUri(const std::string& text, const std::string& password);
+absl::StatusOr<Uri> ParseUri(const std::string& text, const std::string& password, absl::Duration default_timeout);
 
 struct Collection {
   std::string database;
@@ -35,6 +36,8 @@ class Client {
   explicit Client(Uri uri);
 
   absl::StatusOr<Document> Execute(const std::string& database, const Document& command);
+  // Returns the collection's entry in listCollections, which is empty if it does not exist.
+  absl::StatusOr<Document> Describe(const Collection& collection);
   // Returns when a majority of the replicas has the write.
   absl::StatusOr<Document> Write(const std::string& database, Document command);
 
@@ -55,7 +58,7 @@ class Cursor {
   static constexpr int kBatchSize = 4000;
   static constexpr std::size_t kLargeBatch = 500;
 
-  // `command` is a `find`, or the `aggregate` of a change stream.
+  // `command` is a `find`, or an `aggregate` such as a change stream.
   Cursor(Uri uri, Collection collection, Document command);
   ~Cursor();
 

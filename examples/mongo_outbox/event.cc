@@ -1,40 +1,75 @@
 #include "mongo_outbox/event.h"
 
 #include <algorithm>
+#include <map>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "daybook/base/hash.h"
-#include "daybook/base/strings.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/uuid_source.h"
 
 namespace mongo_outbox {
 namespace {
 
-constexpr std::size_t kAttributeBytesMax = 256;
+constexpr std::size_t kKeyBytesMax = 1000;
+constexpr char kPlainSubjects[] = " --subjects=plain";
 
-bool IsAttribute(std::string_view text) {
-  return !text.empty() && text.size() <= kAttributeBytesMax && daybook::IsValidUtf8(text) &&
-         std::none_of(text.begin(), text.end(), absl::ascii_iscntrl);
+Value FieldOf(Value document, const std::string& path) { return path.empty() ? Value() : document[path.c_str()]; }
+
+// Returns "" for a document without a key.
+std::string SubjectIn(const EventFormat& format, Value document) {
+  const std::optional<Value> key = KeyOf(format, document);
+  return key ? SubjectOf(format, *key) : "";
 }
 
-// Whether a string could be mistaken for a key of another type.
-bool NeedsQuotes(std::string_view key) {
-  return !IsAttribute(key) || key.find_first_of("\"{#") == 0 || key == "true" || key == "false" || key == "null" ||
-         key.find_first_not_of("0123456789", key[0] == '-' ? 1 : 0) == key.npos ||
-         (key.size() == 24 && key.find_first_not_of("0123456789abcdef") == key.npos);
+absl::Time TimeIn(Value value) {
+  const auto& raw = value.raw().value;
+  if (value.is(BSON_TYPE_DATE_TIME)) return absl::FromUnixMillis(raw.v_datetime);
+  if (value.is(BSON_TYPE_TIMESTAMP)) return absl::FromUnixSeconds(raw.v_timestamp.timestamp);
+  if (value.is(BSON_TYPE_OID)) return absl::FromTimeT(bson_oid_get_time_t(&raw.v_oid));
+  // From 1973 on, the magnitude tells seconds from milliseconds.
+  const double number = value.is(BSON_TYPE_DOUBLE) ? raw.v_double : static_cast<double>(value.number());
+  if (number >= 1e8) return absl::UnixEpoch() + (number < 1e11 ? absl::Seconds(number) : absl::Milliseconds(number));
+  return ParseTime(value.text()).value_or(absl::InfinitePast());
 }
 
-std::string KeyText(Value key) {
-  if (key.is(BSON_TYPE_OID)) return daybook::ToHex({reinterpret_cast<const char*>(key.raw().value.v_oid.bytes), 12});
-  if (key.is(BSON_TYPE_INT32) || key.is(BSON_TYPE_INT64)) return absl::StrCat(key.number());
-  if (!NeedsQuotes(key.text())) return std::string(key.text());
-  if (const auto json = ToJson(key, JsonMode::kCanonical); json && IsAttribute(*json)) return *json;
-  const Document wrapped("", key);
-  return "#" + daybook::ToHex(
-                   daybook::Sha256({reinterpret_cast<const char*>(bson_get_data(wrapped.get())), wrapped.get()->len}));
+void AddOccurrence(Value field, Document& event) {
+  if (!field.exists()) return;
+  const absl::Time time = TimeIn(field);
+  const auto year = absl::ToCivilYear(time, absl::UTCTimeZone()).year();
+  if (year >= 1 && year <= 9999) event.Add("occurred", daybook::FromAbslTime(time));
+}
+
+// Returns the fields that identify the document, as far as they may be published.
+std::string KeyJsonOf(const EventFormat& format, Value document) {
+  std::vector<std::string> paths = {"_id", format.key_field, format.version_field};
+  std::erase_if(paths, [&format](const std::string& path) {
+    const auto covers = [&path](const std::string& allowed) { return (path + ".").starts_with(allowed + "."); };
+    return path.empty() || (!format.only.empty() && std::ranges::none_of(format.only, covers));
+  });
+  const auto json = paths.empty() ? std::nullopt : ToJson(document, format.json, format.omit, paths);
+  return json && json->size() <= 4 * kKeyBytesMax ? *json : "{}";
+}
+
+// Returns false if the event must become a dead letter.
+bool AddSubject(const EventFormat& format, Value document, Document& event) {
+  const std::optional<Value> key = KeyOf(format, document);
+  event.Add("subject", SubjectOf(format, key.value_or(document["_id"])));
+  if (!key) {
+    event.Add("reason", "MISSING_KEY", "error",
+              "The document's " + format.key_field +
+                  " is missing, an array, or larger than 1 kB, so the subject has its _id. Correct the document, or "
+                  "--key_field.");
+  }
+  return key.has_value();
+}
+
+const char* SuffixOf(const Write& write) {
+  if (write.kind == Write::Kind::kInsert) return write.is_first ? ".created" : ".updated";
+  if (write.kind == Write::Kind::kUpdate) return write.is_last ? ".updated" : ".version_updated";
+  return write.is_last ? ".deleted" : ".version_deleted";
 }
 
 std::string IdOf(const std::string& name) {
@@ -43,7 +78,7 @@ std::string IdOf(const std::string& name) {
 }
 
 void AddData(const EventFormat& format, Value document, Document& event) {
-  const auto json = ToJson(document, format.json, format.omit);
+  const auto json = ToJson(document, format.json, format.omit, format.only);
   if (!json) {
     event.Add("reason", "INVALID_DOCUMENT", "error", "The document has text that is not UTF-8. Correct the document.");
   } else if (json->size() > kDataBytesMax) {
@@ -55,20 +90,67 @@ void AddData(const EventFormat& format, Value document, Document& event) {
   }
 }
 
-// Returns {a: {b: value}} for the path "a.b".
-Document Nested(std::string_view path, const std::string& value) {
-  const std::size_t dot = path.find('.');
-  return dot == path.npos ? Document(path, value) : Document(path.substr(0, dot), Nested(path.substr(dot + 1), value));
+// Returns the expression {a: {b: "ROOT.a.b"}} for the path "a.b".
+Document Nested(const std::vector<std::string>& paths, const std::string& root) {
+  std::map<std::string, std::vector<std::string>> by_name;
+  for (const std::string& path : paths) {
+    const std::size_t dot = path.find('.');
+    if (!path.empty()) by_name[path.substr(0, dot)].push_back(dot == path.npos ? "" : path.substr(dot + 1));
+  }
+  Document nested;
+  for (const auto& [name, below] : by_name) {
+    const std::string field = absl::StrCat(root, ".", name);
+    if (std::ranges::count(below, "") > 0) {
+      nested.Add(name, field);
+    } else {
+      nested.Add(name, Nested(below, field));
+    }
+  }
+  return nested;
 }
 
 }  // namespace
 
 std::string EventFormat::ToString() const {
+  const auto if_set = [](const char* flag, const std::string& value) { return value.empty() ? "" : flag + value; };
   return absl::StrCat("--source=", source, " --entity=", entity, " --omit=", absl::StrJoin(omit, ","),
-                      " --json=", json == JsonMode::kCanonical ? "canonical" : "relaxed");
+                      " --json=", json == JsonMode::kCanonical ? "canonical" : "relaxed",
+                      if_set(" --only=", absl::StrJoin(only, ",")), if_set(" --key_field=", key_field),
+                      if_set(" --version_field=", version_field), if_set(" --time_field=", time_field),
+                      key_only_deletions ? " --key_only_deletions" : "",
+                      subjects == SubjectStyle::kPlain ? kPlainSubjects : "");
 }
 
-std::string SubjectOf(const EventFormat& format, Value key) { return format.entity + "/" + KeyText(key); }
+SubjectStyle SubjectStyleIn(std::string_view format) {
+  return format.ends_with(kPlainSubjects) ? SubjectStyle::kPlain : SubjectStyle::kJson;
+}
+
+std::optional<Value> KeyOf(const EventFormat& format, Value document) {
+  if (format.key_field.empty()) return document["_id"];
+  const Value key = FieldOf(document, format.key_field);
+  // A query would take these as patterns or operators.
+  const auto is_operator = [](const auto& field) { return field.first.starts_with('$'); };
+  if (!key.exists() || key.is(BSON_TYPE_ARRAY) || key.is(BSON_TYPE_REGEX) || key.is(BSON_TYPE_UNDEFINED) ||
+      std::ranges::any_of(key.fields(), is_operator) || Document("", key).get()->len > kKeyBytesMax) {
+    return std::nullopt;
+  }
+  return key;
+}
+
+std::string SubjectOf(const EventFormat& format, Value key) {
+  const bool is_json = format.subjects == SubjectStyle::kJson && format.key_field.empty();
+  return format.entity + "/" + KeyText(key, is_json ? SubjectStyle::kJson : SubjectStyle::kPlain);
+}
+
+std::optional<absl::Time> ParseTime(std::string_view given) {
+  std::string text = absl::AsciiStrToUpper(std::string(given));
+  if (text.size() > 10 && text[10] == 'T') text[10] = ' ';
+  for (const char* form : {"", " %H:%M", " %H:%M %Ez", " %H:%M:%E*S", " %H:%M:%E*S %Ez"}) {
+    absl::Time time;
+    if (absl::ParseTime(absl::StrCat("%E4Y-%m-%d", form), text, &time, nullptr)) return time;
+  }
+  return std::nullopt;
+}
 
 std::string SequenceOf(Value cluster_time) {
   return absl::StrFormat("%020d", static_cast<std::uint64_t>(cluster_time.number()));
@@ -77,14 +159,15 @@ std::string SequenceOf(Value cluster_time) {
 Document ChangeProjection(const EventFormat& format) {
   const std::string before = "$fullDocumentBeforeChange";
   const Document has_both("$and", Document::Array(before, "$fullDocument"));
-  const Document only_type =
-      format.type_field.empty() ? Document() : Nested(format.type_field, before + "." + format.type_field);
-  return Document("$project", Document("operationType", 1, "clusterTime", 1, "wallTime", 1, "fullDocument", 1,
-                                       "fullDocumentBeforeChange",
-                                       Document("$cond", Document::Array(has_both, only_type, before))));
+  const Document compared = Nested({format.type_field, format.time_field, format.key_field, format.version_field,
+                                    format.key_field.empty() ? "" : "_id"},
+                                   before);
+  return Document("$project",
+                  Document("operationType", 1, "clusterTime", 1, "wallTime", 1, "fullDocument", 1,
+                           "fullDocumentBeforeChange", Document("$cond", Document::Array(has_both, compared, before))));
 }
 
-absl::StatusOr<Document> EventOfChange(const EventFormat& format, Value change) {
+absl::Status AddWrites(const EventFormat& format, Value change, std::vector<Write>& writes) {
   const std::string operation(change["operationType"].text());
   const bool is_insert = operation == "insert";
   const bool is_delete = operation == "delete";
@@ -96,27 +179,53 @@ absl::StatusOr<Document> EventOfChange(const EventFormat& format, Value change) 
   if (!document.exists() || (!is_insert && !before.exists())) {
     return absl::DataLossError("the images of a change have expired, or changeStreamPreAndPostImages was disabled");
   }
-  std::string type = format.entity + (is_insert ? ".created" : is_delete ? ".deleted" : ".updated");
-  if (!format.type_field.empty()) {
-    // The field outlives the write that set it, so only a new value is this change's type.
-    const std::string_view named = document[format.type_field.c_str()].text();
-    if (IsAttribute(named) && named != before[format.type_field.c_str()].text()) type = named;
+  if (is_insert || is_delete) {
+    writes.push_back({is_insert ? Write::Kind::kInsert : Write::Kind::kDelete, change, document});
+  } else if (format.key_field.empty() || SubjectIn(format, before) == SubjectIn(format, document)) {
+    writes.push_back({Write::Kind::kUpdate, change, document});
+  } else {
+    if (KeyOf(format, before))
+      writes.push_back({.kind = Write::Kind::kDelete, .change = change, .document = before, .is_departure = true});
+    writes.push_back({Write::Kind::kInsert, change, document});
   }
-  Document event("id", IdOf(std::string(change["_id._data"].text())), "type", type, "subject",
-                 SubjectOf(format, document["_id"]), "sequence", SequenceOf(change["clusterTime"]), "time",
-                 change["wallTime"].time());
-  AddData(format, document, event);
+  return absl::OkStatus();
+}
+
+Document EventOfWrite(const EventFormat& format, const Write& write) {
+  const Value before = write.kind == Write::Kind::kInsert ? Value() : write.change["fullDocumentBeforeChange"];
+  // A field outlives the write that set it, so only a new value describes this write.
+  const std::string_view named = FieldOf(write.document, format.type_field).text();
+  const bool is_named = named != FieldOf(before, format.type_field).text() ||
+                        (format.type_on_every_write && write.kind == Write::Kind::kUpdate && write.is_last);
+  Document event("id", IdOf(std::string(write.change["_id._data"].text()) + (write.is_departure ? "/departure" : "")),
+                 "type", is_named && IsAttribute(named) ? std::string(named) : format.entity + SuffixOf(write),
+                 "sequence", SequenceOf(write.change["clusterTime"]), "time", write.change["wallTime"].time());
+  const Value time = FieldOf(write.document, format.time_field);
+  if (time.exists() && TimeIn(time) != TimeIn(FieldOf(before, format.time_field))) AddOccurrence(time, event);
+  if (!AddSubject(format, write.document, event)) return event;
+  if (write.kind == Write::Kind::kDelete) {
+    event.Add("key", KeyJsonOf(format, write.document));
+    if (format.key_only_deletions || write.is_departure) return event;
+  }
+  AddData(format, write.document, event);
   return event;
 }
 
-Document EventOfBackfill(const EventFormat& format, const std::string& name, Value cluster_time, Value document) {
-  const std::string subject = SubjectOf(format, document["_id"]);
+Document EventOfBackfill(const EventFormat& format, const std::string& name, Value cluster_time, Value document,
+                         std::string_view previous_subject) {
+  const bool is_version = !format.key_field.empty();
+  const char* suffix = ".backfilled";
+  if (is_version) suffix = SubjectIn(format, document) == previous_subject ? ".updated" : ".created";
+  const std::string_view named = FieldOf(document, format.type_field).text();
   const std::string sequence = SequenceOf(cluster_time);
+  const Value id = document["_id"];
   // With the sequence in the id, a name that is reused in a new outbox cannot give an old id to new data.
-  Document event("id", IdOf(absl::StrCat(name, "/", sequence, "/", subject)), "type", format.entity + ".backfilled",
-                 "subject", subject, "sequence", sequence, "time",
-                 daybook::Timestamp::FromMillis(std::int64_t{1000} * cluster_time.raw().value.v_timestamp.timestamp));
-  AddData(format, document, event);
+  Document event("id", IdOf(absl::StrCat(name, "/", sequence, "/", format.entity, "/", KeyText(id))), "type",
+                 IsAttribute(named) ? std::string(named) : format.entity + suffix, "sequence", sequence, "time",
+                 daybook::FromAbslTime(TimeIn(cluster_time)), "backfill", name);
+  const bool is_dated_by_id = is_version && format.time_field.empty() && id.is(BSON_TYPE_OID);
+  AddOccurrence(is_dated_by_id ? id : FieldOf(document, format.time_field), event);
+  if (AddSubject(format, document, event)) AddData(format, document, event);
   return event;
 }
 

@@ -2,12 +2,15 @@
 #define DAYBOOK_MONGO_OUTBOX_EVENT_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "mongo_outbox/document.h"
 #include "mongo_outbox/json.h"
+#include "mongo_outbox/subject.h"
 
 namespace mongo_outbox {
 
@@ -21,24 +24,54 @@ struct EventFormat {
   std::string type_field;         // a dotted path; "" = none
   std::vector<std::string> omit;  // dotted paths, sorted
   JsonMode json = JsonMode::kRelaxed;
+  std::vector<std::string> only;  // dotted paths, sorted; empty = all fields
+  std::string key_field;          // "" = each document is an entity
+  std::string version_field;
+  std::string time_field;
+  bool type_on_every_write = false;
+  bool key_only_deletions = false;
+  std::optional<SubjectStyle> subjects;  // nullopt until the outbox has decided it
 
-  // Returns the flags in which a backfill must agree with the sidecar.
+  // Returns the flags in which all instances and backfills must agree. It is stored, so new flags appear only if set.
   std::string ToString() const;
 };
 
-// Returns "<entity>/<key>". Different keys have different subjects, also the number 1 and the string "1".
+// Returns the style in a result of EventFormat::ToString.
+SubjectStyle SubjectStyleIn(std::string_view format);
+
+// Returns the key of the document's entity, or nullopt if --key_field has no usable value.
+std::optional<Value> KeyOf(const EventFormat& format, Value document);
+
+// Returns "<entity>/<key>".
 std::string SubjectOf(const EventFormat& format, Value key);
 
-// Returns the $project stage that keeps what EventOfChange reads. It leaves one image of the document, because two
+// What a change does to one entity.
+struct Write {
+  enum class Kind { kInsert, kUpdate, kDelete };
+  Kind kind;
+  Value change;
+  Value document;             // after the change, or before a deletion
+  bool is_departure = false;  // the document has got another key, and the next write inserts it there
+  bool is_first = true;       // the entity had no document
+  bool is_last = true;        // it updates the entity's newest document, or deletes its last one
+};
+
+// Returns the $project stage that keeps what the events need. It leaves one image of the document, because two
 // could exceed the 16 MB that MongoDB allows for a change event.
 Document ChangeProjection(const EventFormat& format);
 
-// Converts a change to an event as the outbox stores it. An event that must become a dead letter has `reason` and
-// `error` instead of `data`. kDataLoss: the change ends the stream, or its images are gone.
-absl::StatusOr<Document> EventOfChange(const EventFormat& format, Value change);
+// Appends the writes of a change. kDataLoss: the change ends the stream, or its images are gone.
+absl::Status AddWrites(const EventFormat& format, Value change, std::vector<Write>& writes);
 
-// Converts a document that the backfill `name` has read after `cluster_time`.
-Document EventOfBackfill(const EventFormat& format, const std::string& name, Value cluster_time, Value document);
+// Returns an event as the outbox stores it. One that cannot be sent has `reason` and `error` instead of `data`.
+Document EventOfWrite(const EventFormat& format, const Write& write);
+
+// Converts a document that the backfill `name` has read after `cluster_time`, and after one of `previous_subject`.
+Document EventOfBackfill(const EventFormat& format, const std::string& name, Value cluster_time, Value document,
+                         std::string_view previous_subject = {});
+
+// Parses an ISO date or time. The default zone is UTC.
+std::optional<absl::Time> ParseTime(std::string_view text);
 
 // Returns a cluster time as 20 digits, which sort as text.
 std::string SequenceOf(Value cluster_time);

@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -14,12 +15,31 @@ namespace {
 
 constexpr std::int64_t kYear10000Ms = 253'402'300'800'000;
 
+// The remaining parts of the paths that reach a value. An empty one names the value itself.
+using Paths = std::vector<std::string_view>;
+
+Paths Descend(const Paths& paths, Value parent, std::string_view name) {
+  Paths below = parent.is(BSON_TYPE_ARRAY) ? paths : Paths();
+  for (const std::string_view path : paths) {
+    const std::string_view step = path.starts_with('*') ? "*" : name;
+    if (!path.starts_with(step) || (path.size() > step.size() && path[step.size()] != '.')) continue;
+    const std::string_view rest = path.substr(std::min(step.size() + 1, path.size()));
+    if (std::ranges::count(below, rest) == 0) below.push_back(rest);
+  }
+  return below;
+}
+
+bool NamesValue(const Paths& paths) {
+  return std::ranges::any_of(paths, [](auto path) { return path.empty(); });
+}
+bool HasFields(Value value) { return value.is(BSON_TYPE_DOCUMENT) || value.is(BSON_TYPE_ARRAY); }
+
 // Writes the types that plain JSON has, and leaves the others to libbson. That is slower, cannot omit fields, and
 // writes 0.1 as 0.10000000000000000555.
 struct JsonWriter {
-  void Write(Value value, const std::string& prefix) {
+  void Write(Value value, const Paths& omit, const Paths& only) {
     const bool is_relaxed = mode == JsonMode::kRelaxed;
-    if (value.is(BSON_TYPE_DOCUMENT) || value.is(BSON_TYPE_ARRAY)) return WriteFields(value, prefix);
+    if (HasFields(value)) return WriteFields(value, omit, only);
     if (value.is(BSON_TYPE_UTF8)) return WriteString(value.text());
     if (value.is(BSON_TYPE_BOOL)) return absl::StrAppend(&out, value.is_true() ? "true" : "false");
     if (is_relaxed && (value.is(BSON_TYPE_INT32) || value.is(BSON_TYPE_INT64)))
@@ -35,19 +55,22 @@ struct JsonWriter {
     if (is_valid) out.append(json.get() + 7, size - 9);  // { "" : VALUE }
   }
 
-  void WriteFields(Value parent, const std::string& prefix) {
+  void WriteFields(Value parent, const Paths& omit, const Paths& only) {
     const bool is_array = parent.is(BSON_TYPE_ARRAY);
     out += is_array ? '[' : '{';
     const std::size_t begin = out.size();
     for (const auto& [name, value] : parent.fields()) {
-      const std::string path = is_array || omit.empty() ? "" : prefix + std::string(name);
-      if (std::binary_search(omit.begin(), omit.end(), path)) continue;
+      const Paths omit_below = Descend(omit, parent, name);
+      Paths only_below = Descend(only, parent, name);
+      const bool is_whole = only.empty() || NamesValue(only_below);
+      if (NamesValue(omit_below) || (!is_whole && (only_below.empty() || !HasFields(value)))) continue;
+      if (is_whole) only_below.clear();
       if (out.size() > begin) out += ',';
       if (!is_array) {
         WriteString(name);
         out += ':';
       }
-      Write(value, is_array ? prefix : path + ".");
+      Write(value, omit_below, only_below);
     }
     out += is_array ? ']' : '}';
   }
@@ -73,16 +96,16 @@ struct JsonWriter {
   }
 
   JsonMode mode;
-  std::span<const std::string> omit;
   std::string out;
   bool is_valid = true;
 };
 
 }  // namespace
 
-std::optional<std::string> ToJson(Value value, JsonMode mode, std::span<const std::string> omit) {
-  JsonWriter writer{mode, omit};
-  writer.Write(value, "");
+std::optional<std::string> ToJson(Value value, JsonMode mode, std::span<const std::string> omit,
+                                  std::span<const std::string> only) {
+  JsonWriter writer{mode};
+  writer.Write(value, Paths(omit.begin(), omit.end()), Paths(only.begin(), only.end()));
   if (!writer.is_valid || !daybook::IsValidUtf8(writer.out)) return std::nullopt;
   return std::move(writer.out);
 }

@@ -11,9 +11,11 @@ namespace mongo_outbox {
 
 enum class JsonMode { kRelaxed, kCanonical };
 
-// Returns Extended JSON, or nullopt if a name or a string is not UTF-8. It leaves out the sorted, dotted paths in
-// `omit`, which apply to every element of an array.
-std::optional<std::string> ToJson(Value value, JsonMode mode, std::span<const std::string> omit = {});
+// Returns Extended JSON, or nullopt if a name or a string is not UTF-8. It leaves out the fields in `omit` and, unless
+// `only` is empty, all that are not in `only`. These dotted paths apply to every element of an array, and * matches any
+// one name or index.
+std::optional<std::string> ToJson(Value value, JsonMode mode, std::span<const std::string> omit = {},
+                                  std::span<const std::string> only = {});
 
 }  // namespace mongo_outbox
 

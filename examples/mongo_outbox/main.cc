@@ -8,7 +8,7 @@
 #include "daybook/base/quick_mutexes.h"
 #include "daybook/base/status.h"
 #include "daybook/observe/program_settings.h"
-#include "mongo_outbox/capture.h"
+#include "mongo_outbox/backfill.h"
 #include "mongo_outbox/publisher.h"
 #include "mongo_outbox/sidecar.h"
 
@@ -23,9 +23,11 @@ absl::StatusOr<Command> CommandOf(const std::vector<std::string>& arguments) {
   return absl::InvalidArgumentError("the only commands are backfill and republish; --help lists the settings");
 }
 
-absl::Status Execute(Command command, const Settings& settings) {
+absl::Status Execute(Command command, Settings settings) {
   if (command == Command::kServe) return Serve(settings);
   Outbox outbox(settings);
+  DAYBOOK_ASSIGN_OR_RETURN(const Feed live, outbox.ReadFeed(kLiveFeed));
+  if (!settings.format.subjects) settings.format.subjects = SubjectStyleIn(live.format);
   if (command == Command::kBackfill) {
     DAYBOOK_ASSIGN_OR_RETURN(const auto kafka, daybook::bus::OpenKafkaBus(settings.kafka));
     DAYBOOK_RETURN_IF_ERROR(PrepareTopic(settings, *kafka, settings.topic));

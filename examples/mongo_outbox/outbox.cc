@@ -13,7 +13,11 @@ namespace {
 
 using daybook::Timestamp;
 
-constexpr int kFormatVersion = 1;
+// Release 0.3 refuses version 2. Otherwise, it would capture with outdated settings, or drop the generation.
+int VersionOf(const Feed& feed) {
+  const bool has_new_flags = !feed.format.ends_with("--json=relaxed") && !feed.format.ends_with("--json=canonical");
+  return has_new_flags || !feed.replaced_formats.empty() || feed.generation != 0 ? 2 : 1;
+}
 
 Timestamp Now() { return daybook::Clock::System().Now(); }
 std::string BatchKey(const std::string& feed, std::int64_t number) { return absl::StrFormat("%s/%020d", feed, number); }
@@ -28,7 +32,7 @@ absl::StatusOr<Document> Outbox::Find(const Document& filter, const Document& so
                       limit, "batchSize", limit, "singleBatch", true, "readConcern", Document("level", "majority"));
   DAYBOOK_ASSIGN_OR_RETURN(const Document response, client_.Execute(collection_.database, find));
   for (const auto& [index, batch] : response["cursor.firstBatch"].fields()) {
-    if (batch["version"].number() == kFormatVersion) continue;
+    if (batch["version"].number() == 1 || batch["version"].number() == 2) continue;
     return absl::FailedPreconditionError(
         collection_.ToString() +
         " has an unknown format. Run the release that wrote it, or choose another --outbox_database");
@@ -68,21 +72,32 @@ absl::StatusOr<Feed> Outbox::ReadFeed(const std::string& name) {
                 settings_.format.ToString()};
   }
   const auto text = [&last](const char* field) { return std::string(last[field].text()); };
-  return Feed{name,
-              last["number"].number(),
-              text("feed_id"),
-              text("topic"),
-              text("format"),
-              last["until"].time(),
-              Document::CopyOf(last["position"])};
+  Feed feed{name,
+            last["number"].number(),
+            text("feed_id"),
+            text("topic"),
+            text("format"),
+            last["until"].time(),
+            Document::CopyOf(last["position"]),
+            std::max(last["until"].time(), last["sent_at"].time()),
+            last["generation"].number(),
+            {text("outbox_uuid"), text("replica_set_id")}};
+  for (const auto& [index, hash] : last["replaced_formats"].fields()) feed.replaced_formats.push_back(hash.number());
+  return feed;
 }
 
 absl::Status Outbox::Append(Feed& feed, Document position, const Document& events) {
   Timestamp until = feed.until;
   for (const auto& [index, event] : events.view().fields()) until = std::max(until, event["time"].time());
-  Document batch("_id", BatchKey(feed.name, feed.number + 1), "version", kFormatVersion, "feed", feed.name, "feed_id",
+  Document batch("_id", BatchKey(feed.name, feed.number + 1), "version", VersionOf(feed), "feed", feed.name, "feed_id",
                  feed.id, "number", feed.number + 1, "topic", feed.topic, "source", settings_.format.source, "format",
-                 settings_.format.ToString(), "position", position, "previous_until", feed.until, "until", until);
+                 feed.format, "position", position, "previous_until", feed.until, "until", until);
+  if (feed.name == kLiveFeed) {
+    Document replaced = Document::Array();
+    for (const std::int64_t hash : feed.replaced_formats) replaced.Push(hash);
+    batch.Add("generation", feed.generation, "outbox_uuid", feed.identity.outbox, "replica_set_id",
+              feed.identity.replica_set, "replaced_formats", replaced);
+  }
   if (events.count() == 0) {
     batch.Add("sent_at", Now());
   } else {

@@ -14,6 +14,12 @@ namespace mongo_outbox {
 inline constexpr char kLiveFeed[] = "live";
 inline std::string BackfillFeed(const std::string& name) { return "backfill:" + name; }
 
+// Where an outbox is stored. An unknown id is "".
+struct StorageIdentity {
+  std::string outbox;  // the collection's UUID
+  std::string replica_set;
+};
+
 // The state of a feed, as its newest batch records it.
 struct Feed {
   std::string name;
@@ -23,6 +29,12 @@ struct Feed {
   std::string format;        // EventFormat::ToString()
   daybook::Timestamp until;  // the latest event time so far
   Document position;
+  daybook::Timestamp written_after;  // a lower bound for the time of the next batch
+
+  // Only the live feed has these.
+  std::int64_t generation = 0;  // the cluster time of its start, or of its last recovery
+  StorageIdentity identity;
+  std::vector<std::int64_t> replaced_formats;  // hashes
 };
 
 // A collection of numbered batches of events. The change stream is one feed of batches, and each backfill is another.

@@ -1,11 +1,14 @@
 #include "mongo_outbox/publisher.h"
 
+#include <vector>
+
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter.h"
+#include "mongo_outbox/history.h"
 
 namespace mongo_outbox {
 namespace {
@@ -13,7 +16,7 @@ namespace {
 namespace bus = daybook::bus;
 
 constexpr absl::Duration kKafkaTimeout = absl::Seconds(10);
-constexpr std::size_t kFramingBytes = 200;  // an upper bound of what Kafka adds to a record in a batch of its own
+constexpr std::size_t kFramingBytes = 112;  // an upper bound of what Kafka adds to a record in a batch of its own
 
 }  // namespace
 
@@ -40,20 +43,22 @@ absl::StatusOr<Publisher::Counts> Publisher::Publish(const Document& batches) {
     const std::string topic(batch["topic"].text());
     if (prepared_topics_.insert(topic).second) DAYBOOK_RETURN_IF_ERROR(PrepareTopic(settings_, bus_, topic));
     const std::string_view source = batch["source"].text();
+    const std::string origin = OriginOf(batch);
     const daybook::Timestamp from = batch["send_from"].time();
     for (const auto& [index, event] : batch["events"].fields()) {
-      if (event["time"].time() >= from) DAYBOOK_RETURN_IF_ERROR(Send(topic, source, event, counts));
+      if (event["time"].time() >= from) DAYBOOK_RETURN_IF_ERROR(Send(topic, source, origin, event, counts));
     }
   }
   DAYBOOK_RETURN_IF_ERROR(producer_->Commit(3 * kKafkaTimeout));
   return counts;
 }
 
-absl::Status Publisher::Send(std::string_view topic, std::string_view source, Value event, Counts& counts) {
+absl::Status Publisher::Send(std::string_view topic, std::string_view source, std::string_view origin, Value event,
+                             Counts& counts) {
   const std::string_view subject = event["subject"].text();
-  const std::string_view data = event["data"].text();
-  const std::string time = daybook::FormatTimestamp(event["time"].time());
-  const bus::Header headers[] = {
+  std::string_view data = event["data"].text();
+  const std::string time = daybook::FormatTimestamp(event[event["occurred"].exists() ? "occurred" : "time"].time());
+  std::vector<bus::Header> headers = {
       {"content-type", "application/json"},
       {"ce_specversion", "1.0"},
       {"ce_id", event["id"].text()},
@@ -63,9 +68,18 @@ absl::Status Publisher::Send(std::string_view topic, std::string_view source, Va
       {"ce_time", time},
       {"ce_sequence", event["sequence"].text()},
   };
+  const bool is_deletion = event["key"].exists();
+  if (!origin.empty()) headers.push_back({kOriginHeader, origin});
+  if (event["backfill"].exists()) headers.push_back({"ce_backfill", event["backfill"].text()});
+  if (is_deletion) headers.push_back({"ce_datascope", "before"});
   std::size_t bytes = kFramingBytes + subject.size() + data.size();
   for (const auto& [name, value] : headers) bytes += name.size() + value->size();
-  if (!data.empty() && bytes <= static_cast<std::size_t>(settings_.event_bytes_max)) {
+  const bool fits = !data.empty() && bytes <= static_cast<std::size_t>(settings_.event_bytes_max);
+  if (is_deletion && !fits) {  // as a dead letter, it would leave the document with the subscribers
+    data = event["key"].text();
+    headers.back().value = "key";
+  }
+  if (fits || is_deletion) {
     ++counts.events;
     return producer_->Send({.topic = topic, .key = subject, .value = data, .headers = headers});
   }

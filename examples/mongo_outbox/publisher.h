@@ -31,7 +31,8 @@ class Publisher {
   absl::StatusOr<Counts> Publish(const Document& batches);
 
  private:
-  absl::Status Send(std::string_view topic, std::string_view source, Value event, Counts& counts);
+  absl::Status Send(std::string_view topic, std::string_view source, std::string_view origin, Value event,
+                    Counts& counts);
 
   const Settings& settings_;
   daybook::bus::Bus& bus_;

@@ -23,6 +23,8 @@ struct Settings {
   Collection outbox;
   EventFormat format;
   bool change_format = false;
+  bool revert_format = false;
+  bool wait_for_backfill = false;
   absl::Duration keep;
   daybook::bus::KafkaOptions kafka;
   std::string topic;

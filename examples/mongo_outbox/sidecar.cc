@@ -16,6 +16,7 @@
 #include "daybook/bus/dead_letter_topics.h"
 #include "daybook/observe/shutdown_signal.h"
 #include "mongo_outbox/capture.h"
+#include "mongo_outbox/problems.h"
 #include "mongo_outbox/publisher.h"
 
 namespace mongo_outbox {
@@ -55,17 +56,24 @@ class PendingAge {
 class Sidecar {
  public:
   Sidecar(const Settings& settings, bus::Bus& bus, daybook::app::Host& host, daybook::observe::ShutdownSignal& shutdown)
-      : settings_(settings), bus_(bus), health_(host.health()), shutdown_(shutdown), outbox_(settings) {
+      : settings_(settings),
+        bus_(bus),
+        health_(host.health()),
+        shutdown_(shutdown),
+        problems_(health_),
+        outbox_(settings_) {
     const auto expose = [&host](const std::string& name, const char* help, const auto& value) {
-      host.metrics().AddCallback("mongo_" + name, help, {}, [&value] { return static_cast<double>(value); });
-      host.AddStatus(name, [&value] { return absl::StrFormat("%.15g", static_cast<double>(value)); });
+      host.metrics().AddCallback(name, help, {}, [&value] { return static_cast<double>(value); });
+      host.AddStatus(name.substr(name.find('_') + 1),
+                     [&value] { return absl::StrFormat("%.15g", static_cast<double>(value)); });
     };
-    expose("leader", "1 if this instance is the leader", is_leader_);
-    expose("captured_events_total", "Changes stored in the outbox", captured_);
-    expose("published_events_total", "Events committed to Kafka", published_);
-    expose("dead_letters_total", "Dead letters committed to Kafka", dead_letters_);
-    expose("capture_lag_seconds", "Age of the last change when it was stored; 0 when idle", capture_lag_);
-    expose("publish_lag_seconds", "Age of the oldest pending live batch; 0 when idle", publish_lag_);
+    expose("mongo_leader", "1 if this instance is the leader", is_leader_);
+    expose("mongo_captured_events_total", "Changes stored in the outbox", captured_);
+    expose("mongo_published_events_total", "Events committed to Kafka", published_);
+    expose("mongo_dead_letters_total", "Dead letters committed to Kafka", dead_letters_);
+    expose("mongo_capture_lag_seconds", "Age of the last change when it was stored; 0 when idle", capture_lag_);
+    expose("mongo_publish_lag_seconds", "Age of the oldest pending live batch; 0 when idle", publish_lag_);
+    expose("mongo_problems", "Problems that delay events; /readyz?verbose lists them", problems_);
     host.AddStatus("collection", [&settings] { return daybook::app::QuotedJson(settings.collection.ToString()); });
     health_.Set("publish", absl::UnavailableError("connecting to Kafka and MongoDB"));
   }
@@ -73,7 +81,11 @@ class Sidecar {
   absl::Status Run() {
     for (absl::Status joined = Join(); !joined.ok(); joined = Join()) {
       if (!absl::IsUnavailable(joined) && !absl::IsAlreadyExists(joined)) return joined;
-      health_.Set("publish", joined);
+      // Once the position is stored, changes wait in the oplog.
+      const absl::StatusOr<Feed> live = outbox_.ReadFeed(kLiveFeed);
+      const bool can_wait = absl::IsUnavailable(joined) && live.ok() && live->number > 0;
+      problems_.Note("publish", joined);
+      health_.Set("publish", can_wait ? absl::OkStatus() : joined);
       if (shutdown_.WaitFor(kRetryDelay)) return absl::OkStatus();
     }
     const std::jthread capture([this](const std::stop_token& stop) { Capture(stop); });
@@ -81,7 +93,7 @@ class Sidecar {
     while (!shutdown_.raised()) {
       const absl::Status ended = AwaitCapture(is_drained ? kPollInterval : absl::ZeroDuration());
       const absl::StatusOr<bool> drained = PublishIfLeader();
-      health_.Set("publish", drained.status());
+      problems_.Check("publish", drained.status());
       is_drained = drained.value_or(false);
       if (is_drained && !ended.ok()) return ended;
       if (drained.ok()) continue;
@@ -93,27 +105,49 @@ class Sidecar {
 
  private:
   absl::Status Join() {
-    // The dead-letter topic doubles as the election's topic: the owner of its first partition leads.
     const bus::TopicSpec letters{.topic = bus::DeadLetterTopic(settings_.dead_letter_prefix()), .replication = 0};
     DAYBOOK_RETURN_IF_ERROR(PrepareTopic(settings_, bus_, settings_.topic));
     DAYBOOK_RETURN_IF_ERROR(bus::EnsureTopics(bus_.admin(), {&letters, 1}, absl::Seconds(10)));
     DAYBOOK_ASSIGN_OR_RETURN(const Feed live, OpenLiveFeed(settings_, outbox_, bus_));
     group_ = std::string(kProgram) + "." + live.id;
+    return FollowFormat();
+  }
+
+  // Takes part in the election only while the outbox has this instance's format.
+  absl::Status FollowFormat() {
+    DAYBOOK_ASSIGN_OR_RETURN(const Feed live, outbox_.ReadFeed(kLiveFeed));
+    if (live.format != settings_.format.ToString()) {
+      problems_.Note("format",
+                     absl::FailedPreconditionError("this instance is outdated, and does not capture. Restart it with " +
+                                                   live.format + ", or once with --revert_format"));
+      is_leader_ = false;
+      publisher_.reset();
+      membership_.reset();
+      return absl::OkStatus();
+    }
+    problems_.Note("format", absl::OkStatus());
+    if (membership_) return absl::OkStatus();
+    // The dead-letter topic doubles as the election's topic: the owner of its first partition leads.
     DAYBOOK_ASSIGN_OR_RETURN(membership_, bus_.Join({.group = group_,
-                                                     .topics = {letters.topic},
+                                                     .topics = {bus::DeadLetterTopic(settings_.dead_letter_prefix())},
                                                      .session_timeout = settings_.session_timeout,
                                                      .heartbeat_interval = settings_.session_timeout / 6}));
     return absl::OkStatus();
   }
 
-  // Returns whether there was nothing to publish.
-  absl::StatusOr<bool> PublishIfLeader() {
+  absl::Status FollowElection() {
     DAYBOOK_ASSIGN_OR_RETURN(const auto change, membership_->Poll(absl::ZeroDuration()));
     if (change) {
       publisher_.reset();
       is_leader_ = !membership_->owned().empty();
       daybook::Log(daybook::LogLevel::kInfo, is_leader_ ? "leading" : "standing by");
     }
+    return absl::OkStatus();
+  }
+
+  // Returns whether there was nothing to publish.
+  absl::StatusOr<bool> PublishIfLeader() {
+    if (membership_) DAYBOOK_RETURN_IF_ERROR(FollowElection());
     if (MonotonicNow() >= next_refresh_) DAYBOOK_RETURN_IF_ERROR(Refresh());
     if (!is_leader_) return true;
     if (!publisher_) DAYBOOK_RETURN_IF_ERROR(publisher_.emplace(settings_, bus_).Init(group_));
@@ -134,6 +168,8 @@ class Sidecar {
   // Finds new backfills, and expires batches. A standby only checks that it can reach both servers.
   absl::Status Refresh() {
     DAYBOOK_ASSIGN_OR_RETURN(feeds_, outbox_.ListFeeds());
+    DAYBOOK_RETURN_IF_ERROR(FollowFormat());
+    problems_.Note("collection", CheckCollection(settings_.collection, outbox_.client()));
     if (is_leader_) {
       for (const std::string& feed : feeds_) DAYBOOK_RETURN_IF_ERROR(outbox_.Expire(feed));
     } else {
@@ -147,7 +183,7 @@ class Sidecar {
   void Capture(const std::stop_token& stop) {
     Outbox outbox(settings_);
     const auto proceed = [&](std::size_t events, daybook::Timestamp until) {
-      health_.Set("capture", absl::OkStatus());
+      problems_.Check("capture", absl::OkStatus());
       captured_ += events;
       capture_lag_ = events == 0 ? 0 : SecondsSince(until);
       if (events > 0) {
@@ -158,10 +194,11 @@ class Sidecar {
              !stop.stop_requested();
     };
     for (absl::Duration delay; !shutdown_.WaitFor(delay) && !stop.stop_requested();) {
-      absl::Status status = is_leader_ ? CaptureChanges(settings_, outbox, proceed) : absl::OkStatus();
+      absl::Status status = is_leader_ ? CaptureChanges(settings_, outbox, bus_, proceed) : absl::OkStatus();
       if (absl::IsAlreadyExists(status)) status = absl::OkStatus();
       if (status.ok()) capture_lag_ = 0;
-      health_.Set("capture", status);
+      if (absl::IsDataLoss(status) && settings_.wait_for_backfill) status = absl::UnavailableError(status.message());
+      problems_.Check("capture", status);
       if (absl::IsDataLoss(status)) return WakePublisher(status);
       delay = status.ok() ? kPollInterval : kRetryDelay;
     }
@@ -181,10 +218,11 @@ class Sidecar {
     return ended_;
   }
 
-  const Settings& settings_;
+  Settings settings_;  // constant once the capture thread runs
   bus::Bus& bus_;
   daybook::observe::Health& health_;
   daybook::observe::ShutdownSignal& shutdown_;
+  Problems problems_;
 
   // Only the publishing thread uses these.
   Outbox outbox_;

@@ -40,6 +40,15 @@ groups:
           do: "Check http://{{ $labels.instance }}/readyz for the reason, which says what to do."
           runbook_url: docs/operate/monitor.md#alerts
 
+      - alert: MongoSidecarDelayed
+        expr: mongo_problems > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.job }} at {{ $labels.instance }} cannot capture or publish MongoDB's changes"
+          do: "Check http://{{ $labels.instance }}/readyz?verbose for the reason, and fix it before the oplog expires."
+          runbook_url: docs/operate/monitor.md#alerts
+
       - alert: DiskAlmostFull
         expr: data_dir_free_bytes / data_dir_disk_bytes < 0.1
         for: 5m

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "daybook/base/check.h"
+#include "daybook/base/status.h"
 
 namespace mongo_outbox {
 namespace {
@@ -29,7 +30,10 @@ class MongoEventTest : public ::testing::Test {
     std::ifstream file(RECORDING);
     for (std::string line; std::getline(file, line);) {
       const Document recorded = Parse(line);
-      if (recorded["label"].text() == label) return EventOfChange(format_, recorded["change"]);
+      if (recorded["label"].text() != label) continue;
+      std::vector<Write> writes;
+      DAYBOOK_RETURN_IF_ERROR(AddWrites(format_, recorded["change"], writes));
+      return EventOfWrite(format_, writes.back());
     }
     return absl::NotFoundError(label);
   }
@@ -68,6 +72,46 @@ TEST_F(MongoEventTest, OmitsExactlyTheNamedPathsAlsoInsideArrays) {
   EXPECT_EQ(Field("insert", "data"), R"({"_id":7,"cover":1,"score":9,"cars":[{"seats":2}]})");
   format_.omit = {"cover", "score"};
   EXPECT_EQ(Field("insert", "data"), R"({"_id":7,"cars":[{"seats":2,"score":5}]})");
+}
+
+TEST_F(MongoEventTest, WildcardsAndAllowedFieldsReachIntoMapsAndArrays) {
+  const Document document = Parse(R"({"_id":1,"map":{"a.b":{"x":1,"y":2},"c":3},"list":[{"x":1,"y":2},4]})");
+  format_.omit = {"list.*.x", "map.*.x"};
+  EXPECT_EQ(Backfilled(document)["data"].text(), R"({"_id":1,"map":{"a.b":{"y":2},"c":3},"list":[{"y":2},4]})");
+  format_.only = {"list.y", "map"};
+  EXPECT_EQ(Backfilled(document)["data"].text(), R"({"map":{"a.b":{"y":2},"c":3},"list":[{"y":2}]})");
+  EXPECT_EQ(Field("delete", "key"), "{}");
+}
+
+TEST_F(MongoEventTest, ATypeCanRepeatButNeverNamesADeletion) {
+  format_.type_on_every_write = format_.key_only_deletions = true;
+  EXPECT_EQ(Field("set same type", "type"), "quote.priced");
+  EXPECT_EQ(Field("delete", "type"), "quote.deleted");
+  EXPECT_EQ(Field("delete", "key"), R"({"_id":7})");
+  EXPECT_EQ(Field("delete", "data"), "");
+}
+
+TEST_F(MongoEventTest, ABackfillKeepsTheDocumentsTypeAndTime) {
+  format_.time_field = "at";
+  const auto event = [this](const std::string& at) {
+    return Backfilled(Parse(R"({"_id":1,"kind":"k","at":)" + at + "}"));
+  };
+  for (const char* at : {R"({"$date":"2021-03-01T00:00:00Z"})", R"("2021-03-01T01:00:00+01:00")", "1614556800",
+                         "1614556800000.0", R"({"$oid":"603c2e800000000000000000"})"}) {
+    EXPECT_EQ(event(at)["occurred"].time().millis(), 1'614'556'800'000) << at;
+  }
+  for (const char* at : {"null", "20210301", "1e300", R"("soon")"}) EXPECT_FALSE(event(at)["occurred"].exists()) << at;
+  EXPECT_EQ(event("null")["type"].text(), "k");
+}
+
+TEST_F(MongoEventTest, KeysHaveTheirUsualFormUnlessTheOutboxUsesJson) {
+  const std::string uuid = R"({ "$binary" : { "base64" : "++++AAAAQACAAAAAAAAAAQ==", "subType" : "04" } })";
+  EXPECT_EQ(Subject(uuid), "quote/fbefbe00-0000-4000-8000-000000000001");
+  EXPECT_EQ(Subject("70.0"), "quote/70");
+  EXPECT_EQ(Subject(R"({"$numberDecimal":"70.00"})"), "quote/70");
+  EXPECT_EQ(Subject(R"({"a":"\" b","n":1})"), R"(quote/{"a":"\" b","n":1})");
+  format_.subjects = SubjectStyle::kJson;
+  EXPECT_EQ(Subject(uuid), "quote/" + uuid);
 }
 
 TEST_F(MongoEventTest, AnOmittedTypeFieldStillSetsTheType) {

@@ -57,6 +57,9 @@ class MongoTest(case.Case):
         backfilled = kept.lines_of(f"{KEPT}/backfilled.ndjson.gz")
         self.assert_as_kept(self.reader(".backfill").wait_for(len(backfilled)), backfilled)
 
+        quotes.insert_one({"_id": 7.0})
+        self.assertEqual(live.wait_for(len(published) + 2)[-1]["subject"], 'quote/{ "$numberDouble" : "7.0" }')
+
 
 if __name__ == "__main__":
     MongoTest.arguments = argparse.Namespace(program=pathlib.Path(sys.argv.pop(1)))

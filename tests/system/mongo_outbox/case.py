@@ -11,7 +11,7 @@ import confluent_kafka
 import pymongo
 from bson import json_util
 
-from stack import kafka
+from stack import kafka, web
 from stack.base import Problem, wait_until
 from stack.mongo import Mongo, Sidecar
 from tests.data_fault import data_fault
@@ -108,6 +108,10 @@ class Case(unittest.TestCase):
 
     def newest_batch(self, feed="live"):
         return self.outbox.find_one({"feed": feed}, {"events": 0}, sort=[("_id", -1)])
+
+    def await_problem(self, sidecar, text):
+        self.eventually(lambda: text in web.ask(f"{sidecar.admin_url}/readyz?verbose").body.decode())
+        self.assertTrue(sidecar.status()["problems"] and sidecar.is_ready())
 
     def eventually(self, condition):
         if not wait_until(condition, 90):

@@ -5,8 +5,12 @@ import concurrent.futures
 import contextlib
 import os
 import random
+import shutil
 import signal
 import threading
+
+import confluent_kafka
+import pymongo
 
 from stack.mongo import Mongo
 from tests.data_fault import data_fault
@@ -91,12 +95,12 @@ class FaultsTest(Case):
                 self.await_progress(others)
         elif fault == "freeze Kafka":
             with frozen(self.broker):
-                self.eventually(lambda: not any(sidecar.is_ready() for sidecar in self.sidecars))
+                self.eventually(lambda: all(sidecar.status().get("problems") for sidecar in self.sidecars))
                 self.await_progress(self.sidecars, "captured_events_total")
         elif fault == "kill MongoDB":
             with writer.pause:
                 self.mongo.stop(clean=False)
-                self.eventually(lambda: not leader.is_ready())
+                self.eventually(lambda: leader.status().get("problems"))
                 self.mongo.start()
         else:
             leader.stop(clean=fault == "stop")
@@ -200,7 +204,63 @@ class FaultsTest(Case):
             sidecar.run()
         self.check_recovery(sidecar)
 
-    def test_the_lag_grows_while_kafka_is_frozen(self):
+    def test_a_restored_snapshot_is_noticed_behind_the_records_of_other_producers(self):
+        server = self.enterContext(Mongo(self.directory / "restored"))
+        self.new_collection(server.uri)
+        self.broker.ensure_topics({self.topic: 3})
+        sidecar, data, snapshot = self.sidecar().start(), server.directory / "data", server.directory / "snapshot"
+        self.quotes.insert_one({"_id": "kept"})
+        self.client.admin.command("fsync", lock=True)
+        shutil.copytree(data, snapshot)
+        self.client.admin.command("fsyncUnlock")
+        self.quotes.insert_one({"_id": "lost"})
+        self.reader(partitions=3).wait_for(2)
+        other = confluent_kafka.Producer({"bootstrap.servers": self.broker.bootstrap, "enable.metrics.push": False})
+        for number in range(3000):
+            other.produce(self.topic, b"{}", partition=number % 3, headers={"ce_id": "other"})
+        self.assertEqual(other.flush(60), 0)
+        sidecar.stop()
+        server.stop(clean=False)
+        shutil.rmtree(data)
+        snapshot.rename(data)
+        server.start()
+        waiting = self.sidecar(wait_for_backfill="true").start()
+        self.await_problem(waiting, "MongoDB has lost")
+        self.backfill(waiting, name="recovery")
+        self.quotes.insert_one({"_id": "later"})
+        self.assertIn(b"quote/later", [event.key for event in self.reader(partitions=3).wait_for(4)])
+        self.eventually(lambda: waiting.status().get("problems") == 0)
+
+    def test_a_move_to_another_replica_set_stops_the_sidecar(self):
+        self.sidecar().start().stop()
+        batches = list(self.outbox.find())
+        server = self.enterContext(Mongo(self.directory / "moved"))
+        self.uri, self.client = server.uri, self.enterContext(pymongo.MongoClient(server.uri))
+        self.quotes = self.create_collection()
+        self.client.daybook_outbox[self.outbox.name].insert_many(batches)
+        (sidecar := self.sidecar()).launch()
+        self.eventually(lambda: not sidecar.is_running())
+        self.assertIn("another replica set", sidecar.said())
+        self.check_recovery(sidecar)
+
+    def test_an_outdated_instance_stops_capturing_even_after_a_restart(self):
+        old = self.sidecar(change_format="true").start()
+        self.eventually(lambda: old.status().get("leader"))
+        new = self.sidecar(omit="licence", change_format="true").start()
+        self.quotes.insert_one({"_id": 1, "licence": "A"})
+        self.reader().wait_for(1)
+        new.stop()
+        old.stop()
+        self.quotes.insert_one({"_id": 2, "licence": "B"})
+        self.await_problem(old.start(), "outdated")
+        new.start()
+        self.assertEqual([event.data for event in self.reader().wait_for(2)], [{"_id": 1}, {"_id": 2}],
+                         data_fault("an omitted field was published"))
+        self.sidecar(revert_format="true").start().stop()
+        self.quotes.insert_one({"_id": 3, "licence": "C"})
+        self.assertIn("licence", self.reader().wait_for(3)[2].data)
+
+    def test_the_lag_grows_and_the_sidecar_stays_ready_while_kafka_is_frozen(self):
         sidecar = self.sidecar().start()
         self.quotes.insert_one({"_id": 1})
         self.reader().wait_for(1)
@@ -208,6 +268,8 @@ class FaultsTest(Case):
         self.addCleanup(os.kill, self.broker.pid, signal.SIGCONT)
         self.quotes.insert_one({"_id": 2})
         self.eventually(lambda: sidecar.status().get("publish_lag_seconds", 0) > 1)
+        self.await_problem(self.sidecar().start(), "[!]publish")
+        self.assertTrue(sidecar.is_ready())
 
     def test_a_rename_stops_both_instances(self):
         sidecars = [self.sidecar().start(), self.sidecar().start()]

@@ -109,6 +109,55 @@ class SidecarTest(Case):
         self.assertEqual([event["id"] for event in reader.wait_for(3)[1:]], [letter["id"] for letter in letters[:2]])
         self.assertTrue(reader.events[2].data["scan"] == "y" * 9_000_000)
 
+    def test_the_deletion_of_an_oversized_document_has_its_key(self):
+        self.quotes.insert_many({"_id": size, "scan": "x" * size} for size in (1, 2_000_000, 13_000_000))
+        self.sidecar().start()
+        self.quotes.delete_many({})
+        self.assertCountEqual([(event["datascope"], event.data) for event in self.reader().wait_for(3)], [
+            ("before", {"_id": 1, "scan": "x"}), ("key", {"_id": 2_000_000}), ("key", {"_id": 13_000_000})])
+
+    def test_the_sidecar_can_start_before_its_service_and_with_its_uri(self):
+        uri = f"{self.uri}&uuidRepresentation=standard&timeoutMS=5000&w=majority&readPreference=primary&appName=a"
+        sidecar = self.sidecar(collection="later.quotes", uri=uri).start()
+        self.await_problem(sidecar, "does not exist")
+        self.client.later.quotes.insert_one({"_id": bson.Binary.from_uuid(key := uuid.uuid4())})
+        self.assertEqual(self.reader().wait_for(1)[0]["subject"], f"quote/{key}")
+        self.await_problem(sidecar, "collMod")
+
+    def test_versioned_documents_are_the_events_of_one_entity(self):
+        self.sidecar(key_field="of.key", version_field="v").start()
+        reader, quotes = self.reader(), self.quotes
+        versions = [{"_id": str(uuid.uuid4()), "of": {"key": "A"}, "v": number} for number in range(4)]
+        for write, expected in (
+            (lambda: quotes.insert_many(versions[:3]), ["A created 0", "A updated 1", "A updated 2"]),
+            (lambda: quotes.insert_one(versions[3]), ["A updated 3"]),
+            (lambda: quotes.update_one({"v": 2}, {"$set": {"old": True}}), ["A version_updated 2"]),
+            (lambda: quotes.update_one({"v": 3}, {"$set": {"cover": 1}}), ["A updated 3"]),
+            (lambda: quotes.delete_one({"v": 0}), ["A version_deleted 0"]),
+            (lambda: quotes.update_one({"v": 1}, {"$set": {"of.key": "B"}}), ["A version_deleted 1", "B created 1"]),
+            (lambda: quotes.delete_one({"v": 1}), ["B deleted 1"]),
+        ):
+            count = len(reader.events)
+            write()
+            events = reader.wait_for(count + len(expected))[count:]
+            self.assertEqual([f"{e['subject'][6:]} {e['type'][6:]} {e.data['v']}" for e in events], expected)
+        quotes.insert_one({"v": 1})
+        self.assertIn("MISSING_KEY", str(self.reader(".mongo.dlq").wait_for(1)[0].headers))
+
+    def test_a_backfill_of_versions_resumes_in_order_with_their_times(self):
+        history = [(key, number) for key in (7, "$a") for number in range(70)]
+        self.quotes.insert_many({"key": key, "v": str(number), "at": datetime.datetime(1950 + number, 1, 1)}
+                                for key, number in reversed(history))
+        sidecar = self.sidecar(key_field="key", version_field="v", time_field="at").start()
+        self.outbox.database.command("collMod", self.outbox.name, validator={"position.documents": {"$ne": 140}})
+        with self.refused("validation"):
+            self.backfill(sidecar)
+        self.outbox.database.command("collMod", self.outbox.name, validator={})
+        self.assertIn("stored 140 documents", self.backfill(sidecar))
+        self.assertEqual([(e["subject"], e["type"], e["time"][:4]) for e in self.reader(".backfill").wait_for(140)],
+                         [(f"quote/{key}", "quote.updated" if number else "quote.created", str(1950 + number))
+                          for key, number in history], data_fault("wrong history"))
+
     def test_mistakes_are_refused_with_a_next_step(self):
         sidecar = self.sidecar(omit="score")
         for name, value in {"collection": "quotes", "entity": "", "json": "strict", "omit": "cars.0.score",
@@ -118,8 +167,8 @@ class SidecarTest(Case):
         self.client.insurance.create_collection("plain")
         with self.refused("collMod"):
             sidecar.run(collection="insurance.plain")
-        with self.refused("does not exist"):
-            sidecar.run(collection="insurance.typo")
+        with self.refused("the option tsl "):
+            sidecar.run(uri=f"{self.uri}&tsl=true")
         with self.refused("raise the topic's limit"):
             sidecar.run(event_bytes_max=5_000_000)
         with self.refused("Start it first"):

@@ -1,0 +1,24 @@
+#ifndef DAYBOOK_MONGO_OUTBOX_VERSIONS_H_
+#define DAYBOOK_MONGO_OUTBOX_VERSIONS_H_
+
+#include <span>
+
+#include "absl/status/status.h"
+#include "mongo_outbox/settings.h"
+
+// With --key_field, several documents are the versions of one entity.
+namespace mongo_outbox {
+
+// Returns the aggregation expression by which an entity's documents sort, oldest first. Its field `id` is the _id.
+Document VersionOrder(const EventFormat& format);
+
+// Returns false if the document would sort by an _id that may be random.
+bool HasVersionOrder(const EventFormat& format, Value document);
+
+// Sets `is_first` and `is_last` of consecutive writes, from the documents that their entities have now. The collection
+// may be ahead of the writes, but then more writes follow, so the last event of an entity is always right.
+absl::Status RankVersions(const Settings& settings, Client& client, std::span<Write> writes);
+
+}  // namespace mongo_outbox
+
+#endif  // DAYBOOK_MONGO_OUTBOX_VERSIONS_H_

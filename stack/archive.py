@@ -48,7 +48,7 @@ class Archive(Component):
         headers = {"Prefer": "wait=30"} | ({"Idempotency-Key": key} if key else {})
         response = web.ask(f"http://{self.http}{target}", method, body, 60, headers)
         if response.status not in (200, 201):
-            raise Problem(f"{method} {target}: {response}", f"The archive's log is {self.log}.")
+            raise Problem(f"{method} {target}: {response}", f"The log is {self.log}.")
         return json.loads(response.body)
 
     def search(self, **filters: object) -> Iterator[dict[str, Any]]:

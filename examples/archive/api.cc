@@ -31,9 +31,9 @@ absl::StatusOr<Index::Page> SearchBy(std::string_view raw_query, app::Engine& en
       filters.add_subjects(value);
     } else if (name == "source") {
       filters.add_sources(value);
-    } else if (name != "since" && name != "until" && name != "limit" && name != "page_token") {
-      return absl::InvalidArgumentError(name +
-                                        " is unknown. Use type, subject, source, since, until, limit or page_token.");
+    } else if (name != "id" && name != "since" && name != "until" && name != "limit" && name != "page_token") {
+      return absl::InvalidArgumentError(
+          name + " is unknown. Use id, type, subject, source, since, until, limit or page_token.");
     } else if (query.All(name).size() > 1) {
       return absl::InvalidArgumentError(name + " may be given only once.");
     }
@@ -44,7 +44,9 @@ absl::StatusOr<Index::Page> SearchBy(std::string_view raw_query, app::Engine& en
   if (!absl::SimpleAtoi(daybook::ToAbsl(query.Last("limit").value_or("100")), &limit) || limit < 1 || limit > 1000) {
     return absl::InvalidArgumentError("limit must be 1 to 1000.");
   }
-  DAYBOOK_ASSIGN_OR_RETURN(const Selection selection, Selection::Parse(filters));
+  DAYBOOK_ASSIGN_OR_RETURN(Selection selection, Selection::Parse(filters));
+  if (query.Last("id") == "") return absl::InvalidArgumentError("id must not be empty.");
+  selection.id = query.Last("id").value_or("");
   return Index::Search(engine, selection, query.Last("page_token").value_or(""), limit);
 }
 
@@ -125,6 +127,8 @@ class ApiExtension final : public app::Extension {
     router.Add(http::Method::kPost, "/erasures", pipeline.Admit(erase));
     return absl::OkStatus();
   }
+
+  std::string OpenApiPaths() const override { return DescribeRoutes(); }
 
  private:
   const std::string service_;

@@ -3,33 +3,33 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
 #include "archive/v1/subject.pb.h"
 #include "daybook/subscriptions/serve.h"
 
-// Reads the CloudEvents of any producer. Thread safety: free functions.
-//
-// Stored records are parsed again for every read, so the parser must never become stricter.
+// Reads archived records as CloudEvents. Thread safety: free functions.
 namespace archive {
 
 using CloudEvent = daybook::subscriptions::PresentedEvent;
 
-// Parses RFC 3339, also with a space instead of T, without seconds, or as a bare date. The default zone is UTC.
-std::optional<daybook::Timestamp> ParseTime(std::string_view text);
-
 // Returns whether the attributes are in the headers, rather than in a JSON value.
 bool IsBinaryMode(const v1::Record& record);
 
-// Parses a record, without validating its data. kInvalidArgument (reason NOT_A_CLOUD_EVENT) quotes no value.
+// Parses a record. kInvalidArgument (reason NOT_A_CLOUD_EVENT) quotes no value.
 absl::StatusOr<CloudEvent> ParseCloudEvent(const v1::Record& record, std::int64_t record_time_us);
 
 // Returns a stored event as readers get it, with the attributes that name its origin. kDataLoss: it does not parse.
 absl::StatusOr<CloudEvent> OriginalOf(const v1::Kept& kept, std::string_view stream);
 
-// Returns whether type, subject and data are equal. JSON data is compared by value.
-bool HaveSameContent(const CloudEvent& a, const CloudEvent& b);
+// Returns a text that is equal for events with the same type, subject and data. JSON data is compared by value.
+// Stored identities depend on it, so it must never change.
+std::string ComparableContentOf(const v1::Kept& kept);
+
+// Replaces the data with an empty JSON object. A structured record cannot be taken apart, so it is removed.
+void EraseData(v1::Kept& kept);
 
 // The presenter for subscriptions. It leaves out swept events, and the events of replays.
 absl::StatusOr<std::optional<CloudEvent>> Present(const daybook::store::EventView& stored);

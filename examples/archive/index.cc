@@ -39,6 +39,7 @@ std::string TypePrefix(std::string_view type) { return "y" + BigEndian(daybook::
 std::string SubjectPrefix(std::string_view stream_key) {
   return "s" + absl::HexStringToBytes(daybook::ToAbsl(stream_key.substr(0, 2 * kPrefixHashBytes)));
 }
+std::string IdPrefix(std::uint64_t hash) { return "i" + BigEndian(hash); }
 std::string ErasureKey(std::string_view stream) { return "x" + std::string(stream); }
 std::string ReplayKey(const daybook::StreamId& stream) { return "r" + std::string(stream.key()); }
 
@@ -47,10 +48,22 @@ void Activate(const auto& replay, ViewWriter& out) {
 }
 void Deactivate(const auto& replay, ViewWriter& out) { out.Delete(ReplayKey(replay.stream)); }
 
-std::string NarrowestPrefix(const Selection& selection) {
+absl::StatusOr<std::string> NarrowestPrefix(const Selection& selection, daybook::store::EventStore& log) {
+  if (!selection.id.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool has_unindexed_ids, HasLegacyEvents(log));
+    if (!has_unindexed_ids) return IdPrefix(daybook::Hash64(selection.id));
+  }
   const auto is_exact = [](const Selection::Patterns& all) { return all.size() == 1 && !all.front().ends_with('*'); };
   if (is_exact(selection.subjects)) return SubjectPrefix(Subject::KeyOf("", selection.subjects.front()));
   return is_exact(selection.types) ? TypePrefix(selection.types.front()) : "t";
+}
+
+// Returns nullopt if the event was swept.
+absl::StatusOr<std::optional<CloudEvent>> ReadEvent(daybook::store::EventStore& log, Position position) {
+  const auto reader = log.Subscribe(position);  // ReadAll would read ahead
+  DAYBOOK_ASSIGN_OR_RETURN(const auto events, reader->NextBatch({.events_max = 1}, absl::ZeroDuration()));
+  if (events.empty()) return absl::DataLossError(absl::StrCat("the log has no position ", position.value()));
+  return Present(events.front());
 }
 
 }  // namespace
@@ -61,6 +74,7 @@ void Index::On(const Recorded<v1::Kept>& recorded, ViewWriter& out) {
   out.Put("t" + order, type);
   out.Put(TypePrefix(type) + order, type);
   out.Put(SubjectPrefix(recorded.stream.key()) + order, type);
+  if (recorded.event.has_id_hash()) out.Put(IdPrefix(recorded.event.id_hash()) + order, type);
 }
 
 void Index::On(const Recorded<v1::Erased>& recorded, ViewWriter& out) {
@@ -90,7 +104,7 @@ absl::StatusOr<Index::Page> Index::Search(Engine& engine, const Selection& selec
     return absl::InvalidArgumentError("page_token must be the next_page_token of a response.");
   }
   DAYBOOK_ASSIGN_OR_RETURN(const ReadModel index, Open(engine));
-  const std::string prefix = NarrowestPrefix(selection);
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string prefix, NarrowestPrefix(selection, engine.store()));
   const auto rows =
       index.Scan(prefix + std::max(from, TimeKey(selection.since_us)), prefix + TimeKey(selection.until_us));
   Page page;
@@ -125,11 +139,15 @@ absl::StatusOr<std::map<Position, std::string>> Index::ActiveReplays(Engine& eng
   }
 }
 
-absl::StatusOr<std::optional<CloudEvent>> ReadEvent(daybook::store::EventStore& log, Position position) {
-  const auto reader = log.Subscribe(position);  // ReadAll would read ahead
-  DAYBOOK_ASSIGN_OR_RETURN(const auto events, reader->NextBatch({.events_max = 1}, absl::ZeroDuration()));
-  if (events.empty()) return absl::DataLossError(absl::StrCat("the log has no position ", position.value()));
-  return Present(events.front());
+absl::StatusOr<bool> HasLegacyEvents(daybook::store::EventStore& log) {
+  for (const auto events = log.ReadAll(Position(1));;) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool has_event, events->Next());
+    if (!has_event) return false;
+    if (events->event().type != daybook::codec::TypeName<v1::Kept>()) continue;
+    v1::Kept first;
+    DAYBOOK_RETURN_IF_ERROR(daybook::codec::ParseStrictly(events->event().data, first));
+    return !first.has_id_hash();
+  }
 }
 
 }  // namespace archive

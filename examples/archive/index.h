@@ -20,6 +20,7 @@ namespace archive {
 //   't' TIME POSITION               the type
 //   'y' TYPE-HASH TIME POSITION     the type
 //   's' SUBJECT-HASH TIME POSITION  the type
+//   'i' ID-HASH TIME POSITION       the type
 //   'x' STREAM                      the position of its last erasure
 //   'r' REPLAY-ID                   the position of its request or resumption, while it is active
 //
@@ -53,8 +54,8 @@ struct Index {
                                        daybook::Position position);
 };
 
-// Returns the archived event at a position, or nullopt if it was swept.
-absl::StatusOr<std::optional<CloudEvent>> ReadEvent(daybook::store::EventStore& log, daybook::Position position);
+// Returns whether the log begins with events of release 0.3, whose ids are not indexed.
+absl::StatusOr<bool> HasLegacyEvents(daybook::store::EventStore& log);
 
 }  // namespace archive
 

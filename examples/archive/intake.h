@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "archive/selection.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
 #include "daybook/bus/bus.h"
@@ -15,6 +16,8 @@ struct IntakeOptions {
   std::string name;  // in dead letters
   std::vector<std::string> topics;
   std::vector<std::string> forget_positions;
+  Selection erasing;  // the events whose attribute `erases` is followed; without sources, none
+  bool own_dead_letters = false;
 };
 
 // Kafka's clients and topics take 1 MB by default. A record that could not be dead-lettered would block its partition.

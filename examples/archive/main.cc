@@ -22,6 +22,10 @@
 DAYBOOK_FLAG(std::vector<std::string>, topics, "Archive", {}, "the topics to archive, separated by commas");
 DAYBOOK_FLAG(std::vector<std::string>, forget_positions, "Archive", {},
              "topics to read from their first record again, because they were recreated or have lost unread records");
+DAYBOOK_FLAG(std::vector<std::string>, erasing_sources, "Archive", {"/daybook/*"},
+             "sources whose events erase their subject if they have erases=true; a trailing * matches any suffix");
+DAYBOOK_FLAG(bool, own_dead_letters, "Archive", false,
+             "use TOPIC.archive.dlq instead of TOPIC.dlq in an archive that release 0.3 has started; others always do");
 DAYBOOK_FLAG(bool, offline, "Archive", false,
              "do not connect to Kafka, so that nothing is archived or replayed; for checking a restored backup");
 
@@ -46,7 +50,12 @@ class Topics final : public app::Extension {
       return absl::InvalidArgumentError("--partitions must be 1, because duplicates are detected within one partition");
     }
     if (daybook::FlagValue(FLAGS_offline)) return absl::OkStatus();
-    intake_ = {kProgram, daybook::FlagValue(FLAGS_topics), daybook::FlagValue(FLAGS_forget_positions)};
+    v1::StartReplay filters;
+    for (const std::string& source : daybook::FlagValue(FLAGS_erasing_sources)) filters.add_sources(source);
+    const absl::StatusOr<Selection> erasing = Selection::Parse(filters);
+    if (!erasing.ok()) return daybook::Annotate(erasing.status(), "--erasing_sources");
+    intake_ = {kProgram, daybook::FlagValue(FLAGS_topics), daybook::FlagValue(FLAGS_forget_positions), *erasing,
+               daybook::FlagValue(FLAGS_own_dead_letters)};
     DAYBOOK_ASSIGN_OR_RETURN(kafka_, daybook::topics::ReadKafkaSettings(kProgram));
     if (!kafka_.properties.contains("message.max.bytes"))
       kafka_.properties.try_emplace("producer.message.max.bytes", kRecordBytesMax);
@@ -57,6 +66,10 @@ class Topics final : public app::Extension {
       if (!IsTopicName(topic) || std::ranges::count(intake_.topics, topic) > 1) {
         return absl::InvalidArgumentError("--topics must name each topic once, without patterns: \"" + topic + "\"");
       }
+    }
+    for (const std::string& topic : intake_.forget_positions) {
+      if (std::ranges::count(intake_.topics, topic) > 0) continue;
+      return absl::InvalidArgumentError("--forget_positions names " + topic + ", which is not in --topics");
     }
     return absl::OkStatus();
   }

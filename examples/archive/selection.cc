@@ -29,7 +29,7 @@ absl::StatusOr<Selection::Patterns> ParsePatterns(const char* name,
 
 absl::Status ParseBound(const std::string& name, const std::string& text, std::int64_t& bound_us) {
   if (text.empty()) return absl::OkStatus();
-  const std::optional<daybook::Timestamp> time = ParseTime(text);
+  const std::optional<daybook::Timestamp> time = daybook::subscriptions::ParseEventTime(text);
   if (!time) return absl::InvalidArgumentError(name + " must be a time such as 2026-03-01T12:00:00Z, or a date.");
   bound_us = time->micros();
   return absl::OkStatus();
@@ -58,7 +58,7 @@ bool Selection::MayMatch(std::string_view type, std::int64_t time_us) const {
 
 bool Selection::Matches(const CloudEvent& event) const {
   return MayMatch(event.Attribute("type"), event.time.micros()) && MatchesAny(subjects, event.Attribute("subject")) &&
-         MatchesAny(sources, event.Attribute("source"));
+         MatchesAny(sources, event.Attribute("source")) && (id.empty() || id == event.Attribute("id"));
 }
 
 }  // namespace archive

@@ -24,6 +24,7 @@ struct Selection {
   bool MayMatch(std::string_view type, std::int64_t time_us) const;
   bool Matches(const CloudEvent& event) const;
 
+  std::string id;  // "" = any
   Patterns types;
   Patterns subjects;
   Patterns sources;

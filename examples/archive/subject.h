@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <variant>
 #include <vector>
 
@@ -36,28 +35,16 @@ struct Subject {
     state.set_erased_time_us(std::max(state.erased_time_us(), event.time_us()));
   }
 
+  // Returns the latest time that an erasing event covers. Later events of the producer's command have its own time.
+  static std::int64_t ErasedUntil(const v1::Kept& event) {
+    return std::max<std::int64_t>(std::min(event.time_us(), event.record_time_us()) - 1, 1);
+  }
+
   // Unlike a command id, a tag never expires.
   static std::vector<std::string> TagsOf(const v1::Kept& event) { return {event.identity()}; }
 
-  static Decision Decide(const State& state, const v1::Keep& command, const daybook::Context& context) {
-    if (context.LastTagged(command.event().identity())) return daybook::Unchanged{};
-    v1::Kept kept = command.event();
-    // An erasure also covers earlier events that were still on their way, or that are published again.
-    const auto earliest_us = std::min(kept.time_us(), kept.record_time_us());
-    if (state.has_erased_time_us() && earliest_us <= state.erased_time_us()) kept.clear_record();
-    return daybook::Emit(std::move(kept));
-  }
-
-  static Decision Decide(const State& /*state*/, const v1::Erase& command, const daybook::Context& context) {
-    const bool is_repeated = command.original_time_us() != 0;
-    if (context.revision == daybook::Revision() && !is_repeated) {
-      return daybook::Reject{daybook::Code::kNotFound, "NO_SUCH_SUBJECT",
-                             "No archived event has this source and subject. Check both with GET /archive."};
-    }
-    v1::Erased erased;
-    erased.set_time_us(is_repeated ? command.original_time_us() : context.now.micros());
-    return daybook::Emit(erased);
-  }
+  static Decision Decide(const State& state, const v1::Keep& command, const daybook::Context& context);
+  static Decision Decide(const State& state, const v1::Erase& command, const daybook::Context& context);
 };
 
 }  // namespace archive

@@ -1,7 +1,7 @@
-"""Turns changes in MongoDB into events, archives them, and lets a late subscriber catch up.
+"""Turns versioned MongoDB documents into events, archives them, and lets a new C++ service catch up.
 
-It starts MongoDB, Kafka, daybook-mongo and daybook-archive on free loopback ports. MongoDB comes from the PATH, or from
-conda-forge through micromamba. The data is temporary, and is kept only if the demo fails.
+It starts MongoDB, Kafka, daybook-mongo, daybook-archive and billing on free loopback ports. MongoDB comes from the
+PATH, or from conda-forge through micromamba. The data is temporary, and is kept only if the demo fails.
 """
 
 import argparse
@@ -14,6 +14,7 @@ import tempfile
 from stack import archive, mongo, python
 from stack.base import Problem
 
+BILLING = mongo.PROGRAM.parent / "billing/billing"
 EXIT_NO_MONGO = 77  # CTest reports the demo as skipped
 
 
@@ -23,7 +24,7 @@ def run(arguments: argparse.Namespace) -> None:
     folder = pathlib.Path(tempfile.mkdtemp(prefix="daybook-archive-"))
     try:
         with contextlib.suppress(KeyboardInterrupt), contextlib.ExitStack() as running:
-            tour = Tour(folder, running, arguments.sidecar, arguments.archive)
+            tour = Tour(folder, running, arguments.sidecar, arguments.archive, arguments.billing)
             tour.run()
             if arguments.serve:
                 tour.serve()
@@ -37,6 +38,7 @@ def main() -> int:
     parser.add_argument("--serve", action="store_true", help="keep running afterwards, and print requests to try")
     parser.add_argument("--archive", type=pathlib.Path, default=archive.PROGRAM, help="the program daybook-archive")
     parser.add_argument("--sidecar", type=pathlib.Path, default=mongo.PROGRAM, help="the program daybook-mongo")
+    parser.add_argument("--billing", type=pathlib.Path, default=BILLING, help="the program billing")
     arguments = parser.parse_args()
     try:
         mongo.mongod()

@@ -24,6 +24,7 @@ v1::ReplayRequested Requested() { return Make<v1::ReplayRequested>("request { to
 
 TEST(ArchiveSpec, ADuplicateDoesNotRestoreAnErasedEvent) {
   Spec<Subject>()
+      .On("1")
       .Given(Make<v1::Kept>("identity: 'a'"), Make<v1::Erased>("time_us: 5"))
       .GivenTagged("a", {daybook::StreamId("subject", "1"), "archive.v1.Kept", daybook::Position(1)})
       .When(Make<v1::Keep>("event { identity: 'a' record_time_us: 6 record: 'x' }"))
@@ -39,6 +40,11 @@ TEST(ArchiveSpec, AnErasureCoversEarlierEventsThatArriveAfterIt) {
   }
   const auto later = Make<v1::Keep>("event { identity: 'a' time_us: 6 record_time_us: 6 record: 'x' }");
   Spec<Subject>().Given(Make<v1::Erased>("time_us: 5")).When(later).Then(later.event());
+}
+
+TEST(ArchiveSpec, AProducersErasureSparesTheErasingEventAndItsTime) {
+  const auto erasing = Make<v1::Keep>("erases: true event { identity: 'a' time_us: 6 record_time_us: 7 record: 'x' }");
+  Spec<Subject>().When(erasing).Then(Make<v1::Erased>("time_us: 5"), erasing.event());
 }
 
 TEST(ArchiveSpec, OnlyARepeatedErasureMayNameAnUnknownSubject) {

@@ -13,6 +13,7 @@ namespace archive {
 namespace {
 
 using Headers = std::vector<std::pair<std::string, std::string>>;
+using daybook::subscriptions::ParseEventTime;
 using ::testing::EndsWith;
 using ::testing::HasSubstr;
 
@@ -53,7 +54,7 @@ TEST(ArchivedEventTest, BothModesGiveTheSameEventAndKeepLargeNumbers) {
   const std::string data = R"({"n":123456789012345678901234567890,"price":1.10})";
   const std::string json = JsonOf(Binary(data, {{"ce_sequence", "7"}, {"ce_paid", "true"}}));
   EXPECT_THAT(json, EndsWith(R"("data":)" + data + "}"));
-  EXPECT_EQ(JsonOf(Structured(R"(,"data":)" + data + R"(,"subject":null,"paid":true,"sequence":7)")), json);
+  EXPECT_EQ(JsonOf(Structured(R"(,"data":)" + data + R"(,"paid":"true","sequence":"7")")), json);
 }
 
 TEST(ArchivedEventTest, DataThatIsNotJsonIsNeverEmbedded) {
@@ -63,8 +64,26 @@ TEST(ArchivedEventTest, DataThatIsNotJsonIsNeverEmbedded) {
   EXPECT_EQ(Parse(Structured(R"(,"data":"a\n","datacontenttype":"text/plain")")).value().data, "a\n");
 }
 
-TEST(ArchivedEventTest, AMalformedExtensionIsLeftOut) {
-  EXPECT_EQ(JsonOf(Binary("1", {{"ce_data", "2"}, {"ce_a_b", "c"}, {"ce_x", "\xFF"}})), JsonOf(Binary("1")));
+TEST(ArchivedEventTest, StructuredMembersComeBackAsSent) {
+  for (const std::string member :
+       {R"("n":5)", R"("b":false)", R"("tenant_Id":"a")", R"("e":"")", R"("o":{"a":["}",1.10]})", R"("subject":null)",
+        R"("data":null)", R"("data":"")", R"("data_base64":"")", R"("data_base64":"MTIzNA==")", R"("data":"<a/>")",
+        R"("data":["\ud83d","\\","\ud83d\ude00\udc00"])", R"("subject":"\ud83d")", R"("time":"yesterday")"}) {
+    for (const char* const type : {",", R"(,"datacontenttype":"application/xml",)"}) {
+      EXPECT_THAT(JsonOf(Structured(type + member)), HasSubstr(member));
+    }
+  }
+  EXPECT_THAT(JsonOf(Structured(R"(,"data":null,"data_base64":"/w==")")), EndsWith(R"("t","data_base64":"/w=="})"));
+  EXPECT_THAT(JsonOf(Structured(R"(,"data":[NaN],"data_base64":null)")), EndsWith(R"("data_base64":"W05hTl0="})"));
+}
+
+TEST(ArchivedEventTest, UnusualExtensionsRemainAndCannotReplaceTheData) {
+  const std::string json =
+      JsonOf(Binary("1", {{"ce_data", "2"}, {"ce_a_b", "c"}, {"ce_x", "\xFF"}, {"ce_kafkaoffset", "9"}}));
+  for (const char* const member : {R"("ce_data":"2")", R"("a_b":"c")", "\"x\":\"\uFFFD\"", R"("data":1)",
+                                   R"("kafkaoffset":"0")", R"("originalkafkaoffset":"9")"}) {
+    EXPECT_THAT(json, HasSubstr(member));
+  }
 }
 
 TEST(ArchivedEventTest, ARecordThatIsNotACloudEventIsRefusedWithItsCause) {
@@ -77,7 +96,7 @@ TEST(ArchivedEventTest, ARecordThatIsNotACloudEventIsRefusedWithItsCause) {
                                                       {Structured(R"(,"data_base64":"!")"), "Base64"},
                                                       {Binary("", {{"ce_id", "2"}}), "two values"},
                                                       {Binary("", {{"ce_subject", "\xFF"}}), "UTF-8"},
-                                                      {Binary("", {{"ce_time", "yesterday"}}), "time"}};
+                                                      {RecordWith(R"({"id":"1)"), "a complete value at byte 6"}};
   for (const auto& [record, cause] : cases) {
     const absl::Status status = Parse(record).status();
     EXPECT_EQ(daybook::ReasonOf(status), "NOT_A_CLOUD_EVENT") << record.DebugString();
@@ -87,21 +106,32 @@ TEST(ArchivedEventTest, ARecordThatIsNotACloudEventIsRefusedWithItsCause) {
 
 TEST(ArchivedEventTest, CommonTimeFormatsAreEquivalent) {
   for (const char* const text : {"1970-01-02", "1970-01-02t00:00:00z", " 1970-01-02 00:00 ", "1970-01-02T00:00:00.000",
-                                 "1970-01-02T01:00:00+01:00", "1970-01-02T01:00:00 01:00", "1970-01-01T19:00-0500"}) {
-    EXPECT_EQ(ParseTime(text), daybook::Timestamp::FromMillis(86'400'000)) << text;
+                                 "1970-01-02T01:00:00+01:00", "1970-01-02T01:00:00 01:00", "1970-01-01T19:00-0500",
+                                 "1970-01-02T00:00:00.0GMT", "1970-01-02T01:00+01:00[Europe/Paris]"}) {
+    EXPECT_EQ(ParseEventTime(text), daybook::Timestamp::FromMillis(86'400'000)) << text;
   }
-  for (const char* const text : {"", "1700000000", "70-01-02", "1970-02-30", "infinite-future", "0000-01-01"}) {
-    EXPECT_EQ(ParseTime(text), std::nullopt) << text;
+  for (const char* const text : {"", "20260301", "70-01-02", "1970-02-30", "infinite-future", "0000-01-01"}) {
+    EXPECT_EQ(ParseEventTime(text), std::nullopt) << text;
   }
+  for (const char* const text : {"1772359200.500000000", "1772359200500"}) {
+    EXPECT_EQ(ParseEventTime(text), daybook::Timestamp::FromMillis(1'772'359'200'500)) << text;
+  }
+  EXPECT_EQ(Parse(Binary("", {{"ce_time", "yesterday"}})).value().time.micros(), 5);
   EXPECT_EQ(Parse(Binary("")).value().time.micros(), 5);
   EXPECT_THAT(JsonOf(Binary("", {{"ce_time", "1970-01-02 00:00"}})), HasSubstr("1970-01-02T00:00:00.000000Z"));
 }
 
 TEST(ArchivedEventTest, ADuplicateIsComparedByValue) {
-  const auto event = [](const std::string& data) { return Parse(Binary(data)).value(); };
-  EXPECT_TRUE(HaveSameContent(event(R"({"a":1,"b":2})"), event(R"({"b": 2, "a": 1})")));
-  EXPECT_FALSE(HaveSameContent(event("1"), event("2")));
-  EXPECT_FALSE(HaveSameContent(event("a"), event("b")));
+  const auto content = [](const std::string& data) {
+    v1::Kept kept;
+    kept.set_record(Binary(data).SerializeAsString());
+    return ComparableContentOf(kept);
+  };
+  EXPECT_EQ(content(R"({"a":1,"b":2})"), content(R"({"b": 2.0, "a": 1})"));
+  EXPECT_NE(content("1"), content("2"));
+  EXPECT_NE(content("a"), content("b"));
+  EXPECT_NE(content("[[1],2]"), content("[[1,2]]"));
+  EXPECT_NE(content("123456789012345678901234567890"), content("123456789012345678901234567891"));
 }
 
 }  // namespace

@@ -89,7 +89,11 @@ struct CommandConsumer::Impl {
         router(router),
         logs(partition.parts()),
         failures(logs.size()),
-        letters({options.name, options.topics, {options.retry_delay_min, options.retry_delay_max}}, bus) {}
+        letters({.name = options.name,
+                 .topics = options.topics,
+                 .backoff = {options.retry_delay_min, options.retry_delay_max},
+                 .infix = options.dead_letter_infix},
+                bus) {}
 
   // The reader's thread.
   void Read();
@@ -205,6 +209,7 @@ absl::Status CommandConsumer::Impl::ReadFromStoredPositions() {
                            bus.NewConsumer({.name = options.name,
                                             .isolation = options.isolation,
                                             .fetch_wait_max = absl::Milliseconds(20),
+                                            .queue_bytes_max = options.queue_bytes_max,
                                             .on_refusal = OnRefusal::kRetry}));
   const std::vector<std::uint64_t> terms = LedTerms();  // first, so that the positions are not older than the terms
   positions.emplace(logs, terms);

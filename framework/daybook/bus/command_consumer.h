@@ -56,6 +56,9 @@ struct CommandConsumerOptions {
   // Turns a record into a command, for topics in another format. An error dead-letters the record. A command with a nil
   // id can be executed again after a crash, so its aggregate must detect duplicates. It must not throw.
   std::function<absl::StatusOr<BusCommand>(const Record&)> decode = DecodeCommand;
+  // For topics that have other consumers: ".audit" sends dead letters to "<topic>.audit.dlq".
+  std::string dead_letter_infix = {};
+  std::size_t queue_bytes_max = ConsumerOptions().queue_bytes_max;  // of records that are fetched ahead
 };
 
 // The partition with the oldest command that another instance has yet to execute.

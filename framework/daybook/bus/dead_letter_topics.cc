@@ -245,6 +245,7 @@ absl::Status DeadLetterTopics::Impl::Follow() {
 void DeadLetterTopics::Impl::Take(const Record& record) {
   const auto letter_topic = letter_topics.find(record.topic);
   if (letter_topic != letter_topics.end()) {
+    if (!FindLetterHeader(record, "connector.name").starts_with(options.component_prefix)) return;
     DeadLetterEntry entry = EntryOf(record);
     if (ended.Find(entry.id) || letters.contains(entry.id)) return;
     std::string id = entry.id;

@@ -28,6 +28,7 @@ struct DeadLetterTopicsOptions {
   std::size_t entries_max = 100'000;          // kept in memory; more follow when half of them are dealt with
   absl::Duration timeout = absl::Minutes(9);  // for each request
   absl::Duration retry_delay = absl::Seconds(5);
+  std::string component_prefix = {};  // lists only the letters whose DeadLetterCause::component starts with it
 };
 
 // The dead letters on topics. What was done about them is on topics too (dead_letter_mark.h), so every process that

@@ -12,6 +12,10 @@
 
 namespace daybook::erasure {
 
+// The CommandOptions::source_change of a command that repeats an erasure, from the register or from another service.
+// The register then keeps its `source_time`, because a later time would let the next restore erase more.
+inline constexpr char kRepeatedErasure[] = "daybook.erasure.repeated";
+
 // Executes a stream's erasing command again with these options, and waits for its outcome. The stream need not exist.
 // `options.source_time` is the time of the original erasure.
 using RepeatErasure =

@@ -36,6 +36,7 @@ class ArchiveTest(kept.KeptTest):
         self.assert_answers(service, answers, at_least=17)
 
         events = self.get(service, "/archive")["events"]
+        self.assertEqual(self.get(service, f"/archive?id={events[0]['id']}")["events"], events[:1])
         others = [event for event in events if event.get("subject") != "customer/0"]
         self.assertLess(len(others), len(events))
         status, _, body = service.request("POST", "/erasures", {"Idempotency-Key": "later", "Prefer": "wait=30"},

@@ -8,7 +8,7 @@ set(tests archive.system)
 if(TARGET daybook-mongo)
   add_test(NAME archive.demo
            COMMAND Python3::Interpreter -m examples.archive.demo --archive=$<TARGET_FILE:daybook-archive>
-                   --sidecar=$<TARGET_FILE:daybook-mongo>
+                   --sidecar=$<TARGET_FILE:daybook-mongo> --billing=$<TARGET_FILE:billing>
            WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   list(APPEND tests archive.demo)
 endif()

@@ -2,7 +2,9 @@
 
 import json
 import shutil
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
+
+from cloudevents.core.bindings import kafka
 
 from tests.system.archive.case import ArchiveCase
 
@@ -49,6 +51,36 @@ class ErasureTest(ArchiveCase):
         self.assertIn("swept", self.run_program(self.given.tool, "erasures", self.archive.admin, "sweep"))
         self.assertFalse(self.is_on_disk())
         self.verify()
+
+    def test_the_erasure_of_a_daybook_service_is_followed_also_after_a_restore(self):
+        self.run_program(self.given.tool, "backup", self.archive.admin, self.folder / "backups")
+        own = {"source": "/daybook/account/0", "subject": "s", "time": datetime(2026, 3, 1, tzinfo=UTC)}
+        self.send([self.event({"name": SECRET}, **own), forgotten := self.event(id="forgotten", erases="true", **own),
+                   self.event(id="later", **own), forgotten])
+        self.store("foreign", "s")
+        self.store("not trusted", "s", erases="true")
+        self.assertCountEqual(self.ids(), ["forgotten", "later", "foreign", "not trusted"])
+        self.run_program(self.given.tool, "erasures", self.archive.admin, "sweep")
+        self.assertFalse(self.is_on_disk())
+        self.verify()
+        shutil.rmtree(self.archive.data)
+        self.run_program(self.given.tool, "restore", self.folder / "backups", self.archive.data)
+        self.archive.start()
+        self.until(lambda: "not trusted" in self.ids())
+        self.assertCountEqual(self.ids(), ["forgotten", "later", "foreign", "not trusted"])
+        self.assertNotIn(SECRET, json.dumps(self.archive.call("/events")))
+
+    def test_a_later_deletion_does_not_bring_the_last_state_back(self):
+        self.store("created", "s")
+        self.erase("s")
+        later = datetime.now(UTC) + timedelta(seconds=1)
+        deleted = kafka.to_binary_event(self.event({"name": SECRET}, subject="s", time=later, datascope="before"))
+        for _ in range(2):
+            self.producer.produce(self.topic, deleted.value, headers=deleted.headers,
+                                  timestamp=int(later.timestamp() * 1000))
+        self.assertEqual(self.producer.flush(120), 0)
+        self.until(lambda: self.archive.records("duplicate") and self.ids())
+        self.assertEqual([(event["datascope"], event["data"]) for event in self.archive.search()], [("erased", {})])
 
     def test_a_restore_does_not_bring_erased_events_back_from_the_topic(self):
         self.store("in the backup", f"{SECRET}-1")

@@ -1,6 +1,7 @@
 """Storing events once, finding them, and following them."""
 
 import json
+import re
 from datetime import timedelta
 
 import daybook
@@ -32,7 +33,6 @@ class IntakeTest(ArchiveCase):
                         sorted((event.get_id(), event.get_data()["amount"]) for event in events),
                         data_fault("the archive differs from what was sent"))
         self.assertTrue([event["time"] for event in found] == sorted(event["time"] for event in found))
-        self.assertEqual(self.archive.records("conflict"), 0)
         self.check_searches(events)
         self.verify()
 
@@ -71,15 +71,41 @@ class IntakeTest(ArchiveCase):
         polled = self.archive.call("/events?type=order.*")["events"]
         self.assertEqual({JSONFormat().read(None, json.dumps(event)).get_type() for event in polled}, {"order.paid"})
 
-    def test_bad_records_are_dead_lettered_and_reused_ids_are_counted(self):
-        self.producer.produce(self.topic, b"not an event")
-        first = self.event({"n": 1}, id="a", subject="s", type="t")
-        self.send([first, first, self.event({"n": 2}, id="a", subject="s", type="t"),
-                   self.event({"n": 3}, id="a", source="/other")])
+    def test_a_deleted_topic_does_not_stop_the_others(self):
+        self.archive.settings["topics"] = f"{self.topic},{self.target}"
+        self.send([self.event(id="old")])
         self.archive.start()
-        self.until(lambda: "NOT_A_CLOUD_EVENT" in self.archive.admin_page("/dead-letters") and len(self.ids()) == 2)
-        self.until(lambda: self.archive.records("duplicate") == self.archive.records("conflict") == 1)
-        self.assertCountEqual([event["data"]["n"] for event in self.archive.search()], [1, 3])
+        self.broker.delete_topics([self.topic])
+        self.until(lambda: f"{self.topic}: the topic does not exist" in self.archive.admin_page("/readyz"))
+        self.topic = self.target
+        self.send([self.event(id="new")])
+        self.until(lambda: sorted(self.ids()) == ["new", "old"])
+        self.assertEqual(self.archive.admin_page("/readyz?exclude=follows"), "ok\n")
+
+    def test_only_the_archives_own_dead_letters_are_listed_and_they_can_be_resent(self):
+        self.archive.start()
+        event = json.dumps({"specversion": "1.0", "id": "refused once", "source": "/shop", "type": "t"})
+        for offset, consumer in enumerate(("another", "daybook-archive")):
+            origin = {"topic": self.topic, "partition": "0", "offset": str(offset), "connector.name": consumer}
+            self.producer.produce(f"{self.topic}.archive.dlq", event,
+                                  headers={f"__connect.errors.{name}": value for name, value in origin.items()})
+        self.assertEqual(self.producer.flush(120), 0)
+        self.until(lambda: "/0@1" in self.archive.admin_page("/dead-letters"))
+        (letter,) = re.findall(r'"id":"(\w+)"', self.archive.admin_page("/dead-letters"))
+        self.run_program(self.given.tool, "dead-letters", self.archive.admin, "resend", letter)
+        self.until(lambda: self.ids() == ["refused once"])
+        self.assertNotIn(letter, self.archive.admin_page("/dead-letters"))
+
+    def test_bad_records_are_dead_lettered_and_events_with_a_reused_id_are_stored_once(self):
+        self.producer.produce(self.topic, b"not an event")
+        rows = [self.event({"n": n}, id="a", subject="s", type="t") for n in range(3)]
+        self.send([*rows, *rows, self.event({"n": 3}, id="a", source="/other"), self.event(id="b")])
+        self.archive.start()
+        self.until(lambda: "NOT_A_CLOUD_EVENT" in self.archive.admin_page("/dead-letters") and len(self.ids()) == 5)
+        self.until(lambda: self.archive.records("duplicate") == 3)
+        self.assertCountEqual([(one["data"]["n"], "archivevariant" in one) for one in self.archive.search(id="a")],
+                              [(0, False), (1, True), (2, True), (3, False)])
+        self.assertLess({"/archive", "/events", "/erasures"}, set(self.archive.call("/openapi.json")["paths"]))
         for query in ("typ=a", "since=soon", "limit=0", "page_token=x", "type=*.paid", "subject="):
             self.assertEqual(web.ask(f"http://{self.archive.http}/archive?{query}").status, 400, query)
 

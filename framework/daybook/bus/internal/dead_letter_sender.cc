@@ -87,7 +87,7 @@ std::vector<DeadLetterSender::Letter> DeadLetterSender::SendBatch(std::vector<Le
     if (failed.empty()) {
       const Record& record = *batch[i].record;
       Log(LogLevel::kError, "a dead letter cannot be sent; retrying",
-          {{"topic", DeadLetterTopic(record.topic)},
+          {{"topic", DeadLetterTopic(std::string(record.topic) + options_.infix)},
            {"record",
             absl::StrCat(std::string(record.topic), "/", record.partition.value(), "@", record.offset.value())},
            {"error", results[i].ToString()}});
@@ -106,11 +106,11 @@ absl::Status DeadLetterSender::Produce(const Letter& letter, const std::function
   if (producer_ == nullptr) {
     ProducerOptions settings;
     settings.name = options_.name + "-dlq";
-    for (const std::string& topic : options_.topics) settings.topics.push_back(DeadLetterTopic(topic));
+    for (const std::string& topic : options_.topics) settings.topics.push_back(DeadLetterTopic(topic + options_.infix));
     settings.delivery_timeout = absl::Seconds(5);
     DAYBOOK_ASSIGN_OR_RETURN(producer_, bus_.NewProducer(settings));
   }
-  const std::string topic = DeadLetterTopic(letter.record->topic);
+  const std::string topic = DeadLetterTopic(std::string(letter.record->topic) + options_.infix);
   const absl::Status why = WithReason(absl::Status(letter.code, letter.message), letter.reason);
   HeaderList headers;
   return producer_->Send(MakeDeadLetter(*letter.record, {options_.name, letter.stage, why}, topic, headers),

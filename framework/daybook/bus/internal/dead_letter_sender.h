@@ -30,6 +30,7 @@ class DeadLetterSender {
     std::size_t batch_max = 256;
     // Returns whether the record has a dead letter already, which then counts as durable.
     std::function<absl::StatusOr<bool>(const Record&)> has_letter = [](const Record&) { return false; };
+    std::string infix = {};  // between the topic and ".dlq"
   };
   struct State {
     absl::Status health;  // why letters are waiting

@@ -9,6 +9,7 @@
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/erasure/sweep.h"
 #include "daybook/store/rocks/internal/log_rewrite.h"
 
 namespace daybook::erasure::internal {

@@ -21,10 +21,6 @@
 
 namespace daybook::erasure::internal {
 
-// The source change of an erasure that was repeated from the register. It keeps the time of the original, because a
-// later time would let the next restore erase more.
-inline constexpr char kRepeatedErasure[] = "daybook.erasure.repeated";
-
 using v1::ErasureNote;
 
 inline LogPlace PlaceOf(const ErasureNote& note) { return {PartitionId(note.partition()), Position(note.position())}; }

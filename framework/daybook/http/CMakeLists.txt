@@ -5,7 +5,7 @@ daybook_module(http
           internal/arrivals.cc internal/client_connection.cc internal/client_pool.cc internal/connection.cc
           internal/content_coding.cc internal/exchange.cc internal/proxy.cc internal/request_rules.cc
           internal/shard.cc internal/socket_reader.cc internal/tls_context.cc proxy_setting.cc
-          response_stream.cc internal/connection_stream.cc
+          response_stream.cc internal/connection_stream.cc internal/cors.cc
   PUBLIC daybook::base absl::any_invocable absl::inlined_vector absl::synchronization
   PRIVATE absl::flat_hash_map Boost::headers Boost::json OpenSSL::Crypto OpenSSL::SSL Threads::Threads)
 # A program has the settings of the objects that it links.

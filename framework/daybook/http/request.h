@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_HTTP_REQUEST_H_
 #define DAYBOOK_HTTP_REQUEST_H_
 
+#include <any>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -66,9 +67,14 @@ class Request {
   // The other end, "127.0.0.1:53412".
   std::string_view peer() const;
 
+  // A value that a wrapper passes to the handlers inside it.
+  const std::any& attachment() const { return attachment_; }
+  void Attach(std::any value) { attachment_ = std::move(value); }
+
  private:
   friend struct internal::InnerExchange;
   std::shared_ptr<const internal::Exchange> exchange_;
+  std::any attachment_;
 };
 
 }  // namespace daybook::http

@@ -130,6 +130,7 @@ bool Search(const Node& node, const Segments& segments, std::size_t depth, Found
 
 struct Router::Impl {
   Node root;
+  std::vector<Route*> all;
   absl::Status status;
 
   absl::Status Add(Route route);
@@ -181,6 +182,7 @@ absl::Status Router::Impl::Add(Route route) {
                                                  "\" is taken by \"", place->route.path_template, "\""));
   }
   place = std::make_unique<StoredRoute>(StoredRoute{std::move(route), std::move(names)});
+  all.push_back(&place->route);
   return absl::OkStatus();
 }
 
@@ -192,6 +194,10 @@ Router::~Router() = default;
 Router& Router::Add(Method method, std::string_view path_template, Handler handler, RouteOptions options) {
   impl_->status.Update(impl_->Add(Route{method, std::string(path_template), std::move(handler), options}));
   return *this;
+}
+
+void Router::ForEach(absl::FunctionRef<void(Route&)> visit) {
+  for (Route* const route : impl_->all) visit(*route);
 }
 
 absl::Status Router::status() const { return impl_->status; }

@@ -13,6 +13,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "daybook/http/request.h"
 #include "daybook/http/responder.h"
@@ -37,6 +38,9 @@ struct RouteOptions {
   std::optional<std::size_t> body_bytes_max;  // instead of ServerOptions::body_bytes_max
   BodyForm body_form = BodyForm::kContent;
   bool takes_parsed_body = false;  // the handler reads Request::parsed_body() if there is one
+  // With App::Authenticate, every other route refuses unknown callers before its handler runs. Set this for a public
+  // page, or for a handler that identifies its callers itself.
+  bool skips_authentication = false;
 };
 
 // Finds the handler for a method and a path.
@@ -81,6 +85,9 @@ class Router {
 
   // `path` is percent-encoded, without the query.
   Match Find(Method method, std::string_view path) const;
+
+  // Visits every route. `visit` may replace its handler, and nothing else.
+  void ForEach(absl::FunctionRef<void(Route&)> visit);
 
  private:
   struct Impl;

@@ -18,6 +18,7 @@
 #include "daybook/base/quick_mutexes.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/http/internal/cors.h"
 #include "daybook/http/internal/exchange.h"
 #include "daybook/http/internal/shard.h"
 #include "daybook/http/internal/tls_context.h"
@@ -158,6 +159,7 @@ void Server::Impl::OnAccept(internal::Shard& shard, const boost::system::error_c
 Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(Router router, ServerOptions options) {
+  DAYBOOK_RETURN_IF_ERROR(internal::NormalizeOrigins(options.cors_origins));
   DAYBOOK_RETURN_IF_ERROR(router.status());
   DAYBOOK_RETURN_IF_ERROR(CheckOptions(options));
   if (!daybook::internal::IsEmbedded()) UseQuickMutexes();  // each request has a mutex

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -67,6 +68,8 @@ struct ServerOptions {
   // Of all large answers (above 64 KiB) that clients have not read yet. One that would exceed it is replaced by 503
   // with Retry-After.
   std::size_t answer_bytes_total_max = 1 << 30;
+  // The origins whose pages may call this server (CORS), such as "https://app.example.org".
+  std::vector<std::string> cors_origins = {};
 };
 
 // Counters since Start; a consistent picture is not promised.

@@ -10,6 +10,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/http/internal/content_coding.h"
+#include "daybook/http/internal/cors.h"
 #include "daybook/http/internal/field_values.h"
 #include "daybook/http/internal/request_rules.h"
 #include "daybook/http/request.h"
@@ -334,8 +335,9 @@ Connection::Next Connection::ParseBody() {
 
 Connection::Next Connection::Dispatch() {
   const std::shared_ptr<Exchange> exchange = exchange_;
-  if (exchange->match.route == nullptr) {
-    WriteResponse(AnswerWithoutRoute(*exchange));
+  std::optional<Response> preflight = PreflightResponse(shard_.options().cors_origins, *exchange);
+  if (preflight || exchange->match.route == nullptr) {
+    WriteResponse(preflight ? *std::move(preflight) : AnswerWithoutRoute(*exchange));
     return state_ == State::kIdle ? Next::kContinue : Next::kWait;
   }
   if (exchange->match.route->options.body_form == BodyForm::kContent) {
@@ -406,6 +408,7 @@ void Connection::BuildHead(const Response& response) {
   head_.push_back(' ');
   head_.append(ReasonPhrase(response.status())).append("\r\nDate: ").append(shard_.date()).append("\r\n");
   head_.append(response.head());
+  if (exchange_ != nullptr) AppendCorsHeaders(shard_.options().cors_origins, *exchange_, head_);
   if (stream_ != nullptr) {
     if (stream_->is_chunked) head_.append("Transfer-Encoding: chunked\r\n");
   } else if (HasBody(response.status())) {

@@ -1,6 +1,7 @@
 #include "daybook/app/admission.h"
 
 #include <algorithm>
+#include <boost/json.hpp>
 #include <cmath>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "daybook/app/internal/api/authentication.h"
 #include "daybook/base/check.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -35,12 +37,6 @@ absl::Status Malformed(std::string_view reason, std::string_view header, std::st
                     reason);
 }
 
-// Client ids are part of paths and of the keys of rows, so they have no /, % or space.
-bool IsClientId(std::string_view text) {
-  const auto is_allowed = [](char c) { return absl::ascii_isalnum(c) || absl::StrContains("-_.:@|+", c); };
-  return !text.empty() && text.size() <= Admission::kClientIdBytesMax && std::ranges::all_of(text, is_allowed);
-}
-
 // What a header lists.
 struct Listed {
   const char* items;
@@ -48,7 +44,7 @@ struct Listed {
   bool (*is_item)(std::string_view);
 };
 constexpr Listed kListedClients = {"client ids of 1 to 64 ASCII letters, digits and -_.:@|+", "CLIENTS_MALFORMED",
-                                   &IsClientId};
+                                   &Admission::IsClientId};
 constexpr Listed kListedRoles = {"roles of 1 to 256 bytes without semicolons or quotes", "ROLES_MALFORMED",
                                  &Admission::IsRole};
 
@@ -100,6 +96,12 @@ bool Admission::IsListable(std::string_view text) {
          std::all_of(text.begin(), text.end(), [](char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_'; });
 }
 
+// Client ids are part of paths and of the keys of rows, so they have no /, % or space.
+bool Admission::IsClientId(std::string_view text) {
+  const auto is_allowed = [](char c) { return absl::ascii_isalnum(c) || absl::StrContains("-_.:@|+", c); };
+  return !text.empty() && text.size() <= kClientIdBytesMax && std::ranges::all_of(text, is_allowed);
+}
+
 // Roles are only compared. A semicolon or a quote indicates a proxy that writes the list in another syntax.
 bool Admission::IsRole(std::string_view text) {
   const auto is_refused = [](char c) { return absl::ascii_iscntrl(c) || absl::StrContains(",;\"", c); };
@@ -108,6 +110,9 @@ bool Admission::IsRole(std::string_view text) {
 }
 
 absl::Status Admission::Check(const AdmissionOptions& options) {
+  if (options.authentication && !options.authentication->identify) {
+    return absl::InvalidArgumentError("App::Authenticate needs the function `identify`");
+  }
   if (options.read_clients_header.empty() != options.write_clients_header.empty()) {
     return absl::InvalidArgumentError("read_clients_header and write_clients_header must be set together");
   }
@@ -146,12 +151,41 @@ Admission::Admission(AdmissionOptions options) : options_(std::move(options)), o
 }
 
 absl::StatusOr<Caller> Admission::Admit(std::string_view edge, Values values, std::string_view peer) {
-  const std::vector<std::string_view> identities = IdentitiesIn(values);
-  absl::Status turn = IsOpen();
-  if (turn.ok()) turn = TakeTurn(identities, peer);
-  absl::StatusOr<Caller> caller = turn.ok() ? Identify(identities, values) : absl::StatusOr<Caller>(std::move(turn));
+  absl::StatusOr<Caller> caller =
+      options_.authentication ? AdmitAuthenticated(values, peer) : AdmitByHeaders(values, peer);
   if (!caller.ok() && options_.on_refused) options_.on_refused(edge, ReasonOf(caller.status()));
   return caller;
+}
+
+absl::StatusOr<Caller> Admission::AdmitByHeaders(Values values, std::string_view peer) {
+  const std::vector<std::string_view> identities = IdentitiesIn(values);
+  DAYBOOK_RETURN_IF_ERROR(IsOpen());
+  DAYBOOK_RETURN_IF_ERROR(TakeTurn(identities, peer));
+  return Identify(identities, values);
+}
+
+// The caller is verified first, so that nobody can use up another's rate limit.
+absl::StatusOr<Caller> Admission::AdmitAuthenticated(Values values, std::string_view peer) {
+  absl::StatusOr<Caller> caller = internal::Authenticate(options_.authentication->identify, values);
+  if (!caller.ok()) return caller;
+  DAYBOOK_RETURN_IF_ERROR(IsOpen());
+  if (limiter_) DAYBOOK_RETURN_IF_ERROR(TakeTurn({caller->name}, peer));
+  return caller;
+}
+
+absl::StatusOr<std::string> Admission::WithSecurityScheme(std::string document) const {
+  if (!options_.authentication) return document;
+  boost::system::error_code error;
+  const boost::json::value scheme = boost::json::parse(options_.authentication->security_scheme, error);
+  boost::json::value api = boost::json::parse(document, error);
+  if (!scheme.is_object() || !api.is_object()) {
+    return absl::InvalidArgumentError("Authentication::security_scheme and the OpenAPI document must be JSON objects");
+  }
+  boost::json::value& components = api.get_object()["components"];
+  if (!components.is_object()) components.emplace_object();
+  components.get_object()["securitySchemes"].emplace_object()["caller"] = scheme;
+  api.get_object()["security"] = boost::json::parse(R"([{"caller":[]}])");
+  return boost::json::serialize(api);
 }
 
 std::vector<std::string_view> Admission::IdentitiesIn(Values values) const {
@@ -160,7 +194,10 @@ std::vector<std::string_view> Admission::IdentitiesIn(Values values) const {
 }
 
 void Admission::Uncount(Values values, std::string_view peer) {
-  if (limiter_) limiter_->GiveBack(CountedAs(IdentitiesIn(values), peer));
+  if (!limiter_) return;
+  if (!options_.authentication) return limiter_->GiveBack(CountedAs(IdentitiesIn(values), peer));
+  const absl::StatusOr<Caller> caller = internal::Authenticate(options_.authentication->identify, values);
+  if (caller.ok()) limiter_->GiveBack(CountedAs({caller->name}, peer));
 }
 
 absl::Status Admission::IsOpen() {

@@ -17,6 +17,30 @@
 
 namespace daybook::app {
 
+class Host;
+struct EdgeSettings;
+
+// Returns all values of a request's header, or of its gRPC metadata. Names are case-insensitive.
+using HeaderValues = absl::FunctionRef<std::vector<std::string_view>(std::string_view header)>;
+
+// How a service identifies callers without a proxy. Pass it to App::Authenticate. Thread safety: a value type.
+struct Authentication {
+  // Returns the request's caller, or kUnauthenticated with a message for it. It runs on the request threads,
+  // concurrently and possibly twice for one request, and must not block.
+  std::function<absl::StatusOr<Caller>(HeaderValues)> identify = {};
+  std::string challenge = "Bearer";                                      // the scheme in WWW-Authenticate
+  std::string security_scheme = R"({"type":"http","scheme":"bearer"})";  // for /openapi.json
+  // Called after the settings have been read. If it returns false, the proxy's headers apply. Empty = always.
+  std::function<bool()> is_enabled = {};
+  // Called once for each start, before the stores are opened. It may replace the members of
+  // `edges.admission.authentication`, and hand background work to the host. May be empty.
+  std::function<absl::Status(EdgeSettings& edges, Host& host)> start = {};
+  // Like `identify`, for requests to the admin address without an Authorization header. If it is set, the console
+  // sends unknown operators to the admin page /console/login.
+  std::function<absl::StatusOr<Caller>(HeaderValues)> identify_session = {};
+  bool grants_all_clients = false;  // every caller gets them, so App::OwnedBy is refused
+};
+
 struct AdmissionOptions {
   // The header with the caller's identity. The proxy must set it, and remove any value that the caller has sent.
   // The identity scopes idempotency keys, and is stored as the actor of events.
@@ -41,6 +65,10 @@ struct AdmissionOptions {
   // The header with the caller's roles, in the syntax of the lists of clients. If it is empty, callers have every role
   // where clients are not restricted, and no role otherwise.
   std::string roles_header = {};
+  std::optional<Authentication> authentication = {};  // replaces all of the headers above
+
+  bool knows_clients() const { return authentication || !read_clients_header.empty(); }
+  bool knows_roles() const { return authentication || !roles_header.empty(); }
 };
 
 // Rate-limits a request, and identifies its caller and rights. Every REST route and gRPC method calls it first.
@@ -67,22 +95,31 @@ class Admission {
   static bool IsListable(std::string_view text);
   // Returns whether a header can list `text` as a role.
   static bool IsRole(std::string_view text);
+  // Returns whether `text` is a valid client id.
+  static bool IsClientId(std::string_view text);
 
   // Precondition (checked): Check(options) is OK.
   explicit Admission(AdmissionOptions options);
 
   // Returns all values of a request header.
-  using Values = absl::FunctionRef<std::vector<std::string_view>(std::string_view header)>;
+  using Values = HeaderValues;
 
   // Identifies the caller of a request from `peer`. kUnavailable (reason CATCHING_UP) and kResourceExhausted
   // (RATE_LIMITED): RetryAfterOf gives the delay. kUnauthenticated (IDENTITY_REQUIRED), kInvalidArgument
-  // (IDENTITY_MALFORMED, CLIENTS_MALFORMED, ROLES_MALFORMED).
+  // (IDENTITY_MALFORMED, CLIENTS_MALFORMED, ROLES_MALFORMED), or the error of Authentication::identify.
   absl::StatusOr<Caller> Admit(std::string_view edge, Values values, std::string_view peer);
 
   // Refunds an admitted batch to its caller's rate limit, because its items are counted individually.
   void Uncount(Values values, std::string_view peer);
 
+  // Returns null if a proxy identifies the callers.
+  const Authentication* authentication() const { return options_.authentication ? &*options_.authentication : nullptr; }
+  // Returns an OpenAPI document with the security scheme of authentication(), if there is one.
+  absl::StatusOr<std::string> WithSecurityScheme(std::string document) const;
+
  private:
+  absl::StatusOr<Caller> AdmitByHeaders(Values values, std::string_view peer);
+  absl::StatusOr<Caller> AdmitAuthenticated(Values values, std::string_view peer);
   absl::Status IsOpen();
   bool Restricts() const { return !options_.read_clients_header.empty() || !options_.roles_header.empty(); }
   absl::StatusOr<Caller> Identify(const std::vector<std::string_view>& identities, Values values) const;

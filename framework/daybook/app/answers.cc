@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "daybook/app/internal/api/authentication.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
@@ -90,8 +91,10 @@ http::Handler Admitting(std::shared_ptr<Admission> admission, std::string realm,
     http::Response response = refuse(caller.status(), request);
     ForbidCaching(response);
     if (response.status() == http::StatusCode::kUnauthorized) {
-      // It names no scheme that a client could answer: the proxy in front establishes who calls.
-      response.AddHeader("WWW-Authenticate", absl::StrCat("Proxy-Established realm=\"", realm, "\""));
+      // Behind a proxy, there is no scheme that a client could use.
+      const Authentication* const own = admission->authentication();
+      response.AddHeader("WWW-Authenticate", own != nullptr ? internal::ChallengeOf(*own, caller.status())
+                                                            : absl::StrCat("Proxy-Established realm=\"", realm, "\""));
     }
     responder.Send(std::move(response));
   };

@@ -5,7 +5,10 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/edges.h"
 #include "daybook/app/internal/admin/console_routes.h"
+#include "daybook/app/internal/admin/operator_gate.h"
 #include "daybook/app/internal/api/access_checks.h"
+#include "daybook/app/internal/api/authentication.h"
+#include "daybook/app/internal/api/caller_rules.h"
 #include "daybook/app/internal/engine/held_saga.h"
 #include "daybook/app/internal/startup/assembly.h"
 #include "daybook/app/lag_board.h"
@@ -49,6 +52,7 @@ absl::Status ServeAll(const Extensions& extensions, const app::ApiContext& conte
 // Starts a service as parts of a host. It must outlive them.
 struct Assembly {
   absl::Status Start();
+  absl::Status StartAccessControl();
   absl::Status StartEngine(const Extensions& active);
   absl::Status OpenEngine(app::EngineOptions options, const Extensions& active);
   void ExposeLog() const;
@@ -57,7 +61,7 @@ struct Assembly {
   bool is_query_service() const { return !external.sources.empty(); }
 
   const AppInfo info;
-  const app::Settings settings;
+  app::Settings settings;
   const app::internal::ServiceParts parts;
   const Extensions extensions;
   app::Host& host;
@@ -136,12 +140,23 @@ absl::StatusOr<app::internal::PublicAddresses> Assembly::StartEdges() {
   if (is_query_service()) DAYBOOK_RETURN_IF_ERROR(ServeAll(extensions, context, routes.rest, routes.grpc));
   DAYBOOK_RETURN_IF_ERROR(app::internal::AddDeclaredRoutes(info, parts, *engine, external.write_refusal, routes, host));
   if (!is_query_service()) DAYBOOK_RETURN_IF_ERROR(ServeAll(extensions, context, routes.rest, routes.grpc));
+  routes.edges = &settings.edges;
   return serve(*engine, std::move(routes));
+}
+
+absl::Status Assembly::StartAccessControl() {
+  app::EdgeSettings& edges = settings.edges;
+  app::internal::EnableAuthentication(parts, edges.admission);
+  if (const auto start = edges.admission.authentication ? edges.admission.authentication->start : nullptr)
+    DAYBOOK_RETURN_IF_ERROR(start(edges, host));
+  DAYBOOK_RETURN_IF_ERROR(app::internal::CheckAccess(parts, edges));
+  if (!edges.admin_roles.view.empty()) host.BeforeServingPages(std::bind_front(app::internal::RequireOperators, edges));
+  return absl::OkStatus();
 }
 
 absl::Status Assembly::Start() {
   DAYBOOK_RETURN_IF_ERROR(parts.mistake);
-  DAYBOOK_RETURN_IF_ERROR(app::internal::CheckAccess(parts, settings.edges));
+  DAYBOOK_RETURN_IF_ERROR(StartAccessControl());
   DAYBOOK_RETURN_IF_ERROR(host.ServeProbes(settings.edges.admin_address));
   Extensions active = extensions;
   if (std::ranges::any_of(active, [](const auto& extension) { return extension->RunsInQueryService(); })) {
@@ -156,7 +171,8 @@ absl::Status Assembly::Start() {
   DAYBOOK_ASSIGN_OR_RETURN(const app::internal::PublicAddresses bound, StartEdges());
   for (const std::string& address : app::internal::OpenAddresses(parts, settings.edges)) {
     Log(LogLevel::kWarning,
-        "everyone who can reach this address may read and write all data: listen on loopback, or put a proxy in front "
+        "everyone who can reach this address may read and write all data: listen on loopback, authenticate callers, or "
+        "put a proxy in front "
         "and set --read_clients_header and --write_clients_header",
         {{"address", address}});
   }
@@ -174,6 +190,7 @@ absl::Status Assembly::Start() {
 }  // namespace
 
 app::Settings app::internal::AdjustedSettings(const App& app, const Extensions& extensions, app::Settings settings) {
+  EnableAuthentication(app.parts(), settings.edges.admission);
   for (const auto& extension : extensions) extension->AdjustSettings(app, settings);
   if (settings.verify) settings.roles.Declare(ProcessRole::kVerify, "verify");
   if (!settings.show_state.empty()) settings.roles.Declare(ProcessRole::kShowState, "show_state");
@@ -252,6 +269,19 @@ App& App::Needs(std::string_view role) {
       parts_.histories.back().roles.emplace_back(role);
       break;
   }
+  return *this;
+}
+
+App& App::Allow(const rules::CallerRule& rule) {
+  parts_.mistake.Update(app::internal::AddCallerRule(rule, parts_));
+  return *this;
+}
+
+App& App::Authenticate(app::Authentication authentication) {
+  if (parts_.authentication)
+    parts_.mistake.Update(
+        absl::InvalidArgumentError("App::Authenticate may be called only once. Remove the other call"));
+  parts_.authentication = std::move(authentication);
   return *this;
 }
 

@@ -236,13 +236,24 @@ class App {
   // Declares the string field that names the owning client in commands, states and rows. Every aggregate's state and
   // every routed row must then have it, unless it is Shared. Without this call, the field is an optional `client_id`.
   //
-  // A service that calls OwnedBy or Needs starts only if its settings name the headers with callers' rights, or with
-  // --open_access. docs/guides/access.md has the rules.
+  // A service that calls OwnedBy or Needs starts only if it authenticates callers, if its settings name the headers
+  // with their rights, or with --open_access. docs/guides/access.md has the rules.
   App& OwnedBy(std::string_view field);
 
   // Restricts the most recently declared route to callers with this role, in addition to the owner rules. It also
   // restricts every other route to the same command or the same read. Several calls require all of their roles.
   App& Needs(std::string_view role);
+
+  // Like Needs, but the rule can have alternatives, and can admit the caller whom the data names:
+  //
+  //   app.Command<Enrolment, v1::Withdraw>(Method::kPost, path).Allow(Role("staff") || CallerIs("student_id"));
+  //
+  // A list then has only the rows that the rule admits. Other requests fail with CALLER_NOT_ALLOWED.
+  App& Allow(const rules::CallerRule& rule);
+
+  // Makes the service identify its callers itself, so that a proxy's headers grant nothing. Pass auth::Oidc() for
+  // bearer tokens, or your own function. docs/guides/authentication.md shows both.
+  App& Authenticate(app::Authentication authentication);
 
   // Declares that the rows of the most recently declared View, List or Query belong to no client. All clients may read
   // them.

@@ -43,7 +43,7 @@ absl::StatusOr<const Edges*> internal::StartService(const App& app, const Settin
   SetDefaultPartnerProxy(http::ConfiguredProxyUse());
   const Edges* edges = nullptr;
   const auto serve = [&](Engine& /*engine*/, Routes routes) -> absl::StatusOr<PublicAddresses> {
-    DAYBOOK_ASSIGN_OR_RETURN(edges, Edges::Serve(settings.edges, std::move(routes.rest), std::move(routes.grpc), host));
+    DAYBOOK_ASSIGN_OR_RETURN(edges, Edges::Serve(*routes.edges, std::move(routes.rest), std::move(routes.grpc), host));
     return PublicAddresses{edges->rest_address(), edges->grpc_address()};
   };
   DAYBOOK_RETURN_IF_ERROR(StartServiceWith(serve, app, settings, std::move(extensions), host));

@@ -31,3 +31,13 @@ std::shared_ptr<const runtime::CallerRights> RightsOf(const Caller& caller) {
 }
 
 }  // namespace daybook::app
+
+namespace daybook::rules {
+
+CallerRule operator||(CallerRule one, const CallerRule& other) {
+  one.roles.insert(one.roles.end(), other.roles.begin(), other.roles.end());
+  one.fields.insert(one.fields.end(), other.fields.begin(), other.fields.end());
+  return one;
+}
+
+}  // namespace daybook::rules

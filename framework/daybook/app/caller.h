@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/time/time.h"
+
 namespace daybook::runtime {
 struct CallerRights;
 }  // namespace daybook::runtime
@@ -47,6 +49,7 @@ struct Caller {
   ClientSet readable;
   ClientSet writable;
   RoleSet roles = {};
+  absl::Time expires_at = absl::InfiniteFuture();  // of its credential; its subscriptions end then
 
   // Returns a caller with every right, as in a service without access control.
   static Caller Unlimited(std::string name = "anonymous") {
@@ -59,5 +62,24 @@ struct Caller {
 std::shared_ptr<const runtime::CallerRights> RightsOf(const Caller& caller);
 
 }  // namespace daybook::app
+
+namespace daybook::rules {
+
+// Admits a caller who has any of the roles, or whom any of the fields names. Pass it to App::Allow:
+//
+//   Role("staff") || CallerIs("student_id")
+//
+// Thread safety: a value type.
+struct CallerRule {
+  std::vector<std::string> roles = {};
+  std::vector<std::string> fields = {};
+};
+
+inline CallerRule Role(std::string role) { return {.roles = {std::move(role)}}; }
+// `field` is a string field of the route's command, state, row or request. "id" stands for the aggregate's key.
+inline CallerRule CallerIs(std::string field) { return {.fields = {std::move(field)}}; }
+CallerRule operator||(CallerRule one, const CallerRule& other);
+
+}  // namespace daybook::rules
 
 #endif  // DAYBOOK_APP_CALLER_H_

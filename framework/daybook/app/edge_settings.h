@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -10,6 +11,13 @@
 #include "daybook/base/tls.h"
 
 namespace daybook::app {
+
+// The roles that operators need at the admin address. Set all or none. Thread safety: a value type.
+struct AdminRoles {
+  std::string view = {};    // to look; each of the others includes this right
+  std::string data = {};    // to see event data
+  std::string action = {};  // to change anything
+};
 
 // Where and how a process of the service listens: the settings http_address, grpc_address … of the command line, the
 // environment and --config, the same in each. A program that calls ReadEdgeSettings has them.
@@ -25,7 +33,9 @@ struct EdgeSettings {
   AdmissionOptions admission;   // without on_refused
   std::optional<TlsFiles> tls;  // of REST and gRPC; nullopt = in the clear
   absl::Duration drain_timeout;
-  bool open_access = false;  // start without the headers that the declared access rules need
+  bool open_access = false;                    // start without the headers that the declared access rules need
+  std::vector<std::string> cors_origins = {};  // see http::ServerOptions
+  AdminRoles admin_roles = {};
 };
 
 // kInvalidArgument: a setting that makes no sense; the message names it.

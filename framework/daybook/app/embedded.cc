@@ -46,10 +46,10 @@ absl::Status ReadSettingsWithoutFlags(const App& app, const app::Settings& setti
   absl::Status read;
   const std::string flag = internal::FirstFlagReadBy([&] { read = app.ReadExtensionSettings(settings); });
   if (flag.empty()) return read;
-  return absl::InvalidArgumentError(absl::StrCat(
-      "App::Embed cannot run the extension that reads --", flag,
-      ", because an embedded app has no flags. Pass options to erasure::Sweep, and a source to Listen. Clusters, "
-      "Kafka and change data capture need App::Main"));
+  return absl::InvalidArgumentError(absl::StrCat("App::Embed cannot run the extension that reads --", flag,
+                                                 ", because an embedded app has no flags. Pass options to "
+                                                 "erasure::Sweep and auth::Oidc, and a source to Listen. Clusters, "
+                                                 "Kafka and change data capture need App::Main"));
 }
 
 // The messages that Embed shares with Main name flags.
@@ -61,8 +61,7 @@ absl::Status WithOptionsHint(const absl::Status& status) {
 // Typed calls state their caller's rights, so the headers are required only by a listener.
 app::Settings WithoutUnusedAccessCheck(app::Settings settings) {
   app::EdgeSettings& edges = settings.edges;
-  if (edges.http_address.empty() && edges.admission.read_clients_header.empty() &&
-      edges.admission.roles_header.empty()) {
+  if (edges.http_address.empty() && !edges.admission.knows_clients() && !edges.admission.knows_roles()) {
     edges.open_access = true;
   }
   return settings;
@@ -84,6 +83,7 @@ struct EmbeddedApp::Impl {
     DAYBOOK_ASSIGN_OR_RETURN(
         api, app::internal::Api::Make(info.name, parts, engine, routes.admission, absl::OkStatus(), nullptr));
     services = std::move(routes.grpc);
+    edges = *routes.edges;
     if (edges.http_address.empty()) return app::internal::PublicAddresses();
     DAYBOOK_ASSIGN_OR_RETURN(rest, app::internal::StartRest(edges, std::move(routes.rest), host));
     host.AtStop([this] { app::internal::DrainListener("rest", rest, edges.drain_timeout); });
@@ -107,7 +107,6 @@ absl::StatusOr<std::unique_ptr<EmbeddedApp>> App::Embed(EmbedOptions options) co
   DAYBOOK_ASSIGN_OR_RETURN(const app::Settings given, EmbeddedSettings(options));
   DAYBOOK_RETURN_IF_ERROR(ReadSettingsWithoutFlags(*this, given));
   const app::Settings settings = app::internal::AdjustedSettings(*this, extensions_, given);
-  impl->edges = settings.edges;
   DAYBOOK_RETURN_IF_ERROR(app::CheckIsNoBackup(settings.data_dir));
   observe::WarnIfOthersCanRead(settings.data_dir);
   DAYBOOK_RETURN_IF_ERROR(

@@ -94,6 +94,7 @@ absl::Status Host::ServeAdmin(const std::string& address) {
   AddLogLevel(pages_);
   if (!status_->empty()) http::AddPages(std::vector{status_->Page()}, pages_);
   console::internal::AddConsole({build_.name, build_.version, "", console_pages_}, pages_);
+  for (const auto& visit : page_visitors_) visit(pages_);
   DAYBOOK_ASSIGN_OR_RETURN(admin_, probes_->HandOver(address, health_, metrics_, std::move(pages_)));
   return absl::OkStatus();
 }

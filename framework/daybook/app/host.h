@@ -111,6 +111,8 @@ class Host {
 
   // Returns the router for additional admin endpoints. Add them before ServeAdmin.
   http::Router& pages() { return pages_; }
+  // Internal to the framework: lets `visit` see the complete pages, without the probes, just before they are served.
+  void BeforeServingPages(std::function<void(http::Router&)> visit) { page_visitors_.push_back(std::move(visit)); }
   // Shows one of these pages, such as "/reminders", as a view of the console. Call it before ServeAdmin.
   void AddConsolePage(std::string title, std::string path) {
     console_pages_.emplace_back(std::move(title), std::move(path));
@@ -147,6 +149,7 @@ class Host {
   observe::Metrics metrics_;
   observe::Health health_;
   http::Router pages_;
+  std::vector<std::function<void(http::Router&)>> page_visitors_;
   std::vector<std::pair<std::string, std::string>> console_pages_;
   std::unique_ptr<internal::StatusRegistry> status_;
   std::map<std::string, std::vector<std::function<absl::Status()>>> shared_checks_;

@@ -99,9 +99,9 @@ http::Handler Pipeline::Admit(CallerHandler handler) const {
 absl::Status Pipeline::Denied() const { return impl_->Reword(internal::Denied()); }
 
 absl::StatusOr<internal::StateGuard> Pipeline::GuardOf(const Caller& caller, std::string_view category,
-                                                       const internal::Message& command) const {
+                                                       const internal::Message& command, std::string_view key) const {
   DAYBOOK_RETURN_IF_ERROR(CheckWritable());
-  absl::StatusOr<internal::StateGuard> guard = impl_->engine->access().GuardOf(caller, category, command);
+  absl::StatusOr<internal::StateGuard> guard = impl_->engine->access().GuardOf(caller, category, key, command);
   if (!guard.ok()) return impl_->Reword(guard.status());
   return guard;
 }

@@ -90,7 +90,7 @@ class Pipeline {
   // NOT_FOUND if If-Match has a tag of a missing aggregate.
   template <Aggregate A, class C>
   void Execute(const Caller& caller, C command, Write write, WriteHandler done) const {
-    absl::StatusOr<internal::StateGuard> guard = GuardOf(caller, A::kCategory, command);
+    absl::StatusOr<internal::StateGuard> guard = GuardOf(caller, A::kCategory, command, write.creates ? "" : write.id);
     if (!guard.ok()) return done(guard.status());
     write.options.rights = RightsOf(caller);
     ExecuteGuarded<A>(*std::move(guard), std::move(command), std::move(write), std::move(done));
@@ -148,7 +148,7 @@ class Pipeline {
   absl::Status CheckCaughtUp(std::string_view model) const;
   // Internal to this module: applies the declared access rules to a command.
   absl::StatusOr<internal::StateGuard> GuardOf(const Caller& caller, std::string_view category,
-                                               const internal::Message& command) const;
+                                               const internal::Message& command, std::string_view key = {}) const;
 
  private:
   struct Impl;

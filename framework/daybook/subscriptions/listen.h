@@ -64,6 +64,7 @@ struct Source {
   std::string certificate_file = {};
   std::string key_file = {};
   std::vector<std::pair<std::string, std::string>> metadata = {};  // for a source that restricts its callers
+  std::string token_file = {};  // a bearer token, which is read again for each connection
 };
 
 // The attributes of another producer's CloudEvent. Thread safety: a value type.

@@ -15,6 +15,8 @@ DAYBOOK_FLAG(std::vector<std::string>, listen, "Listeners", {},
              "separated by commas; repeat a name for each instance of a cluster");
 DAYBOOK_FLAG(std::vector<std::string>, listen_metadata, "Listeners", {},
              "metadata for a source that restricts its callers: NAME=KEY:VALUE, separated by commas");
+DAYBOOK_FLAG(std::vector<std::string>, listen_token_file, "Listeners", {},
+             "a file with the bearer token for a source, read for each connection: NAME=FILE, separated by commas");
 DAYBOOK_FLAG(std::string, listen_ca_file, "Listeners", "",
              "TLS: CA certificates for verifying the sources (PEM); empty = the system's");
 DAYBOOK_FLAG(std::string, listen_certificate_file, "Listeners", "", "TLS: this process's client certificate (PEM)");
@@ -55,6 +57,9 @@ absl::StatusOr<Connector> ConnectorBySettings(const ListenerPart& listener) {
     const std::pair<std::string, std::string> parts = absl::StrSplit(entry, absl::MaxSplits(':', 1));
     source.metadata.emplace_back(parts.first, absl::StripAsciiWhitespace(parts.second));
   }
+  DAYBOOK_ASSIGN_OR_RETURN(const auto token_files, ValuesForListener("listen_token_file", listener.name));
+  if (token_files.size() > 1) return absl::InvalidArgumentError("--listen_token_file must name it only once");
+  if (!token_files.empty()) source.token_file = token_files.front();
   return SubscriptionConnector(listener, std::move(source));
 }
 

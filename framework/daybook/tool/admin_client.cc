@@ -8,7 +8,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "daybook/base/internal/environment.h"
 #include "daybook/base/internal/wait.h"
+#include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
 #include "daybook/http/client.h"
 
@@ -29,6 +32,7 @@ absl::Status ErrorOf(const http::ClientResponse& response) {
   const int code = static_cast<int>(response.status);
   if (detail == nullptr)
     text = absl::StrCat("the service responded with status ", code, text.empty() ? "" : ": ", text);
+  if (code == 401) text += " Pass --token_file=FILE, or set DAYBOOK_TOKEN_FILE.";
   return code == 404 ? absl::NotFoundError(text) : absl::FailedPreconditionError(text);
 }
 
@@ -57,7 +61,34 @@ absl::StatusOr<http::ClientResponse> Send(http::Client& client, const http::Clie
   }
 }
 
+std::string& GivenTokenFile() {
+  static auto* const file = new std::string;
+  return *file;
+}
+
+// The file is read for each request, so that a long command outlasts its first token.
+absl::StatusOr<http::HeaderList> AuthorizationHeaders() {
+  const std::string file =
+      GivenTokenFile().empty() ? daybook::internal::EnvironmentVariable("DAYBOOK_TOKEN_FILE") : GivenTokenFile();
+  if (file.empty()) return http::HeaderList();
+  const absl::StatusOr<std::string> token = ReadSecretFile(file);
+  // kNotFound would mean that the service lacks the page.
+  if (!token.ok()) return absl::InvalidArgumentError(absl::StrCat("cannot read the token: ", token.status().message()));
+  return http::HeaderList{{"Authorization", absl::StrCat("Bearer ", absl::StripPrefix(*token, "Bearer "))}};
+}
+
 }  // namespace
+
+void TakeTokenFileOption(std::vector<std::string>& arguments) {
+  for (auto at = arguments.begin(); at != arguments.end(); ++at) {
+    const std::string name = at->substr(0, at->find('='));
+    const bool has_value = name != *at;
+    if ((name != "--token_file" && name != "--token-file") || (!has_value && at + 1 == arguments.end())) continue;
+    GivenTokenFile() = has_value ? at->substr(name.size() + 1) : at[1];
+    arguments.erase(at, at + (has_value ? 1 : 2));
+    return;
+  }
+}
 
 bool IsAdminAddress(const std::string& name) {
   std::error_code error;
@@ -90,8 +121,9 @@ absl::StatusOr<std::string> AskAdmin(const std::string& address, http::Method me
   const absl::StatusOr<http::ClientResponse> lives = Send(*client, {.target = "/livez", .timeout = kLifeSign});
   if (!lives.ok()) return cannot(lives.status());
   if (lives->status == http::StatusCode::kNotFound) return NotAdmin(address);
+  DAYBOOK_ASSIGN_OR_RETURN(http::HeaderList headers, AuthorizationHeaders());
   absl::StatusOr<http::ClientResponse> response =
-      Send(*client, {.method = method, .target = target, .body = std::move(body)});
+      Send(*client, {.method = method, .target = target, .headers = std::move(headers), .body = std::move(body)});
   if (!response.ok()) return cannot(response.status());
   if (response->status != http::StatusCode::kOk) return ErrorOf(*response);
   return std::move(response->body);

@@ -2,6 +2,7 @@
 #define DAYBOOK_TOOL_ADMIN_CLIENT_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -29,6 +30,10 @@ absl::StatusOr<std::string> AskAdmin(const std::string& address, http::Method me
 absl::StatusOr<boost::json::value> AskAdminForJson(const std::string& address, http::Method method,
                                                    const std::string& target, absl::Duration timeout = absl::Minutes(1),
                                                    std::string body = "");
+
+// Removes --token_file from the arguments. All later requests then carry the token in that file. Call it before other
+// threads send requests.
+void TakeTokenFileOption(std::vector<std::string>& arguments);
 
 }  // namespace daybook::tool
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
+#include "daybook/tool/admin_client.h"
 
 namespace daybook::tool {
 
@@ -24,7 +25,8 @@ void PrintHelp(std::span<const Subcommand> subcommands, std::ostream& out) {
   for (const Subcommand& one : subcommands) {
     out << "  " << one.name << std::string(width - one.name.size() + 2, ' ') << one.about << "\n";
   }
-  out << "\ndaybook --version prints the version.\n";
+  out << "\ndaybook --version prints the version.\n"
+         "If the admin address requires roles, add --token_file=FILE to a command, or set DAYBOOK_TOKEN_FILE.\n";
 }
 
 // An answer may be JSON of another form than expected, which Boost.JSON says by an exception. So do loops over folders.
@@ -62,7 +64,8 @@ int RunSubcommand(std::span<const Subcommand> subcommands, const std::vector<std
     PrintHelp(subcommands, errors);
     return kCalledWrongly;
   }
-  const std::vector<std::string> rest(arguments.begin() + 1, arguments.end());
+  std::vector<std::string> rest(arguments.begin() + 1, arguments.end());
+  TakeTokenFileOption(rest);
   if (std::any_of(rest.begin(), rest.end(), AsksForHelp)) {
     out << found->usage;
     return 0;

@@ -31,6 +31,7 @@ def _make_parser() -> argparse.ArgumentParser:
     add("--until-caught-up", action="store_true", help="exit when there are no more events")
     add("--retry-for", type=float, metavar="SECONDS", help="give up reconnecting after this time (default: never)")
     add("--header", action="append", default=[], metavar="NAME:VALUE", help="request metadata (repeatable)")
+    add("--token-file", metavar="FILE", help="a bearer token, which is read again when it expires")
     add("--tls", action="store_true", help="connect with TLS; the following options imply it")
     add("--ca-file", type=pathlib.Path, metavar="PEM", help="the certificates to trust")
     add("--cert-file", type=pathlib.Path, metavar="PEM", help="the client's certificate")
@@ -62,6 +63,7 @@ def _subscribe(arguments: argparse.Namespace) -> Subscription:
         credentials=_read_credentials(arguments),
         metadata={name.strip(): value.strip() for name, _, value in headers},
         retry_for=arguments.retry_for,
+        token_file=arguments.token_file,
     )
 
 

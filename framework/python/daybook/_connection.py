@@ -7,6 +7,7 @@ Invariants:
 """
 
 import dataclasses
+import os
 import threading
 import time
 from collections.abc import Callable, Mapping
@@ -20,6 +21,7 @@ from ._decoder import Decoder
 from ._errors import DecodeError
 from ._events import Event, Page
 from ._status import TransientError, classify
+from ._token import read_token
 
 END = "end"
 
@@ -39,6 +41,7 @@ class ConnectionOptions:
     metadata: Mapping[str, str] | Callable[[], Mapping[str, str]]
     channel_options: Mapping[str, int | str]
     silence_timeout: float
+    token_file: str | os.PathLike[str] | None = None
 
 
 class _Watchdog:
@@ -84,6 +87,12 @@ class Connection:
         self._decoder: Decoder | None = None
         self._page_bytes = 0
         metadata = options.metadata() if callable(options.metadata) else options.metadata
+        self._renews_token = bool(options.token_file) or callable(options.metadata)
+        if options.token_file:
+            try:
+                metadata = {**metadata, "authorization": f"Bearer {read_token(options.token_file)}"}
+            except ValueError as error:  # it may be in the middle of a renewal
+                raise TransientError(str(error)) from error
         arguments = list({**_CHANNEL_OPTIONS, **options.channel_options}.items())
         if options.credentials is None:
             self._channel = grpc.insecure_channel(address, arguments)
@@ -139,7 +148,7 @@ class Connection:
         except grpc.RpcError as error:
             if self._watchdog.has_fired:
                 return None
-            raise classify(error, self._address) from None
+            raise classify(error, self._address, renews_token=self._renews_token) from None
         except message.DecodeError as error:
             raise DecodeError(f"{self._address} sent a malformed page. Check the address.") from error
         finally:

@@ -28,12 +28,13 @@ class TransientError(Exception):
         self.retry_after = retry_after
 
 
-def classify(error: Any, address: str) -> TransientError | RefusedError:
+def classify(error: Any, address: str, *, renews_token: bool = False) -> TransientError | RefusedError:
     """Converts a grpc.RpcError."""
     code, text = error.code(), error.details() or ""
     reason, retry_after = _read_details(error)
     description = f"{address}: {reason or code.name}: {text.rstrip('.')}."
-    if _is_transient(code, text):
+    # A token can also be invalid for a few seconds, while the service fetches its new key. It then gives a delay.
+    if _is_transient(code, text) or (renews_token and (reason == "TOKEN_EXPIRED" or retry_after > 0)):
         return TransientError(description, retry_after)
     kind = LogReplacedError if reason == "LOG_REPLACED" else RefusedError
     return kind(description + _HINTS.get(code, ""), code, reason)

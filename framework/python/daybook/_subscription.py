@@ -2,6 +2,7 @@
 
 import collections
 import dataclasses
+import os
 import threading
 import weakref
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -15,6 +16,7 @@ from ._errors import RefusedError
 from ._events import Event, Page
 from ._retry import Retry
 from ._status import TransientError
+from ._token import read_token
 
 
 class _PageSource:
@@ -139,6 +141,7 @@ def follow(
     channel_options: Mapping[str, int | str] | None = None,
     sources: str | Iterable[str] | None = None,
     since: str = "",
+    token_file: str | os.PathLike[str] | None = None,
 ) -> Subscription:
     """Subscribes to a service's events: first the history, then new events as they are committed.
 
@@ -159,6 +162,8 @@ def follow(
         channel_options: gRPC channel arguments.
         sources: The producers whose events an archive sends. A trailing * matches any suffix.
         since: A date or an RFC 3339 time. Events with an earlier time are left out.
+        token_file: A file with a bearer token. When the token expires, the subscription reads the file again, and
+            continues. Beyond loopback, also pass credentials.
 
     Raises:
         ValueError: An argument is invalid.
@@ -184,7 +189,9 @@ def follow(
         sources=[] if sources is None else _to_list("sources", sources),
         since=since,
     )
-    options = ConnectionOptions(credentials, metadata or {}, channel_options or {}, silence_timeout)
+    if token_file:
+        read_token(token_file)
+    options = ConnectionOptions(credentials, metadata or {}, channel_options or {}, silence_timeout, token_file)
     source = _PageSource(request, options, Retry(addresses, retry_for))
     return Subscription(source, after, until_caught_up=until_caught_up)
 

@@ -32,6 +32,7 @@ struct QueryPart {
   std::function<void(const Message&, const Caller&, Reply)> start = {};
   std::vector<std::string> roles = {};
   bool is_shared = false;
+  std::vector<rules::CallerRule> caller_rules = {};
 };
 
 template <class M>

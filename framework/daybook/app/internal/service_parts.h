@@ -16,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "daybook/app/admission.h"
 #include "daybook/app/internal/event_parts.h"
 #include "daybook/app/internal/query_part.h"
 #include "daybook/bus/command_router.h"
@@ -164,6 +165,7 @@ struct CommandPart {
   const Message* type;  // the default instance
   Commander::Execute execute;
   std::vector<std::string> roles = {};
+  std::vector<rules::CallerRule> caller_rules = {};
 };
 
 struct ModelPart {
@@ -189,6 +191,7 @@ struct ViewPart {
   std::vector<std::string> indexed = {};  // field names
   std::vector<std::string> sorted = {};
   std::vector<std::string> searched = {};
+  std::vector<rules::CallerRule> caller_rules = {};
 };
 
 // Decodes a stored event into the events that it stands for today.
@@ -212,6 +215,7 @@ struct HistoryPart {
   std::string category;
   EventDecoder (*decoder_of)(const codec::Upcasters&);
   std::vector<std::string> roles = {};
+  std::vector<rules::CallerRule> caller_rules = {};
 };
 
 // A read model and the one that it is a newer version of, by their names.
@@ -252,6 +256,9 @@ struct ServiceParts {
   std::optional<SagaPart> last_saga;  // the most recently added process manager, if it is a saga
   absl::Status mistake;               // the first misuse of a method of App
   std::vector<std::string> warnings;  // possible mistakes in the declarations, logged at startup
+  std::optional<Authentication> authentication;
+  bool has_caller_rules = false;
+  bool restricts_reads_by_caller = false;
 
   std::string OwnerField() const { return owner_field.empty() ? "client_id" : owner_field; }
   // Returns the oldest version of a read model, which identifies all of its versions.

@@ -55,8 +55,9 @@ void AddUnlessTaken(http::Router& router, http::Method method, std::string_view 
 
 void AddConsole(const About& about, http::Router& router) {
   boost::json::array routes;
-  for (const std::string path : {"cluster", "console/calls", "console/events", "console/map", "console/processes",
-                                 "console/rebuilds", "dead-letters", "erasures", "models", "state", "status"}) {
+  for (const std::string path :
+       {"cluster", "console/calls", "console/events", "console/map", "console/processes", "console/rebuilds",
+        "console/session", "dead-letters", "erasures", "models", "state", "status"}) {
     if (HasRoute(router, http::Method::kGet, "/" + path)) routes.emplace_back(path);
   }
   boost::json::array pages;

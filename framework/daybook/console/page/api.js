@@ -31,7 +31,8 @@ async function call(target, method, seconds, body) {
   const {status, text} = await request(target, method, seconds, body);
   if (status < 300) return parseJson(text);
   const problem = text.startsWith("{") ? parseJson(text) : {};
-  const tunnel = status !== 403 ? "" : " From another machine, use an SSH tunnel or kubectl port-forward. A port " +
+  const isRemote = status === 403 && !problem.type?.endsWith("role-required");
+  const tunnel = !isRemote ? "" : " From another machine, use an SSH tunnel or kubectl port-forward. A port " +
     "that a container publishes is not local either: run the daybook command in the container.";
   throw Object.assign(new Error((problem.detail ?? problem.title ?? `The status is ${status}.`) + tunnel), {status});
 }

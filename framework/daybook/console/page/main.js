@@ -21,6 +21,7 @@ let current;  // the open view: its name, parameters, and memory between refresh
 let timer;
 let latestRefresh = 0;
 let isPaused = false;
+let operator;  // the name of the signed-in operator, if any
 
 const isOffered = (view) => view && (!view.needs || view.needs.split(" ").every(has));
 
@@ -56,6 +57,7 @@ function showFrame(isLive) {
   const tab = VIEWS.get(current.name)?.under ?? current.name;
   document.title = `${VIEWS.get(tab)?.title ?? "Console"} \u00b7 ${service.name}`;
   patch($("header"), h("div", h("h1", service.name, " ", h("small.muted", service.version)), note("Times are UTC"),
+    operator && [chip(operator), h("button", {id: "sign-out"}, "Sign out")],
     service.directory ? chip("read-only") :
       h("button", {id: isLive ? "pause" : "refresh"}, !isLive ? "Refresh" : isPaused ? "Resume" : "Pause")));
   const tabs = [...VIEWS].filter(([, view]) => view.title && isOffered(view));
@@ -73,9 +75,13 @@ async function refresh() {
   try {
     // A program that serves only /cluster has no description.
     service = await call("console/service", "GET", 5).catch((error) => error.status ? service : Promise.reject(error));
+    operator = (await getIfServed("console/session"))?.name;
     content = isOffered(view) ? await view.show(parameters, memory) : empty("This program has no such view.");
   } catch (error) {
-    content = failure(error);
+    const isSignedOut = error.status === 401 && has("console/session");
+    if (isSignedOut) operator = undefined;
+    content = !isSignedOut ? failure(error) :
+      h("p.summary", "Your session has ended. ", h("a", {href: `console/login${location.hash}`}, "Sign in"));
   }
   if (id !== latestRefresh) return;
   showFrame(seconds);
@@ -146,6 +152,7 @@ async function execute(label, {target, method, question, fields}) {
 document.addEventListener("click", ({target}) => {
   if (target.dataset.question) execute(target.textContent, target.dataset);
   if (target.id === "refresh" || target.closest("a")?.hash === location.hash) navigate();
+  if (target.id === "sign-out") call("console/session", "DELETE").finally(navigate);
   if (target.id !== "pause") return;
   isPaused = !isPaused;
   refresh();

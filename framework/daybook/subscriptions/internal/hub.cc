@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/engine.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/v1/subscriptions.pb.h"
@@ -90,7 +91,9 @@ absl::StatusOr<PageReader> Entrance::NewReader(const app::Caller& caller, const 
                       "CLIENT_NOT_ALLOWED");
   }
   DAYBOOK_RETURN_IF_ERROR(hub.status());
-  return (*hub)->NewReader(request);
+  absl::StatusOr<PageReader> reader = (*hub)->NewReader(request);
+  if (reader.ok()) reader->ExpireAt(MonotonicNow() + (caller.expires_at - ToAbslTime(Clock::System().Now())));
+  return reader;
 }
 
 }  // namespace daybook::subscriptions::internal

@@ -12,6 +12,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "daybook/core/recorded.h"
 #include "daybook/subscriptions/internal/catalog.h"
 #include "daybook/subscriptions/internal/cursor.h"
@@ -73,6 +74,10 @@ class PageReader {
   const Filter& filter() const { return filter_; }
   const Cursor& cursor() const { return cursor_; }
 
+  // When the subscriber's credential expires, on the monotonic clock.
+  absl::Duration expiry() const { return expiry_; }
+  void ExpireAt(absl::Duration expiry) { expiry_ = expiry; }
+
  private:
   struct Page;
 
@@ -90,6 +95,7 @@ class PageReader {
   const std::shared_ptr<Progress> progress_;
   std::size_t partition_ = 0;  // the next one to read
   bool is_inside_command_ = false;
+  absl::Duration expiry_ = absl::InfiniteDuration();
 };
 
 }  // namespace daybook::subscriptions::internal

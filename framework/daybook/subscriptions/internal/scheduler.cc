@@ -95,11 +95,18 @@ std::size_t Scheduler::size() const {
 void Scheduler::Work() {
   const absl::MutexLock lock(&mu_);
   while (Task* const task = NextTask()) {
-    const absl::Status stopping = stopping_.ok() ? refusal_ : stopping_;
+    absl::Status stopping = stopping_.ok() ? refusal_ : stopping_;
+    const absl::Duration expiry = task->subscriber->reader().expiry();
+    if (MonotonicNow() >= expiry) {
+      stopping =
+          WithReason(absl::UnauthenticatedError("The token has expired. Continue at your cursor with a new one."),
+                     "TOKEN_EXPIRED");
+    }
     mu_.Unlock();
-    const std::optional<Subscriber::Wait> wait = task->subscriber->Run(stopping);
+    std::optional<Subscriber::Wait> wait = task->subscriber->Run(stopping);
     mu_.Lock();
     if (wait) {
+      if (stopping.ok()) wait->until = std::min(wait->until, expiry);
       Park(*task, *wait);
     } else {
       tasks_.erase(task->subscriber.get());

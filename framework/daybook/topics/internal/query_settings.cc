@@ -42,7 +42,7 @@ absl::StatusOr<QueryRoleOptions> ReadQueryRoleOptions(const std::string& program
   QueryRoleOptions options;
   options.kafka_brokers = SettingText("kafka_brokers").value_or("");
   options.program = program;
-  options.restricts_callers = !settings.edges.admission.read_clients_header.empty();
+  options.restricts_callers = settings.edges.admission.knows_clients();
   if (settings.partitions > 1) options.assumed_partitions = settings.partitions;
   DAYBOOK_ASSIGN_OR_RETURN(options.writes, ReadWritesSettings());
   const std::string events_from = FlagValue(FLAGS_events_from);

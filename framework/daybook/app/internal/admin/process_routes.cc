@@ -18,6 +18,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/admin/json_responses.h"
+#include "daybook/app/internal/admin/operator_gate.h"
 #include "daybook/app/local_only.h"
 #include "daybook/app/long_reads.h"
 #include "daybook/app/message_json.h"
@@ -246,8 +247,12 @@ class ProcessRoutes {
     const auto endpoint = is_pending ? FindJsonEndpoint(engine_, saga.pending().call()) : nullptr;
     DAYBOOK_RETURN_IF_ERROR(ReadVerdictBody(request.body(), endpoint.get(), verdict));
     const v1::ProcessInput command = process::internal::AsSagaCommand(verdict);
-    DAYBOOK_ASSIGN_OR_RETURN(const runtime::CommandOutcome outcome,
-                             Send(stream, command, absl::StrCat("an operator at ", ToAbsl(request.peer()))).get());
+    DAYBOOK_ASSIGN_OR_RETURN(
+        const runtime::CommandOutcome outcome,
+        Send(stream, command,
+             OperatorOf(request) != nullptr ? OperatorOf(request)->name
+                                            : absl::StrCat("an operator at ", ToAbsl(request.peer())))
+            .get());
     if (const std::optional<Reject>& rejection = outcome.rejection) {
       const absl::StatusCode code = rejection->code == Code::kInvalidArgument ? absl::StatusCode::kInvalidArgument
                                                                               : absl::StatusCode::kFailedPrecondition;

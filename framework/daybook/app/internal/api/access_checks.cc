@@ -8,6 +8,7 @@
 #include "daybook/app/internal/api/access_rules.h"
 #include "daybook/app/local_only.h"
 #include "daybook/app/ticks.h"
+#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 
 namespace daybook::app::internal {
@@ -16,8 +17,9 @@ namespace {
 
 bool DeclaresRoles(const ServiceParts& parts) {
   const auto has_roles = [](const auto& route) { return !route.roles.empty(); };
-  return std::ranges::any_of(parts.commands, has_roles) || std::ranges::any_of(parts.views, has_roles) ||
-         std::ranges::any_of(parts.histories, has_roles) || std::ranges::any_of(parts.queries, has_roles);
+  return parts.has_caller_rules || std::ranges::any_of(parts.commands, has_roles) ||
+         std::ranges::any_of(parts.views, has_roles) || std::ranges::any_of(parts.histories, has_roles) ||
+         std::ranges::any_of(parts.queries, has_roles);
 }
 
 absl::Status CheckOwnerFields(const ServiceParts& parts) {
@@ -41,11 +43,53 @@ absl::Status CheckOwnerFields(const ServiceParts& parts) {
   return absl::OkStatus();
 }
 
+absl::Status CheckAdminRoles(const EdgeSettings& edges) {
+  const auto& [view, data, action] = edges.admin_roles;
+  if (view.empty() && data.empty() && action.empty()) return absl::OkStatus();
+  if (!Admission::IsRole(view) || !Admission::IsRole(data) || !Admission::IsRole(action)) {
+    return absl::InvalidArgumentError(
+        "--admin_view_role, --admin_data_role and --admin_action_role must each name one role. They may name the same");
+  }
+  if (edges.admission.authentication) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "admin roles need a service that authenticates its callers. Call app.Authenticate(auth::Oidc()), and set "
+      "--oidc_issuer");
+}
+
+absl::Status CheckAuthenticated(const ServiceParts& parts, const EdgeSettings& edges) {
+  if (edges.open_access)
+    return absl::InvalidArgumentError(
+        "--open_access contradicts authentication. Remove --open_access to restrict callers");
+  const bool grants_all = edges.admission.authentication->grants_all_clients;
+  if (grants_all && !parts.owner_field.empty()) {
+    return absl::InvalidArgumentError(
+        "this service declares an owner, but every caller would get all clients. Set --oidc_clients_claim");
+  }
+  const auto has_owner = [&](const AggregatePart& one) {
+    return OwnerFieldOf(*one.fold.empty->GetDescriptor(), parts.OwnerField()) != nullptr;
+  };
+  if (!grants_all && parts.shared_categories.empty() && std::ranges::none_of(parts.aggregates, has_owner)) {
+    Log(LogLevel::kWarning,
+        "no aggregate has an owner field, so only callers with all clients can use the data. If the service has no "
+        "tenants, set --oidc_clients_claim to an empty value");
+  }
+  if (!edges.admin_address.empty() && !CheckLocal(edges.admin_address, edges.admin_address, "").ok()) {
+    Log(LogLevel::kWarning,
+        edges.admin_roles.view.empty()
+            ? "everyone who can reach the admin address may act there: set the admin roles, such as --admin_action_role"
+            : "the admin address has no TLS: send operators' tokens only through a tunnel or a TLS proxy",
+        {{"address", edges.admin_address}});
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status CheckAccess(const ServiceParts& parts, const EdgeSettings& edges) {
   if (!parts.owner_field.empty()) DAYBOOK_RETURN_IF_ERROR(CheckOwnerFields(parts));
   DAYBOOK_RETURN_IF_ERROR(Admission::Check(edges.admission));
+  DAYBOOK_RETURN_IF_ERROR(CheckAdminRoles(edges));
+  if (edges.admission.authentication) return CheckAuthenticated(parts, edges);
   const bool has_clients = !edges.admission.read_clients_header.empty();
   const bool has_roles = !edges.admission.roles_header.empty();
   if (edges.open_access) {
@@ -60,13 +104,14 @@ absl::Status CheckAccess(const ServiceParts& parts, const EdgeSettings& edges) {
   if (missing.empty()) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat("this service declares access rules, but does not know where callers' rights come from. Set ",
-                   missing, ". For development, --open_access lets every caller do everything"));
+                   missing, parts.authentication ? ", or turn authentication on, as with --oidc_issuer" : "",
+                   ". For development, --open_access lets every caller do everything"));
 }
 
 std::vector<std::string> OpenAddresses(const ServiceParts& parts, const EdgeSettings& edges) {
   const bool checks_roles = !edges.admission.roles_header.empty() && DeclaresRoles(parts);
   const bool checks_certificates = edges.tls && !edges.tls->client_authority.empty();
-  if (checks_roles || checks_certificates || !edges.admission.read_clients_header.empty()) return {};
+  if (checks_roles || checks_certificates || edges.admission.knows_clients()) return {};
   std::vector<std::string> open = {edges.http_address, edges.grpc_address};
   std::erase_if(open,
                 [](const std::string& address) { return address.empty() || CheckLocal(address, address, "").ok(); });

@@ -11,10 +11,12 @@ namespace daybook::app::internal {
 
 namespace {
 
-void AddRoles(const std::vector<std::string>& more, std::vector<std::string>& roles) {
-  for (const std::string& role : more) {
-    if (std::ranges::count(roles, role) == 0) roles.push_back(role);
+template <class Part>
+void AddRequirements(const Part& route, Requirements& required) {
+  for (const std::string& role : route.roles) {
+    if (std::ranges::count(required.roles, role) == 0) required.roles.push_back(role);
   }
+  required.rules.insert(required.rules.end(), route.caller_rules.begin(), route.caller_rules.end());
 }
 
 }  // namespace
@@ -52,35 +54,35 @@ absl::Status CheckRoles(const Caller& caller, const std::vector<std::string>& ro
   return absl::OkStatus();
 }
 
-std::vector<std::string> RolesOf(const ServiceParts& parts, const ViewPart& view) {
+Requirements RequirementsOf(const ServiceParts& parts, const ViewPart& view) {
   const auto key_parts = [](const ViewPart& of) { return PathTemplate(of.path).variables().size(); };
-  std::vector<std::string> roles;
+  Requirements required;
   for (const ViewPart& other : parts.views) {
     if (other.kind == view.kind && other.type == view.type && key_parts(other) == key_parts(view) &&
         parts.FirstVersionOf(other.model) == parts.FirstVersionOf(view.model)) {
-      AddRoles(other.roles, roles);
+      AddRequirements(other, required);
     }
   }
-  return roles;
+  return required;
 }
 
-std::vector<std::string> RolesOf(const ServiceParts& parts, const HistoryPart& history) {
-  std::vector<std::string> roles;
+Requirements RequirementsOf(const ServiceParts& parts, const HistoryPart& history) {
+  Requirements required;
   for (const HistoryPart& other : parts.histories) {
-    if (other.category == history.category) AddRoles(other.roles, roles);
+    if (other.category == history.category) AddRequirements(other, required);
   }
-  return roles;
+  return required;
 }
 
-std::vector<std::string> RolesOf(const ServiceParts& parts, const QueryPart& query) {
-  std::vector<std::string> roles;
+Requirements RequirementsOf(const ServiceParts& parts, const QueryPart& query) {
+  Requirements required;
   for (const QueryPart& other : parts.queries) {
     if (other.request == query.request && other.response == query.response &&
         parts.FirstVersionOf(other.model) == parts.FirstVersionOf(query.model)) {
-      AddRoles(other.roles, roles);
+      AddRequirements(other, required);
     }
   }
-  return roles;
+  return required;
 }
 
 AccessRules::AccessRules(const ServiceParts& parts)
@@ -88,7 +90,7 @@ AccessRules::AccessRules(const ServiceParts& parts)
       is_owner_declared_(!parts.owner_field.empty()),
       shared_categories_(parts.shared_categories) {
   for (const CommandPart& command : parts.commands) {
-    if (!command.roles.empty()) commands_with_roles_.push_back(command);
+    if (!command.roles.empty() || !command.caller_rules.empty()) restricted_commands_.push_back(command);
   }
 }
 
@@ -96,24 +98,34 @@ std::string AccessRules::OwnerField(std::string_view category) const {
   return std::ranges::count(shared_categories_, category) > 0 ? "" : owner_field_;
 }
 
-std::vector<std::string> AccessRules::RolesOf(std::string_view category, const Message& command) const {
-  std::vector<std::string> roles;
-  for (const CommandPart& route : commands_with_roles_) {
+Requirements AccessRules::RequirementsOf(std::string_view category, const Message& command) const {
+  Requirements required;
+  for (const CommandPart& route : restricted_commands_) {
     if (route.category == category && route.type->GetDescriptor() == command.GetDescriptor()) {
-      AddRoles(route.roles, roles);
+      AddRequirements(route, required);
     }
   }
-  return roles;
+  return required;
 }
 
-absl::StatusOr<StateGuard> AccessRules::GuardOf(const Caller& caller, std::string_view category,
+absl::StatusOr<StateGuard> AccessRules::GuardOf(const Caller& caller, std::string_view category, std::string_view key,
                                                 const Message& command) const {
-  const std::vector<std::string> roles = RolesOf(category, command);
-  DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, roles));
-  if (caller.writable.IsAll()) return StateGuard();
-  // Sharing an aggregate must not let every client change it.
-  if (roles.empty() && OwnerField(category).empty()) return Denied();
-  return OwnerGuardOf(caller.writable, category, command);
+  const Requirements required = RequirementsOf(category, command);
+  DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, required.roles));
+  DAYBOOK_ASSIGN_OR_RETURN(const CallerRules unmet, UnmetRules(required.rules, caller));
+  StateGuard by_owner;
+  if (!caller.writable.IsAll()) {
+    // Sharing an aggregate must not let every client change it.
+    if (required.empty() && OwnerField(category).empty()) return Denied();
+    by_owner = OwnerGuardOf(caller.writable, category, command);
+  }
+  if (unmet.empty()) return by_owner;
+  // The caller's rule comes first, so that its error does not reveal whether the aggregate exists.
+  return StateGuard([by_caller = CallerGuardOf(unmet, caller.name, key, &command),
+                     by_owner = std::move(by_owner)](const Message& state) {
+    DAYBOOK_RETURN_IF_ERROR(by_caller(state));
+    return by_owner ? by_owner(state) : absl::OkStatus();
+  });
 }
 
 absl::Status AccessRules::CheckUse(const runtime::CallerRights& rights,

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/app/caller.h"
+#include "daybook/app/internal/api/caller_rules.h"
 #include "daybook/app/internal/service_parts.h"
 
 // Decides what a caller may do, from the owners and roles that a service declares (docs/guides/access.md).
@@ -32,12 +33,20 @@ absl::Status Denied();
 // Returns ROLE_REQUIRED, naming the first of `roles` that the caller lacks.
 absl::Status CheckRoles(const Caller& caller, const std::vector<std::string>& roles);
 
-// Returns the roles of a view or list, and those of every other route that returns the same rows.
-std::vector<std::string> RolesOf(const ServiceParts& parts, const ViewPart& view);
-// Returns the roles of all History routes of the same aggregate.
-std::vector<std::string> RolesOf(const ServiceParts& parts, const HistoryPart& history);
-// Returns the roles of all queries with the same read model, request and response.
-std::vector<std::string> RolesOf(const ServiceParts& parts, const QueryPart& query);
+// What Needs and Allow demand of a route's callers.
+struct Requirements {
+  std::vector<std::string> roles;
+  CallerRules rules;
+
+  bool empty() const { return roles.empty() && rules.empty(); }
+};
+
+// Returns the requirements of a view or list, and those of every other route that returns the same rows.
+Requirements RequirementsOf(const ServiceParts& parts, const ViewPart& view);
+// Returns the requirements of all History routes of the same aggregate.
+Requirements RequirementsOf(const ServiceParts& parts, const HistoryPart& history);
+// Returns the requirements of all queries with the same read model, request and response.
+Requirements RequirementsOf(const ServiceParts& parts, const QueryPart& query);
 
 // The rules of a service's aggregates. Thread safety: const, from any thread.
 class AccessRules {
@@ -47,12 +56,14 @@ class AccessRules {
   // Returns the owner field of the aggregate's state; "" if the aggregate is shared.
   std::string OwnerField(std::string_view category) const;
 
-  // Returns the roles of all routes to this command.
-  std::vector<std::string> RolesOf(std::string_view category, const Message& command) const;
+  // Returns the requirements of all routes to this command.
+  Requirements RequirementsOf(std::string_view category, const Message& command) const;
 
   // Checks the caller's roles, and returns a guard that requires the clients of both the state and the command. The
-  // guard is null if the state does not matter. Fails with ROLE_REQUIRED or CLIENT_NOT_ALLOWED.
-  absl::StatusOr<StateGuard> GuardOf(const Caller& caller, std::string_view category, const Message& command) const;
+  // guard is null if the state does not matter. It also applies the rules by caller. `key` is "" if it is
+  // generated. Fails with ROLE_REQUIRED, CALLER_NOT_ALLOWED or CLIENT_NOT_ALLOWED.
+  absl::StatusOr<StateGuard> GuardOf(const Caller& caller, std::string_view category, std::string_view key,
+                                     const Message& command) const;
 
   // Returns the guard of the owner rule alone; null if the aggregate is shared.
   StateGuard OwnerGuardOf(const ClientSet& writable, std::string_view category, const Message& command) const;
@@ -64,7 +75,7 @@ class AccessRules {
   std::string owner_field_;
   bool is_owner_declared_;
   std::vector<std::string> shared_categories_;
-  std::vector<CommandPart> commands_with_roles_;
+  std::vector<CommandPart> restricted_commands_;
 };
 
 }  // namespace daybook::app::internal

@@ -68,7 +68,7 @@ absl::StatusOr<QueryRoute> QueryRouteOf(const ServiceParts& parts, const QueryPa
     return absl::InvalidArgumentError(
         absl::StrCat(place, "no parameter can set the field ", type.field(i)->name(), ". Use scalars and Timestamps"));
   }
-  return QueryRoute{&query, std::move(path), RolesOf(parts, query), query.is_shared ? "" : parts.OwnerField()};
+  return QueryRoute{&query, std::move(path), RequirementsOf(parts, query), query.is_shared ? "" : parts.OwnerField()};
 }
 
 absl::StatusOr<HistoryRoute> HistoryRouteOf(const ServiceParts& parts, const HistoryPart& history) {
@@ -80,7 +80,7 @@ absl::StatusOr<HistoryRoute> HistoryRouteOf(const ServiceParts& parts, const His
   if (PathTemplate(history.path).variables() != std::vector<std::string>{"id"}) {
     return absl::InvalidArgumentError(absl::StrCat(place, "a history's path has {id}, and no other variable"));
   }
-  return HistoryRoute{&history, RolesOf(parts, history), history.decoder_of(aggregate->upcasters)};
+  return HistoryRoute{&history, RequirementsOf(parts, history), history.decoder_of(aggregate->upcasters)};
 }
 
 // The view of what a command with {id} changes: the one with the longest path that the command's is at or below.
@@ -146,7 +146,7 @@ absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const 
     DAYBOOK_RETURN_IF_ERROR(CheckHasRows(parts, view.path, view.model));
     DAYBOOK_ASSIGN_OR_RETURN(ListFields fields, ListFields::Of(parts, view));
     api->views.push_back(
-        std::make_unique<ViewRoute>(ViewRoute{&view, PathTemplate(view.path), RolesOf(parts, view),
+        std::make_unique<ViewRoute>(ViewRoute{&view, PathTemplate(view.path), RequirementsOf(parts, view),
                                               view.is_shared ? "" : parts.OwnerField(), std::move(fields)}));
   }
   for (const QueryPart& query : parts.queries) {

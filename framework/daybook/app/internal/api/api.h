@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/app/admission.h"
 #include "daybook/app/engine.h"
+#include "daybook/app/internal/api/access_rules.h"
 #include "daybook/app/internal/api/path_template.h"
 #include "daybook/app/internal/api/reads.h"
 #include "daybook/app/internal/lists/list_fields.h"
@@ -39,7 +40,7 @@ struct CommandRoute {
 struct ViewRoute {
   const ViewPart* part;
   PathTemplate path;
-  std::vector<std::string> roles;
+  Requirements required;
   std::string owner_field;  // "" = its rows are shared
   ListFields fields;
 
@@ -47,13 +48,13 @@ struct ViewRoute {
 };
 struct HistoryRoute {
   const HistoryPart* part;
-  std::vector<std::string> roles;
+  Requirements required;
   EventDecoder decode;
 };
 struct QueryRoute {
   const QueryPart* part;
   PathTemplate path;
-  std::vector<std::string> roles;
+  Requirements required;
   std::string owner_field;  // "" = its data is shared
 };
 

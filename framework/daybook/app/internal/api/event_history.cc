@@ -22,7 +22,7 @@ constexpr std::size_t kHistoryPageBytesMax = 1 << 20;  // as stored; a page has 
 
 absl::Status CheckHistoryRequest(const Api& api, const HistoryRoute& route, const Caller& caller,
                                  const PageRequest& request) {
-  DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, route.roles));
+  DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, route.required.roles));
   if (!api.write_refusal.ok()) {
     return WithReason(absl::UnimplementedError("This process has no log to read a history from. Ask the command "
                                                "service, or start both with --writes_address."),
@@ -33,17 +33,20 @@ absl::Status CheckHistoryRequest(const Api& api, const HistoryRoute& route, cons
 }
 
 // Returns the stream's last revision, if the caller may read it.
-absl::StatusOr<Revision> ReadableHead(Engine& engine, const StreamId& stream, const Caller& caller) {
+absl::StatusOr<Revision> ReadableHead(Engine& engine, const HistoryRoute& route, const StreamId& stream,
+                                      const Caller& caller) {
   DAYBOOK_RETURN_IF_ERROR(engine.CheckStream(stream));
   store::StreamHead head;
   if (stream.IsValid()) {
     DAYBOOK_ASSIGN_OR_RETURN(head, engine.store().Head(stream));
   }
   const std::string owner_field = engine.access().OwnerField(stream.category());
-  if (!caller.readable.IsAll() && !owner_field.empty()) {
-    if (head.revision == Revision()) return Denied();
+  DAYBOOK_ASSIGN_OR_RETURN(const CallerRules unmet, UnmetRules(route.required.rules, caller));
+  if (!unmet.empty() || (!caller.readable.IsAll() && !owner_field.empty())) {
+    if (!stream.IsValid()) return Denied();
     // The state is loaded after the head, so a former owner never gets the next owner's events.
     DAYBOOK_ASSIGN_OR_RETURN(const auto state, engine.commander(stream.category()).Load(stream.key()));
+    DAYBOOK_RETURN_IF_ERROR(CallerGuardOf(unmet, caller.name, stream.key(), nullptr)(*state));
     if (!IsAllowed(caller.readable, owner_field, *state)) return Denied();
   }
   if (head.revision == Revision()) return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND");
@@ -77,7 +80,7 @@ absl::Status AddItems(const HistoryRoute& route, const store::EventView& stored,
 absl::StatusOr<HistoryPage> ReadHistoryPage(Engine& engine, const HistoryRoute& route, const Caller& caller,
                                             const PageRequest& request) {
   const StreamId stream(route.part->category, request.prefix.text);
-  DAYBOOK_ASSIGN_OR_RETURN(const Revision head, ReadableHead(engine, stream, caller));
+  DAYBOOK_ASSIGN_OR_RETURN(const Revision head, ReadableHead(engine, route, stream, caller));
   DAYBOOK_ASSIGN_OR_RETURN(Revision last, RevisionBefore(request.cursor, stream, head));
   const auto events = engine.store().ReadStream(stream, last.Next(), store::Direction::kForwards);
   HistoryPage page;

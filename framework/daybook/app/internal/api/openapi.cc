@@ -167,10 +167,17 @@ std::string OperationIdOf(http::Method method, const std::string& path) {
   return out;
 }
 
-json::object WithRoles(json::object operation, const std::vector<std::string>& roles) {
-  if (roles.empty()) return operation;
-  operation["description"] = absl::StrCat("Required roles: ", absl::StrJoin(roles, ", "), ". Other callers get 403.");
-  operation["x-required-roles"] = json::array(roles.begin(), roles.end());
+json::object WithRequirements(json::object operation, const Requirements& required) {
+  if (required.empty()) return operation;
+  std::string description;
+  if (!required.roles.empty()) {
+    description = absl::StrCat("Required roles: ", absl::StrJoin(required.roles, ", "), ". Other callers get 403. ");
+    operation["x-required-roles"] = json::array(required.roles.begin(), required.roles.end());
+  }
+  for (const rules::CallerRule& rule : required.rules)
+    absl::StrAppend(&description, "Only for ", DescribeRule(rule), ". ");
+  description.pop_back();
+  operation["description"] = description;
   return operation;
 }
 
@@ -447,26 +454,27 @@ absl::StatusOr<std::string> DescribeApi(const Api& api, const std::string& about
   }
   for (const CommandRoute& route : api.commands) {
     const std::string method = absl::AsciiStrToLower(std::string(http::MethodName(route.part->method)));
-    at(route.part->path)[method] = WithRoles(DescribeCommand(route, schemas),
-                                             api.engine.access().RolesOf(route.part->category, *route.part->type));
+    at(route.part->path)[method] = WithRequirements(
+        DescribeCommand(route, schemas), api.engine.access().RequirementsOf(route.part->category, *route.part->type));
   }
   for (const auto& route : api.views) {
-    at(route->part->path)["get"] = WithRoles(DescribeView(*route, schemas), route->roles);
+    at(route->part->path)["get"] = WithRequirements(DescribeView(*route, schemas), route->required);
   }
   for (const QueryRoute& route : api.queries) {
-    at(route.part->path)["get"] = WithRoles(DescribeQuery(route, schemas), route.roles);
+    at(route.part->path)["get"] = WithRequirements(DescribeQuery(route, schemas), route.required);
   }
   for (const HistoryRoute& route : api.histories) {
-    at(route.part->path)["get"] = WithRoles(DescribeHistory(route, api.engine, schemas), route.roles);
+    at(route.part->path)["get"] = WithRequirements(DescribeHistory(route, api.engine, schemas), route.required);
   }
   if (!api.commands.empty()) paths[kBatchPath] = json::object{{"post", DescribeBatch(api.commands, schemas)}};
   paths["/operations/{operation_id}"] = DescribeOperations();
   json::object components = schemas.Take();
   AddCommonSchemas(components);
-  return json::serialize(json::object{{"openapi", "3.1.0"},
-                                      {"info", json::object{{"title", about}, {"version", version}}},
-                                      {"paths", std::move(paths)},
-                                      {"components", json::object{{"schemas", std::move(components)}}}});
+  return api.admission->WithSecurityScheme(
+      json::serialize(json::object{{"openapi", "3.1.0"},
+                                   {"info", json::object{{"title", about}, {"version", version}}},
+                                   {"paths", std::move(paths)},
+                                   {"components", json::object{{"schemas", std::move(components)}}}}));
 }
 
 }  // namespace daybook::app::internal

@@ -16,7 +16,8 @@ namespace daybook::app::internal {
 namespace {
 
 absl::Status CheckQueryRequest(const QueryRoute& route, const Caller& caller, const Message& request) {
-  DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, route.roles));
+  DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, route.required.roles));
+  DAYBOOK_RETURN_IF_ERROR(CheckCaller(route.required.rules, caller, request));
   DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, request));
   if (IsAllowed(caller.readable, route.owner_field, request)) return absl::OkStatus();
   if (!ClientOf(request, route.owner_field).empty()) return Denied();

@@ -76,7 +76,7 @@ std::uint64_t MissingChanges(const Api& api, const ViewPart& view, const Caller&
 }
 
 absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const Caller& caller, const RowKey& key) {
-  DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, route.roles));
+  DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, route.required.roles));
   const ViewPart& view = *route.part;
   Engine& engine = api.engine;
   const WithheldRows withheld(engine, view);
@@ -90,8 +90,9 @@ absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const C
     if (IsOfOtherPath(view, key, key.text, *row.message)) row.message.reset();
   }
   // A missing row counts as one without a client.
-  if (!IsAllowed(caller.readable, route.owner_field, row.message == nullptr ? *view.type : *row.message))
-    return Denied();
+  const Message& checked = row.message == nullptr ? *view.type : *row.message;
+  DAYBOOK_RETURN_IF_ERROR(CheckCaller(route.required.rules, caller, checked));
+  if (!IsAllowed(caller.readable, route.owner_field, checked)) return Denied();
   if (withheld.Has(key.text)) return ErasuresMissing();
   if (!parked.ok() && ShowsOneAggregate(view)) return parked;
   if (row.message == nullptr) return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND");

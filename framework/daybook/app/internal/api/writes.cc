@@ -35,7 +35,7 @@ Pipeline::Submit SubmitCopies(const CommandPart& part, std::shared_ptr<const Mes
 }  // namespace
 
 void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest&& request, WriteHandler done) {
-  absl::StatusOr<StateGuard> guard = pipeline.GuardOf(caller, request.part->category, *request.command);
+  absl::StatusOr<StateGuard> guard = pipeline.GuardOf(caller, request.part->category, *request.command, request.id);
   if (!guard.ok()) return done(guard.status());
   // The fingerprint covers the command, not its spelling, because a retry may use the other protocol.
   std::string content;

@@ -45,8 +45,15 @@ absl::StatusOr<ListFields> ListFields::Of(const ServiceParts& parts, const ViewP
   DAYBOOK_ASSIGN_OR_RETURN(list.indexed, ResolveFields(view, view.indexed, kIndexedUse));
   DAYBOOK_ASSIGN_OR_RETURN(list.sorted, ResolveFields(view, view.sorted, kSortedUse));
   DAYBOOK_ASSIGN_OR_RETURN(list.searched, ResolveFields(view, view.searched, kSearchedUse));
+  if (view.kind != ViewPart::Kind::kList) return list;
+  for (const rules::CallerRule& rule : RequirementsOf(parts, view).rules) {
+    DAYBOOK_ASSIGN_OR_RETURN(const Fields callers, ResolveFields(view, rule.fields, kIndexedUse));
+    for (const FieldDescriptor* const field : callers) {
+      if (!list.IsIndexed(field)) list.indexed.push_back(field);
+    }
+  }
   const FieldDescriptor* const owner = OwnerFieldOf(*view.type->GetDescriptor(), parts.OwnerField());
-  if (owner == nullptr || view.is_shared || view.kind != ViewPart::Kind::kList) return list;
+  if (owner == nullptr || view.is_shared) return list;
   const bool has_index = !list.indexed.empty() || !list.sorted.empty() || !list.searched.empty();
   const bool spans_owners = std::ranges::count(path.variables(), owner->name()) == 0;
   if (has_index || (!parts.owner_field.empty() && spans_owners)) list.owner = list.indexed.emplace_back(owner);

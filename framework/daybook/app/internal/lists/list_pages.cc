@@ -9,6 +9,7 @@
 #include "daybook/app/internal/api/stored_rows.h"
 #include "daybook/app/internal/lists/list_criteria.h"
 #include "daybook/app/internal/lists/list_cursors.h"
+#include "daybook/app/internal/lists/list_index.h"
 #include "daybook/app/internal/lists/list_scans.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/seal.h"
@@ -33,6 +34,21 @@ bool NamesUnreadableClient(const ViewRoute& route, const RowKey& key, const Call
   });
 }
 
+IndexCondition CallerTerms(const Message& type, const rules::CallerRule& rule, const std::string& caller) {
+  IndexCondition terms;
+  for (const std::string& name : rule.fields) {
+    const FieldDescriptor* const field = type.GetDescriptor()->FindFieldByName(name);
+    const std::unique_ptr<Message> example(type.New());
+    if (field->is_repeated()) {
+      example->GetReflection()->AddString(example.get(), field, caller);
+    } else {
+      example->GetReflection()->SetString(example.get(), field, caller);
+    }
+    terms.push_back(TermOf(*field, *example));
+  }
+  return terms;
+}
+
 // Fills a page with those candidates that the caller may read and has asked for.
 struct PageFiller {
   absl::StatusOr<Page> From(projection::internal::PositionCursor& rows) const {
@@ -45,7 +61,8 @@ struct PageFiller {
       if (withheld.Has(rows.key())) continue;
       DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Message> row, ParseRow(*route.part, rows.value()));
       // The sort index of "acme/uk" is that of "acme", so it has rows outside the prefix.
-      if (!IsAllowed(caller.readable, route.owner_field, *row) || !rows.key().starts_with(request.prefix.text)) {
+      if (!IsAllowed(caller.readable, route.owner_field, *row) || !NamesCaller(unmet, caller.name, *row) ||
+          !rows.key().starts_with(request.prefix.text)) {
         skipped += 1 + rows.value().size() / 1024;
         if (skipped < skipped_max) continue;
         DAYBOOK_ASSIGN_OR_RETURN(page.next_cursor, cursors.SealedAfter(rows.position()));
@@ -69,6 +86,7 @@ struct PageFiller {
   const ListCriteria& criteria;
   const ListCursors& cursors;
   const WithheldRows& withheld;
+  const CallerRules& unmet;
 };
 
 // A walk is cheap if many rows match the other filters, and a sort in memory if few do. Both have the same positions,
@@ -88,19 +106,21 @@ absl::StatusOr<Page> ReadSortedPage(const ListScans& scans, const PageFiller& fi
 
 absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Caller& caller,
                               const PageRequest& request) {
-  DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, route.roles));
+  DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, route.required.roles));
+  DAYBOOK_ASSIGN_OR_RETURN(const CallerRules unmet, UnmetRules(route.required.rules, caller));
   const ViewPart& view = *route.part;
   const WithheldRows withheld(api.engine, view);
   DAYBOOK_RETURN_IF_ERROR(withheld.CheckModel());
   DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckCaughtUp(view.model));
   DAYBOOK_RETURN_IF_ERROR(CheckLimit(request.limit));
-  DAYBOOK_ASSIGN_OR_RETURN(const ListCriteria criteria, ListCriteria::Parse(route.fields, request.filters));
+  DAYBOOK_ASSIGN_OR_RETURN(ListCriteria criteria, ListCriteria::Parse(route.fields, request.filters));
+  for (const rules::CallerRule& rule : unmet) criteria.of_caller.push_back(CallerTerms(*view.type, rule, caller.name));
   DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, api.engine.models().Model(view.model));
   const ListCursors cursors(api.engine, view, request, criteria);
   DAYBOOK_ASSIGN_OR_RETURN(std::string begin, cursors.Begin());
   if (NamesUnreadableClient(route, request.prefix, caller) || request.prefix.text.starts_with('\0')) return Page();
   const ListScans scans(model, view, criteria, caller.readable, request.prefix.text, std::move(begin));
-  const PageFiller filler = {route, caller, request, criteria, cursors, withheld};
+  const PageFiller filler = {route, caller, request, criteria, cursors, withheld, unmet};
   return criteria.order ? ReadSortedPage(scans, filler) : filler.From(*scans.Walk());
 }
 

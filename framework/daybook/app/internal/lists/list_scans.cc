@@ -66,6 +66,7 @@ std::vector<IndexCondition> ListScans::FilterConditions() const {
   std::vector<IndexCondition> conditions;
   // Without the owners, the length of a page would tell a restricted caller which hidden rows match.
   if (!readable_.IsAll() && !view_.is_shared && list_.owner == nullptr) return conditions;
+  conditions = criteria_.of_caller;
   for (const std::string& word : criteria_.words) conditions.push_back(WordTerms(list_, word));
   for (const auto& [field, values] : criteria_.values) {
     if (field != list_.owner && !values.terms.empty()) conditions.push_back(values.terms);

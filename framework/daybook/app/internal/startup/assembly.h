@@ -45,6 +45,7 @@ struct Routes {
   http::Router rest = {};
   std::vector<rpc::ServiceEntry> grpc = {};
   std::vector<std::string> openapi_paths = {};  // of the extensions
+  const EdgeSettings* edges = nullptr;          // with the started authentication
 };
 
 struct PublicAddresses {

@@ -4,6 +4,7 @@
 
 #include "daybook/app/answer_metrics.h"
 #include "daybook/app/edges.h"
+#include "daybook/app/internal/api/authentication.h"
 
 namespace daybook::app {
 
@@ -21,7 +22,9 @@ absl::StatusOr<std::unique_ptr<http::Server>> internal::StartRest(const EdgeSett
   rest.address = settings.http_address;
   rest.io_threads = settings.http_threads;
   rest.tls = settings.tls;
+  rest.cors_origins = settings.cors_origins;
   rest.on_answered = HttpMetrics(host.metrics());
+  if (settings.admission.authentication) RequireAuthentication(*settings.admission.authentication, router, host);
   return http::Server::Start(std::move(router), rest);
 }
 

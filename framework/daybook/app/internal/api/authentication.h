@@ -1,0 +1,36 @@
+#ifndef DAYBOOK_APP_INTERNAL_API_AUTHENTICATION_H_
+#define DAYBOOK_APP_INTERNAL_API_AUTHENTICATION_H_
+
+#include <functional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "daybook/app/admission.h"
+#include "daybook/app/internal/service_parts.h"
+#include "daybook/http/router.h"
+
+namespace daybook::app::internal {
+
+// Applies a service's Authentication. Thread safety: free functions.
+
+// Puts the declared authentication into `options`, unless the settings disable it.
+void EnableAuthentication(const ServiceParts& parts, AdmissionOptions& options);
+
+// Calls a hook. Refuses the request if it throws, or returns a caller without a valid name.
+absl::StatusOr<Caller> Authenticate(const std::function<absl::StatusOr<Caller>(HeaderValues)>& identify,
+                                    HeaderValues headers);
+
+// Returns the value of WWW-Authenticate for a refusal.
+std::string ChallengeOf(const Authentication& authentication, const absl::Status& refusal);
+
+// Returns the refusal as a problem, with the challenge.
+http::Response RefuseUnknownCaller(const Authentication& authentication, const absl::Status& refusal,
+                                   const http::Request& request);
+
+// Protects the routes whose handlers might forget to admit their callers.
+void RequireAuthentication(const Authentication& authentication, http::Router& router, Host& host);
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_API_AUTHENTICATION_H_

@@ -51,7 +51,7 @@ if(DAYBOOK_BUILD_EXAMPLES)
 
   # For ./dev bench counts.
   add_executable(counted_notes counts/notes_main.cc)
-  target_link_libraries(counted_notes PRIVATE daybook_warnings bench_commands daybook::app)
+  target_link_libraries(counted_notes PRIVATE daybook_warnings bench_commands daybook::auth)
   daybook_use_jemalloc(counted_notes)
 
   # For ./dev bench cluster: one of several instances.

@@ -1,8 +1,9 @@
-// The service behind the workloads command, batch and replay of ./dev bench counts. It has no read models.
+// The service behind the workloads command, token, batch and replay of ./dev bench counts. It has no read models.
 #include <memory>
 #include <vector>
 
 #include "daybook/app/app.h"
+#include "daybook/auth/oidc.h"
 #include "daybook/runtime/replay.h"
 #include "scenarios/notes.h"
 
@@ -26,7 +27,7 @@ class ReplayRoute final : public app::Extension {
 int Main(int argc, char** argv) {
   App app({.name = "notes", .about = "The service whose costs are counted.", .version = "1"});
   app.Add<Notes>().Command<Notes, daybook_bench::v1::AddNote>(http::Method::kPost, "/notes/{id}:add");
-  return app.With(std::make_unique<ReplayRoute>()).Main(argc, argv);
+  return app.Authenticate(auth::Oidc()).With(std::make_unique<ReplayRoute>()).Main(argc, argv);
 }
 
 }  // namespace

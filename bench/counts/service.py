@@ -27,8 +27,9 @@ class Service:
         port, self.admin = free_ports(2)
         self.client = Client(port)
         self.workload = WORKLOADS[name](f"{HOST}:{self.client.banks.getsockname()[1]}")
-        self.argv = [build / self.workload.program, *self.workload.flags, *flags, f"--data_dir={folder}/data",
-                     f"--http_address={HOST}:{port}", "--grpc_address=", f"--admin_address={HOST}:{self.admin}"]
+        self.argv = [build / self.workload.program, *self.workload.settings(folder), *flags,
+                     f"--data_dir={folder}/data", f"--http_address={HOST}:{port}", "--grpc_address=",
+                     f"--admin_address={HOST}:{self.admin}"]
         self.pid = 0
         self.units = 0  # since the first start
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import json
+import pathlib
 import random
 import time
 import uuid
@@ -11,6 +13,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from bench.counts.waves import Wave, request
+from stack.tokens import SigningKey, base64url
 
 WIDTH = 64  # requests in a wave, or commands in a batch
 AGGREGATES = 128
@@ -27,6 +30,10 @@ class Workload:
     def __init__(self, banks_address: str) -> None:
         self.banks_address = banks_address
         self.random = random.Random(1)
+
+    def settings(self, folder: pathlib.Path) -> Sequence[str]:
+        """Returns the program's flags. Files that they name go into the folder."""
+        return self.flags
 
     def preparation(self) -> list[Wave]:
         return []
@@ -53,6 +60,22 @@ class Command(Workload):
         return [Wave([request(f"POST {one['path']}", one["body"], one["headers"]) for one in self.commands()])]
 
 
+class Token(Command):
+    """the same command with a repeated RS256 bearer token"""
+
+    def settings(self, folder: pathlib.Path) -> Sequence[str]:
+        folder.mkdir(parents=True, exist_ok=True)
+        key, issuer, now = SigningKey(folder / "key-1"), "https://login.example.org/realms/shop", int(time.time())
+        (folder / "keys.json").write_text(json.dumps({"keys": [key.jwk]}))
+        self.token = key.sign({"iss": issuer, "aud": "notes", "sub": self.new_id(), "jti": self.new_id(), "iat": now,
+                               "exp": now + 86400, "clients": "*", "roles": ["author", "reviewer"]})
+        return f"--oidc_issuer={issuer}", "--oidc_audience=notes", f"--oidc_keys_file={folder}/keys.json"
+
+    def commands(self) -> list[dict[str, Any]]:
+        bearer = {"Authorization": f"Bearer {self.token}"}
+        return [one | {"headers": one["headers"] | bearer} for one in super().commands()]
+
+
 class Batch(Command):
     """the same command in a batch of 64"""
 
@@ -71,10 +94,6 @@ class Replay(Batch):
 
     def step(self) -> list[Wave]:
         return [Wave([request("POST /replay")])]
-
-
-def base64url(raw: bytes) -> str:
-    return base64.urlsafe_b64encode(raw).decode().rstrip("=")
 
 
 class Transfer(Workload):
@@ -133,4 +152,4 @@ class Page(Transfer):
 
 
 WORKLOADS: dict[str, type[Workload]] = {
-    kind.__name__.lower(): kind for kind in (Command, Batch, Replay, Transfer, Atomic, Relay, Page)}
+    kind.__name__.lower(): kind for kind in (Command, Token, Batch, Replay, Transfer, Atomic, Relay, Page)}

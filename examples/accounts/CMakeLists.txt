@@ -14,7 +14,7 @@ target_link_libraries(accounts_domain PUBLIC accounts_proto daybook::core dayboo
 
 add_executable(accounts main.cc)
 target_link_libraries(accounts PRIVATE accounts_domain daybook::app daybook::erasure daybook::subscriptions
-                      daybook::postgres daybook::topics daybook_warnings)
+                      daybook::auth daybook::postgres daybook::topics daybook_warnings)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(accounts_test SOURCES tests/account_test.cc tests/sagas_test.cc

@@ -7,6 +7,7 @@
 #include "accounts/sagas.h"
 #include "daybook/app/app.h"
 #include "daybook/app/json_calls.h"
+#include "daybook/auth/oidc.h"
 #include "daybook/base/config.h"
 #include "daybook/erasure/sweep.h"
 #include "daybook/postgres/database.h"
@@ -66,6 +67,10 @@ static daybook::App MakeService() {
   app.ProjectTo<Report, Account>(database);
   app.Query<Report, v1::ReportRequest, v1::ClientReport>("/reports/{client_id}", database.Read<Report>(&ReadReport));
   // [report]
+
+  // [tokens]
+  app.Authenticate(daybook::auth::Oidc());
+  // [tokens]
 
   // Settings decide whether the service sweeps erased data, publishes to Kafka, and runs as a cluster.
   app.With(daybook::erasure::Sweep());

@@ -11,6 +11,7 @@ import tempfile
 import threading
 
 from examples.accounts.demo.deployment import BINARY, Deployment, enter_environment
+from examples.accounts.demo.login import LoginDemo
 from examples.accounts.demo.tour import Tour
 from stack.base import Problem
 from stack.postgres import why_missing
@@ -34,28 +35,43 @@ Everything keeps running until you press Ctrl-C. gRPC is at {instance.grpc}. Try
     threading.Event().wait()
 
 
+def show_tour(arguments: argparse.Namespace, folder: pathlib.Path) -> None:
+    with Deployment() as deployment:
+        if missing := why_missing():
+            print(f"The SQL report is left out: {missing}.")
+        else:
+            deployment.start_postgres(folder)
+        deployment.start(arguments.binary, folder, instances=arguments.instances, kafka=arguments.kafka)
+        Tour(deployment).run()
+        if arguments.serve:
+            serve(deployment)
+
+
+def show_login(arguments: argparse.Namespace, folder: pathlib.Path) -> None:
+    with LoginDemo() as demo:
+        demo.start(arguments.binary, folder).show()
+        print(demo.instructions() if arguments.serve else "\nAdd --serve to sign in to the console.", flush=True)
+        if arguments.serve:
+            threading.Event().wait()
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(prog="./dev demo accounts", description=__doc__, allow_abbrev=False)
     parser.add_argument("--kafka", action="store_true", help="start Kafka, and a legacy application that follows it")
     parser.add_argument("--instances", type=int, choices=(1, 3), default=1, help="3 runs a cluster, with Kafka")
+    parser.add_argument("--login", action="store_true", help="show bearer tokens and the console's sign-in instead")
     parser.add_argument("--serve", action="store_true", help="keep running afterwards, and print requests to try")
     parser.add_argument("--binary", type=pathlib.Path, default=BINARY, help="the service (default: the release build)")
     arguments = parser.parse_args()
+    if arguments.login and (arguments.kafka or arguments.instances > 1):
+        parser.error("--login runs one instance without Kafka")
     try:
         enter_environment()
     except Problem as problem:
         sys.exit(str(problem))
     folder = pathlib.Path(tempfile.mkdtemp(prefix="daybook-accounts-"))
     try:
-        with Deployment() as deployment:
-            if missing := why_missing():
-                print(f"The SQL report is left out: {missing}.")
-            else:
-                deployment.start_postgres(folder)
-            deployment.start(arguments.binary, folder, instances=arguments.instances, kafka=arguments.kafka)
-            Tour(deployment).run()
-            if arguments.serve:
-                serve(deployment)
+        (show_login if arguments.login else show_tour)(arguments, folder)
     except Problem as problem:
         sys.exit(f"{problem}\nThe logs and the data are in {folder}.")
     except KeyboardInterrupt:

@@ -34,7 +34,7 @@ class BeneficiaryApi final : public app::Extension {
       : start_refusal_finder_(std::move(start_refusal_finder)) {}
 
   absl::Status ReadSettings(const app::Settings& settings) override {
-    if (settings.edges.admission.roles_header.empty()) options_.roles_from = RolesFrom::kClients;
+    if (!settings.edges.admission.knows_roles()) options_.roles_from = RolesFrom::kClients;
     options_.compat_instance = daybook::FlagValue(FLAGS_compat_instance);
     if (!options_.compat_instance.empty()) return absl::OkStatus();
     options_.compat_instance = daybook::SettingText(daybook::SettingName("instance")).value_or("");

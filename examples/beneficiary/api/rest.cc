@@ -38,10 +38,13 @@ std::vector<Endpoint> Endpoints(Service& service, const RestOptions& options) {
   routes.push_back(
       {http::Method::kPost, "/v1/operations:batch",
        service.engine() != nullptr ? app::BatchHandler(service.engine()->partition(), context->admission) : nullptr});
-  routes.push_back(
-      {http::Method::kGet, "/openapi.json", [](const app::Caller&, const http::Request&, http::Responder responder) {
-         responder.Send(http::Response(http::StatusCode::kOk, http::kJson, std::string(internal::OpenApiDocument())));
-       }});
+  const absl::StatusOr<std::string> document =
+      context->admission->WithSecurityScheme(std::string(internal::OpenApiDocument()));
+  routes.push_back({http::Method::kGet, "/openapi.json",
+                    [document](const app::Caller&, const http::Request&, http::Responder responder) {
+                      if (!document.ok()) return responder.Send(document.status());
+                      responder.Send(http::Response(http::StatusCode::kOk, http::kJson, *document));
+                    }});
   std::vector<Endpoint> out;
   for (internal::Route& route : routes) {
     if (service.engine() == nullptr && IsOfTheCommandSide(route)) {

@@ -19,7 +19,7 @@ add_library(beneficiary::service ALIAS beneficiary_service)
 target_compile_definitions(beneficiary_service PRIVATE BENEFICIARY_VERSION="${PROJECT_VERSION}")
 target_link_libraries(beneficiary_service
   PUBLIC beneficiary::api daybook::app
-  PRIVATE beneficiary::domain beneficiary::read_models daybook_warnings)
+  PRIVATE beneficiary::domain beneficiary::read_models daybook::auth daybook_warnings)
 
 function(beneficiary_program name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;DEPS")

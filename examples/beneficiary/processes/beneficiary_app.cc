@@ -12,6 +12,7 @@
 #include "beneficiary/read_models/detail.h"
 #include "beneficiary/read_models/list.h"
 #include "beneficiary/read_models/list_v1.h"
+#include "daybook/auth/oidc.h"
 
 namespace beneficiary {
 
@@ -31,6 +32,7 @@ daybook::App BeneficiaryApp(api::StartRefusalFinder start_refusal_finder) {
   app.Project<ConflictProjection, Beneficiary>();
   app.Replaced("detail.v1");
   app.With(api::Api(std::move(start_refusal_finder)));
+  app.Authenticate(daybook::auth::Oidc());
   return app;
 }
 

@@ -55,7 +55,7 @@ def extension_of(setting: Setting) -> str:
     """Which of the extensions that only `beneficiary` has brings this setting."""
     if setting.group in KAFKA_GROUPS or setting.name in KAFKA_SETTINGS:
         return "Kafka"
-    return "Sweep" if setting.group == "Erasure" else "Capture"
+    return {"Erasure": "Sweep", "Tokens": "Oidc"}.get(setting.group, "Capture")
 
 
 def generic(setting: Setting, program: str) -> Setting:
@@ -83,7 +83,7 @@ def split(helps: dict[str, str], of_framework: set[str], of_switch: set[str],
         for setting in settings:
             common = generic(setting, program)
             is_own = common.name not in of_framework or (not part and setting.name in of_switch)
-            if part in APP_PARTS and common.name in of_app:
+            if (part in APP_PARTS or setting.group == "Tokens") and common.name in of_app:
                 common = of_app[common.name]
             elif part and not is_own:
                 framework[common].append(extension_of(common) if part == "Capture" else part)

@@ -31,6 +31,7 @@ LAYERS = {
     "erasure": {
         "core", "base", "codec", "store", "runtime", "projection", "bus", "process", "http", "app",
     },
+    "auth": {"base", "http", "app"},
     "postgres": {"core", "base", "codec", "store", "runtime", "projection", "app"},
     "topics": {
         "core", "base", "store", "runtime", "bus", "forwarding", "cluster", "http", "observe", "app", "subscriptions",
@@ -88,7 +89,7 @@ EXAMPLE_LAYERS = {
     },
     "processes": {
         "domain", "read_models", "api", "capture", "screening", "write_back",
-        *(f"daybook:{m}" for m in ("base", "app", "subscriptions", "erasure", "topics", "capture")),
+        *(f"daybook:{m}" for m in ("base", "app", "auth", "subscriptions", "erasure", "topics", "capture")),
     },
     # Stands in front of two services and knows the inside of neither.
     "switch": {f"daybook:{m}" for m in ("core", "base", "http", "observe", "app")},
@@ -133,7 +134,7 @@ THIRD_PARTY = [
     (r"^boost/(?:json|url)(?:/|\.hpp)|^boost/system/", "Boost.JSON and URL",
      ["framework/daybook/base/log.cc", "framework/daybook/http/", "framework/daybook/observe/",
       "framework/daybook/app/", "framework/daybook/capture/", "framework/daybook/cdc/", "framework/daybook/bus/kafka/",
-      "framework/daybook/console/", "framework/daybook/subscriptions/",
+      "framework/daybook/auth/", "framework/daybook/console/", "framework/daybook/subscriptions/",
       "framework/daybook/tool/", "framework/daybook/topics/", "examples/archive/", "examples/consolidation/",
       EXAMPLE + "capture/", EXAMPLE + "read_models/", EXAMPLE + "api/", EXAMPLE + "screening/",
       EXAMPLE + "switch/", EXAMPLE + "write_back/", "examples/transfers/", "bench/", TESTS]),
@@ -147,8 +148,9 @@ THIRD_PARTY = [
         r"^openssl/",
         "OpenSSL",
         ["framework/daybook/base/", "framework/daybook/http/", "framework/daybook/store/rocks/",
-         "framework/daybook/bus/kafka/internal/tls_renewal.cc", TESTS],
+         "framework/daybook/bus/kafka/internal/tls_renewal.cc", "framework/daybook/auth/internal/key_set.cc", TESTS],
     ),
+    (r"^Poco/", "POCO", ["framework/daybook/auth/internal/key_set.cc"]),
     (r"^utf8proc\.h$", "utf8proc", ["framework/daybook/app/internal/lists/text_folding.cc"]),
     (r"^xxhash\.h$", "xxHash", ["framework/daybook/base/"]),
     (r"^z(?:lib|conf)\.h$", "zlib", ["framework/daybook/cdc/", EXAMPLE + "capture/", TESTS]),

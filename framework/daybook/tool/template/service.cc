@@ -1,5 +1,6 @@
 #include "service.h"
 
+#include "daybook/auth/oidc.h"
 #include "daybook/subscriptions/serve.h"
 #include "item.h"
 #include "items.h"
@@ -18,6 +19,7 @@ daybook::App MakeService() {
   app.View<Items, v1::ItemView>("/items/{id}");
   app.List<Items, v1::ItemView>("/items");
   app.With(daybook::subscriptions::Serve());  // other programs can follow the events
+  app.Authenticate(daybook::auth::Oidc());    // with --oidc_issuer, callers need a bearer token
   return app;
 }
 

@@ -1,0 +1,23 @@
+#ifndef DAYBOOK_AUTH_INTERNAL_CONSOLE_LOGIN_H_
+#define DAYBOOK_AUTH_INTERNAL_CONSOLE_LOGIN_H_
+
+#include "absl/status/status.h"
+#include "daybook/app/edge_settings.h"
+#include "daybook/app/host.h"
+#include "daybook/auth/internal/issuer.h"
+#include "daybook/auth/internal/verifier.h"
+
+namespace daybook::auth::internal {
+
+// Lets operators sign in to the console, with the authorization code flow and PKCE. It adds the admin pages, and sets
+// Authentication::identify_session. kInvalidArgument names a wrong setting.
+//
+// Invariants:
+//   1. The browser never gets a token. Its cookie has the operator's name, admin roles and the token's expiry.
+//   2. The service stores nothing. Cookies are encrypted with a secret of this process, so a restart ends all sessions.
+absl::Status AddConsoleLogin(const OidcOptions& options, Issuer& issuer, Verifier& verifier, app::EdgeSettings& edges,
+                             app::Host& host);
+
+}  // namespace daybook::auth::internal
+
+#endif  // DAYBOOK_AUTH_INTERNAL_CONSOLE_LOGIN_H_

@@ -1,0 +1,118 @@
+"""Keys, claims, expiry, operators and browsers."""
+
+import json
+import time
+
+import daybook
+
+from stack.tokens import SigningKey
+from tests.system.auth.case import ADMIN_ROLES, TOOL, AuthCase, address, bearer, grpc_code, send
+from tests.system.service import Service, run_program, wait_for
+
+LIST = "GET /enrolments"
+
+
+class KeysTest(AuthCase):
+    def test_keys_arrive_late_outlast_an_outage_and_rotate_with_few_fetches(self):
+        self.issuer.is_down = True
+        service = self.start(until=Service.SERVING)
+        service.wait_unready("status 503")
+        self.assertEqual(send(service, self.root, LIST).status, 503)
+        self.issuer.is_down = False
+        service.wait_ready()
+
+        self.issuer.is_down = True
+        second = SigningKey(self.folder / "second")
+        new = second.sign(self.claims())
+        self.assertEqual(send(service, new, LIST).status, 401)
+        wait_for(lambda: b"status 503" in send(service, "", "GET /readyz?verbose", edge="admin").body, "it has noticed")
+        self.assertEqual(send(service, "", "GET /readyz", edge="admin").status, 200)
+        self.assertEqual(send(service, self.root, LIST).status, 200)
+
+        began, self.issuer.fetches = time.monotonic(), 0
+        self.issuer.keys, self.issuer.is_down = [second.jwk], False
+        wait_for(lambda: send(service, new, LIST).status == 200, "the new key is known")
+        for _ in range(300):
+            self.assertEqual(send(service, self.root, LIST).status, 401)  # although it was cached
+        self.assertLessEqual(self.issuer.fetches, 1 + (time.monotonic() - began) / 5)
+
+    def test_a_file_supplies_keys_of_every_algorithm(self):
+        keys = [SigningKey(self.folder / name, name) for name in ("RS384", "RS512", "ES256", "ES384", "ES512")]
+        weak, file = SigningKey(self.folder / "weak", bits=1024), self.folder / "keys.json"
+        file.write_text(json.dumps({"keys": [{"kty": "oct"}, weak.jwk, *(key.jwk for key in keys)]}), "utf-16")
+        service = self.start(f"--oidc_keys_file={file}")
+        for key in keys * 3:
+            token = key.sign(self.claims())
+            text, _, signature = token.rpartition(".")
+            wrong = f"{text}.{'A' * len(signature)}", f"{text}.{key.sign({}).rpartition('.')[2]}"
+            self.assertEqual([send(service, one, LIST).status for one in (token, *wrong)], [200, 401, 401], key.jwk)
+        self.assertEqual(send(service, weak.sign(self.claims()), LIST).status, 401)
+        file.write_text(json.dumps({"keys": [self.key.jwk]}))
+        wait_for(lambda: send(service, self.root, LIST).status == 200, "the file was read again")
+        self.assertEqual(self.issuer.fetches, 0)
+
+
+class SettingsTest(AuthCase):
+    def test_claims_can_be_nested_and_have_dots(self):
+        service = self.start("--oidc_caller_claim=user.number", "--oidc_roles_claim=access.school.example.roles",
+                             "--oidc_clients_claim=https://example.org/schools", "--oidc_write_clients_claim=writes")
+        claims = {"user": {"number": 7}, "https://example.org/schools": "south north"}
+        self.assertEqual(self.enrol(service, "a", "7", self.token(**claims)), 403)
+        claims["writes"] = ["north"]
+        self.assertEqual(self.enrol(service, "a", "7", self.token(**claims)), 201)
+        for roles, status in (("former staff", 403), ({"staff": False}, 401), (["staff"], 201)):
+            token = self.token(**claims, access={"school.example": {"roles": roles}})
+            self.assertEqual(self.enrol(service, "b", "8", token), status)
+
+    def test_mistakes_stop_the_start(self):
+        for flag, message in (("--oidc_issuer=", "need both"), ("--oidc_audience=", "need both"),
+                              ("--oidc_issuer=http://login.invalid", "must use https"),
+                              (f"--oidc_issuer={self.issuer.url}/", "exactly that"), ("--open_access", "contradicts"),
+                              ("--oidc_clients_claim=", "declares an owner"), ("--admin_view_role=a", "each name"),
+                              (f"--oidc_keys_file={self.folder}/first", "JSON Web Key Set"),
+                              ("--oidc_console_client=console", "needs --admin"), ("--cors_origins=*", "wildcard")):
+            with self.assertRaisesRegex(RuntimeError, message):
+                self.start(flag)
+
+    def test_listed_origins_can_read_responses_and_openapi_has_the_scheme(self):
+        service = self.start("--cors_origins=HTTPS://App.example.org:443/")
+        for origin, status in (("https://app.example.org", 204), ("https://app.example.org.other.example", 403)):
+            headers = {"Origin": origin, "Access-Control-Request-Method": "PUT"}
+            self.assertEqual(send(service, "", "OPTIONS /enrolments/a", headers=headers).status, status)
+            for token in ("", self.root):
+                allowed = send(service, token, LIST, headers=headers).headers["Access-Control-Allow-Origin"]
+                self.assertEqual(allowed, origin if status == 204 else None)
+        api = json.loads(send(service, self.root, "GET /openapi.json").body)
+        self.assertEqual([api["components"]["securitySchemes"][name]["scheme"] for name in api["security"][0]],
+                         ["bearer"])
+
+    def test_each_admin_role_grants_its_part_and_actions_name_their_caller(self):
+        service = self.start(*ADMIN_ROLES)
+        self.enrol(service, "a", "ann")
+        for role, statuses in (("look", [200, 403, 403]), ("data", [200, 200, 403]), ("act", [200, 403, 200])):
+            token = self.token(f"{role}-operator", roles=[role])
+            self.assertEqual([send(service, token, line, edge="admin", headers={"Host": "admin.example"}).status
+                              for line in ("GET /models", "GET /console/events", "POST /checkpoints")], statuses)
+        self.assertEqual(service.wait_line("admin action")["caller"], "act-operator")
+        admin, file = address(service, "admin"), self.folder / "token"
+        self.assertIn("--token_file", run_program(TOOL, "events", admin, code=1).stderr)
+        file.write_text(f"{self.root}\r\n")
+        self.assertIn("enrolment/a", run_program(TOOL, "events", "--token_file", file, admin).stdout)
+
+
+class SubscriptionsTest(AuthCase):
+    def test_subscriptions_end_with_their_token_and_clients_continue_with_the_next(self):
+        source, file = self.start(), self.folder / "token"
+        self.enrol(source, "a", "ann")
+        file.write_text(short := self.token(clients="*", roles="staff", exp=time.time() + 5))
+        events = self.enterContext(daybook.follow(address(source, "grpc"), after="end", token_file=file, retry_for=60))
+        mirror = self.start(f"--listen=mirror={address(source, 'grpc')}", f"--listen_token_file=mirror={file}",
+                            until=Service.SERVING)
+        stream = send(source, short, "GET /events", headers={"Accept": "text/event-stream"})
+        self.assertIn(b"token-expired", stream.body)
+        file.write_text(self.root)
+        self.enrol(source, "b", "ann")
+        self.assertEqual(next(events).subject, "enrolment/b")
+        wait_for(lambda: send(mirror, self.root, "GET /enrolments/b").status == 200, "the listener has continued")
+        short = self.token(clients="*", roles="staff", exp=time.time() + 1)
+        self.assertEqual(grpc_code(source, "/daybook.v1.Events/Follow", bearer(short)), "UNAUTHENTICATED")

@@ -46,6 +46,9 @@ def text_of(table: dict[str, Figures]) -> str:
     for (work, figure), target in TARGETS.items():
         if value := totals.get((work, figure)):
             lines.append(f"{work}: {shown(figure, value)} {figure}{verdict(value, target)}")
+    if ("token", "instructions") in totals and ("command", "instructions") in totals:
+        ratio = totals["token", "instructions"] / totals["command", "instructions"]
+        lines.append(f"token: {ratio:.3f} times the instructions of command{verdict(ratio, 1.1)}")
     for (work, baseline), ratio_max in CPU_RATIOS.items():
         if (work, "CPU µs") in totals and (baseline, "CPU µs") in totals:
             ratio = totals[work, "CPU µs"] / totals[baseline, "CPU µs"]

@@ -102,7 +102,7 @@ class Admission {
   explicit Admission(AdmissionOptions options);
 
   // Returns all values of a request header.
-  using Values = HeaderValues;
+  using Values = absl::FunctionRef<std::vector<std::string_view>(std::string_view header)>;
 
   // Identifies the caller of a request from `peer`. kUnavailable (reason CATCHING_UP) and kResourceExhausted
   // (RATE_LIMITED): RetryAfterOf gives the delay. kUnauthenticated (IDENTITY_REQUIRED), kInvalidArgument

@@ -220,6 +220,7 @@ Connection::Next Connection::ParseHead() {
     exchange_->parser.header_limit(static_cast<std::uint32_t>(shard_.options().head_bytes_max));
     // The route decides, once it is known; until then Beast's own limit is out of the way.
     exchange_->parser.body_limit(boost::none);
+    repeated_token_.BeforeParsing(buffer_, shard_.options().head_bytes_max);
   }
   boost::system::error_code error;
   buffer_.consume(exchange_->parser.put(buffer_.data(), error));
@@ -228,6 +229,7 @@ Connection::Next Connection::ParseHead() {
     return Next::kWait;
   }
   if (error) return RejectParse(error);
+  repeated_token_.AfterParsing(exchange_->parser.get());
   return OnHead();
 }
 

@@ -16,6 +16,7 @@
 #include "daybook/http/internal/arrivals.h"
 #include "daybook/http/internal/channel.h"
 #include "daybook/http/internal/exchange.h"
+#include "daybook/http/internal/repeated_token.h"
 #include "daybook/http/internal/shard.h"
 #include "daybook/http/problem.h"
 #include "daybook/http/response.h"
@@ -128,6 +129,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::optional<Arrivals::Place> arrival_;  // while a part of a request is here
 
   boost::beast::flat_buffer buffer_;
+  RepeatedToken repeated_token_;
   std::shared_ptr<Exchange> exchange_;
 
   std::string head_;  // of the answer; its memory is used again

@@ -59,6 +59,34 @@ TEST_F(ProtocolTest, EmptyLinesBeforeARequestAreSkipped) {
   }
 }
 
+TEST_F(ProtocolTest, EachRequestOfAConnectionHasExactlyItsOwnToken) {
+  router_.Add(Method::kPost, "/token", Answering([](const Request& request) {
+                std::string seen;
+                for (const std::string_view value : request.HeaderAll("Authorization")) seen.append(value).append(";");
+                return Response(StatusCode::kOk, kPlainText, seen.append(request.body()));
+              }));
+  Start();
+  const std::string line = "Authorization: Bearer a\r\n";
+  const std::string body = "\r\n" + line + "\r\n";
+  const auto post = [&](const std::string& headers) {
+    return absl::StrCat("POST /token HTTP/1.1\r\nHost: a\r\nContent-Length: ", body.size(), "\r\n", headers, "\r\n",
+                        body);
+  };
+  const std::vector<std::pair<std::string, std::string>> cases = {{line, "Bearer a;"},
+                                                                  {line + "A: b\r\n", "Bearer a;"},
+                                                                  {"", ""},
+                                                                  {"X-" + line, ""},
+                                                                  {"Authorization: Bearer ab\r\n", "Bearer ab;"},
+                                                                  {line + " b\r\n", "Bearer a b;"},
+                                                                  {line + line, "Bearer a;Bearer a;"}};
+  Client client = NewClient();
+  for (const auto& [headers, seen] : cases) {
+    ASSERT_TRUE(client.SendRaw(post(line) + post(headers)).ok());
+    EXPECT_EQ(client.ReadReply().value().body, "Bearer a;" + body);
+    EXPECT_EQ(client.ReadReply().value().body, seen + body) << headers;
+  }
+}
+
 TEST_F(ProtocolTest, EmptyLinesWithoutEndAreRefused) {
   Start();
   std::string lines;

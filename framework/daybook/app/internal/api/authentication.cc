@@ -32,7 +32,7 @@ absl::StatusOr<Caller> Authenticate(const std::function<absl::StatusOr<Caller>(H
       if (absl::IsUnauthenticated(caller.status()) && ReasonOf(caller.status()).empty())
         caller = WithReason(caller.status(), "IDENTITY_REQUIRED");
     } else if (caller->name.empty() || caller->name.size() > Admission::kIdentityBytesMax ||
-               std::ranges::any_of(caller->name, absl::ascii_iscntrl)) {
+               std::ranges::any_of(caller->name, [](unsigned char c) { return absl::ascii_iscntrl(c); })) {
       caller = WithReason(
           absl::UnauthenticatedError("The caller's name must have 1 to 256 bytes without control characters."),
           "IDENTITY_REQUIRED");

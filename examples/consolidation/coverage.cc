@@ -42,6 +42,14 @@ std::size_t NamedAfter(const std::string& column, const v1::Table& table) {
   return std::ranges::any_of(forms, matches) ? name.size() : 0;
 }
 
+bool EndsLikeReference(const std::string& column) {
+  const std::string name = absl::AsciiStrToLower(column);
+  const auto matches = [&](const char* ending) { return name.ends_with(ending); };
+  const auto endings = {"id", "ids", "_by", "_fk", "parent"};
+  const auto words = {"paid", "valid"};
+  return name != "id" && std::ranges::any_of(endings, matches) && std::ranges::none_of(words, matches);
+}
+
 const v1::Table* LikelyParent(const v1::Plan& plan, const v1::Table& table, const v1::Column& column) {
   const std::string name = Plain(column.name());
   const bool is_whole_key = table.primary_key_size() == 1 && table.primary_key(0) == column.name();
@@ -83,7 +91,6 @@ absl::StatusOr<std::vector<Omission>> FindOmissions(postgres::Connection& source
 }
 
 std::vector<std::string> LikelyReferences(const v1::Plan& plan) {
-  const auto endings = {"_id", "_ids", "Id", "Ids", "ID", "_by", "_fk", "parent"};
   std::vector<std::string> found;
   for (const v1::Table& table : plan.tables()) {
     for (const v1::Column& column : table.columns()) {
@@ -95,8 +102,7 @@ std::vector<std::string> LikelyReferences(const v1::Plan& plan) {
       if (is_key && NamedAfter(Plain(name), table) > 0) continue;
       if (const v1::Table* const parent = LikelyParent(plan, table, column)) {
         found.push_back(absl::StrCat(table.name(), ".", name, "=", parent->name()));
-      } else if (!(is_key && table.primary_key_size() == 1) &&
-                 std::ranges::any_of(endings, [&](const char* ending) { return name.ends_with(ending); })) {
+      } else if (!(is_key && table.primary_key_size() == 1) && EndsLikeReference(name)) {
         found.push_back(absl::StrCat(table.name(), ".", name));
       }
     }

@@ -490,13 +490,14 @@ absl::Status LiveGateway::Readiness() const {
   }
   if (!now.caught_up) return absl::UnavailableError("has not read every topic to its end yet");
   for (const LiveGatewayStatus::Instance& one : now.instances) {
-    if (!database().is_mirror || !one.connector || one.connector->problems.empty()) continue;
-    const cdc::SettingProblem& problem = one.connector->problems.front();
-    return absl::FailedPreconditionError(absl::StrCat("the connector of ", database().Called(one.source.instance),
-                                                      " has a wrong ", problem.setting, ": ", problem.what));
-  }
-  for (const LiveGatewayStatus::Instance& one : now.instances) {
-    DAYBOOK_RETURN_IF_ERROR(CheckMirror(database(), one.source.instance, one.counters));
+    const absl::Status held = CheckMirror(database(), one.source.instance, one.counters);
+    if (database().is_mirror && one.connector && !one.connector->problems.empty()) {
+      const cdc::SettingProblem& problem = one.connector->problems.front();
+      return absl::FailedPreconditionError(absl::StrCat("the connector of ", database().Called(one.source.instance),
+                                                        " has a wrong ", problem.setting, ": ", problem.what,
+                                                        held.ok() ? "" : "; ", held.message()));
+    }
+    DAYBOOK_RETURN_IF_ERROR(held);
   }
   const bool holds_back = !impl_->IsShared() && (now.phase != Phase::kActive || IsResending(now.instances));
   if (!impl_->has_settled.load() && (holds_back || Unpublished(now.instances) > 0)) {

@@ -442,9 +442,10 @@ absl::Status ChangeParser::Impl::ReadKeyObject(json::object object, std::string_
     json::field field;
     DAYBOOK_CDC_JSON(place, std::move(member).get(field));
     const json::raw_json_string name = field.key();
-    if (name == "payload") {
-      json::object inner;
-      if (field.value().get_object().get(inner) != simdjson::SUCCESS) return Misread(place, "payload is not an object");
+    // Key columns can have these names too.
+    if (json::object inner;
+        (name == "payload" || name == "schema") && field.value().get_object().get(inner) == simdjson::SUCCESS) {
+      if (name == "schema") continue;
       return ReadKeyObject(inner, place, table, out);
     }
     for (std::size_t i = 0; i < key_columns.size(); ++i) {

@@ -2,7 +2,6 @@
 
 import json
 import pathlib
-import re
 import shutil
 import subprocess
 
@@ -143,7 +142,7 @@ class CompanyTest(TablesCase):
         before = self.contents("merged")
         configure("hex")
         self.postgres.sql("UPDATE sample SET bytes = 'abcdef' WHERE flag", "north")
-        self.eventually(lambda: re.search(rb'"parked": ?[1-9]', web.ask(f"http://{self.tables.admin}/gateway").body))
+        self.eventually(lambda: "are held back" in self.tables.readiness())
         self.assert_continues("south", "beside a wrong connector")
         self.assertEqual(self.contents("merged"), before, data_fault("wrong bytes were written"))
         configure("bytes")

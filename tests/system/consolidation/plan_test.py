@@ -40,7 +40,7 @@ class PlanTest(TablesCase):
     def test_plan_names_every_choice(self):
         plan = ["plan", "--from=" + self.source("choices", """
             CREATE SEQUENCE spare; CREATE TABLE clients (id int PRIMARY KEY, code text UNIQUE, tags text[]);
-            CREATE TABLE note (id smallserial PRIMARY KEY, "clientId" int, owner_id int, number serial, scan oid);
+            CREATE TABLE note (id smallserial PRIMARY KEY, "clientId" int, ownerid int, number serial, scan oid);
             INSERT INTO note VALUES (30000); ALTER TABLE note ADD CONSTRAINT late CHECK (id < 9) NOT VALID;
             CREATE RULE keep AS ON DELETE TO note DO INSTEAD NOTHING; ALTER TABLE note ENABLE ROW LEVEL SECURITY;
             CREATE TABLE base (payer smallint REFERENCES clients);
@@ -48,14 +48,14 @@ class PlanTest(TablesCase):
             CREATE VIEW shown AS SELECT; CREATE MATERIALIZED VIEW stored AS SELECT"""), "--skip_tables=base"]
         said = self.tables.attempt(*plan).stderr
         for heading, name in (
-                ("undeclared", "note.clientId=public.clients\n  public.note.owner_id"), ("no sequence", "clients"),
+                ("undeclared", "note.clientId=public.clients\n  public.note.ownerid"), ("no sequence", "clients"),
                 ("quarter", "note.id"), ("smaller type", "heir.payer"), ("NOT VALID", "note.late"),
                 ("large objects", "note.scan"), ("constraints can", "clients.clients_code_key"),
                 ("advanced past", "note.number"), ("not advanced", "spare"), ("not fire", "note.keep"),
                 ("AsText", "clients.tags"), ("row security", "note"), ("are skipped", "base"), ("Refresh", "stored"),
                 ("no rows", "shown")):
             self.assertRegex(said, f"{heading}.*:\n  public.{name}")
-        chosen = self.tables.attempt(*plan, "--references=note.clientId=clients,note.owner_id=none",
+        chosen = self.tables.attempt(*plan, "--references=note.clientId=clients,note.ownerid=none",
                                      "--sequences=clients=spare")
         self.assertEqual(chosen.returncode, 0)
         self.assertNotRegex(chosen.stderr, "undeclared|no sequence|spare")

@@ -75,6 +75,15 @@ TEST_F(GatewayMirrorTest, AnAcceptedTruncationDeletesOnlyOlderRows) {
   EXPECT_EQ(Sent({make_.Owner(1, "new", 12)}), Lines{"owner/1 new"});
 }
 
+TEST_F(GatewayMirrorTest, KeyColumnsCanBeNamedLikeTheEnvelope) {
+  options_.catalog = *Catalog::Make({{"public.owner", {{"schema"}, {"payload"}, {"name"}}, {"schema", "payload"}}},
+                                    {{"owner", "public.owner", {}}});
+  const std::string key = R"("schema":"s","payload":"p"})";
+  EXPECT_EQ(Sent({Update(R"({"name":"a",)" + key, "{" + key)}), Lines{"owner/s,p a"});
+  EXPECT_EQ(Sent({Update(R"({"name":"b",)" + key, R"({"schema":{"fields":[]},"payload":{)" + key + "}")}),
+            Lines{"owner/s,p b"});
+}
+
 TEST_F(GatewayMirrorTest, AWiderPrimaryKeyIsDeadLettered) {
   EXPECT_EQ(Sent({Update(R"({"id":1,"name":"a"})", R"({"id":1,"name":"a"})")}), Lines());
   EXPECT_EQ(counters().dead_letters, 1U);

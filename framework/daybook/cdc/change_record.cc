@@ -442,8 +442,7 @@ absl::Status ChangeParser::Impl::ReadKeyObject(json::object object, std::string_
     json::field field;
     DAYBOOK_CDC_JSON(place, std::move(member).get(field));
     const json::raw_json_string name = field.key();
-    // Key columns can have these names too.
-    if (json::object inner;
+    if (json::object inner;  // key columns can have these names too
         (name == "payload" || name == "schema") && field.value().get_object().get(inner) == simdjson::SUCCESS) {
       if (name == "schema") continue;
       return ReadKeyObject(inner, place, table, out);

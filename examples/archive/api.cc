@@ -64,8 +64,8 @@ app::Answer ResponseOf(const absl::StatusOr<Index::Page>& page) {
   return http::Response(http::StatusCode::kOk, http::kJson, std::move(body));
 }
 
-void ServeErasure(const app::Pipeline& pipeline, const app::Caller& caller, const http::Request& request,
-                  http::Responder out) {
+void ServeErasure(const app::Pipeline& pipeline, Subject::Keys keys, const app::Caller& caller,
+                  const http::Request& request, http::Responder out) {
   absl::StatusOr<app::Write> write = pipeline.ParseWrite(caller, request);
   if (!write.ok()) return app::SendAnswer(out, request.path(), app::ProblemOfStatus(write.status()));
   v1::ErasureRequest body;
@@ -78,7 +78,7 @@ void ServeErasure(const app::Pipeline& pipeline, const app::Caller& caller, cons
   if (!malformed.empty() || !missing.empty()) {
     return app::SendAnswer(out, request.path(), app::ProblemOfBody(std::move(malformed), std::move(missing)));
   }
-  write->id = Subject::KeyOf(body.source(), body.subject());
+  write->id = Subject::KeyOf(body.source(), body.subject(), keys);
   write->response_model = Index::kName;
   auto respond = [stream = daybook::StreamId(Subject::kCategory, write->id),
                   out = std::move(out)](const absl::StatusOr<app::WriteResult>& result) mutable {
@@ -95,7 +95,9 @@ class ApiExtension final : public app::Extension {
  public:
   explicit ApiExtension(std::string service) : service_(std::move(service)) {}
 
-  absl::Status Start(app::Engine& /*engine*/, app::Host& host) override {
+  absl::Status Start(app::Engine& engine, app::Host& host) override {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_legacy, HasLegacyEvents(engine.store()));
+    if (is_legacy) keys_ = Subject::Keys::kLegacy;
     searches_ = &host.Keep(std::make_unique<app::LongReads>());
     host.AtStop([searches = searches_] { searches->End(); });
     return absl::OkStatus();
@@ -120,8 +122,9 @@ class ApiExtension final : public app::Extension {
                            searches->Run(std::move(respond));
                          });
     };
-    auto erase = [pipeline](const app::Caller& caller, const http::Request& request, http::Responder out) {
-      ServeErasure(pipeline, caller, request, std::move(out));
+    auto erase = [pipeline, keys = keys_](const app::Caller& caller, const http::Request& request,
+                                          http::Responder out) {
+      ServeErasure(pipeline, keys, caller, request, std::move(out));
     };
     router.Add(http::Method::kGet, "/archive", pipeline.Admit(search));
     router.Add(http::Method::kPost, "/erasures", pipeline.Admit(erase));
@@ -132,6 +135,7 @@ class ApiExtension final : public app::Extension {
 
  private:
   const std::string service_;
+  Subject::Keys keys_ = Subject::Keys::kWithoutPartition;
   app::LongReads* searches_ = nullptr;  // owned by the host
 };
 

@@ -15,6 +15,9 @@ namespace archive {
 
 using CloudEvent = daybook::subscriptions::PresentedEvent;
 
+// The sources of Daybook's services start with this. They name a category and a partition, but not the service.
+inline constexpr std::string_view kDaybookSource = "/daybook/";
+
 // Returns whether the attributes are in the headers, rather than in a JSON value.
 bool IsBinaryMode(const v1::Record& record);
 
@@ -24,7 +27,7 @@ absl::StatusOr<CloudEvent> ParseCloudEvent(const v1::Record& record, std::int64_
 // Returns a stored event as readers get it, with the attributes that name its origin. kDataLoss: it does not parse.
 absl::StatusOr<CloudEvent> OriginalOf(const v1::Kept& kept, std::string_view stream);
 
-// Returns a text that is equal for events with the same type, subject and data. JSON data is compared by value.
+// Returns a text that is equal for two deliveries of one event. Times and JSON data are compared by value.
 // Stored identities depend on it, so it must never change.
 std::string ComparableContentOf(const v1::Kept& kept);
 

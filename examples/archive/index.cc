@@ -24,6 +24,8 @@ constexpr std::size_t kRowsScannedMax = 200'000;
 constexpr std::size_t kEventsReadMax = 5'000;
 constexpr std::size_t kBytesReadMax = 8 << 20;
 
+constexpr std::size_t kSkippedListedMax = 1000;
+
 constexpr std::size_t kOrderBytes = 16;  // time and position
 // A collision of these short hashes costs a read, because every result is checked against the filters.
 constexpr std::size_t kPrefixHashBytes = 8;
@@ -41,6 +43,7 @@ std::string SubjectPrefix(std::string_view stream_key) {
 }
 std::string IdPrefix(std::uint64_t hash) { return "i" + BigEndian(hash); }
 std::string ErasureKey(std::string_view stream) { return "x" + std::string(stream); }
+std::string SkippedKey(std::string_view stream) { return "k" + std::string(stream); }
 std::string ReplayKey(const daybook::StreamId& stream) { return "r" + std::string(stream.key()); }
 
 void Activate(const auto& replay, ViewWriter& out) {
@@ -54,7 +57,7 @@ absl::StatusOr<std::string> NarrowestPrefix(const Selection& selection, daybook:
     if (!has_unindexed_ids) return IdPrefix(daybook::Hash64(selection.id));
   }
   const auto is_exact = [](const Selection::Patterns& all) { return all.size() == 1 && !all.front().ends_with('*'); };
-  if (is_exact(selection.subjects)) return SubjectPrefix(Subject::KeyOf("", selection.subjects.front()));
+  if (is_exact(selection.subjects)) return SubjectPrefix(Subject::KeyOf("", selection.subjects.front(), {}));
   return is_exact(selection.types) ? TypePrefix(selection.types.front()) : "t";
 }
 
@@ -75,9 +78,13 @@ void Index::On(const Recorded<v1::Kept>& recorded, ViewWriter& out) {
   out.Put(TypePrefix(type) + order, type);
   out.Put(SubjectPrefix(recorded.stream.key()) + order, type);
   if (recorded.event.has_id_hash()) out.Put(IdPrefix(recorded.event.id_hash()) + order, type);
+  if (const v1::Kept& kept = recorded.event; kept.erasure_skipped()) {
+    out.Put(SkippedKey(recorded.stream.text()), absl::StrCat(kept.topic(), "/", kept.partition(), "@", kept.offset()));
+  }
 }
 
 void Index::On(const Recorded<v1::Erased>& recorded, ViewWriter& out) {
+  if (const std::string skipped = SkippedKey(recorded.stream.text()); out.Get(skipped)) out.Delete(skipped);
   out.Put(ErasureKey(recorded.stream.text()), BigEndian(recorded.position.value()));
 }
 
@@ -136,6 +143,16 @@ absl::StatusOr<std::map<Position, std::string>> Index::ActiveReplays(Engine& eng
     DAYBOOK_ASSIGN_OR_RETURN(const bool has_row, rows->Next());
     if (!has_row) return replays;
     replays.emplace(daybook::ReadBigEndian64(rows->value().data()), rows->key().substr(1));
+  }
+}
+
+absl::StatusOr<std::vector<std::string>> Index::SkippedErasures(Engine& engine) {
+  DAYBOOK_ASSIGN_OR_RETURN(const ReadModel index, Open(engine));
+  std::vector<std::string> records;
+  for (const auto rows = index.ScanPrefix("k");;) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool has_row, rows->Next());
+    if (!has_row || records.size() == kSkippedListedMax) return records;
+    records.emplace_back(rows->value());
   }
 }
 

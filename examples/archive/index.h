@@ -22,6 +22,7 @@ namespace archive {
 //   's' SUBJECT-HASH TIME POSITION  the type
 //   'i' ID-HASH TIME POSITION       the type
 //   'x' STREAM                      the position of its last erasure
+//   'k' STREAM                      the topic, partition and offset of an erasing event that was skipped since then
 //   'r' REPLAY-ID                   the position of its request or resumption, while it is active
 //
 // Thread safety: static functions. The reads fail like Engine::CheckModel.
@@ -47,6 +48,9 @@ struct Index {
 
   // Returns the ids of the active replays, by the position of their request or resumption.
   static absl::StatusOr<std::map<daybook::Position, std::string>> ActiveReplays(daybook::app::Engine& engine);
+
+  // Returns the Kafka records of up to 1,000 erasing events that wait for an operator, as TOPIC/PARTITION@OFFSET.
+  static absl::StatusOr<std::vector<std::string>> SkippedErasures(daybook::app::Engine& engine);
 
   static absl::StatusOr<daybook::projection::ReadModel> Open(daybook::app::Engine& engine);
   // Returns whether an erasure covers the event, even if the sweep has not removed its data yet.

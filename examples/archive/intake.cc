@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
 #include "archive/dead_letters.h"
 #include "archive/index.h"
@@ -29,6 +30,7 @@ using daybook::app::Host;
 constexpr absl::Duration kAdminTimeout = absl::Seconds(5);
 constexpr std::size_t kStoredBytesMax = 16'000'000;  // leaves room for the envelope
 constexpr std::size_t kTypeBytesMax = 512;
+constexpr std::size_t kRecordsNamedMax = 10;
 // The topics share the memory for records that are fetched ahead.
 constexpr std::size_t kFetchedBytes = 64 << 20;
 constexpr std::size_t kFetchedBytesMin = 4 << 20;
@@ -56,7 +58,8 @@ bool ErasesSubject(const CloudEvent& event, const Selection& erasing) {
 }
 
 // Fills `keep` from a record, and returns the key of its stream.
-absl::StatusOr<std::string> ReadRecord(const bus::Record& record, const Selection& erasing, v1::Keep& keep) {
+absl::StatusOr<std::string> ReadRecord(const bus::Record& record, const Selection& erasing, Subject::Keys keys,
+                                       v1::Keep& keep) {
   // Only the attributes are needed here, so the data of a binary record is not validated.
   const auto value = daybook::subscriptions::HasAttributeHeaders(record.headers) ? "" : record.value.value_or("");
   DAYBOOK_ASSIGN_OR_RETURN(const CloudEvent event,
@@ -77,25 +80,30 @@ absl::StatusOr<std::string> ReadRecord(const bus::Record& record, const Selectio
   kept.mutable_type()->assign(event.Attribute("type"));
   kept.set_time_us(event.time.micros());
   keep.set_erases(ErasesSubject(event, erasing));
+  keep.set_shares_source(event.Attribute("source").starts_with(kDaybookSource));
   keep.set_has_earlier_state(event.Attribute("datascope") == "before");
   if (keep.ByteSizeLong() > kStoredBytesMax) {
     return daybook::WithReason(
         absl::InvalidArgumentError("the record is larger than 16 MB. Publish a reference to its data instead"),
         "EVENT_TOO_LARGE");
   }
-  return Subject::KeyOf(event.Attribute("source"), event.Attribute("subject"));
+  return Subject::KeyOf(event.Attribute("source"), event.Attribute("subject"), keys);
 }
 
-absl::StatusOr<bus::BusCommand> CommandOf(const bus::Record& record, const Selection& erasing) {
+// The register must get the producer's time, or a restore would also erase the events since then.
+void SetErasureTime(const v1::Keep& keep, auto& options) {
+  if (!keep.erases()) return;
+  options.source_time = daybook::Timestamp::FromMicros(Subject::ErasedUntil(keep.event()));
+  options.source_change = daybook::erasure::kRepeatedErasure;
+}
+
+absl::StatusOr<bus::BusCommand> CommandOf(const bus::Record& record, const Selection& erasing, Subject::Keys keys) {
   v1::Keep keep;
-  DAYBOOK_ASSIGN_OR_RETURN(const std::string key, ReadRecord(record, erasing, keep));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string key, ReadRecord(record, erasing, keys, keep));
   bus::BusCommand command{.stream = {Subject::kCategory, key},
                           .type = std::string(keep.GetTypeName()),
                           .payload = keep.SerializeAsString()};
-  if (keep.erases()) {
-    command.source_time = daybook::Timestamp::FromMicros(Subject::ErasedUntil(keep.event()));
-    command.source_change = daybook::erasure::kRepeatedErasure;
-  }
+  SetErasureTime(keep, command);
   return command;
 }
 
@@ -194,15 +202,32 @@ void Expose(const Intakes& intakes, Host& host) {
   });
 }
 
-absl::Status ServeDeadLetters(const IntakeOptions& options, const std::string& infix, daybook::app::Engine& engine,
-                              bus::Bus& bus, Host& host) {
+void ExposeSkippedErasures(daybook::app::Engine& engine, Host& host) {
+  // The index has a check of its own.
+  const auto skipped = [&engine] { return Index::SkippedErasures(engine).value_or(std::vector<std::string>()); };
+  host.metrics().AddCallback("archive_erasures_skipped", "Subjects whose erasure waits for an operator, up to 1,000",
+                             {}, [skipped] { return static_cast<double>(skipped().size()); });
+  host.health().AddNote("skipped_erasures", [skipped] {
+    std::vector<std::string> records = skipped();
+    if (records.empty()) return std::string();
+    if (records.size() > kRecordsNamedMax) records.resize(kRecordsNamedMax);
+    return absl::StrCat("erasing events such as ", absl::StrJoin(records, ", "),
+                        " were skipped, because their subjects have newer events, or events from another topic. "
+                        "Check each subject with GET /archive, and post to /erasures if all its events may go");
+  });
+}
+
+absl::Status ServeDeadLetters(const IntakeOptions& options, const std::string& infix, Subject::Keys keys,
+                              daybook::app::Engine& engine, bus::Bus& bus, Host& host) {
   bus::DeadLetterTopicsOptions listing = {.name = options.name, .component_prefix = options.name};
   for (const std::string& topic : options.topics) listing.topics.push_back(topic + infix);
   DAYBOOK_ASSIGN_OR_RETURN(auto letters, bus::DeadLetterTopics::Start(listing, bus));
-  const auto store = [&engine, erasing = options.erasing](const bus::Record& record) -> absl::Status {
+  const auto store = [&engine, keys, erasing = options.erasing](const bus::Record& record) -> absl::Status {
     v1::Keep keep;
-    DAYBOOK_ASSIGN_OR_RETURN(const std::string key, ReadRecord(record, erasing, keep));
-    return engine.executor<Subject>().ExecuteAndWait(key, std::move(keep), {}).status();
+    DAYBOOK_ASSIGN_OR_RETURN(const std::string key, ReadRecord(record, erasing, keys, keep));
+    daybook::runtime::CommandOptions executing;
+    SetErasureTime(keep, executing);
+    return engine.executor<Subject>().ExecuteAndWait(key, std::move(keep), executing).status();
   };
   host.AddDeadLetters(host.Keep(ResendingTo(store, std::move(letters))));
   return absl::OkStatus();
@@ -214,10 +239,12 @@ absl::Status StartIntake(const IntakeOptions& options, daybook::app::Engine& eng
   // An older archive keeps TOPIC.dlq, because it has letters there, and may lack the rights to other topics.
   DAYBOOK_ASSIGN_OR_RETURN(const bool is_legacy, HasLegacyEvents(engine.store()));
   const std::string infix = is_legacy && !options.own_dead_letters ? "" : ".archive";
+  const auto keys = is_legacy ? Subject::Keys::kLegacy : Subject::Keys::kWithoutPartition;
   bus::CommandConsumerOptions consuming = {
       .name = options.name,
       .on_answered = OutcomeCounter(host.metrics()),
-      .decode = [erasing = options.erasing](const bus::Record& record) { return CommandOf(record, erasing); },
+      .decode = [keys,
+                 erasing = options.erasing](const bus::Record& record) { return CommandOf(record, erasing, keys); },
       .dead_letter_infix = infix,
       .queue_bytes_max = std::max(kFetchedBytes / options.topics.size(), kFetchedBytesMin)};
   Intakes intakes;
@@ -235,6 +262,7 @@ absl::Status StartIntake(const IntakeOptions& options, daybook::app::Engine& eng
       stopping.emplace_back([intake] { intake->consumer().Stop(kAdminTimeout); });
   });
   Expose(intakes, host);
+  ExposeSkippedErasures(engine, host);
   host.Keep(std::make_unique<Worker>([&admin = bus.admin(), intakes, infix](const absl::Notification& stop) {
     absl::Status prepared;
     do {
@@ -245,7 +273,7 @@ absl::Status StartIntake(const IntakeOptions& options, daybook::app::Engine& eng
       }
     } while (!stop.WaitForNotificationWithTimeout(absl::Seconds(prepared.ok() ? 10 : 1)));
   }));
-  return ServeDeadLetters(options, infix, engine, bus, host);
+  return ServeDeadLetters(options, infix, keys, engine, bus, host);
 }
 
 }  // namespace archive

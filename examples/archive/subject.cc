@@ -26,20 +26,80 @@ bool AssignIdentity(v1::Kept& kept, const daybook::Context& context) {
   return !context.LastTagged(kept.identity());
 }
 
+std::int64_t EarliestTimeOf(const v1::Kept& kept) { return std::min(kept.time_us(), kept.record_time_us()); }
+
+// Returns the latest time that an erasure covers on this topic.
+std::optional<std::int64_t> ErasedTimeOf(const Subject::State& state, const std::string& topic) {
+  const auto own = state.erased_time_us_by_topic().find(topic);
+  if (own != state.erased_time_us_by_topic().end()) return std::max(own->second, state.erased_time_us());
+  return state.has_erased_time_us() ? std::optional(state.erased_time_us()) : std::nullopt;
+}
+
+// A stream can only be erased whole, so it must have neither newer events nor those of another producer.
+bool CoversStream(const v1::Kept& erasing, const Subject::State& state) {
+  if (!state.has_newest()) return true;
+  const v1::SubjectState::Newest& newest = state.newest();
+  const bool is_same_topic = newest.topic() == erasing.topic();
+  if (erasing.erases_own_topic() && (!is_same_topic || state.has_several_topics())) return false;
+  return newest.time_us() <= EarliestTimeOf(erasing) ||
+         (is_same_topic && newest.partition() == erasing.partition() && newest.offset() < erasing.offset());
+}
+
 }  // namespace
+
+std::string Subject::KeyOf(std::string_view source, std::string_view subject, Keys keys) {
+  std::string stable(source);
+  if (keys == Keys::kWithoutPartition && source.starts_with(kDaybookSource)) {
+    // "/daybook/account/3-of-16/public" becomes "/daybook/account/0/public".
+    const std::size_t begin = source.find('/', kDaybookSource.size()) + 1;
+    const std::string_view partition = source.substr(begin, source.find('/', begin) - begin);
+    if (partition.find("-of-") != partition.npos) stable.replace(begin, partition.size(), 1, '0');
+  }
+  return daybook::ToHex(HashOf(subject) + HashOf(stable).substr(0, kHashBytes / 2));
+}
+
+void Subject::Evolve(State& state, const v1::Kept& event) {
+  if (event.erases_own_topic()) {
+    std::int64_t& time_us = (*state.mutable_erased_time_us_by_topic())[event.topic()];
+    time_us = std::max(time_us, event.erases_until_us());
+  } else if (event.has_erases_until_us()) {
+    state.set_erased_time_us(std::max(state.erased_time_us(), event.erases_until_us()));
+  }
+  if (state.has_newest()) {
+    if (state.newest().topic() != event.topic()) state.set_has_several_topics(true);
+    if (state.newest().time_us() > EarliestTimeOf(event)) return;
+  }
+  v1::SubjectState::Newest& newest = *state.mutable_newest();
+  newest.set_topic(event.topic());
+  newest.set_partition(event.partition());
+  newest.set_offset(event.offset());
+  newest.set_time_us(EarliestTimeOf(event));
+}
+
+void Subject::Evolve(State& state, const v1::Erased& event) {
+  if (!event.by_producer()) state.set_erased_time_us(std::max(state.erased_time_us(), event.time_us()));
+  state.clear_newest();
+  state.clear_has_several_topics();
+}
 
 Subject::Decision Subject::Decide(const State& state, const v1::Keep& command, const daybook::Context& context) {
   v1::Kept kept = command.event();
   if (!AssignIdentity(kept, context)) return daybook::Unchanged{};
   // An erasure also covers earlier events that were still on their way, or that are published again.
-  if (state.has_erased_time_us() && std::min(kept.time_us(), kept.record_time_us()) <= state.erased_time_us()) {
+  const std::optional<std::int64_t> erased_us = ErasedTimeOf(state, kept.topic());
+  if (erased_us && EarliestTimeOf(kept) <= *erased_us) {
     kept.clear_record();
     return daybook::Emit(std::move(kept));
   }
-  if (state.has_erased_time_us() && command.has_earlier_state()) EraseData(kept);
+  if (erased_us && command.has_earlier_state()) EraseData(kept);
   if (!command.erases()) return daybook::Emit(std::move(kept));
+  kept.set_erases_until_us(ErasedUntil(kept));
+  kept.set_erases_own_topic(command.shares_source());
+  kept.set_erasure_skipped(!CoversStream(kept, state));
+  if (kept.erasure_skipped()) return daybook::Emit(std::move(kept));
   v1::Erased erased;
-  erased.set_time_us(ErasedUntil(kept));
+  erased.set_time_us(kept.erases_until_us());
+  erased.set_by_producer(true);
   return daybook::Emit(erased, std::move(kept));
 }
 

@@ -25,15 +25,15 @@ struct Subject {
   using Event = std::variant<v1::Kept, v1::Erased>;
   using Decision = daybook::Decision<Event>;
 
-  // The index relies on the subject's hash coming first.
-  static std::string KeyOf(std::string_view source, std::string_view subject) {
-    return daybook::ToHex(HashOf(subject) + HashOf(source).substr(0, kHashBytes / 2));
-  }
+  // A Daybook service's source names a partition, which changes if the service is repartitioned. Only an archive that
+  // release 0.3 has started keeps it in its keys.
+  enum class Keys { kWithoutPartition, kLegacy };
 
-  static void Evolve(State& /*state*/, const v1::Kept& /*event*/) {}
-  static void Evolve(State& state, const v1::Erased& event) {
-    state.set_erased_time_us(std::max(state.erased_time_us(), event.time_us()));
-  }
+  // The index relies on the subject's hash coming first.
+  static std::string KeyOf(std::string_view source, std::string_view subject, Keys keys);
+
+  static void Evolve(State& state, const v1::Kept& event);
+  static void Evolve(State& state, const v1::Erased& event);
 
   // Returns the latest time that an erasing event covers. Later events of the producer's command have its own time.
   static std::int64_t ErasedUntil(const v1::Kept& event) {

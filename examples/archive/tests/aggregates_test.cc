@@ -44,7 +44,9 @@ TEST(ArchiveSpec, AnErasureCoversEarlierEventsThatArriveAfterIt) {
 
 TEST(ArchiveSpec, AProducersErasureSparesTheErasingEventAndItsTime) {
   const auto erasing = Make<v1::Keep>("erases: true event { identity: 'a' time_us: 6 record_time_us: 7 record: 'x' }");
-  Spec<Subject>().When(erasing).Then(Make<v1::Erased>("time_us: 5"), erasing.event());
+  v1::Kept kept = erasing.event();
+  kept.set_erases_until_us(5);
+  Spec<Subject>().When(erasing).Then(Make<v1::Erased>("time_us: 5 by_producer: true"), kept);
 }
 
 TEST(ArchiveSpec, OnlyARepeatedErasureMayNameAnUnknownSubject) {

@@ -70,6 +70,52 @@ class ErasureTest(ArchiveCase):
         self.assertCountEqual(self.ids(), ["forgotten", "later", "foreign", "not trusted"])
         self.assertNotIn(SECRET, json.dumps(self.archive.call("/events")))
 
+    def archive_from(self, topic, name, day, **attributes):
+        self.topic, count = topic, self.archive.records()
+        defaults = {"source": "/daybook/account/0", "subject": "s", "time": datetime(2026, 3, day, tzinfo=UTC)}
+        self.send([self.event(id=name, **defaults | attributes)])
+        self.until(lambda: self.archive.records() > count)
+
+    def follow_two_topics(self):
+        self.archive.stop()
+        self.archive.settings |= {"topics": f"{self.topic},{self.target}", "erasing_sources": "/daybook/*,/shop"}
+        self.archive.start()
+        return self.topic, self.target
+
+    def test_a_producer_does_not_erase_another_service_with_the_same_source(self):
+        uk, eu = self.follow_two_topics()
+        self.archive_from(uk, "uk created", 1)
+        self.archive_from(uk, "uk forgotten", 3, erases="true")
+        self.archive_from(eu, "eu created", 2)
+        self.archive_from(uk, "uk forgotten again", 4, erases="true")
+        self.until(lambda: "uk forgotten again" in self.ids())
+        self.assertEqual(self.ids(), ["eu created", "uk forgotten", "uk forgotten again"])
+        self.assertIn(f"{uk}/0@2", self.archive.admin_page("/readyz?verbose"))
+        self.verify()
+
+    def test_a_producer_does_not_erase_newer_events_that_have_overtaken_its_erasure(self):
+        live, past = self.follow_two_topics()
+        self.archive_from(live, "returned", 3, source="/shop")
+        self.archive_from(past, "forgotten", 2, source="/shop", erases="true")
+        self.archive_from(past, "delayed", 1, source="/shop")
+        self.store("other", "other")
+        self.assertEqual([(one["id"], one.get("archiveerasure")) for one in self.archive.search(subject="s")],
+                         [("forgotten", "skipped"), ("returned", None)])
+        self.assertIn("\narchive_erasures_skipped 1\n", self.archive.admin_page("/metrics"))
+        self.erase("s")
+        self.assertIn("\narchive_erasures_skipped 0\n", self.archive.admin_page("/metrics"))
+        self.assertIn("Blocked: 0", self.run_program(self.given.tool, "erasures", self.archive.admin, "sweep"))
+        self.verify()
+
+    def test_a_producer_erases_its_events_from_before_it_was_repartitioned(self):
+        source = "/daybook/account/3-of-16"
+        self.archive_from(self.topic, "created", 2)
+        self.archive_from(self.topic, "forgotten", 1, source=source, erases="true")  # its clock went backwards
+        self.until(lambda: "forgotten" in self.ids())
+        self.assertEqual(self.ids(), ["forgotten"])
+        self.archive.call("/erasures", "POST", {"source": source, "subject": "s"}, key="1")
+        self.assertEqual(self.ids(), [])
+
     def test_a_later_deletion_does_not_bring_the_last_state_back(self):
         self.store("created", "s")
         self.erase("s")

@@ -109,6 +109,16 @@ class IntakeTest(ArchiveCase):
         for query in ("typ=a", "since=soon", "limit=0", "page_token=x", "type=*.paid", "subject="):
             self.assertEqual(web.ask(f"http://{self.archive.http}/archive?{query}").status, 400, query)
 
+    def test_a_producer_may_tell_events_apart_by_time_or_extension_alone(self):
+        same = {"data": {"id": 1}, "id": "a", "subject": "s", "type": "t", "time": START, "iodebeziumtable": "roles"}
+        own = {"source": "/daybook/account/0"}
+        different = [{}, {"iodebeziumtable": "groups"}, {"time": START + timedelta(days=1)}, own]
+        repeats = [*different, {"traceparent": "another"}, {"replay": "refill"}, own | {"previoussequence": "1"}]
+        self.send(self.event(**same | change) for change in different + repeats)
+        self.archive.start()
+        self.until(lambda: self.archive.records() + self.archive.records("duplicate") == len(different + repeats))
+        self.assertEqual(self.archive.records(), len(different))
+
     def test_only_records_that_expired_unread_stop_the_intake(self):
         self.producer = Producer(self.client | {"transactional.id": self.topic})
         self.producer.init_transactions(120)

@@ -32,7 +32,8 @@ absl::Time TimeIn(Value value) {
   // From 1973 on, the magnitude tells seconds from milliseconds.
   const double number = value.is(BSON_TYPE_DOUBLE) ? raw.v_double : static_cast<double>(value.number());
   if (number >= 1e8) return absl::UnixEpoch() + (number < 1e11 ? absl::Seconds(number) : absl::Milliseconds(number));
-  return ParseTime(value.text()).value_or(absl::InfinitePast());
+  // Java appends the zone's name to the offset, as in "+01:00[Europe/Paris]".
+  return ParseTime(value.text().substr(0, value.text().find('['))).value_or(absl::InfinitePast());
 }
 
 void AddOccurrence(Value field, Document& event) {

@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "daybook/base/status.h"
@@ -13,24 +14,27 @@ namespace {
 struct Entity {
   std::vector<Write*> writes;
   // The ids of its oldest and newest document; "" if it has none.
-  std::string oldest;
-  std::string newest;
+  std::string oldest = {};
+  std::string newest = {};
+  std::int64_t documents = 0;
 };
 
 std::string OrderField(const EventFormat& format) {
   return format.version_field.empty() ? format.time_field : format.version_field;
 }
 
-absl::Status LookUp(const Settings& settings, Client& client, const Document& keys,
+absl::Status LookUp(const Settings& settings, Client& client, const Document& keys, const Document& concern,
                     std::map<std::string, Entity>& entities) {
   const std::string& field = settings.format.key_field;
   const Document order = VersionOrder(settings.format);
   const Document match(field, Document("$in", keys));
-  const Document group("_id", "$" + field, "oldest", Document("$min", order), "newest", Document("$max", order));
+  const Document group("_id", "$" + field, "oldest", Document("$min", order), "newest", Document("$max", order),
+                       "documents", Document("$sum", 1));
   const Document command("aggregate", settings.collection.name, "pipeline",
                          Document::Array(Document("$match", match), Document("$group", group)), "collation",
-                         Document("locale", "simple"), "readConcern", Document("level", "majority"), "cursor",
+                         Document("locale", "simple"), "readConcern", concern, "cursor",
                          Document("batchSize", Cursor::kBatchSize));
+  for (auto& [subject, entity] : entities) entity = {.writes = std::move(entity.writes)};
   DAYBOOK_ASSIGN_OR_RETURN(Document response, client.Execute(settings.collection.database, command));
   for (const char* batch = "cursor.firstBatch";; batch = "cursor.nextBatch") {
     for (const auto& [index, row] : response[batch].fields()) {
@@ -38,10 +42,29 @@ absl::Status LookUp(const Settings& settings, Client& client, const Document& ke
       if (entity == entities.end()) continue;
       entity->second.oldest = KeyText(row["oldest.id"]);
       entity->second.newest = KeyText(row["newest.id"]);
+      entity->second.documents = row["documents"].number();
     }
     if (response["cursor.id"].number() == 0) return absl::OkStatus();
     const Document more("getMore", response["cursor.id"], "collection", settings.collection.name);
     DAYBOOK_ASSIGN_OR_RETURN(response, client.Execute(settings.collection.database, more));
+  }
+}
+
+// Undoes the writes, newest first, to find those that took the entity's last document or gave it its first.
+void MarkDeletionsAndCreations(const Entity& entity) {
+  std::int64_t documents = entity.documents;
+  std::set<std::string> known;  // the count alone is unreliable if the collection was ahead
+  if (documents > 0) known = {entity.oldest, entity.newest};
+  for (std::size_t i = entity.writes.size(); i-- > 0;) {
+    Write& write = *entity.writes[i];
+    const std::string id = KeyText(write.document["_id"]);
+    if (write.kind == Write::Kind::kInsert) {
+      known.erase(id);
+      write.is_first = --documents == 0 && known.empty();
+      continue;
+    }
+    if (write.kind == Write::Kind::kDelete) write.is_last = documents++ == 0 && known.empty();
+    known.insert(id);
   }
 }
 
@@ -54,21 +77,48 @@ void Rank(const EventFormat& format, const Entity& entity) {
     if (write->kind == Write::Kind::kInsert) inserted.insert(id);
     has_existed = has_existed || !inserted.contains(id);
     write->is_first = false;
-    write->is_last = write->kind == Write::Kind::kDelete
-                         ? is_gone && write == entity.writes.back()
-                         : is_gone || id == entity.newest || !HasVersionOrder(format, write->document);
+    write->is_last = is_gone || id == entity.newest || !HasVersionOrder(format, write->document);
   }
-  entity.writes.front()->is_first = !has_existed && (is_gone || inserted.contains(entity.oldest));
+  MarkDeletionsAndCreations(entity);
+  if (!has_existed && (is_gone || inserted.contains(entity.oldest))) entity.writes.front()->is_first = true;
+}
+
+Document Converted(const auto& input, const char* type, const auto& otherwise) {
+  return Document("$convert", Document("input", input, "to", type, "onError", otherwise));
+}
+
+Document IfElse(const Document& condition, const auto& then, const auto& otherwise) {
+  return Document("$cond", Document::Array(condition, then, otherwise));
+}
+
+Document IsString(const std::string& field) {
+  return Document("$eq", Document::Array(Document("$type", field), "string"));
+}
+
+// Returns an array, such as [1, 10] for "v1.10". As text or as a decimal, that version would precede "v1.9".
+Document VersionRank(const std::string& field) {
+  const Document text = IfElse(IsString(field), field, "");
+  const Document is_dotted("$regexMatch", Document("input", text, "regex", R"(^[vV]?\d+(\.\d+)*$)"));
+  const Document parts("$regexFindAll", Document("input", text, "regex", R"(\d+)"));
+  const Document numbers("$map", Document("input", parts, "in", Converted("$$this.match", "decimal", "$$this.match")));
+  return IfElse(is_dotted, numbers, Document::Array(Converted(field, "decimal", field)));
+}
+
+// Returns a date, by the same rules as for an event's time. MongoDB itself would read every number as milliseconds.
+Document TimeRank(const std::string& field) {
+  const Document is_seconds("$lt", Document::Array(field, std::int64_t{100'000'000'000}));
+  const Document millis("$multiply", Document::Array(field, IfElse(is_seconds, 1000, 1)));
+  const Document without_zone("$first", Document("$split", Document::Array(field, "[")));
+  return Converted(IfElse(Document("$isNumber", field), millis, IfElse(IsString(field), without_zone, field)), "date",
+                   field);
 }
 
 }  // namespace
 
 Document VersionOrder(const EventFormat& format) {
   if (OrderField(format).empty()) return Document("id", "$_id");
-  // As text, version "10" would precede "9", and times would ignore their offsets.
   const std::string field = "$" + OrderField(format);
-  const Document convert("input", field, "to", format.version_field.empty() ? "date" : "decimal", "onError", field);
-  return Document("rank", Document("$convert", convert), "id", "$_id");
+  return Document("rank", format.version_field.empty() ? TimeRank(field) : VersionRank(field), "id", "$_id");
 }
 
 bool HasVersionOrder(const EventFormat& format, Value document) {
@@ -88,7 +138,11 @@ absl::Status RankVersions(const Settings& settings, Client& client, std::span<Wr
     if (entity.writes.empty()) keys.Push(*key);
     entity.writes.push_back(&write);
   }
-  if (keys.count() > 0) DAYBOOK_RETURN_IF_ERROR(LookUp(settings, client, keys, entities));
+  if (keys.count() == 0) return absl::OkStatus();
+  const Document snapshot("level", "snapshot", "atClusterTime", writes.back().change["clusterTime"]);
+  if (!LookUp(settings, client, keys, snapshot, entities).ok()) {
+    DAYBOOK_RETURN_IF_ERROR(LookUp(settings, client, keys, Document("level", "majority"), entities));
+  }
   for (const auto& [subject, entity] : entities) Rank(settings.format, entity);
   return absl::OkStatus();
 }

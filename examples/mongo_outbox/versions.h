@@ -15,8 +15,8 @@ Document VersionOrder(const EventFormat& format);
 // Returns false if the document would sort by an _id that may be random.
 bool HasVersionOrder(const EventFormat& format, Value document);
 
-// Sets `is_first` and `is_last` of consecutive writes, from the documents that their entities have now. The collection
-// may be ahead of the writes, but then more writes follow, so the last event of an entity is always right.
+// Sets `is_first` and `is_last` of consecutive writes, from the documents that their entities had after the last one.
+// If MongoDB has discarded that snapshot, it uses the current documents, which may be ahead of the writes.
 absl::Status RankVersions(const Settings& settings, Client& client, std::span<Write> writes);
 
 }  // namespace mongo_outbox

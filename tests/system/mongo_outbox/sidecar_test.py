@@ -158,6 +158,34 @@ class SidecarTest(Case):
                          [(f"quote/{key}", "quote.updated" if number else "quote.created", str(1950 + number))
                           for key, number in history], data_fault("wrong history"))
 
+    def test_versions_that_start_over_during_an_outage_are_a_deletion_and_a_creation(self):
+        sidecar = self.sidecar(key_field="key", version_field="v").start()
+        sidecar.stop()
+        self.quotes.insert_many({"key": key, "v": number} for key in "AB" for number in (1, 2))
+        self.quotes.delete_many({})
+        self.quotes.insert_one({"key": "A", "v": 1})
+        self.quotes.insert_many({"key": number} for number in range(200))  # B returns in another batch
+        self.quotes.insert_one({"key": "B", "v": 1})
+        sidecar.start()
+        events = self.reader().wait_for(210)
+        for subject in ("quote/A", "quote/B"):
+            self.assertEqual([event["type"][6:] for event in events if event["subject"] == subject],
+                             ["created", "updated", "version_deleted", "deleted", "created"])
+
+    def test_versions_sort_by_value_in_any_notation(self):
+        new_year = 1_577_836_800
+        times = [new_year, new_year + 1.5, datetime.datetime(2020, 1, 1, 0, 0, 2), bson.Int64(new_year + 3),
+                 "2020-01-01T01:00:04+01:00[Europe/Paris]", (new_year + 5) * 1000, "2019-12-31T23:00:06-01:00"]
+        for setting, values in (("version_field", [1, "1.9", "1.10", "1.10.2", "v9", "v10", 11.0, "12"]),
+                                ("time_field", times)):
+            with self.subTest(setting):
+                self.new_collection(self.uri)
+                self.quotes.insert_many({"key": 1, "order": value} for value in reversed(values))
+                self.backfill(self.sidecar(key_field="key", **{setting: "order"}).start())
+                events = self.reader(".backfill").wait_for(len(values))
+                self.assertEqual([event.data["order"] for event in events], values)
+        self.assertEqual([event["time"][:19] for event in events], [f"2020-01-01T00:00:0{n}" for n in range(7)])
+
     def test_mistakes_are_refused_with_a_next_step(self):
         sidecar = self.sidecar(omit="score")
         for name, value in {"collection": "quotes", "entity": "", "json": "strict", "omit": "cars.0.score",

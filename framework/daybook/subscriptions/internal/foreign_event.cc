@@ -71,6 +71,12 @@ Uuid UuidOfParts(std::initializer_list<std::string_view> parts) {
   return id;
 }
 
+// Debezium's events for equal rows of two tables differ only in such attributes. Others, including the time, can
+// change in a retry, which must not execute commands twice.
+bool DistinguishesEvents(std::string_view attribute) {
+  return attribute == "sequence" || attribute.starts_with("iodebezium");
+}
+
 }  // namespace
 
 absl::Status ReadForeignData(std::string_view json, google::protobuf::Message& message) {
@@ -91,7 +97,10 @@ void SetForeign(CloudEventContext context, std::string data, ReceivedEvent& even
   const std::string_view subject = context.Attribute("subject");
   event.type = context.Attribute("type");
   // Command ids derive from these two, so they can never change. Some producers reuse an id for different events.
-  const Uuid id = UuidOfParts({source, context.Attribute("id"), event.type, subject, data});
+  Uuid id = UuidOfParts({source, context.Attribute("id"), event.type, subject, data});
+  for (const auto& [name, value] : context.attributes) {
+    if (DistinguishesEvents(name)) id = NameBasedUuid(NameBasedUuid(id, name), value);
+  }
   event.stream = StreamId("cloudevent", (subject.empty() ? id : UuidOfParts({source, subject})).ToString());
   event.metadata.event_id = id;
   event.metadata.command_id = CommandId(Uuid::Parse(context.Attribute("id")).value_or(id));

@@ -79,6 +79,17 @@ TEST_F(ForeignListenTest, TheMostSpecificHandlerGetsEachEventOnceInBothModes) {
   EXPECT_THAT(accounts_.Letters(), ::testing::IsEmpty());
 }
 
+TEST_F(ForeignListenTest, EqualRowsOfTwoTablesAreTwoEventsButARetryIsARepeat) {
+  for (const char* const extension :
+       {R"("iodebeziumtable":"a")", R"("iodebeziumtable":"b")", R"("iodebeziumtable":"b","attempt":2)",
+        R"("sequence":"1")", R"("sequence":"2")"}) {
+    Send(absl::StrCat("{", extension, ",", Sale(1).substr(1)));
+  }
+  Send(Sale(2));
+  ListenToTopic();
+  accounts_.AwaitDeposits("a", "1 1 1 1 2");
+}
+
 TEST_F(ForeignListenTest, ADeadLetterNamesItsCauseAndIsResentWithItsAttributes) {
   Send(Structured("sale.voided", "{}"));
   Send(Structured("sale", R"({"totalCents":1.5})"));

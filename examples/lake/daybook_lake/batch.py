@@ -101,6 +101,8 @@ class Batch:
         inexact = {index for index, size in enumerate(map(methods.ByteSize, data)) if size != len(raw[index])}
         if kind in captured.TYPES:
             arrays = captured.convert(self._fields, data, inexact)
+            for name in self._policy.personal_keys(data[0]):
+                self._warn_once(f"{name} is part of a primary key, so erasures leave its values in captured.key.")
             if captured.lacks_values(data[0]):
                 arrays["erased"] = pa.repeat(True, len(data))
                 self._warn_once(f"Some rows of {data[0].table} were deleted before the lake read them, so the service "

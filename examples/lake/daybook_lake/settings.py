@@ -59,7 +59,7 @@ def parse(arguments: Sequence[str]) -> Settings:
         help="only this stream, such as payee/42 or payee/* (repeatable)")
     add("--personal", action="extend", default=[], type=_personal, metavar="SCHEMA.TABLE[.COLUMN]",
         help="what a deletion erases in captured tables, or all, or none (repeatable; default: as last given, or all)")
-    add("--erase_when", action="append", default=[], type=_condition, metavar="SCHEMA.TABLE.COLUMN=PATTERN",
+    add("--erase_when", action="extend", default=[], type=_conditions, metavar="SCHEMA.TABLE.COLUMN=PATTERN",
         help="a captured change to this value erases like a deletion, or none (repeatable; default: as last given)")
     add("--name", default="lake", help="labels this subscriber in the service's metrics (default: lake)")
     add("--admin_address", metavar="HOST:PORT", help="serve Prometheus metrics at /metrics")
@@ -119,6 +119,11 @@ def _personal(text: str) -> list[str]:
     if not all(name in (ALL, NONE) or re.fullmatch(r"[^.*]+(\.[^.*]+)+", name) for name in names):
         raise argparse.ArgumentTypeError(f"expected a name such as public.client or public.client.email, not {text!r}")
     return names
+
+
+def _conditions(text: str) -> list[str]:
+    """A comma belongs to the pattern unless another condition follows it."""
+    return [_condition(one) for one in re.split(r",(?=[^,=]+\.[^,=]+=)", text)]
 
 
 def _condition(text: str) -> str:

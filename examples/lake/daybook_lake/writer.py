@@ -118,8 +118,10 @@ class _Writer:
         self._batch.add(page)
 
     def _commit(self) -> None:
+        days = self._batch.take()
+        self._policy.check(self.table.fields)  # a misspelt condition would miss these rows for ever
         self._store_properties()
-        self.table.append(self._batch.take(), self.cursor)
+        self.table.append(days, self.cursor)
         self._status.state, self._status.current_at = self.table.state, self._current_at
         self._status.report()
 
@@ -140,7 +142,8 @@ class _Writer:
         return None
 
     def _rewrite(self) -> Iterator[str]:
-        self._policy.check(self.table.fields)
+        for warning in self._policy.check(self.table.fields):
+            log.warning("%s", warning)
         return maintenance.rewrite(self.table, self._batch.personal_columns(), self._vacuum)
 
     def _step(self) -> bool:

@@ -1,6 +1,6 @@
 """The user chooses what a captured deletion or update erases."""
 
-from examples.lake.daybook_lake import LakeError
+from examples.lake.daybook_lake import LakeError, log
 from tests import ROOT
 from tests.system.lake.scripted import ScriptedCase
 
@@ -40,3 +40,33 @@ class PolicyTest(ScriptedCase):
     def test_a_misspelt_column_is_refused(self):
         with self.assertRaisesRegex(LakeError, "no column nmae"):
             self.deliver(self.changed("client", "Ada"), flags=("--personal=public.client.nmae",))
+
+    def test_a_policy_that_would_erase_nothing_is_refused_and_not_remembered(self):
+        self.deliver(self.changed("client", "Ada"), flags=("--personal=public.client.name",))
+        for flag, cause in {"--personal=public.client.nmae": "no column nmae",
+                            "--personal=client.name": "Write public.client.name",
+                            "--erase_when=public.sale.name=GONE": "nothing in public.sale is personal"}.items():
+            with self.subTest(flag), self.assertRaisesRegex(LakeError, cause):
+                self.deliver(flags=(flag,))
+        self.deliver(self.deleted("client"))
+        self.assertEqual(self.rows("client"), [(None, 9, True)])
+
+    def test_a_wildcard_does_not_match_null(self):
+        unnamed = 'table: "public.client" cells {name: "Name" type: TEXT}'
+        for pattern, name in (("*", "Ada"), ("NULL", None)):
+            self.deliver(self.changed("client", "Ada"), self.event("RowChanged", unnamed, subject="client"),
+                         flags=(f"--erase_when=public.client.name={pattern}",))
+            self.assertEqual(self.rows("client")[-2][0], name)
+
+    def test_conditions_can_be_listed_and_ignore_padding(self):
+        self.deliver(self.changed("client", "Ada"), self.changed("client", "GONE  "),
+                     self.changed("sale", "Tea"), self.changed("sale", "a,b"),
+                     flags=("--erase_when=public.sale.name=a,b, public.client.name=GONE",))
+        self.assertEqual([self.rows(table)[0][0] for table in ("client", "sale")], [None, None])
+
+    def test_a_personal_key_is_reported(self):
+        cell = '{name: "email" type: TEXT text: "ada@example.com"}'
+        with self.assertLogs(log, "WARNING") as logged:
+            self.deliver(self.event("RowChanged", f'table: "public.login" key {cell} cells {cell}'),
+                         flags=("--personal=public.login.email",))
+        self.assertIn("public.login.email is part of a primary key", str(logged.output))

@@ -95,14 +95,15 @@ std::vector<std::string> LikelyReferences(const v1::Plan& plan) {
   for (const v1::Table& table : plan.tables()) {
     for (const v1::Column& column : table.columns()) {
       const std::string& name = column.name();
-      const bool has_numbers =
-          IsNumber(column) || column.sql_type().ends_with("int[]") || column.sql_type() == "integer[]";
+      const bool is_array =
+          column.sql_type() == "smallint[]" || column.sql_type() == "integer[]" || column.sql_type() == "bigint[]";
+      const bool has_numbers = IsNumber(column) || is_array;
       const bool is_key = Lists(table.primary_key(), name);
       if (!has_numbers || Refers(table, name) || Lists(table.ignored_references(), name)) continue;
       if (is_key && NamedAfter(Plain(name), table) > 0) continue;
       if (const v1::Table* const parent = LikelyParent(plan, table, column)) {
         found.push_back(absl::StrCat(table.name(), ".", name, "=", parent->name()));
-      } else if (!(is_key && table.primary_key_size() == 1) && EndsLikeReference(name)) {
+      } else if (is_array || (!(is_key && table.primary_key_size() == 1) && EndsLikeReference(name))) {
         found.push_back(absl::StrCat(table.name(), ".", name));
       }
     }

@@ -21,7 +21,8 @@ using Findings = std::map<std::string, std::vector<std::string>>;  // names by k
 constexpr auto kHeadings = std::to_array<std::pair<const char*, const char*>>({
     {"reference",
      "Warning: these columns look like undeclared references. They are copied unchanged, and can then point to the "
-     "wrong rows. Pass --references=TABLE.COLUMN=TABLE, or =none"},
+     "wrong rows. Pass --references=TABLE.COLUMN=TABLE, or =none. An array cannot be translated, so the table that it "
+     "refers to needs --keys=TABLE=keep"},
     {"number",
      "Warning: these numeric keys have no sequence, so they are copied unchanged and can collide. Pass "
      "--keys=TABLE=renumber, --sequences=TABLE=SEQUENCE, --merge_equal=TABLE or --keys=TABLE=keep"},

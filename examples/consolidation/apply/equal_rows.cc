@@ -42,4 +42,28 @@ absl::StatusOr<bool> IsMergedByRule(Connection& database, const Change& change) 
   return decisions.size() == 0;
 }
 
+absl::StatusOr<bool> TakeOverRow(Batch& batch, Change& change) {
+  DAYBOOK_ASSIGN_OR_RETURN(
+      const auto deletions,
+      batch.database.Query("SELECT name FROM daybook_tables.waiting WHERE address = $1 AND cells IS NULL",
+                           {change.address()}));
+  if (deletions.size() == 0) return false;
+  Mapping& writer = batch.keys.Request(*deletions.value(0, 0)).second;
+  DAYBOOK_RETURN_IF_ERROR(batch.keys.Load(batch.database));
+  if (writer.state != Mapping::kWritten || (writer.change != nullptr && !writer.change->is_deleted)) return false;
+  // The two rows exchange roles, so the deletion finishes without touching the table.
+  writer.Set(Mapping::kSameAs, writer.target);
+  change.mapping().Set(Mapping::kWritten, writer.target);
+  writer.owner.swap(change.mapping().owner);
+  batch.changed.Add(change.address());
+  const Table& table = *change.table;
+  DAYBOOK_ASSIGN_OR_RETURN(const Values row, ReadRow(batch.database, table, writer.target));
+  for (std::size_t i = 0; !row.empty() && i < change.serials.size(); ++i) {
+    const std::size_t index = table.serials[i];
+    if (change.serials[i] == nullptr || !row[index] || table.Identifies(index)) continue;
+    change.serials[i]->second.Set(Mapping::kReserved, table.Pick({index}, row));
+  }
+  return true;
+}
+
 }  // namespace tables::apply

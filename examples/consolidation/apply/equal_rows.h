@@ -12,6 +12,9 @@ absl::StatusOr<bool> EqualsRow(Batch& batch, Change& change, const Values& key);
 // the two to stay equal.
 absl::StatusOr<bool> IsMergedByRule(Connection& database, const Change& change);
 
+// Makes a merged row the one that is written, if the source of the written one has deleted it. The numbers stay.
+absl::StatusOr<bool> TakeOverRow(Batch& batch, Change& change);
+
 }  // namespace tables::apply
 
 #endif  // DAYBOOK_CONSOLIDATION_APPLY_EQUAL_ROWS_H_

@@ -96,6 +96,14 @@ class Counter {
     return database_.Query(absl::Substitute("SELECT generate_series($0, $1)", first, first + (count - 1)));
   }
 
+  absl::StatusOr<bool> HasReserved(std::int64_t number) {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto row, database_.Query(R"(
+      SELECT target + (high - low) FROM daybook_tables.ranges WHERE counter = $1 AND target <= $2
+      ORDER BY target DESC LIMIT 1)",
+                                                             {name_, absl::StrCat(number)}));
+    return row.size() == 1 && number <= row.number(0, 0);
+  }
+
   absl::Status AdvancePast(std::int64_t number) {
     DAYBOOK_ASSIGN_OR_RETURN(const std::int64_t last, Last());
     return number > last ? Take(absl::int128(number) - last).status() : absl::OkStatus();
@@ -219,6 +227,18 @@ absl::Status NumberOnArrival(Batch& batch, Counter& counter, std::span<const Nee
   return absl::OkStatus();
 }
 
+// Returns whether a written row's value was copied under an earlier rule, and has not changed since.
+absl::StatusOr<bool> WasCopied(Batch& batch, const Change& change, std::size_t index) {
+  const Column& column = change.table->columns[index];
+  const auto number = IntegerOf(column, change.cells[index]);
+  if (!number || !change.mapping().exists()) return false;
+  DAYBOOK_ASSIGN_OR_RETURN(const Values row, ReadRow(batch.database, *change.table, change.mapping().target));
+  if (row.empty() || IntegerOf(column, row[index]) != number) return false;
+  if (!column.keeps_order) return true;
+  DAYBOOK_ASSIGN_OR_RETURN(const bool is_reserved, Counter(batch.database, *change.table, index).HasReserved(*number));
+  return !is_reserved;
+}
+
 bool CanAdvance(const Sequence& sequence) { return sequence.is_settable && sequence.increment > 0; }
 
 void WarnAboutSequence(const Sequence& sequence, const char* cause) {
@@ -268,6 +288,8 @@ absl::Status ReserveKeys(Batch& batch, const Changes& changes) {
       const std::size_t index = table.serials[i];
       if (change->serials[i] == nullptr || !change->serials[i]->second.target.empty()) continue;
       if (change->mapping().exists() && absl::c_linear_search(table.key, index)) continue;
+      DAYBOOK_ASSIGN_OR_RETURN(const bool was_copied, WasCopied(batch, *change, index));
+      if (was_copied) continue;
       all[{&table, index, change->source}].push_back(
           {IntegerOf(table.columns[index], change->cells[index]), change, &change->serials[i]->second});
     }

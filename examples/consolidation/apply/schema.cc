@@ -170,6 +170,20 @@ std::set<const Table*> Reachable(const Table& table, std::set<const Table*> seen
   return seen;
 }
 
+// Returns whether a column gets its values through this reference. In a cycle, they must originate in one column.
+bool Inherits(const Table& table, std::size_t column, const Reference& reference) {
+  if (!absl::c_linear_search(reference.columns, column)) return false;
+  if (reference.columns.size() > 1) return !reference.is_cyclic;
+  const Table& parent = *reference.parent;
+  const std::size_t to = reference.to.front();
+  if (&parent == &table && to == column) return false;  // implied by a composite reference to the row's own child
+  const auto leads_back = [&](const Reference& back) {
+    return back.parent == &table && back.columns == reference.to && back.to == reference.columns;
+  };
+  if (parent.CountReferences(to) > 1 || std::ranges::none_of(parent.references, leads_back)) return true;
+  return !parent.columns[to].sequence.sql.empty() && parent.name <= table.name;
+}
+
 void Classify(Table& table) {
   table.rank = Reachable(table).size();
   for (Reference& reference : table.references) {
@@ -185,9 +199,8 @@ void Classify(Table& table) {
   std::ranges::stable_sort(table.references, {}, &Reference::is_cyclic);
   for (const std::size_t index : table.all) {
     const Column& column = table.columns[index];
-    const bool is_inherited = std::ranges::any_of(table.references, [&](const Reference& reference) {
-      return !(reference.is_cyclic && reference.columns.size() > 1) && absl::c_linear_search(reference.columns, index);
-    });
+    const bool is_inherited = std::ranges::any_of(
+        table.references, [&](const Reference& reference) { return Inherits(table, index, reference); });
     const bool is_serial = IsNumber(column.source) && !column.sequence.sql.empty() && !is_inherited;
     const bool is_open_key = absl::c_linear_search(table.key, index) && column.source.numbering() != v1::KEEP;
     if (IsRenumbered(column.source) || (is_serial && is_open_key)) {
@@ -195,6 +208,23 @@ void Classify(Table& table) {
     } else if (is_serial) {
       table.copied_serials.push_back(index);
     }
+  }
+}
+
+// Columns with one sequence share their ranges, which must begin at the lowest key of them all.
+void ShareLowestKeys(Schema& schema) {
+  std::map<std::string, std::vector<v1::Column*>> by_sequence;
+  for (auto& [name, table] : schema) {
+    for (const std::size_t index : table.serials) {
+      Column& column = table.columns[index];
+      if (!column.sequence.sql.empty()) by_sequence[column.sequence.sql].push_back(&column.source);
+    }
+  }
+  for (const auto& [sequence, columns] : by_sequence) {
+    std::int64_t lowest = INT64_MAX;
+    for (const v1::Column* column : columns)
+      lowest = std::min<std::int64_t>(lowest, column->has_lowest_key() ? column->lowest_key() : 1);
+    for (v1::Column* column : columns) column->set_lowest_key(lowest);
   }
 }
 
@@ -316,6 +346,7 @@ absl::StatusOr<Schema> ReadSchema(Connection& database, const v1::Plan& plan) {
       column.keeps_order = has_ranges && column.source.numbering() != v1::COMPACT && column.sequence.increment > 0;
     }
   }
+  ShareLowestKeys(schema);
   return schema;
 }
 

@@ -75,11 +75,21 @@ absl::Status CheckPrimaryKeys(const v1::Plan& stored, const v1::Plan& plan) {
   return absl::OkStatus();
 }
 
-// Rows with the same value in a part of their key must keep sharing it.
+// Rows with the same value in a part of their key must keep sharing it, and written numbers must not revert.
 absl::Status CheckNumbering(const v1::Plan& stored, const Schema& schema) {
   for (const auto& [name, table] : schema) {
     const v1::Table* const before = FindTable(stored, name);
-    if (before == nullptr || table.key.size() == 1) continue;
+    if (before == nullptr) continue;
+    for (const v1::Column& earlier : before->columns()) {
+      const v1::Column* const now = FindColumn(table.planned, earlier.name());
+      if (now == nullptr || Lists(before->primary_key(), earlier.name())) continue;
+      if (!IsRenumbered(earlier) || IsRenumbered(*now)) continue;
+      return absl::FailedPreconditionError(absl::StrCat(
+          name, ".", earlier.name(),
+          " has new numbers, which updates would revert under this plan. Run plan with --keys=", name, ".",
+          earlier.name(), earlier.numbering() == v1::COMPACT ? "=compact" : "=renumber", ", or use a new destination"));
+    }
+    if (table.key.size() == 1) continue;
     for (const std::size_t index : table.key) {
       const Column& column = table.columns[index];
       const auto gets_new_values = [&](const v1::Column& planned) {

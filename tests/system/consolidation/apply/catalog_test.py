@@ -67,3 +67,11 @@ class CatalogTest(ApplyCase):
         self.plan("--skip_tables=recorded,refund", "--references=payment.id=none")
         self.deliver([])
         self.check(PAYERS)
+
+    def test_any_array_of_integers_counts_as_a_likely_reference(self):
+        self.create(CLIENTS + "ALTER TABLE account ADD watchers int[], ADD scores bigint[]",
+                    "--references=account.scores=none")
+        self.deliver([])
+        said = self.verify().stdout
+        self.assertIn("not verified: public.account.watchers", said)
+        self.assertNotIn("scores", said)

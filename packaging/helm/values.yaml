@@ -70,6 +70,8 @@ shutdownDelaySeconds: 10
 minReadySeconds: 10
 
 backup:
+  # If the admin address requires roles: a Secret whose key `token` has a current token with the action role.
+  tokenSecret: ""
   # An existing PersistentVolumeClaim for the backups. Empty: no backups are made.
   claim: ""
   schedule: "0 * * * *"

@@ -6,11 +6,14 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/synchronization/notification.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/environment.h"
 #include "daybook/base/internal/wait.h"
+#include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
 #include "daybook/http/client.h"
 
@@ -35,15 +38,23 @@ struct ProcessWatch::Impl {
 
 namespace {
 
-absl::StatusOr<http::ClientResponse> Ask(http::Client& client, std::string target) {
+absl::StatusOr<http::ClientResponse> Ask(http::Client& client, std::string target, http::HeaderList headers = {}) {
   absl::StatusOr<http::ClientResponse> answer = absl::UnknownError("");
   absl::Notification done;
-  client.Send({.target = std::move(target)}, [&](absl::StatusOr<http::ClientResponse> response) {
-    answer = std::move(response);
-    done.Notify();
-  });
+  client.Send({.target = std::move(target), .headers = std::move(headers)},
+              [&](absl::StatusOr<http::ClientResponse> response) {
+                answer = std::move(response);
+                done.Notify();
+              });
   done.WaitForNotification();
   return answer;
+}
+
+http::HeaderList WatcherToken() {
+  const std::string file = daybook::internal::EnvironmentVariable("DAYBOOK_TOKEN_FILE");
+  if (file.empty()) return {};
+  const std::string token = ReadSecretFile(file).value_or("");
+  return {{"Authorization", absl::StrCat("Bearer ", absl::StripPrefix(token, "Bearer "))}};
 }
 
 ProcessReport ReportOf(const std::string& address, http::Client& client, const std::string& status_path) {
@@ -60,8 +71,14 @@ ProcessReport ReportOf(const std::string& address, http::Client& client, const s
     const absl::string_view told = absl::StripAsciiWhitespace(readyz->body);
     report.why = std::string(absl::StripPrefix(told, "not ready: "));
   }
-  const absl::StatusOr<http::ClientResponse> status = Ask(client, status_path);
+  const absl::StatusOr<http::ClientResponse> status = Ask(client, status_path, WatcherToken());
   if (status.ok() && status->status == http::StatusCode::kOk) report.status = status->body;
+  // Without the page, nobody would notice that the process lags.
+  if (report.ready && status.ok() &&
+      (status->status == http::StatusCode::kUnauthorized || status->status == http::StatusCode::kForbidden)) {
+    report.ready = false;
+    report.why = "its admin address requires a role. Set DAYBOOK_TOKEN_FILE to a readable file with a valid token";
+  }
   return report;
 }
 

@@ -38,13 +38,22 @@ spec:
                 - {{ $pod }}.{{ include "daybook.podDomain" . }}:{{ .Values.ports.admin }}
                 - /backup/{{ .Release.Name }}
                 - --keep={{ int .Values.backup.keep }}
+                {{- if .Values.backup.tokenSecret }}
+                - --token_file=/token/token
+                {{- end }}
               resources: {{ toJson .Values.backup.resources }}
               volumeMounts:
                 - {name: data, mountPath: /data, readOnly: true}
                 - {name: backup, mountPath: /backup}
                 - {name: tmp, mountPath: /tmp}
+                {{- if .Values.backup.tokenSecret }}
+                - {name: token, mountPath: /token, readOnly: true}
+                {{- end }}
           volumes:
             - {name: data, persistentVolumeClaim: {claimName: data-{{ $pod }}}}
             - {name: backup, persistentVolumeClaim: {claimName: {{ quote .Values.backup.claim }}}}
             - {name: tmp, emptyDir: {}}
+            {{- with .Values.backup.tokenSecret }}
+            - {name: token, secret: {secretName: {{ quote . }}}}
+            {{- end }}
 {{- end }}

@@ -42,6 +42,12 @@ class ValuesTest(unittest.TestCase):
             with self.subTest(text), self.assertRaisesRegex(Problem, text):
                 render(values)
 
+    def test_the_backup_job_gets_its_token(self) -> None:
+        job = render({"backup": {"claim": "c", "tokenSecret": "s"}})["CronJob/accounts-backup"]
+        pod = job["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+        self.assertIn("--token_file=/token/token", pod["containers"][0]["args"])
+        self.assertIn({"name": "token", "secret": {"secretName": "s"}}, pod["volumes"])
+
     def test_a_program_gets_only_the_settings_that_it_has(self) -> None:
         objects = render({"ports": {"http": 0, "grpc": 0}, "settings": {"in_flight_max": 2000000, "must_exist": False}})
         self.assertEqual(set(objects), {"StatefulSet/accounts", "Service/accounts-pods", "NetworkPolicy/accounts"})

@@ -1,5 +1,7 @@
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+#include <fstream>
 #include <map>
 #include <memory>
 #include <string>
@@ -10,10 +12,12 @@
 #include "absl/status/statusor.h"
 #include "daybook/app/app.h"
 #include "daybook/app/pipeline.h"
+#include "daybook/app/process_watch.h"
 #include "daybook/auth/internal/sealed_cookie.h"
 #include "daybook/auth/internal/token_cache.h"
 #include "daybook/base/hash.h"
 #include "daybook/http/testing/client.h"
+#include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"
 #include "daybook/testing/temporary_directory.h"
 
@@ -88,6 +92,29 @@ TEST(AuthenticationHookTest, IdentifiesCallersInsteadOfTheHeaders) {
   EXPECT_EQ(get("/me", "key-2").status, 401);
   EXPECT_EQ(get("/me", "other").status, 401);
   EXPECT_EQ(get("/public", "other").status, 200);
+}
+
+TEST(AuthenticationHookTest, AWatcherWithoutATokenDoesNotTrustAProtectedProcess) {
+  App app({.name = "watched", .about = "Has admin roles.", .version = "1"});
+  app.Authenticate({.identify = [](app::HeaderValues headers) -> absl::StatusOr<app::Caller> {
+    if (headers("Authorization") == std::vector<std::string_view>{"Bearer good"}) return app::Caller::Unlimited();
+    return absl::UnauthenticatedError("Send a token.");
+  }});
+  const daybook::testing::TemporaryDirectory directory;
+  const std::string token_file = directory.path() + "/token";
+  setenv("DAYBOOK_TOKEN_FILE", token_file.c_str(), 1);
+  app::Settings settings = app::Settings::ForTests(directory.path() + "/data");
+  settings.edges.admin_roles = {"ops", "ops", "ops"};
+  const auto running = app.Start(settings).value();
+  const auto watch = app::ProcessWatch::Start({.addresses = {"127.0.0.1:" + std::to_string(running->admin_port())},
+                                               .interval = absl::Milliseconds(10)})
+                         .value();
+  const auto report = [&] { return watch->reports().empty() ? app::ProcessReport() : watch->reports().front(); };
+  ASSERT_TRUE(
+      daybook::testing::Eventually([&] { return report().why.find("DAYBOOK_TOKEN_FILE") != std::string::npos; }));
+  EXPECT_FALSE(report().ready);
+  std::ofstream(token_file) << "good";
+  EXPECT_TRUE(daybook::testing::Eventually([&] { return report().ready && !report().status.empty(); }));
 }
 
 }  // namespace

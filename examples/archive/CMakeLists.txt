@@ -9,7 +9,7 @@ target_link_libraries(archive_domain PUBLIC archive_proto daybook::subscriptions
 add_executable(daybook-archive api.cc dead_letters.cc index.cc intake.cc main.cc openapi.cc replayer.cc)
 target_compile_definitions(daybook-archive PRIVATE ARCHIVE_VERSION="${PROJECT_VERSION}")
 target_link_libraries(daybook-archive PRIVATE archive_domain daybook::erasure daybook::topics Boost::json
-                      daybook_warnings)
+                      daybook::auth daybook_warnings)
 daybook_use_jemalloc(daybook-archive)
 
 if(DAYBOOK_BUILD_TESTS)

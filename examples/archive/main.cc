@@ -11,6 +11,7 @@
 #include "archive/replayer.h"
 #include "archive/subject.h"
 #include "daybook/app/app.h"
+#include "daybook/auth/oidc.h"
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
 #include "daybook/erasure/sweep.h"
@@ -115,6 +116,7 @@ daybook::App MakeArchive() {
   app.Command<Replay, v1::CancelReplay>(Method::kPost, "/replays/{id}:cancel");
   app.Command<Replay, v1::ResumeReplay>(Method::kPost, "/replays/{id}:resume");
   app.View<Replays, v1::ReplayState>("/replays/{id}").List<Replays, v1::ReplayState>("/replays");
+  app.Authenticate(daybook::auth::Oidc());
   app.With(Api(kProgram)).With(daybook::subscriptions::Serve(Present));
 
   // A restored archive reads its topics again, so lost erasures must be repeated before the intake starts.

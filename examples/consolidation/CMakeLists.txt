@@ -25,5 +25,5 @@ add_subdirectory(apply)
 add_executable(daybook-tables main.cc)
 target_compile_definitions(daybook-tables PRIVATE TABLES_VERSION="${PROJECT_VERSION}")
 target_link_libraries(daybook-tables
-  PRIVATE tables_apply tables_capture daybook::erasure daybook::subscriptions daybook_warnings)
+  PRIVATE tables_apply tables_capture daybook::erasure daybook::subscriptions daybook::auth daybook_warnings)
 daybook_use_jemalloc(daybook-tables)

@@ -17,6 +17,7 @@
 #include "consolidation/schema.h"
 #include "consolidation/truncations.h"
 #include "daybook/app/app.h"
+#include "daybook/auth/oidc.h"
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter_box.h"
@@ -119,7 +120,7 @@ int Serve(int argc, char** argv) {
                                          {"stream_directory_mib", "32"},
                                          {"spill_file_mib", "64"},
                                          {"outcome_retention", "24h"}}});
-  app.Add<Row>();
+  app.Add<Row>().Authenticate(daybook::auth::Oidc());
   // The destination starts first, so that it can refuse wrong sources before their rows reach the log.
   app.With(std::make_unique<PlanSettings>(database)).With(Apply(GivenPlan)).With(daybook::capture::Capture(database));
   app.With(daybook::subscriptions::Serve()).With(daybook::erasure::Sweep());

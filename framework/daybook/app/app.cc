@@ -150,6 +150,7 @@ absl::Status Assembly::StartAccessControl() {
   if (const auto start = edges.admission.authentication ? edges.admission.authentication->start : nullptr)
     DAYBOOK_RETURN_IF_ERROR(start(edges, host));
   DAYBOOK_RETURN_IF_ERROR(app::internal::CheckAccess(parts, edges));
+  if (edges.admission.authentication) app::internal::ReserveProcessNames(parts, *edges.admission.authentication);
   if (!edges.admin_roles.view.empty()) host.BeforeServingPages(std::bind_front(app::internal::RequireOperators, edges));
   return absl::OkStatus();
 }

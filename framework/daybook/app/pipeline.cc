@@ -201,7 +201,8 @@ absl::StatusOr<WriteResult> Pipeline::FindOperation(const Caller& caller, std::s
   Engine& engine = *impl_->engine;
   absl::StatusOr<runtime::CommandOutcome> outcome = engine.FindOutcome(parsed->partition, parsed->command_id);
   if (!outcome.ok() && !absl::IsNotFound(outcome.status())) return outcome.status();
-  const bool is_restricted = !caller.readable.IsAll() && !caller.writable.IsAll();
+  const bool is_restricted =
+      (!caller.readable.IsAll() && !caller.writable.IsAll()) || engine.access().RestrictsOutcomes(caller);
   const std::string& only = impl_->options.category;
   if (!outcome.ok() || (!only.empty() && outcome->stream.category() != only))
     return is_restricted ? Denied() : unknown();
@@ -211,6 +212,7 @@ absl::StatusOr<WriteResult> Pipeline::FindOperation(const Caller& caller, std::s
     if (std::count(known.begin(), known.end(), outcome->stream.category()) == 0) return Denied();
     DAYBOOK_ASSIGN_OR_RETURN(const auto state,
                              engine.commander(outcome->stream.category()).Load(outcome->stream.key()));
+    if (!engine.access().MaySeeOutcome(caller, outcome->stream, *state)) return Denied();
     const std::string field = engine.access().OwnerField(outcome->stream.category());
     if (!internal::IsAllowed(caller.readable, field, *state) && !internal::IsAllowed(caller.writable, field, *state)) {
       return Denied();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "daybook/auth/internal/claims.h"
 #include "daybook/auth/internal/console_login.h"
 #include "daybook/auth/internal/issuer.h"
 #include "daybook/auth/internal/verifier.h"
@@ -18,6 +19,9 @@ absl::Status CheckOidcOptions(const OidcOptions& options) {
     return absl::InvalidArgumentError("bearer tokens need both --oidc_issuer and --oidc_audience");
   if (options.caller_claim.empty())
     return absl::InvalidArgumentError("--oidc_caller_claim must name a claim, such as sub");
+  if (options.clients_claim.empty())
+    return absl::InvalidArgumentError(
+        "--oidc_clients_claim must name a claim, or be none if the service has no tenants");
   if (options.console_client == options.audience) {
     return absl::InvalidArgumentError(
         "--oidc_console_client must differ from --oidc_audience, or the console's ID tokens would pass as access "
@@ -38,7 +42,7 @@ absl::Status StartOidc(const OidcOptions& options, app::EdgeSettings& edges, app
   app::Authentication& running = *edges.admission.authentication;
   running.identify = std::bind_front(&internal::Verifier::Identify, &verifier);
   running.security_scheme = R"({"type":"http","scheme":"bearer","bearerFormat":"JWT"})";
-  running.grants_all_clients = options.clients_claim.empty();
+  running.grants_all_clients = options.clients_claim == internal::kNoTenants;
   if (options.console_client.empty()) return absl::OkStatus();
   return internal::AddConsoleLogin(options, issuer, verifier, edges, host);
 }

@@ -18,7 +18,7 @@ struct OidcOptions {
 
   // A dot reaches into a nested claim, as in "realm_access.roles".
   std::string caller_claim = "sub";
-  std::string clients_claim = "clients";  // "" = the service has no tenants
+  std::string clients_claim = "clients";  // "none" = the service has no tenants
   std::string write_clients_claim = {};   // "" = callers may write the clients that they may read
   std::string roles_claim = "roles";
 

@@ -14,7 +14,7 @@ DAYBOOK_FLAG(std::string, oidc_ca_file, "Tokens", "",
 DAYBOOK_FLAG(std::string, oidc_caller_claim, "Tokens", "sub",
              "the claim that names the caller; a dot reaches into a nested claim");
 DAYBOOK_FLAG(std::string, oidc_clients_claim, "Tokens", "clients",
-             "the claim with the caller's clients, or *; empty = every caller has all clients");
+             "the claim with the caller's clients, or *; none = every caller has all clients");
 DAYBOOK_FLAG(std::string, oidc_write_clients_claim, "Tokens", "",
              "the claim with the clients that the caller may write; empty = the clients that it may read");
 DAYBOOK_FLAG(std::string, oidc_roles_claim, "Tokens", "roles",

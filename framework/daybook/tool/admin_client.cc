@@ -32,7 +32,7 @@ absl::Status ErrorOf(const http::ClientResponse& response) {
   const int code = static_cast<int>(response.status);
   if (detail == nullptr)
     text = absl::StrCat("the service responded with status ", code, text.empty() ? "" : ": ", text);
-  if (code == 401) text += " Pass --token_file=FILE, or set DAYBOOK_TOKEN_FILE.";
+  if (code == 401) text += " This command reads its token from --token_file or DAYBOOK_TOKEN_FILE.";
   return code == 404 ? absl::NotFoundError(text) : absl::FailedPreconditionError(text);
 }
 

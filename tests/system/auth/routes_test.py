@@ -102,6 +102,10 @@ class Scenario:
             foreign, missing = (send(service, ann, line.format(key)).body for key in ("e2", "e9"))
             self.assertEqual(foreign.replace(b"e2", b"e9"), missing)
             self.assertEqual([send(service, token, line.format("e2")).status for token in (bob, staff)], [200, 200])
+        write = send(service, bob, "POST /enrolments/e3:withdraw", headers={"Prefer": "respond-async"}).headers
+        self.assertEqual([send(service, token, f"GET {write['Operation-Location']}",
+                               headers={"Consistency-Token": write["Consistency-Token"]}).status
+                          for token in (bob, staff, ann, self.token(clients="*"))], [200, 200, 403, 403])
         self.assertEqual(send(service, self.token("e2"), "GET /enrolments/e2/history").status, 200)
         self.assertEqual(grpc_code(service, "/school.v1.Enrolments/Get", bearer(ann), KEY_E1), "OK")
 

@@ -6,7 +6,7 @@ import time
 import daybook
 
 from stack.tokens import SigningKey
-from tests.system.auth.case import ADMIN_ROLES, TOOL, AuthCase, address, bearer, grpc_code, send
+from tests.system.auth.case import ACCOUNTS, ADMIN_ROLES, TOOL, AuthCase, address, bearer, grpc_code, send
 from tests.system.service import Service, run_program, wait_for
 
 LIST = "GET /enrolments"
@@ -49,6 +49,8 @@ class KeysTest(AuthCase):
         self.assertEqual(send(service, weak.sign(self.claims()), LIST).status, 401)
         file.write_text(json.dumps({"keys": [self.key.jwk]}))
         wait_for(lambda: send(service, self.root, LIST).status == 200, "the file was read again")
+        file.write_text('{"keys": []}')
+        wait_for(lambda: send(service, self.root, LIST).status == 401, "the last key is withdrawn", 30)
         self.assertEqual(self.issuer.fetches, 0)
 
 
@@ -56,7 +58,9 @@ class SettingsTest(AuthCase):
     def test_claims_can_be_nested_and_have_dots(self):
         service = self.start("--oidc_caller_claim=user.number", "--oidc_roles_claim=access.school.example.roles",
                              "--oidc_clients_claim=https://example.org/schools", "--oidc_write_clients_claim=writes")
-        claims = {"user": {"number": 7}, "https://example.org/schools": "south north"}
+        claims = {"user": {"number": 7}, "https://example.org/schools": "north"}
+        for name in ("north rivals", "Five * Schools", "south,north"):
+            self.assertEqual(self.enrol(service, "a", "7", self.token(**claims, writes=name)), 401)
         self.assertEqual(self.enrol(service, "a", "7", self.token(**claims)), 403)
         claims["writes"] = ["north"]
         self.assertEqual(self.enrol(service, "a", "7", self.token(**claims)), 201)
@@ -64,11 +68,19 @@ class SettingsTest(AuthCase):
             token = self.token(**claims, access={"school.example": {"roles": roles}})
             self.assertEqual(self.enrol(service, "b", "8", token), status)
 
+    def test_no_caller_can_pass_for_a_saga_and_a_missing_claim_is_logged(self):
+        service = self.enterContext(Service(ACCOUNTS, self.folder / "accounts", *self.oidc,
+                                            f"--validator_url={self.issuer.url}", f"--bank_url={self.issuer.url}"))
+        self.assertEqual(send(service, self.token("provisioning"), "GET /accounts").status, 401)
+        self.assertEqual(send(service, self.token(clients=None), "GET /accounts").status, 200)
+        self.assertEqual(service.wait_line("has no clients")["claim"], "clients")
+
     def test_mistakes_stop_the_start(self):
         for flag, message in (("--oidc_issuer=", "need both"), ("--oidc_audience=", "need both"),
                               ("--oidc_issuer=http://login.invalid", "must use https"),
                               (f"--oidc_issuer={self.issuer.url}/", "exactly that"), ("--open_access", "contradicts"),
-                              ("--oidc_clients_claim=", "declares an owner"), ("--admin_view_role=a", "each name"),
+                              ("--oidc_clients_claim=", "must name a claim"),
+                              ("--oidc_clients_claim=none", "declares an owner"), ("--admin_view_role=a", "each name"),
                               (f"--oidc_keys_file={self.folder}/first", "JSON Web Key Set"),
                               ("--oidc_console_client=console", "needs --admin"), ("--cors_origins=*", "wildcard")):
             with self.assertRaisesRegex(RuntimeError, message):
@@ -89,14 +101,14 @@ class SettingsTest(AuthCase):
     def test_each_admin_role_grants_its_part_and_actions_name_their_caller(self):
         service = self.start(*ADMIN_ROLES)
         self.enrol(service, "a", "ann")
-        for role, statuses in (("look", [200, 403, 403]), ("data", [200, 200, 403]), ("act", [200, 403, 200])):
+        for role, statuses in (("look", [200, 403, 403]), ("data", [200, 200, 403]), ("act", [200, 403, 404])):
             token = self.token(f"{role}-operator", roles=[role])
             self.assertEqual([send(service, token, line, edge="admin", headers={"Host": "admin.example"}).status
-                              for line in ("GET /models", "GET /console/events", "POST /checkpoints")], statuses)
+                              for line in ("GET /models", "GET /console/events", "DELETE /models/x")], statuses)
         self.assertEqual(service.wait_line("admin action")["caller"], "act-operator")
         admin, file = address(service, "admin"), self.folder / "token"
         self.assertIn("--token_file", run_program(TOOL, "events", admin, code=1).stderr)
-        file.write_text(f"{self.root}\r\n")
+        file.write_text(self.token(roles="data") + "\r\n")
         self.assertIn("enrolment/a", run_program(TOOL, "events", "--token_file", file, admin).stdout)
 
 

@@ -54,8 +54,7 @@ absl::StatusOr<std::vector<std::string>> NamesIn(const boost::json::object& clai
 }
 
 absl::StatusOr<app::ClientSet> ClientsIn(const boost::json::object& claims, const std::string& path) {
-  if (path.empty()) return app::ClientSet::All();
-  DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> ids, NamesIn(claims, path, ", "));
+  DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> ids, NamesIn(claims, path));
   if (std::ranges::count(ids, "*") > 0) return app::ClientSet::All();
   if (ids.size() > app::Admission::kClientIdsMax || !std::ranges::all_of(ids, app::Admission::IsClientId)) {
     return InvalidToken(absl::StrCat(
@@ -93,7 +92,10 @@ absl::StatusOr<app::Caller> CallerOfClaims(const boost::json::object& claims, co
   caller.name = NameIn(FindClaim(claims, options.caller_claim));
   if (caller.name.empty())
     return InvalidToken(absl::StrCat("its claim ", options.caller_claim, " must name the caller"));
-  DAYBOOK_ASSIGN_OR_RETURN(caller.readable, ClientsIn(claims, options.clients_claim));
+  caller.readable = app::ClientSet::All();
+  if (options.clients_claim != kNoTenants) {
+    DAYBOOK_ASSIGN_OR_RETURN(caller.readable, ClientsIn(claims, options.clients_claim));
+  }
   caller.writable = caller.readable;
   if (!options.write_clients_claim.empty()) {
     DAYBOOK_ASSIGN_OR_RETURN(caller.writable, ClientsIn(claims, options.write_clients_claim));

@@ -12,6 +12,9 @@
 
 namespace daybook::auth::internal {
 
+// The clients claim of a service without tenants. It is not "", which an unset variable would give by accident.
+inline constexpr char kNoTenants[] = "none";
+
 // Returns TOKEN_INVALID. `why` must quote nothing from the token.
 absl::Status InvalidToken(const std::string& why);
 

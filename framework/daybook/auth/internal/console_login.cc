@@ -55,6 +55,13 @@ absl::Status LoginFailed(std::string_view why) {
                     "LOGIN_FAILED");
 }
 
+// It is for a person in a browser, and may quote the provider.
+http::Response FailurePage(const absl::Status& why) {
+  http::Response response(http::HttpStatusOf(why.code()), http::kPlainText, absl::StrCat(why.message(), "\n"));
+  response.AddHeader("X-Content-Type-Options", "nosniff");
+  return response;
+}
+
 class ConsoleLogin {
  public:
   ConsoleLogin(const OidcOptions& options, Issuer& issuer, Verifier& verifier, const app::EdgeSettings& edges,
@@ -91,12 +98,12 @@ class ConsoleLogin {
   void Complete(const http::Request& request, http::Responder responder) {
     const absl::StatusOr<Issuer::Endpoints> endpoints = issuer_.endpoints();
     absl::StatusOr<http::ClientRequest> exchange = endpoints.ok() ? CodeExchange(request) : endpoints.status();
-    if (!exchange.ok()) return responder.Send(exchange.status());
+    if (!exchange.ok()) return responder.Send(FailurePage(exchange.status()));
     client_.Send(endpoints->token, *std::move(exchange),
                  [this, host = HostHeader(request),
                   responder = std::move(responder)](const absl::StatusOr<http::ClientResponse>& tokens) mutable {
                    absl::StatusOr<http::Response> response = OpenSession(host, tokens);
-                   if (!response.ok()) return responder.Send(response.status());
+                   if (!response.ok()) return responder.Send(FailurePage(response.status()));
                    responder.Send(*std::move(response));
                  });
   }

@@ -77,8 +77,7 @@ absl::Status Issuer::Refresh() {
   }
   refreshed_at_ = MonotonicNow();
   if (!absl::IsCancelled(result) && status_.NoteReload(result)) {
-    Log(LogLevel::kWarning, "cannot refresh the issuer's keys; any known ones stay in use",
-        {{"error", std::string(result.message())}});
+    Log(LogLevel::kWarning, "cannot refresh the issuer's keys", {{"error", std::string(result.message())}});
   }
   const absl::MutexLock lock(&mu_);
   problem_ = result;
@@ -104,11 +103,19 @@ absl::StatusOr<Issuer::Endpoints> Issuer::Discover() {
 absl::Status Issuer::Adopt(const std::string& source, const absl::StatusOr<std::string>& text) {
   if (!text.ok() || (!keys_text_.empty() && *text == keys_text_)) return text.status();
   absl::StatusOr<KeySet> parsed = KeySet::Parse(*text);
-  if (!parsed.ok()) return Annotate(parsed.status(), source);
-  keys_text_ = *text;
+  if (!parsed.ok()) return absl::UnavailableError(absl::StrCat(source, ": ", parsed.status().message()));
+  const bool is_empty = parsed->empty();
+  keys_text_ = is_empty ? "" : *text;
+  {
+    const absl::MutexLock lock(&mu_);
+    // An empty set withdraws the known keys.
+    if (!is_empty || keys_ != nullptr) keys_ = std::make_shared<const KeySet>(*std::move(parsed));
+  }
+  if (is_empty)
+    return absl::InvalidArgumentError(source +
+                                      " has no signing key for RS256, RS384, RS512, ES256, ES384 or ES512, so no token "
+                                      "is valid. RSA keys need at least 2048 bits");
   Log(LogLevel::kInfo, "loaded the issuer's keys", {{"source", source}});
-  const absl::MutexLock lock(&mu_);
-  keys_ = std::make_shared<const KeySet>(*std::move(parsed));
   return absl::OkStatus();
 }
 

@@ -132,9 +132,7 @@ absl::StatusOr<KeySet> KeySet::Parse(const std::string& text) {
   } catch (const Poco::Exception& error) {
     return absl::InvalidArgumentError("a key cannot be loaded: " + error.displayText());
   }
-  if (!set.keys_.empty()) return set;
-  return absl::InvalidArgumentError(
-      "there is no signing key for RS256, RS384, RS512, ES256, ES384 or ES512. RSA keys need at least 2048 bits");
+  return set;
 }
 
 KeySet::Verdict KeySet::Verify(const std::string& token, const std::string& key_id,

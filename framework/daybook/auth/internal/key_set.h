@@ -17,11 +17,13 @@ class KeySet {
  public:
   enum class Verdict { kValid, kUnknownKey, kWrongAlgorithm, kWrongSignature };
 
-  // Parses a JSON Web Key Set, and ignores keys of other types or uses. kInvalidArgument: none is left.
+  // Parses a JSON Web Key Set, and ignores keys of other types or uses. kInvalidArgument: it is malformed.
   static absl::StatusOr<KeySet> Parse(const std::string& text);
 
   // `key_id` and `algorithm` come from the token's header. Without an id, every key is tried.
   Verdict Verify(const std::string& token, const std::string& key_id, const std::string& algorithm) const;
+
+  bool empty() const { return keys_.empty(); }
 
  private:
   struct Key;

@@ -51,7 +51,10 @@ absl::StatusOr<std::string> ProviderClient::Get(const std::string& url) {
   std::future<Result> future = promise->get_future();
   Send(url, {}, [promise](Result result) { promise->set_value(std::move(result)); });
   Result response = future.get();
-  if (!response.ok()) return Annotate(response.status(), url);
+  if (!response.ok()) {
+    const bool is_tls = http::FailureReason(response.status()) == "TLS_FAILED";
+    return Annotate(response.status(), is_tls ? url + " (a private CA needs --oidc_ca_file)" : url);
+  }
   if (response->status == http::StatusCode::kOk) return std::move(response->body);
   return absl::UnavailableError(absl::StrCat(url, " returned status ", http::ToInt(response->status)));
 }

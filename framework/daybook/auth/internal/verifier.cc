@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "daybook/auth/internal/claims.h"
 #include "daybook/auth/internal/json_members.h"
+#include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 
@@ -34,6 +35,12 @@ absl::StatusOr<app::Caller> Verifier::Verify(std::string_view token) {
   std::shared_ptr<const app::Caller> caller = cache_.Find(token, *keys);
   if (caller == nullptr) {
     DAYBOOK_ASSIGN_OR_RETURN(app::Caller verified, VerifyUncached(std::string(token), *keys));
+    if (!verified.readable.IsAll() && verified.readable.ids().empty() && !has_warned_.exchange(true)) {
+      Log(LogLevel::kWarning,
+          "a valid token has no clients, so its caller sees no client's data. That is normal for an operator; "
+          "otherwise, check --oidc_clients_claim. This is logged once",
+          {{"claim", options_.clients_claim}, {"caller", verified.name}});
+    }
     caller = std::make_shared<const app::Caller>(std::move(verified));
     cache_.Add(token, keys, caller);
   }
@@ -55,7 +62,8 @@ absl::StatusOr<app::Caller> Verifier::VerifyUncached(const std::string& token, c
   if (verdict == KeySet::Verdict::kValid) return CallerOfClaims(*claims, options_, ToAbslTime(clock_.Now()));
   issuer_.RequestRefresh();  // a new key can also have no id, or its predecessor's
   if (verdict == KeySet::Verdict::kWrongSignature) return InvalidToken("its signature is wrong");
-  if (verdict == KeySet::Verdict::kWrongAlgorithm) return InvalidToken("its algorithm does not fit the issuer's key");
+  if (verdict == KeySet::Verdict::kWrongAlgorithm)
+    return InvalidToken("its algorithm must be RS256, RS384, RS512, ES256, ES384 or ES512, and fit the issuer's key");
   return WithRetryAfter(InvalidToken("its key is unknown, or not for RS256, RS384, RS512, ES256, ES384 or ES512. If "
                                      "the key is new, try again in five seconds"),
                         absl::Seconds(5));

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_AUTH_INTERNAL_VERIFIER_H_
 #define DAYBOOK_AUTH_INTERNAL_VERIFIER_H_
 
+#include <atomic>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -33,6 +34,7 @@ class Verifier {
   Issuer& issuer_;
   const Clock& clock_;
   TokenCache cache_{kCacheBytesMax};
+  std::atomic<bool> has_warned_ = false;
 };
 
 }  // namespace daybook::auth::internal

@@ -39,7 +39,11 @@ struct OperatorGate {
         const Caller caller,
         Authenticate(UsesSession(request) ? authentication.identify_session : authentication.identify, headers));
     DAYBOOK_RETURN_IF_ERROR(CheckFromConsole(request));
-    if (IsAdminAction(request)) {
+    // The daybook command reads a running service's events from a checkpoint.
+    const bool is_checkpoint = request.route() == "/checkpoints" || request.route() == "/checkpoints/{name}";
+    if (is_checkpoint && !caller.roles.Contains(roles.action)) {
+      DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, {roles.data}));
+    } else if (IsAdminAction(request)) {
       DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, {roles.action}));
     } else if (!caller.roles.Contains(roles.data) && !caller.roles.Contains(roles.action)) {
       DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, {roles.view}));
@@ -50,8 +54,12 @@ struct OperatorGate {
   http::Response Refuse(const absl::Status& why, const http::Request& request) const {
     const bool opens_console = (request.path() == "/" || request.path() == "/console") &&
                                absl::StrContains(ToAbsl(request.Header("Accept").value_or("")), "text/html");
-    if (!opens_console || !UsesSession(request) || !absl::IsUnauthenticated(why))
+    if (!opens_console || !absl::IsUnauthenticated(why) || request.Header("Authorization")) {
       return RefuseUnknownCaller(authentication, why, request);
+    }
+    if (!UsesSession(request))
+      return RefuseUnknownCaller(authentication, Annotate(why, "The console's sign-in needs --oidc_console_client"),
+                                 request);
     http::Response response(http::StatusCode::kSeeOther);
     response.AddHeader("Location", "console/login");
     return response;

@@ -43,6 +43,22 @@ absl::Status CheckOwnerFields(const ServiceParts& parts) {
   return absl::OkStatus();
 }
 
+// A forgotten route would show what another one hides.
+void WarnOfUnrestrictedReads(const ServiceParts& parts) {
+  const auto check = [&](const auto& route) {
+    if (!RequirementsOf(parts, route).empty()) return;
+    Log(LogLevel::kWarning, "other reads have a rule by caller, but this one has no Allow or Needs",
+        {{"route", route.path}});
+  };
+  std::ranges::for_each(parts.histories, check);
+  for (const ViewPart& view : parts.views) {
+    if (!view.is_shared) check(view);
+  }
+  for (const QueryPart& query : parts.queries) {
+    if (!query.is_shared) check(query);
+  }
+}
+
 absl::Status CheckAdminRoles(const EdgeSettings& edges) {
   const auto& [view, data, action] = edges.admin_roles;
   if (view.empty() && data.empty() && action.empty()) return absl::OkStatus();
@@ -60,6 +76,11 @@ absl::Status CheckAuthenticated(const ServiceParts& parts, const EdgeSettings& e
   if (edges.open_access)
     return absl::InvalidArgumentError(
         "--open_access contradicts authentication. Remove --open_access to restrict callers");
+  if (!edges.admission.read_clients_header.empty() || !edges.admission.roles_header.empty()) {
+    Log(LogLevel::kWarning,
+        "the service authenticates its callers, so it ignores the headers for clients and roles. Remove those "
+        "settings. To keep some callers read-only, set --oidc_write_clients_claim");
+  }
   const bool grants_all = edges.admission.authentication->grants_all_clients;
   if (grants_all && !parts.owner_field.empty()) {
     return absl::InvalidArgumentError(
@@ -68,10 +89,15 @@ absl::Status CheckAuthenticated(const ServiceParts& parts, const EdgeSettings& e
   const auto has_owner = [&](const AggregatePart& one) {
     return OwnerFieldOf(*one.fold.empty->GetDescriptor(), parts.OwnerField()) != nullptr;
   };
+  if (grants_all && std::ranges::any_of(parts.aggregates, has_owner)) {
+    Log(LogLevel::kWarning,
+        "the aggregates have a client_id, but every caller may access all clients. To separate tenants, set "
+        "--oidc_clients_claim");
+  }
   if (!grants_all && parts.shared_categories.empty() && std::ranges::none_of(parts.aggregates, has_owner)) {
     Log(LogLevel::kWarning,
         "no aggregate has an owner field, so only callers with all clients can use the data. If the service has no "
-        "tenants, set --oidc_clients_claim to an empty value");
+        "tenants, set --oidc_clients_claim=none");
   }
   if (!edges.admin_address.empty() && !CheckLocal(edges.admin_address, edges.admin_address, "").ok()) {
     Log(LogLevel::kWarning,
@@ -89,6 +115,7 @@ absl::Status CheckAccess(const ServiceParts& parts, const EdgeSettings& edges) {
   if (!parts.owner_field.empty()) DAYBOOK_RETURN_IF_ERROR(CheckOwnerFields(parts));
   DAYBOOK_RETURN_IF_ERROR(Admission::Check(edges.admission));
   DAYBOOK_RETURN_IF_ERROR(CheckAdminRoles(edges));
+  if (parts.restricts_reads_by_caller) WarnOfUnrestrictedReads(parts);
   if (edges.admission.authentication) return CheckAuthenticated(parts, edges);
   const bool has_clients = !edges.admission.read_clients_header.empty();
   const bool has_roles = !edges.admission.roles_header.empty();

@@ -128,6 +128,24 @@ absl::StatusOr<StateGuard> AccessRules::GuardOf(const Caller& caller, std::strin
   });
 }
 
+bool AccessRules::RestrictsOutcomes(const Caller& caller) const {
+  return std::ranges::any_of(restricted_commands_, [&](const CommandPart& route) {
+    const absl::StatusOr<CallerRules> unmet = UnmetRules(route.caller_rules, caller);
+    return !unmet.ok() || !unmet->empty();
+  });
+}
+
+bool AccessRules::MaySeeOutcome(const Caller& caller, const StreamId& stream, const Message& state) const {
+  bool has_rules = false;
+  for (const CommandPart& route : restricted_commands_) {
+    if (route.category != stream.category() || route.caller_rules.empty()) continue;
+    has_rules = true;
+    const absl::StatusOr<CallerRules> unmet = UnmetRules(RequirementsOf(route.category, *route.type).rules, caller);
+    if (unmet.ok() && CallerGuardOf(*unmet, caller.name, stream.key(), nullptr)(state).ok()) return true;
+  }
+  return !has_rules;
+}
+
 absl::Status AccessRules::CheckUse(const runtime::CallerRights& rights,
                                    const runtime::internal::AggregateUse& use) const {
   const std::string field = OwnerField(use.category);

@@ -65,6 +65,12 @@ class AccessRules {
   absl::StatusOr<StateGuard> GuardOf(const Caller& caller, std::string_view category, std::string_view key,
                                      const Message& command) const;
 
+  // Returns whether the rules by caller can hide an outcome from this caller.
+  bool RestrictsOutcomes(const Caller& caller) const;
+  // An outcome does not record its command or sender. So if the aggregate's commands have rules by caller, those of at
+  // least one command must admit the caller.
+  bool MaySeeOutcome(const Caller& caller, const StreamId& stream, const Message& state) const;
+
   // Returns the guard of the owner rule alone; null if the aggregate is shared.
   StateGuard OwnerGuardOf(const ClientSet& writable, std::string_view category, const Message& command) const;
 

@@ -43,6 +43,22 @@ absl::StatusOr<Caller> Authenticate(const std::function<absl::StatusOr<Caller>(H
   }
 }
 
+void ReserveProcessNames(const ServiceParts& parts, Authentication& authentication) {
+  std::vector<std::string> reserved;
+  for (const ModelPart& model : parts.models) {
+    if (!model.process.empty()) reserved.push_back(model.process);
+  }
+  if (reserved.empty()) return;
+  authentication.identify = [reserved, identify = std::move(authentication.identify)](HeaderValues headers) {
+    absl::StatusOr<Caller> caller = identify(headers);
+    if (caller.ok() && std::ranges::count(reserved, caller->name) > 0) {
+      caller =
+          absl::UnauthenticatedError("One of the service's process managers has this caller's name. Use another name.");
+    }
+    return caller;
+  };
+}
+
 std::string ChallengeOf(const Authentication& authentication, const absl::Status& refusal) {
   const std::string reason = ReasonOf(refusal);
   const bool is_invalid = reason == "TOKEN_INVALID" || reason == "TOKEN_EXPIRED";

@@ -17,6 +17,9 @@ namespace daybook::app::internal {
 // Puts the declared authentication into `options`, unless the settings disable it.
 void EnableAuthentication(const ServiceParts& parts, AdmissionOptions& options);
 
+// Refuses callers that are named like a process manager, because Decide would take their commands for its own.
+void ReserveProcessNames(const ServiceParts& parts, Authentication& authentication);
+
 // Calls a hook. Refuses the request if it throws, or returns a caller without a valid name.
 absl::StatusOr<Caller> Authenticate(const std::function<absl::StatusOr<Caller>(HeaderValues)>& identify,
                                     HeaderValues headers);

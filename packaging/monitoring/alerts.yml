@@ -49,6 +49,15 @@ groups:
           do: "Check http://{{ $labels.instance }}/readyz?verbose for the reason, and fix it before the oplog expires."
           runbook_url: docs/operate/monitor.md#alerts
 
+      - alert: ArchiveErasureSkipped
+        expr: archive_erasures_skipped > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }} at {{ $labels.instance }} keeps events that their producer has erased"
+          do: "Check http://{{ $labels.instance }}/readyz?verbose, and erase the subject by hand."
+          runbook_url: docs/operate/monitor.md#alerts
+
       - alert: DiskAlmostFull
         expr: data_dir_free_bytes / data_dir_disk_bytes < 0.1
         for: 5m

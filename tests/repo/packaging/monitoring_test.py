@@ -73,7 +73,7 @@ class MonitoringTest(unittest.TestCase):
             self.assertTrue(any(step in row for row in rows), f"{reason}: {step!r} is not in {rows}")
 
     def test_every_metric_is_one_of_the_programs(self) -> None:
-        folders = (ROOT / "framework" / "daybook", ROOT / "examples" / "beneficiary", ROOT / "examples/mongo_outbox")
+        folders = (ROOT / "framework" / "daybook", ROOT / "examples")
         sources = "".join(file.read_text("utf-8") for folder in folders for file in folder.rglob("*.cc"))
         for expression in expressions():
             without_texts = re.sub(r'"[^"]*"|\{\{[^}]*\}\}', "", expression)

@@ -83,7 +83,7 @@ struct EmbeddedApp::Impl {
     DAYBOOK_ASSIGN_OR_RETURN(
         api, app::internal::Api::Make(info.name, parts, engine, routes.admission, absl::OkStatus(), nullptr));
     services = std::move(routes.grpc);
-    edges = *routes.edges;
+    edges.admission = routes.edges->admission;
     if (edges.http_address.empty()) return app::internal::PublicAddresses();
     DAYBOOK_ASSIGN_OR_RETURN(rest, app::internal::StartRest(edges, std::move(routes.rest), host));
     host.AtStop([this] { app::internal::DrainListener("rest", rest, edges.drain_timeout); });
@@ -107,6 +107,7 @@ absl::StatusOr<std::unique_ptr<EmbeddedApp>> App::Embed(EmbedOptions options) co
   DAYBOOK_ASSIGN_OR_RETURN(const app::Settings given, EmbeddedSettings(options));
   DAYBOOK_RETURN_IF_ERROR(ReadSettingsWithoutFlags(*this, given));
   const app::Settings settings = app::internal::AdjustedSettings(*this, extensions_, given);
+  impl->edges = settings.edges;
   DAYBOOK_RETURN_IF_ERROR(app::CheckIsNoBackup(settings.data_dir));
   observe::WarnIfOthersCanRead(settings.data_dir);
   DAYBOOK_RETURN_IF_ERROR(

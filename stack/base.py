@@ -46,6 +46,13 @@ def scratch_folder(prefix):
         yield pathlib.Path(folder)
 
 
+def replace_text(file, text):
+    """Another process reads the old text or the new one, and never a part."""
+    scratch = file.with_name(f"{file.name}.{os.getpid()}")
+    scratch.write_text(text, "utf-8")
+    scratch.replace(file)
+
+
 def first_ephemeral_port():
     try:
         return int(pathlib.Path("/proc/sys/net/ipv4/ip_local_port_range").read_text("ascii").split()[0])

@@ -7,7 +7,7 @@ import signal
 import time
 
 from stack import process
-from stack.base import Problem, say
+from stack.base import Problem, replace_text, say
 
 REPORT_SECONDS = 15
 
@@ -93,7 +93,7 @@ class Component:
         self.pid, self._ticks = child.pid, process.started_at(child.pid)
         child.returncode = 0  # reaped by process.is_alive, not by the destructor of this object
         noted = {"pid": self.pid, "ticks": self._ticks, "log_begin": self._log_begin}
-        self._note.write_text(json.dumps(noted), "utf-8")
+        replace_text(self._note, json.dumps(noted))
 
     def wait(self):
         """Returns at the first sign that it serves: a busy machine may be slow to give a second one."""

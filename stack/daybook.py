@@ -4,7 +4,7 @@ import json
 import pathlib
 
 from stack import trace_tree, web
-from stack.base import HOST, Problem, free_ports
+from stack.base import HOST, Problem, free_ports, replace_text
 from stack.component import Component
 
 
@@ -31,7 +31,7 @@ class Service(Component):
             raise Problem(f"{self.binary} is not built", "Build it: ./dev build")
         if not self._ports_file.exists():
             ports = dict(zip(self.edges, free_ports(len(self.edges))))
-            self._ports_file.write_text(json.dumps(ports), "utf-8")
+            replace_text(self._ports_file, json.dumps(ports))
 
     def command(self):
         given = {"data_dir": self.directory / "data"}

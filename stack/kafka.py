@@ -21,7 +21,7 @@ import sys
 import tempfile
 
 from stack import java, process, tls, topics
-from stack.base import CACHE, HOST, Problem, accepts, free_ports, is_free, locked, say
+from stack.base import CACHE, HOST, Problem, accepts, free_ports, is_free, locked, replace_text, say
 from stack.component import Component
 
 CLUSTER_ID = "ZGF5Ym9va3N0YWNrMDAwMQ"
@@ -137,7 +137,7 @@ class Broker(Component):
         """For a new directory: its ports, if others must know them before it starts."""
         self.directory.mkdir(parents=True, exist_ok=True)
         self.ports = {"PLAINTEXT": plaintext, "CONTROLLER": controller}
-        self._ports_file.write_text(json.dumps(self.ports), "utf-8")
+        replace_text(self._ports_file, json.dumps(self.ports))
 
     def _write_identity(self, file):
         mine = {"node.id": str(self.node), "directory.id": base64.urlsafe_b64encode(os.urandom(16)).decode()[:22]}
@@ -154,7 +154,7 @@ class Broker(Component):
                           f"ports are taken: {self.ports}",
                           "Stop the program that listens there, or use another directory.")
         self.ports = dict(zip(names, free_ports(len(names))))
-        self._ports_file.write_text(json.dumps(self.ports), "utf-8")
+        replace_text(self._ports_file, json.dumps(self.ports))
 
     def _write_properties(self):
         listeners = ",".join(f"{name}://{HOST}:{port}" for name, port in self.ports.items())

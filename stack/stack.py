@@ -8,7 +8,7 @@ import shutil
 import time
 
 from stack import trace_tree
-from stack.base import ROOT, Problem, say
+from stack.base import ROOT, Problem, replace_text, say
 from stack.bos import Bos
 from stack.component import Component
 from stack.connect import Connect, Source
@@ -99,7 +99,7 @@ class Stack:
         with self._locked():
             choice = {"instances": self.instances, "binaries": self.binaries and str(self.binaries),
                       "cluster": self.cluster, "deployment": self.deployment, "log_partitions": self.log_partitions}
-            self._choice.write_text(json.dumps(choice), "utf-8")
+            replace_text(self._choice, json.dumps(choice))
             begin, starting = time.monotonic(), set()
 
             def wait(component):

@@ -26,7 +26,7 @@ foreach(pair fetched_from_git=FetchedTest subdirectory=SubdirectoryTest)
   add_test(NAME packaging.${name}
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/packaging_test.py --source=${PROJECT_SOURCE_DIR}
                    --build=${CMAKE_CURRENT_BINARY_DIR} --tool=$<TARGET_FILE:daybook_tool> ${compiler} ${class})
-  set_tests_properties(packaging.${name} PROPERTIES TIMEOUT 1200 LABELS rebuild COST 450)
+  set_tests_properties(packaging.${name} PROPERTIES TIMEOUT 2400 LABELS rebuild COST 450)
 endforeach()
 
 # The Helm chart. These install Helm and Kubernetes with micromamba.

@@ -123,6 +123,8 @@ class Engine {
   // Returns whether this process stores the events of all partitions. A query service does not, and neither does an
   // instance with --copies.
   bool has_whole_log() const;
+  // With --copies, returns kUnavailable (reason PARTITION_UNAVAILABLE) while no replica of some partition responds.
+  absl::Status CheckPartitions() const;
   // Returns the log. With several partitions, this is a read-only view of all streams. With erasure::Sweep, its cursors
   // and snapshots omit erased values. Subscribe does not: like a projection, a follower must handle erasing events.
   store::EventStore& store();
@@ -162,7 +164,7 @@ class Engine {
   const bus::CommandRouter& router() const { return router_; }
 
   // Returns OK if the read model can be served. Otherwise returns kUnavailable, with the reason CATCHING_UP while it
-  // catches up after a start, READ_MODEL_STOPPED once it has stopped and lacks changes, or ERASURES_MISSING.
+  // catches up after a start, READ_MODEL_STOPPED once it has stopped and lacks changes, PARTITION_UNAVAILABLE or ERASURES_MISSING.
   absl::Status CheckModel(std::string_view name);
 
   // Internal to this module: App::Open calls it.

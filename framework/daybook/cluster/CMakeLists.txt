@@ -9,6 +9,7 @@ daybook_module(cluster
           journal_record.cc journal_rules.cc journal_topic.cc member.cc moving_copy.cc moving_store.cc owner_watch.cc
           replica.cc internal/replica_checks.cc internal/announced_address.cc internal/candidacy.cc internal/fitness.cc
           internal/known_terms.cc internal/peers.cc internal/watched_producer.cc
+          internal/log_server.cc internal/moving_readers.cc internal/peer_logs.cc
   PUBLIC daybook::bus daybook::forwarding daybook::runtime
   PRIVATE absl::synchronization protobuf::libprotobuf)
 set(forwarding_proto_headers $<TARGET_PROPERTY:daybook_forwarding_proto,INTERFACE_INCLUDE_DIRECTORIES>)
@@ -20,7 +21,8 @@ endif()
 # What needs the stores on disk: a journal from a data directory.
 daybook_module(cluster_data
   HEADERS journal_import.h
-  SOURCES internal/import_history.cc internal/import_target.cc internal/merged_logs.cc journal_import.cc
+  SOURCES internal/import_history.cc internal/import_target.cc internal/merged_logs.cc internal/split_plan.cc
+          journal_import.cc
   PUBLIC daybook::cluster daybook::rocks
   PRIVATE daybook::bus_runtime daybook::codec daybook::proto protobuf::libprotobuf)
 

@@ -22,6 +22,8 @@
 #include "daybook/cluster/internal/journal_survey.h"
 #include "daybook/cluster/internal/journal_watch.h"
 #include "daybook/cluster/internal/known_terms.h"
+#include "daybook/cluster/internal/log_server.h"
+#include "daybook/cluster/internal/peer_logs.h"
 #include "daybook/cluster/internal/peers.h"
 #include "daybook/cluster/internal/replica_checks.h"
 #include "daybook/cluster/internal/watched_producer.h"
@@ -40,6 +42,7 @@ constexpr absl::Duration kBrokerTimeout = absl::Seconds(5);
 constexpr absl::Duration kDescribeTimeout = absl::Seconds(1);
 constexpr absl::Duration kSearchTimeout = absl::Seconds(30);
 constexpr absl::Duration kSearchAgain = absl::Milliseconds(100);
+constexpr absl::Duration kElectionTime = absl::Seconds(5);  // of a failover, after the session timeout
 
 // Half a log would be served as if it was all.
 absl::Status CheckComplete(const bus::TopicPartition& journal, const Term& term) {
@@ -235,6 +238,12 @@ absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores)
   DAYBOOK_ASSIGN_OR_RETURN(owners_, OwnerWatch::Start(*bus_, options_.journal, stores.size()));
   const auto name_log = [terms = terms_](v1::LogName& name) { terms->Name(name); };
   DAYBOOK_ASSIGN_OR_RETURN(remote_, forwarding::CommandLinks::Open({.tls = options_.tls, .name_log = name_log}));
+  std::vector<forwarding::CopyPlace> leaders;
+  for (std::uint32_t i = 0; i < stores.size(); ++i) leaders.push_back(PlaceOfOwner(owners_, PartitionId(i)));
+  peer_logs_ = std::make_shared<internal::PeerLogs>(
+      internal::PeerLogs::Options{std::bind_front(&forwarding::CommandLinks::Read, remote_), leaders, options_.build,
+                                  options_.session_timeout + kElectionTime, &clock_});
+  moving_stores_ = stores;
   for (std::size_t i = 0; i < stores.size(); ++i) {
     const PartitionId partition(static_cast<std::uint32_t>(i));
     MovingCopyOptions options;
@@ -247,7 +256,8 @@ absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores)
     options.copies = options_.copies;
     options.move_after = options_.copies_move_after;
     options.copies_elsewhere = [this, partition] { return CopiesElsewhere(partition); };
-    options.elsewhere = std::make_shared<forwarding::RemoteCopy>(remote_, partition, PlaceOfOwner(owners_, partition));
+    options.elsewhere = std::make_shared<forwarding::RemoteCopy>(remote_, partition, leaders[i]);
+    stores[i]->Connect({peer_logs_, partition, options.elsewhere.get(), options_.folders.has});
     hosted_.push_back(std::make_unique<MovingCopy>(std::move(options), *bus_, *producer_, owners_, *stores[i]));
   }
   return absl::OkStatus();
@@ -377,6 +387,9 @@ absl::Status Instance::Serve(const bus::CommandRouter& router) {
     return terms_->Check(callers);
   };
   server.exchange_reports = [this](const auto& theirs, auto& ours) { peers_->Exchange(theirs, ours); };
+  internal::LogServer logs = {{}, moving_stores_, options_.build, &clock_};
+  for (const auto& hosted : hosted_) logs.partitions.push_back(hosted.get());
+  server.read_logs = std::bind_front(&internal::LogServer::Serve, std::move(logs));
   DAYBOOK_ASSIGN_OR_RETURN(server_, forwarding::CommandServer::Start(server, router, *partition_));
   DAYBOOK_ASSIGN_OR_RETURN(const auto announced,
                            internal::ChooseAnnouncedAddress(options_.address, options_.advertised_address));
@@ -458,6 +471,7 @@ void Instance::Stop(absl::Duration grace) {
   if (partition_ != nullptr) partition_->Stop(left());
   checks_->Stop();
   if (peers_ != nullptr) peers_->Stop();
+  if (peer_logs_ != nullptr) peer_logs_->Stop();
   server_.reset();
   links_.reset();  // before the partitions: they wait for its answers
   // The candidacy stays, since health() may be asked meanwhile.

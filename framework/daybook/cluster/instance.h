@@ -41,6 +41,7 @@ class GatedPartition;
 class JointConsumer;
 class JournalWatch;
 class KnownTerms;
+class PeerLogs;
 class Peers;
 class ReplicaChecks;
 class WatchedProducer;
@@ -80,6 +81,8 @@ struct InstanceOptions {
   std::string advertised_address = {};
   // Is told the progress every few seconds while Open reads the journal. May be empty.
   std::function<void(std::uint64_t records_left)> on_catch_up = {};
+  // Identifies the program. Only instances with the same build filter each other's process inputs; "" = none do.
+  std::string build = {};
 };
 
 // Checks the instance's address and certificate as its peers would. Instance::Open does so, too. kInvalidArgument.
@@ -187,6 +190,8 @@ class Instance {
   std::unique_ptr<internal::JointConsumer> consumer_;
   std::shared_ptr<OwnerWatch> owners_;                    // with options.copies
   std::shared_ptr<forwarding::CommandLinks> remote_;      // likewise: reads the copies of others
+  std::shared_ptr<internal::PeerLogs> peer_logs_;         // likewise
+  std::vector<MovingStore*> moving_stores_;               // likewise
   std::vector<std::unique_ptr<HostedPartition>> hosted_;  // by their numbers
   std::vector<Replica*> replicas_;                        // the same, without options.copies
   std::vector<std::unique_ptr<runtime::CommandCarrier>> carriers_;

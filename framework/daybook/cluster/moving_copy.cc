@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -20,6 +21,8 @@ constexpr std::size_t kFetchBytes = 1 << 20;
 // After something that failed, or that other instances are not ready for.
 constexpr absl::Duration kTryAgain = absl::Seconds(1);
 constexpr absl::Duration kProgressInterval = absl::Seconds(5);
+// A barrier's number has the count of moves above these bits, and the replica's or peer's own number within them.
+constexpr int kBarrierBits = 40;
 
 }  // namespace
 
@@ -99,13 +102,21 @@ runtime::Owner MovingCopy::owner() const {
 }
 
 std::uint64_t MovingCopy::AskForAll() {
-  const std::shared_ptr<Copy> copy = Complete();
-  return copy == nullptr ? 0 : copy->replica->AskForAll();
+  absl::MutexLock lock(&mu_);
+  return (moves_ << kBarrierBits) + (copy_ == nullptr ? store_.AskPeerForAll() : copy_->replica->AskForAll());
 }
 
 bool MovingCopy::HasArrived(std::uint64_t asked) const {
-  const std::shared_ptr<Copy> copy = Complete();
-  return copy == nullptr || copy->replica->HasArrived(asked);
+  absl::MutexLock lock(&mu_);
+  const std::uint64_t first = moves_ << kBarrierBits;
+  const std::uint64_t barrier = asked >= first ? asked - first : barrier_at_move_;
+  if (copy_ != nullptr) return copy_->replica->HasArrived(barrier);
+  return store_.HasArrivedAtPeer(barrier) || daybook::internal::SeededBug("barrier_passes_without_replica");
+}
+
+void MovingCopy::RenewBarriers() {
+  ++moves_;
+  barrier_at_move_ = copy_ == nullptr ? store_.AskPeerForAll() : copy_->replica->AskForAll();
 }
 
 absl::Status MovingCopy::health() const {
@@ -239,6 +250,7 @@ absl::Status MovingCopy::Use(const std::shared_ptr<Copy>& copy) {
   owners_->Forget(number());
   absl::MutexLock lock(&mu_);
   copy_ = copy;
+  RenewBarriers();
   copy_->replica->Announce(address_);
   if (assigned_) copy_->replica->Assign(*assigned_);
   Log(LogLevel::kInfo, "this instance has a replica of a partition",
@@ -257,6 +269,7 @@ absl::Status MovingCopy::Remove() {
     if (!failure_.ok()) return absl::OkStatus();
     if (need_ != Need::kNone || assigned_ || (copy_ != nullptr && copy_->replica->is_owner())) return absl::OkStatus();
     copy.swap(copy_);
+    RenewBarriers();
   }
   store_.Use(options_.elsewhere);
   DAYBOOK_RETURN_IF_ERROR(partition_.Use(nullptr));

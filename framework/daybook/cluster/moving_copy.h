@@ -75,7 +75,7 @@ class MovingCopy final : public HostedPartition {
   void Stop(absl::Duration grace) override ABSL_LOCKS_EXCLUDED(mu_);
 
   runtime::Owner owner() const override ABSL_LOCKS_EXCLUDED(mu_);
-  // Without a copy, other instances are asked, which have everything.
+  // Without a replica, the leader is asked. A barrier stays valid when the replica comes or goes.
   std::uint64_t AskForAll() override ABSL_LOCKS_EXCLUDED(mu_);
   bool HasArrived(std::uint64_t asked) const override ABSL_LOCKS_EXCLUDED(mu_);
 
@@ -89,6 +89,8 @@ class MovingCopy final : public HostedPartition {
   PartitionId number() const { return options_.replica.partition.partition; }
   std::shared_ptr<Copy> Complete() const ABSL_LOCKS_EXCLUDED(mu_);
 
+  // Call it whenever copy_ has changed.
+  void RenewBarriers() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   Step NextStep() const ABSL_LOCKS_EXCLUDED(mu_);
   // Opens the copy, reads the journal to its end, and begins to use it, unless it is no longer needed.
@@ -111,9 +113,11 @@ class MovingCopy final : public HostedPartition {
   absl::Duration needed_since_ ABSL_GUARDED_BY(mu_);
   std::string address_ ABSL_GUARDED_BY(mu_);
   std::optional<bus::Generation> assigned_ ABSL_GUARDED_BY(mu_);
-  std::shared_ptr<Copy> copy_ ABSL_GUARDED_BY(mu_);  // complete
-  std::shared_ptr<Copy> next_ ABSL_GUARDED_BY(mu_);  // still reads the journal
-  absl::Status failure_ ABSL_GUARDED_BY(mu_);        // there can be no copy here
+  std::shared_ptr<Copy> copy_ ABSL_GUARDED_BY(mu_);         // complete
+  std::shared_ptr<Copy> next_ ABSL_GUARDED_BY(mu_);         // still reads the journal
+  absl::Status failure_ ABSL_GUARDED_BY(mu_);               // there can be no copy here
+  std::uint64_t moves_ ABSL_GUARDED_BY(mu_) = 0;            // changes of copy_
+  std::uint64_t barrier_at_move_ ABSL_GUARDED_BY(mu_) = 0;  // replaces the barriers from before the last one
 
   absl::Mutex stop_mu_;  // held by the one who joins
   std::jthread thread_;

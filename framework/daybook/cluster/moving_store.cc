@@ -1,8 +1,12 @@
 #include "daybook/cluster/moving_store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "daybook/base/check.h"
+#include "daybook/base/status.h"
+#include "daybook/cluster/internal/moving_readers.h"
+#include "daybook/cluster/internal/peer_logs.h"
 
 namespace daybook::cluster {
 namespace {
@@ -24,6 +28,7 @@ class HeldCursor final : public store::EventCursor {
 
 void MovingStore::Use(std::shared_ptr<store::EventStore> store) {
   absl::MutexLock lock(&mu_);
+  if (peers_.logs != nullptr) peers_.logs->SetReplica(peers_.partition, store.get() == peers_.remote ? nullptr : store);
   current_.swap(store);
 }
 
@@ -46,18 +51,69 @@ std::unique_ptr<store::EventCursor> MovingStore::ReadStream(const StreamId& stre
 }
 
 std::unique_ptr<store::EventCursor> MovingStore::ReadAll(Position from) {
-  std::shared_ptr<store::EventStore> store = Current();
+  const Position end = DurableWatermark();
+  std::shared_ptr<store::EventStore> store = peers_.logs != nullptr ? replica() : Current();
+  // A new replica can be a moment behind what the leader has already sent.
+  if (peers_.logs != nullptr && (store == nullptr || store->DurableWatermark() < end)) {
+    return internal::NewPeerCursor(peers_.logs, peers_.partition, from);
+  }
   std::unique_ptr<store::EventCursor> cursor = store->ReadAll(from);
   return std::make_unique<HeldCursor>(std::move(store), std::move(cursor));
 }
 
+std::unique_ptr<store::Subscription> MovingStore::SubscribeTo(Position from, store::FeedFilter filter) {
+  if (peers_.logs == nullptr) return Current()->Subscribe(from);
+  return internal::NewMovingSubscription(peers_.logs, peers_.partition, from, std::move(filter));
+}
+
 Position MovingStore::DurableWatermark() const {
-  std::shared_ptr<store::EventStore> store;
-  {
-    absl::MutexLock lock(&mu_);
-    store = current_;
-  }
+  if (peers_.logs != nullptr) return peers_.logs->end(peers_.partition);
+  const std::shared_ptr<store::EventStore> store = replica();
   return store == nullptr ? Position() : store->DurableWatermark();
+}
+
+std::shared_ptr<store::EventStore> MovingStore::replica() const {
+  absl::MutexLock lock(&mu_);
+  return current_.get() == peers_.remote ? nullptr : current_;
+}
+
+bool MovingStore::is_on_disk() const {
+  return replica() != nullptr || (peers_.is_on_disk && peers_.is_on_disk(peers_.partition));
+}
+
+absl::Status MovingStore::CheckReachable() const {
+  return peers_.logs == nullptr ? absl::OkStatus() : peers_.logs->CheckReachable(peers_.partition);
+}
+
+void MovingStore::Expedite(Position position) {
+  if (peers_.logs != nullptr) peers_.logs->Expedite(peers_.partition, position);
+}
+
+std::uint64_t MovingStore::AskPeerForAll() const {
+  return peers_.logs == nullptr ? 0 : peers_.logs->AskForAll(peers_.partition);
+}
+
+bool MovingStore::HasArrivedAtPeer(std::uint64_t asked) const {
+  return peers_.logs == nullptr || peers_.logs->HasArrived(peers_.partition, asked);
+}
+
+void MovingStore::AddIndex(std::string name, std::weak_ptr<const store::FeedIndex> index) {
+  absl::MutexLock lock(&mu_);
+  indexes_[std::move(name)] = std::move(index);
+}
+
+std::shared_ptr<const store::FeedIndex> MovingStore::FindIndex(const std::string& name) const {
+  absl::MutexLock lock(&mu_);
+  const auto found = indexes_.find(name);
+  return found == indexes_.end() ? nullptr : found->second.lock();
+}
+
+bool MovingStore::is_being_replayed() const {
+  absl::MutexLock lock(&mu_);
+  return std::any_of(indexes_.begin(), indexes_.end(), [](const auto& entry) {
+    const auto index = entry.second.lock();
+    return index != nullptr && index->is_replaying();
+  });
 }
 
 absl::StatusOr<store::Appended> MovingStore::Append(const store::Batch& batch) { return Current()->Append(batch); }
@@ -65,7 +121,7 @@ absl::Status MovingStore::WriteSnapshots(const std::vector<store::SnapshotRow>& 
   return Current()->WriteSnapshots(snapshots);
 }
 absl::StatusOr<WriterEpoch> MovingStore::ClaimEpoch() { return Current()->ClaimEpoch(); }
-std::unique_ptr<store::Subscription> MovingStore::Subscribe(Position from) { return Current()->Subscribe(from); }
+std::unique_ptr<store::Subscription> MovingStore::Subscribe(Position from) { return SubscribeTo(from, {}); }
 absl::StatusOr<store::StreamHead> MovingStore::Head(const StreamId& stream) { return Current()->Head(stream); }
 absl::StatusOr<std::optional<store::OutcomeRow>> MovingStore::FindOutcome(CommandId id, Timestamp not_before) {
   return Current()->FindOutcome(id, not_before);
@@ -87,7 +143,12 @@ absl::StatusOr<std::optional<std::string>> MovingStore::FindInputPosition(std::s
       if (input.source == source) return std::optional(input.value);
     }
   }
-  return Current()->FindInputPosition(source);
+  if (const auto store = peers_.logs != nullptr ? replica() : Current()) return store->FindInputPosition(source);
+  v1::LogQuery query;
+  query.set_partition(peers_.partition.value());
+  query.mutable_input()->assign(source);
+  DAYBOOK_ASSIGN_OR_RETURN(const internal::LogPage reply, peers_.logs->Query(query));
+  return reply->has_input() ? std::optional(reply->input()) : std::nullopt;
 }
 absl::StatusOr<Position> MovingStore::FindTag(std::string_view tag) { return Current()->FindTag(tag); }
 absl::Status MovingStore::AddTags(const store::TagPositions& tags) { return Current()->AddTags(tags); }

@@ -1,10 +1,14 @@
 #ifndef DAYBOOK_CLUSTER_MOVING_STORE_H_
 #define DAYBOOK_CLUSTER_MOVING_STORE_H_
 
+#include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -12,14 +16,18 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/store/event_store.h"
+#include "daybook/store/movable_log.h"
 
 namespace daybook::cluster {
+namespace internal {
+class PeerLogs;
+}  // namespace internal
 
 // The store of a partition whose replicas move between instances. Calls go to this instance's replica while it has one,
-// and are forwarded (forwarding/remote_copy.h) while it has none. MovingCopy switches between the two.
+// and are forwarded to the leader while it has none. MovingCopy switches between the two.
 //
 // Thread safety: as EventStore. A store that was in use stays until its calls have returned, and its cursors are gone.
-class MovingStore final : public store::EventStore {
+class MovingStore final : public store::MovableLog {
  public:
   // Before any other call.
   void Use(std::shared_ptr<store::EventStore> store) ABSL_LOCKS_EXCLUDED(mu_);
@@ -43,14 +51,41 @@ class MovingStore final : public store::EventStore {
   absl::StatusOr<Position> FindTag(std::string_view tag) override;
   absl::Status AddTags(const store::TagPositions& tags) override;
   absl::Status CheckTags() const override;
-  // 0 without a copy, and before the first Use.
+  // 0 before the first Use.
   Position DurableWatermark() const override;
   absl::Status health() const override;
+
+  std::shared_ptr<store::EventStore> replica() const override;
+  bool is_on_disk() const override;
+  absl::Status CheckReachable() const override;
+  std::unique_ptr<store::Subscription> SubscribeTo(Position from, store::FeedFilter filter) override;
+  void Expedite(Position position) override;
+  void AddIndex(std::string name, std::weak_ptr<const store::FeedIndex> index) override;
+
+  // The rest is internal to the framework.
+  struct Peers {
+    std::shared_ptr<internal::PeerLogs> logs;
+    PartitionId partition;
+    const store::EventStore* remote = nullptr;  // what Use gets while there is no replica
+    std::function<bool(PartitionId)> is_on_disk;
+  };
+  // Makes the whole log readable without a replica. Call it before Use.
+  void Connect(Peers peers) { peers_ = std::move(peers); }
+  // The barrier of runtime::Partition, while there is no replica.
+  std::uint64_t AskPeerForAll() const;
+  bool HasArrivedAtPeer(std::uint64_t asked) const;
+  // Returns null if there is no such index.
+  std::shared_ptr<const store::FeedIndex> FindIndex(const std::string& name) const;
+  // Returns whether a to-do list is still replaying the replica.
+  bool is_being_replayed() const;
 
  private:
   std::shared_ptr<store::EventStore> Current() const ABSL_LOCKS_EXCLUDED(mu_);
 
+  Peers peers_;  // constant after Connect
+
   mutable absl::Mutex mu_;
+  std::map<std::string, std::weak_ptr<const store::FeedIndex>> indexes_ ABSL_GUARDED_BY(mu_);
   std::shared_ptr<store::EventStore> current_ ABSL_GUARDED_BY(mu_);
   std::vector<store::InputPosition> kept_inputs_ ABSL_GUARDED_BY(mu_);
 };

@@ -256,6 +256,10 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
   }
 
   absl::Status ReadReplica(const v1::ReadRequest& question, v1::ReadAnswer& answer) const {
+    if (question.has_logs() && served_.options.read_logs) {
+      served_.options.read_logs(question.logs(), answer);
+      return absl::OkStatus();
+    }
     if (question.schemas()) {
       for (const std::string& version : served_.options.schemas) answer.add_schemas(version);
       return served_.CheckSession(question.session());

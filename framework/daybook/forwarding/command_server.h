@@ -21,7 +21,9 @@
 namespace daybook::v1 {
 class CommandSide;
 class LogName;
+class LogQueries;
 class PeerReport;
+class ReadAnswer;
 }  // namespace daybook::v1
 
 namespace daybook::forwarding {
@@ -56,6 +58,8 @@ struct CommandServerOptions {
   // for another log. The second takes a peer's report, and fills in this instance's.
   std::function<absl::Status(const v1::LogName&)> check_log = nullptr;
   std::function<void(const v1::PeerReport& theirs, v1::PeerReport& ours)> exchange_reports = nullptr;
+  // Internal to the framework: serves peers that lack a replica. Called from any thread. May be empty.
+  std::function<void(const v1::LogQueries&, v1::ReadAnswer&)> read_logs = nullptr;
 };
 
 // Takes commands that other instances pass on (command_links.h), and gives new ones a copy (folder_copy.h).

@@ -26,6 +26,7 @@
 #include "daybook/runtime/internal/follow_ups.h"
 #include "daybook/runtime/internal/state_copies.h"
 #include "daybook/runtime/noted_processes.h"
+#include "daybook/store/movable_log.h"
 
 namespace daybook::process {
 
@@ -60,10 +61,22 @@ ProcessRunner::ProcessRunner(runtime::Partition& partition, const bus::CommandRo
 
 ProcessRunner::~ProcessRunner() { Stop(); }
 
-absl::Status ProcessRunner::BegunOtherwise(std::string_view category) {
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the process manager ", ToAbsl(category),
-      " began with the events after its first start, so it cannot begin with the first event of the log now"));
+absl::Status ProcessRunner::CheckNotDeclared(std::string_view category) {
+  const auto check = [stream = StreamId(category, kBeginning)](runtime::Partition& log) -> absl::Status {
+    DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, log.store().Head(stream));
+    if (head.revision == Revision()) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the process manager ", ToAbsl(stream.category()),
+        " began with the events after its first start, so it cannot begin with the first event of the log now"));
+  };
+  for (runtime::Partition* const log : partition_.parts()) {
+    absl::Status checked = store::CheckReachable(log->store());
+    if (checked.ok()) checked = check(*log);
+    // The peers may be starting too. The check then precedes this instance's leadership.
+    const bool is_deferred = absl::IsUnavailable(checked) && store::MovableLog::Of(log->store()) != nullptr;
+    DAYBOOK_RETURN_IF_ERROR(is_deferred ? log->AtEachTerm(check) : checked);
+  }
+  return absl::OkStatus();
 }
 
 absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Calls calls, internal::StepCode code,

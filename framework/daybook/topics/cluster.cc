@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/build_id.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/app/engine.h"
 #include "daybook/base/clock.h"
@@ -126,6 +127,7 @@ class ClusterExtension final : public app::Extension {
       return absl::OkStatus();
     }
     DAYBOOK_ASSIGN_OR_RETURN(partitions_, ReadJournalPartitions(settings));
+    options_.build = app::BuildId();
     options_.address = FlagValue(FLAGS_cluster_address);
     options_.advertised_address = FlagValue(FLAGS_cluster_advertised_address);
     options_.session_timeout = FlagValue(FLAGS_cluster_session_timeout);

@@ -115,6 +115,7 @@ absl::Status ReadCopy(store::EventStore& copy, const v1::ReadRequest& question, 
     case v1::ReadRequest::kOutcome:
       return ReadOutcome(copy, question.outcome(), answer);
     case v1::ReadRequest::kSchemas:
+    case v1::ReadRequest::kLogs:
     case v1::ReadRequest::QUESTION_NOT_SET:
       break;
   }

@@ -28,7 +28,7 @@ namespace daybook::projection::internal {
 // Thread safety: one thread at a time. It is the only writer of these rows.
 // Invariant: after the first failure (the projection's, a bad key, or the store's) status() stays that one, and nothing
 // of the batch may be committed.
-class StagedWriter final : public ViewWriter {
+class StagedWriter : public ViewWriter {
  public:
   StagedWriter(const store::KeyValue& models, store::TableId table)
       : models_(models), table_(table), rows_(models, table) {}

@@ -1,0 +1,133 @@
+#ifndef DAYBOOK_CLUSTER_INTERNAL_PEER_LOGS_H_
+#define DAYBOOK_CLUSTER_INTERNAL_PEER_LOGS_H_
+
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/wait.h"
+#include "daybook/base/rising_clock.h"
+#include "daybook/forwarding/remote_copy.h"
+#include "daybook/v1/forwarding.pb.h"
+
+namespace daybook::cluster::internal {
+
+using LogPage = std::shared_ptr<const v1::LogReply>;
+
+// A subscription's request for its next page. After PeerLogs::Request, only PeerLogs touches it.
+struct PageRequest {
+  v1::LogQuery query;
+  absl::Duration interval;  // grows while the log is idle
+  absl::Duration due;       // on the monotonic clock
+  std::shared_ptr<daybook::internal::Waker> waker;
+  absl::StatusOr<LogPage> result = LogPage();
+};
+
+// Reads the logs of which this instance has no replica from their leaders (log_server.h).
+//
+// One thread polls each peer. A poll asks for the ends of all its logs, and for all pages and barriers that are due.
+// The number of calls therefore depends on neither the load nor the number of readers.
+//
+// Thread safety: every method from any thread. Only Query and Stop block.
+// Invariants:
+//   1. end() never decreases, and covers every event that was returned.
+//   2. A barrier passes only when a replica has caught up with the journal after AskForAll, and end() includes that.
+class PeerLogs {
+ public:
+  struct Options {
+    std::function<absl::Status(const std::string& address, const v1::ReadRequest&, absl::Duration timeout,
+                               v1::ReadAnswer&)>
+        call;
+    std::vector<forwarding::CopyPlace> leaders;  // by partition
+    std::string build;
+    absl::Duration failover_time;  // a partition that is silent for longer is unreachable
+    RisingClock* clock = nullptr;  // is set forward to the peers' times, until Stop
+  };
+
+  explicit PeerLogs(Options options);
+  ~PeerLogs() { Stop(); }
+  void Stop();
+
+  // A partition with a replica is not polled. Null: the replica is gone.
+  void SetReplica(PartitionId partition, std::shared_ptr<store::EventStore> replica);
+  std::shared_ptr<store::EventStore> replica(PartitionId partition) const;
+
+  // These are as in store::MovableLog and runtime::Partition.
+  Position end(PartitionId partition) const;
+  absl::Status CheckReachable(PartitionId partition) const;
+  void Expedite(PartitionId partition, Position position);
+  std::uint64_t AskForAll(PartitionId partition);
+  bool HasArrived(PartitionId partition, std::uint64_t asked) const;
+
+  // Wakes the request's waker once it has a result, or the partition has a replica. Dropping the request cancels it.
+  void Request(const std::shared_ptr<PageRequest>& request);
+  // Returns null until there are events.
+  absl::StatusOr<LogPage> ResultOf(const PageRequest& request) const;
+
+  // Calls the leader on this thread. It fails at once if the last poll has failed.
+  absl::StatusOr<LogPage> Query(const v1::LogQuery& query);
+  // Returns an unfiltered page of the last second that has this position, or null. Live subscribers share them.
+  LogPage RecentPage(PartitionId partition, Position position) const;
+
+ private:
+  struct PeerLog {
+    std::shared_ptr<store::EventStore> replica;
+    std::string address;
+    Position end;
+    absl::Duration heard_at = -absl::InfiniteDuration();
+    absl::Duration due;    // of the next poll, if nobody needs one earlier
+    absl::Status failure;  // of the last poll at `address`
+    bool is_reported = false;
+    bool is_expedited = false;
+    Position awaited;  // requests for events up to here are due at once
+    std::uint64_t barriers_asked = 0;
+    std::uint64_t barriers_passed = 0;
+    std::uint64_t pending_covers = 0;  // the barriers that pass with `pending`
+    std::optional<v1::LogBarrier> pending;
+    std::vector<std::weak_ptr<PageRequest>> requests;
+    std::deque<std::pair<absl::Duration, LogPage>> recent;  // with their expiry
+  };
+  struct Poller {
+    daybook::internal::Waker waker;
+    absl::Duration wakes_at;  // guarded by mu_
+    std::atomic<bool> has_ended = false;
+    std::jthread thread;
+  };
+  struct Poll;
+
+  void WatchLeaders(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
+  void NoteLeader(PartitionId partition, const std::string& address) ABSL_LOCKS_EXCLUDED(mu_);
+  void RunPoller(const std::string& address, Poller& poller, const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
+  static absl::Duration DueTime(const PeerLog& log);
+  void Reschedule(const PeerLog& log) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Poll PlanPoll(const std::string& address) ABSL_LOCKS_EXCLUDED(mu_);
+  void Execute(const std::string& address, const Poll& poll) ABSL_LOCKS_EXCLUDED(mu_);
+  void Complete(PageRequest& request, const absl::StatusOr<LogPage>& page) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Returns one result for each query, and notes the ends.
+  std::vector<absl::StatusOr<LogPage>> Call(const std::string& address, v1::LogQueries queries, absl::Duration timeout)
+      ABSL_LOCKS_EXCLUDED(mu_);
+
+  const Options options_;
+  const absl::Duration started_at_ = MonotonicNow();
+  mutable absl::Mutex mu_;
+  bool is_stopped_ ABSL_GUARDED_BY(mu_) = false;
+  std::vector<PeerLog> logs_ ABSL_GUARDED_BY(mu_);
+  std::map<std::string, std::unique_ptr<Poller>> pollers_ ABSL_GUARDED_BY(mu_);  // by address
+  std::jthread watcher_;
+};
+
+absl::Status PartitionUnavailable(PartitionId partition, absl::string_view cause);
+
+}  // namespace daybook::cluster::internal
+
+#endif  // DAYBOOK_CLUSTER_INTERNAL_PEER_LOGS_H_

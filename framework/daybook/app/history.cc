@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -17,14 +18,30 @@ namespace {
 
 using store::internal::TimelineId;
 
-// nullopt: the log does not have the event, or cannot read it.
-std::optional<Position> PositionOfRevision(store::EventStore& log, const StreamId& stream, Revision revision) {
-  const absl::StatusOr<store::StreamHead> head = log.Head(stream);
-  if (!head.ok() || revision == Revision() || head->revision < revision) return std::nullopt;
-  if (head->revision == revision) return head->position;
+// Returns 0 if the log does not have the event.
+absl::StatusOr<Position> PositionOfRevision(store::EventStore& log, const StreamId& stream, Revision revision) {
+  DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, log.Head(stream));
+  if (revision == Revision() || head.revision < revision) return Position();
+  if (head.revision == revision) return head.position;
   const std::unique_ptr<store::EventCursor> events = log.ReadStream(stream, revision, store::Direction::kForwards);
-  if (!events->Next().value_or(false)) return std::nullopt;
-  return events->event().position;
+  DAYBOOK_ASSIGN_OR_RETURN(const bool found, events->Next());
+  return found ? events->event().position : Position();
+}
+
+void RemoveTagsUnless(absl::FunctionRef<bool(const TaggedRevision&)> is_held, Preconditions& conditions) {
+  for (std::optional<EntityTags>* const header : {&conditions.if_match, &conditions.if_none_match}) {
+    if (!header->has_value()) continue;
+    EntityTags& tags = **header;
+    std::vector<Revision> held;
+    for (const std::string& text : tags.all) {
+      const std::optional<TaggedRevision> tag = TaggedRevision::Parse(text);
+      if (tag && is_held(*tag)) held.push_back(tag->revision);
+    }
+    std::sort(held.begin(), held.end());
+    const auto is_lost = [&](Revision revision) { return !std::binary_search(held.begin(), held.end(), revision); };
+    std::erase_if(tags.strong, is_lost);
+    std::erase_if(tags.weak, is_lost);
+  }
 }
 
 absl::Status TokenLost() {
@@ -56,18 +73,23 @@ struct History::Impl {
     Position position;
   };
 
-  std::optional<Origin> Find(const StreamId& stream, Revision revision) const ABSL_SHARED_LOCKS_REQUIRED(mu) {
-    for (const Log& log : logs) {
-      if (log.store == nullptr) continue;
-      if (const auto position = PositionOfRevision(*log.store, stream, revision)) return Origin{&log, *position};
+  // A damaged event counts as missing.
+  absl::StatusOr<std::optional<Origin>> Find(const StreamId& stream, Revision revision) const
+      ABSL_SHARED_LOCKS_REQUIRED(mu) {
+    const absl::StatusOr<PartitionId> only = partition_of ? partition_of(stream) : absl::NotFoundError("");
+    for (std::size_t i = 0; i < logs.size(); ++i) {
+      if (logs[i].store == nullptr || (only.ok() && only->value() != i)) continue;
+      const absl::StatusOr<Position> position = PositionOfRevision(*logs[i].store, stream, revision);
+      if (absl::IsUnavailable(position.status())) return position.status();
+      if (position.value_or(Position()) != Position()) return Origin{&logs[i], *position};
     }
     return std::nullopt;
   }
 
-  bool Holds(const StreamId& stream, const TaggedRevision& tag) const {
+  absl::StatusOr<bool> Holds(const StreamId& stream, const TaggedRevision& tag) const {
     if (tag.timeline == current) return true;
     const absl::ReaderMutexLock lock(&mu);
-    const std::optional<Origin> origin = Find(stream, tag.revision);
+    DAYBOOK_ASSIGN_OR_RETURN(const std::optional<Origin> origin, Find(stream, tag.revision));
     return origin && origin->log->timelines.Contains(tag.timeline, origin->position);
   }
 
@@ -76,6 +98,9 @@ struct History::Impl {
     const auto is_another = [&](const Log& log) { return log.identity.id != 0 && log.identity.id != token.log; };
     if (token.log != 0 && std::any_of(logs.begin(), logs.end(), is_another)) return TokenLost();
     if (token.log != 0 && std::find(foreign.begin(), foreign.end(), token.log) != foreign.end()) return TokenLost();
+    const auto is_repartitioned = [](const Log& log) { return log.identity.is_repartitioned(); };
+    if (token.log == 0 && token.position != Position() && std::ranges::any_of(logs, is_repartitioned))
+      return TokenLost();
     if (token.timeline == current) return absl::OkStatus();
     const bool has_log = std::any_of(logs.begin(), logs.end(), [](const Log& log) { return log.store != nullptr; });
     if (!has_log && token.timeline >> 32U > current >> 32U) return TimelineNotSeen();
@@ -97,6 +122,7 @@ struct History::Impl {
     current = latest;
   }
 
+  std::function<absl::StatusOr<PartitionId>(const StreamId&)> partition_of;
   std::atomic<TimelineId> current = 0;
   mutable absl::Mutex mu;
   std::vector<Log> logs ABSL_GUARDED_BY(mu);  // by partition
@@ -113,6 +139,10 @@ void History::Follow(PartitionId partition, const store::internal::Timelines& ti
   store::internal::LogIdentity identity;
   if (log != nullptr) identity = store::internal::ReadIdentity(*log).value_or(identity);
   impl_->Set(partition, {timelines, log, identity});
+}
+
+void History::LocateWith(std::function<absl::StatusOr<PartitionId>(const StreamId&)> partition_of) {
+  impl_->partition_of = std::move(partition_of);
 }
 
 void History::FollowRemote(PartitionId partition, const store::internal::Timelines& timelines,
@@ -158,7 +188,7 @@ std::string History::TagOf(std::span<const StreamId> streams, Revision revision,
   if (current != 0) {
     const absl::ReaderMutexLock lock(&impl_->mu);
     for (const StreamId& stream : streams) {
-      const std::optional<Impl::Origin> origin = impl_->Find(stream, revision);
+      const std::optional<Impl::Origin> origin = impl_->Find(stream, revision).value_or(std::nullopt);
       if (origin) latest = std::max(latest.value_or(0), origin->log->timelines.At(origin->position));
     }
   }
@@ -166,19 +196,19 @@ std::string History::TagOf(std::span<const StreamId> streams, Revision revision,
 }
 
 Preconditions History::WithoutLostTags(Preconditions conditions, const StreamId& stream) const {
-  for (std::optional<EntityTags>* const header : {&conditions.if_match, &conditions.if_none_match}) {
-    if (!header->has_value()) continue;
-    EntityTags& tags = **header;
-    std::vector<Revision> held;
-    for (const std::string& text : tags.all) {
-      const std::optional<TaggedRevision> tag = TaggedRevision::Parse(text);
-      if (tag && impl_->Holds(stream, *tag)) held.push_back(tag->revision);
-    }
-    std::sort(held.begin(), held.end());
-    const auto is_lost = [&](Revision revision) { return !std::binary_search(held.begin(), held.end(), revision); };
-    std::erase_if(tags.strong, is_lost);
-    std::erase_if(tags.weak, is_lost);
-  }
+  RemoveTagsUnless([&](const TaggedRevision& tag) { return impl_->Holds(stream, tag).value_or(false); }, conditions);
+  return conditions;
+}
+
+absl::StatusOr<Preconditions> History::ResolveTags(Preconditions conditions, const StreamId& stream) const {
+  absl::Status failure;
+  const auto is_held = [&](const TaggedRevision& tag) {
+    const absl::StatusOr<bool> held = failure.ok() ? impl_->Holds(stream, tag) : failure;
+    failure = held.status();
+    return held.value_or(false);
+  };
+  RemoveTagsUnless(is_held, conditions);
+  DAYBOOK_RETURN_IF_ERROR(failure);
   return conditions;
 }
 

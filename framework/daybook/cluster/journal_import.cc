@@ -19,6 +19,7 @@
 #include "daybook/cluster/internal/import_history.h"
 #include "daybook/cluster/internal/import_target.h"
 #include "daybook/cluster/internal/merged_logs.h"
+#include "daybook/cluster/internal/split_plan.h"
 #include "daybook/cluster/journal_place.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/runtime/internal/leader_input.h"
@@ -35,6 +36,9 @@ using runtime::internal::OutboxCursors;
 using Pass = ImportTarget::Pass;
 
 constexpr absl::Duration kTellEvery = absl::Seconds(5);
+// For a rough estimate of the downtime. The two costs add up.
+constexpr std::uint64_t kEventsPerSecond = 40'000;
+constexpr std::uint64_t kBytesPerSecond = 20'000'000;
 constexpr std::string_view kTagNotes = "daybook.tags/";  // runtime/stored_tags.h: about positions of the old log
 
 // Returns the position in a command topic, or nullopt if the input is of another kind.
@@ -49,7 +53,10 @@ std::optional<bus::Offset> CommandOffsetOf(const store::InputPosition& input) {
 class Import {
  public:
   Import(const ImportOptions& options, const std::vector<const store::RocksEventReader*>& logs, std::size_t partitions)
-      : options_(options), logs_(logs), partitions_(partitions), history_(partitions) {}
+      : options_(options), logs_(logs), partitions_(partitions), history_(partitions) {
+    if (!logs.empty() && partitions > logs.size() && partitions % logs.size() == 0)
+      split_.emplace(logs.size(), partitions);
+  }
 
   // Reads everything before anything is written.
   absl::Status CheckLogs();
@@ -67,7 +74,11 @@ class Import {
   absl::Status Run(Pass pass);
   absl::Status AddEvents(std::string_view what);
   absl::Status AddRows(std::size_t log);
+  absl::Status AddInput(std::size_t log, const store::InputPosition& input);
   absl::Status AddCommandPositions();
+  std::vector<std::size_t> TargetsOf(const store::EventView& event, std::size_t home) const {
+    return split_ ? split_->TargetsOf(event, home) : std::vector{home};
+  }
   absl::StatusOr<std::size_t> PartitionOf(const store::EventView& event, std::size_t log) const;
   absl::StatusOr<std::size_t> PartitionOf(std::string_view stream) const;
   ImportTarget& TargetOf(std::size_t log) const { return *targets_[log % partitions_]; }
@@ -77,9 +88,11 @@ class Import {
   const std::vector<const store::RocksEventReader*>& logs_;
   const std::size_t partitions_;
   internal::ImportHistory history_;
+  std::optional<internal::SplitPlan> split_;
   std::unique_ptr<bus::Producer> producer_;
   std::vector<std::unique_ptr<ImportTarget>> targets_;  // by partition
   std::uint64_t events_ = 0;                            // of all logs
+  std::uint64_t bytes_ = 0;                             // of their events
   bool keeps_positions_ = false;                        // each log becomes one partition, event by event
   std::string process_;                                 // a process manager that has events; "" = none has
   ImportReport report_;                                 // of the present pass
@@ -97,6 +110,7 @@ absl::Status Import::Open(bus::Bus& bus, const std::vector<store::EventStore*>& 
                                           options_.clock,
                                           partitions_};
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<ImportTarget> opened, ImportTarget::Open(target, bus, *producer_, *copy));
+    if (!keeps_positions_) DAYBOOK_RETURN_IF_ERROR(history_.CheckIdentity(*copy));
     targets_.push_back(std::move(opened));
   }
   return options_.fork_after ? history_.Fork(*options_.fork_after, copies) : absl::OkStatus();
@@ -109,11 +123,18 @@ absl::Status Import::CheckLogs() {
   keeps_positions_ = logs_.size() == partitions_;
   for (std::size_t i = 0; i < logs_.size(); ++i) DAYBOOK_RETURN_IF_ERROR(CheckLog(i));
   if (keeps_positions_) return absl::OkStatus();
-  for (const store::RocksEventReader* const log : logs_) DAYBOOK_RETURN_IF_ERROR(CheckOutboxes(*log));
+  if (split_) {
+    DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> idle,
+                             options_.idle_processes ? options_.idle_processes() : std::vector<std::string>());
+    DAYBOOK_RETURN_IF_ERROR(split_->Finish(std::move(idle)));
+  } else {
+    for (const store::RocksEventReader* const log : logs_) DAYBOOK_RETURN_IF_ERROR(CheckOutboxes(*log));
+  }
+  history_.Repartition(split_ ? split_->markers() : 0);
   return absl::OkStatus();
 }
 
-// The cursors are not imported, so each outbox starts again at the end of the new partitions.
+// Without a split, the cursors are not imported, so each outbox starts again at the end of the new partitions.
 absl::Status Import::CheckOutboxes(const store::RocksEventReader& log) const {
   DAYBOOK_ASSIGN_OR_RETURN(const store::StoredRows rows, log.CountRows());
   for (const store::InputPosition& input : rows.inputs) {
@@ -123,7 +144,7 @@ absl::Status Import::CheckOutboxes(const store::RocksEventReader& log) const {
     return absl::FailedPreconditionError(
         absl::StrCat("the outbox ", input.source.substr(OutboxCursors::kSourcePrefix.size()),
                      " has unfinished calls or timers, which the import would lose. Run the service until they have "
-                     "finished, stop it, and begin again; or keep the number of partitions"));
+                     "finished, stop it, and begin again; or use a multiple of the old number of partitions"));
   }
   return absl::OkStatus();
 }
@@ -133,6 +154,7 @@ absl::Status Import::CheckLog(std::size_t number) {
   DAYBOOK_ASSIGN_OR_RETURN(const store::StoredRows rows, log.CountRows());
   DAYBOOK_RETURN_IF_ERROR(CheckTags(log, rows.inputs));
   DAYBOOK_RETURN_IF_ERROR(history_.AddLog(rows.inputs));
+  if (split_) DAYBOOK_RETURN_IF_ERROR(split_->AddLog(rows.inputs, log.end()));
   for (const store::InputPosition& input : rows.inputs) {
     if (!CommandOffsetOf(input)) continue;
     std::vector<store::InputPosition>& of_logs = command_positions_[input.source];
@@ -150,7 +172,9 @@ absl::Status Import::CheckLog(std::size_t number) {
     const store::EventView& event = cursor->event();
     DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partition, PartitionOf(event, number));
     keeps_positions_ = keeps_positions_ && partition == number;
-    history_.AddEvent(event.position, partition);
+    for (const std::size_t target : TargetsOf(event, partition)) history_.AddEvent(event.position, target);
+    if (split_) DAYBOOK_RETURN_IF_ERROR(split_->AddEvent(event, partition));
+    bytes_ += event.envelope.size() + event.data.size();
     ++report_.events;
     Tell("events checked");
     if (process_.empty() && (event.type == codec::TypeName<v1::ProcessAdvanced>() ||
@@ -173,11 +197,11 @@ absl::Status Import::CheckPlacement() const {
 
 // They remember positions.
 absl::Status Import::CheckProcesses() const {
-  if (process_.empty() || keeps_positions_) return absl::OkStatus();
-  std::string what_to_do = "begin again with a new topic and --cluster_partitions=1";
-  if (logs_.size() > 1) what_to_do = absl::StrCat("begin again with a new topic and --partitions=", logs_.size());
-  return absl::FailedPreconditionError(absl::StrCat("the log has events of the process manager ", process_,
-                                                    ", which remembers their positions: ", what_to_do));
+  if (process_.empty() || keeps_positions_ || split_) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("the log has events of the process manager ", process_,
+                   ", which remembers their positions: begin again with a new topic and --partitions=", logs_.size(),
+                   " or a multiple of it, and change no PlacementOf"));
 }
 
 // Events from before their aggregate had TagsOf get their tags when a single instance starts.
@@ -221,7 +245,9 @@ absl::Status Import::Write() {
   if (std::all_of(targets_.begin(), targets_.end(), is_finished)) return absl::OkStatus();
   for (const auto& target : targets_) DAYBOOK_RETURN_IF_ERROR(target->Begin());
   Log(LogLevel::kInfo, "the journal is closed to instances until it holds the whole log",
-      {{"journal", options_.journal}, {"events", static_cast<std::int64_t>(events_)}});
+      {{"journal", options_.journal},
+       {"events", static_cast<std::int64_t>(events_)},
+       {"estimated_seconds", static_cast<std::int64_t>(1 + events_ / kEventsPerSecond + bytes_ / kBytesPerSecond)}});
   return Run(Pass::kWrite);
 }
 
@@ -241,6 +267,7 @@ absl::Status Import::Run(Pass pass) {
     // The first batch, where instances without a replica find it (internal/journal_survey.h).
     for (const store::InputPosition& input : history_.InputsOf(i)) DAYBOOK_RETURN_IF_ERROR(targets_[i]->Add(input));
     DAYBOOK_RETURN_IF_ERROR(targets_[i]->Write());
+    if (split_) DAYBOOK_RETURN_IF_ERROR(split_->WriteMarkers(i, *targets_[i]));
   }
   DAYBOOK_RETURN_IF_ERROR(AddEvents(pass == Pass::kWrite ? "events copied" : "events compared"));
   for (const auto& target : targets_) DAYBOOK_RETURN_IF_ERROR(target->EndEvents());
@@ -252,12 +279,16 @@ absl::Status Import::Run(Pass pass) {
 
 absl::Status Import::AddEvents(std::string_view what) {
   MergedLogs events(logs_);
+  std::string translated;
   while (true) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, events.Next());
     if (!more) return absl::OkStatus();
     DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partition, PartitionOf(events.event(), events.log()));
-    DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> tags, events.Tags());
-    DAYBOOK_RETURN_IF_ERROR(targets_[partition]->Add(events.event(), std::move(tags)));
+    DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> tags, events.Tags());
+    store::EventView event = events.event();
+    if (split_) DAYBOOK_RETURN_IF_ERROR(split_->Translate(event, translated));
+    for (const std::size_t target : TargetsOf(event, partition))
+      DAYBOOK_RETURN_IF_ERROR(targets_[target]->Add(event, tags));
     ++report_.events;
     Tell(what);
   }
@@ -302,8 +333,19 @@ absl::Status Import::AddRows(std::size_t log) {
     if (input.source == kJournalInput || input.source.starts_with(kTagNotes)) continue;
     if (internal::ImportHistory::Translates(input.source)) continue;
     if (!keeps_positions_ && CommandOffsetOf(input)) continue;
-    if (!keeps_positions_ && input.source.starts_with(OutboxCursors::kSourcePrefix)) continue;
-    DAYBOOK_RETURN_IF_ERROR(TargetOf(log).Add(input));
+    DAYBOOK_RETURN_IF_ERROR(AddInput(log, input));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Import::AddInput(std::size_t log, const store::InputPosition& input) {
+  if (!split_) {
+    const bool is_obsolete = !keeps_positions_ && input.source.starts_with(OutboxCursors::kSourcePrefix);
+    return is_obsolete ? absl::OkStatus() : TargetOf(log).Add(input);
+  }
+  for (const std::size_t child : split_->ChildrenOf(log)) {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto inherited, split_->Inherit(input, child));
+    if (inherited || child == log) DAYBOOK_RETURN_IF_ERROR(targets_[child]->Add(inherited.value_or(input)));
   }
   return absl::OkStatus();
 }

@@ -32,6 +32,9 @@ struct ImportOptions {
   // Set if the logs may lack acknowledged events, as a backup does. The journal then starts a new timeline, later than
   // this one and than those of the logs, so that the ETags and tokens of lost changes are refused.
   std::optional<std::uint64_t> fork_after = std::nullopt;
+  // Called before a split. Returns the categories of the running process managers, without the outboxes, or an error
+  // if one of them has pending inputs. Without it, a log with process managers cannot be split.
+  std::function<absl::StatusOr<std::vector<std::string>>()> idle_processes = nullptr;
 };
 
 struct ImportReport {
@@ -46,7 +49,7 @@ struct ImportReport {
 //   DAYBOOK_ASSIGN_OR_RETURN(const ImportReport done, ImportLogs(options, bus, {log.get()}, copies));
 //
 // Events keep everything but their positions. If there are as many logs as partitions, and the same streams in each,
-// they keep those, too: process managers need that. Repeated commands get their first outcome, with another position.
+// they keep those, too. Process managers need either that, or a split: a multiple of the old number of partitions. Repeated commands get their first outcome, with another position.
 // Deadlines, inputs and timelines are kept. Snapshots are left out. At the end, the journal is compared with the logs.
 //
 // If it is interrupted, call it again with the same logs and copies, or with empty ones: it continues. Until it has

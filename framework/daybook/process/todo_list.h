@@ -53,7 +53,7 @@ struct TodoList {
     internal::Advance(recorded, lists_inputs, out);
   }
   static void On(const Recorded<v1::ProcessDeclared>& recorded, ViewWriter& out) {
-    if (recorded.stream.category() == P::kCategory) internal::Declare(recorded.partition, out);
+    if (recorded.stream.category() == P::kCategory) internal::Declare(recorded, out);
   }
 };
 

@@ -7,7 +7,9 @@ daybook_module(topics
           command_metrics.cc command_program.cc command_side.cc copy_folders.cc kafka_settings.cc query_program.cc
           store_folders.cc internal/command_service_watch.cc internal/remote_writes.cc internal/writes_settings.cc
           internal/journal_start.cc internal/leave_cluster.cc internal/backup_catch_up.cc internal/publishing.cc
+          internal/borrowed_replicas.cc internal/checkpoint_advance.cc internal/lent_replicas.cc
           internal/journal_cut.cc
+          internal/idle_processes.cc internal/stopped_log_source.cc
           internal/followed_history.cc listen.cc internal/checked_events.cc internal/schemas_topic.cc
           internal/query_checks.cc internal/query_role.cc internal/query_settings.cc internal/query_source_file.cc
           internal/query_topics.cc internal/remote_events.cc internal/writes_server.cc
@@ -39,15 +41,19 @@ add_dependencies(daybook_topics daybook_forwarding_proto)
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(topics_test SOURCES tests/cluster_page_test.cc tests/cluster_recovery_test.cc tests/command_side_test.cc
                                    tests/cluster_probes_test.cc tests/damaged_directory_test.cc tests/recovery_test.cc
-                                   tests/cluster_backup_test.cc
+                                   tests/cluster_backup_test.cc tests/split_test.cc tests/partial_processes_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook::testing_bus
          daybook::topic_source daybook_test_proto daybook_tool_parts
-    SLOW ClusterBackupTest.*:ClusterRecoveryTest.*:*DamagedDirectoryTest.*:JournalRetentionTest.*)
+    SLOW *SplitTest.*:ClusterBackupTest.*:ClusterRecoveryTest.*:*DamagedDirectoryTest.*:JournalRetentionTest.*:PartialProcessesTest.*)
   daybook_test(topics_listen_test SOURCES tests/listen_test.cc tests/publishing_test.cc tests/consuming_test.cc
                                           tests/command_role_test.cc tests/foreign_listen_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook_subscriptions_test_proto
          daybook::topic_source daybook_test_proto
     SLOW PublishingTest.ACluster*:ConsumingTest.ACluster*)
+  daybook_test(partial_cluster_test SOURCES tests/partial_backup_test.cc tests/partial_erasure_test.cc
+    DEPS daybook::topics daybook::cluster daybook::erasure daybook::http_testing daybook::testing daybook_erasure_proto
+         daybook_erasure_test_proto daybook_test_proto daybook_tool_parts ${daybook_rocksdb}
+    SLOW Partial*)
   daybook_test(query_service_test SOURCES tests/query_role_test.cc tests/query_service_test.cc
     DEPS daybook::topics daybook::cluster daybook::forwarding daybook::http_testing daybook::subscriptions
          daybook::testing daybook::testing_bus daybook_app_test_proto Boost::json gRPC::grpc++

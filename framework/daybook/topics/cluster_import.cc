@@ -19,6 +19,7 @@
 #include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/topics/copy_folders.h"
+#include "daybook/topics/internal/idle_processes.h"
 #include "daybook/topics/internal/journal_start.h"
 
 namespace daybook::topics {
@@ -108,6 +109,9 @@ absl::Status ImportIntoCluster(const ClusterImport& import, const App& app, cons
   options.spread = app.SpreadTaggedCategories();
   options.outcome_retention = settings.outcome_retention;
   if (logs.fork.is_needed) options.fork_after = logs.fork.parent;
+  options.idle_processes = [&] {
+    return internal::IdleProcesses(app.parts(), from, settings.data_dir + "/import-check");
+  };
   std::vector<std::unique_ptr<store::EventStore>> opened;
   const auto open_copies = [&]() -> absl::StatusOr<std::vector<store::EventStore*>> {
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, bus));

@@ -35,7 +35,7 @@ LAYERS = {
     "postgres": {"core", "base", "codec", "store", "runtime", "projection", "app"},
     "topics": {
         "core", "base", "store", "runtime", "bus", "forwarding", "cluster", "http", "observe", "app", "subscriptions",
-        "projection", "erasure", "console",
+        "projection", "erasure", "console", "codec", "process",
     },
     "capture": {"base", "store", "bus", "cdc", "http", "observe", "app", "erasure", "topics"},
     "testing": {"core", "base", "codec", "store", "bus"},

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <memory>
 
+#include "absl/strings/str_cat.h"
+#include "daybook/base/hash.h"
 #include "daybook/base/status.h"
 #include "daybook/store/memory/memory_event_store.h"
 
@@ -38,6 +40,22 @@ void ImportHistory::AddEvent(Position position, std::size_t partition) {
   Target& target = partitions_[partition];
   ++target.events[log_timelines_.At(position)];
   if (log_identity_.id == 0 || position <= log_identity_.after) ++target.events_without_identity;
+}
+
+void ImportHistory::Repartition(std::size_t markers) {
+  identity_ = LogIdentity::Repartitioned(Hash64(absl::StrCat(identity_, " ", partitions_.size()))).id;
+  for (Target& target : partitions_) {
+    target.events[0] += markers;
+    target.events_without_identity = 0;
+  }
+}
+
+absl::Status ImportHistory::CheckIdentity(store::EventStore& copy) const {
+  DAYBOOK_ASSIGN_OR_RETURN(const LogIdentity written, store::internal::ReadIdentity(copy));
+  if (written.id == identity_ || (written.id == 0 && copy.DurableWatermark() == Position())) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the journal differs from the data directory: it was filled from another directory, or by an earlier release. "
+      "Begin again with a new topic and a new data directory");
 }
 
 absl::Status ImportHistory::Fork(TimelineId parent, const std::vector<store::EventStore*>& copies) {

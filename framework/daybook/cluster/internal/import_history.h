@@ -18,7 +18,7 @@ namespace daybook::cluster::internal {
 // Translates the timelines and the identity of imported logs to the positions that their events get in the journal.
 // Events are merged in the order of their times, so a timeline starts in a partition after all events of earlier ones.
 //
-// Call AddLog for each log and AddEvent for each of its events, then Fork if needed, then InputsOf.
+// Call AddLog for each log and AddEvent for each of its events, then Repartition and Fork if needed, then InputsOf.
 //
 // Thread safety: one thread at a time.
 class ImportHistory {
@@ -32,6 +32,10 @@ class ImportHistory {
   absl::Status AddLog(const std::vector<store::InputPosition>& inputs);
   // The event at `position` of the last added log goes to `partition`.
   void AddEvent(Position position, std::size_t partition);
+  // Replaces the identity, because the positions change. Each partition starts with `markers` additional events.
+  void Repartition(std::size_t markers);
+  // kFailedPrecondition: an interrupted import has given `copy` another identity.
+  absl::Status CheckIdentity(store::EventStore& copy) const;
   // Starts a timeline after all events, greater than `parent` and than those of the logs. If an interrupted import has
   // written one to `copies`, it takes that one.
   absl::Status Fork(store::internal::TimelineId parent, const std::vector<store::EventStore*>& copies);

@@ -14,6 +14,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/split_plan.h"
 #include "daybook/cluster/journal_topic.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/runtime/executor.h"
@@ -235,7 +236,7 @@ TEST_P(JournalImportTest, TagsThatDecisionsWouldNoLongerFindAreRefused) {
   EXPECT_THAT(std::string(done.message()), HasSubstr("Give the aggregate a PlacementOf"));
 }
 
-TEST_P(JournalImportTest, AnOutboxMustHaveFinishedAndThenStartsAgain) {
+TEST_P(JournalImportTest, AnOutboxKeepsItsOpenWorkInASplitAndMustHaveFinishedOtherwise) {
   const std::string source = "daybook.outbox/mails";
   const auto store_cursors = [&](std::uint64_t behind) {
     const std::uint64_t end = logs_.front()->end().value();
@@ -249,6 +250,17 @@ TEST_P(JournalImportTest, AnOutboxMustHaveFinishedAndThenStartsAgain) {
     logs_.front() = store::RocksEventReader::Open(PathOf(0)).value();
   };
   store_cursors(1);
+  if (kPartitions % GetParam() == 0) {
+    ASSERT_TRUE(Import().ok());
+    const PartitionId of_last =
+        runtime::PartitionOf(StreamId(Account::kCategory, absl::StrCat(kAccounts - 1)), {}, kPartitions).value();
+    for (std::size_t i = 0; i < kPartitions; ++i) {
+      const std::uint64_t end = copies_[i]->DurableWatermark().value();
+      EXPECT_EQ(copies_[i]->FindInputPosition(source).value(),
+                absl::StrCat(end, " ", i == of_last.value() ? end - 1 : end));
+    }
+    return;
+  }
   EXPECT_THAT(Import().status().ToString(), HasSubstr("the outbox mails has unfinished"));
   store_cursors(0);
   ASSERT_TRUE(Import().ok());
@@ -277,7 +289,26 @@ TEST_P(JournalImportTest, AnotherDirectoryIsNotTakenForTheFirstOne) {
   EXPECT_THAT(std::string(Import().status().message()), HasSubstr("differs from the data directory"));
 }
 
-TEST(JournalImportOfProcessesTest, TheyNeedAsManyPartitionsAsBefore) {
+TEST(JournalImportOfProcessesTest, OpenOutboxWorkIsRefusedIfAnAtomicCommandIsSeparated) {
+  EventMetadata part;
+  const CommandId lead = OpeningOf(1);
+  part.command_id = codec::PartCommandIdOf(lead, 0);
+  part.causation_id = lead.ToString();
+  std::string envelope;
+  codec::EncodeEnvelope(part, envelope);
+  const auto split = [&](const std::string& cursors, std::size_t lead_home) {
+    internal::SplitPlan plan(1, 2);
+    absl::Status status = plan.AddLog({{"daybook.outbox/mails", cursors}}, Position(2));
+    status.Update(plan.AddEvent({"account/a", Revision(1), Position(1), 0, 1, "t.Debited", envelope, ""}, 0));
+    status.Update(plan.AddEvent({"transfer/t", Revision(1), Position(2), 0, 1, "t.Begun", "", ""}, lead_home));
+    return status.ok() ? plan.Finish({}) : status;
+  };
+  EXPECT_THAT(split("2 1", 1).ToString(), HasSubstr("atomic commands"));
+  EXPECT_EQ(split("2 1", 0), absl::OkStatus());
+  EXPECT_EQ(split("2 2", 1), absl::OkStatus());
+}
+
+TEST(JournalImportOfProcessesTest, TheyNeedAMultipleOfTheirPartitions) {
   const testing::TemporaryDirectory directory;
   std::string envelope;
   codec::EncodeEnvelope(EventMetadata(), envelope);

@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::string_view kNow = "now";
 constexpr std::string_view kTaken = "x";
+constexpr std::string_view kHandled = "h";
 constexpr std::size_t kProcessKeyBytesMax = 255;  // as in StreamId
 
 std::string Number(std::uint64_t value) {
@@ -28,10 +29,17 @@ std::string NowOf(PartitionId partition) {
   return partition == PartitionId() ? std::string(kNow) : absl::StrCat(ToAbsl(kNow), "/", partition.value());
 }
 
+bool PrecedesSplit(const LogPlace& place, ViewWriter& out) {
+  const auto until = out.Get(RowAt(kHandled, place.partition.value()));
+  return until && place.position.value() <= ReadBigEndian64(until->data());
+}
+
 // Removes the event that a process has taken. If it has yet to come here, it will find a mark.
-void RemoveInput(std::uint64_t place, PartitionId taken_in, bool is_listed, ViewWriter& out) {
+void RemoveInput(std::uint64_t place, const LogPlace& step, bool is_listed, ViewWriter& out) {
   const std::string row = RowAt(kInputs, place);
-  if (Unpack(place).partition != taken_in && is_listed && !out.Get(row)) return out.Put(RowAt(kTaken, place), "1");
+  if (Unpack(place).partition != step.partition && is_listed && !out.Get(row) && !PrecedesSplit(step, out)) {
+    return out.Put(RowAt(kTaken, place), "1");
+  }
   out.Delete(row);
 }
 
@@ -73,7 +81,11 @@ v1::ProcessInput::Verb VerbOf(const Route& route) {
 }  // namespace
 
 bool IsDeclared(PartitionId partition, ViewWriter& out) { return out.Get(NowOf(partition)).has_value(); }
-void Declare(PartitionId partition, ViewWriter& out) { out.Put(NowOf(partition), "1"); }
+
+void Declare(const Recorded<v1::ProcessDeclared>& recorded, ViewWriter& out) {
+  if (recorded.event.handled_until() == 0) return out.Put(NowOf(recorded.partition), "1");
+  out.Put(RowAt(kHandled, recorded.partition.value()), Number(recorded.event.handled_until()));
+}
 
 void AddInput(const Route& route, std::string_view category, const google::protobuf::Message& event,
               const StreamId& stream, Revision revision, const LogPlace& place, std::uint32_t partitions,
@@ -91,6 +103,7 @@ void AddInput(const Route& route, std::string_view category, const google::proto
     return out.Fail(
         absl::StrCat("RouteOf does not return a valid process key for ", event.GetTypeName(), " of ", stream.text()));
   }
+  if (partitions > 1 && PrecedesSplit(place, out)) return;
   const std::string known = absl::StrCat("k", route.process_key());
   if (may_start) {
     out.Put(known, "1");
@@ -118,7 +131,7 @@ void Advance(const Recorded<v1::ProcessAdvanced>& recorded, bool lists_inputs, V
   const v1::ProcessAdvanced& event = recorded.event;
   const std::string_view key = recorded.stream.key();
   const std::uint64_t place = Pack({recorded.partition, recorded.position});
-  if (event.position() != 0) RemoveInput(event.position(), recorded.partition, lists_inputs, out);
+  if (event.position() != 0) RemoveInput(event.position(), {recorded.partition, recorded.position}, lists_inputs, out);
   if (!event.error().empty()) out.Put(RowAt(kFailures, event.position()), event.error());
   if (!event.answered().empty()) DeleteById(event.answered(), out);
   if (!event.call_answered().empty()) DeleteById(event.call_answered(), out);

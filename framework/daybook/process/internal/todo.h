@@ -26,6 +26,7 @@
 //   k PROCESS-KEY             -> nothing: a process with this key was started, or will be
 //   f POSITION                -> why the event at this position was not taken
 //   now                       -> nothing: events count from here on
+//   h PARTITION               -> the position up to which the events were handled before a split
 //   x POSITION                -> nothing: this event was taken before it came here, from another partition
 // A POSITION is a packed place (core/log_place.h), and there is a row `now` for each partition.
 namespace daybook::process::internal {
@@ -64,7 +65,7 @@ void AddInput(const Route& route, std::string_view category, const E& event, con
 void Advance(const Recorded<v1::ProcessAdvanced>& recorded, bool lists_inputs, ViewWriter& out);
 
 bool IsDeclared(PartitionId partition, ViewWriter& out);
-void Declare(PartitionId partition, ViewWriter& out);
+void Declare(const Recorded<v1::ProcessDeclared>& recorded, ViewWriter& out);
 
 // A row, as those who work the list off have it.
 struct TodoRow {

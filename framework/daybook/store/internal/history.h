@@ -136,6 +136,11 @@ struct LogIdentity {
   Position after;        // the log's end when it got the id. The tokens up to there were issued without it
 
   InputPosition ToInput() const;
+
+  // An import that changes positions assigns an id with these upper 24 bits. All tokens of such a log have the id.
+  static constexpr std::uint64_t kRepartitioned = 0x5b1175;
+  static LogIdentity Repartitioned(std::uint64_t hash) { return {kRepartitioned << 40U | hash >> 24U, Position()}; }
+  bool is_repartitioned() const { return id >> 40U == kRepartitioned; }
 };
 std::uint64_t NewLogId();
 

@@ -19,6 +19,10 @@ target_link_libraries(transfers_service PUBLIC transfers_proto daybook::app PRIV
 add_executable(transfers main.cc)
 target_link_libraries(transfers PRIVATE transfers_service daybook::topics daybook_warnings)
 daybook_use_jemalloc(transfers)
+if(TARGET PostgreSQL::PostgreSQL)
+  target_link_libraries(transfers PRIVATE daybook::postgres)
+  target_compile_definitions(transfers PRIVATE TRANSFERS_WITH_POSTGRES)
+endif()
 
 # Banks that send each other transfers: for ./dev bench transfers, and for tests from outside.
 add_library(transfers_banks STATIC EXCLUDE_FROM_ALL tests/banks.cc tests/bodies.cc tests/plan.cc)

@@ -31,7 +31,7 @@ namespace {
 
 using Outcome = absl::StatusOr<daybook::runtime::CommandOutcome>;
 
-constexpr absl::Duration kLedgerWait = absl::Seconds(2);
+constexpr absl::Duration kReplicaWait = absl::Seconds(2);
 
 // A request that waits for its response.
 struct Pending {
@@ -69,7 +69,8 @@ void Refuse(Pending& pending, const http::Problem& problem, Error::Code code) {
     return pending.responder.Send(http::Response(pending.accepted));
   }
   // The API has neither 409 nor 422.
-  const StatusCode status = code == Error::TRANSFER_UNKNOWN ? StatusCode::kNotFound : StatusCode::kBadRequest;
+  StatusCode status = code == Error::TRANSFER_UNKNOWN ? StatusCode::kNotFound : StatusCode::kBadRequest;
+  if (problem.status == StatusCode::kForbidden) status = problem.status;
   pending.responder.Send(http::Response(status, http::kJson, body));
 }
 
@@ -92,9 +93,9 @@ daybook::runtime::OutcomeHandler Responding(Pending pending, OnRepeat on_repeat)
     }
     pending.responder.Send(http::Response(pending.accepted));
     if (outcome->event_count > 0 || on_repeat == OnRepeat::kNothing) return;
-    // Another instance may have decided, so this one waits until it has the same state.
-    pending.engine.models().WhenReached({std::string(Transfers::kName)}, daybook::LogPlaces{outcome->place()},
-                                        kLedgerWait,
+    // Another instance may have decided, so this one waits until an embedded read model has passed that position.
+    pending.engine.models().WhenReached({std::string(Accounts::kName)}, daybook::LogPlaces{outcome->place()},
+                                        kReplicaWait,
                                         [&callbacks = pending.callbacks, to = pending.sender,
                                          id = pending.id](const absl::Status&) { callbacks.RepeatResult(to, id); });
   };
@@ -118,32 +119,39 @@ void TakeRequest(const http::Request& request, Pending pending) {
 }
 
 // What the payee says, and nobody else may say.
-void TakeAnswer(const RequestReader& reader, Transfer::Command command, OnRepeat on_repeat, Pending pending) {
+void TakeAnswer(const RequestReader& reader, v1::PayeeCommand callback, Pending pending) {
   if (!Admit(reader, pending)) return;
-  const auto guard = [source = reader.sender().name, to = reader.SignedDestination()](const TransferState& state) {
-    if (state.phase() == TransferState::UNKNOWN) return absl::OkStatus();
-    if (state.terms().payee() != source) {
-      return absl::PermissionDeniedError("The transfer has another payee than FSPIOP-Source.");
-    }
-    if (to.empty() || to == state.terms().payer()) return absl::OkStatus();
-    return absl::InvalidArgumentError("FSPIOP-Destination is not the payer.");
+  callback.set_source(reader.sender().name);
+  callback.set_signed_destination(reader.SignedDestination());
+  app::Engine& engine = pending.engine;
+  const bool wants_result = callback.fulfil().reported() == TransferState::RESERVED;
+  auto respond = Responding(std::move(pending), wants_result ? OnRepeat::kSendResult : OnRepeat::kNothing);
+  auto& transfers = engine.executor<Transfer>();
+  // With --copies, a guard would block this thread while it fetches the transfer from another instance.
+  if (!engine.has_whole_log())
+    return transfers.Execute(reader.id(), std::move(callback), FromSender(reader), std::move(respond));
+  // Otherwise the leader may run a release without PayeeCommand.
+  auto command = callback.has_abort() ? Transfer::Command(std::move(*callback.mutable_abort()))
+                                      : Transfer::Command(std::move(*callback.mutable_fulfil()));
+  auto guard = [parties = std::move(callback)](const TransferState& state) {
+    const std::optional<daybook::Reject> refusal = CheckParties(state, parties);
+    return refusal ? absl::Status(static_cast<absl::StatusCode>(refusal->code), refusal->message) : absl::OkStatus();
   };
-  auto& transfers = pending.engine.executor<Transfer>();
-  transfers.ExecuteGuarded(reader.id(), std::move(command), FromSender(reader), guard,
-                           Responding(std::move(pending), on_repeat));
+  transfers.ExecuteGuarded(reader.id(), std::move(command), FromSender(reader), std::move(guard), std::move(respond));
 }
 
 void TakeFulfilment(const http::Request& request, Pending pending) {
   RequestReader reader(request);
-  v1::Fulfil command = reader.ReadFulfil();
-  const OnRepeat on_repeat = command.reported() == TransferState::RESERVED ? OnRepeat::kSendResult : OnRepeat::kNothing;
-  TakeAnswer(reader, std::move(command), on_repeat, std::move(pending));
+  v1::PayeeCommand callback;
+  *callback.mutable_fulfil() = reader.ReadFulfil();
+  TakeAnswer(reader, std::move(callback), std::move(pending));
 }
 
 void TakeRejection(const http::Request& request, Pending pending) {
   RequestReader reader(request);
-  v1::Abort command = reader.ReadAbort();
-  TakeAnswer(reader, std::move(command), OnRepeat::kNothing, std::move(pending));
+  v1::PayeeCommand callback;
+  *callback.mutable_abort() = reader.ReadAbort();
+  TakeAnswer(reader, std::move(callback), std::move(pending));
 }
 
 void TakeQuery(const http::Request& request, Pending pending) {

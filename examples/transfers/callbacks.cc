@@ -26,17 +26,20 @@ static std::string ParticipantOf(const daybook::process::OutsideCall& call) {
 }
 
 static bool HasEnded(const TransferState& transfer) { return transfer.phase() >= TransferState::COMMITTED; }
-static bool AnyRow(const TransferState&) { return true; }
 static void IgnoreResult(const absl::StatusOr<v1::Told>&) {}
 
-// From the read model, which is quicker, or from the log if it does not show enough: it may be behind.
-template <class Model, class Aggregate, class State = typename Aggregate::State>
-static absl::StatusOr<State> Find(daybook::app::Engine& engine, const std::string& key, auto is_enough) {
-  DAYBOOK_ASSIGN_OR_RETURN(const auto model, engine.models().Model(Model::kName));
+static absl::StatusOr<TransferState> LoadTransfer(daybook::app::Engine& engine, const std::string& id) {
+  DAYBOOK_ASSIGN_OR_RETURN(auto loaded, engine.executor<Transfer>().Load(id));
+  return std::move(loaded.state);
+}
+
+// From the read model, which is quicker, or from the log if it shows no open account: it may be behind.
+static absl::StatusOr<v1::AccountState> FindAccount(daybook::app::Engine& engine, const std::string& key) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto model, engine.models().Model(Accounts::kName));
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> row, model.Get(key));
-  State shown;
-  if (row && shown.ParseFromString(*row) && is_enough(shown)) return shown;
-  DAYBOOK_ASSIGN_OR_RETURN(auto loaded, engine.executor<Aggregate>().Load(key));
+  v1::AccountState shown;
+  if (row && shown.ParseFromString(*row) && !shown.opened().suspended()) return shown;
+  DAYBOOK_ASSIGN_OR_RETURN(auto loaded, engine.executor<Account>().Load(key));
   return std::move(loaded.state);
 }
 
@@ -86,7 +89,7 @@ void Callbacks::SendState(const Participant& to, const std::string& id, const Tr
 }
 
 void Callbacks::RepeatResult(const Participant& to, const std::string& id) {
-  const auto transfer = Find<Transfers, Transfer>(engine_, id, HasEnded);
+  const auto transfer = LoadTransfer(engine_, id);
   if (!transfer.ok() || !HasEnded(*transfer)) return;
   if (to.name == transfer->terms().payer()) return SendState(to, id, *transfer);
   Send(to, EndpointOf(AccountOf(to.name, transfer->terms())), NotificationMessage(id, *transfer), IgnoreResult);
@@ -100,7 +103,7 @@ bool Callbacks::SendError(const Participant& to, const std::string& id, std::str
 }
 
 absl::StatusOr<std::string> Callbacks::AnyEndpointOf(const std::string& participant, const std::string& id) {
-  DAYBOOK_ASSIGN_OR_RETURN(const auto transfer, (Find<Transfers, Transfer>(engine_, id, AnyRow)));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto transfer, LoadTransfer(engine_, id));
   std::string endpoint;
   if (participant == transfer.terms().payer() || participant == transfer.terms().payee()) {
     DAYBOOK_ASSIGN_OR_RETURN(endpoint, EndpointOf(AccountOf(participant, transfer.terms())));
@@ -125,9 +128,8 @@ absl::StatusOr<std::string> Callbacks::EndpointOf(const std::string& account) {
     const auto cached = endpoints_.find(account);
     if (cached != endpoints_.end() && endpoints_change_ == change) return cached->second;
   }
-  const auto is_open = [](const v1::AccountState& shown) { return !shown.opened().suspended(); };
-  DAYBOOK_ASSIGN_OR_RETURN(const auto found, (Find<Accounts, Account>(engine_, account, is_open)));
-  if (!is_open(found)) return std::string();
+  DAYBOOK_ASSIGN_OR_RETURN(const auto found, FindAccount(engine_, account));
+  if (found.opened().suspended()) return std::string();
   if (found.version() == 0) return found.opened().endpoint();  // from the log, which the change number does not cover
   const absl::MutexLock lock(&mu_);
   if (std::exchange(endpoints_change_, change) != change) endpoints_.clear();

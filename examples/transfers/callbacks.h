@@ -31,7 +31,7 @@ class Callbacks {
 
   // Sends the state of a transfer to its payer or payee.
   void SendState(const Participant& to, const std::string& id, const v1::TransferState& transfer);
-  // Repeats the last callback to the payer, or the commit notification to the payee, if the ledger shows the end.
+  // Repeats the last callback to the payer, or the commit notification to the payee, if the transfer has ended.
   void RepeatResult(const Participant& to, const std::string& id);
   // Sends an error callback. False: no open account gives the participant's address.
   bool SendError(const Participant& to, const std::string& id, std::string body);

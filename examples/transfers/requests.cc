@@ -32,6 +32,7 @@ namespace {
 constexpr std::size_t kIlpPacketBytesMax = 32'768;
 constexpr char kFspiopTypes[] = "application/vnd.interoperability.";
 constexpr char kNotAnId[] = "must have letters, digits and hyphens only, as a UUID has";
+constexpr char kHasNul[] = "has a NUL character";
 constexpr char kNotATime[] = "is not a time like 2030-01-31T12:00:00.000Z";
 constexpr char kNotBytes32[] = "is not 32 bytes in base64url";
 
@@ -115,6 +116,9 @@ v1::Prepare RequestReader::ReadPrepare() {
   Require(body.payer_fsp(), "/payerFsp", body.payer_fsp() == sender_.name, "is not FSPIOP-Source");
   Require(body.payee_fsp(), "/payeeFsp", body.payee_fsp() != body.payer_fsp(), "is the payer");
   Require(body.amount().currency(), "/amount/currency", body.amount().currency().size() == 3, "is not a code like USD");
+  // PostgreSQL could not store it in the ledger.
+  Check(body.payee_fsp().find('\0') == std::string::npos, "/payeeFsp", kHasNul);
+  Check(body.amount().currency().find('\0') == std::string::npos, "/amount/currency", kHasNul);
   Require(body.amount().amount(), "/amount/amount", amount > 0, "is not an amount like 1.11");
   Require(packet, "/ilpPacket", packet.size() <= kIlpPacketBytesMax && HasOnly(packet, "-_="),
           "is not base64url of at most 32768 characters");

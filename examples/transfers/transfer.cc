@@ -204,6 +204,21 @@ Transfer::Decision Transfer::Decide(const State& state, const v1::Abort& command
   return EndWith<v1::Release>(aborted, state.terms().payer(), state, context);
 }
 
+std::optional<Reject> CheckParties(const v1::TransferState& state, const v1::PayeeCommand& callback) {
+  if (state.phase() == v1::TransferState::UNKNOWN) return std::nullopt;
+  if (state.terms().payee() != callback.source()) {
+    return Refused(Code::kPermissionDenied, Error::NOT_VALID, "The transfer has another payee than FSPIOP-Source.");
+  }
+  const std::string& to = callback.signed_destination();
+  if (to.empty() || to == state.terms().payer()) return std::nullopt;
+  return Refused(Code::kInvalidArgument, Error::NOT_VALID, "FSPIOP-Destination is not the payer.");
+}
+
+Transfer::Decision Transfer::Decide(const State& state, const v1::PayeeCommand& command, const Context& context) {
+  if (const std::optional<Reject> refusal = CheckParties(state, command)) return *refusal;
+  return command.has_abort() ? Decide(state, command.abort(), context) : Decide(state, command.fulfil(), context);
+}
+
 void Transfer::Evolve(State& state, const v1::Prepared& event) { Receive(state, event); }
 
 void Transfer::Evolve(State& state, const v1::PreparedAtomically& event) {

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_TRANSFERS_TRANSFER_H_
 #define DAYBOOK_TRANSFERS_TRANSFER_H_
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -24,7 +25,7 @@ namespace transfers {
 struct Transfer {
   static constexpr std::string_view kCategory = "transfer";
   using State = v1::TransferState;
-  using Command = std::variant<v1::Prepare, v1::ConfirmReservation, v1::Fulfil, v1::Abort>;
+  using Command = std::variant<v1::Prepare, v1::ConfirmReservation, v1::Fulfil, v1::Abort, v1::PayeeCommand>;
   using Event = std::variant<v1::Prepared, v1::FundsReserved, v1::Committed, v1::Aborted, v1::PreparedAtomically>;
   using Decision = daybook::Decision<Event>;
 
@@ -32,6 +33,7 @@ struct Transfer {
   static Decision Decide(const State& state, const v1::ConfirmReservation& command, const daybook::Context& context);
   static Decision Decide(const State& state, const v1::Fulfil& command, const daybook::Context& context);
   static Decision Decide(const State& state, const v1::Abort& command, const daybook::Context& context);
+  static Decision Decide(const State& state, const v1::PayeeCommand& command, const daybook::Context& context);
   static void Evolve(State& state, const v1::Prepared& event);
   static void Evolve(State& state, const v1::PreparedAtomically& event);
   static void Evolve(State& state, const v1::FundsReserved& event);
@@ -39,6 +41,9 @@ struct Transfer {
   static void Evolve(State& state, const v1::Aborted& event);
 };
 static_assert(daybook::Aggregate<Transfer>);
+
+// Rejects a callback that does not go from the transfer's payee to its payer.
+std::optional<daybook::Reject> CheckParties(const v1::TransferState& state, const v1::PayeeCommand& callback);
 
 // Hashes the parameters of a request that are not among its terms, whatever the layout of its JSON.
 std::string AttachmentsHashOf(const v1::TransferRequest& body);

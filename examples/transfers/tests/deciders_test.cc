@@ -41,6 +41,23 @@ TEST(TransferSpec, IsCommittedWithTheFulfilment) {
   TransferSpec().Given(Prepared(), v1::FundsReserved()).At(7).When(Fulfil()).Then(Committed(7)).ThenRetryIsUnchanged();
 }
 
+TEST(TransferSpec, OnlyThePayeeCallsBack) {
+  v1::PayeeCommand callback;
+  *callback.mutable_fulfil() = Fulfil();
+  callback.set_source(Prepared().terms().payer());
+  TransferSpec()
+      .Given(Prepared(), v1::FundsReserved())
+      .When(callback)
+      .ThenRejected(Code::kPermissionDenied, "NOT_VALID");
+  callback.set_source(Prepared().terms().payee());
+  TransferSpec().Given(Prepared(), v1::FundsReserved()).At(7).When(callback).Then(Committed(7));
+  callback.set_signed_destination("another");
+  TransferSpec()
+      .Given(Prepared(), v1::FundsReserved())
+      .When(callback)
+      .ThenRejected(Code::kInvalidArgument, "NOT_VALID");
+}
+
 TEST(TransferSpec, AnIdHasOneContent) {
   TransferSpec().Given(Prepared()).When(Prepare(5)).ThenRejected(Code::kAlreadyExists, "MODIFIED_REQUEST");
 }

@@ -1,6 +1,7 @@
 #include "daybook/app/app.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/edges.h"
@@ -224,6 +225,13 @@ App App::CopyAs(AppInfo info) const {
   copy.parts_ = parts_;
   copy.extensions_ = extensions_;
   return copy;
+}
+
+void App::AddExternalModel(app::internal::ModelPart model) {
+  for (app::internal::ModelPart& embedded : parts_.models) {
+    if (embedded.name == model.name && !embedded.is_external) embedded.is_wanted = std::not_fn(model.is_wanted);
+  }
+  parts_.models.push_back(std::move(model));
 }
 
 void App::AddListFields(std::string_view method, std::vector<std::string> app::internal::ViewPart::*declared,

@@ -118,10 +118,11 @@ class App {
   template <class P, Aggregate... As>
   App& Project();
 
-  // Like Project, but the read model is a set of tables in a postgres::Database (postgres/database.h).
+  // Like Project, but the read model is a set of tables in a postgres::Database (postgres/database.h). If
+  // Project has added a read model of the same name, that one runs only while the database is not configured.
   template <class P, Aggregate... As, class Database>
   App& ProjectTo(const Database& database) {
-    parts_.models.push_back(database.template Declare<P, As...>(extensions_));
+    AddExternalModel(database.template Declare<P, As...>(extensions_));
     return *this;
   }
 
@@ -318,6 +319,7 @@ class App {
 
  private:
   absl::Status Run(const app::Settings& settings) const;
+  void AddExternalModel(app::internal::ModelPart model);
   void AddListFields(std::string_view method, std::vector<std::string> app::internal::ViewPart::*declared,
                      const std::vector<std::string_view>& fields);
 

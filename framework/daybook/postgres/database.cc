@@ -11,6 +11,7 @@
 #include "daybook/base/status.h"
 #include "daybook/postgres/internal/model.h"
 #include "daybook/postgres/internal/query_pool.h"
+#include "daybook/postgres/internal/state_rows.h"
 
 namespace daybook::postgres {
 namespace {
@@ -142,13 +143,15 @@ class Database::Impl final : public app::Extension {
     return std::ranges::count(definitions_, model, &Definition::name) > 0;
   }
 
-  absl::Status AddModels(const DatabaseOptions& options, const ServiceParts& parts, app::Engine& engine) const {
+  absl::Status AddModels(const DatabaseOptions& options, const ServiceParts& parts, app::Engine& engine) {
     std::vector<std::string> replaced = parts.replaced_models;
     std::erase_if(replaced, [this](const std::string& name) { return IsDeclared(name); });  // it was embedded before
     for (const Definition& definition : definitions_) {
       DAYBOOK_ASSIGN_OR_RETURN(auto translator, internal::Translator::Make(
                                                     definition, internal::SchemaOf(service_, definition.name), engine));
       internal::Model::Options model = {options, definition, {service_, VersionsOf(parts, definition.name)}, replaced};
+      DAYBOOK_ASSIGN_OR_RETURN(const auto* const shown, internal::StateRows::ShownBy(parts, definition));
+      if (shown != nullptr) model.read_rows = std::bind_front(&Impl::ReadRows, this, definition.name, *shown);
       DAYBOOK_RETURN_IF_ERROR(engine.models().AddExternal(
           std::make_shared<internal::Model>(std::move(model), std::move(translator), engine)));
     }
@@ -161,6 +164,16 @@ class Database::Impl final : public app::Extension {
       DAYBOOK_RETURN_IF_ERROR(engine.models().Replace(newer, older));
     }
     return absl::OkStatus();
+  }
+
+  void ReadRows(const std::string& model, const app::internal::AggregatePart& shown,
+                projection::internal::RowsHandler read) {
+    Submit(model, app::Caller(),
+           [&shown, read = std::move(read)](absl::StatusOr<internal::PooledReader*> reader) mutable {
+             if (!reader.ok()) return read(reader.status());
+             const internal::StateRows rows(**reader, shown);
+             read(&rows);
+           });
   }
 
   void StopQueries() {
@@ -198,7 +211,8 @@ app::internal::ModelPart Database::Add(Definition definition,
   return part;
 }
 
-void Database::Submit(std::string_view model, const app::Caller& caller, internal::QueryPool::Read read) const {
+void Database::Submit(std::string_view model, const app::Caller& caller,
+                      absl::AnyInvocable<void(absl::StatusOr<Reader*>)> read) const {
   impl_->Submit(model, caller, std::move(read));
 }
 

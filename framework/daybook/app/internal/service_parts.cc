@@ -41,6 +41,11 @@ absl::Status AddModels(const ServiceParts& parts, store::KeyValue& read_models, 
   };
   for (const ModelPart& model : parts.models) {
     if (!model.is_wanted || model.is_wanted()) DAYBOOK_RETURN_IF_ERROR(model.add(runner, upcasters));
+    // The embedded form of this read model would miss later erasures.
+    const bool has_moved =
+        model.is_external && model.is_wanted() && std::ranges::count(parts.models, model.name, &ModelPart::name) > 1;
+    if (has_moved && std::ranges::count(read_models.TableNames(), model.name) > 0)
+      DAYBOOK_RETURN_IF_ERROR(read_models.DropTable(model.name));
   }
   for (const VersionPart& version : parts.versions) {
     if (version.newer.empty()) {

@@ -37,6 +37,7 @@ class Model final : public projection::internal::ExternalModel {
     Definition definition;
     Catalog catalog;
     std::vector<std::string> replaced;  // the read models of earlier releases, whose schemas are dropped
+    std::function<void(projection::internal::RowsHandler)> read_rows = {};
   };
 
   // The engine outlives Run.
@@ -46,6 +47,7 @@ class Model final : public projection::internal::ExternalModel {
   void RebuildAtStart(std::function<void()> done) override { on_rebuild_ = std::move(done); }
   void Run(projection::internal::ExternalProgress& progress, const std::stop_token& stop) override;
   absl::Status waiting() const override;
+  void ReadRows(projection::internal::RowsHandler read) const override { options_.read_rows(std::move(read)); }
   absl::StatusOr<std::vector<projection::ParkedMessage>> OldestParked(const projection::ParkedKey& key) const override;
   void Release(projection::Unpark how, std::optional<std::string> key, projection::UnparkedHandler done) override;
   void Serve(absl::Duration timeout, projection::ReachedHandler done) override;

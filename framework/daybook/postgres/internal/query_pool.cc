@@ -47,22 +47,27 @@ absl::Status BeingBuilt(const Model& model) {
                               "CATCHING_UP"));
 }
 
-class SnapshotReader final : public Reader {
+class SnapshotReader final : public PooledReader {
  public:
   SnapshotReader(Connection& database, const app::Caller& caller, absl::Duration deadline)
       : database_(database), caller_(caller), deadline_(deadline) {}
 
   const app::Caller& caller() const override { return caller_; }
 
+  absl::StatusOr<Result> Query(const Statement& statement) override {
+    if (MonotonicNow() > deadline_) return ForCallers(absl::DeadlineExceededError("the query took too long"));
+    absl::StatusOr<Result> result = database_.Query(statement);
+    if (!result.ok()) return ForCallers(result.status());
+    return result;
+  }
+
  private:
   absl::Status Fetch(const Statement& statement, absl::FunctionRef<google::protobuf::Message*()> next_row) override {
-    if (MonotonicNow() > deadline_) return ForCallers(absl::DeadlineExceededError("the query took too long"));
-    const absl::StatusOr<Result> result = database_.Query(statement);
-    if (!result.ok()) return ForCallers(result.status());
-    for (int row = 0; row < result->rows(); ++row) {
+    DAYBOOK_ASSIGN_OR_RETURN(const Result result, Query(statement));
+    for (int row = 0; row < result.rows(); ++row) {
       google::protobuf::Message* const message = next_row();
       if (message == nullptr) break;
-      DAYBOOK_RETURN_IF_ERROR(ReadRow(*result, row, *message));
+      DAYBOOK_RETURN_IF_ERROR(ReadRow(result, row, *message));
     }
     return absl::OkStatus();
   }

@@ -17,12 +17,18 @@
 
 namespace daybook::postgres::internal {
 
+// A Reader that also returns raw results. Errors and thread safety are those of Reader.
+class PooledReader : public Reader {
+ public:
+  virtual absl::StatusOr<Result> Query(const Statement& statement) = 0;
+};
+
 // Runs query handlers on a fixed number of threads. Each opens its connection when it first needs it.
 // Thread safety: Submit from any thread.
 class QueryPool {
  public:
   // Is called exactly once. An error is fit for the API's callers.
-  using Read = absl::AnyInvocable<void(absl::StatusOr<Reader*>)>;
+  using Read = absl::AnyInvocable<void(absl::StatusOr<PooledReader*>)>;
 
   QueryPool(DatabaseOptions options, const std::string& service);
   // Fails the queries that have not finished.

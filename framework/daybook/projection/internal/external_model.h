@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -58,6 +59,21 @@ class ExternalProgress {
   virtual bool PauseUnlessAwaited(absl::Duration duration) = 0;
 };
 
+// A snapshot of a table of states, with the rows that projection::States would have. Thread safety: one thread.
+class ExternalRows {
+ public:
+  struct Row {
+    std::string key;
+    std::string value;
+  };
+
+  virtual ~ExternalRows() = default;
+
+  // Returns the first rows from the key `begin` on, in byte order. It blocks.
+  virtual absl::StatusOr<std::vector<Row>> From(std::string_view begin, std::size_t limit) const = 0;
+};
+using RowsHandler = absl::AnyInvocable<void(absl::StatusOr<const ExternalRows*>)>;
+
 // Thread safety: Run on the runner's thread; everything else from any thread. Each handler is called exactly once.
 class ExternalModel {
  public:
@@ -72,6 +88,9 @@ class ExternalModel {
   // Returns OK, or why the model makes no progress for now.
   virtual absl::Status waiting() const = 0;
   virtual absl::StatusOr<std::vector<ParkedMessage>> OldestParked(const ParkedKey& key) const = 0;
+
+  // Calls `read` on a thread that may block. Precondition: the model takes the place of an embedded one.
+  virtual void ReadRows(RowsHandler read) const = 0;
 
   // These are the methods of ProjectionRunner, with effect on all instances.
   virtual void Release(Unpark how, std::optional<std::string> key, UnparkedHandler done) = 0;

@@ -165,6 +165,11 @@ absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const 
   }
   for (CommandRoute& command : api->commands) {
     if (!command.path.HasId()) command.shows = ShownOnceCreated(*api, command);
+    if (command.shows != nullptr && engine.models().External(command.shows->part->model) != nullptr) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the route ", command.part->path, " responds with a row of ", command.shows->part->model,
+                       ", which is in another store. Keep that read model embedded, or give its view another path"));
+    }
     for (const std::string& variable : command.path.variables()) {
       if (const auto* field = command.part->type->GetDescriptor()->FindFieldByName(variable)) {
         command.path_fields.push_back(field);

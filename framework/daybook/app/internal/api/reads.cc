@@ -46,6 +46,12 @@ absl::StatusOr<StoredRow> ReadStored(Engine& engine, const ViewPart& view, std::
   }
 }
 
+absl::StatusOr<StoredRow> ReadExternal(ExternalSnapshot external, const ViewPart& view, std::string_view key) {
+  DAYBOOK_ASSIGN_OR_RETURN(auto rows, external->From(key, 1));
+  if (rows.empty() || rows.front().key != key) return StoredRow();
+  return StoredRow{std::move(rows.front().value), view.model};
+}
+
 // A view does not name its aggregate. If its key is an aggregate's id, each stream with that id is a candidate.
 std::string TagOfRow(Engine& engine, const ViewPart& view, std::string_view key, Revision revision,
                      std::string_view model) {
@@ -75,7 +81,8 @@ std::uint64_t MissingChanges(const Api& api, const ViewPart& view, const Caller&
   return caller.readable.IsAll() ? missing : 1;
 }
 
-absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const Caller& caller, const RowKey& key) {
+absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const Caller& caller, const RowKey& key,
+                                 ExternalSnapshot external) {
   DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, route.required.roles));
   const ViewPart& view = *route.part;
   Engine& engine = api.engine;
@@ -83,7 +90,8 @@ absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const C
   DAYBOOK_RETURN_IF_ERROR(withheld.CheckModel());
   DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckCaughtUp(view.model));
   const absl::Status parked = api.pipeline.CheckParked(view.model, key.text);
-  DAYBOOK_ASSIGN_OR_RETURN(const StoredRow stored, ReadStored(engine, view, key.text));
+  DAYBOOK_ASSIGN_OR_RETURN(const StoredRow stored, external != nullptr ? ReadExternal(external, view, key.text)
+                                                                       : ReadStored(engine, view, key.text));
   ShownRow row;
   if (stored.bytes) {
     DAYBOOK_ASSIGN_OR_RETURN(row.message, ParseRow(view, *stored.bytes));

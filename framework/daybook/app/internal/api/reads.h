@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/app/caller.h"
 #include "daybook/app/internal/service_parts.h"
+#include "daybook/projection/internal/external_model.h"
 
 namespace daybook::app::internal {
 
@@ -21,6 +22,8 @@ namespace daybook::app::internal {
 
 struct Api;
 struct ViewRoute;
+// The rows of a read model in another database; null for an embedded one.
+using ExternalSnapshot = const projection::internal::ExternalRows*;
 
 // How many changes may be missing from an answer of this view because the read model has parked them, or rows are
 // withheld. 0 for a view of one aggregate, which ReadRow refuses. At most 1 for a caller who may not read every client.
@@ -41,7 +44,8 @@ struct ShownRow {
 
 // The row with this key. kNotFound NOT_FOUND; ROLE_REQUIRED; CLIENT_NOT_ALLOWED; as Pipeline::CheckModel.
 // kUnavailable CHANGES_PARKED: the view's path names the aggregate, and events of it are parked.
-absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const Caller& caller, const RowKey& key);
+absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const Caller& caller, const RowKey& key,
+                                 ExternalSnapshot external = nullptr);
 
 struct PageRequest {
   RowKey prefix;

@@ -4,6 +4,7 @@
 
 #include <charconv>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -149,11 +150,12 @@ void HandleWrite(const SharedApi& api, const CommandRoute& route, const Caller& 
 
 // --- Reads -----------------------------------------------------------------------------------------------------------
 
-Answer AnswerWithRow(const Api& api, const ViewRoute& route, const Caller& caller, const http::Request& request) {
+Answer AnswerWithRow(const Api& api, const ViewRoute& route, const Caller& caller, const http::Request& request,
+                     ExternalSnapshot external) {
   if (!request.raw_query().empty()) {
     return ProblemOfStatus(BadParameter(request.raw_query(), "there are no parameters here."));
   }
-  const absl::StatusOr<ShownRow> row = ReadRow(api, route, caller, route.KeyOf(ValuesOf(request)));
+  const absl::StatusOr<ShownRow> row = ReadRow(api, route, caller, route.KeyOf(ValuesOf(request)), external);
   if (!row.ok()) return ProblemOfStatus(row.status());
   std::string json;
   const bool known = !row->tag.empty() && NoneMatchNames(request.HeaderAll("If-None-Match"), row->tag);
@@ -213,10 +215,11 @@ http::Response AsPage(const AnyPage& page) {
   return http::Response(http::StatusCode::kOk, http::kJson, std::move(json));
 }
 
-Answer AnswerWithPage(const Api& api, const ViewRoute& route, const Caller& caller, const http::Request& request) {
+Answer AnswerWithPage(const Api& api, const ViewRoute& route, const Caller& caller, const http::Request& request,
+                      ExternalSnapshot external) {
   const absl::StatusOr<PageRequest> asked = ReadPageRequest(route.KeyOf(ValuesOf(request)), request);
   if (!asked.ok()) return ProblemOfStatus(asked.status());
-  const absl::StatusOr<Page> page = ReadPage(api, route, caller, *asked);
+  const absl::StatusOr<Page> page = ReadPage(api, route, caller, *asked, external);
   if (!page.ok()) return ProblemOfStatus(page.status());
   return AsPage(*page);
 }
@@ -232,14 +235,32 @@ void HandleHistory(const SharedApi& api, const HistoryRoute& route, const Caller
               });
 }
 
-Answer AnswerWithView(const Api& api, const ViewRoute& route, const Caller& caller, const http::Request& request) {
+Answer AnswerWithView(const Api& api, const ViewRoute& route, const Caller& caller, const http::Request& request,
+                      ExternalSnapshot external) {
   const std::uint64_t missing = MissingChanges(api, *route.part, caller);
-  Answer answer = route.part->kind == ViewPart::Kind::kOne ? AnswerWithRow(api, route, caller, request)
-                                                           : AnswerWithPage(api, route, caller, request);
+  Answer answer = route.part->kind == ViewPart::Kind::kOne ? AnswerWithRow(api, route, caller, request, external)
+                                                           : AnswerWithPage(api, route, caller, request, external);
   if (auto* const response = std::get_if<http::Response>(&answer); response != nullptr && missing > 0) {
     response->AddHeader("Missing-Changes", absl::StrCat(missing));
   }
   return answer;
+}
+
+void HandleExternalView(const SharedApi& api, const ViewRoute& route, const Caller& caller, http::Request request,
+                        http::Responder responder) {
+  const absl::StatusOr<LogPlaces> places = api->pipeline.PlacesOf(request.HeaderAll("Consistency-Token"));
+  auto respond = [api, &route, caller, request = std::move(request),
+                  responder = std::move(responder)](const absl::StatusOr<ExternalSnapshot>& rows) mutable {
+    SendAnswer(responder, request.path(),
+               rows.ok() ? AnswerWithView(*api, route, caller, request, *rows) : ProblemOfStatus(rows.status()));
+  };
+  if (!places.ok()) return respond(places.status());
+  const std::string& model = route.part->model;
+  api->pipeline.WhenFresh(model, *places, Pipeline::kTokenWait,
+                          [api, &model, respond = std::move(respond)](const absl::Status& fresh) mutable {
+                            if (!fresh.ok()) return respond(fresh);
+                            api->engine.models().External(model)->ReadRows(std::move(respond));
+                          });
 }
 
 void HandleOperation(const SharedApi& api, const Caller& caller, const http::Request& request,
@@ -276,8 +297,12 @@ std::vector<http::Router::Route> MakeRoutes(const SharedApi& api, std::string do
     routes.back().options.takes_parsed_body = true;
   }
   for (const std::unique_ptr<ViewRoute>& route : api->views) {
+    if (api->engine.models().External(route->part->model) != nullptr) {
+      add(http::Method::kGet, route->part->path, std::bind_front(&HandleExternalView, api, std::cref(*route)));
+      continue;
+    }
     const auto read = [api, &route = *route](const Caller& caller, const http::Request& request) {
-      return AnswerWithView(*api, route, caller, request);
+      return AnswerWithView(*api, route, caller, request, nullptr);
     };
     routes.push_back({http::Method::kGet, route->part->path, api->pipeline.ReadHandler(route->part->model, read), {}});
   }

@@ -7,6 +7,7 @@
 #include "daybook/app/internal/api/access_rules.h"
 #include "daybook/app/internal/api/api.h"
 #include "daybook/app/internal/api/stored_rows.h"
+#include "daybook/app/internal/lists/external_scan.h"
 #include "daybook/app/internal/lists/list_criteria.h"
 #include "daybook/app/internal/lists/list_cursors.h"
 #include "daybook/app/internal/lists/list_index.h"
@@ -104,8 +105,8 @@ absl::StatusOr<Page> ReadSortedPage(const ListScans& scans, const PageFiller& fi
 
 }  // namespace
 
-absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Caller& caller,
-                              const PageRequest& request) {
+absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Caller& caller, const PageRequest& request,
+                              ExternalSnapshot external) {
   DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, route.required.roles));
   DAYBOOK_ASSIGN_OR_RETURN(const CallerRules unmet, UnmetRules(route.required.rules, caller));
   const ViewPart& view = *route.part;
@@ -115,12 +116,13 @@ absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Call
   DAYBOOK_RETURN_IF_ERROR(CheckLimit(request.limit));
   DAYBOOK_ASSIGN_OR_RETURN(ListCriteria criteria, ListCriteria::Parse(route.fields, request.filters));
   for (const rules::CallerRule& rule : unmet) criteria.of_caller.push_back(CallerTerms(*view.type, rule, caller.name));
-  DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, api.engine.models().Model(view.model));
   const ListCursors cursors(api.engine, view, request, criteria);
   DAYBOOK_ASSIGN_OR_RETURN(std::string begin, cursors.Begin());
   if (NamesUnreadableClient(route, request.prefix, caller) || request.prefix.text.starts_with('\0')) return Page();
-  const ListScans scans(model, view, criteria, caller.readable, request.prefix.text, std::move(begin));
   const PageFiller filler = {route, caller, request, criteria, cursors, withheld, unmet};
+  if (external != nullptr) return filler.From(*ScanExternal(*external, request.prefix.text, begin, kPageLimitMax + 1));
+  DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, api.engine.models().Model(view.model));
+  const ListScans scans(model, view, criteria, caller.readable, request.prefix.text, std::move(begin));
   return criteria.order ? ReadSortedPage(scans, filler) : filler.From(*scans.Walk());
 }
 

@@ -19,7 +19,8 @@ struct Page {
 // The next rows that the caller may see and that meet the filters. A page may be shorter than its limit, also empty,
 // before the last one: each reads a bounded part of the model. Rows that the caller may not read do not affect a page,
 // unless it has to skip tens of thousands. kInvalidArgument BAD_PARAMETER; ROLE_REQUIRED; as Pipeline::CheckModel.
-absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Caller& caller, const PageRequest& request);
+absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Caller& caller, const PageRequest& request,
+                              ExternalSnapshot external = nullptr);
 
 }  // namespace daybook::app::internal
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <set>
 #include <thread>
 #include <utility>
 
@@ -13,7 +12,6 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/cluster/copy_range.h"
 #include "daybook/cluster/internal/announced_address.h"
 #include "daybook/cluster/internal/candidacy.h"
 #include "daybook/cluster/internal/gated_partition.h"
@@ -25,7 +23,9 @@
 #include "daybook/cluster/internal/log_server.h"
 #include "daybook/cluster/internal/peer_logs.h"
 #include "daybook/cluster/internal/peers.h"
+#include "daybook/cluster/internal/placer.h"
 #include "daybook/cluster/internal/replica_checks.h"
+#include "daybook/cluster/internal/replica_source.h"
 #include "daybook/cluster/internal/watched_producer.h"
 #include "daybook/cluster/journal_owner.h"
 #include "daybook/forwarding/remote_copy.h"
@@ -127,6 +127,9 @@ absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& 
                                                          const std::vector<store::EventStore*>& stores) {
   std::unique_ptr<Instance> instance(new Instance(options));
   DAYBOOK_RETURN_IF_ERROR(instance->Connect(bus));
+  for (std::uint32_t i = 0; i < stores.size() && options.folders.remove_leftovers; ++i) {
+    DAYBOOK_RETURN_IF_ERROR(options.folders.remove_leftovers(PartitionId(i)));  // of an earlier run with `copies`
+  }
   DAYBOOK_RETURN_IF_ERROR(instance->OpenReplicas(stores));
   DAYBOOK_RETURN_IF_ERROR(
       instance->JoinPartitions(std::vector<runtime::CommandCarrier*>(stores.size(), instance->links_.get())));
@@ -135,19 +138,23 @@ absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& 
   for (const Replica* const replica : instance->replicas_) {
     DAYBOOK_RETURN_IF_ERROR(CheckComplete(replica->follower().journal(), replica->follower().term()));
   }
+  for (store::EventStore* const store : stores) {
+    DAYBOOK_ASSIGN_OR_RETURN(auto history, internal::HistoryOf(*store));
+    instance->history_.push_back(internal::EncodeHistory(std::move(history)));
+  }
   return instance;
 }
 
 absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& options, bus::Bus& bus,
                                                          const std::vector<MovingStore*>& stores) {
-  if (options.retention != absl::InfiniteDuration()) return internal::CopiesNeedWholeJournal();
   std::unique_ptr<Instance> instance(new Instance(options));
   DAYBOOK_RETURN_IF_ERROR(instance->Connect(bus));
   DAYBOOK_RETURN_IF_ERROR(CheckComplete(bus, options.journal, stores.size()));
   DAYBOOK_RETURN_IF_ERROR(instance->CheckStoredCopies(stores.size()));
   DAYBOOK_ASSIGN_OR_RETURN(auto history,
                            internal::ReadImportedHistory(bus, options.journal, stores.size(), kSearchTimeout));
-  for (std::size_t i = 0; i < stores.size(); ++i) stores[i]->KeepInputs(std::move(history[i]));
+  for (std::size_t i = 0; i < stores.size(); ++i) stores[i]->KeepInputs(history[i]);
+  for (auto& inputs : history) instance->history_.push_back(internal::EncodeHistory(std::move(inputs)));
   DAYBOOK_RETURN_IF_ERROR(instance->OpenMovingCopies(stores));
   std::vector<runtime::CommandCarrier*> carriers;
   for (std::size_t i = 0; i < stores.size(); ++i) {
@@ -168,8 +175,11 @@ absl::Status Instance::Connect(bus::Bus& bus) {
   const auto name_log = [this](v1::LogName& name) { NameLog(name); };
   DAYBOOK_ASSIGN_OR_RETURN(
       links_, forwarding::CommandLinks::Open({.tls = options_.tls, .clock = &clock_, .name_log = name_log}));
-  peers_ = std::make_unique<internal::Peers>(*links_, options_.session_timeout,
-                                             [this](absl::Duration time) { producer_->Pause(time); });
+  peers_ = std::make_unique<internal::Peers>(
+      *links_, options_.session_timeout, [this](absl::Duration time) { producer_->Pause(time); },
+      [this] { placer_->Wake(); });
+  placer_ = std::make_unique<internal::Placer>(options_, *peers_);
+  source_ = std::make_unique<internal::ReplicaSource>(options_, bus, *peers_, *terms_);
   return absl::OkStatus();
 }
 
@@ -196,6 +206,7 @@ ReplicaOptions Instance::OptionsOf(PartitionId partition, std::size_t partitions
   options.partition.partition = partition;
   options.drain_timeout = options_.drain_timeout;
   options.may_lead = [this, partition] { return checks_->HasPassed(partition); };
+  options.may_replace = [this, partition](const Term& term) { return placer_->MayReplace(partition, term); };
   return options;
 }
 
@@ -256,6 +267,8 @@ absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores)
     options.copies = options_.copies;
     options.move_after = options_.copies_move_after;
     options.copies_elsewhere = [this, partition] { return CopiesElsewhere(partition); };
+    options.fetch = [this, partition](const auto& is_over) { return source_->Fetch(partition, is_over); };
+    options.check_room = [this, partition] { return source_->CheckRoomLeft(partition); };
     options.elsewhere = std::make_shared<forwarding::RemoteCopy>(remote_, partition, leaders[i]);
     stores[i]->Connect({peer_logs_, partition, options.elsewhere.get(), options_.folders.has});
     hosted_.push_back(std::make_unique<MovingCopy>(std::move(options), *bus_, *producer_, owners_, *stores[i]));
@@ -263,20 +276,25 @@ absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores)
   return absl::OkStatus();
 }
 
-// Of the instances that decide something.
 std::size_t Instance::CopiesElsewhere(PartitionId partition) const {
-  std::set<std::string> others;
-  for (const auto& hosted : hosted_) others.insert(hosted->owner().address);
-  others.erase("");
-  others.erase(address_);
-  std::size_t copies = 0;
-  for (const std::string& address : others) {
-    const auto all = remote_->DescribeCopies(address, kDescribeTimeout);
-    if (!all.ok() || partition.value() >= all->size()) continue;
+  const auto keeps = [partition](const absl::StatusOr<std::vector<forwarding::CopyState>>& all) {
+    if (!all.ok() || partition.value() >= all->size()) return false;
     const forwarding::CopyState& copy = (*all)[partition.value()];
-    if (copy.health.ok() && copy.kind == forwarding::CopyState::Kind::kKept) ++copies;
+    return copy.health.ok() && copy.kind == forwarding::CopyState::Kind::kKept;
+  };
+  std::size_t copies = 0;
+  for (const auto& [address, peer] : peers_->states()) {
+    if (peer.report && peer.report->address() != address) continue;  // a former name of an instance
+    if (peer.response && keeps(*peer.response) && keeps(remote_->DescribeCopies(address, kDescribeTimeout))) ++copies;
   }
   return copies;
+}
+
+forwarding::MakeFolder::result_type Instance::OfferReplica(std::uint32_t partition) {
+  const std::shared_ptr<store::EventStore> replica = partition < hosted_.size() ? hosted_[partition]->copy() : nullptr;
+  if (replica == nullptr || !options_.folders.offer) return absl::NotFoundError("it has no files of the partition");
+  DAYBOOK_RETURN_IF_ERROR(hosted_[partition]->health());
+  return options_.folders.offer(*replica);
 }
 
 absl::Status Instance::CatchUp() {
@@ -378,7 +396,9 @@ absl::Status Instance::Serve(const bus::CommandRouter& router) {
   server.clock = &clock_;
   server.copies = [this] { return Copies(); };
   server.journal = options_.journal;
+  server.respond = options_.respond;
   server.make_folder = options_.make_folder;
+  server.make_partition_folder = [this](std::uint32_t partition) { return OfferReplica(partition); };
   server.copy_of = [this](PartitionId partition) {
     return partition.value() < hosted_.size() ? hosted_[partition.value()]->copy() : nullptr;
   };
@@ -404,13 +424,14 @@ absl::Status Instance::Serve(const bus::CommandRouter& router) {
 absl::Status Instance::Start(const bus::CommandRouter& router) {
   NoteTerms();
   DAYBOOK_RETURN_IF_ERROR(Serve(router));
-  if (journal_expires()) watch_->Announce(address_);
+  if (journal_expires()) watch_->Announce(address_, history_);
   std::vector<HostedPartition*> partitions;
   for (const auto& hosted : hosted_) {
     hosted->Announce(address_);
     partitions.push_back(hosted.get());
   }
   checks_->Start(partitions);  // before joining, so that no handover waits for it
+  DAYBOOK_RETURN_IF_ERROR(placer_->Start(address_, partitions, owners_.get()));
   return refuses_commands_ ? absl::OkStatus() : Join(partitions);
 }
 
@@ -421,8 +442,7 @@ absl::Status Instance::Join(const std::vector<HostedPartition*>& partitions) {
   group.session_timeout = options_.session_timeout;
   group.heartbeat_interval = options_.session_timeout / 3;
   group.name = address_;
-  Member::Acquired acquired;
-  if (options_.copies > 0) acquired = [this](const std::vector<bool>& is_ours) { SetNeeds(is_ours); };
+  const Member::Proposed proposed = std::bind_front(&internal::Placer::Propose, placer_.get());
   candidacy_ = std::make_unique<internal::Candidacy>(internal::Candidacy::Options{
       .group = group,
       .admin = bus_->admin(),
@@ -430,26 +450,9 @@ absl::Status Instance::Join(const std::vector<HostedPartition*>& partitions) {
       .journal = *watch_,
       .producer = *producer_,
       .partitions = [this] { return Partitions(); },
-      .join = [=, this] { return Member::Join(group, *bus_, partitions, acquired); },
+      .join = [=, this] { return Member::JoinWith(group, *bus_, partitions, proposed); },
       .on_resignation = [this](const absl::Status& isolation) { SuspendCommands(isolation); }});
   return candidacy_->Start();
-}
-
-void Instance::SetNeeds(const std::vector<bool>& is_ours) {
-  const auto first = std::find(is_ours.begin(), is_ours.end(), true);
-  const auto last = std::find(is_ours.rbegin(), is_ours.rend(), true);
-  PartitionRange decided;
-  if (first != is_ours.end()) {
-    decided = {static_cast<std::size_t>(first - is_ours.begin()), static_cast<std::size_t>(is_ours.rend() - last)};
-  }
-  const PartitionRange kept = CopiesFor(decided, is_ours.size(), options_.copies);
-  for (std::size_t i = 0; i < is_ours.size(); ++i) {
-    using Need = MovingCopy::Need;
-    static_cast<MovingCopy&>(*hosted_[i])
-        .SetNeed(is_ours[i]                                             ? Need::kNow
-                 : kept.Has(PartitionId(static_cast<std::uint32_t>(i))) ? Need::kSoon
-                                                                        : Need::kNone);
-  }
 }
 
 void Instance::Leave() {
@@ -470,6 +473,7 @@ void Instance::Stop(absl::Duration grace) {
   }
   if (partition_ != nullptr) partition_->Stop(left());
   checks_->Stop();
+  if (placer_ != nullptr) placer_->Stop();
   if (peers_ != nullptr) peers_->Stop();
   if (peer_logs_ != nullptr) peer_logs_->Stop();
   server_.reset();
@@ -480,6 +484,16 @@ void Instance::Stop(absl::Duration grace) {
 absl::Status Instance::topic_health() const {
   const internal::JournalWatch::Findings found = watch_->findings();
   return found.topic.ok() ? found.retention : found.topic;
+}
+
+std::string Instance::disagreement() const { return placer_->disagreement(); }
+
+absl::Status Instance::move_error() const {
+  for (std::size_t i = 0; i < moving_stores_.size(); ++i) {
+    DAYBOOK_RETURN_IF_ERROR(
+        Annotate(static_cast<const MovingCopy&>(*hosted_[i]).move_error(), absl::StrCat("partition ", i)));
+  }
+  return absl::OkStatus();
 }
 
 std::size_t Instance::unused_partitions() const { return watch_->findings().unused_partitions; }
@@ -507,6 +521,12 @@ std::map<std::string, absl::StatusOr<std::vector<forwarding::CopyState>>> Instan
     if (peer.response) responses.emplace(address, *peer.response);
   }
   return responses;
+}
+
+absl::StatusOr<std::string> Instance::Ask(const std::string& address, const std::string& subject,
+                                          const std::string& body, absl::Duration timeout,
+                                          const std::stop_token& stop) const {
+  return links_->Ask(address, subject, body, timeout, stop);
 }
 
 std::vector<std::string> Instance::IsolatedPeers() const {

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -43,7 +44,9 @@ class JournalWatch;
 class KnownTerms;
 class PeerLogs;
 class Peers;
+class Placer;
 class ReplicaChecks;
+class ReplicaSource;
 class WatchedProducer;
 }  // namespace internal
 
@@ -63,7 +66,7 @@ struct InstanceOptions {
   absl::Duration session_timeout = absl::Seconds(6);  // a silent instance's partitions go to others after this time
   absl::Duration drain_timeout = absl::Seconds(10);   // see ReplicaOptions
   forwarding::MakeFolder make_folder;                 // for new instances (instance_copy.h); empty: they get none
-  // How many instances have a copy of each partition. 0: all. See copy_range.h.
+  // How many instances have a copy of each partition. 0: all.
   std::size_t copies = 0;
   // With `copies`: how long the group must stay as it is before copies move that are not needed at once.
   absl::Duration copies_move_after = absl::Minutes(5);
@@ -75,7 +78,7 @@ struct InstanceOptions {
   // Instance::RefuseCommands, and other errors are retried. May be empty.
   ReplicaCheck check_replica = {};
   // The shortest retention that the journal's topic may have. If it is finite, the journal's oldest records may be
-  // gone, and each store must have read past them. It cannot be combined with `copies`.
+  // gone, and each store must have read past them.
   absl::Duration retention = absl::InfiniteDuration();
   // "host" or "host:port" where the others reach this instance. Empty: at `address`.
   std::string advertised_address = {};
@@ -83,6 +86,13 @@ struct InstanceOptions {
   std::function<void(std::uint64_t records_left)> on_catch_up = {};
   // Identifies the program. Only instances with the same build filter each other's process inputs; "" = none do.
   std::string build = {};
+  // Names the work that it does for the partitions that it leads, apart from process managers. It leaves the leadership
+  // to instances with more roles.
+  std::vector<std::string> roles = {};
+  // The categories of process managers that have run in this cluster, and that a leader no longer needs.
+  std::vector<std::string> retired_processes = {};
+  // Internal to the framework: responds to Instance::Ask. It may block. May be empty.
+  std::function<absl::StatusOr<std::string>(const std::string& subject, const std::string& body)> respond = nullptr;
 };
 
 // Checks the instance's address and certificate as its peers would. Instance::Open does so, too. kInvalidArgument.
@@ -139,6 +149,10 @@ class Instance {
   absl::Status isolation() const;
   // OK, or what an operator must correct about the journal's topic, such as a retention. Commands are still taken.
   absl::Status topic_health() const;
+  // Names the instances that differ in process managers, roles or `copies`; "" = none do.
+  std::string disagreement() const;
+  // OK, or why a replica cannot be created or deleted. It is retried.
+  absl::Status move_error() const;
   // Partitions that were added to the topic after the journal began.
   std::size_t unused_partitions() const;
   // By their numbers.
@@ -151,6 +165,9 @@ class Instance {
   std::vector<std::string> IsolatedPeers() const;
   // Internal to the framework: identifies the cluster.
   void NameLog(v1::LogName& name) const;
+  // Internal to the framework: as forwarding::CommandLinks::Ask.
+  absl::StatusOr<std::string> Ask(const std::string& address, const std::string& subject, const std::string& body,
+                                  absl::Duration timeout, const std::stop_token& stop) const;
 
  private:
   explicit Instance(const InstanceOptions& options);
@@ -165,8 +182,7 @@ class Instance {
   // Takes commands for the hosted partitions, by their numbers.
   absl::Status JoinPartitions(const std::vector<runtime::CommandCarrier*>& carriers);
   std::size_t CopiesElsewhere(PartitionId partition) const;
-  // With options.copies: which copies these partitions make necessary.
-  void SetNeeds(const std::vector<bool>& is_ours);
+  forwarding::MakeFolder::result_type OfferReplica(std::uint32_t partition);
   // Reads what the journal holds now.
   absl::Status CatchUp();
   absl::Status WatchJournal();
@@ -180,6 +196,7 @@ class Instance {
   const InstanceOptions options_;
   bus::Bus* bus_ = nullptr;
   std::string address_;
+  std::vector<std::string> history_;  // by partition, for the marker topic
   std::atomic<bool> refuses_commands_ = false;
   const std::unique_ptr<internal::ReplicaChecks> checks_;
   const std::shared_ptr<internal::KnownTerms> terms_;  // shared with remote_, which can outlive the instance
@@ -199,6 +216,9 @@ class Instance {
   std::vector<internal::GatedPartition*> gates_;  // the parts of partition_
   std::unique_ptr<forwarding::CommandLinks> links_;
   std::unique_ptr<internal::Peers> peers_;
+  // The partitions and the peers call these two until Stop.
+  std::unique_ptr<internal::Placer> placer_;
+  std::unique_ptr<internal::ReplicaSource> source_;
   std::unique_ptr<forwarding::CommandServer> server_;
   std::unique_ptr<internal::JournalWatch> watch_;
   std::unique_ptr<internal::Candidacy> candidacy_;

@@ -7,7 +7,6 @@
 #include <cerrno>
 #include <cstdint>
 #include <filesystem>
-#include <fstream>
 #include <set>
 #include <string_view>
 #include <system_error>
@@ -20,6 +19,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/cluster/internal/copied_files.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/internal/known_terms.h"
 #include "daybook/cluster/journal_owner.h"
@@ -35,7 +35,6 @@ namespace {
 constexpr absl::Duration kFindTimeout = absl::Seconds(10);
 constexpr std::size_t kMarkerRecords = 256;
 constexpr char kUnfinished[] = "copy.unfinished";
-constexpr absl::Duration kTellEvery = absl::Seconds(5);
 
 absl::Status ErrorAt(const fs::path& path, const std::error_code& error) {
   return absl::UnavailableError(absl::StrCat(path.string(), ": ", error.message()));
@@ -80,57 +79,6 @@ class ArrivalFolder {
   bool is_locked_ = false;
 };
 
-// Writes the pieces of a copy to the files of a folder, and says how far it is.
-class CopiedFiles {
- public:
-  explicit CopiedFiles(fs::path folder) : folder_(std::move(folder)) {}
-
-  absl::Status Take(const forwarding::FolderPiece& piece) {
-    if (piece.path != path_) DAYBOOK_RETURN_IF_ERROR(Begin(piece.path));
-    file_.write(piece.bytes.data(), static_cast<std::streamsize>(piece.bytes.size()));
-    bytes_ += piece.bytes.size();
-    Tell(piece.folder_bytes);
-    return Check();
-  }
-  absl::Status End() {
-    file_.close();
-    return Check();
-  }
-  std::uint64_t bytes() const { return bytes_; }
-
- private:
-  absl::Status Begin(std::string_view path) {
-    if (file_.is_open()) DAYBOOK_RETURN_IF_ERROR(End());
-    path_ = path;
-    const fs::path inside = fs::path(path_).lexically_normal();
-    if (inside.empty() || inside.is_absolute() || *inside.begin() == "..") {
-      return absl::DataLossError(absl::StrCat("the copy has a file outside its folder: ", path_));
-    }
-    std::error_code error;
-    store::internal::CreatePrivateFolders((folder_ / inside).parent_path(), error);
-    if (error) return ErrorAt(folder_ / inside, error);
-    file_.open(folder_ / inside, std::ios::binary | std::ios::trunc);
-    return Check();
-  }
-  void Tell(std::uint64_t of) {
-    const absl::Duration now = MonotonicNow();
-    if (now < tell_at_) return;
-    tell_at_ = now + kTellEvery;
-    Log(LogLevel::kInfo, "copying the data of another instance",
-        {{"bytes", static_cast<std::int64_t>(bytes_)}, {"of", static_cast<std::int64_t>(of)}});
-  }
-  absl::Status Check() const {
-    if (file_) return absl::OkStatus();
-    return absl::UnavailableError(absl::StrCat((folder_ / path_).string(), " cannot be written: is the disk full?"));
-  }
-
-  const fs::path folder_;
-  std::string path_;
-  std::ofstream file_;
-  std::uint64_t bytes_ = 0;
-  absl::Duration tell_at_;
-};
-
 // Makes everything on the disk of `folder` durable: one call for thousands of files.
 absl::Status SyncDisk(const fs::path& folder) {
   const int opened = open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -173,7 +121,7 @@ absl::Status CopyFrom(const std::string& address, const std::vector<std::uint64_
   std::error_code error;
   DAYBOOK_RETURN_IF_ERROR(arrival.Clear());
   Log(LogLevel::kInfo, "this new instance requests the data of another instance", {{"address", address}});
-  CopiedFiles files(folder);
+  internal::CopiedFiles files(folder);
   DAYBOOK_RETURN_IF_ERROR(
       forwarding::CopyFolder({.address = address, .journal = options.journal, .tls = options.tls, .terms = terms},
                              [&](const forwarding::FolderPiece& piece) {

@@ -98,6 +98,7 @@ absl::StatusOr<Term> OwnerSearch::FindIn(const bus::TopicPartition& journal, con
   // Its term began before its first record. Void ones may lie in between: then it is not quite there yet.
   std::int64_t before = owner->offset - static_cast<std::int64_t>(owner->number.value()) + 1;
   while (owner->number != RecordNumber()) {
+    if (before <= begin && begin > 0) break;  // it has expired, so the address is unknown
     if (before <= begin) return absl::DataLossError("the journal lacks the record that began the last term");
     const std::int64_t from = std::max(begin, before - kRecords);
     DAYBOOK_ASSIGN_OR_RETURN(const Records records, Read(journal, from, before, until));

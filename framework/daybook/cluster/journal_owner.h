@@ -32,7 +32,7 @@ class OwnerSearch {
   static absl::StatusOr<std::unique_ptr<OwnerSearch>> Open(bus::Bus& bus);
 
   // The last term that counts, without `next`. Epoch 0: no instance has begun one. Errors as bus::ReadTail and
-  // DecodeRecord.
+  // DecodeRecord. The address is empty if the record that began the term has expired.
   absl::StatusOr<Term> Find(const bus::TopicPartition& journal, absl::Duration timeout);
 
  private:

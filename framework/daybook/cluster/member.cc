@@ -1,5 +1,6 @@
 #include "daybook/cluster/member.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <utility>
@@ -24,6 +25,22 @@ bool IsJoinRefusal(const absl::Status& status) {
 
 absl::StatusOr<std::unique_ptr<Member>> Member::Join(const bus::MembershipOptions& options, bus::Bus& bus,
                                                      std::vector<HostedPartition*> partitions, Acquired acquired) {
+  const auto assign = [partitions, acquired = std::move(acquired)](bus::Generation generation,
+                                                                   const std::vector<bool>& is_ours) {
+    if (acquired && std::find(is_ours.begin(), is_ours.end(), true) != is_ours.end()) acquired(is_ours);
+    for (std::size_t i = 0; i < partitions.size(); ++i) {
+      if (is_ours[i]) {
+        partitions[i]->Assign(generation);
+      } else {
+        partitions[i]->Unassign();
+      }
+    }
+  };
+  return JoinWith(options, bus, std::move(partitions), assign);
+}
+
+absl::StatusOr<std::unique_ptr<Member>> Member::JoinWith(const bus::MembershipOptions& options, bus::Bus& bus,
+                                                         std::vector<HostedPartition*> partitions, Proposed proposed) {
   absl::StatusOr<std::unique_ptr<bus::Membership>> membership = bus.Join(options);
   if (!membership.ok()) return membership.status();
   const absl::Duration deadline = MonotonicNow() + kFirstResponseTimeout;
@@ -33,14 +50,14 @@ absl::StatusOr<std::unique_ptr<Member>> Member::Join(const bus::MembershipOption
     first = (*membership)->Poll(kPoll);
   }
   if (absl::IsInvalidArgument(first.status())) return first.status();
-  return std::unique_ptr<Member>(new Member(*std::move(membership), std::move(partitions), std::move(acquired), first));
+  return std::unique_ptr<Member>(new Member(*std::move(membership), std::move(partitions), std::move(proposed), first));
 }
 
-Member::Member(std::unique_ptr<bus::Membership> membership, std::vector<HostedPartition*> partitions, Acquired acquired,
+Member::Member(std::unique_ptr<bus::Membership> membership, std::vector<HostedPartition*> partitions, Proposed proposed,
                const absl::StatusOr<std::optional<bus::OwnershipChange>>& first)
     : membership_(std::move(membership)),
       partitions_(std::move(partitions)),
-      acquired_(std::move(acquired)),
+      proposed_(std::move(proposed)),
       thread_(
           daybook::internal::StartThread("member", [this, first](const std::stop_token& stop) { Run(stop, first); })) {}
 
@@ -87,36 +104,31 @@ void Member::Run(const std::stop_token& stop, absl::StatusOr<std::optional<bus::
       break;
     }
     if (change.ok() && change->has_value()) Tell(**change);
+    if (membership_->owned().empty()) TellNone(membership_->metadata().generation);  // no change reports this
   }
   const absl::Status left = membership_->Leave(kLeaveTimeout);
   if (!left.ok())
     Log(LogLevel::kWarning, "this instance left its group without telling the brokers", {{"error", left.ToString()}});
-  UnassignAll();
+  TellNone(bus::Generation(-1));
   absl::MutexLock lock(&mu_);
   left_ = std::move(why);
 }
 
-void Member::UnassignAll() {
-  for (HostedPartition* partition : partitions_) partition->Unassign();
+void Member::TellNone(bus::Generation generation) {
+  if (std::exchange(told_, generation) != generation)
+    proposed_(generation, std::vector<bool>(partitions_.size(), false));
 }
 
 // What is revoked may come back with the next change, and its owner continues meanwhile.
 void Member::Tell(const bus::OwnershipChange& change) {
+  if (change.kind != bus::OwnershipChange::Kind::kAcquired) return TellNone(bus::Generation(-1));
   std::vector<bool> is_ours(partitions_.size(), false);
-  if (change.kind == bus::OwnershipChange::Kind::kAcquired) {
-    for (const bus::TopicPartition& partition : change.partitions) {
-      const auto number = static_cast<std::size_t>(partition.partition.value());
-      if (number < is_ours.size()) is_ours[number] = true;
-    }
-    if (acquired_) acquired_(is_ours);
+  for (const bus::TopicPartition& partition : change.partitions) {
+    const auto number = static_cast<std::size_t>(partition.partition.value());
+    if (number < is_ours.size()) is_ours[number] = true;
   }
-  for (std::size_t i = 0; i < partitions_.size(); ++i) {
-    if (is_ours[i]) {
-      partitions_[i]->Assign(change.generation);
-    } else {
-      partitions_[i]->Unassign();
-    }
-  }
+  told_ = change.generation;
+  proposed_(told_, is_ours);
 }
 
 }  // namespace daybook::cluster

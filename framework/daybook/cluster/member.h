@@ -47,6 +47,11 @@ class Member {
                                                       const std::vector<Replica*>& replicas) {
     return Join(options, bus, std::vector<HostedPartition*>(replicas.begin(), replicas.end()));
   }
+  // Is told the group's generation and this instance's partitions, which may be none. Generation -1: it is not a member now.
+  using Proposed = std::function<void(bus::Generation generation, const std::vector<bool>& is_ours)>;
+  // Like Join, but leaves it to `proposed` to assign the partitions.
+  static absl::StatusOr<std::unique_ptr<Member>> JoinWith(const bus::MembershipOptions& options, bus::Bus& bus,
+                                                          std::vector<HostedPartition*> partitions, Proposed proposed);
   ~Member() { Leave(); }
 
   // Partitions go to other instances at once. This one continues until they begin.
@@ -56,19 +61,20 @@ class Member {
   absl::Status health() const;
 
  private:
-  Member(std::unique_ptr<bus::Membership> membership, std::vector<HostedPartition*> partitions, Acquired acquired,
+  Member(std::unique_ptr<bus::Membership> membership, std::vector<HostedPartition*> partitions, Proposed proposed,
          const absl::StatusOr<std::optional<bus::OwnershipChange>>& first);
 
   void Run(const std::stop_token& stop, absl::StatusOr<std::optional<bus::OwnershipChange>> change);
   // Why this instance has to leave.
   absl::Status Check() const;
   void Tell(const bus::OwnershipChange& change);
-  void UnassignAll();
+  void TellNone(bus::Generation generation);
   void NoteRefusal(const absl::Status& refusal);
 
   const std::unique_ptr<bus::Membership> membership_;  // driven by the thread
   const std::vector<HostedPartition*> partitions_;
-  const Acquired acquired_;
+  const Proposed proposed_;
+  bus::Generation told_ = bus::Generation(-1);  // used by the thread
   mutable absl::Mutex mu_;
   absl::Status left_ ABSL_GUARDED_BY(mu_);
   absl::Mutex leave_mu_;  // held by the one who joins

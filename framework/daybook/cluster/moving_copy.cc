@@ -152,20 +152,39 @@ PartitionState MovingCopy::state() const {
 
 void MovingCopy::Run(const std::stop_token& stop) {
   const std::stop_callback wake(stop, [this] { absl::MutexLock lock(&mu_); });  // re-evaluates the condition
-  const auto is_stopped = [&stop] { return stop.stop_requested(); };
+  bool may_have_leftovers = true;
   while (!stop.stop_requested()) {
+    absl::Status cleaned;
+    if (may_have_leftovers && options_.folders.remove_leftovers) cleaned = options_.folders.remove_leftovers(number());
     absl::Status done;
     const Step step = NextStep();
     if (step == Step::kGet) done = Get(stop);
     if (step == Step::kRemove) done = Remove();
-    if (!done.ok()) {
-      Log(LogLevel::kWarning, "a partition replica could not be created or removed; retrying",
-          {{"partition", static_cast<std::int64_t>(number().value())}, {"error", done.ToString()}});
-    }
-    const bool is_waiting = !done.ok() || step == Step::kRemove;
+    done.Update(cleaned);
+    NoteMove(done);
+    may_have_leftovers = step != Step::kNothing || !cleaned.ok();
+
     absl::MutexLock lock(&mu_);
-    mu_.AwaitWithTimeout(absl::Condition(&is_stopped), is_waiting ? kTryAgain : kNextStep);
+    const bool is_calm = need_ == (copy_ == nullptr ? Need::kNone : Need::kNow);
+    const auto has_news = [&, before = need_] {
+      mu_.AssertReaderHeld();
+      return stop.stop_requested() || need_ != before;
+    };
+    mu_.AwaitWithTimeout(absl::Condition(&has_news),
+                         is_calm || !done.ok() || step == Step::kRemove ? kTryAgain : kNextStep);
   }
+}
+
+void MovingCopy::NoteMove(const absl::Status& result) {
+  absl::MutexLock lock(&mu_);
+  if (std::exchange(move_error_, result) == result || result.ok()) return;
+  Log(LogLevel::kWarning, "a partition replica could not be created or removed; retrying",
+      {{"partition", static_cast<std::int64_t>(number().value())}, {"error", result.ToString()}});
+}
+
+absl::Status MovingCopy::move_error() const {
+  absl::MutexLock lock(&mu_);
+  return move_error_;
 }
 
 MovingCopy::Step MovingCopy::NextStep() const {
@@ -199,7 +218,31 @@ absl::StatusOr<std::shared_ptr<MovingCopy::Copy>> MovingCopy::Open() const {
   return copy;
 }
 
+bool MovingCopy::CatchUp(Replica& replica, const std::function<bool()>& is_over) const {
+  std::optional<std::uint64_t> end;  // asked for once the journal has been read to its end: it grows meanwhile
+  absl::Duration log_at = MonotonicNow() + kProgressInterval;
+  for (; replica.health().ok() && !is_over(); daybook::internal::Sleep(kWhileReading)) {
+    if (!end && replica.follower().has_caught_up()) end = replica.AskForAll();
+    if (end && replica.HasArrived(*end)) return true;
+    if (MonotonicNow() < log_at) continue;
+    log_at = MonotonicNow() + kProgressInterval;
+    Log(LogLevel::kInfo, "reading the journal for a partition replica",
+        {{"partition", static_cast<std::int64_t>(number().value())},
+         {"records_left", static_cast<std::int64_t>(replica.follower().stats().lag())}});
+  }
+  return false;
+}
+
 absl::Status MovingCopy::Get(const std::stop_token& stop) {
+  const auto is_over = [&] {
+    absl::MutexLock lock(&mu_);
+    return stop.stop_requested() || need_ == Need::kNone || !failure_.ok();
+  };
+  const bool is_new = !options_.folders.has(number());
+  if (is_new && options_.fetch) {
+    const absl::Status fetched = options_.fetch(is_over);
+    if (!fetched.ok()) return is_over() ? absl::OkStatus() : fetched;
+  }
   absl::StatusOr<std::shared_ptr<Copy>> opened = Open();
   if (!opened.ok()) {
     if (absl::IsUnavailable(opened.status()) || absl::IsPermissionDenied(opened.status())) return opened.status();
@@ -208,31 +251,16 @@ absl::Status MovingCopy::Get(const std::stop_token& stop) {
     return opened.status();
   }
   std::shared_ptr<Copy> copy = *std::move(opened);
-  const auto is_over = [&] {
-    mu_.AssertReaderHeld();
-    return stop.stop_requested() || need_ == Need::kNone || !failure_.ok();
-  };
   {
     absl::MutexLock lock(&mu_);
     next_ = copy;
   }
-  bool is_complete = false;
-  std::optional<std::uint64_t> end;  // asked for once the journal has been read to its end: it grows meanwhile
-  absl::Status health;
-  absl::Duration log_at = MonotonicNow() + kProgressInterval;
-  while (health.ok() && !is_complete) {
-    if (MonotonicNow() >= log_at) {
-      log_at = MonotonicNow() + kProgressInterval;
-      Log(LogLevel::kInfo, "reading the journal for a partition replica",
-          {{"partition", static_cast<std::int64_t>(number().value())},
-           {"records_left", static_cast<std::int64_t>(copy->replica->follower().stats().lag())}});
-    }
-    if (!end && copy->replica->follower().has_caught_up()) end = copy->replica->AskForAll();
-    is_complete = end && copy->replica->HasArrived(*end);
-    health = copy->replica->health();
-    absl::MutexLock lock(&mu_);
-    if (!is_complete && mu_.AwaitWithTimeout(absl::Condition(&is_over), kWhileReading)) break;
-  }
+  absl::Status room;
+  const bool is_complete = CatchUp(*copy->replica, [&] {
+    if (is_new && options_.check_room) room = options_.check_room();
+    return !room.ok() || is_over();
+  });
+  absl::Status health = copy->replica->health();
   if (health.ok() && is_complete) health = Use(copy);
   {
     absl::MutexLock lock(&mu_);
@@ -241,7 +269,9 @@ absl::Status MovingCopy::Get(const std::stop_token& stop) {
     if (copy_ != nullptr) return health;
   }
   Close(std::move(copy));
-  return health;
+  if (room.ok()) return health;
+  DAYBOOK_RETURN_IF_ERROR(options_.folders.remove(number()));
+  return room;
 }
 
 absl::Status MovingCopy::Use(const std::shared_ptr<Copy>& copy) {

@@ -33,6 +33,16 @@ struct CopyFolders {
   std::function<absl::StatusOr<std::unique_ptr<store::EventStore>>(PartitionId)> open;
   // It is closed. If this is interrupted, the rest is removed later, and never opened.
   std::function<absl::Status(PartitionId)> remove;
+
+  // The rest may be empty. Replicas are then built from the journal.
+  // Lets `fill` write a peer's files into a new folder, which becomes the replica if it succeeds.
+  std::function<absl::Status(PartitionId, const std::function<absl::Status(const std::string& folder)>& fill)> receive =
+      {};
+  // Returns a folder with the files of an open replica, which is removed with the last copy of the pointer.
+  std::function<absl::StatusOr<std::shared_ptr<const std::string>>(store::EventStore& replica)> offer = {};
+  // Deletes what a failed or interrupted `remove` or `receive` has left.
+  std::function<absl::Status(PartitionId)> remove_leftovers = {};
+  std::function<std::uint64_t()> free_bytes = {};
 };
 
 struct MovingCopyOptions {
@@ -42,18 +52,22 @@ struct MovingCopyOptions {
   absl::Duration move_after = absl::Minutes(5);
   std::function<std::size_t()> copies_elsewhere;  // asks them now
   std::shared_ptr<store::EventStore> elsewhere;   // reads while there is no copy here
+  // Called before a new replica is opened. OK: a peer's files are in place, or the journal has everything. May be empty.
+  std::function<absl::Status(const std::function<bool()>& is_over)> fetch = {};
+  // Called while a new replica catches up. After an error, that replica is deleted. May be empty.
+  std::function<absl::Status()> check_room = {};
 };
 
-// A partition of which this instance has a copy while it needs one. It gets the copy from the journal, and uses it once
-// it is complete: until then, the former owner continues. What is no longer needed is removed, but only later, so that
-// a restart of an instance moves nothing.
+// A partition of which this instance has a copy while it needs one. It gets the copy from a peer or the journal,
+// and uses it once it is complete: until then, the former owner continues. What is no longer needed is removed, but
+// only later, so that a restart of an instance moves nothing.
 //
 // Thread safety: every method from any thread. Everything given outlives it.
 class MovingCopy final : public HostedPartition {
  public:
   enum class Need {
     kUnknown,  // what is there is kept
-    kNow,      // this instance is to decide the partition
+    kNow,      // it gets a replica at once
     kSoon,     // it may have to after a loss
     kNone,
   };
@@ -63,6 +77,8 @@ class MovingCopy final : public HostedPartition {
   ~MovingCopy() override;
 
   void SetNeed(Need need) ABSL_LOCKS_EXCLUDED(mu_);
+  // OK, or why the last attempt to create or delete the replica failed. It is retried.
+  absl::Status move_error() const ABSL_LOCKS_EXCLUDED(mu_);
 
   void Announce(std::string address) override ABSL_LOCKS_EXCLUDED(mu_);
   void Assign(bus::Generation generation) override ABSL_LOCKS_EXCLUDED(mu_);
@@ -96,6 +112,9 @@ class MovingCopy final : public HostedPartition {
   // Opens the copy, reads the journal to its end, and begins to use it, unless it is no longer needed.
   absl::Status Get(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   absl::StatusOr<std::shared_ptr<Copy>> Open() const;
+  // Returns whether the replica is complete.
+  bool CatchUp(Replica& replica, const std::function<bool()>& is_over) const;
+  void NoteMove(const absl::Status& result) ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status Use(const std::shared_ptr<Copy>& copy) ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status Remove() ABSL_LOCKS_EXCLUDED(mu_);
   // Ends it once nobody else uses it.
@@ -112,6 +131,7 @@ class MovingCopy final : public HostedPartition {
   Need need_ ABSL_GUARDED_BY(mu_) = Need::kUnknown;
   absl::Duration needed_since_ ABSL_GUARDED_BY(mu_);
   std::string address_ ABSL_GUARDED_BY(mu_);
+  absl::Status move_error_ ABSL_GUARDED_BY(mu_);
   std::optional<bus::Generation> assigned_ ABSL_GUARDED_BY(mu_);
   std::shared_ptr<Copy> copy_ ABSL_GUARDED_BY(mu_);         // complete
   std::shared_ptr<Copy> next_ ABSL_GUARDED_BY(mu_);         // still reads the journal

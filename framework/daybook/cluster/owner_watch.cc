@@ -51,6 +51,14 @@ void OwnerWatch::Doubt(PartitionId partition) {
   partitions_[partition.value()].is_doubted = true;
 }
 
+void OwnerWatch::Learn(PartitionId partition, const Term& term) {
+  absl::MutexLock lock(&mu_);
+  Watched& watched = partitions_[partition.value()];
+  if (term.epoch < watched.term.epoch) return;
+  watched.term = term;
+  watched.learnt_at = MonotonicNow();
+}
+
 Term OwnerWatch::TermOf(PartitionId partition) const {
   absl::MutexLock lock(&mu_);
   return partitions_[partition.value()].term;
@@ -69,6 +77,7 @@ std::optional<std::size_t> OwnerWatch::TakeDue() {
     const Watched& one = partitions_[i];
     const bool is_urgent = one.is_doubted || one.term.epoch == WriterEpoch();
     if (!one.is_wanted || now - one.looked_at < (is_urgent ? kLookPause : kLookEvery)) continue;
+    if (!is_urgent && health_.ok() && now - one.learnt_at < kLookEvery) continue;
     if (!due || one.looked_at < partitions_[*due].looked_at) due = i;
   }
   if (!due) return std::nullopt;
@@ -92,7 +101,7 @@ void OwnerWatch::Run(const std::stop_token& stop) {
     absl::StatusOr<Term> found = search_->Find({journal_, partition}, kLookTimeout);
     absl::MutexLock lock(&mu_);
     health_ = found.status();
-    if (found.ok()) partitions_[*due].term = *std::move(found);
+    if (found.ok() && found->epoch > partitions_[*due].term.epoch) partitions_[*due].term = *std::move(found);
   }
 }
 

@@ -38,6 +38,9 @@ class OwnerWatch {
   // Looks at it no more.
   void Forget(PartitionId partition) ABSL_LOCKS_EXCLUDED(mu_);
   void Doubt(PartitionId partition) ABSL_LOCKS_EXCLUDED(mu_);
+  // Takes the term that a replica reports. Such reports replace the periodic look.
+  void Learn(PartitionId partition, const Term& term) ABSL_LOCKS_EXCLUDED(mu_);
+
   // As OwnerSearch::Find. Epoch 0 until it is known.
   Term TermOf(PartitionId partition) const ABSL_LOCKS_EXCLUDED(mu_);
   // OK, or why the last look failed.
@@ -51,6 +54,7 @@ class OwnerWatch {
     bool is_wanted = false;
     bool is_doubted = false;
     absl::Duration looked_at;
+    absl::Duration learnt_at;
     Term term;
   };
 

@@ -164,6 +164,7 @@ bool Replica::MayBegin(const Term& term) {
     return false;
   }
   if (term.epoch == WriterEpoch() || term.generation < *assigned_ || term.writer == writer_) return true;
+  if (term.generation == *assigned_ && options_.may_replace(term)) return true;
   if (std::exchange(waits_for_, term.writer) != term.writer) waits_since_ = MonotonicNow();
   return MonotonicNow() - waits_since_ >= kGenerationCounts;
 }

@@ -36,6 +36,8 @@ struct ReplicaOptions {
   std::size_t partitions = 0;  // see JournalCommitPointOptions
   // No term begins while this returns false. It is called on the replica's thread.
   std::function<bool()> may_lead = [] { return true; };
+  // Whether an assigned instance may end this term of its own generation at once. It must not call the replica.
+  std::function<bool(const Term&)> may_replace = [](const Term&) { return false; };
 };
 
 // One partition on one instance: its copy, and, while this instance is the owner, the partition that decides.

@@ -366,6 +366,21 @@ std::unique_ptr<PendingFetch> CommandLinks::Fetch(const std::string& address, co
   return std::make_unique<FetchCall>(*LinkTo(address).stub(), request, timeout, options_);
 }
 
+absl::StatusOr<std::string> CommandLinks::Ask(const std::string& address, const std::string& subject,
+                                              const std::string& body, absl::Duration timeout,
+                                              const std::stop_token& stop) {
+  v1::PeerRequest request;
+  request.set_subject(subject);
+  request.set_body(body);
+  ::grpc::ClientContext context;
+  SetTimeout(timeout, context);
+  NameLog(options_, context);
+  const std::stop_callback cancel(stop, [&context] { context.TryCancel(); });
+  v1::PeerResponse response;
+  DAYBOOK_RETURN_IF_ERROR(rpc::FromGrpc(LinkTo(address).stub()->Ask(&context, request, &response)));
+  return std::move(*response.mutable_body());
+}
+
 void CommandLinks::Reconnect(const std::string& address) { LinkTo(address).Reconnect(); }
 
 }  // namespace daybook::forwarding

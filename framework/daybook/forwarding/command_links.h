@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -87,6 +88,10 @@ class CommandLinks final : public runtime::CommandCarrier {
   // Internal to the framework: starts to fetch stored events. The links must outlive the result.
   std::unique_ptr<PendingFetch> Fetch(const std::string& address, const v1::FetchRequest& request,
                                       absl::Duration timeout);
+  // Internal to the framework: sends a v1::PeerRequest, and waits for its response.
+  absl::StatusOr<std::string> Ask(const std::string& address, const std::string& subject, const std::string& body,
+                                  absl::Duration timeout, const std::stop_token& stop);
+
   // Internal to the framework: resolves the address again, because the wrong server has responded.
   void Reconnect(const std::string& address);
 

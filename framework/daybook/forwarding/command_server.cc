@@ -206,6 +206,16 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
     return reactor;
   }
 
+  ::grpc::Status Ask(::grpc::ServerContext* context, const v1::PeerRequest* request,
+                     v1::PeerResponse* response) override {
+    if (!served_.options.respond) return {::grpc::StatusCode::UNIMPLEMENTED, "this is no instance of a cluster"};
+    if (::grpc::Status same = CheckLog(served_.options.check_log, *context); !same.ok()) return same;
+    absl::StatusOr<std::string> body = served_.options.respond(request->subject(), request->body());
+    if (!body.ok()) return rpc::ToGrpc(body.status(), "daybook");
+    response->set_body(*std::move(body));
+    return ::grpc::Status::OK;
+  }
+
   ::grpc::Status Read(::grpc::ServerContext* context, const v1::ReadRequest* question,
                       v1::ReadAnswer* answer) override {
     if (::grpc::Status same = CheckLog(served_.options.check_log, *context); !same.ok()) return same;
@@ -288,7 +298,8 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
 
 struct CommandServer::Impl {
   Impl(const CommandServerOptions& options, const bus::CommandRouter& router, runtime::Partition& partition)
-      : commands(options, router, partition), folders(options.journal, options.make_folder, options.check_log) {}
+      : commands(options, router, partition),
+        folders(options.journal, options.make_folder, options.make_partition_folder, options.check_log) {}
   Service commands;
   FolderService folders;
   std::unique_ptr<rpc::Server> server;

@@ -60,6 +60,10 @@ struct CommandServerOptions {
   std::function<void(const v1::PeerReport& theirs, v1::PeerReport& ours)> exchange_reports = nullptr;
   // Internal to the framework: serves peers that lack a replica. Called from any thread. May be empty.
   std::function<void(const v1::LogQueries&, v1::ReadAnswer&)> read_logs = nullptr;
+  // For instances that take over a replica. May be empty.
+  MakePartitionFolder make_partition_folder = nullptr;
+  // Internal to the framework: responds to CommandLinks::Ask. It may block. May be empty.
+  std::function<absl::StatusOr<std::string>(const std::string& subject, const std::string& body)> respond = nullptr;
 };
 
 // Takes commands that other instances pass on (command_links.h), and gives new ones a copy (folder_copy.h).

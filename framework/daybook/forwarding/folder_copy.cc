@@ -42,7 +42,11 @@ absl::Status CopyFolder(const FolderCopyOptions& options,
   log.mutable_terms()->Add(options.terms.begin(), options.terms.end());
   NameLog(log, context);
   v1::CopyRequest request;
-  request.set_journal(options.journal);
+  if (options.partition) {
+    request.set_partition(*options.partition);
+  } else {
+    request.set_journal(options.journal);
+  }
   const std::unique_ptr<::grpc::ClientReader<v1::CopiedPiece>> pieces = stub->Copy(&context, request);
   v1::CopiedPiece piece;
   absl::Status taken;

@@ -20,12 +20,17 @@ namespace daybook::forwarding {
 // pointer is gone. Called on a thread of its own.
 using MakeFolder = std::function<absl::StatusOr<std::shared_ptr<const std::string>>()>;
 
+// The same for the replica of one partition.
+using MakePartitionFolder = std::function<MakeFolder::result_type(std::uint32_t partition)>;
+
 struct FolderCopyOptions {
   std::string address;          // of the instance that has it, "host:port"
   std::string journal;          // another cluster's instance refuses
   std::optional<TlsFiles> tls;  // as CommandLinksOptions::tls
   // Internal to the framework: the journal's terms, as in v1::LogName.
   std::vector<std::uint64_t> terms = {};
+  // Copies only this partition's replica. A busy instance then gives kAborted, and one without it kNotFound.
+  std::optional<std::uint32_t> partition = std::nullopt;
 };
 
 // The next bytes of a file.

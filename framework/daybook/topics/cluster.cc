@@ -6,8 +6,10 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "daybook/app/build_id.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/app/engine.h"
@@ -68,9 +70,12 @@ DAYBOOK_FLAG(bool, leave_cluster, "Cluster", false,
              "take data_dir out of its cluster permanently, and run standalone on it; it can never rejoin");
 DAYBOOK_FLAG(absl::Duration, cluster_session_timeout, "Cluster", absl::Seconds(6),
              "how long an instance may be unreachable before its partitions fail over; the brokers set a minimum");
-DAYBOOK_FLAG(int, copies, "Cluster", 0,
-             "number of replicas of each partition, at least 2; 0 = one on every instance. For services without read "
-             "models and process managers");
+DAYBOOK_FLAG(std::string, cluster_retired, "Cluster", "",
+             "the categories of removed process managers and outboxes, separated by commas; an instance leads no "
+             "partition on which another manager has run that it lacks");
+DAYBOOK_FLAG(
+    int, copies, "Cluster", 0,
+    "number of replicas of each partition, at least 2, spread evenly over the instances; 0 = one on every instance");
 DAYBOOK_FLAG(absl::Duration, copies_move_after, "Cluster", absl::Minutes(5),
              "with --copies: how long membership must be stable before replicas are rebalanced; set it longer than a "
              "restart takes");
@@ -100,6 +105,25 @@ absl::StatusOr<std::size_t> ReadJournalPartitions(const app::Settings& settings)
   if (settings.partitions == 1) return wanted;
   if (wanted == 0 || wanted == settings.partitions) return settings.partitions;
   return absl::InvalidArgumentError("--cluster_partitions and --partitions differ: set only one of them");
+}
+
+// Returns the modes whose work only leaders do. Instances compare these names, so they must not change.
+std::vector<std::string> LeaderRolesOf(const app::Settings& settings) {
+  using enum app::internal::ProcessRole;
+  std::vector<std::string> roles;
+  if (settings.roles.Has(kPublisher)) roles.emplace_back("--publish_events");
+  if (settings.roles.Has(kConsumer)) roles.emplace_back("--consume_commands");
+  if (settings.roles.Has(kListener)) roles.emplace_back("--listen");
+  if (settings.roles.Has(kTopicListener)) roles.emplace_back("--listen_topics");
+  return roles;
+}
+
+// Each leader writes its partitions' rows of a read model in another database.
+void AddExternalModels(const app::internal::ServiceParts& parts, std::vector<std::string>& roles) {
+  for (const app::internal::ModelPart& model : parts.models) {
+    if (!model.is_external || (model.is_wanted && !model.is_wanted())) continue;
+    roles.push_back("the read model " + parts.FirstVersionOf(model.name));
+  }
 }
 
 class ClusterExtension final : public app::Extension {
@@ -147,7 +171,9 @@ class ClusterExtension final : public app::Extension {
     options_.copies = static_cast<std::size_t>(copies);
     DAYBOOK_ASSIGN_OR_RETURN(options_.retention,
                              bus::internal::ParseRetention("cluster_retention", FlagValue(FLAGS_cluster_retention)));
-    if (copies != 0 && journal_expires()) return cluster::internal::CopiesNeedWholeJournal();
+    options_.retired_processes =
+        absl::StrSplit(FlagValue(FLAGS_cluster_retired), absl::ByAnyChar(", "), absl::SkipEmpty());
+    options_.roles = LeaderRolesOf(settings);
     const TlsFiles tls = {FlagValue(FLAGS_cluster_certificate_file), FlagValue(FLAGS_cluster_key_file),
                           FlagValue(FLAGS_cluster_ca_file)};
     const int given = !tls.certificate_chain.empty() + !tls.private_key.empty() + !tls.client_authority.empty();
@@ -186,11 +212,13 @@ class ClusterExtension final : public app::Extension {
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, *bus));
     const std::size_t partitions = plan.partitions;
     replicas_ = {options.data_dir, partitions, options.outcome_retention, options.stream_directory_bytes_max};
+    options_.folders = CopyFoldersOf(replicas_);
+    if (options.parts != nullptr) AddExternalModels(*options.parts, options_.roles);
     const bool has_all = options_.copies == 0;
     if (has_all) {
       options_.make_folder = [folders = folders_] { return folders->Make(); };
     } else {
-      options_.folders = CopyFoldersOf(replicas_);
+      DAYBOOK_RETURN_IF_ERROR(internal::SetExpiredPartitionsAside(options.data_dir, options_.journal, plan));
     }
     host.copies().push_back(internal::CopyOnTopics(
         bus->admin(), "journal " + options_.journal, {options_.journal},
@@ -211,7 +239,8 @@ class ClusterExtension final : public app::Extension {
     if (log_ == nullptr) return absl::OkStatus();
     const cluster::Instance& instance = *log_->instance();
     folders_->Open(engine.directory().path, engine.stores(), [&instance] { return instance.health(); });
-    internal::ServeBackupCatchUp(internal::BackupSourceOf(instance, options_.journal, replicas_, kafka_), host);
+    DAYBOOK_RETURN_IF_ERROR(internal::ServeClusterBackups(
+        internal::BackupSourceOf(instance, options_.journal, replicas_, kafka_), engine, *log_, host));
     host.health().AddCheck("cluster", [&instance] { return instance.health(); });
     host.health().AddCheck("isolated", [&instance] { return instance.isolation(); });
     host.health().AddNote("journal", [&instance] { return std::string(instance.topic_health().message()); });
@@ -239,8 +268,6 @@ class ClusterExtension final : public app::Extension {
     return ImportIntoCluster({import_from_, options_.journal, partitions_, replication_, is_published_}, app, settings,
                              *bus);
   }
-
-  bool journal_expires() const { return options_.retention != absl::InfiniteDuration(); }
 
   absl::Status CopyFromOthers(bus::Bus& bus, const app::EngineOptions& engine, const internal::JournalPlan& plan,
                               app::Host& host) const {
@@ -270,7 +297,7 @@ class ClusterExtension final : public app::Extension {
   CopyFoldersOptions replicas_;
   const std::shared_ptr<StoreFolders> folders_ = std::make_shared<StoreFolders>();
   bus::Bus* bus_ = nullptr;
-  const internal::ClusterLog* log_ = nullptr;  // the engine's: it needs the bus, which the host keeps
+  internal::ClusterLog* log_ = nullptr;  // the engine's: it needs the bus, which the host keeps
 };
 
 }  // namespace

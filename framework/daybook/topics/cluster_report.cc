@@ -94,6 +94,9 @@ std::string FindTroubleHere(const ClusterView& view) {
         "This instance cannot reach Kafka. Its commands wait. Check the brokers, and --kafka_brokers. The reason: ",
         known.copy.connection.message());
   }
+  if (!view.move_error.ok()) {
+    return absl::StrCat("This instance cannot create or delete its replica of ", view.move_error.message(), ".");
+  }
   if (!view.topic_health.ok()) return absl::StrCat("The journal is at risk: ", view.topic_health.message(), ".");
   return "";
 }
@@ -166,6 +169,7 @@ ClusterReport ReportOn(const ClusterView& view) {
     absl::StrAppend(&report.summary, " The journal does not use the ", Partitions(view.unused_partitions),
                     " added to its topic.");
   }
+  if (!view.disagreement.empty()) absl::StrAppend(&report.summary, " ", view.disagreement);
   return report;
 }
 

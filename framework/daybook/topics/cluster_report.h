@@ -29,6 +29,8 @@ struct ClusterView {
   std::map<std::string, Timestamp> lost = {};  // the instances that stopped responding in the last hour, and when
   absl::Status isolation = {};                 // as in cluster::Instance
   std::vector<std::string> isolated_peers = {};
+  std::string disagreement = {};  // as in cluster::Instance
+  absl::Status move_error = {};   // likewise
 };
 
 // The same for operators.

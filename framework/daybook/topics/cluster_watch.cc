@@ -23,6 +23,8 @@ ClusterView ClusterWatch::Look() const {
   view.others = instance_.OtherCopies();
   view.isolated_peers = instance_.IsolatedPeers();
   view.isolation = instance_.isolation();
+  view.disagreement = instance_.disagreement();
+  view.move_error = instance_.move_error();
   absl::MutexLock lock(&mu_);
   view.lost = lost_;
   return view;

@@ -1,9 +1,13 @@
 #include "daybook/topics/copy_folders.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <set>
-#include <string_view>
 #include <system_error>
 #include <vector>
 
@@ -15,6 +19,7 @@
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/rocks/rocks_event_store.h"
+#include "daybook/topics/store_folders.h"
 
 namespace daybook::topics {
 
@@ -22,7 +27,8 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr std::string_view kRemoved = ".removed";
+constexpr char kRemoved[] = ".removed";
+constexpr char kArriving[] = ".arriving";
 
 absl::StatusOr<fs::path> FolderOf(const CopyFoldersOptions& options, PartitionId partition) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> folders,
@@ -30,24 +36,64 @@ absl::StatusOr<fs::path> FolderOf(const CopyFoldersOptions& options, PartitionId
   return fs::path(options.data_dir) / folders[partition.value()];
 }
 
-absl::Status RemoveCopy(const CopyFoldersOptions& options, PartitionId partition) {
-  DAYBOOK_ASSIGN_OR_RETURN(const fs::path folder, FolderOf(options, partition));
-  const fs::path removed = folder.string() + std::string(kRemoved);
-  std::error_code error;
-  fs::remove_all(removed, error);
-  if (!error) fs::rename(folder, removed, error);
-  if (!error) fs::remove_all(removed, error);
-  return error ? absl::UnavailableError(absl::StrCat(folder.string(), " cannot be removed: ", error.message()))
-               : absl::OkStatus();
+absl::Status FolderError(const fs::path& path, const char* action, const std::error_code& error) {
+  if (!error) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(path.string(), " cannot be ", action, ": ", error.message()));
 }
 
-void RemoveRests(const std::string& data_dir) {
+absl::Status SyncEntry(const fs::path& path) {
+  const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  const std::error_code error(file >= 0 && fsync(file) == 0 ? 0 : errno, std::generic_category());
+  if (file >= 0) close(file);
+  return FolderError(path, "synced", error);
+}
+
+absl::Status RenameDurably(const fs::path& from, const fs::path& to) {
   std::error_code error;
-  std::vector<fs::path> rests;
-  for (const auto& entry : fs::directory_iterator(fs::path(data_dir) / store::internal::kEventsFolder, error)) {
-    if (entry.path().extension() == kRemoved) rests.push_back(entry.path());
+  fs::rename(from, to, error);
+  return error ? FolderError(from, "renamed", error) : SyncEntry(to.parent_path());
+}
+
+absl::Status RemoveFolder(const fs::path& folder) {
+  std::error_code error;
+  fs::remove_all(folder, error);
+  return FolderError(folder, "removed", error);
+}
+
+absl::Status RemoveLeftovers(const CopyFoldersOptions& options, PartitionId partition) {
+  DAYBOOK_ASSIGN_OR_RETURN(const fs::path folder, FolderOf(options, partition));
+  absl::Status removed = RemoveFolder(folder.string() + kRemoved);
+  removed.Update(RemoveFolder(folder.string() + kArriving));
+  return removed;
+}
+
+absl::Status RemoveCopy(const CopyFoldersOptions& options, PartitionId partition) {
+  DAYBOOK_ASSIGN_OR_RETURN(const fs::path folder, FolderOf(options, partition));
+  const fs::path removed = folder.string() + kRemoved;
+  DAYBOOK_RETURN_IF_ERROR(RemoveFolder(removed));
+  DAYBOOK_RETURN_IF_ERROR(RenameDurably(folder, removed));
+  return RemoveFolder(removed);
+}
+
+absl::Status ReceiveCopy(const CopyFoldersOptions& options, PartitionId partition,
+                         const std::function<absl::Status(const std::string&)>& fill) {
+  DAYBOOK_ASSIGN_OR_RETURN(const fs::path folder, FolderOf(options, partition));
+  const fs::path arriving = folder.string() + kArriving;
+  DAYBOOK_RETURN_IF_ERROR(RemoveFolder(arriving));
+  if (absl::Status filled = fill(arriving); !filled.ok()) {
+    filled.Update(RemoveFolder(arriving));
+    return filled;
   }
-  for (const fs::path& rest : rests) fs::remove_all(rest, error);
+  std::error_code error;
+  for (const auto& file : fs::directory_iterator(arriving, error)) DAYBOOK_RETURN_IF_ERROR(SyncEntry(file));
+  DAYBOOK_RETURN_IF_ERROR(error ? FolderError(arriving, "read", error) : SyncEntry(arriving));
+  return RenameDurably(arriving, folder);
+}
+
+// After an error, it returns the largest number.
+std::uint64_t FreeBytesIn(const std::string& data_dir) {
+  std::error_code error;
+  return fs::space(data_dir, error).available;
 }
 
 // Without a directory: which copies have been made.
@@ -104,7 +150,6 @@ absl::StatusOr<std::unique_ptr<store::EventStore>> OpenCopy(const CopyFoldersOpt
 
 cluster::CopyFolders CopyFoldersOf(const CopyFoldersOptions& options) {
   if (options.data_dir.empty()) return CopiesInMemory();
-  RemoveRests(options.data_dir);
   std::vector<fs::path> marks;  // of RocksDB. It is asked for them all the time
   for (std::uint32_t i = 0; i < options.partitions; ++i) {
     const absl::StatusOr<fs::path> folder = FolderOf(options, PartitionId(i));
@@ -116,7 +161,11 @@ cluster::CopyFolders CopyFoldersOf(const CopyFoldersOptions& options) {
                 return fs::exists(marks[partition.value()], error);
               },
           .open = [options](PartitionId partition) { return OpenCopy(options, partition); },
-          .remove = [options](PartitionId partition) { return RemoveCopy(options, partition); }};
+          .remove = [options](PartitionId partition) { return RemoveCopy(options, partition); },
+          .receive = std::bind_front(ReceiveCopy, options),
+          .offer = std::bind_front(StoreFolders::MakeOf, options.data_dir),
+          .remove_leftovers = std::bind_front(RemoveLeftovers, options),
+          .free_bytes = std::bind_front(FreeBytesIn, options.data_dir)};
 }
 
 }  // namespace daybook::topics

@@ -24,8 +24,8 @@ struct CopyFoldersOptions {
 // OpenRocksEventStore.
 absl::StatusOr<std::unique_ptr<store::EventStore>> OpenCopy(const CopyFoldersOptions& options, PartitionId partition);
 
-// For an instance that keeps some copies only. A folder is renamed before it is removed, so a copy is there as a whole
-// or not at all. What an interrupted removal has left is removed by this call.
+// For an instance that keeps some copies only. A folder is renamed after it has arrived and before it is removed, so a
+// copy is there as a whole or not at all.
 //
 // Thread safety: as CopyFolders says.
 cluster::CopyFolders CopyFoldersOf(const CopyFoldersOptions& options);

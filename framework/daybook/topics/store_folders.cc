@@ -4,6 +4,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -44,6 +45,16 @@ class OwnFolder {
   bool is_locked_ = false;
 };
 
+absl::StatusOr<std::shared_ptr<OwnFolder>> CheckpointIn(const std::string& data_dir, const std::string& name,
+                                                        const std::vector<store::OpenStore>& stores) {
+  const fs::path path = fs::path(data_dir) / store::kCheckpointsFolder / name;
+  auto folder = std::make_shared<OwnFolder>(path);
+  if (!folder->is_locked()) return absl::UnavailableError(absl::StrCat(path.string(), " cannot be created"));
+  folder->stores = (path / "stores").string();
+  DAYBOOK_RETURN_IF_ERROR(store::MakeCheckpoint(stores, folder->stores).status());
+  return folder;
+}
+
 }  // namespace
 
 void StoreFolders::Open(const std::string& data_dir, std::vector<store::OpenStore> stores,
@@ -58,11 +69,16 @@ absl::StatusOr<std::shared_ptr<const std::string>> StoreFolders::Make() {
   absl::MutexLock lock(&mu_);
   if (stores_.empty()) return absl::UnavailableError("this instance is starting, or keeps its data in memory");
   DAYBOOK_RETURN_IF_ERROR(health_());
-  const fs::path path = fs::path(data_dir_) / store::kCheckpointsFolder / absl::StrCat("instance-", ++made_);
-  const auto folder = std::make_shared<OwnFolder>(path);
-  if (!folder->is_locked()) return absl::UnavailableError(absl::StrCat(path.string(), " cannot be created"));
-  folder->stores = (path / "stores").string();
-  DAYBOOK_RETURN_IF_ERROR(store::MakeCheckpoint(stores_, folder->stores).status());
+  DAYBOOK_ASSIGN_OR_RETURN(const auto folder, CheckpointIn(data_dir_, absl::StrCat("instance-", ++made_), stores_));
+  return std::shared_ptr<const std::string>(folder, &folder->stores);
+}
+
+absl::StatusOr<std::shared_ptr<const std::string>> StoreFolders::MakeOf(const std::string& data_dir,
+                                                                        store::EventStore& log) {
+  static std::atomic<std::uint64_t> made = 0;
+  DAYBOOK_ASSIGN_OR_RETURN(const auto folder,
+                           CheckpointIn(data_dir, absl::StrCat("partition-", ++made), {{"log", &log}}));
+  folder->stores += "/log";
   return std::shared_ptr<const std::string>(folder, &folder->stores);
 }
 

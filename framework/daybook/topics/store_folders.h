@@ -32,6 +32,9 @@ class StoreFolders {
   // The folder is removed with the last copy of the pointer. Errors as store::MakeCheckpoint.
   absl::StatusOr<std::shared_ptr<const std::string>> Make() ABSL_LOCKS_EXCLUDED(mu_);
 
+  // The same with the files of one log, directly in the folder.
+  static absl::StatusOr<std::shared_ptr<const std::string>> MakeOf(const std::string& data_dir, store::EventStore& log);
+
  private:
   absl::Mutex mu_;  // one is made at a time
   std::string data_dir_ ABSL_GUARDED_BY(mu_);

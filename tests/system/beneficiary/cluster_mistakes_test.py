@@ -195,7 +195,6 @@ while offsets(OffsetSpec.earliest()) != offsets(OffsetSpec.latest()):
         self.assertEqual(first.stop(60), 0)
 
         self.assert_refused("b", flags, "is too old", "recent replica")
-        self.assert_refused("b", [*flags, "--copies=2"], "--copies cannot", code=2)
         first = self.start("a", *flags, writes)
         readers = [self.start(name, *query) for name in ("query", "new-query")]
         self.await_expiry(self.topic)

@@ -25,7 +25,7 @@ if(TARGET daybook_cluster AND TARGET daybook_kafka AND NOT DAYBOOK_SANITIZE)
     target_link_libraries(beneficiary_intake PRIVATE daybook_warnings beneficiary::domain daybook::topics)
     add_test(NAME cluster.copies_move
              COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/share_test.py
-                     $<TARGET_FILE:beneficiary_intake> $<TARGET_FILE:beneficiary> $<TARGET_FILE:journal_witness>)
+                     $<TARGET_FILE:beneficiary_intake> $<TARGET_FILE:journal_witness>)
     set_tests_properties(cluster.copies_move PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
   endif()
 endif()

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Instances that keep only some copies (--copies=2) take commands while one is killed, one joins and one leaves.
+"""Instances that keep only some copies (--copies=2) take commands while they grow to six and shrink to three.
 
-    share_test.py INTAKE BENEFICIARY WITNESS [--seed N]
+    share_test.py INTAKE WITNESS [--seed N]
 
 INTAKE takes commands for beneficiaries and has no read models. A witness then reads the journal from outside: every
-acknowledged command is in it once. In the end each instance has only its share on disk.
+acknowledged command is in it once. Each instance has an equal share, and a restart moves none of it.
 """
 
 from __future__ import annotations
@@ -20,6 +20,7 @@ import tempfile
 import threading
 import time
 import uuid
+from collections.abc import Callable
 from typing import Any
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
@@ -29,8 +30,7 @@ from tests.data_fault import data_fault
 from tests.system.service import Service, wait_for
 
 TOPIC = "beneficiary.journal"
-PARTITIONS = 8
-INSTANCES = 4
+PARTITIONS = 12
 PER_STEP = 100  # commands
 BODY = json.dumps({"client_id": "EBPCLI000042", "details": {"name": "Payee", "type": "ENTITY_TYPE_BUSINESS"}})
 
@@ -105,11 +105,15 @@ class Clients:
 
 
 def check_shares(instances: list[Instance]) -> None:
+    each = PARTITIONS // len(instances)
+
     def is_shared() -> bool:
         shown = [instance.partitions() for instance in instances]
         here = [{one["partition"] for one in known if one["copy"] == "kept"} for known in shown]
         copies = collections.Counter(partition for kept in here for partition in kept)
-        return (all(2 <= copies[partition] <= 3 for partition in range(PARTITIONS))
+        return (all(copies[partition] == 2 for partition in range(PARTITIONS))
+                and all(len(kept) == 2 * each for kept in here)
+                and all(sum(one["here"] for one in known) == each for known in shown)
                 and all(one["copies"] == copies[one["partition"]] for known in shown for one in known)
                 and all(instance.on_disk() == kept for instance, kept in zip(instances, here, strict=True)))
 
@@ -130,10 +134,17 @@ def check_journal(witness: str, bootstrap: str, acknowledged: list[str]) -> None
     assert not twice, data_fault(f"{len(twice)} commands count twice, such as {twice[0]}")
 
 
-def check_refusal(binary: str, directory: pathlib.Path, flags: list[str]) -> None:
-    refused = subprocess.run([binary, f"--data_dir={directory}", "--admin_address=127.0.0.1:0", *flags],
-                             capture_output=True, text=True, timeout=60, check=False)
-    assert refused.returncode != 0 and "read models" in refused.stderr, refused.stderr
+def check_restart(instances: list[Instance], start: Callable[..., Instance]) -> None:
+    """The instances start one after the other, at new addresses, and then stop likewise."""
+    before = [instance.on_disk() for instance in instances]
+    for instance in instances:  # together, because their --copies_move_after is short
+        instance.service.kill()
+    for i, instance in enumerate(instances):
+        instances[i] = start(instance.directory.name, "--copies_move_after=5m")
+    check_shares(instances)
+    for instance in instances:
+        assert instance.service.stop(60) == 0
+    assert [instance.on_disk() for instance in instances] == before
 
 
 def run(arguments: argparse.Namespace, directory: pathlib.Path, brokers: Cluster) -> None:
@@ -141,23 +152,30 @@ def run(arguments: argparse.Namespace, directory: pathlib.Path, brokers: Cluster
     brokers.start()
     flags = [f"--cluster={TOPIC}", "--cluster_replication=1", f"--partitions={PARTITIONS}", "--copies=2",
              "--copies_move_after=2s", "--cluster_session_timeout=1s", f"--kafka_brokers={brokers.bootstrap}"]
-    instances = [Instance(arguments.intake, directory / f"instance-{i}", flags) for i in range(INSTANCES)]
+
+    def start(name: str, *more: str) -> Instance:
+        return Instance(arguments.intake, directory / name, [*flags, *more])
+
+    instances: list[Instance] = []
     try:
-        check_refusal(arguments.beneficiary, directory / "refused", flags)
+        instances.extend(start(f"instance-{i}") for i in range(3))
         clients = Clients(instances, arguments.seed)
         try:
             clients.wait_for_more()
             check_shares(instances)
-            killed = instances.pop(chance.randrange(len(instances)))
-            killed.service.kill()
-            with clients.lock:
-                clients.instances.remove(killed)
-            clients.wait_for_more()
+            for i in range(3, 6):
+                instances.append(start(f"instance-{i}"))
+                with clients.lock:
+                    clients.instances.append(instances[-1])
+            check_shares(instances)
+            assert any("has copied the files of a partition" in line for line in instances[-1].service.lines)
+            for _ in range(2):
+                killed = instances.pop(chance.randrange(len(instances)))
+                killed.service.kill()
+                with clients.lock:
+                    clients.instances.remove(killed)
+                clients.wait_for_more()
             print(f"killed: the slowest command took {clients.slowest:.1f} s", flush=True)
-            instances.append(Instance(arguments.intake, directory / "new", flags))
-            with clients.lock:
-                clients.instances.append(instances[-1])
-            clients.wait_for_more()
             leaving = instances.pop(chance.randrange(len(instances)))
             with clients.lock:
                 clients.instances.remove(leaving)
@@ -167,6 +185,7 @@ def run(arguments: argparse.Namespace, directory: pathlib.Path, brokers: Cluster
             clients.end()
         assert not clients.errors, clients.errors
         check_shares(instances)
+        check_restart(instances, start)
         check_journal(arguments.witness, brokers.bootstrap, clients.acknowledged)
     finally:
         for instance in instances:
@@ -176,7 +195,6 @@ def run(arguments: argparse.Namespace, directory: pathlib.Path, brokers: Cluster
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("intake")
-    parser.add_argument("beneficiary")
     parser.add_argument("witness")
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 30))
     arguments = parser.parse_args()

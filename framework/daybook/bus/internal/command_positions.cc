@@ -8,6 +8,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/store/movable_log.h"
 
 std::string daybook::bus::AwaitedPartition::Explain() const {
   return absl::StrCat(", the oldest for the leader of partition ", partition.value(),
@@ -66,7 +67,7 @@ ReadMark CommandPositions::CommonStart(const TopicPartition& source) const {
 
 absl::Status CommandPositions::LoadCommonStart(const TopicPartition& source) {
   const auto text = logs_.front()->store().FindInputPosition(InputSourceOf(source));
-  if (absl::IsFailedPrecondition(text.status())) return absl::OkStatus();  // there is no replica here
+  if (absl::IsFailedPrecondition(text.status())) return absl::OkStatus();  // only an older release has it
   if (!text.ok() || !text->has_value()) return text.status();
   DAYBOOK_ASSIGN_OR_RETURN(common_starts_[source], DecodeCommonStart(**text));
   return absl::OkStatus();
@@ -75,6 +76,7 @@ absl::Status CommandPositions::LoadCommonStart(const TopicPartition& source) {
 absl::Status CommandPositions::Load(const TopicPartition& source) {
   if (logs_.size() > 1) DAYBOOK_RETURN_IF_ERROR(LoadCommonStart(source));
   for (std::size_t log = 0; log < logs_.size(); ++log) {
+    if (terms_[log] == 0 && store::IsRemote(logs_[log]->store())) continue;
     const absl::StatusOr<std::optional<ReadMark>> stored = ReadStored(source, log);
     if (!stored.ok() && terms_[log] != 0) return stored.status();
     if (stored.ok() && stored->has_value()) TracksOf(source)[log] = NewTrack(source, log, *stored);
@@ -187,8 +189,9 @@ CommandPositions::Inputs CommandPositions::Moved() const {
 }
 
 void CommandPositions::DropExecuted(const TopicPartition& source, std::size_t log, std::deque<Pending>& pending) const {
+  // Asking a peer would delay this instance's own commands. The holders of that partition report its lag.
+  if (store::IsRemote(logs_[log]->store())) return pending.clear();
   const absl::StatusOr<std::optional<ReadMark>> stored = ReadStored(source, log);
-  if (absl::IsFailedPrecondition(stored.status())) pending.clear();  // there is no replica here
   if (!stored.ok()) return;
   const Offset next = OffsetAfter(*stored);
   while (!pending.empty() && pending.front().last < next) pending.pop_front();

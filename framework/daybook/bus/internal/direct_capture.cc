@@ -23,7 +23,7 @@ constexpr const char* kDirectCaptureInput = "daybook.direct_capture";
 
 absl::StatusOr<DirectCapture> DirectCapture::Read(store::EventStore& log) {
   const auto text = log.FindInputPosition(kDirectCaptureInput);
-  if (absl::IsFailedPrecondition(text.status())) return DirectCapture();  // there is no replica here
+  if (absl::IsFailedPrecondition(text.status())) return DirectCapture();  // only an older release has it
   DAYBOOK_RETURN_IF_ERROR(text.status());
   if (!text->has_value()) return DirectCapture();
   const std::pair<std::string, std::string> fields = absl::StrSplit(**text, absl::MaxSplits(' ', 1));

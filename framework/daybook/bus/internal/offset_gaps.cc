@@ -5,13 +5,16 @@
 #include <optional>
 #include <string>
 
+#include "daybook/store/movable_log.h"
+
 namespace daybook::bus::internal {
 namespace {
 
 TopicPartition GapSourceOf(const TopicPartition& source) { return {"daybook.gap:" + source.topic, source.partition}; }
 
-// An unreadable gap, as in a log without a replica here, is ignored. That can stop the consumer, but skips no record.
+// An unreadable gap, as in a partition that is unreachable, is ignored. That can stop the consumer, but skips no record.
 Offset EndOfStoredGap(store::EventStore& log, const Start& start) {
+  if (!store::CheckReachable(log).ok()) return start.next;
   const std::string text =
       log.FindInputPosition(InputSourceOf(GapSourceOf(start.partition))).value_or(std::nullopt).value_or("");
   if (!text.starts_with(EncodeMark(*start.last) + " ")) return start.next;

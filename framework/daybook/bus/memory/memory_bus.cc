@@ -87,12 +87,16 @@ class MemoryMembership : public Membership {
   absl::StatusOr<std::optional<OwnershipChange>> Poll(absl::Duration timeout) override {
     if (has_left_) return absl::CancelledError("the group was left");
     absl::StatusOr<std::optional<OwnershipChange>> change = std::nullopt;
+    Generation without_partitions(-1);
     broker_.LockedUntil(timeout, [&](Everything all) {
       change = all.groups.Poll(member_, all.now);
+      const bool is_spare = member_->state == internal::GroupMember::State::kSettled && member_->assigned.empty();
+      without_partitions = is_spare ? member_->generation : Generation(-1);
       return !change.ok() || change->has_value();
     });
+    absl::MutexLock lock(&mu_);
+    if (owned_.empty()) generation_ = without_partitions;
     if (change.ok() && change->has_value()) {
-      absl::MutexLock lock(&mu_);
       const bool acquired = (*change)->kind == OwnershipChange::Kind::kAcquired;
       owned_ = acquired ? (*change)->partitions : std::vector<TopicPartition>();
       generation_ = acquired ? (*change)->generation : Generation(-1);

@@ -42,12 +42,6 @@ absl::Status CheckJournalSettings(const bus::TopicSpec& topic, absl::Duration re
   return absl::FailedPreconditionError(text);
 }
 
-absl::Status CopiesNeedWholeJournal() {
-  return absl::InvalidArgumentError(
-      "--copies cannot be combined with --cluster_retention, because a replica that moves is rebuilt from the whole "
-      "journal. Remove one of them");
-}
-
 absl::Status ReplicaExpired(const std::string& cause_and_step) {
   return WithReason(absl::FailedPreconditionError(absl::StrCat(
                         cause_and_step, ". If every replica and backup is too old, keep them all, ", kImportSteps)),

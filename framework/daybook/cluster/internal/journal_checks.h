@@ -30,9 +30,6 @@ inline constexpr std::string_view kMarkerAddressPrefix = "used by ";
 // before `retention` has passed.
 absl::Status CheckJournalSettings(const bus::TopicSpec& topic, absl::Duration retention = absl::InfiniteDuration());
 
-// kInvalidArgument: --copies was combined with a retention.
-absl::Status CopiesNeedWholeJournal();
-
 // kFailedPrecondition, reason REPLICA_EXPIRED. It adds the steps for the case that no replica is recent enough.
 absl::Status ReplicaExpired(const std::string& cause_and_step);
 

@@ -101,7 +101,46 @@ bool BeginsJournal(const bus::Record& raw, const JournalRecord& record) {
   return raw.offset == bus::Offset() && open != nullptr && open->epoch == WriterEpoch(1);
 }
 
+absl::StatusOr<std::vector<std::vector<store::InputPosition>>> ReadAnnouncedHistory(bus::Bus& bus,
+                                                                                    const std::string& topic,
+                                                                                    std::size_t partitions,
+                                                                                    absl::Duration timeout) {
+  const absl::StatusOr<bus::RecordBatch> tail =
+      bus::ReadTail(bus, {MarkerTopicOf(topic), bus::BusPartition(0)}, 1, timeout);
+  if (!tail.ok() && !absl::IsNotFound(tail.status())) return Annotate(tail.status(), MarkerTopicOf(topic));
+  std::vector<std::vector<store::InputPosition>> history;
+  if (tail.ok() && !tail->empty()) {
+    for (const bus::Header& header : tail->records().back().headers) {
+      if (header.name != kHistoryHeader) continue;
+      DAYBOOK_ASSIGN_OR_RETURN(store::Batch batch, DecodeBatch(header.value.value_or("")));
+      history.push_back(std::move(batch.inputs));
+    }
+  }
+  if (history.size() == partitions) return history;
+  return absl::FailedPreconditionError(
+      absl::StrCat("the first records of the journal ", topic, " have expired, and ", MarkerTopicOf(topic),
+                   " does not describe them. Start an instance without --copies on a directory with all partitions, "
+                   "such as a restored backup, and let it write to that topic"));
+}
+
 }  // namespace
+
+std::string EncodeHistory(std::vector<store::InputPosition> history) {
+  store::Batch batch;
+  batch.inputs = std::move(history);
+  return EncodeBatch(batch, Position(1), {});
+}
+
+absl::StatusOr<std::vector<store::InputPosition>> HistoryOf(store::EventStore& replica) {
+  using store::internal::LogIdentity;
+  using store::internal::Timelines;
+  DAYBOOK_ASSIGN_OR_RETURN(const auto timelines, replica.FindInputPosition(Timelines::kSource));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto identity, replica.FindInputPosition(LogIdentity::kSource));
+  std::vector<store::InputPosition> history = {Timelines().ToInput()};
+  if (timelines) history.front().value = *timelines;
+  if (identity) history.push_back({std::string(LogIdentity::kSource), *identity});
+  return history;
+}
 
 absl::StatusOr<JournalSurvey> SurveyJournal(bus::Bus& bus, const std::string& topic, std::size_t partitions,
                                             absl::Duration retention, absl::Duration timeout) {
@@ -137,6 +176,9 @@ absl::StatusOr<std::vector<std::vector<store::InputPosition>>> ReadImportedHisto
                                                                                    absl::Duration timeout) {
   JournalEnds ends(topic, timeout);
   DAYBOOK_RETURN_IF_ERROR(ends.Open(bus, partitions));
+  if (std::ranges::any_of(ends.ranges(), [](const auto& range) { return range.begin > bus::Offset(); })) {
+    return ReadAnnouncedHistory(bus, topic, partitions, timeout);
+  }
   std::vector<JournalRules> rules(partitions);
   std::vector<std::vector<store::InputPosition>> history(partitions);
   const auto take = [&](const bus::Record& raw, const JournalRecord& record) -> absl::StatusOr<bool> {

@@ -27,11 +27,19 @@ absl::StatusOr<JournalSurvey> SurveyJournal(bus::Bus& bus, const std::string& to
                                             absl::Duration retention, absl::Duration timeout);
 
 // By partition: the timelines and the identity that an import has written as the first batch. Without them,
-// it is the original timeline. Precondition: no import is under way.
+// it is the original timeline. Once records have expired, it comes from the marker topic; kFailedPrecondition if it is
+// not there. Precondition: no import is under way.
 absl::StatusOr<std::vector<std::vector<store::InputPosition>>> ReadImportedHistory(bus::Bus& bus,
                                                                                    const std::string& topic,
                                                                                    std::size_t partitions,
                                                                                    absl::Duration timeout);
+
+// An announcement on the marker topic has this header once for each partition, in their order.
+inline constexpr char kHistoryHeader[] = "daybook-history";
+// Returns its value.
+std::string EncodeHistory(std::vector<store::InputPosition> history);
+// Returns the history of a replica, like ReadImportedHistory.
+absl::StatusOr<std::vector<store::InputPosition>> HistoryOf(store::EventStore& replica);
 
 }  // namespace daybook::cluster::internal
 

@@ -15,6 +15,7 @@
 #include "daybook/bus/kept_topic.h"
 #include "daybook/bus/send_and_wait.h"
 #include "daybook/cluster/internal/journal_checks.h"
+#include "daybook/cluster/internal/journal_survey.h"
 
 namespace daybook::cluster::internal {
 namespace {
@@ -62,9 +63,10 @@ JournalWatch::Contact JournalWatch::contact() const {
   return contact_;
 }
 
-void JournalWatch::Announce(std::string address) {
+void JournalWatch::Announce(std::string address, std::vector<std::string> history) {
   absl::MutexLock lock(&mu_);
   new_address_ = std::move(address);
+  history_ = std::move(history);
 }
 
 void JournalWatch::Run(const std::stop_token& stop) {
@@ -183,8 +185,16 @@ absl::Status JournalWatch::WriteMarker() {
                            reader->Offsets({marker, bus::BusPartition(0)}, kWatchTimeout));
   if (range.end > bus::Offset() && address_.empty()) return absl::OkStatus();
   const std::string value = address_.empty() ? "used" : absl::StrCat(ToAbsl(kMarkerAddressPrefix), address_);
+  std::vector<std::string> history;
+  {
+    absl::MutexLock lock(&mu_);
+    history = history_;
+  }
+  std::vector<bus::Header> headers;
+  headers.reserve(history.size());
+  for (const std::string& one : history) headers.push_back({kHistoryHeader, one});
   const bus::OutgoingRecord record = {
-      .topic = marker, .partition = bus::BusPartition(0), .key = options_.topic, .value = value};
+      .topic = marker, .partition = bus::BusPartition(0), .key = options_.topic, .value = value, .headers = headers};
   return bus::SendAndWait(bus_, "marker", {&record, 1}, 2 * kWatchTimeout);
 }
 

@@ -52,8 +52,9 @@ class JournalWatch {
 
   Findings findings() const ABSL_LOCKS_EXCLUDED(mu_);
   Contact contact() const ABSL_LOCKS_EXCLUDED(mu_);
-  // From now on, the marker topic tells new instances that this one is at `address`.
-  void Announce(std::string address) ABSL_LOCKS_EXCLUDED(mu_);
+  // From now on, the marker topic tells new instances that this one is at `address`. `history` has the values of
+  // kHistoryHeader.
+  void Announce(std::string address, std::vector<std::string> history) ABSL_LOCKS_EXCLUDED(mu_);
   // Does not wait for a check that is under way; the destructor does.
   void RequestStop() { thread_.request_stop(); }
 
@@ -85,6 +86,7 @@ class JournalWatch {
   Findings findings_ ABSL_GUARDED_BY(mu_);
   Contact contact_ ABSL_GUARDED_BY(mu_);
   std::string new_address_ ABSL_GUARDED_BY(mu_);  // until the thread takes it
+  std::vector<std::string> history_ ABSL_GUARDED_BY(mu_);
   std::jthread thread_;
 };
 

@@ -21,22 +21,19 @@ constexpr std::uint64_t kRefusalsBeforeWarning = 4;
 
 // The state is guarded by Peers::mu_.
 struct Peers::Peer {
-  void Take(const v1::PeerReport& report) {
-    state.report = report;
-    heard_at = MonotonicNow();
-  }
-
   PeerState state;
   absl::Duration heard_at = -absl::InfiniteDuration();
   daybook::internal::Waker waker;
   std::jthread thread;  // one for each peer, so that a silent one delays no other
 };
 
-Peers::Peers(forwarding::CommandLinks& links, absl::Duration session_timeout, std::function<void(absl::Duration)> pause)
+Peers::Peers(forwarding::CommandLinks& links, absl::Duration session_timeout, std::function<void(absl::Duration)> pause,
+             std::function<void()> on_share)
     : links_(links),
       interval_(std::min(session_timeout / 12, absl::Milliseconds(500))),
       timeout_(std::clamp(session_timeout / 3, absl::Seconds(1), absl::Seconds(2))),
-      pause_(std::move(pause)) {}
+      pause_(std::move(pause)),
+      on_share_(std::move(on_share)) {}
 
 Peers::~Peers() { Stop(); }
 
@@ -51,6 +48,21 @@ void Peers::Stop() {
 void Peers::SetReport(v1::PeerReport report) {
   const absl::MutexLock lock(&mu_);
   own_ = std::move(report);
+}
+
+void Peers::SetShare(v1::Share share) {
+  {
+    const absl::MutexLock lock(&mu_);
+    share_ = std::move(share);
+  }
+  PollNow();
+}
+
+void Peers::Take(const v1::PeerReport& report, Peer& peer) {
+  if (!peer.state.report || peer.state.report->share().sequence() != report.share().sequence()) on_share_();
+  peer.state.report = report;
+  peer.state.is_older = !report.has_share();
+  peer.heard_at = MonotonicNow();
 }
 
 Peers::Peer* Peers::FindOrAdd(const std::string& address) {
@@ -105,8 +117,9 @@ void Peers::Poll(const std::string& address, Peer& peer, const std::stop_token& 
     }
     {
       const absl::MutexLock lock(&mu_);
+      if (response.ok()) peer.state.is_older = !theirs.has_share();
       peer.state.response = std::move(response);
-      if (!theirs.address().empty()) peer.Take(theirs);
+      if (!theirs.address().empty()) Take(theirs, peer);
     }
     peer.waker.SleepAtMost(interval_);
   }
@@ -116,12 +129,13 @@ void Peers::Exchange(const v1::PeerReport& theirs, v1::PeerReport& ours) {
   if (theirs.pause_ms() > 0) pause_(absl::Milliseconds(theirs.pause_ms()));
   ours = Report();
   const absl::MutexLock lock(&mu_);
-  if (Peer* const peer = FindOrAdd(theirs.address())) peer->Take(theirs);
+  if (Peer* const peer = FindOrAdd(theirs.address())) Take(theirs, *peer);
 }
 
 v1::PeerReport Peers::Report() const {
   const absl::MutexLock lock(&mu_);
   v1::PeerReport report = own_;
+  *report.mutable_share() = share_;
   const std::int64_t pause_ms = absl::ToInt64Milliseconds(pause_requested_until_ - MonotonicNow());
   if (pause_ms > 0) report.set_pause_ms(static_cast<std::uint32_t>(pause_ms));
   for (const auto& [address, peer] : peers_) {
@@ -138,7 +152,7 @@ PeerStates Peers::states() const {
   const absl::MutexLock lock(&mu_);
   PeerStates states;
   for (const auto& [address, peer] : peers_) {
-    states[address] = {peer->state.response, IsHeard(*peer) ? peer->state.report : std::nullopt};
+    states[address] = {peer->state.response, IsHeard(*peer) ? peer->state.report : std::nullopt, peer->state.is_older};
   }
   return states;
 }

@@ -24,6 +24,7 @@ struct PeerState {
   std::optional<absl::StatusOr<std::vector<forwarding::CopyState>>> response =
       {};                                     // to the last call; nullopt before the first
   std::optional<v1::PeerReport> report = {};  // if a recent one has arrived; older releases send none
+  bool is_older = false;                      // its last response had no share
 
   bool is_reached() const { return response && response->ok(); }
   bool is_unreachable() const { return response && !response->ok(); }
@@ -36,14 +37,18 @@ using PeerStates = std::map<std::string, PeerState>;  // by address
 // Thread safety: every method from any thread.
 class Peers {
  public:
-  // The links must be usable until Stop. `pause` is called when any instance requests one, and must not block.
-  Peers(forwarding::CommandLinks& links, absl::Duration session_timeout, std::function<void(absl::Duration)> pause);
+  // The links must be usable until Stop. `pause` is called when any instance requests one, and `on_share` when a
+  // peer's share has changed. Neither may block.
+  Peers(forwarding::CommandLinks& links, absl::Duration session_timeout, std::function<void(absl::Duration)> pause,
+        std::function<void()> on_share);
   ~Peers();
   Peers(const Peers&) = delete;
   Peers& operator=(const Peers&) = delete;
 
   // Sets this instance's report, apart from the lists of peers.
   void SetReport(v1::PeerReport report);
+  // Sets the report's share, and sends it at once.
+  void SetShare(v1::Share share);
   // Polls these addresses. Other peers are polled until they neither respond nor call.
   void Watch(const std::set<std::string>& addresses);
   void PollNow();
@@ -64,16 +69,19 @@ class Peers {
   Peer* FindOrAdd(const std::string& address) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Poll(const std::string& address, Peer& peer, const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   v1::PeerReport Report() const ABSL_LOCKS_EXCLUDED(mu_);
+  void Take(const v1::PeerReport& report, Peer& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool IsHeard(const Peer& peer) const;
 
   forwarding::CommandLinks& links_;
   const absl::Duration interval_;
   const absl::Duration timeout_;
   const std::function<void(absl::Duration)> pause_;
+  const std::function<void()> on_share_;
   mutable absl::Mutex mu_;
   absl::Duration pause_requested_until_ ABSL_GUARDED_BY(mu_);
   bool is_stopped_ ABSL_GUARDED_BY(mu_) = false;
   v1::PeerReport own_ ABSL_GUARDED_BY(mu_);
+  v1::Share share_ ABSL_GUARDED_BY(mu_);
   std::map<std::string, std::unique_ptr<Peer>> peers_ ABSL_GUARDED_BY(mu_);
 };
 

@@ -160,16 +160,13 @@ class MovingCopyTest : public ::testing::Test {
     }
     return copies;
   }
-  // Each partition is on two nodes, or on a third one, too; and nothing else is on any disk.
+  // Each partition is on two nodes, and nothing else is on any disk.
   void ExpectShares() {
     const auto is_shared = [&] {
       const std::vector<int> copies = Copies();
       std::size_t folders = 0;
       for (const auto& node : nodes_) folders += node->folders();
-      int sum = 0;
-      for (const int count : copies) sum += count;
-      return *std::min_element(copies.begin(), copies.end()) >= 2 &&
-             *std::max_element(copies.begin(), copies.end()) <= 3 && folders == static_cast<std::size_t>(sum);
+      return copies == std::vector<int>(kPartitions, 2) && folders == 2 * kPartitions;
     };
     EXPECT_TRUE(testing::Eventually(is_shared)) << ::testing::PrintToString(Copies());
   }
@@ -220,11 +217,8 @@ TEST_F(MovingCopyTest, EachInstanceHasItsShareAndTakesEveryCommand) {
   }
   ExpectEvents(2 * kAccounts);
 
-  // What concerns a whole log needs a copy.
-  const std::vector<PartitionState> known = nodes_[0]->instance().Partitions();
-  for (std::size_t i = 0; i < kPartitions; ++i) {
-    const auto cursor = nodes_[0]->instance().partition().parts()[i]->store().ReadAll(Position(1));
-    EXPECT_EQ(cursor->Next().ok(), known[i].kind != CopyState::Kind::kNone);
+  for (runtime::Partition* const part : nodes_[0]->instance().partition().parts()) {
+    EXPECT_TRUE(testing::Eventually([&] { return part->store().ReadAll(Position(1))->Next().ok(); }));
   }
 }
 

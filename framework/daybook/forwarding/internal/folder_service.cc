@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <memory>
 #include <string>
 #include <system_error>
@@ -77,18 +78,20 @@ class FolderService::Call final : public ::grpc::ServerWriteReactor<v1::CopiedPi
   auto* const call = new Call();
   absl::Status refused = rpc::FromGrpc(CheckLog(check_log_, *context));
   absl::MutexLock lock(&mu_);
-  if (make_ == nullptr || request->journal() != journal_) {
+  const MakeFolder make = MakerFor(*request);
+  if (make == nullptr) {
     refused = absl::NotFoundError(absl::StrCat("this instance has no replica of ", request->journal()));
   } else if (refused.ok() && is_sending_) {
-    refused = absl::UnavailableError("this instance is sending its data to another one");
+    refused = absl::Status(request->has_partition() ? absl::StatusCode::kAborted : absl::StatusCode::kUnavailable,
+                           "this instance is sending its data to another one");
   }
   if (!refused.ok()) {
     call->Finish(rpc::ToGrpc(refused, kDomain));
     return call;
   }
   is_sending_ = true;
-  sender_ = daybook::internal::StartThread("copy-sender", [this, call] {  // the last one has nothing left to do
-    const absl::Status sent = Send(*call);
+  sender_ = daybook::internal::StartThread("copy-sender", [this, call, make] {  // the last one has finished
+    const absl::Status sent = Send(make, *call);
     {
       absl::MutexLock ended(&mu_);
       is_sending_ = false;
@@ -98,8 +101,13 @@ class FolderService::Call final : public ::grpc::ServerWriteReactor<v1::CopiedPi
   return call;
 }
 
-absl::Status FolderService::Send(Call& call) const {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::shared_ptr<const std::string> folder, make_());
+MakeFolder FolderService::MakerFor(const v1::CopyRequest& request) const {
+  if (request.has_partition() && make_partition_) return std::bind_front(make_partition_, request.partition());
+  return request.journal() == journal_ ? make_ : nullptr;
+}
+
+absl::Status FolderService::Send(const MakeFolder& make, Call& call) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::shared_ptr<const std::string> folder, make());
   const std::uint64_t folder_bytes = BytesIn(*folder);
   std::error_code error;
   auto entry = fs::recursive_directory_iterator(*folder, error);

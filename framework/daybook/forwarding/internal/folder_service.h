@@ -21,8 +21,11 @@ namespace daybook::forwarding {
 class FolderService final : public v1::Copying::CallbackService {
  public:
   // An empty `make`: there is nothing to copy.
-  FolderService(std::string journal, MakeFolder make, LogCheck check_log)
-      : journal_(std::move(journal)), make_(std::move(make)), check_log_(std::move(check_log)) {}
+  FolderService(std::string journal, MakeFolder make, MakePartitionFolder make_partition, LogCheck check_log)
+      : journal_(std::move(journal)),
+        make_(std::move(make)),
+        make_partition_(std::move(make_partition)),
+        check_log_(std::move(check_log)) {}
 
   ::grpc::ServerWriteReactor<v1::CopiedPiece>* Copy(::grpc::CallbackServerContext* context,
                                                     const v1::CopyRequest* request) override ABSL_LOCKS_EXCLUDED(mu_);
@@ -30,10 +33,13 @@ class FolderService final : public v1::Copying::CallbackService {
  private:
   class Call;
 
-  absl::Status Send(Call& call) const;
+  // Returns an empty function if this instance lacks what is requested.
+  MakeFolder MakerFor(const v1::CopyRequest& request) const;
+  static absl::Status Send(const MakeFolder& make, Call& call);
 
   const std::string journal_;
   const MakeFolder make_;
+  const MakePartitionFolder make_partition_;
   const LogCheck check_log_;
   absl::Mutex mu_;
   bool is_sending_ ABSL_GUARDED_BY(mu_) = false;

@@ -14,6 +14,7 @@
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/journal_place.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::topics::internal {
@@ -54,6 +55,20 @@ absl::StatusOr<std::string> FindMissedRecords(const cluster::InstanceCopyOptions
   return finding;
 }
 
+// Returns none if the directory is damaged or belongs to another journal, which the engine reports.
+std::vector<std::size_t> FindExpiredPartitions(const std::string& data_dir, const std::string& journal,
+                                               const JournalPlan& plan) {
+  const auto stored = store::internal::StoredLogs::Open(data_dir);
+  std::vector<std::size_t> expired;
+  for (std::size_t i = 0; i < stored.logs.size() && stored.damage.ok(); ++i) {
+    if (stored.logs[i].reader == nullptr) continue;
+    const std::optional<bus::Offset> next = NextOffsetOfLog(stored.logs[i].reader.get(), journal);
+    if (!next || *next > plan.ranges[i].end) return {};
+    if (*next < plan.ranges[i].begin) expired.push_back(i);
+  }
+  return expired;
+}
+
 std::string NewExpiredReplicaFolder(const std::string& data_dir) {
   for (int number = 1;; ++number) {
     std::string path = absl::StrCat(data_dir, "/", kExpiredReplicaPrefix, number);
@@ -87,6 +102,24 @@ absl::Status RefillExpiredReplica(cluster::InstanceCopyOptions options, const Jo
   if (std::error_code error; std::filesystem::exists(options.old_data_to, error)) {
     Log(LogLevel::kWarning, "an expired replica was replaced. Delete its folder once the cluster is healthy",
         {{"folder", options.old_data_to}, {"reason", finding}});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SetExpiredPartitionsAside(const std::string& data_dir, const std::string& journal,
+                                       const JournalPlan& plan) {
+  if (!HasExpiredRecords(plan) || data_dir.empty() || app::PartitionsIn(data_dir) == 0) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> folders, app::EventLogsIn(data_dir, plan.partitions));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto locks, store::internal::LockLogs(data_dir));
+  const std::filesystem::path aside = NewExpiredReplicaFolder(data_dir);
+  for (const std::size_t partition : FindExpiredPartitions(data_dir, journal, plan)) {
+    const std::filesystem::path to = aside / folders[partition];
+    std::error_code error;
+    store::internal::CreatePrivateFolders(to.parent_path(), error);
+    if (!error) std::filesystem::rename(std::filesystem::path(data_dir) / folders[partition], to, error);
+    if (error) return absl::UnavailableError(absl::StrCat(to.string(), " cannot be created: ", error.message()));
+    Log(LogLevel::kWarning, "an expired replica was moved aside. Delete its folder once the cluster is healthy",
+        {{"folder", aside.string()}, {"partition", static_cast<std::int64_t>(partition)}});
   }
   return absl::OkStatus();
 }

@@ -22,6 +22,11 @@ bool HasExpiredRecords(const JournalPlan& plan);
 // the engine to refuse. kFailedPrecondition (reason REPLICA_EXPIRED): no instance sent a copy, and nothing has changed.
 absl::Status RefillExpiredReplica(cluster::InstanceCopyOptions options, const JournalPlan& plan, bus::Bus& bus);
 
+// For an instance with --copies: moves only the partitions that are too old to such a folder. It gets the ones that it
+// needs from its peers while it runs.
+absl::Status SetExpiredPartitionsAside(const std::string& data_dir, const std::string& journal,
+                                       const JournalPlan& plan);
+
 // Lists the old data that has been moved aside, which no sweep reaches.
 void AddExpiredReplicaCopies(const std::string& data_dir, DataCopies& copies);
 

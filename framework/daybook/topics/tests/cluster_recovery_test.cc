@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -128,6 +129,7 @@ struct StartOptions {
   std::size_t copies = 0;
   int replication = 1;
   absl::Duration retention = absl::InfiniteDuration();
+  std::function<void(cluster::CopyFolders&)> adjust_folders = [](cluster::CopyFolders&) {};
 };
 
 class ClusterRecoveryTest : public ::testing::Test {
@@ -142,7 +144,9 @@ class ClusterRecoveryTest : public ::testing::Test {
     request.retention = start.retention;
     DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, *bus_));
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, *bus_));
-    if (internal::HasExpiredRecords(plan)) {
+    if (start.copies != 0) {
+      DAYBOOK_RETURN_IF_ERROR(internal::SetExpiredPartitionsAside(Path(name), start.journal, plan));
+    } else if (internal::HasExpiredRecords(plan)) {
       DAYBOOK_RETURN_IF_ERROR(
           internal::RefillExpiredReplica({start.journal, plan.partitions, std::nullopt, Path(name)}, plan, *bus_));
     }
@@ -155,7 +159,8 @@ class ClusterRecoveryTest : public ::testing::Test {
     options.journal_check_interval = absl::Milliseconds(20);
     options.copies = start.copies;
     options.replication = start.replication;
-    if (start.copies != 0) options.folders = CopyFoldersOf({Path(name), plan.partitions, kRetention});
+    options.folders = CopyFoldersOf({Path(name), plan.partitions, kRetention});
+    start.adjust_folders(options.folders);
     const auto log = std::make_shared<internal::ClusterLog>(*bus_, options, plan.partitions);
     DAYBOOK_ASSIGN_OR_RETURN(auto engine, MakeApp(start.copies).Open({.data_dir = Path(name), .shared_log = log}));
     if (start.copies == 0) folders->Open(Path(name), engine->stores(), [] { return absl::OkStatus(); });
@@ -475,9 +480,105 @@ TEST_F(JournalRetentionTest, AnInstanceNeitherChangesTheTopicNorAcceptsAShorterR
   Join("a", expiring_).OpenAccounts();
   EXPECT_THAT(JoinRefusal("a"), HasSubstr("set --cluster_retention"));
   EXPECT_THAT(JoinRefusal("a", {.retention = 2 * expiring_.retention}), HasSubstr("set --cluster_retention"));
-  EXPECT_THAT(JoinRefusal("b", {.copies = 2, .retention = expiring_.retention}), HasSubstr("--copies cannot"));
   ExpireAll();
   EXPECT_THAT(JoinRefusal("a"), HasSubstr("start with --cluster_retention"));
+}
+
+// --- Replicas that move ----------------------------------------------------------------------------------------------
+
+class MovedFilesTest : public JournalRetentionTest {
+ protected:
+  static void AwaitReplicas(const Node& node) {
+    ASSERT_TRUE(testing::Eventually([&] {
+      return std::ranges::all_of(node.instance->Partitions(),
+                                 [](const auto& one) { return one.kind == forwarding::CopyState::Kind::kKept; });
+    })) << node.instance->move_error();
+  }
+  static void AwaitMoveError(const Node& node, const std::string& text) {
+    ASSERT_TRUE(testing::Eventually([&] {
+      return TextOf(node.instance->move_error()).find(text) != std::string::npos;
+    })) << node.instance->move_error();
+  }
+  void AwaitAnnouncement(const Node& node, const std::string& journal) {
+    ASSERT_TRUE(testing::Eventually([&] {
+      const auto tail = bus::ReadTail(*bus_, {journal + ".marker", bus::BusPartition(0)}, 1, kLong);
+      return tail.ok() && !tail->empty() &&
+             tail->records().back().value.value_or("").ends_with(node.instance->address());
+    }));
+  }
+
+  StartOptions partial_ = {.copies = 2, .retention = expiring_.retention};
+};
+
+TEST_F(MovedFilesTest, AnExpiredReplicaWaitsForThePeerThatHasTheData) {
+  {
+    const Node node = Join("a", partial_);
+    node.OpenAccounts();
+    AwaitAnnouncement(node, kJournal);
+  }
+  CopyDirectory("a", "old");
+  Join("a", partial_).DepositToAll();
+  ExpireAll();
+  const Node old = Join("old", partial_);
+  AwaitMoveError(old, "Start an instance that has a recent replica");
+  EXPECT_TRUE(fs::exists(Path("old/expired-replica-1/events/0-of-4")));
+  {
+    const Node recent = Join("a", partial_);
+    AwaitReplicas(old);
+  }
+  old.DepositToAll();
+  EXPECT_EQ(old.events(), 3U * kAccounts);
+}
+
+TEST_F(MovedFilesTest, AnImportedTimelineOutlivesItsRecord) {
+  Join("lost").OpenAccounts();
+  ASSERT_EQ(Import("lost", "a"), absl::OkStatus());
+  const Node full = Join("a", {.journal = "new", .retention = expiring_.retention});
+  const std::vector<Seen> seen = full.DepositToAll();
+  AwaitAnnouncement(full, "new");
+  for (std::int32_t i = 0; i < static_cast<std::int32_t>(kPartitions); ++i) {
+    ASSERT_TRUE(bus_->admin().DeleteRecords({"new", bus::BusPartition(i)}, bus::Offset(2), kLong).ok());
+  }
+  partial_.journal = "new";
+  const Node partial = Join("b", partial_);
+  AwaitReplicas(partial);
+  EXPECT_EQ(partial.CountValidTags(seen) + partial.CountValidTokens(seen), 2 * kAccounts);
+}
+
+TEST_F(MovedFilesTest, ACopyWaitsForRoomAndLeftoversAreDeletedInTheEnd) {
+  const Node peer = Join("a", partial_);
+  peer.OpenAccounts();
+  for (const char* const name : {"b/events/0-of-4.removed/x", "b/events/1-of-4.arriving/x"})
+    fs::create_directories(Path(name));
+  std::atomic<std::uint64_t> free_bytes = (256 << 20) + 100;  // the reserve, and too little for a replica
+  std::atomic<bool> refuses = true;
+  partial_.adjust_folders = [&](cluster::CopyFolders& folders) {
+    folders.free_bytes = [&] { return free_bytes.load(); };
+    folders.remove_leftovers = [&, remove = folders.remove_leftovers](PartitionId id) {
+      return refuses ? absl::UnavailableError("refused") : remove(id);
+    };
+  };
+  const Node node = Join("b", partial_);
+  AwaitMoveError(node, "free space");
+  EXPECT_FALSE(fs::exists(Path("b/events/0-of-4")));
+  node.DepositToAll();
+  free_bytes = 1 << 30;
+  AwaitReplicas(node);
+  AwaitMoveError(node, "refused");
+  refuses = false;
+  ASSERT_TRUE(testing::Eventually([&] { return node.instance->move_error().ok(); }));
+  EXPECT_EQ(std::distance(fs::directory_iterator(Path("b/events")), {}), 4);
+}
+
+TEST_F(MovedFilesTest, TheJournalIsReplayedIfCopiesKeepFailing) {
+  partial_.adjust_folders = [](cluster::CopyFolders& folders) {
+    folders.offer = [](store::EventStore&) { return absl::UnavailableError("unreadable"); };
+  };
+  const Node peer = Join("a", partial_);
+  peer.OpenAccounts();
+  const Node node = Join("b", partial_);
+  AwaitReplicas(node);
+  EXPECT_EQ(node.events(), 1U * kAccounts);
 }
 
 // --- Topics that an administrator has created ------------------------------------------------------------------------

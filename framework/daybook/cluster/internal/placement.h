@@ -1,0 +1,29 @@
+#ifndef DAYBOOK_CLUSTER_INTERNAL_PLACEMENT_H_
+#define DAYBOOK_CLUSTER_INTERNAL_PLACEMENT_H_
+
+#include <cstdint>
+
+#include "daybook/cluster/internal/duties.h"
+#include "daybook/v1/forwarding.pb.h"
+
+namespace daybook::cluster::internal {
+
+// Which replicas may be created. Each value includes those before it.
+enum class Moves : std::uint8_t {
+  kForNewMembers,  // the share of a member that has nothing
+  kForLeaders,     // one for each partition that no member can lead
+  kAll,
+};
+
+// Decides which members keep and lead each partition. It continues from what they report, so it needs no stored state.
+// Precondition: there is a member, and all have the same number of partitions.
+//
+// Thread safety: a free function.
+// Invariants:
+//   1. A leader has a complete replica, and every process manager that the partition requires.
+//   2. With kAll, the loads of members with equal duties differ by at most one, and as few replicas as possible move.
+v1::Placement Place(const Shares& members, Moves moves);
+
+}  // namespace daybook::cluster::internal
+
+#endif  // DAYBOOK_CLUSTER_INTERNAL_PLACEMENT_H_

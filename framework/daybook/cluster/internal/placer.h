@@ -1,0 +1,98 @@
+#ifndef DAYBOOK_CLUSTER_INTERNAL_PLACER_H_
+#define DAYBOOK_CLUSTER_INTERNAL_PLACER_H_
+
+#include <atomic>
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "daybook/base/internal/wait.h"
+#include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/peers.h"
+#include "daybook/cluster/internal/placement.h"
+
+namespace daybook::cluster::internal {
+
+// Tells an instance's partitions which of them it keeps and leads.
+//
+// Where all instances are alike and keep everything, it follows the group's assignment. It does so too while a member
+// of release 0.3.0 or older is present. Otherwise, the member to which the group has assigned partition 0 makes a plan
+// (placement.h), which travels with the peers' reports.
+//
+// Thread safety: Start and Stop from one thread; everything else from any thread.
+// Invariants:
+//   1. A plan holds for one generation of the group. Only Kafka removes a member; a silent one keeps its share.
+//   2. Without a plan, replicas stay where they are, and former leaders continue.
+//   3. A stale plan costs availability only, because the journal fences leaders.
+class Placer {
+ public:
+  // The options outlive it, and the peers must be usable until Stop.
+  Placer(const InstanceOptions& options, Peers& peers);
+
+  // The partitions must be usable until Stop. With options.copies, they are MovingCopies, and `owners` is set.
+  absl::Status Start(std::string address, std::vector<HostedPartition*> partitions, OwnerWatch* owners);
+  void Stop() { thread_ = {}; }
+
+  // As Member::Proposed.
+  void Propose(bus::Generation generation, const std::vector<bool>& is_ours) ABSL_LOCKS_EXCLUDED(mu_);
+  // Call it when a peer's share has changed.
+  void Wake() { waker_.Wake(); }
+
+  // As ReplicaOptions::may_replace.
+  bool MayReplace(PartitionId partition, const Term& term) const ABSL_LOCKS_EXCLUDED(results_mu_);
+  // As DescribeDisagreement.
+  std::string disagreement() const ABSL_LOCKS_EXCLUDED(results_mu_);
+
+ private:
+  void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
+  void Step() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void ObserveReplicas() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void TakeShares(const Shares& heard) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Decide(const Shares& heard, const PeerStates& peers) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool HasHeardAllMembers() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Moves AllowedMoves() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void MakePlan() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void FollowPlan(const v1::Placement& plan) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void FollowGroup() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void SetNeed(std::size_t partition, MovingCopy::Need need) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Lead(const std::vector<bool>& is_led) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Publish() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void ReportDisagreement(const Shares& heard) ABSL_LOCKS_EXCLUDED(results_mu_);
+  absl::Status PrepareTerm(runtime::Partition& term) const;
+
+  // Constant after Start.
+  const InstanceOptions& options_;
+  const v1::Share duties_;
+  Peers& peers_;
+  std::string address_;
+  std::vector<HostedPartition*> partitions_;
+  OwnerWatch* owners_ = nullptr;
+
+  daybook::internal::Waker waker_;
+  std::atomic<bool> has_older_member_ = false;
+
+  absl::Mutex mu_;  // held while it calls the partitions
+  v1::Share own_ ABSL_GUARDED_BY(mu_);
+  std::string published_ ABSL_GUARDED_BY(mu_);     // own_, as the peers have it
+  Shares members_ ABSL_GUARDED_BY(mu_);            // of this generation
+  std::string planned_for_ ABSL_GUARDED_BY(mu_);   // the inputs of own_.plan()
+  bool is_changing_ ABSL_GUARDED_BY(mu_) = false;  // a replica or a term is about to begin
+  absl::Duration generation_since_ ABSL_GUARDED_BY(mu_);
+  std::optional<absl::Duration> leaderless_since_ ABSL_GUARDED_BY(mu_);  // of any partition, across generations
+
+  mutable absl::Mutex results_mu_;                                     // taken last
+  std::vector<WriterEpoch> replaceable_ ABSL_GUARDED_BY(results_mu_);  // by partition; empty without a plan
+  std::string disagreement_ ABSL_GUARDED_BY(results_mu_);
+
+  std::jthread thread_;
+};
+
+}  // namespace daybook::cluster::internal
+
+#endif  // DAYBOOK_CLUSTER_INTERNAL_PLACER_H_

@@ -1,0 +1,87 @@
+#include "daybook/cluster/internal/spread.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace daybook::cluster::internal {
+namespace {
+
+// A minimum-cost flow, built from shortest paths. A path gives a partition to a member, which may pass one of its own
+// partitions on to another member, and so on. Only the last member's load grows.
+class Spreading {
+ public:
+  explicit Spreading(const SpreadCosts& costs) : costs_(costs), chosen_(costs.size()), loads_(costs.front().size()) {}
+
+  void AddMemberTo(std::size_t partition) {
+    const std::vector<Hop> hops = FindPaths(partition);
+    const auto rank = [&](std::size_t member) { return std::pair(loads_[member], hops[member].cost); };
+    std::optional<std::size_t> last;
+    for (std::size_t member = 0; member < hops.size(); ++member) {
+      if (hops[member].cost != kUnreached && (!last || rank(member) < rank(*last))) last = member;
+    }
+    if (last) ++loads_[*last];
+    for (; last; last = hops[*last].from) {
+      std::vector<std::size_t>& members = chosen_[hops[*last].partition];
+      std::erase(members, hops[*last].from);
+      members.insert(std::ranges::lower_bound(members, *last), *last);
+    }
+  }
+
+  const std::vector<std::vector<std::size_t>>& chosen() const { return chosen_; }
+
+ private:
+  static constexpr int kUnreached = std::numeric_limits<int>::max();
+
+  // The last step of the cheapest path to a member.
+  struct Hop {
+    int cost = kUnreached;
+    std::size_t partition = 0;
+    std::optional<std::size_t> from;  // the member that gives it up
+  };
+
+  // Offers a partition to the members that lack it. Returns whether that shortens a path.
+  bool Offer(const Hop& offer, std::vector<Hop>& hops) const {
+    bool is_shorter = false;
+    for (std::size_t member = 0; member < hops.size(); ++member) {
+      const std::optional<int>& cost = costs_[offer.partition][member];
+      if (!cost || offer.cost + *cost >= hops[member].cost) continue;
+      if (std::ranges::binary_search(chosen_[offer.partition], member)) continue;
+      hops[member] = {offer.cost + *cost, offer.partition, offer.from};
+      is_shorter = true;
+    }
+    return is_shorter;
+  }
+
+  // Bellman-Ford. The choice so far is optimal, so no cycle has a negative cost.
+  std::vector<Hop> FindPaths(std::size_t first) const {
+    std::vector<Hop> hops(loads_.size());
+    for (bool is_shorter = Offer({0, first, std::nullopt}, hops); std::exchange(is_shorter, false);) {
+      for (std::size_t partition = 0; partition < chosen_.size(); ++partition) {
+        for (const std::size_t member : chosen_[partition]) {
+          if (hops[member].cost == kUnreached) continue;
+          if (Offer({hops[member].cost - costs_[partition][member].value_or(0), partition, member}, hops))
+            is_shorter = true;
+        }
+      }
+    }
+    return hops;
+  }
+
+  const SpreadCosts& costs_;
+  std::vector<std::vector<std::size_t>> chosen_;
+  std::vector<std::size_t> loads_;
+};
+
+}  // namespace
+
+std::vector<std::vector<std::size_t>> Spread(const SpreadCosts& costs, std::size_t count) {
+  if (costs.empty()) return {};
+  Spreading spreading(costs);
+  for (std::size_t partition = 0; partition < costs.size(); ++partition) {
+    for (std::size_t i = 0; i < std::min(count, costs[partition].size()); ++i) spreading.AddMemberTo(partition);
+  }
+  return spreading.chosen();
+}
+
+}  // namespace daybook::cluster::internal

@@ -1,0 +1,127 @@
+// The plan, with members that carry it out at once.
+
+#include "daybook/cluster/internal/placement.h"
+
+#include <algorithm>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+
+namespace daybook::cluster::placement_test {
+namespace {
+
+using internal::Moves;
+using ::testing::Each;
+using ::testing::ElementsAre;
+
+struct PlannedCluster {
+  v1::Share& Add(const std::string& address) {
+    v1::Share& share = members[address];
+    share.set_copies(static_cast<std::uint32_t>(copies));
+    for (int i = 0; i < partitions; ++i) share.add_partitions();
+    return share;
+  }
+  // Returns how many replicas were created.
+  int Apply(Moves moves) {
+    int created = 0;
+    for (int round = 0; round < 2; ++round) {  // replicas, then their leaders
+      const v1::Placement plan = internal::Place(members, moves);
+      for (auto& [address, share] : members) {
+        for (int i = 0; i < partitions; ++i) {
+          v1::Share::Partition& held = *share.mutable_partitions(i);
+          held.set_is_leader(plan.partitions(i).leader() == address);
+          EXPECT_TRUE(held.is_complete() || !held.is_leader());
+          held.set_is_wanted(absl::c_linear_search(plan.partitions(i).keepers(), address));
+          if (held.is_wanted() && !held.has_files()) ++created;
+          held.set_has_files(held.is_wanted());
+          held.set_is_complete(held.is_wanted());
+        }
+      }
+    }
+    return created;
+  }
+  int GrowTo(int count) {
+    while (std::ssize(members) < count) Add(absl::StrCat(members.size()));
+    return Apply(Moves::kForNewMembers);
+  }
+  std::vector<int> Count(bool (v1::Share::Partition::*is_so)() const) const {
+    std::vector<int> counts;
+    for (const auto& [address, share] : members)
+      counts.push_back(static_cast<int>(absl::c_count_if(share.partitions(), std::mem_fn(is_so))));
+    return counts;
+  }
+  std::vector<int> kept() const { return Count(&v1::Share::Partition::has_files); }
+  std::vector<int> led() const { return Count(&v1::Share::Partition::is_leader); }
+
+  int partitions = 12;
+  int copies = 2;
+  internal::Shares members = {};
+};
+
+void ExpectEven(const std::vector<int>& counts, int sum) {
+  EXPECT_EQ(absl::c_accumulate(counts, 0), sum);
+  EXPECT_LE(std::ranges::max(counts) - std::ranges::min(counts), 1) << ::testing::PrintToString(counts);
+}
+
+TEST(ReplicaPlanTest, EveryShapeIsEvenAndOnlyTheNewMemberCopies) {
+  for (const int partitions : {1, 2, 5, 12, 16, 33}) {
+    for (const int copies : {2, 3}) {
+      PlannedCluster cluster = {partitions, copies};
+      for (int count = 1; count <= 10; ++count) {
+        SCOPED_TRACE(absl::StrCat(partitions, " partitions, ", copies, " copies, ", count, " members"));
+        const int created = cluster.GrowTo(count);
+        EXPECT_EQ(created, cluster.kept().back());
+        ExpectEven(cluster.kept(), partitions * std::min(copies, count));
+        ExpectEven(cluster.led(), partitions);
+        EXPECT_EQ(cluster.Apply(Moves::kAll), 0);
+      }
+    }
+  }
+}
+
+TEST(ReplicaPlanTest, HoldersTakeOverAndOnlyLostReplicasAreReplacedLater) {
+  PlannedCluster cluster;
+  cluster.GrowTo(6);
+  cluster.members.erase("2");
+  EXPECT_EQ(cluster.Apply(Moves::kForLeaders), 0);
+  EXPECT_EQ(absl::c_accumulate(cluster.led(), 0), 12);
+  EXPECT_EQ(cluster.Apply(Moves::kAll), 4);
+  ExpectEven(cluster.kept(), 24);
+}
+
+TEST(ReplicaPlanTest, APartitionWithoutHoldersWaitsAndThenGetsOneReplica) {
+  PlannedCluster cluster;
+  cluster.GrowTo(3);
+  cluster.members.erase("0");
+  cluster.members.erase("1");
+  EXPECT_EQ(cluster.Apply(Moves::kForNewMembers), 0);
+  EXPECT_EQ(cluster.Apply(Moves::kForLeaders), 4);
+  EXPECT_THAT(cluster.led(), ElementsAre(12));
+}
+
+TEST(ReplicaPlanTest, TheHighestNumberOfCopiesApplies) {
+  PlannedCluster cluster;
+  cluster.Add("0").set_copies(3);
+  cluster.GrowTo(4);
+  EXPECT_THAT(cluster.kept(), Each(9));
+  EXPECT_THAT(internal::DescribeDisagreement(cluster.members),
+              ::testing::StartsWith("--copies is 2 at 1, 2, 3. --copies is 3 at 0."));
+}
+
+TEST(ReplicaPlanTest, AnUpgradeThatAddsAManagerMovesDataOnlyIfItStalls) {
+  PlannedCluster cluster;
+  cluster.GrowTo(3);
+  cluster.members["0"].add_processes("payout");
+  EXPECT_EQ(cluster.Apply(Moves::kForLeaders), 0);
+  EXPECT_THAT(cluster.led(), ElementsAre(8, 2, 2));
+  EXPECT_EQ(cluster.Apply(Moves::kAll), 4);
+  EXPECT_THAT(cluster.led(), ElementsAre(12, 0, 0));
+}
+
+}  // namespace
+}  // namespace daybook::cluster::placement_test

@@ -1,0 +1,235 @@
+// Which instances keep and lead the partitions.
+
+#include <array>
+#include <atomic>
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/cluster/instance.h"
+#include "daybook/cluster/journal_topic.h"
+#include "daybook/store/memory/memory_event_store.h"
+#include "daybook/testing/eventually.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+
+namespace daybook::cluster::placer_test {
+namespace {
+
+using ::testing::HasSubstr;
+using Counts = std::vector<std::ptrdiff_t>;
+
+constexpr std::size_t kPartitions = 12;
+
+// Remembers across restarts which replicas exist, but not their contents.
+struct Disk {
+  CopyFolders Folders() {
+    return {
+        .has = [this](PartitionId id) { return has[id.value()].load(); },
+        .open =
+            [this](PartitionId id) {
+              if (!has[id.value()].exchange(true)) ++created;
+              return store::NewMemoryEventStore();
+            },
+        .remove =
+            [this](PartitionId id) {
+              has[id.value()] = false;
+              return absl::OkStatus();
+            },
+        .free_bytes = [this] { return size - replica_bytes * static_cast<std::uint64_t>(absl::c_count(has, true)); }};
+  }
+
+  std::array<std::atomic<bool>, kPartitions> has = {};
+  std::atomic<int> created = 0;
+  std::atomic<std::uint64_t> size = std::uint64_t{1} << 40;
+  std::uint64_t replica_bytes = 0;
+};
+
+struct Node {
+  std::deque<MovingStore> moving;
+  std::vector<std::unique_ptr<store::EventStore>> full;
+  bus::CommandRouter router;
+  std::unique_ptr<Instance> instance;
+};
+
+class PlacerTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    options_.copies = 2;
+    UseJournal("journal", kPartitions);
+  }
+  void UseJournal(const std::string& name, std::int32_t partitions) {
+    options_.journal = name;
+    partitions_ = partitions;
+    ASSERT_TRUE(bus_->admin().CreateTopic(JournalTopic(name, partitions, 1), absl::Minutes(1)).ok());
+  }
+
+  // Starts or restarts an instance with the current options.
+  Instance& Start(int number) {
+    nodes_.erase(number);
+    Node& node = nodes_[number];
+    std::vector<MovingStore*> moving;
+    std::vector<store::EventStore*> full;
+    for (int i = 0; i < partitions_; ++i) {
+      moving.push_back(&node.moving.emplace_back());
+      full.push_back(node.full.emplace_back(store::NewMemoryEventStore()).get());
+    }
+    options_.folders = disks_[number].Folders();
+    node.instance =
+        (options_.copies == 0 ? Instance::Open(options_, *bus_, full) : Instance::Open(options_, *bus_, moving))
+            .value();
+    EXPECT_EQ(node.instance->Start(node.router), absl::OkStatus());
+    return *node.instance;
+  }
+
+  Counts Led() const {
+    Counts led;
+    for (const auto& [number, node] : nodes_)
+      led.push_back(std::ranges::count(node.instance->Partitions(), true, &PartitionState::is_owner));
+    return led;
+  }
+  Counts Stored() const {
+    Counts stored;
+    for (const auto& [number, node] : nodes_) stored.push_back(absl::c_count(disks_.at(number).has, true));
+    return stored;
+  }
+  int Created() const {
+    return absl::c_accumulate(disks_, 0, [](int sum, const auto& disk) { return sum + disk.second.created; });
+  }
+  ::testing::AssertionResult Reaches(const Counts& led, const Counts& stored = {}) const {
+    return ::testing::AssertionResult(static_cast<bool>(
+               testing::Eventually([&] { return Led() == led && (stored.empty() || Stored() == stored); })))
+           << "led " << ::testing::PrintToString(Led()) << ", stored " << ::testing::PrintToString(Stored());
+  }
+
+  const std::unique_ptr<bus::Bus> bus_ = bus::NewMemoryBus();
+  InstanceOptions options_;
+  int partitions_ = 0;
+  std::map<int, Disk> disks_;
+  std::map<int, Node> nodes_;
+};
+
+TEST_F(PlacerTest, ReplicasAndLeadersStayEvenWhileTheClusterGrowsAndShrinks) {
+  options_.copies_move_after = absl::Milliseconds(100);
+  for (const int number : {0, 1, 2}) Start(number);
+  ASSERT_TRUE(Reaches(Counts(3, 4), Counts(3, 8)));
+  for (const int number : {3, 4, 5}) Start(number);
+  ASSERT_TRUE(Reaches(Counts(6, 2), Counts(6, 4)));
+  for (const int number : {0, 2, 4}) nodes_.erase(number);
+  EXPECT_TRUE(Reaches(Counts(3, 4), Counts(3, 8)));
+}
+
+TEST_F(PlacerTest, AStaggeredStartARestartAndAStaggeredStopMoveNothing) {
+  for (std::size_t i = 0; i < kPartitions; ++i) {
+    for (const int number : {0, 1, 2}) disks_[number].has[i] = static_cast<int>(i % 3) != number;
+  }
+  Start(0);
+  ASSERT_TRUE(Reaches({8}));
+  Start(1);
+  Start(2);
+  for (const int number : {0, 1, 2}) {
+    ASSERT_TRUE(Reaches({4, 4, 4}));
+    nodes_.erase(number);
+    ASSERT_TRUE(Reaches({6, 6}));
+    Start(number);  // at another address
+  }
+  nodes_.erase(0);
+  nodes_.erase(1);
+  EXPECT_TRUE(Reaches({8}));
+  EXPECT_EQ(Created(), 0);
+}
+
+TEST_F(PlacerTest, AFullInstanceLeadsAnEqualShareAndIsNamed) {
+  options_.copies_move_after = absl::Milliseconds(100);
+  Start(0);
+  Start(1);
+  options_.copies = 0;
+  const Instance& full = Start(2);
+  EXPECT_TRUE(Reaches({4, 4, 4}, {8, 8, 0}));
+  EXPECT_THAT(full.disagreement(), HasSubstr("--copies is 0 at " + full.address()));
+}
+
+TEST_F(PlacerTest, AMemberWithoutAnAssignmentKeepsAReplica) {
+  UseJournal("small", 1);
+  Start(0);
+  ASSERT_TRUE(Reaches({1}));
+  Start(1);
+  EXPECT_TRUE(Reaches({1, 0}, {1, 1}));
+}
+
+TEST_F(PlacerTest, TheGroupDecidesWhileAnOlderReleaseIsAMember) {
+  Instance& first = Start(0);
+  Start(1);
+  const auto server = forwarding::CommandServer::Start({}, nodes_[0].router, first.partition()).value();
+  const std::string address = "127.0.0.1:" + std::to_string(server->port());
+  const std::unique_ptr<bus::Producer> producer = bus_->NewProducer({}).value();
+  std::vector<std::unique_ptr<Replica>> replicas;
+  std::vector<Replica*> hosted;
+  for (std::uint32_t i = 0; i < kPartitions; ++i) {
+    ReplicaOptions options;
+    options.follower.journal = {"journal", bus::BusPartition(static_cast<std::int32_t>(i))};
+    options.address = address;
+    hosted.push_back(replicas.emplace_back(Replica::Open(options, *bus_, *producer, *nodes_[0].full[i]).value()).get());
+  }
+  const auto older = Member::Join({.group = "journal", .topics = {"journal"}, .name = address}, *bus_, hosted).value();
+  ASSERT_TRUE(Reaches({4, 4}));
+  older->Leave();
+  EXPECT_TRUE(Reaches({6, 6}));
+}
+
+TEST_F(PlacerTest, AReplayThatFillsTheDiskIsDeletedAndWaitsForMoreRoom) {
+  UseJournal("small", 1);
+  disks_[0].replica_bytes = disks_[0].size;
+  const Instance& instance = Start(0);
+  ASSERT_TRUE(testing::Eventually([&] { return absl::IsResourceExhausted(instance.move_error()); }));
+  EXPECT_EQ(Stored(), Counts{0});
+  disks_[0].size += disks_[0].replica_bytes;
+  EXPECT_TRUE(Reaches({1}));
+  EXPECT_EQ(Created(), 2);
+}
+
+class MismatchTest : public PlacerTest, public ::testing::WithParamInterface<std::size_t> {
+ protected:
+  void SetUp() override {
+    PlacerTest::SetUp();
+    options_.copies = GetParam();
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Copies, MismatchTest, ::testing::Values(0, 2));
+
+TEST_P(MismatchTest, AnInstanceWithoutARoleLeadsOnlyIfNoneHasIt) {
+  const Instance& lacking = Start(0);
+  options_.roles = {"--publish_events"};
+  const Instance& publisher = Start(1);
+  ASSERT_TRUE(Reaches({0, 12}));
+  EXPECT_THAT(publisher.disagreement(), HasSubstr(lacking.address() + " lacks --publish_events"));
+  nodes_.erase(1);
+  EXPECT_TRUE(Reaches({12}));
+}
+
+TEST_P(MismatchTest, RollingUpgradesAddAndRetireAManager) {
+  Start(0);
+  options_.partition.processes = {"payout"};
+  Start(1);
+  ASSERT_TRUE(Reaches({0, 12}));
+  Start(0);
+  ASSERT_TRUE(Reaches({6, 6}));
+
+  nodes_.clear();
+  options_.partition.processes = {};
+  const Instance& lacking = Start(0);
+  ASSERT_TRUE(testing::Eventually([&] { return lacking.disagreement().find("manager payout") != std::string::npos; }));
+  EXPECT_EQ(Led(), Counts{0});
+
+  options_.retired_processes = {"payout"};
+  Start(1);
+  EXPECT_TRUE(Reaches({6, 6}));  // its terms have ended the requirement
+  EXPECT_TRUE(testing::Eventually([&] { return lacking.disagreement().empty(); }));
+}
+
+}  // namespace
+}  // namespace daybook::cluster::placer_test

@@ -4,6 +4,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstddef>
 #include <deque>
@@ -27,6 +28,8 @@
 #include "daybook/codec/schema_compatibility.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/internal/history_file.h"
+#include "daybook/store/movable_log.h"
+#include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::app {
 
@@ -57,6 +60,11 @@ struct Checkpoints::Impl {
     stopping = true;
   }
 
+  bool is_partial() const {
+    return std::ranges::any_of(stores, [](const store::OpenStore& one) {
+      return one.events != nullptr && store::MovableLog::Of(*one.events) != nullptr;
+    });
+  }
   // Whether there are others.
   bool RemoveUnread() const;
   absl::StatusOr<http::Response> Make();
@@ -106,6 +114,12 @@ absl::StatusOr<http::Response> Checkpoints::Impl::Make() {
   // Read before the logs are copied, so that it is not ahead of them.
   const auto history = store::internal::ReadHistoryFile(folder.parent_path().string());
   DAYBOOK_ASSIGN_OR_RETURN(const store::Checkpoint made, store::MakeCheckpoint(stores, path));
+  if (is_partial()) {
+    std::error_code error;
+    store::internal::CreatePrivateFolders(path, error);  // there may be no store here
+    fs::copy(folder.parent_path() / store::internal::kSomePartitionsFile, path, error);
+    if (error) return absl::UnavailableError(absl::StrCat("cannot mark ", path, " as partial: ", error.message()));
+  }
   if (history.ok() && (history->starts_timeline || !history->logs.empty())) {
     DAYBOOK_RETURN_IF_ERROR(store::internal::WriteHistoryFile(path, *history));
   }
@@ -193,7 +207,13 @@ Checkpoints::~Checkpoints() = default;
 
 void Checkpoints::AddPages(http::Router& router) {
   router.Add(http::Method::kPost, "/checkpoints",
-             AdminAction([impl = impl_.get()](http::Request, http::Responder responder) {
+             AdminAction([impl = impl_.get()](const http::Request& request, http::Responder responder) {
+               // An earlier tool would take the checkpoint for the whole log.
+               if (impl->is_partial() && request.raw_query() != "partial=true") {
+                 return responder.Send(
+                     absl::FailedPreconditionError("This instance has --copies, so its checkpoints lack partitions. "
+                                                   "Use the daybook command of its release, or add ?partial=true."));
+               }
                impl->Start(std::move(responder));
              }));
   router.Add(http::Method::kDelete, "/checkpoints/{name}",

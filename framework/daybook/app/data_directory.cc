@@ -11,6 +11,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/store/internal/data_layout.h"
+#include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::app {
 
@@ -68,7 +69,7 @@ absl::StatusOr<DataDirectory> OpenDataDirectory(const std::string& path, const s
   DataDirectory directory;
   directory.path = fs::absolute(path, error).lexically_normal().string();
   if (error) directory.path = path;
-  directory.is_new = true;
+  directory.is_new = !fs::exists(fs::path(directory.path) / store::internal::kSomePartitionsFile, error);
   for (const std::string& store : stores) {
     if (fs::exists(fs::path(directory.path) / store / "CURRENT", error)) directory.is_new = false;  // RocksDB's
     if (error) {

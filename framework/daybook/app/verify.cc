@@ -12,6 +12,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "daybook/app/app.h"
 #include "daybook/app/internal/startup/schema_check.h"
@@ -71,6 +72,14 @@ absl::Status CheckDensity(store::EventStore& events, const std::string& which, V
   }
   if (left_of_command != 0) Find(report, which + "the log ends inside a command");
   report.streams += heads.size();
+  return absl::OkStatus();
+}
+
+absl::Status CheckDensities(const std::vector<store::EventStore*>& logs, VerifyReport& report) {
+  for (std::size_t i = 0; i < logs.size(); ++i) {
+    const std::string which = logs.size() == 1 ? "" : absl::StrCat("partition ", i, ", ");
+    DAYBOOK_RETURN_IF_ERROR(CheckDensity(*logs[i], which, report));
+  }
   return absl::OkStatus();
 }
 
@@ -161,6 +170,7 @@ absl::StatusOr<VerifyReport> OpenAndVerify(const App& app, const std::string& da
                                            const store::internal::DirectoryCheck& check) {
   std::vector<std::unique_ptr<store::EventStore>> events;
   std::vector<store::EventStore*> logs;
+  VerifyReport partial;
   for (const std::string& folder : folders) {
     store::RocksEventStoreOptions options;
     options.path = absl::StrCat(data_dir, "/", folder);
@@ -170,17 +180,27 @@ absl::StatusOr<VerifyReport> OpenAndVerify(const App& app, const std::string& da
     if (std::filesystem::exists(options.path, error) || error) {
       DAYBOOK_ASSIGN_OR_RETURN(events.emplace_back(), store::OpenRocksEventStore(options));
     } else {
-      events.push_back(store::NewMemoryEventStore());  // an instance of a cluster that keeps only some partitions
+      events.push_back(store::NewMemoryEventStore());
+      if (check.is_replica) partial.partitions_elsewhere.push_back(options.partition.value());
     }
     logs.push_back(events.back().get());
   }
   internal::SchemaCheck schemas = {data_dir};
   for (store::EventStore* const log : logs) schemas.AddLog(*log, log->DurableWatermark());
   DAYBOOK_RETURN_IF_ERROR(internal::CheckSchemas(app.aggregates(), schemas));  // before the read models catch up
+  if (!partial.partitions_elsewhere.empty()) {
+    DAYBOOK_RETURN_IF_ERROR(CheckDensities(logs, partial));
+    return partial;
+  }
   // Such read models can be compared only after the replica has caught up with the journal.
   if (check.models_are_ahead) return VerifyStores(app, logs, *store::NewMemoryKeyValue());
   DAYBOOK_ASSIGN_OR_RETURN(const auto read_models,
                            store::OpenRocksKeyValue({.path = data_dir + "/" + store::internal::kReadModelsFolder}));
+  for (const std::string& name : read_models->TableNames()) {  // a partial to-do list is completed by rebuilding it
+    const auto model = projection::ReadModel::Open(*read_models, name);
+    if (model.ok() && projection::internal::LacksLocalRows(*model))
+      DAYBOOK_RETURN_IF_ERROR(read_models->DropTable(name));
+  }
   return VerifyStores(app, logs, *read_models);
 }
 
@@ -193,10 +213,7 @@ absl::StatusOr<VerifyReport> VerifyStores(const App& app, store::EventStore& eve
 absl::StatusOr<VerifyReport> VerifyStores(const App& app, const std::vector<store::EventStore*>& logs,
                                           store::KeyValue& read_models) {
   VerifyReport report;
-  for (std::size_t i = 0; i < logs.size(); ++i) {
-    const std::string which = logs.size() == 1 ? "" : absl::StrCat("partition ", i, ", ");
-    DAYBOOK_RETURN_IF_ERROR(CheckDensity(*logs[i], which, report));
-  }
+  DAYBOOK_RETURN_IF_ERROR(CheckDensities(logs, report));
   std::vector<std::string> models;  // without versions that were removed
   DAYBOOK_RETURN_IF_ERROR(CatchUp(app, logs, read_models, {}, report, models));
   const std::unique_ptr<store::KeyValue> rebuilt = store::NewMemoryKeyValue();
@@ -231,6 +248,10 @@ absl::StatusOr<VerifyReport> Verify(const App& app, const std::string& data_dir)
 absl::Status PrintVerification(const App& app, const std::string& data_dir, std::ostream& out) {
   DAYBOOK_ASSIGN_OR_RETURN(const VerifyReport report, Verify(app, data_dir));
   for (const std::string& finding : report.findings) out << finding << '\n';
+  if (!report.partitions_elsewhere.empty()) {
+    out << "NOT CHECKED: the read models, and partitions " << absl::StrJoin(report.partitions_elsewhere, ", ")
+        << ", which are on other instances. Verify a backup to check everything.\n";
+  }
   out << report.events << " events of " << report.streams << " streams, " << report.rows
       << " rows of read models: " << (report.findings.empty() ? "sound" : "NOT SOUND") << std::endl;
   return report.findings.empty() ? absl::OkStatus() : absl::DataLossError(data_dir + " is not sound");

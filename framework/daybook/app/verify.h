@@ -23,6 +23,8 @@ struct VerifyReport {
   std::uint64_t streams = 0;
   std::uint64_t rows = 0;             // rows compared, in all read models
   std::vector<std::string> findings;  // empty if the data is consistent; at most 100
+  // The partitions that an instance with --copies lacks. If there are any, the read models are not compared.
+  std::vector<std::uint32_t> partitions_elsewhere = {};
 };
 
 // Checks that the log has no gaps in its positions, stream revisions or commands, and that every read model equals a

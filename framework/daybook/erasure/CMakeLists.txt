@@ -14,6 +14,8 @@ daybook_module(erasure
           internal/log_sweep.cc internal/process_rewrite.cc internal/register_file.cc internal/report.cc
           internal/restore_guard.cc internal/rules.cc internal/stream_rewrite.cc internal/sweeper.cc
           internal/erased_calls.cc internal/published_events.cc internal/tracked_log.cc
+          internal/cluster_progress.cc internal/local_replicas.cc internal/note_store.cc internal/noted_exposures.cc
+          internal/peer_readers.cc internal/peer_survey.cc internal/readers.cc internal/roster.cc
           $<TARGET_OBJECTS:daybook_erasure_proto>
   PUBLIC daybook::app
   PRIVATE daybook::proto protobuf::libprotobuf absl::cleanup absl::synchronization)

@@ -26,22 +26,22 @@ Sweeper& StartSweeper(absl::Duration interval, Sweeper::Sweep sweep, TrackedLog*
   return sweeper;
 }
 
-// Makes the engine hide erased values. Returns null if it lacks the whole log.
-absl::StatusOr<TrackedLog*> HideErased(const SweepOptions& options, app::Engine& engine, const TrackedLog::Parts& parts,
+// Makes the engine hide erased values. Returns null in a query service.
+absl::StatusOr<TrackedLog*> HideErased(const SweepOptions& options, app::Engine& engine, TrackedLog::Parts parts,
                                        app::Host& host) {
-  if (engine.has_whole_log()) {
-    TrackedLog& log = host.Keep(std::make_unique<TrackedLog>(engine, parts, options));
-    DAYBOOK_RETURN_IF_ERROR(log.Open());
-    return &log;
+  if (engine.has_external_events()) {
+    engine.HideErased(host.Keep(NewStreamSearch(parts.aggregates, engine.partition().store())));
+    return nullptr;
   }
-  if (!engine.has_external_events() &&
-      (options.interval != absl::InfiniteDuration() || !options.register_file.empty())) {
-    return absl::FailedPreconditionError(
-        "--erasure_sweep and --erasure_register need the whole log on each instance. Start the service without "
-        "--copies");
+  if (!engine.has_whole_log()) {
+    DAYBOOK_ASSIGN_OR_RETURN(auto notes, OpenSeparateNotes(engine.directory().path));
+    parts.separate_notes = &host.Keep(std::move(notes));
+  } else if (!engine.stores().empty()) {
+    DAYBOOK_RETURN_IF_ERROR(RemoveSeparateNotes(engine.directory().path));
   }
-  engine.HideErased(host.Keep(NewStreamSearch(parts.aggregates, engine.partition().store())));
-  return nullptr;
+  TrackedLog& log = host.Keep(std::make_unique<TrackedLog>(engine, parts, options));
+  DAYBOOK_RETURN_IF_ERROR(log.Open());
+  return &log;
 }
 
 absl::Status StartTracking(TrackedLog& log, const app::Engine& engine, app::Host& host) {
@@ -72,12 +72,17 @@ class SweepExtension final : public app::Extension {
       return absl::InvalidArgumentError("the sweep interval must be positive");
     }
     log_ = nullptr;
+    cluster_ = nullptr;
+    options.prepare_shared_log = [this, earlier = std::move(options.prepare_shared_log)](app::SharedLog& log) {
+      if (earlier) earlier(log);
+      cluster_ = dynamic_cast<PeerChannel*>(&log);
+    };
     const auto* const declared = options.parts;
     const auto* const models = declared == nullptr || options.log_only ? nullptr : &declared->models;
     // The host gets these parts before the engine, so they outlive it.
     options.prepare_erasure = [this, &host, declared, models](app::Engine& engine) -> absl::Status {
       const TrackedLog::Parts parts = {declared == nullptr ? engine.aggregates() : declared->aggregates, models,
-                                       engine.partition().options().outcome_retention};
+                                       engine.partition().options().outcome_retention, cluster_, nullptr};
       DAYBOOK_ASSIGN_OR_RETURN(log_, HideErased(options_, engine, parts, host));
       return absl::OkStatus();
     };
@@ -99,6 +104,7 @@ class SweepExtension final : public app::Extension {
   // From Configure to Start.
   SweepOptions options_;
   TrackedLog* log_ = nullptr;
+  PeerChannel* cluster_ = nullptr;
 };
 
 }  // namespace

@@ -26,7 +26,7 @@ add_library(daybook_tool_parts STATIC
   event_follower.h event_selection.cc event_selection.h events_command.cc events_command.h files.cc files.h
   inspect_command.cc inspect_command.h message_reader.cc message_reader.h
   models_command.cc models_command.h new_command.cc new_command.h new_project.cc new_project.h owner.cc owner.h
-  plain_text.cc plain_text.h progress.cc progress.h project_names.cc project_names.h
+  peer_files.cc peer_files.h plain_text.cc plain_text.h progress.cc progress.h project_names.cc project_names.h
   backup_history.cc backup_history.h promote_command.cc promote_command.h source_check.cc source_check.h
   resync_command.cc resync_command.h current_events.cc current_events.h erasures_command.cc erasures_command.h
   console_command.cc console_command.h build_environment.cc build_environment.h

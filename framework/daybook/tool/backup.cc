@@ -37,7 +37,8 @@ constexpr char kDeadLettersFolder[] = "dead-letters";
 bool IsLeftOut(const fs::path& file) {
   const std::string name = file.filename().string();
   return name == "LOCK" || name == "LOG" || name.starts_with("LOG.old") || name.ends_with(".spare") ||
-         name.ends_with(".clearing") || name == kBackupList;
+         name.ends_with(".clearing") || name == kBackupList || name == store::internal::kSomePartitionsFile ||
+         name == store::internal::kBackupTicketFile;
 }
 
 // Everything to back up in a directory, without checksums.
@@ -48,7 +49,7 @@ absl::StatusOr<std::vector<BackedUpFile>> FilesIn(const fs::path& directory) {
   for (; !error && entry != fs::recursive_directory_iterator(); entry.increment(error)) {
     const fs::path& path = entry->path();
     if (store::internal::SkipLostAndFound(entry)) continue;
-    if (entry.depth() == 0 && HoldsCopies(path)) entry.disable_recursion_pending();
+    if (entry.depth() == 0 ? HoldsCopies(path) : IsMovingReplica(path)) entry.disable_recursion_pending();
     if (!entry->is_regular_file(error) || IsLeftOut(path)) continue;
     struct stat found = {};
     if (stat(path.c_str(), &found) != 0) return absl::UnavailableError(path.string() + " cannot be read");
@@ -84,11 +85,9 @@ absl::StatusOr<FoundBackup> DescribeSource(const DataSource& source, const std::
 absl::StatusOr<SourceKind> CheckSource(const DataSource& source, const std::string& name) {
   DAYBOOK_ASSIGN_OR_RETURN(const store::internal::DirectoryCheck check, CompareLogs(source.directory()));
   DAYBOOK_RETURN_IF_ERROR(RefuseConflicts(check, "No backup was made, and none was removed"));
-  if (!source.logs_elsewhere().empty()) {
-    return absl::FailedPreconditionError(absl::StrCat(name, " belongs to an instance of a cluster, and lacks ",
-                                                      absl::StrJoin(source.logs_elsewhere(), ", "),
-                                                      ". No backup was made. Back up an instance without --copies"));
-  }
+  DAYBOOK_RETURN_IF_ERROR(CheckHasAllLogs(source, name,
+                                          "No backup was made. Name the --admin_address of a running instance, which "
+                                          "gets these partitions from its peers"));
   if (check.is_replica) return SourceKind::kReplica;
   const auto history = store::internal::ReadHistoryFile(source.directory().string());
   return history.ok() && history->starts_timeline ? SourceKind::kNotYetStarted : SourceKind::kService;
@@ -96,7 +95,7 @@ absl::StatusOr<SourceKind> CheckSource(const DataSource& source, const std::stri
 
 // The data directory of the service, also if the source is a checkpoint in it.
 fs::path DataDirectoryOf(const DataSource& source) {
-  const fs::path data = fs::weakly_canonical(source.directory());
+  const fs::path data = fs::weakly_canonical(source.origin());
   return data.parent_path().filename() == store::kCheckpointsFolder ? data.parent_path().parent_path() : data;
 }
 
@@ -211,11 +210,25 @@ absl::Status RemoveUnfinished(const fs::path& folder) {
   return absl::OkStatus();
 }
 
+// Also creates the folder, and removes what interrupted backups have left.
 absl::StatusOr<std::shared_ptr<void>> LockBackups(const fs::path& folder) {
+  DAYBOOK_RETURN_IF_ERROR(CreateFolders(folder));
   DAYBOOK_ASSIGN_OR_RETURN(std::shared_ptr<void> lock, LockFolder(folder, Sharing::kExclusive));
-  if (lock != nullptr) return lock;
-  return absl::FailedPreconditionError(
-      absl::StrCat("another backup is being written to ", folder.string(), ": wait until it has ended"));
+  if (lock == nullptr) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("another backup is being written to ", folder.string(), ": wait until it has ended"));
+  }
+  DAYBOOK_RETURN_IF_ERROR(RemoveUnfinished(folder));
+  return lock;
+}
+
+absl::Status AddPeerFiles(DataSource& source, const fs::path& gathered, Backup& made) {
+  PeerFiles wanted = *source.peer_files();
+  std::erase_if(wanted.files, [](const BackedUpFile& file) { return IsLeftOut(file.path); });
+  const std::vector<FoundBackup> earlier = BackupsIn(gathered.parent_path());
+  DAYBOOK_ASSIGN_OR_RETURN(made.copied_bytes,
+                           GatherFiles(wanted, earlier.empty() ? nullptr : &earlier.back(), gathered));
+  return source.SwitchTo(gathered);
 }
 
 absl::Status Rename(const fs::path& from, const fs::path& to) {
@@ -265,13 +278,13 @@ absl::Status WriteBackup(const DataSource& source, const FoundBackup* last, Back
   DAYBOOK_RETURN_IF_ERROR(SyncFolders(unfinished));
   DAYBOOK_RETURN_IF_ERROR(Rename(unfinished, made.backup.path));
   std::move(remove).Cancel();
-  made.copied_bytes = copier.copied_bytes();
+  made.copied_bytes += copier.copied_bytes();
   return SyncFolder(made.backup.path.parent_path());
 }
 
 }  // namespace
 
-absl::StatusOr<Backup> MakeBackup(const DataSource& source, const std::string& name, const fs::path& to,
+absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, const fs::path& to,
                                   std::optional<std::uint64_t> keep) {
   DAYBOOK_RETURN_IF_ERROR(CheckIsWholeService(source.stores(), name));
   const fs::path folder = fs::weakly_canonical(fs::absolute(to));
@@ -283,20 +296,29 @@ absl::StatusOr<Backup> MakeBackup(const DataSource& source, const std::string& n
   if (store::internal::IsInBackup(folder.string())) {
     return absl::FailedPreconditionError(to.string() + " is a backup or inside one. Name the folder of the backups");
   }
+  Backup made;
+  std::shared_ptr<void> lock;
+  const fs::path gathered = folder / absl::StrCat("gathered", kUnfinished);
+  const absl::Cleanup remove = [&] {
+    if (std::error_code ignored; lock != nullptr) fs::remove_all(gathered, ignored);
+  };
+  if (source.peer_files() != nullptr) {
+    DAYBOOK_ASSIGN_OR_RETURN(lock, LockBackups(folder));
+    DAYBOOK_RETURN_IF_ERROR(Annotate(AddPeerFiles(source, gathered, made), "no backup was made"));
+  }
   absl::StatusOr<FoundBackup> next = DescribeSource(source, name);
   if (absl::IsDataLoss(next.status())) return Damaged(next.status().message());
   DAYBOOK_RETURN_IF_ERROR(next.status());
   DAYBOOK_ASSIGN_OR_RETURN(const SourceKind kind, CheckSource(source, name));
-  DAYBOOK_RETURN_IF_ERROR(CreateFolders(folder));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::shared_ptr<void> lock, LockBackups(folder));
-  DAYBOOK_RETURN_IF_ERROR(RemoveUnfinished(folder));
+  if (lock == nullptr) {
+    DAYBOOK_ASSIGN_OR_RETURN(lock, LockBackups(folder));
+  }
 
   const std::vector<FoundBackup> earlier = BackupsIn(folder);
   DAYBOOK_RETURN_IF_ERROR(CheckMayAdd(*next, kind, earlier));
   absl::StatusOr<EarlierBackups> split = SplitByHistory(*next, earlier);
   if (absl::IsDataLoss(split.status())) return Damaged(split.status().message());
   DAYBOOK_RETURN_IF_ERROR(split.status());
-  Backup made;
   made.backup = {folder / FolderOf(source.taken_at()), std::move(next->list)};
   made.backup.list.ordered_at = OrderedAt(source.taken_at(), earlier);
   made.others = std::move(split->others);

@@ -29,7 +29,7 @@ struct Backup {
 //   kFailedPrecondition   `to` is inside the source, or another backup is being written there; or the logs lack events
 //                         that the source's read models, its history file or the newest backup have
 //   kDataLoss             a store cannot be opened, or a table that no earlier backup has is damaged
-absl::StatusOr<Backup> MakeBackup(const DataSource& source, const std::string& name, const std::filesystem::path& to,
+absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, const std::filesystem::path& to,
                                   std::optional<std::uint64_t> keep);
 
 // Copies a backup to `into`, which is empty or not there. The whole backup is read first, and nothing is written unless

@@ -37,7 +37,8 @@ The backup holds every command that was acknowledged before its time. Files that
 in FOLDER are not copied again. Run it on the machine of the service, as its user or as root.
 
 In a cluster, back up a running instance that reaches Kafka. Any other backup of several partitions is still made, but
-is marked as possibly inconsistent.
+is marked as possibly inconsistent. An instance with --copies must be running, and gets the other partitions from its
+peers.
 
 It refuses a log that lacks events of its read models or of the newest backup, unless it was restored or promoted. Give
 each service a folder of its own.

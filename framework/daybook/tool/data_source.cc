@@ -10,6 +10,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -72,7 +73,8 @@ absl::Status RemoveCheckpoint(const std::string& address, const fs::path& folder
 class Checkpoint : public DataSource {
  public:
   static absl::StatusOr<std::unique_ptr<DataSource>> Make(const std::string& address) {
-    absl::StatusOr<std::string> answer = AskAdmin(address, http::Method::kPost, "/checkpoints", kCheckpointMax);
+    absl::StatusOr<std::string> answer =
+        AskAdmin(address, http::Method::kPost, "/checkpoints?partial=true", kCheckpointMax);
     if (absl::IsNotFound(answer.status())) {
       return absl::FailedPreconditionError(absl::StrCat(
           "the process at ", address, " cannot copy its data while it runs. Stop it, and name its data directory"));
@@ -100,10 +102,10 @@ class Checkpoint : public DataSource {
   }
   ~Checkpoint() override {
     // Still locked, so that the service does not remove it at the same time.
-    const absl::Status removed = RemoveCheckpoint(address_, directory());
+    const absl::Status removed = RemoveCheckpoint(address_, origin());
     if (removed.ok()) return;
-    std::cerr << directory().string() << " could not be removed, and the service removes it later ("
-              << removed.message() << ")" << std::endl;
+    std::cerr << origin().string() << " could not be removed, and the service removes it later (" << removed.message()
+              << ")" << std::endl;
   }
 
   absl::StatusOr<std::string> CatchUp() override {
@@ -112,8 +114,18 @@ class Checkpoint : public DataSource {
     if (absl::IsNotFound(response.status())) return std::string();  // it is not in a cluster, or of an earlier release
     DAYBOOK_RETURN_IF_ERROR(response.status());
     const boost::json::value* const cause = response->as_object().if_contains("cause");
+    if (const boost::json::value* const files = response->as_object().if_contains("peer_files")) {
+      peer_files_ = {address_, CheckpointTarget(origin()) + "/peer_file", origin(), {}, cause == nullptr};
+      for (const boost::json::value& file : files->as_array()) {
+        peer_files_->files.push_back({std::string(file.at("path").as_string()),
+                                      file.at("bytes").to_number<std::uint64_t>(),
+                                      file.at("modified").to_number<std::int64_t>(), ""});
+      }
+    }
     return cause != nullptr && cause->is_string() ? std::string(cause->as_string()) : std::string();
   }
+
+  const PeerFiles* peer_files() const override { return peer_files_ ? &*peer_files_ : nullptr; }
 
  private:
   Checkpoint(std::string address, const fs::path& path, std::string taken_at, std::shared_ptr<void> lock)
@@ -121,6 +133,7 @@ class Checkpoint : public DataSource {
 
   const std::string address_;
   const std::shared_ptr<void> lock_;
+  std::optional<PeerFiles> peer_files_;
 };
 
 // "events/0" or "events/1-of-2", even if it has lost all its files.
@@ -158,13 +171,28 @@ bool HoldsCopies(const fs::path& entry) {
   return entry.filename() == store::kCheckpointsFolder || entry.filename() == store::internal::kSupersededFolder;
 }
 
+bool IsMovingReplica(const fs::path& entry) {
+  return entry.parent_path().filename() == kEventsFolder &&
+         (entry.extension() == ".arriving" || entry.extension() == ".removed");
+}
+
+absl::Status DataSource::SwitchTo(fs::path gathered) {
+  directory_ = std::move(gathered);
+  stores_.clear();
+  logs_elsewhere_.clear();
+  DAYBOOK_RETURN_IF_ERROR(FindStores());
+  AddMissingLogs();
+  return absl::OkStatus();
+}
+
 absl::Status DataSource::FindStores() {
   std::error_code error;
   fs::path folder = directory_;  // the last one that it went into
   auto entry = fs::recursive_directory_iterator(directory_, fs::directory_options::follow_directory_symlink, error);
   while (!error && entry != fs::recursive_directory_iterator()) {
     store::internal::SkipLostAndFound(entry);
-    if (entry.depth() == 0 && HoldsCopies(entry->path())) entry.disable_recursion_pending();
+    if (entry.depth() == 0 ? HoldsCopies(entry->path()) : IsMovingReplica(entry->path()))
+      entry.disable_recursion_pending();
     const std::string file = entry->path().filename().string();
     // RocksDB's. A store that lacks one of them is damaged.
     if (file == "CURRENT" || file == "IDENTITY" || file.starts_with("MANIFEST-")) AddStore(entry->path().parent_path());
@@ -193,7 +221,9 @@ void DataSource::AddMissingLogs() {
   if (missing.empty()) return;
   const auto stored = store::internal::StoredLogs::Open(directory_);
   if (!stored.journal.empty()) {
-    logs_elsewhere_ = std::move(missing);
+    for (const auto& log : stored.logs) {
+      if (std::ranges::count(stores_, log.folder, &StoreFolder::folder) == 0) logs_elsewhere_.push_back(log.folder);
+    }
     return;
   }
   // Such a directory belongs to a query service or a gateway, or its first start was interrupted.
@@ -215,6 +245,7 @@ absl::StatusOr<std::unique_ptr<DataSource>> DataSource::Open(const std::string& 
     }
     DAYBOOK_ASSIGN_OR_RETURN(source, Checkpoint::Make(name));
     DAYBOOK_RETURN_IF_ERROR(source->FindStores());
+    if (fs::exists(source->directory() / store::internal::kSomePartitionsFile, error)) source->AddMissingLogs();
     return source;
   }
   const absl::StatusOr<FoundBackup> backup = FindBackup(name);
@@ -260,6 +291,13 @@ absl::StatusOr<std::vector<std::unique_ptr<store::RocksEventReader>>> OpenLogs(c
   }
   if (logs.empty() && faults != nullptr && !faults->empty()) return faults->back();
   return logs;
+}
+
+absl::Status CheckHasAllLogs(const DataSource& source, const std::string& name, std::string_view remedy) {
+  if (source.logs_elsewhere().empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(name, " belongs to an instance of a cluster, and lacks ",
+                                                    absl::StrJoin(source.logs_elsewhere(), ", "), ". ",
+                                                    ToAbsl(remedy)));
 }
 
 absl::Status CheckIsWholeService(const std::vector<StoreFolder>& stores, const std::string& name) {

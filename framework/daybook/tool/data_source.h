@@ -3,6 +3,7 @@
 
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,11 +11,15 @@
 #include "absl/status/statusor.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
+#include "daybook/tool/peer_files.h"
 
 namespace daybook::tool {
 
 // Whether this entry at the top of a data directory holds copies of stores, which are not the service's data.
 bool HoldsCopies(const std::filesystem::path& entry);
+
+// Whether this folder holds a replica that is arriving or being removed.
+bool IsMovingReplica(const std::filesystem::path& entry);
 
 // A store below a data directory.
 struct StoreFolder {
@@ -45,6 +50,14 @@ class DataSource {
   // not, or "". Other sources stay as they are.
   virtual absl::StatusOr<std::string> CatchUp() { return std::string(); }
 
+  // After CatchUp: the files of logs_elsewhere(), or null if they cannot be had.
+  virtual const PeerFiles* peer_files() const { return nullptr; }
+
+  // Continues with the directory that GatherFiles has made.
+  absl::Status SwitchTo(std::filesystem::path gathered);
+
+  // The directory before SwitchTo.
+  const std::filesystem::path& origin() const { return origin_; }
   const std::filesystem::path& directory() const { return directory_; }
   // The stores below it, sorted; without those in checkpoints of a running service. A log that is lost is listed even
   // if its folder is gone.
@@ -62,7 +75,8 @@ class DataSource {
   void AddStore(const std::filesystem::path& path);
   void AddMissingLogs();
 
-  const std::filesystem::path directory_;
+  std::filesystem::path directory_;
+  const std::filesystem::path origin_ = directory_;
   std::vector<StoreFolder> stores_;
   std::vector<std::string> logs_elsewhere_;
   const std::string taken_at_;
@@ -75,6 +89,9 @@ absl::StatusOr<std::unique_ptr<store::RocksEventReader>> OpenLog(const std::file
 // The same for all logs of a source. With `faults`, a lost log is added there too, if another one can be read.
 absl::StatusOr<std::vector<std::unique_ptr<store::RocksEventReader>>> OpenLogs(
     const DataSource& source, std::vector<absl::Status>* faults = nullptr);
+
+// kFailedPrecondition if some logs are on other instances. `remedy` is a sentence.
+absl::Status CheckHasAllLogs(const DataSource& source, const std::string& name, std::string_view remedy);
 
 // kFailedPrecondition if `name`, which has these stores, is a folder inside a data directory.
 absl::Status CheckIsWholeService(const std::vector<StoreFolder>& stores, const std::string& name);

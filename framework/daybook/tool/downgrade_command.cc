@@ -1,11 +1,13 @@
 #include "daybook/tool/downgrade_command.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/tool/data_source.h"
 #include "daybook/tool/owner.h"
@@ -35,9 +37,10 @@ absl::Status Downgrade(const std::vector<std::string>& arguments, std::ostream& 
   if (stores.empty()) {
     return absl::NotFoundError(absl::StrCat(directory.string(), " holds no event log, so there is nothing to change"));
   }
-  if (stores.size() > 1) {
+  const std::size_t partitions = std::max(stores.size(), store::internal::DataLayout::Read(directory).logs.size());
+  if (partitions > 1) {
     return absl::FailedPreconditionError(absl::StrCat(
-        directory.string(), " has ", stores.size(),
+        directory.string(), " has ", partitions,
         " partitions, which releases with format 1 do not know. Restore a backup from before the upgrade"));
   }
   const ActingAsOwner owner(directory);

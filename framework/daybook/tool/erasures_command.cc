@@ -35,9 +35,11 @@ Shows each erasure of personal data, the places that may still hold a copy, and 
   daybook erasures 127.0.0.1:9091 sweep                remove erased data from the files now, which cannot be undone
 
 `sweep` waits for the sweep, and fails if an erasure had to be skipped. The service needs --erasure_sweep. Each instance
-sweeps only its own data directory.
+sweeps only its own data directory. With --copies, `sweep` includes all instances, and an erasure counts as swept only
+when all of them have swept it.
 
   --admin=ADDRESS   the same as SERVICE
+  --forget=ADDRESS  stop waiting for the absent instance with this cluster address; delete its data directory first
   --limit=N         list at most N erasures; the default is 20, and the maximum 10000
   --json            print JSON
 )";
@@ -51,7 +53,7 @@ absl::StatusOr<json::value> AskAboutErasures(const std::string& service, http::M
   if (!absl::IsNotFound(response.status())) return response;
   return absl::FailedPreconditionError(absl::StrCat(
       service, " does not track erasures. Use the --admin_address of a service that has erasure::Sweep(), ",
-      "stores its whole log on disk, and has no history conflict"));
+      "stores its log on disk, and has no history conflict"));
 }
 
 absl::Status AwaitSweep(const std::string& service) {
@@ -98,6 +100,9 @@ void PrintSweepState(const json::value& report, std::ostream& out) {
     return;
   }
   out << "Pending: " << PlainText(report.at("pending")) << ". Blocked: " << PlainText(report.at("blocked")) << ".\n";
+  if (const json::value* const absent = report.as_object().if_contains("absent_instances")) {
+    PrintStreams(*absent, "These instances do not respond, and may still hold erased data:", out);
+  }
   PrintStreams(report.at("missing_streams"),
                "A restore has undone these erasures, so their data is WITHHELD. Send their commands again:", out);
   PrintStreams(report.at("recreated_streams"),
@@ -159,7 +164,7 @@ absl::Status CheckSwept(const std::string& service) {
 
 absl::Status RunErasures(const std::vector<std::string>& arguments, std::ostream& out) {
   DAYBOOK_ASSIGN_OR_RETURN(const Arguments given,
-                           Arguments::Parse("erasures", arguments, {"admin=", "stream=", "limit=", "json"}));
+                           Arguments::Parse("erasures", arguments, {"admin=", "stream=", "limit=", "forget=", "json"}));
   std::vector<std::string> words = given.words();
   const bool sweeps = std::erase(words, "sweep") > 0;
   if (given.Has("admin")) words.push_back(given.Value("admin").value_or(""));
@@ -182,6 +187,11 @@ absl::Status RunErasures(const std::vector<std::string>& arguments, std::ostream
   const std::string target =
       absl::StrCat("/erasures?limit=", limit.value_or(kErasuresShown), "&stream=", http::PercentEncode(stream));
   DAYBOOK_ASSIGN_OR_RETURN(json::value report, AskAboutErasures(service, http::Method::kGet, target));
+  if (const std::optional<std::string> address = given.Value("forget")) {
+    DAYBOOK_RETURN_IF_ERROR(
+        AskAdmin(service, http::Method::kDelete, "/erasures/instances/" + http::PercentEncode(*address)).status());
+    DAYBOOK_ASSIGN_OR_RETURN(report, AskAboutErasures(service, http::Method::kGet, target));
+  }
   if (sweeps) {  // only now, so that an invalid option rewrites nothing
     DAYBOOK_RETURN_IF_ERROR(AwaitSweep(service));
     DAYBOOK_ASSIGN_OR_RETURN(report, AskAboutErasures(service, http::Method::kGet, target));

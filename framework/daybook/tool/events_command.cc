@@ -56,6 +56,7 @@ of a stopped one, or a backup.
   --first=NUMBER     only the oldest ones, at most this many
   --last=NUMBER      only the newest ones, at most this many
   --follow           then show new events as the service stores them, until it is interrupted (Ctrl-C)
+  --local            read only the partitions of this instance, if it has --copies
   --stored           show old events as they were stored, instead of as today's types, and process states as base64
   --schemas=PATH     for a directory without schemas.binpb: that file from another one
   --json             one JSON object per line, with everything that is stored about the event
@@ -209,16 +210,27 @@ console::internal::Source SchemasOf(MessageReader& messages, const Arguments& ca
   return schemas;
 }
 
+absl::StatusOr<std::unique_ptr<DataSource>> OpenEvents(const Arguments& call) {
+  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<DataSource> source, DataSource::Open(call.words()[0]));
+  if (call.Has("local")) return source;
+  DAYBOOK_RETURN_IF_ERROR(
+      CheckHasAllLogs(*source, call.words()[0],
+                      "For all events, use the console or a backup. For those of its own partitions, add --local"));
+  return source;
+}
+
 absl::Status RunEvents(const std::vector<std::string>& arguments, std::ostream& out) {
-  DAYBOOK_ASSIGN_OR_RETURN(const Arguments call, Arguments::Parse("events", arguments,
-                                                                  {"stream=", "type=", "from=", "to=", "first=",
-                                                                   "last=", "schemas=", "follow", "json", "stored"}));
+  DAYBOOK_ASSIGN_OR_RETURN(
+      const Arguments call,
+      Arguments::Parse(
+          "events", arguments,
+          {"stream=", "type=", "from=", "to=", "first=", "last=", "schemas=", "follow", "json", "stored", "local"}));
   if (call.words().size() != 1) {
     return absl::InvalidArgumentError("name a service, as in: daybook events 127.0.0.1:9091 --stream=payee/7");
   }
   DAYBOOK_ASSIGN_OR_RETURN(EventSelection selection, SelectionOf(call));
   DAYBOOK_ASSIGN_OR_RETURN(const Amount amount, AmountOf(call));
-  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<DataSource> source, DataSource::Open(call.words()[0]));
+  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<DataSource> source, OpenEvents(call));
   std::vector<absl::Status> faults;
   DAYBOOK_ASSIGN_OR_RETURN(auto logs, OpenLogs(*source, &faults));
   if (logs.empty()) {

@@ -156,6 +156,8 @@ void PrintTables(const json::object& store, std::ostream& out) {
 
 void Print(const json::object& shown, std::ostream& out) {
   out << PlainText(shown.at("source")) << ", as of " << PlainText(shown.at("taken_at")) << "\n";
+  for (const json::value& log : shown.at("logs_elsewhere").as_array())
+    out << PlainText(log) << ": not here, as --copies allows\n";
   for (const json::value& value : shown.at("stores").as_array()) {
     const json::object& store = value.as_object();
     out << "\n"
@@ -187,8 +189,10 @@ absl::Status RunInspect(const std::vector<std::string>& arguments, std::ostream&
     if (!read.ok()) shown["error"] = ReplaceInvalidUtf8(ToStd(read.message()));
     stores.push_back(std::move(shown));
   }
-  const json::object shown = {
-      {"source", call.words()[0]}, {"taken_at", source->taken_at()}, {"stores", std::move(stores)}};
+  const json::object shown = {{"source", call.words()[0]},
+                              {"taken_at", source->taken_at()},
+                              {"stores", std::move(stores)},
+                              {"logs_elsewhere", json::value_from(source->logs_elsewhere())}};
   if (call.Has("json")) {
     out << json::serialize(shown) << "\n";
   } else {

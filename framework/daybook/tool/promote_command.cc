@@ -144,6 +144,7 @@ absl::Status RunPromote(const std::vector<std::string>& arguments, std::ostream&
   if (!IsEmptyDataDirectory(directory)) {
     DAYBOOK_ASSIGN_OR_RETURN(source, DataSource::Open(directory, "Stop the service first"));
     DAYBOOK_RETURN_IF_ERROR(CheckIsWholeService(source->stores(), directory));
+    DAYBOOK_RETURN_IF_ERROR(CheckHasAllLogs(*source, directory, "Restore a backup instead"));
     DAYBOOK_ASSIGN_OR_RETURN(logs, DescribeLogs(*source, directory));
   }
   out << logs;

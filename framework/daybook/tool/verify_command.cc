@@ -171,11 +171,13 @@ absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& 
   if (call.Has("json")) {
     boost::json::array damaged(files.begin(), files.end());
     boost::json::array conflicts(history.conflicts.begin(), history.conflicts.end());
-    out << boost::json::serialize(boost::json::object{{"taken_at", source->taken_at()},
-                                                      {"sound", faults == 0 && history.conflicts.empty()},
-                                                      {"conflicts", std::move(conflicts)},
-                                                      {"damaged_files", std::move(damaged)},
-                                                      {"stores", std::move(stores)}})
+    out << boost::json::serialize(
+               boost::json::object{{"taken_at", source->taken_at()},
+                                   {"sound", faults == 0 && history.conflicts.empty()},
+                                   {"conflicts", std::move(conflicts)},
+                                   {"damaged_files", std::move(damaged)},
+                                   {"logs_elsewhere", boost::json::value_from(source->logs_elsewhere())},
+                                   {"stores", std::move(stores)}})
         << "\n";
   }
   if (faults == 0 && history.conflicts.empty()) return absl::OkStatus();

@@ -27,9 +27,6 @@
 {{- if and .backup.claim .replicas (ge (int .backup.instance) (int .replicas)) }}
 {{- fail "backup.instance must be less than replicas." }}
 {{- end }}
-{{- if and .backup.claim (int .settings.copies) }}
-{{- fail "An instance with --copies cannot be backed up. Back up a second release with the same journal and without copies." }}
-{{- end }}
 {{- if and .monitoring.prometheusRule (not .monitoring.podMonitor) }}
 {{- fail "monitoring.prometheusRule needs monitoring.podMonitor, whose job its rules select." }}
 {{- end }}

@@ -34,7 +34,6 @@ class ValuesTest(unittest.TestCase):
             "kafka.brokers": {"cluster": {"journal": "j"}},
             "kafka.files": {"kafka": {"secret": "s"}},
             "--data_dir": {"settings": {"data_dir": "/tmp"}},
-            "--copies": {"settings": {"copies": 2}, "backup": {"claim": "c"}},
             "backup.instance": {"backup": {"claim": "c", "instance": 1}},
             "adminFrom": {"monitoring": {"podMonitor": True}},
         }

@@ -3,6 +3,7 @@
 import os
 import pathlib
 import subprocess
+import time
 from collections.abc import Callable, Sequence
 
 from stack.base import HOST, free_ports
@@ -57,7 +58,8 @@ class Deployment:
     """A command side of one or more instances, and a query service for each value of --events_from in `queries`."""
 
     def __init__(self, folder: pathlib.Path, partitions: int, instances: int = 1, queries: Sequence[str] = (),
-                 topics: Topics | None = None) -> None:
+                 topics: Topics | None = None, copies: int = 0) -> None:
+        self.copies = copies
         self.backups = folder / "backups"
         self.partitions = partitions
         self.has_ticks = partitions > 1  # some log must stay idle, because new events can hide a stall
@@ -75,6 +77,8 @@ class Deployment:
             if instances > 1:
                 instance.flags += [f"--cluster=club.journal.{partitions}", f"--cluster_address={instance.cluster}",
                                    "--cluster_replication=1", "--cluster_session_timeout=2s"]
+            if copies:
+                instance.flags += [f"--copies={copies}", "--copies_move_after=3s"]
         self.processes = list(self.instances)
         for source in queries:
             query = Process(folder / f"query-{source}", ports)
@@ -109,6 +113,7 @@ class Deployment:
     def back_up(self) -> None:
         self.backups.mkdir(mode=0o700, exist_ok=True)
         run_tool("backup", self.instances[0].admin, self.backups)
+        run_tool("verify", self.backups)
 
     def restore(self, repeat_erasures: Callable[[], None] = lambda: None) -> None:
         """Restores the first instance, as docs/operate/backup.md says."""
@@ -138,6 +143,14 @@ class Deployment:
     def wait_until_ready(self) -> None:
         for process in self.processes:
             process.service.wait_ready(90)
+        deadline = time.monotonic() + 90
+        while self.copies and not self.is_balanced():
+            assert time.monotonic() < deadline, "the replicas are not spread evenly"
+            time.sleep(0.1)
+
+    def is_balanced(self) -> bool:
+        share = self.copies * self.partitions // len(self.instances)
+        return all(len(os.listdir(instance.data_dir / "events")) == share for instance in self.instances)
 
     def stop(self) -> None:
         for process in self.processes:

@@ -69,10 +69,12 @@ class ReportPage {
     DAYBOOK_ASSIGN_OR_RETURN(const ReportFilter filter, FilterOf(request));
     const absl::MutexLock lock(&mu_);
     if (is_stopped_) return absl::UnavailableError("The service is stopping.");
+    if (request.method() == http::Method::kDelete)
+      DAYBOOK_RETURN_IF_ERROR(log_->ForgetInstance(std::string(request.PathParam("address"))));
     v1::ErasureReport report;
     sweeper_.Describe(report);
     DAYBOOK_RETURN_IF_ERROR(log_ != nullptr ? log_->Describe(CopiesOfHost(host_), filter, report)
-                                            : DescribeErasures(nullptr, CopiesOfHost(host_), filter, report));
+                                            : DescribeErasures(nullptr, nullptr, CopiesOfHost(host_), filter, report));
     return report;
   }
 
@@ -97,7 +99,8 @@ void AddErasurePages(Sweeper& sweeper, TrackedLog* log, app::Host& host) {
     sweeper.Describe(report);
     return ResponseOf(report);
   };
-  const auto request_sweep = [&sweeper](const http::Request& /*request*/) -> absl::StatusOr<http::Response> {
+  const auto request_sweep = [&sweeper, log](const http::Request& /*request*/) -> absl::StatusOr<http::Response> {
+    if (log != nullptr) log->IncludePeersInNextSweep();
     DAYBOOK_ASSIGN_OR_RETURN(const std::uint64_t sweeps, sweeper.Request());
     return http::Response(http::StatusCode::kOk, http::kJson, absl::StrCat("{\"sweeps\":", sweeps, "}\n"));
   };
@@ -105,6 +108,9 @@ void AddErasurePages(Sweeper& sweeper, TrackedLog* log, app::Host& host) {
   host.pages().Add(http::Method::kGet, "/erasures/sweep", app::LocalOnly(http::Answering(show_sweep)));
   host.pages().Add(http::Method::kPost, "/erasures/sweep",
                    app::LocalOnly(app::AdminAction(http::Answering(request_sweep))));
+  if (log == nullptr) return;
+  host.pages().Add(http::Method::kDelete, "/erasures/instances/{address}",
+                   app::LocalOnly(app::AdminAction(serve_report)));
 }
 
 }  // namespace daybook::erasure::internal

@@ -16,7 +16,9 @@
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/todo.h"
 #include "daybook/process/todo_list.h"
+#include "daybook/projection/internal/model_marks.h"
 #include "daybook/runtime/internal/leader_input.h"
+#include "daybook/store/movable_log.h"
 #include "daybook/v1/process.pb.h"
 
 namespace daybook::erasure::internal {
@@ -124,7 +126,8 @@ absl::Status CheckNoInputWaits(app::Engine& engine, const StreamId& instance, co
   for (const std::string& name : {list, list + ".now"}) {
     const absl::StatusOr<projection::ReadModel> todo = engine.models().Model(name);
     if (!todo.ok()) continue;
-    const bool is_listed = engine.models().Pending({name}, LogPlaces{exposure.last_input}).empty();
+    const bool is_complete = !engine.has_whole_log() || !projection::internal::LacksLocalRows(*todo);
+    const bool is_listed = is_complete && engine.models().Pending({name}, LogPlaces{exposure.last_input}).empty();
     DAYBOOK_ASSIGN_OR_RETURN(const auto waiting, todo->Get(process::internal::InputFrom(exposure.last_input)));
     if (is_listed && !waiting) continue;
     return absl::UnavailableError(
@@ -136,6 +139,8 @@ absl::Status CheckNoInputWaits(app::Engine& engine, const StreamId& instance, co
 absl::StatusOr<ErasedInstance> InspectInstance(app::Engine& engine, const std::vector<store::EventStore*>& logs,
                                                const StreamId& instance, const Exposure& exposure,
                                                const ErasureNote& erasure) {
+  auto* const source = store::MovableLog::Of(*logs[exposure.last_input.partition.value()]);
+  const bool has_local_inputs = source == nullptr || (source->replica() != nullptr && source->has_settled_readers());
   DAYBOOK_RETURN_IF_ERROR(CheckNoInputWaits(engine, instance, exposure));
   ErasedInstance found;
   DAYBOOK_ASSIGN_OR_RETURN(found.partition, engine.partition().PartitionOf(instance));
@@ -150,6 +155,8 @@ absl::StatusOr<ErasedInstance> InspectInstance(app::Engine& engine, const std::v
     found.boundary = fold.last_erasure;
     return found;
   }
+  found.may_lack_input = !has_local_inputs && found.partition == exposure.last_input.partition &&
+                         !process::internal::IsTaken(fold.state, Pack(exposure.last_input));
   DAYBOOK_RETURN_IF_ERROR(IsSaga(*exposure.process) ? InspectSaga(engine, instance, exposure, erasure, fold, found)
                                                     : InspectOtherProcess(instance, exposure, fold, found));
   return found;

@@ -19,6 +19,7 @@ struct ErasedInstance {
   PartitionId partition;
   store::StreamHead head;            // revision 0: the instance has no events
   bool needs_command = false;        // it is a saga that has yet to take a ProcessErasure
+  bool may_lack_input = false;       // only an instance with its replica knows whether an input still waits
   Revision boundary;                 // earlier events lose their states, payloads and notes
   Revision current;                  // the event that keeps its state nevertheless, because the instance runs on it
   std::set<std::string> unanswered;  // the ids of commands and calls

@@ -20,11 +20,18 @@ constexpr absl::Duration kAttemptPauseMax = absl::Seconds(10);
 
 }  // namespace
 
-void ErasedProcesses::Add(const ErasureNote& erasure) {
+absl::Status ErasedProcesses::Add(const ErasureNote& erasure) {
   Exposures exposures;
   const StreamId stream = StreamId::Parse(erasure.stream()).value_or(StreamId());
-  WarnIfUnrouted(stream.text(),
-                 finder_.AddStream(stream, PlaceOf(erasure).partition, Revision(erasure.revision()), exposures));
+  const absl::Status routed =
+      finder_.AddStream(stream, PlaceOf(erasure).partition, Revision(erasure.revision()), exposures);
+  if (absl::IsUnavailable(routed)) return routed;
+  WarnIfUnrouted(stream.text(), routed);
+  return AddKnown(erasure, std::move(exposures));
+}
+
+absl::Status ErasedProcesses::AddKnown(const ErasureNote& erasure, Exposures exposures) {
+  DAYBOOK_RETURN_IF_ERROR(noted_.Complete(erasure, exposures));
   const absl::Duration now = MonotonicNow();
   for (const auto& [instance, exposure] : exposures) {
     if (!IsAffected(exposure)) continue;
@@ -33,6 +40,7 @@ void ErasedProcesses::Add(const ErasureNote& erasure) {
     added_.push_back({instance, exposure, erasure, now, now});
     held_.insert(instance);
   }
+  return absl::OkStatus();
 }
 
 void ErasedProcesses::Advance(const std::stop_token& stop) {
@@ -51,6 +59,7 @@ void ErasedProcesses::Advance(const std::stop_token& stop) {
 
 bool ErasedProcesses::Attempt(Task& task) {
   const auto found = InspectInstance(engine_, logs_, task.instance, task.exposure, task.erasure);
+  if (found.ok() && found->may_lack_input && !noted_.HasBoundary(task.erasure, task.instance)) return false;
   if (!IsSaga(*task.exposure.process)) {
     if (absl::IsUnavailable(found.status())) return false;
     if (!FailErasedCalls(task, found.ok() ? found->boundary : kAllRevisions).value_or(false)) return false;

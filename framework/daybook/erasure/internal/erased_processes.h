@@ -19,6 +19,7 @@
 #include "daybook/erasure/internal/erasure_list.h"
 #include "daybook/erasure/internal/exposures.h"
 #include "daybook/erasure/internal/hidden_events.h"
+#include "daybook/erasure/internal/noted_exposures.h"
 
 namespace daybook::erasure::internal {
 
@@ -34,10 +35,13 @@ class ErasedProcesses {
  public:
   // The logs are by partition. All arguments outlive it.
   ErasedProcesses(app::Engine& engine, const Rules& rules, const std::vector<store::EventStore*>& logs,
-                  HiddenEvents& hidden)
-      : engine_(engine), rules_(rules), logs_(logs), hidden_(hidden), finder_(rules, logs) {}
+                  HiddenEvents& hidden, NotedExposures& noted)
+      : engine_(engine), rules_(rules), logs_(logs), hidden_(hidden), noted_(noted), finder_(rules, logs) {}
 
-  void Add(const ErasureNote& erasure) ABSL_LOCKS_EXCLUDED(mu_);
+  // After an error, nothing was added. kUnavailable: the stream is on an instance that does not respond.
+  absl::Status Add(const ErasureNote& erasure) ABSL_LOCKS_EXCLUDED(mu_);
+  // Like Add, for these exposures and the noted ones. It does not read the log.
+  absl::Status AddKnown(const ErasureNote& erasure, Exposures exposures) ABSL_LOCKS_EXCLUDED(mu_);
   // Looks at the instances that are due, and sends their commands. It does not wait for outcomes.
   void Advance(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   // Returns whether a call may carry erased values, because an erasure has cancelled it or may be about to.
@@ -74,6 +78,7 @@ class ErasedProcesses {
   const Rules& rules_;
   const std::vector<store::EventStore*> logs_;
   HiddenEvents& hidden_;
+  NotedExposures& noted_;
   const std::shared_ptr<Commands> commands_ = std::make_shared<Commands>();
   ExposureFinder finder_;  // only Add uses it
   std::list<Task> tasks_;  // only Advance uses them

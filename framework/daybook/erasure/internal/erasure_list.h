@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -14,9 +15,12 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
 #include "daybook/core/log_place.h"
+#include "daybook/erasure/internal/note_store.h"
 #include "daybook/erasure/internal/rules.h"
 #include "daybook/store/event_store.h"
+#include "daybook/store/movable_log.h"
 #include "daybook/v1/erasure.pb.h"
 
 namespace daybook::erasure::internal {
@@ -27,18 +31,18 @@ inline LogPlace PlaceOf(const ErasureNote& note) { return {PartitionId(note.part
 
 // Finds the erasing events in the logs, and records which of them have been swept.
 //
-// It is stored as notes in each log, not as a read model, so that a backup or a copied replica says exactly what its
-// own files still hold. Thread safety: Load first; everything else from any thread.
+// Thread safety: Load first; everything else from any thread.
 class ErasureList {
  public:
   struct Handlers {
     // Gets each event that the search reads, with its note if it erases. It must not call the list.
-    std::function<void(const store::EventView&, PartitionId, const ErasureNote*)> on_event;
+    // After an error, it gets the event again.
+    std::function<absl::Status(const store::EventView&, PartitionId, const ErasureNote*)> on_event;
     // Gets new erasures before they are noted. After an error or a crash, it may get them again.
     std::function<void(const std::vector<ErasureNote>&)> on_recording;
+    // Returns whether on_event also needs the events that do not erase, from other instances.
+    std::function<bool()> needs_all_events;
   };
-  // Without notes, the search starts at the beginning, and nothing is written.
-  enum class Notes : bool { kNone, kStored };
   // Gets an erasure, and the reason why the last sweep skipped it. Returns whether to continue.
   using Visitor = absl::FunctionRef<bool(const ErasureNote&, const absl::Status& obstacle)>;
 
@@ -48,14 +52,18 @@ class ErasureList {
     std::int64_t oldest_recorded_at_us = 0;  // of the pending erasures
   };
 
-  // The logs, by partition, and the rules outlive it.
-  ErasureList(std::vector<store::EventStore*> logs, Notes notes, const Rules& rules, Handlers handlers)
+  // The logs are by partition. They, the notes and the rules outlive it. With null notes, the search starts at the
+  // beginning, and nothing is written.
+  ErasureList(std::vector<store::EventStore*> logs, NoteStore* notes, const Rules& rules, Handlers handlers)
       : logs_(std::move(logs)), notes_(notes), rules_(rules), handlers_(std::move(handlers)), searched_(logs_.size()) {}
 
   // Reads the notes. If the rules have changed, the logs are searched again, and every erasure becomes pending.
   absl::Status Load() ABSL_LOCKS_EXCLUDED(record_mu_, mu_);
   // Searches the logs up to their current ends. It writes nothing, and takes no lock unless there are new events.
-  absl::Status CatchUp() ABSL_LOCKS_EXCLUDED(search_mu_);
+  // A log on another instance may stay `lag_max` behind. kUnavailable: that took over a second.
+  absl::Status CatchUp(absl::Duration lag_max = absl::ZeroDuration()) ABSL_LOCKS_EXCLUDED(search_mu_);
+  absl::Status CatchUp(PartitionId partition, absl::Duration lag_max = absl::ZeroDuration())
+      ABSL_LOCKS_EXCLUDED(search_mu_);
   // Catches up, notes the new erasures, and makes them pending.
   absl::Status Record() ABSL_LOCKS_EXCLUDED(record_mu_, search_mu_, mu_);
 
@@ -63,11 +71,19 @@ class ErasureList {
   void SetObstacle(const ErasureNote& note, const absl::Status& obstacle) ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status MarkSwept(const std::vector<ErasureNote>& notes, Timestamp now) ABSL_LOCKS_EXCLUDED(mu_);
 
+  // Makes swept erasures pending again, because their values have returned to the files.
+  absl::Status Reopen(const std::vector<ErasureNote>& notes) ABSL_LOCKS_EXCLUDED(mu_);
+
+  // Every erasure up to here is pending or swept.
+  Position known_until(std::size_t partition) const { return Position(known_[partition]); }
+  // Changes whenever an erasure is marked as swept, before it stops being pending.
+  std::uint64_t sweep_marks() const { return sweep_marks_; }
   Counts counts() const ABSL_LOCKS_EXCLUDED(mu_);
   // Oldest first. The visitor must not call the list.
   void VisitPending(Visitor visit) const ABSL_LOCKS_EXCLUDED(mu_);
   // Newest first.
   absl::Status VisitSwept(std::size_t partition, Visitor visit) const;
+  absl::StatusOr<std::vector<ErasureNote>> AllSwept() const;
   const std::vector<store::EventStore*>& logs() const { return logs_; }
 
  private:
@@ -77,16 +93,30 @@ class ErasureList {
     absl::Status obstacle;
   };
 
+  // The search of a log that may be on another instance.
+  struct Feed {
+    absl::Mutex mu;  // taken before search_mu_
+    std::unique_ptr<store::Subscription> events ABSL_GUARDED_BY(mu);
+    std::atomic<std::int64_t> caught_up_at_us = 0;  // monotonic
+  };
+
   static Key KeyOf(const ErasureNote& note) { return {note.recorded_at_us(), Pack(PlaceOf(note))}; }
   absl::Status LoadLog(std::size_t partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(record_mu_);
   absl::Status Search(std::size_t partition, Position end) ABSL_EXCLUSIVE_LOCKS_REQUIRED(search_mu_);
+  absl::Status SearchMovable(std::size_t partition, store::MovableLog& log, absl::Duration lag_max);
+  absl::Status Examine(std::size_t partition, const std::vector<store::EventView>& events)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(search_mu_);
   absl::Status RecordLog(std::size_t partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(record_mu_);
   void AddPending(const std::vector<ErasureNote>& notes) ABSL_LOCKS_EXCLUDED(mu_);
 
   const std::vector<store::EventStore*> logs_;
-  const Notes notes_;
+  NoteStore* const notes_;
   const Rules& rules_;
   const Handlers handlers_;
+  const bool is_movable_ = store::MovableLog::Of(*logs_.front()) != nullptr;
+  std::vector<Feed> feeds_{logs_.size()};
+  std::vector<std::atomic<std::uint64_t>> known_ = std::vector<std::atomic<std::uint64_t>>(logs_.size());
+  std::atomic<std::uint64_t> sweep_marks_ = 0;
 
   absl::Mutex record_mu_;
   std::vector<Position> noted_ ABSL_GUARDED_BY(record_mu_){logs_.size()};  // where a restart continues

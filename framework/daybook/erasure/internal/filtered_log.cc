@@ -32,8 +32,9 @@ absl::StatusOr<EventReplacement> AsRewritten(const Rules& rules, const store::Ev
 
 class FilteredCursor final : public store::EventCursor {
  public:
-  FilteredCursor(std::unique_ptr<store::EventCursor> stored, const Rules& rules, const NewCutoffs& new_cutoffs)
-      : stored_(std::move(stored)), rules_(rules), cutoffs_(new_cutoffs()) {}
+  FilteredCursor(std::unique_ptr<store::EventCursor> stored, const Rules& rules, const NewCutoffs& new_cutoffs,
+                 ReadOf read)
+      : stored_(std::move(stored)), rules_(rules), cutoffs_(new_cutoffs(read)) {}
 
   absl::StatusOr<bool> Next() override {
     DAYBOOK_RETURN_IF_ERROR(cutoffs_.status());
@@ -70,15 +71,16 @@ class FilteredLog final : public store::EventStore {
 
   std::unique_ptr<store::EventCursor> ReadStream(const StreamId& stream, Revision from,
                                                  store::Direction direction) override {
-    return std::make_unique<FilteredCursor>(log_.ReadStream(stream, from, direction), rules_, new_cutoffs_);
+    return std::make_unique<FilteredCursor>(log_.ReadStream(stream, from, direction), rules_, new_cutoffs_,
+                                            ReadOf::kStream);
   }
   std::unique_ptr<store::EventCursor> ReadAll(Position from) override {
-    return std::make_unique<FilteredCursor>(log_.ReadAll(from), rules_, new_cutoffs_);
+    return std::make_unique<FilteredCursor>(log_.ReadAll(from), rules_, new_cutoffs_, ReadOf::kLog);
   }
   absl::StatusOr<std::optional<store::SnapshotRow>> FindSnapshot(const StreamId& stream) override {
     DAYBOOK_ASSIGN_OR_RETURN(std::optional<store::SnapshotRow> snapshot, log_.FindSnapshot(stream));
     if (!snapshot) return snapshot;
-    DAYBOOK_ASSIGN_OR_RETURN(const Cutoffs cutoffs, new_cutoffs_());
+    DAYBOOK_ASSIGN_OR_RETURN(const Cutoffs cutoffs, new_cutoffs_(ReadOf::kStream));
     DAYBOOK_ASSIGN_OR_RETURN(const Revision cutoff, cutoffs(stream.text()));
     if (snapshot->revision < cutoff) snapshot.reset();
     return snapshot;

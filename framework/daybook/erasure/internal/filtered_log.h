@@ -15,8 +15,9 @@ namespace daybook::erasure::internal {
 
 // Returns a stream's first revision that is served as it is stored. Thread safety: one thread at a time.
 using Cutoffs = std::function<absl::StatusOr<Revision>(std::string_view stream)>;
+enum class ReadOf : bool { kStream, kLog };
 // Returns cutoffs that cover every erasing event that was durable at the call. Thread safety: any thread.
-using NewCutoffs = std::function<absl::StatusOr<Cutoffs>()>;
+using NewCutoffs = std::function<absl::StatusOr<Cutoffs>(ReadOf)>;
 
 // Returns a view of `log` whose cursors show events before their cutoffs as a sweep would rewrite them, and which has
 // no snapshots of them. An event that a sweep cannot rewrite is empty. The log and the rules outlive the view.

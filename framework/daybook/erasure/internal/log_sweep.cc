@@ -14,13 +14,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/message_codec.h"
+#include "daybook/erasure/internal/peer_readers.h"
+#include "daybook/erasure/internal/readers.h"
 #include "daybook/erasure/internal/rewrite.h"
-#include "daybook/process/internal/todo.h"
-#include "daybook/process/todo_list.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
+#include "daybook/store/movable_log.h"
 
 namespace daybook::erasure::internal {
 namespace {
@@ -33,67 +34,15 @@ constexpr absl::Duration kReaderPoll = absl::Milliseconds(100);
 
 using StreamErasures = std::vector<ErasureNote>;  // the pending erasures of one stream, in order
 
-// How far the readers of the log had come at one moment.
-class Readers {
- public:
-  Readers(projection::ProjectionRunner& models, app::Host& host) : models_(models), host_(host) {}
-
-  absl::Status Refresh() {
-    statuses_ = models_.Status();  // first, so that the to-do lists have the inputs up to these positions
-    inputs_.clear();
-    for (const projection::ProjectionStatus& status : statuses_) {
-      if (status.name.starts_with(process::kTodoListPrefix)) DAYBOOK_RETURN_IF_ERROR(ReadInputs(status.name));
-    }
-    return absl::OkStatus();
+// The instance that asked for this sweep may have seen an erasure that is still on its way here.
+void AwaitLogEnds(app::Engine& engine, const std::stop_token& stop) {
+  std::map<runtime::Partition*, std::uint64_t> asked;
+  for (runtime::Partition* const partition : engine.partitions()) asked[partition] = partition->AskForAll();
+  const absl::Duration deadline = MonotonicNow() + kReaderWait;
+  while (!asked.empty() && MonotonicNow() < deadline && !daybook::internal::WaitForStop(stop, kReaderPoll)) {
+    std::erase_if(asked, [](const auto& one) { return one.first->HasArrived(one.second); });
   }
-
-  absl::Status CheckModels(LogPlace place) const {
-    for (const projection::ProjectionStatus& status : statuses_) {
-      if (status.IsPast({place})) continue;
-      return absl::UnavailableError(absl::StrCat(
-          "the read model ", status.name, status.error.ok() ? " is behind" : " has stopped", "; see `daybook models`"));
-    }
-    return absl::OkStatus();
-  }
-
-  // kUnavailable: a reader still needs the original events, or has not removed its own copy.
-  absl::Status CheckAll(const ErasureNote& erasure, const StreamId& stream) const {
-    DAYBOOK_RETURN_IF_ERROR(CheckModels(PlaceOf(erasure)));
-    for (const projection::ProjectionStatus& status : statuses_) {
-      if (status.parked.events == 0 || !models_.IsParked(status.name, stream.key())) continue;
-      return absl::UnavailableError(absl::StrCat("the read model ", status.name, " has parked events of this stream; ",
-                                                 "see `daybook models parked ", status.name, "`"));
-    }
-    if (const auto input = inputs_.find(stream.text()); input != inputs_.end()) {
-      if (input->second <= erasure.revision()) {
-        return absl::UnavailableError(absl::StrCat("a process manager has not handled revision ", input->second));
-      }
-    }
-    for (const app::internal::DataCopy& copy : host_.copies()) {
-      if (!copy.has_passed || copy.has_passed(PlaceOf(erasure))) continue;
-      return absl::UnavailableError(absl::StrCat("the event has not been published to the ", copy.place));
-    }
-    return absl::OkStatus();
-  }
-
- private:
-  absl::Status ReadInputs(const std::string& todo_list) {
-    DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, models_.Model(todo_list));
-    const std::unique_ptr<store::KeyValueCursor> rows = model.ScanPrefix(process::internal::kInputs);
-    for (v1::TodoInput todo;;) {
-      DAYBOOK_ASSIGN_OR_RETURN(const bool has_row, rows->Next());
-      if (!has_row) return absl::OkStatus();
-      DAYBOOK_RETURN_IF_ERROR(codec::ParseStrictly(rows->value(), todo));
-      std::uint64_t& first = inputs_.try_emplace(todo.input().stream(), todo.input().revision()).first->second;
-      first = std::min(first, todo.input().revision());
-    }
-  }
-
-  projection::ProjectionRunner& models_;
-  app::Host& host_;
-  std::vector<projection::ProjectionStatus> statuses_;
-  std::map<std::string, std::uint64_t> inputs_;  // by stream: the first revision that a process has yet to handle
-};
+}
 
 class LogSweep {
  public:
@@ -103,11 +52,20 @@ class LogSweep {
         list_(log.list),
         hidden_(log.hidden),
         purged_(log.purged),
+        exposures_(log.exposures),
+        replicas_(log.replicas),
         context_(context),
-        readers_(log.engine.models(), context.host) {}
+        readers_(log.engine, context.host),
+        peer_readers_(log.peers, log.exposures) {}
 
   absl::StatusOr<SweepEnd> Run() {
     const std::set<std::uint64_t> purged = purged_.Waiting();  // first, because they can be marked as swept meanwhile
+    if (replicas_ != nullptr) {
+      DAYBOOK_ASSIGN_OR_RETURN(held_, replicas_->BeginSweep(purged));
+    }
+    for (std::size_t i = 0; i < held_.size(); ++i) {
+      if (held_[i] != nullptr) logs_[i] = held_[i].get();
+    }
     std::map<std::string, StreamErasures> streams;
     list_.VisitPending([&](const ErasureNote& note, const absl::Status& /*obstacle*/) {
       if (!purged.contains(Pack(PlaceOf(note)))) streams[note.stream()].push_back(note);
@@ -130,14 +88,16 @@ class LogSweep {
   // Leaves the streams that are waiting.
   absl::Status PlanAll(std::map<std::string, StreamErasures>& streams) {
     context_.set_activity(absl::StrCat("checking streams: ", streams.size(), " left"));
+    std::vector<ErasureNote> all;
+    for (const auto& [stream, erasures] : streams) all.insert(all.end(), erasures.begin(), erasures.end());
+    DAYBOOK_RETURN_IF_ERROR(peer_readers_.Refresh(all));
     DAYBOOK_RETURN_IF_ERROR(readers_.Refresh());
     for (auto next = streams.begin(); next != streams.end();) {
       if (context_.stop.stop_requested()) return absl::CancelledError("the sweep was stopped");
       StreamErasures& erasures = next->second;
       std::ranges::sort(erasures, {}, &ErasureNote::revision);
       absl::StatusOr<Rewrites> rewrites;
-      const absl::Status thrown =
-          runtime::internal::GuardUserCode("the domain", [&] { rewrites = Plan(erasures.back()); });
+      const absl::Status thrown = runtime::internal::GuardUserCode("the domain", [&] { rewrites = Plan(erasures); });
       const absl::Status obstacle = thrown.ok() ? rewrites.status() : thrown;
       for (const ErasureNote& erasure : erasures) list_.SetObstacle(erasure, obstacle);
       if (obstacle.ok()) {
@@ -150,37 +110,62 @@ class LogSweep {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<Rewrites> Plan(const ErasureNote& erasure) {
-    const StreamId stream = StreamId::Parse(erasure.stream()).value_or(StreamId());
-    DAYBOOK_RETURN_IF_ERROR(readers_.CheckAll(erasure, stream));
+  // A replica that has just arrived can lack events that the readers have got from its leader. One that is leaving no
+  // longer has its rows in the to-do lists.
+  absl::Status CheckReplicasAreCurrent() const {
+    for (std::size_t i = 0; i < held_.size(); ++i) {
+      const store::MovableLog& log = *store::MovableLog::Of(*list_.logs()[i]);
+      const Position end = log.DurableWatermark();
+      if (held_[i] == nullptr || (log.replica() == held_[i] && held_[i]->DurableWatermark() >= end)) continue;
+      return absl::UnavailableError(absl::StrCat("the replica of partition ", i, " is moving"));
+    }
+    return absl::OkStatus();
+  }
+
+  // It also plans the rewrites of other instances' partitions, so that every instance meets the same obstacles.
+  absl::StatusOr<Rewrites> Plan(const StreamErasures& erasures) {
+    const ErasureNote& last = erasures.back();
+    const StreamId stream = StreamId::Parse(last.stream()).value_or(StreamId());
+    DAYBOOK_RETURN_IF_ERROR(readers_.CheckAll(last));
+    DAYBOOK_RETURN_IF_ERROR(peer_readers_.Check(last));
+    DAYBOOK_RETURN_IF_ERROR(CheckReplicasAreCurrent());
     Rewrites rewrites;
-    store::EventStore& log = *list_.logs()[erasure.partition()];
-    DAYBOOK_ASSIGN_OR_RETURN(Rewrite own, PlanStream(log, *rules_.AggregateOf(stream.text()), erasure));
-    rewrites.emplace_back(erasure.partition(), std::move(own));
-    Exposures exposures;
-    DAYBOOK_RETURN_IF_ERROR(
-        finder_.AddStream(stream, PlaceOf(erasure).partition, Revision(erasure.revision()), exposures));
-    for (const auto& [instance, exposure] : exposures) {
-      if (IsAffected(exposure)) DAYBOOK_RETURN_IF_ERROR(PlanInstance(instance, exposure, erasure, rewrites));
+    DAYBOOK_ASSIGN_OR_RETURN(Rewrite own,
+                             PlanStream(*logs_[last.partition()], *rules_.AggregateOf(stream.text()), last));
+    rewrites.emplace_back(last.partition(), std::move(own));
+    Exposures routed;
+    DAYBOOK_RETURN_IF_ERROR(finder_.AddStream(stream, PlaceOf(last).partition, Revision(last.revision()), routed));
+    std::map<StreamId, Revision> boundaries;
+    // An earlier erasure may know instances to which its rewritten events no longer lead.
+    for (auto erasure = erasures.rbegin(); erasure != erasures.rend(); ++erasure) {
+      Exposures exposures = std::exchange(routed, {});
+      DAYBOOK_RETURN_IF_ERROR(exposures_.Complete(*erasure, exposures));
+      for (const auto& [instance, exposure] : exposures) {
+        if (!IsAffected(exposure)) continue;
+        if (!boundaries.contains(instance)) {
+          DAYBOOK_ASSIGN_OR_RETURN(boundaries[instance], PlanInstance(instance, exposure, *erasure, rewrites));
+        }
+        DAYBOOK_RETURN_IF_ERROR(exposures_.SetBoundary(*erasure, instance, boundaries[instance]));
+        hidden_.Hide(instance.text(), boundaries[instance]);
+      }
     }
     return rewrites;
   }
 
-  absl::Status PlanInstance(const StreamId& instance, const Exposure& exposure, const ErasureNote& erasure,
-                            Rewrites& rewrites) const {
-    DAYBOOK_ASSIGN_OR_RETURN(const ErasedInstance erased,
-                             InspectInstance(engine_, list_.logs(), instance, exposure, erasure));
+  // Returns the instance's boundary.
+  absl::StatusOr<Revision> PlanInstance(const StreamId& instance, const Exposure& exposure, const ErasureNote& erasure,
+                                        Rewrites& rewrites) const {
+    DAYBOOK_ASSIGN_OR_RETURN(const ErasedInstance erased, InspectInstance(engine_, logs_, instance, exposure, erasure));
     if (erased.needs_command) {
       return absl::UnavailableError(absl::StrCat("the saga ", instance.text(), " has not taken the erasure yet"));
     }
-    if (erased.boundary == Revision()) return absl::OkStatus();
+    if (erased.boundary == Revision()) return erased.boundary;
     const std::size_t partition = erased.partition.value();
-    DAYBOOK_ASSIGN_OR_RETURN(Rewrite rewrite,
-                             PlanProcess(*list_.logs()[partition], instance, erased, planned_[partition]));
+    DAYBOOK_ASSIGN_OR_RETURN(Rewrite rewrite, PlanProcess(*logs_[partition], instance, erased, planned_[partition]));
     // The to-do list has copies of the payloads until it has seen their responses.
     DAYBOOK_RETURN_IF_ERROR(readers_.CheckModels({erased.partition, erased.head.position}));
     rewrites.emplace_back(partition, std::move(rewrite));
-    return absl::OkStatus();
+    return erased.boundary;
   }
 
   void Add(Rewrite from, Rewrite& to) {
@@ -195,9 +180,9 @@ class LogSweep {
 
   absl::Status Apply() {
     for (std::size_t partition = 0; partition < planned_.size(); ++partition) {
-      store::EventStore& log = *list_.logs()[partition];
+      store::EventStore& log = *logs_[partition];
       Rewrite rewrite = std::exchange(planned_[partition], {});
-      if (rewrite.snapshots.empty()) continue;
+      if (rewrite.snapshots.empty() || store::MovableLog::Of(log) != nullptr) continue;
       context_.set_activity(absl::StrCat("rewriting events in partition ", partition, ": ", rewrite.events.size()));
       events_ += static_cast<std::int64_t>(rewrite.events.size());
       DAYBOOK_RETURN_IF_ERROR(store::internal::DeleteTags(log, rewrite.tags));
@@ -213,8 +198,17 @@ class LogSweep {
   absl::Status Finish() {
     DAYBOOK_RETURN_IF_ERROR(Apply());
     DAYBOOK_RETURN_IF_ERROR(PurgeStores(context_));
+    for (std::size_t i = 0; i < held_.size(); ++i) {
+      if (held_[i] == nullptr) continue;
+      context_.set_activity(absl::StrCat("compacting partition ", i));
+      DAYBOOK_RETURN_IF_ERROR(store::internal::Purge(*held_[i], context_.stop));
+    }
     ++engine_.rewrites();  // until now, a reader could fill a cache from an old file
-    hidden_.NoteRewritten(std::move(rewritten_));
+    if (replicas_ == nullptr) {
+      hidden_.NoteRewritten(std::move(rewritten_));
+    } else {  // the events stay hidden, because the next replica may have their values again
+      DAYBOOK_RETURN_IF_ERROR(replicas_->NoteSwept(held_, accepted_));
+    }
     DAYBOOK_RETURN_IF_ERROR(purged_.Add(accepted_));
     Log(LogLevel::kInfo, "erased data was removed from the files",
         {{"erasures", static_cast<std::int64_t>(accepted_.size())}, {"rewritten_events", events_}});
@@ -226,8 +220,13 @@ class LogSweep {
   ErasureList& list_;
   HiddenEvents& hidden_;
   PurgedErasures& purged_;
+  NotedExposures& exposures_;
+  LocalReplicas* const replicas_;
   const SweepContext& context_;
   Readers readers_;
+  PeerReaders peer_readers_;
+  LocalReplicas::Held held_;
+  std::vector<store::EventStore*> logs_ = list_.logs();  // a held replica replaces its movable log
   ExposureFinder finder_{rules_, list_.logs()};
   store::internal::StreamRevisions rewritten_;
   std::vector<Rewrite> planned_{list_.logs().size()};  // by partition
@@ -240,6 +239,7 @@ class LogSweep {
 
 absl::StatusOr<SweepEnd> SweepLog(const SweptLog& log, const SweepContext& context) {
   context.set_activity("searching the log for erasing events");
+  if (log.peers.is_active()) AwaitLogEnds(log.engine, context.stop);
   DAYBOOK_RETURN_IF_ERROR(log.list.Record());
   DAYBOOK_ASSIGN_OR_RETURN(const SweepEnd end, LogSweep(log, context).Run());
   if (const std::size_t blocked = log.list.counts().blocked; blocked > 0) {
@@ -251,6 +251,7 @@ absl::StatusOr<SweepEnd> SweepLog(const SweptLog& log, const SweepContext& conte
 
 absl::Status PurgeStores(const SweepContext& context) {
   for (const store::OpenStore& store : context.host.stores()) {
+    if (store.events != nullptr && store::MovableLog::Of(*store.events) != nullptr) continue;
     context.set_activity(absl::StrCat("compacting ", store.folder));
     DAYBOOK_RETURN_IF_ERROR(store.events != nullptr ? store::internal::Purge(*store.events, context.stop)
                                                     : store::internal::Purge(*store.rows, context.stop));

@@ -11,6 +11,9 @@
 #include "daybook/app/host.h"
 #include "daybook/erasure/internal/erasure_list.h"
 #include "daybook/erasure/internal/hidden_events.h"
+#include "daybook/erasure/internal/local_replicas.h"
+#include "daybook/erasure/internal/noted_exposures.h"
+#include "daybook/erasure/internal/peer_survey.h"
 #include "daybook/erasure/internal/purged_erasures.h"
 #include "daybook/erasure/internal/rules.h"
 
@@ -29,6 +32,9 @@ struct SweptLog {
   ErasureList& list;
   HiddenEvents& hidden;
   PurgedErasures& purged;
+  NotedExposures& exposures;
+  PeerSurvey& peers;
+  LocalReplicas* replicas;  // null without --copies
 };
 
 enum class SweepEnd { kDone, kErasuresWait };
@@ -37,7 +43,7 @@ enum class SweepEnd { kDone, kErasuresWait };
 // blocked, and records the reason in the list.
 absl::StatusOr<SweepEnd> SweepLog(const SweptLog& log, const SweepContext& context);
 
-// Removes deleted, overwritten and replaced data from the files of the host's stores.
+// Removes deleted, overwritten and replaced data from the files of the host's stores. It skips movable logs.
 absl::Status PurgeStores(const SweepContext& context);
 
 }  // namespace daybook::erasure::internal

@@ -20,11 +20,14 @@ absl::Status LostErasures::Add(const StreamId& stream, std::int64_t erased_at_us
   DAYBOOK_ASSIGN_OR_RETURN(const PartitionId partition, engine_.partition().PartitionOf(stream));
   DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, engine_.partition().store().Head(stream));
   const absl::MutexLock lock(&mu_);
+  if (streams_.contains(stream.text())) return absl::OkStatus();
+  Exposures found;
+  const absl::Status routed = finder_.AddStream(stream, partition, head.revision, found);
+  if (absl::IsUnavailable(routed)) return routed;
+  WarnIfUnrouted(stream.text(), routed);
   Stream& lost = streams_[stream.text()];
   lost.erased_at_us = erased_at_us;
   hidden_.Hold(stream.text());
-  Exposures found;
-  WarnIfUnrouted(stream.text(), finder_.AddStream(stream, partition, head.revision, found));
   Expose(lost, std::move(found));
   has_changed_ = true;
   is_empty_ = false;

@@ -34,16 +34,21 @@ absl::Status PurgedErasures::Update() {
       std::error_code error;
       return !std::filesystem::exists(checkpoint, error) && !error;
     });
-    if (purge->checkpoints.empty()) {
+    absl::Status obstacle;
+    if (!purge->checkpoints.empty()) {
+      obstacle = absl::UnavailableError(absl::StrCat("the checkpoint ", purge->checkpoints.front().string(),
+                                                     " may still hold the values. It is removed when the ",
+                                                     "backup or the `daybook` command that reads it has ended"));
+    } else if (const absl::Status files = replicas_ == nullptr ? absl::OkStatus() : replicas_->Check(); !files.ok()) {
+      obstacle = absl::UnavailableError(files.message());
+    }
+    if (obstacle.ok()) {
       const std::vector<ErasureNote> erasures = std::move(purge->erasures);
       purge = purges_.erase(purge);  // after an error, the next sweep repeats them
       DAYBOOK_RETURN_IF_ERROR(list_.MarkSwept(erasures, Clock::System().Now()));
       continue;
     }
-    if (std::exchange(purge->reported, purge->checkpoints.front()) != purge->checkpoints.front()) {
-      const absl::Status obstacle = absl::UnavailableError(absl::StrCat(
-          "the checkpoint ", purge->reported.string(), " may still hold the values. It is removed when the ",
-          "backup or the `daybook` command that reads it has ended"));
+    if (std::exchange(purge->reported, obstacle) != obstacle) {
       for (const ErasureNote& erasure : purge->erasures) list_.SetObstacle(erasure, obstacle);
     }
     ++purge;

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/erasure/internal/erasure_list.h"
+#include "daybook/erasure/internal/local_replicas.h"
 
 namespace daybook::erasure::internal {
 
@@ -18,8 +19,9 @@ namespace daybook::erasure::internal {
 // restart, an erasure that was waiting here is swept again. Thread safety: any thread.
 class PurgedErasures {
  public:
-  // The list outlives it.
-  PurgedErasures(const std::string& data_dir, ErasureList& list) : data_dir_(data_dir), list_(list) {}
+  // The list and the replicas outlive it. `replicas` is null without --copies; their leftovers count as checkpoints do.
+  PurgedErasures(const std::string& data_dir, ErasureList& list, LocalReplicas* replicas)
+      : data_dir_(data_dir), list_(list), replicas_(replicas) {}
 
   // Adds pending erasures whose values have just left the stores, and calls Update.
   absl::Status Add(std::vector<ErasureNote> erasures) ABSL_LOCKS_EXCLUDED(mu_);
@@ -31,11 +33,12 @@ class PurgedErasures {
   struct Purge {
     std::vector<ErasureNote> erasures;
     std::vector<std::filesystem::path> checkpoints;
-    std::filesystem::path reported = {};
+    absl::Status reported = {};
   };
 
   const std::filesystem::path data_dir_;
   ErasureList& list_;
+  LocalReplicas* const replicas_;
   mutable absl::Mutex mu_;
   std::vector<Purge> purges_ ABSL_GUARDED_BY(mu_);
 };

@@ -12,6 +12,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter_box.h"
+#include "daybook/erasure/internal/cluster_progress.h"
 #include "daybook/projection/internal/model_marks.h"
 
 namespace daybook::erasure::internal {
@@ -69,6 +70,24 @@ void AddErasure(const ErasureNote& note, const absl::Status& obstacle, const std
   }
 }
 
+// Counts the erasures that are swept here but not everywhere, and visits them, oldest first.
+absl::Status VisitUnfinished(const ErasureList& list, const ClusterProgress& cluster, ErasureList::Visitor visit,
+                             v1::ErasureReport& report) {
+  for (const RosterEntry& absent : cluster.absent()) report.add_absent_instances(NameOf(absent));
+  DAYBOOK_ASSIGN_OR_RETURN(std::vector<ErasureNote> swept, list.AllSwept());
+  std::ranges::sort(swept, {}, &ErasureNote::recorded_at_us);
+  bool wants_more = true;
+  for (ErasureNote& note : swept) {
+    const absl::Status obstacle = cluster.Check(note);
+    if (obstacle.ok()) continue;
+    report.set_pending(report.pending() + 1);
+    if (IsBlocked(obstacle)) report.set_blocked(report.blocked() + 1);
+    note.clear_swept_at_us();
+    wants_more = wants_more && visit(note, obstacle);
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<DataCopy>> CopiesOfEngine(app::Engine& engine, absl::Duration outcome_retention) {
@@ -76,8 +95,8 @@ absl::StatusOr<std::vector<DataCopy>> CopiesOfEngine(app::Engine& engine, absl::
       FixedCopy("rejections in stored outcomes", outcome_retention * kOutcomeLifetimeFactor),
       FixedCopy("spill file of the state cache", kSpillLifetime),
       FixedCopy("backups", std::nullopt, "Delete the backups that were taken before the sweep."),
-      FixedCopy("other instances, gateways and query services", std::nullopt,
-                "Each sweeps its own data directory. Run `daybook erasures` on each."),
+      FixedCopy(engine.has_whole_log() ? "other instances, gateways and query services" : "gateways and query services",
+                std::nullopt, "Each sweeps its own data directory. Run `daybook erasures` on each."),
       FixedCopy("subscribers, partners and source databases", std::nullopt,
                 "Their owners must erase their copies. The erasing event has the attribute `erases`.")};
   const std::string superseded = engine.directory().path + "/superseded";  // from `daybook promote`
@@ -114,7 +133,8 @@ std::vector<DataCopy> CopiesOfHost(app::Host& host) {
   return copies;
 }
 
-absl::Status DescribeErasures(const ErasureList* list, const std::vector<DataCopy>& copies, const ReportFilter& filter,
+absl::Status DescribeErasures(const ErasureList* list, const ClusterProgress* cluster,
+                              const std::vector<DataCopy>& copies, const ReportFilter& filter,
                               v1::ErasureReport& report) {
   std::vector<Lifetime> lifetimes;
   for (const DataCopy& copy : copies) {
@@ -132,10 +152,18 @@ absl::Status DescribeErasures(const ErasureList* list, const std::vector<DataCop
     return found.size() - first <= filter.limit;
   };
   list->VisitPending(collect);
+  if (cluster != nullptr) {
+    first = found.size();
+    DAYBOOK_RETURN_IF_ERROR(VisitUnfinished(*list, *cluster, collect, report));
+    std::ranges::stable_sort(found, {}, [](const auto& one) { return one.first.recorded_at_us(); });
+  }
   const auto pending = static_cast<std::ptrdiff_t>(found.size());
+  const auto collect_swept = [&](const ErasureNote& note, const absl::Status& obstacle) {
+    return (cluster != nullptr && !cluster->Check(note).ok()) || collect(note, obstacle);
+  };
   for (std::size_t partition = 0; partition < list->logs().size(); ++partition) {
     first = found.size();
-    DAYBOOK_RETURN_IF_ERROR(list->VisitSwept(partition, collect));
+    DAYBOOK_RETURN_IF_ERROR(list->VisitSwept(partition, collect_swept));
   }
   std::ranges::stable_sort(found.begin() + pending, found.end(), std::greater<>(),
                            [](const auto& swept) { return swept.first.recorded_at_us(); });

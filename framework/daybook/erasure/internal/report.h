@@ -22,14 +22,18 @@ struct ReportFilter {
   std::size_t limit = 100;
 };
 
+class ClusterProgress;
+
 // Returns the places that the sweep does not reach, and that other parts have not added to the host.
 absl::StatusOr<std::vector<app::internal::DataCopy>> CopiesOfEngine(app::Engine& engine,
                                                                     absl::Duration outcome_retention);
 std::vector<app::internal::DataCopy> CopiesOfHost(app::Host& host);
 
 // Adds the places, and the erasures in `list`, which may be null. It may block for a few seconds for each place.
-absl::Status DescribeErasures(const ErasureList* list, const std::vector<app::internal::DataCopy>& copies,
-                              const ReportFilter& filter, v1::ErasureReport& report);
+// Unless `cluster` is null, an erasure that is swept only here is listed and counted as pending.
+absl::Status DescribeErasures(const ErasureList* list, const ClusterProgress* cluster,
+                              const std::vector<app::internal::DataCopy>& copies, const ReportFilter& filter,
+                              v1::ErasureReport& report);
 
 }  // namespace daybook::erasure::internal
 

@@ -19,11 +19,19 @@ namespace {
 constexpr std::size_t kWatchedPerUpdate = 200;
 constexpr const char* kRegisterKey = "erasure/register";
 
-store::EventStore* FirstLogOnDisk(const app::Engine& engine) {
-  for (const store::OpenStore& store : engine.stores()) {
-    if (store.events != nullptr) return store.events;
-  }
-  return nullptr;
+absl::StatusOr<std::string> RegisterIn(const NoteStore& notes) {
+  std::string path;
+  DAYBOOK_RETURN_IF_ERROR(notes.Read(0, kRegisterKey, [&](std::string_view note) {
+    path = note;
+    return false;
+  }));
+  return path;
+}
+
+absl::Status RegisterIsRequired(const std::string& last) {
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the data has an erasure register, last at ", last, ". Without it, data that a restore has brought back ",
+      "would be served. Set --erasure_register. To give the register up, start once with --drop_erasure_register"));
 }
 
 RegisterEntry EntryOf(const ErasureNote& note) { return {note.stream(), note.recorded_at_us()}; }
@@ -110,21 +118,23 @@ absl::Status RestoreGuard::Watch(const RegisterEntry& entry) {
 }
 
 absl::StatusOr<std::string> RestoreGuard::RequiredRegister() const {
-  std::string path;
-  store::EventStore* const log = FirstLogOnDisk(engine_);
-  if (log == nullptr) return path;
-  DAYBOOK_RETURN_IF_ERROR(store::internal::ReadNotes(*log, kRegisterKey, [&](std::string_view note) {
-    path = note;
-    return false;
-  }));
-  return path;
+  return notes_ == nullptr ? std::string() : RegisterIn(*notes_);
 }
 
 absl::Status RestoreGuard::Require(std::optional<std::string> path) const {
-  return store::internal::WriteNotes(*FirstLogOnDisk(engine_), {{kRegisterKey, std::move(path)}});
+  return notes_->Write(0, {{kRegisterKey, std::move(path)}}, store::Durability::kSynced);
 }
 
-absl::Status RestoreGuard::DropRequirement() const {
+absl::Status RestoreGuard::RequireIn(store::EventStore& replica) const {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string own, RequiredRegister());
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string theirs, RegisterIn(*NewNotesInLogs({&replica})));
+  if (own == theirs) return absl::OkStatus();
+  if (own.empty() && !drops_requirement_) return RegisterIsRequired(theirs);
+  return store::internal::WriteNotes(replica, {{kRegisterKey, own.empty() ? std::nullopt : std::optional(own)}});
+}
+
+absl::Status RestoreGuard::DropRequirement() {
+  drops_requirement_ = true;
   DAYBOOK_ASSIGN_OR_RETURN(const std::string required, RequiredRegister());
   if (required.empty()) return absl::OkStatus();
   Log(LogLevel::kWarning, "the data no longer requires an erasure register, so a restore can undo erasures unnoticed",
@@ -135,11 +145,7 @@ absl::Status RestoreGuard::DropRequirement() const {
 absl::Status RestoreGuard::Open(const ErasureList& list) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::string required, RequiredRegister());
   if (path_.empty() && required.empty()) return absl::OkStatus();
-  if (path_.empty()) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the data has an erasure register, last at ", required, ". Without it, data that a restore has brought back ",
-        "would be served. Set --erasure_register. To give the register up, start once with --drop_erasure_register"));
-  }
+  if (path_.empty()) return RegisterIsRequired(required);
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<RegisterEntry> lines, ReadOrCreate(!required.empty()));
   DAYBOOK_ASSIGN_OR_RETURN(const std::set<RegisterEntry> noted, NotedEntries(list));
   const absl::MutexLock lock(&update_mu_);

@@ -33,15 +33,20 @@ enum class Presence {
 // Thread safety: Open first; everything else from any thread.
 class RestoreGuard {
  public:
-  // With an empty path, it only checks that none is required. The engine and the rules outlive it.
-  RestoreGuard(std::string path, app::Engine& engine, const Rules& rules)
-      : path_(std::move(path)), engine_(engine), rules_(rules) {}
+  // With an empty path, it only checks that none is required. `notes` is null in memory. The arguments outlive it.
+  RestoreGuard(std::string path, app::Engine& engine, const Rules& rules, NoteStore* notes)
+      : path_(std::move(path)), engine_(engine), rules_(rules), notes_(notes) {}
 
   // Compares the register with the log, and adds the erasures that only the log has. From then on, the log requires a
   // register: without one, this fails until DropRequirement is called. It writes nothing during a history conflict.
+  // After kUnavailable, it can be called again.
   absl::Status Open(const ErasureList& list) ABSL_LOCKS_EXCLUDED(update_mu_, mu_);
   // Call it before Open.
-  absl::Status DropRequirement() const;
+  absl::Status DropRequirement();
+
+  // Passes the requirement on to a movable replica, and thus to backups.
+  // kFailedPrecondition: the replica requires a register, and this instance has none.
+  absl::Status RequireIn(store::EventStore& replica) const;
   // Queues new erasures for the register.
   void Add(const std::vector<ErasureNote>& notes) ABSL_LOCKS_EXCLUDED(update_mu_);
   // Looks at some of the watched streams again, and writes what the register lacks, also if it has been cut.
@@ -64,6 +69,8 @@ class RestoreGuard {
   const std::string path_;
   app::Engine& engine_;
   const Rules& rules_;
+  NoteStore* const notes_;
+  bool drops_requirement_ = false;  // constant after Open
 
   absl::Mutex update_mu_;
   std::set<RegisterEntry> entries_ ABSL_GUARDED_BY(update_mu_);  // all that the register must have

@@ -27,6 +27,7 @@ class Rules {
 
   // Returns whether the event's type, or a type that it is upcast to, has the option `erases`.
   bool Erases(const store::EventView& event) const;
+  bool IsErasingType(std::string_view type) const { return categories_.contains(type); }
   bool has_erasing_types() const { return !categories_.empty(); }
   // Changes whenever a sweep may remove something that earlier sweeps have left.
   std::uint64_t hash() const { return hash_; }

@@ -10,7 +10,10 @@
 
 namespace daybook::erasure::internal {
 
-// Hides erased values in a program that cannot follow the whole log: a query service, or an instance with --copies.
+// Returns the revision of the stream's last erasing event, or 0.
+absl::StatusOr<Revision> LastErasure(store::EventStore& log, const Rules& rules, std::string_view stream);
+
+// Hides erased values in a query service, which cannot follow the log.
 // Each cursor reads its streams backwards, up to their last erasing events. `streams` has all streams. It and the
 // aggregates outlive the result.
 std::unique_ptr<app::internal::ErasedData> NewStreamSearch(const std::vector<AggregatePart>& aggregates,

@@ -75,6 +75,11 @@ void Sweeper::SetActivity(std::string activity) {
   activity_ = std::move(activity);
 }
 
+bool Sweeper::is_sweeping() const {
+  const absl::MutexLock lock(&mu_);
+  return activity_ != kAwaitingPeers && (is_requested_ || !activity_.empty());
+}
+
 std::uint64_t Sweeper::ended() const {
   const absl::MutexLock lock(&mu_);
   return ended_;

@@ -20,6 +20,8 @@
 
 namespace daybook::erasure::internal {
 
+inline constexpr const char* kAwaitingPeers = "waiting for the sweeps of the other instances";
+
 // Runs sweeps on its own thread: soon after the start, so that frequent restarts cannot postpone them, then at the
 // interval, and on request. After an error, or while erasures are waiting, it retries with a backoff.
 // Thread safety: Stop from one thread; everything else from any thread.
@@ -36,13 +38,15 @@ class Sweeper {
   // Cancels a running sweep, and waits for it.
   void Stop();
 
+  bool HasHostStarted() const;
+  // Returns whether a sweep is about to run, or has work left here. Two instances thus never wait for each other.
+  bool is_sweeping() const ABSL_LOCKS_EXCLUDED(mu_);
   std::uint64_t ended() const ABSL_LOCKS_EXCLUDED(mu_);
   // Returns the error of the last sweep.
   absl::Status error() const ABSL_LOCKS_EXCLUDED(mu_);
   void Describe(v1::ErasureReport& report) const ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
-  bool HasHostStarted() const;
   void SweepIfDue() ABSL_LOCKS_EXCLUDED(mu_);
   void SetActivity(std::string activity) ABSL_LOCKS_EXCLUDED(mu_);
 

@@ -9,17 +9,23 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/core/uuid.h"
+#include "daybook/erasure/internal/cluster_progress.h"
 #include "daybook/erasure/internal/filtered_log.h"
+#include "daybook/erasure/internal/stream_search.h"
+#include "daybook/projection/internal/model_marks.h"
 
 namespace daybook::erasure::internal {
 namespace {
 
 constexpr absl::Duration kFollowInterval = absl::Milliseconds(200);
 constexpr absl::Duration kCarryInterval = absl::Milliseconds(100);
+// Each call would otherwise wait for a request to every peer.
+constexpr absl::Duration kRemoteLagMax = absl::Seconds(1);
 constexpr int kGeneratedIdVersion = 5;
 
 std::vector<store::EventStore*> LogsOf(const app::Engine& engine) {
@@ -32,11 +38,6 @@ std::vector<store::EventStore*> LogsOf(const app::Engine& engine) {
   return logs;
 }
 
-// A log in a conflict may be the wrong one, so it is left alone.
-ErasureList::Notes NotesOf(const app::Engine& engine) {
-  return engine.stores().empty() || !engine.conflict().ok() ? ErasureList::Notes::kNone : ErasureList::Notes::kStored;
-}
-
 }  // namespace
 
 TrackedLog::TrackedLog(app::Engine& engine, const Parts& parts, SweepOptions options)
@@ -44,33 +45,79 @@ TrackedLog::TrackedLog(app::Engine& engine, const Parts& parts, SweepOptions opt
       outcome_retention_(parts.outcome_retention),
       options_(std::move(options)),
       rules_(parts.aggregates),
-      guard_(engine.stores().empty() ? "" : options_.register_file, engine, rules_),
-      list_(LogsOf(engine), NotesOf(engine), rules_,
-            {[this](const store::EventView& event, PartitionId partition, const ErasureNote* erasure) {
-               if (erasure != nullptr) Hide(*erasure);  // first, because a repeated erasure ends what lost_ hides
-               lost_.OnEvent(event, partition, erasure);
-               if (erasure != nullptr) ++engine_.rewrites();
-             },
-             [this](const std::vector<ErasureNote>& notes) { guard_.Add(notes); }}),
-      processes_(engine, rules_, list_.logs(), hidden_),
+      cluster_(parts.cluster),
+      is_partial_(!engine.has_whole_log()),
+      log_notes_(is_partial_ || engine.stores().empty() ? nullptr : NewNotesInLogs(LogsOf(engine))),
+      notes_(is_partial_ ? parts.separate_notes : log_notes_.get()),
+      exposures_(parts.separate_notes, rules_),
+      guard_(engine.stores().empty() ? "" : options_.register_file, engine, rules_, notes_),
+      // A log in a conflict may be the wrong one, so it is left alone.
+      list_(LogsOf(engine), engine.conflict().ok() ? notes_ : nullptr, rules_,
+            {std::bind_front(&TrackedLog::OnEvent, this), std::bind_front(&RestoreGuard::Add, &guard_),
+             [this] { return !lost_.is_empty(); }}),
+      processes_(engine, rules_, list_.logs(), hidden_, exposures_),
       lost_(engine, rules_, list_.logs(), parts.models, hidden_),
-      purged_(engine.directory().path, list_) {}
+      replicas_(NewReplicas()),
+      purged_(engine.directory().path, list_, replicas_.get()),
+      peers_(rules_.hash()) {}
+
+std::unique_ptr<LocalReplicas> TrackedLog::NewReplicas() {
+  if (!is_partial_ || engine_.stores().empty()) return nullptr;
+  return std::make_unique<LocalReplicas>(engine_, list_, exposures_, rules_.hash(), [this](store::EventStore& replica) {
+    DAYBOOK_RETURN_IF_ERROR(DistrustSweeps(replica));
+    return guard_.RequireIn(replica);
+  });
+}
 
 absl::Status TrackedLog::Open() {
   DAYBOOK_RETURN_IF_ERROR(list_.Load());
   if (options_.drops_register && engine_.conflict().ok()) DAYBOOK_RETURN_IF_ERROR(guard_.DropRequirement());
-  DAYBOOK_RETURN_IF_ERROR(guard_.Open(list_));
-  list_.VisitPending([this](const ErasureNote& erasure, const absl::Status& /*obstacle*/) {
-    Hide(erasure);
-    return true;
-  });
-  DAYBOOK_RETURN_IF_ERROR(WithholdLost());
-  if (const absl::Status searched = list_.CatchUp(); !searched.ok()) {  // now, so that the first read need not
+  DAYBOOK_RETURN_IF_ERROR(HideNoted());
+  const absl::Status compared = CompareRegister();
+  if (!is_partial_ || !absl::IsUnavailable(compared)) DAYBOOK_RETURN_IF_ERROR(compared);
+  if (is_partial_) {
+    DAYBOOK_ASSIGN_OR_RETURN(marks_at_start_, projection::internal::ReadModelMarks(engine_.read_models()));
+  } else if (const absl::Status searched = list_.CatchUp(); !searched.ok()) {  // now, so that the first read need not
     Log(LogLevel::kError, "the log cannot be searched for erasing events, so its reads fail and calls wait",
         {{"error", searched.ToString()}});
   }
   engine_.HideErased(*this);
   if (rules_.has_erasing_types()) engine_.processes().WithholdCalls(std::bind_front(&TrackedLog::WithholdsCall, this));
+  return absl::OkStatus();
+}
+
+absl::Status TrackedLog::HideNoted() {
+  absl::Status added;
+  list_.VisitPending([&](const ErasureNote& erasure, const absl::Status& /*obstacle*/) {
+    hidden_.Hide(erasure.stream(), Revision(erasure.revision()));
+    added = is_partial_ ? processes_.AddKnown(erasure, {}) : processes_.Add(erasure);
+    return added.ok();
+  });
+  if (!added.ok() || !is_partial_) return added;
+  // A peer's replica, or the next one here, may still have the values.
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<ErasureNote> swept, list_.AllSwept());
+  for (const ErasureNote& erasure : swept) {
+    hidden_.Hide(erasure.stream(), Revision(erasure.revision()));
+    DAYBOOK_ASSIGN_OR_RETURN(const v1::ErasureExposures noted, exposures_.Read(erasure));
+    for (const auto& exposure : noted.exposures()) hidden_.Hide(exposure.stream(), Revision(exposure.boundary()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TrackedLog::CompareRegister() {
+  DAYBOOK_RETURN_IF_ERROR(guard_.Open(list_));
+  DAYBOOK_RETURN_IF_ERROR(WithholdLost());
+  is_compared_ = true;
+  return absl::OkStatus();
+}
+
+absl::Status TrackedLog::AwaitComparison(app::Host& host) {
+  while (!is_compared_) {
+    const absl::Status compared = CompareRegister();
+    if (!absl::IsUnavailable(compared)) return compared;
+    host.NoteStartStep(absl::StrCat("comparing the erasure register with the log: ", compared.message()));
+    daybook::internal::Sleep(kFollowInterval);  // observe::LongStart handles signals
+  }
   return absl::OkStatus();
 }
 
@@ -102,26 +149,69 @@ absl::Status TrackedLog::RepeatLost() {
   return absl::OkStatus();
 }
 
-void TrackedLog::Hide(const ErasureNote& erasure) {
-  hidden_.Hide(erasure.stream(), Revision(erasure.revision()));
-  processes_.Add(erasure);
+absl::Status TrackedLog::OnEvent(const store::EventView& event, PartitionId partition, const ErasureNote* erasure) {
+  if (erasure != nullptr) {  // first, because a repeated erasure ends what lost_ hides
+    hidden_.Hide(erasure->stream(), Revision(erasure->revision()));
+    DAYBOOK_RETURN_IF_ERROR(processes_.Add(*erasure));
+  }
+  lost_.OnEvent(event, partition, erasure);
+  if (erasure != nullptr) ++engine_.rewrites();
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Revision> TrackedLog::CutoffOf(std::string_view stream, ReadOf read) {
+  const AggregatePart* const aggregate = rules_.AggregateOf(stream);
+  const bool is_process = aggregate != nullptr && aggregate->process_inputs != nullptr;
+  if (!is_process && !rules_.IsErasable(stream)) return hidden_.Before(stream);
+  if (!is_compared_) return absl::UnavailableError("The erasure register has not been compared with the log yet.");
+  if (is_process) {
+    DAYBOOK_RETURN_IF_ERROR(list_.CatchUp(kRemoteLagMax));
+    return hidden_.Before(stream);
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const PartitionId partition,
+                           engine_.partition().PartitionOf(StreamId::Parse(stream).value_or(StreamId())));
+  store::EventStore& log = *list_.logs()[partition.value()];
+  if (read == ReadOf::kStream && store::IsRemote(log)) {  // the leader's stream can be ahead of the watermark here
+    DAYBOOK_ASSIGN_OR_RETURN(const Revision last, LastErasure(log, rules_, stream));
+    return std::max(last, hidden_.Before(stream));
+  }
+  DAYBOOK_RETURN_IF_ERROR(list_.CatchUp(partition));
+  return hidden_.Before(stream);
 }
 
 std::unique_ptr<store::EventStore> TrackedLog::Filter(store::EventStore& log) {
-  if (!rules_.has_erasing_types() && lost_.is_empty()) return nullptr;
-  return NewFilteredLog(log, rules_, [this]() -> absl::StatusOr<Cutoffs> {
-    DAYBOOK_RETURN_IF_ERROR(list_.CatchUp());
-    return Cutoffs([this](std::string_view stream) { return hidden_.Before(stream); });
+  if (!rules_.has_erasing_types() && lost_.is_empty() && is_compared_) return nullptr;
+  return NewFilteredLog(log, rules_, [this](ReadOf read) -> absl::StatusOr<Cutoffs> {
+    if (!is_partial_) {
+      DAYBOOK_RETURN_IF_ERROR(list_.CatchUp());
+      return Cutoffs([this](std::string_view stream) { return hidden_.Before(stream); });
+    }
+    return Cutoffs(
+        [this, read, last = std::string(), cutoff = absl::StatusOr<Revision>()](std::string_view stream) mutable {
+          if (stream != last) cutoff = CutoffOf(stream, read);
+          last = stream;
+          return cutoff;
+        });
   });
 }
 
 absl::StatusOr<bool> TrackedLog::Filters(const StreamId& stream) {
+  if (is_partial_) {
+    DAYBOOK_ASSIGN_OR_RETURN(const Revision cutoff, CutoffOf(stream.text(), ReadOf::kStream));
+    return cutoff != Revision();
+  }
   DAYBOOK_RETURN_IF_ERROR(list_.CatchUp());
   return hidden_.Before(stream.text()) != Revision();
 }
 
 bool TrackedLog::WithholdsCall(const StreamId& process, std::string_view call_id) {
-  return !list_.CatchUp().ok() || lost_.WithholdsCallsOf(process) || processes_.IsStale(process, call_id);
+  return !is_compared_ || !list_.CatchUp(kRemoteLagMax).ok() || lost_.WithholdsCallsOf(process) ||
+         processes_.IsStale(process, call_id);
+}
+
+absl::StatusOr<SweepEnd> TrackedLog::Sweep(const SweepContext& context) {
+  const bool includes_peers = includes_peers_.exchange(false) && peers_.is_active();
+  return includes_peers ? SweepCluster(swept_log(), context) : SweepLog(swept_log(), context);
 }
 
 std::string TrackedLog::DescribeLost() const {
@@ -133,6 +223,14 @@ std::string TrackedLog::DescribeLost() const {
 }
 
 absl::Status TrackedLog::StartFollowing(Sweeper* sweeper, app::Host& host) {
+  if (replicas_ != nullptr) DAYBOOK_RETURN_IF_ERROR(replicas_->ReopenBehind(marks_at_start_));
+  if (cluster_ != nullptr && sweeper != nullptr && rules_.has_erasing_types()) {
+    host.BeforeStop([this] { peers_.Stop(); });
+    DAYBOOK_RETURN_IF_ERROR(peers_.Start(*cluster_, engine_, [this, sweeper, &host](const v1::ErasureQuery& query) {
+      return RespondTo(query, swept_log(), *sweeper, host);
+    }));
+  }
+  DAYBOOK_RETURN_IF_ERROR(AwaitComparison(host));
   if (options_.repeat && !engine_.is_shared()) DAYBOOK_RETURN_IF_ERROR(RepeatLost());
   host.health().AddCheck("erasures", [this] {
     if (!lost_.AffectsEveryone()) return absl::OkStatus();
@@ -142,7 +240,7 @@ absl::Status TrackedLog::StartFollowing(Sweeper* sweeper, app::Host& host) {
   follower_.emplace(kFollowInterval, [this, sweeper] {
     Follow();
     if (wants_sweep_.exchange(false) && sweeper != nullptr && sweeper->Request().ok()) {  // it may be off
-      Log(LogLevel::kInfo, "a sweep starts for the repeated erasures");
+      Log(LogLevel::kInfo, "a sweep starts for the erasures whose values had returned");
     }
   });
   if (rules_.has_erasing_types()) carrier_.emplace(kCarryInterval, [this] { processes_.Advance(stop_.get_token()); });
@@ -175,7 +273,13 @@ void TrackedLog::AddMetrics(observe::Metrics& metrics) {
 void TrackedLog::Follow() {
   absl::Status followed = list_.Record();
   followed.Update(guard_.Update());
+  if (is_partial_ && absl::IsUnavailable(followed) && !list_.CatchUp(kRemoteLagMax).ok())
+    followed = absl::OkStatus();  // the cluster reports this
   followed.Update(purged_.Update());
+  if (replicas_ != nullptr) {
+    followed.Update(replicas_->Update());
+    if (replicas_->TakeReopened()) wants_sweep_ = true;
+  }
   if (lost_.Update()) {
     Log(LogLevel::kInfo, "the log has every erasure in the register, and nothing is withheld any more");
     wants_sweep_ = true;
@@ -200,7 +304,10 @@ absl::Status TrackedLog::Describe(std::vector<app::internal::DataCopy> copies, c
         absl::StrCat("The service has no aggregate with the category ", ToAbsl(category), "."));
   }
   Follow();
-  if (const absl::Status failure = error(); !failure.ok()) report.set_error(std::string(failure.message()));
+  absl::Status failure = error();
+  failure.Update(list_.CatchUp(kRemoteLagMax));  // otherwise the list may be incomplete
+  if (!failure.ok()) report.set_error(std::string(failure.message()));
+  const auto cluster = peers_.is_active() ? std::make_unique<ClusterProgress>(swept_log()) : nullptr;
   const ErasureList::Counts counts = list_.counts();
   report.set_has_log(true);
   report.set_pending(counts.pending);
@@ -212,7 +319,7 @@ absl::Status TrackedLog::Describe(std::vector<app::internal::DataCopy> copies, c
   report.set_has_more(std::max(report.missing(), report.recreated()) > filter.limit);
   DAYBOOK_ASSIGN_OR_RETURN(const auto own, CopiesOfEngine(engine_, outcome_retention_));
   copies.insert(copies.end(), own.begin(), own.end());
-  return DescribeErasures(&list_, copies, filter, report);
+  return DescribeErasures(&list_, cluster.get(), copies, filter, report);
 }
 
 }  // namespace daybook::erasure::internal

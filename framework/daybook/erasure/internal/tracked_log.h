@@ -19,6 +19,7 @@
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/erasure/internal/erased_processes.h"
 #include "daybook/erasure/internal/erasure_list.h"
+#include "daybook/erasure/internal/filtered_log.h"
 #include "daybook/erasure/internal/hidden_events.h"
 #include "daybook/erasure/internal/log_sweep.h"
 #include "daybook/erasure/internal/lost_erasures.h"
@@ -40,6 +41,8 @@ class TrackedLog final : public app::internal::ErasedData {
     const std::vector<AggregatePart>& aggregates;
     const std::vector<app::internal::ModelPart>* models;  // null if other programs serve the reads
     absl::Duration outcome_retention;
+    PeerChannel* cluster;       // may be null
+    NoteStore* separate_notes;  // null without --copies
   };
 
   // The engine and the parts must be there whenever a method is called.
@@ -55,11 +58,11 @@ class TrackedLog final : public app::internal::ErasedData {
   std::unique_ptr<store::EventStore> Filter(store::EventStore& log) override;
   absl::StatusOr<bool> Filters(const StreamId& stream) override;
   std::shared_ptr<const app::internal::Withheld> withheld() const override { return lost_.withheld(); }
-  bool IsErasedId(const StreamId& stream) const override { return erased_ids_.contains(stream.text()); }
+  bool IsErasedId(const StreamId& stream) const override { return is_compared_ && erased_ids_.contains(stream.text()); }
 
-  absl::StatusOr<SweepEnd> Sweep(const SweepContext& context) {
-    return SweepLog({engine_, rules_, list_, hidden_, purged_}, context);
-  }
+  absl::StatusOr<SweepEnd> Sweep(const SweepContext& context);
+  void IncludePeersInNextSweep() { includes_peers_ = true; }
+  absl::Status ForgetInstance(const std::string& address) { return peers_.Forget(address); }
   absl::Status Describe(std::vector<app::internal::DataCopy> copies, const ReportFilter& filter,
                         v1::ErasureReport& report);
   const SweepOptions& options() const { return options_; }
@@ -68,9 +71,17 @@ class TrackedLog final : public app::internal::ErasedData {
   absl::Status error() const ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
+  SweptLog swept_log() { return {engine_, rules_, list_, hidden_, purged_, exposures_, peers_, replicas_.get()}; }
+  std::unique_ptr<LocalReplicas> NewReplicas();
+  absl::Status HideNoted();
+  absl::Status CompareRegister();
+  // With --copies, the comparison may need peers, and thus waits until this instance has joined them.
+  absl::Status AwaitComparison(app::Host& host);
   absl::Status WithholdLost();
   absl::Status RepeatLost();
-  void Hide(const ErasureNote& erasure);
+  absl::Status OnEvent(const store::EventView& event, PartitionId partition, const ErasureNote* erasure);
+  // With --copies: searches only the partitions that can affect the stream.
+  absl::StatusOr<Revision> CutoffOf(std::string_view stream, ReadOf read);
   bool WithholdsCall(const StreamId& process, std::string_view call_id);
   void Follow() ABSL_LOCKS_EXCLUDED(mu_);
   std::string DescribeLost() const;
@@ -79,13 +90,23 @@ class TrackedLog final : public app::internal::ErasedData {
   const absl::Duration outcome_retention_;
   const SweepOptions options_;
   const Rules rules_;
+  PeerChannel* const cluster_;
+  const bool is_partial_;
+  const std::unique_ptr<NoteStore> log_notes_;
+  NoteStore* const notes_;  // may be null
+  NotedExposures exposures_;
   RestoreGuard guard_;
   ErasureList list_;
   HiddenEvents hidden_;
   ErasedProcesses processes_;
   LostErasures lost_;
+  const std::unique_ptr<LocalReplicas> replicas_;  // only with --copies, on disk
   PurgedErasures purged_;
-  StringSet erased_ids_;                   // constant after Open
+  PeerSurvey peers_;
+  std::vector<store::internal::ModelMark> marks_at_start_;
+  std::atomic<bool> is_compared_ = false;  // with the register; until then, the log is not searched
+  std::atomic<bool> includes_peers_ = false;
+  StringSet erased_ids_;                   // constant once is_compared_
   std::atomic<bool> wants_sweep_ = false;  // the lost erasures have been repeated
   std::stop_source stop_;
 

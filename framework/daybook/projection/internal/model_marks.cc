@@ -39,6 +39,14 @@ absl::StatusOr<Position> TotalPosition(const ReadModel& model) {
   }
 }
 
+bool LacksLocalRows(const ReadModel& model) {
+  for (const auto rows = model.ScanPrefix(kCheckpointKey); rows->Next().value_or(false);) {
+    const absl::StatusOr<Checkpoint> checkpoint = DecodeCheckpoint(rows->value());
+    if (checkpoint.ok() && checkpoint->local_until) return true;
+  }
+  return false;
+}
+
 bool HasStatesAsRows(store::KeyValue& read_models, const std::string& name) {
   const absl::StatusOr<ReadModel> model = ReadModel::Open(read_models, name);
   if (!model.ok()) return false;

@@ -20,6 +20,9 @@ absl::StatusOr<std::vector<ModelMark>> ReadModelMarks(store::KeyValue& read_mode
 // Returns the sum of a read model's positions in all partitions. kDataLoss: a checkpoint is damaged.
 absl::StatusOr<Position> TotalPosition(const ReadModel& model);
 
+// Returns whether it is a to-do list that lacks the rows of some partition, because it was written with --copies.
+bool LacksLocalRows(const ReadModel& model);
+
 // Returns whether each stored row is the state of the stream with the row's key.
 bool HasStatesAsRows(store::KeyValue& read_models, const std::string& name);
 

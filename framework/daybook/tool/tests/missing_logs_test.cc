@@ -108,7 +108,7 @@ TEST_F(MissingLogsTest, AnInstanceWithSomePartitionsIsSoundButIsNotBackedUp) {
   copied.inputs.push_back({"daybook.journal", "a place in the journal"});
   AddLog(1, {copied});
   EXPECT_EQ(VerifyCommand().run({data_}, out_), absl::OkStatus());
-  EXPECT_THAT(Backup(), AllOf(HasSubstr("events/0-of-3, events/2-of-3"), HasSubstr("without --copies")));
+  EXPECT_THAT(Backup(), AllOf(HasSubstr("events/0-of-3, events/2-of-3"), HasSubstr("running instance")));
 }
 
 }  // namespace

@@ -15,60 +15,23 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/app/local_only.h"
+#include "daybook/app/status_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/cluster/follower.h"
-#include "daybook/cluster/journal_place.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/store/rocks/rocks_checkpoint.h"
+#include "daybook/topics/internal/borrowed_replicas.h"
 #include "daybook/topics/internal/journal_cut.h"
+#include "daybook/topics/internal/lent_replicas.h"
 
 namespace daybook::topics::internal {
 namespace {
 
-constexpr absl::Duration kBackupBrokerTimeout = absl::Seconds(10);
-constexpr absl::Duration kBackupReadSlice = absl::Milliseconds(100);
 constexpr absl::Duration kBackupPauseMax = absl::Milliseconds(1600);
 constexpr int kBackupsWaitingMax = 16;
-
-// Returns the first offset that each replica lacks.
-absl::StatusOr<std::vector<bus::Offset>> NextOffsetsIn(const std::string& directory) {
-  const auto stored = store::internal::StoredLogs::Open(directory);
-  std::vector<bus::Offset> offsets;
-  for (const auto& log : stored.logs) {
-    DAYBOOK_RETURN_IF_ERROR(log.status);
-    DAYBOOK_ASSIGN_OR_RETURN(const auto input, log.reader->FindInputPosition(cluster::kJournalInput));
-    offsets.emplace_back();
-    if (!input.has_value()) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(const cluster::JournalPlace place, cluster::DecodePlace(*input));
-    offsets.back() = place.last.offset.Next();
-  }
-  return offsets;
-}
-
-absl::Status AdvanceReplica(const BackupSource& copy, PartitionId partition, bus::Offset end, bus::Bus& bus,
-                            const std::stop_token& stop) {
-  DAYBOOK_ASSIGN_OR_RETURN(const auto replica, OpenCopy(copy.replicas, partition));
-  cluster::FollowerOptions options;
-  options.journal = {copy.journal, bus::BusPartition(static_cast<std::int32_t>(partition.value()))};
-  options.broker_timeout = kBackupBrokerTimeout;
-  options.end = end;
-  DAYBOOK_ASSIGN_OR_RETURN(const auto follower, cluster::Follower::Open(options, bus, *replica));
-  bus::Offset next = follower->stats().next;
-  absl::Duration advanced_at = MonotonicNow();
-  while (next < end && MonotonicNow() - advanced_at < kBackupBrokerTimeout) {
-    if (stop.stop_requested()) return absl::CancelledError("the instance is stopping");
-    DAYBOOK_RETURN_IF_ERROR(follower->ReadOn(kBackupReadSlice));
-    const bus::Offset before = std::exchange(next, follower->stats().next);
-    if (next > before) advanced_at = MonotonicNow();
-  }
-  if (next == end) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat("the copy of ", options.journal.ToString(), " stays at offset ",
-                                             next.value(), " instead of ", end.value(), ": check the brokers"));
-}
 
 absl::StatusOr<JournalCut> FindCutOf(const BackupSource& source, bus::Bus& bus) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto consumer,
@@ -87,38 +50,40 @@ absl::StatusOr<JournalCut> FindCutOf(const BackupSource& source, bus::Bus& bus) 
 }
 
 // Read models and to-do lists stay behind the logs, and catch up at the next start. After an error of the journal, each
-// replica is still valid, but the directory is not marked as consistent.
-absl::Status CatchUpToOneInstant(const BackupSource& copy, const std::stop_token& stop) {
+// replica is still valid.
+// It sets `ends` once it knows them.
+absl::Status CatchUpToOneInstant(const BackupSource& copy, std::vector<bus::Offset>& ends,
+                                 const std::stop_token& stop) {
   if (stop.stop_requested()) return absl::CancelledError("the instance is stopping");
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<bus::Offset> next, NextOffsetsIn(copy.replicas.data_dir));
-  if (next.size() != copy.replicas.partitions) return absl::NotFoundError("the checkpoint was removed");
   DAYBOOK_ASSIGN_OR_RETURN(const std::shared_ptr<bus::Bus> bus, copy.connect());
   DAYBOOK_ASSIGN_OR_RETURN(const JournalCut cut, FindCutOf(copy, *bus));
-  for (std::uint32_t i = 0; i < next.size(); ++i) {
-    if (next[i] == cut.ends[i]) continue;
-    DAYBOOK_RETURN_IF_ERROR(AdvanceReplica(copy, PartitionId(i), cut.ends[i], *bus, stop));
-  }
+  ends = cut.ends;
+  DAYBOOK_RETURN_IF_ERROR(AdvanceCheckpoint(copy, ends, *bus, stop));
   if (!cut.is_one_instant) {
     return absl::UnavailableError(
         "the journal kept growing: a leader is unreachable or runs release 0.3.0 or older, or the brokers are too "
         "slow");
   }
-  return store::internal::MarkConsistent(store::internal::StoredLogs::Open(copy.replicas.data_dir));
+  return absl::OkStatus();
 }
 
 // Handles one request at a time, off the admin server's thread.
 class BackupCatchUp {
  public:
-  BackupCatchUp(BackupSource instance, observe::Metrics& metrics)
+  BackupCatchUp(BackupSource instance, BorrowedReplicas* borrowed, observe::Metrics& metrics)
       : instance_(std::move(instance)),
+        borrowed_(borrowed),
         inconsistent_(metrics.GetGauge("cluster_backup_inconsistent",
                                        "1 if this instance's last backup could not catch up with the journal")) {}
 
   void Start(const std::filesystem::path& name, http::Responder responder) {
     BackupSource copy = instance_;
     copy.replicas.data_dir = std::filesystem::path(instance_.replicas.data_dir) / store::kCheckpointsFolder / name;
-    if (name != name.filename() || name == ".." ||
-        app::PartitionsIn(copy.replicas.data_dir) != copy.replicas.partitions) {
+    std::error_code error;
+    const bool exists =
+        app::PartitionsIn(copy.replicas.data_dir) == copy.replicas.partitions ||
+        std::filesystem::exists(copy.replicas.data_dir + "/" + store::internal::kSomePartitionsFile, error);
+    if (name != name.filename() || name == ".." || !exists) {
       responder.Send(absl::InvalidArgumentError("There is no such checkpoint. Create one with POST /checkpoints."));
       return;
     }
@@ -131,7 +96,8 @@ class BackupCatchUp {
     last_ = daybook::internal::StartThread(
         "backup-catch-up", [this, copy, previous = std::move(last_), responder = std::move(responder)]() mutable {
           if (previous.joinable()) previous.join();
-          responder.Send(Run(copy));
+          absl::StatusOr<http::Response> response = Run(copy);
+          response.ok() ? responder.Send(*std::move(response)) : responder.Send(app::ForOperators(response.status()));
           --waiting_;
         });
   }
@@ -144,10 +110,22 @@ class BackupCatchUp {
   }
 
  private:
-  http::Response Run(const BackupSource& copy) {
-    const absl::Status status = CatchUpToOneInstant(copy, stop_.get_token());
+  absl::StatusOr<http::Response> Run(const BackupSource& copy) {
+    const std::string& checkpoint = copy.replicas.data_dir;
+    bool has_borrowed = false;
+    if (borrowed_ != nullptr) {  // before the cut, because a checkpoint cannot go back
+      DAYBOOK_ASSIGN_OR_RETURN(has_borrowed, borrowed_->Borrow(checkpoint));
+    }
+    std::vector<bus::Offset> ends;
+    absl::Status status = CatchUpToOneInstant(copy, ends, stop_.get_token());
+    boost::json::object body;
+    if (has_borrowed) {
+      DAYBOOK_ASSIGN_OR_RETURN(body["peer_files"], borrowed_->Advance(checkpoint, ends, status));
+    } else if (status.ok()) {
+      status = store::internal::MarkConsistent(store::internal::StoredLogs::Open(checkpoint));
+    }
     inconsistent_.Set(status.ok() ? 0 : 1);
-    boost::json::object body = {{"caught_up", status.ok()}};
+    body["caught_up"] = status.ok();
     if (!status.ok()) {
       body["cause"] = ReplaceInvalidUtf8(std::string(status.message()));
       Log(LogLevel::kWarning, "a backup could not catch up with the journal, so it may be inconsistent: repeat it",
@@ -157,6 +135,7 @@ class BackupCatchUp {
   }
 
   const BackupSource instance_;
+  BorrowedReplicas* const borrowed_;  // null without --copies
   observe::Gauge inconsistent_;
   std::stop_source stop_;
   std::atomic<int> waiting_ = 0;
@@ -183,8 +162,18 @@ BackupSource BackupSourceOf(const cluster::Instance& instance, std::string journ
           [&instance](absl::Duration time) { instance.RequestPause(time); }};
 }
 
-void ServeBackupCatchUp(BackupSource instance, app::Host& host) {
-  BackupCatchUp& catch_up = host.Keep(std::make_unique<BackupCatchUp>(std::move(instance), host.metrics()));
+absl::Status ServeClusterBackups(const BackupSource& instance, const app::Engine& engine,
+                                 erasure::internal::PeerChannel& peers, app::Host& host) {
+  ServeBackupCatchUp(instance, host, engine.has_whole_log() ? nullptr : &peers);
+  if (engine.stores().empty()) return absl::OkStatus();
+  LendReplicas(instance, engine.stores(), peers, host);
+  if (engine.has_whole_log()) return store::internal::UnmarkPartial(instance.replicas.data_dir);
+  return store::internal::MarkPartial(instance.replicas.data_dir, instance.journal, instance.replicas.partitions);
+}
+
+void ServeBackupCatchUp(BackupSource instance, app::Host& host, const erasure::internal::PeerChannel* peers) {
+  BorrowedReplicas* const borrowed = peers == nullptr ? nullptr : &BorrowedReplicas::Start(*peers, host);
+  BackupCatchUp& catch_up = host.Keep(std::make_unique<BackupCatchUp>(std::move(instance), borrowed, host.metrics()));
   host.AtStop([&catch_up] { catch_up.Stop(); });
   host.pages().Add(http::Method::kPost, "/checkpoints/{name}/catch_up",
                    app::AdminAction([&catch_up](const http::Request& request, http::Responder responder) {

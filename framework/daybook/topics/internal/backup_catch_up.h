@@ -12,26 +12,25 @@
 #include "daybook/bus/bus.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/cluster/instance.h"
+#include "daybook/erasure/internal/start.h"
 #include "daybook/topics/copy_folders.h"
+#include "daybook/topics/internal/checkpoint_advance.h"
 
 // An instance's replicas lag by different amounts, so a checkpoint of them can hold an effect without its cause.
 // `daybook backup` therefore has the journal applied to the checkpoint, up to one instant.
 namespace daybook::topics::internal {
 
-struct BackupSource {
-  std::string journal;
-  CopyFoldersOptions replicas;
-  // Called for each backup. An error leaves the checkpoint as it is.
-  std::function<absl::StatusOr<std::shared_ptr<bus::Bus>>()> connect;
-  std::function<void(absl::Duration)> request_pause;
-};
-
 // The instance outlives the result.
 BackupSource BackupSourceOf(const cluster::Instance& instance, std::string journal, CopyFoldersOptions replicas,
                             bus::KafkaOptions kafka);
 
-// Serves POST /checkpoints/{name}/catch_up until the host stops.
-void ServeBackupCatchUp(BackupSource instance, app::Host& host);
+// Serves POST /checkpoints/{name}/catch_up until the host stops. With `peers`, it also gets the partitions that the
+// checkpoint lacks.
+void ServeBackupCatchUp(BackupSource instance, app::Host& host, const erasure::internal::PeerChannel* peers = nullptr);
+
+// Serves the backups of this instance and of its peers, and notes in the data directory whether it is partial.
+absl::Status ServeClusterBackups(const BackupSource& instance, const app::Engine& engine,
+                                 erasure::internal::PeerChannel& peers, app::Host& host);
 
 }  // namespace daybook::topics::internal
 

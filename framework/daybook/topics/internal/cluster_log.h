@@ -2,30 +2,38 @@
 #define DAYBOOK_TOPICS_INTERNAL_CLUSTER_LOG_H_
 
 #include <cstddef>
+#include <map>
 #include <memory>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/synchronization/mutex.h"
 #include "daybook/app/shared_log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/bus.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/moving_store.h"
+#include "daybook/erasure/internal/start.h"
 
 namespace daybook::topics::internal {
 
 // The log of a cluster, for the engine.
 //
 // Thread safety: as app::SharedLog. The bus outlives it.
-class ClusterLog final : public app::SharedLog {
+class ClusterLog final : public app::SharedLog, public erasure::internal::PeerChannel {
  public:
   ClusterLog(bus::Bus& bus, cluster::InstanceOptions options, std::size_t partitions)
-      : bus_(bus), options_(std::move(options)), partitions_(partitions) {}
+      : bus_(bus), options_(std::move(options)), partitions_(partitions) {
+    for (const char* const subject : {kErasure, kBackup}) subjects_.try_emplace(subject);
+  }
 
   std::size_t partitions() const override { return partitions_; }
   absl::StatusOr<runtime::Partition*> Open(const runtime::PartitionOptions& each,
                                            const std::vector<store::EventStore*>& stores) override {
     options_.partition = each;
+    options_.respond = std::bind_front(&ClusterLog::Respond, this);
     if (has_all_partitions()) {
       DAYBOOK_ASSIGN_OR_RETURN(instance_, cluster::Instance::Open(options_, bus_, stores));
     } else {
@@ -52,6 +60,22 @@ class ClusterLog final : public app::SharedLog {
     return stores;
   }
 
+  std::string address() const override { return instance_->address(); }
+  std::set<std::string> Peers() const override {
+    std::set<std::string> addresses;
+    for (const auto& [address, copies] : instance_->OtherCopies()) addresses.insert(address);
+    return addresses;
+  }
+  absl::StatusOr<std::string> Call(const std::string& address, const std::string& subject, const std::string& request,
+                                   absl::Duration timeout, const std::stop_token& stop) const override {
+    return instance_->Ask(address, subject, request, timeout, stop);
+  }
+  void Serve(const std::string& subject, Handler handler) override {
+    Subject& served = subjects_.at(subject);
+    const absl::MutexLock lock(&served.mu);
+    served.handler = std::move(handler);
+  }
+
   // Call it before Open.
   void CheckReplicasWith(cluster::ReplicaCheck check) { options_.check_replica = std::move(check); }
   // Call it after Start, from any thread.
@@ -61,6 +85,20 @@ class ClusterLog final : public app::SharedLog {
   const cluster::Instance* instance() const { return instance_.get(); }
 
  private:
+  struct Subject {
+    absl::Mutex mu;
+    Handler handler ABSL_GUARDED_BY(mu);
+  };
+
+  absl::StatusOr<std::string> Respond(const std::string& subject, const std::string& request) {
+    const auto found = subjects_.find(subject);
+    if (found == subjects_.end()) return absl::UnimplementedError("this release does not know the subject");
+    const absl::ReaderMutexLock lock(&found->second.mu);
+    if (found->second.handler) return found->second.handler(request);
+    return absl::UnavailableError("it is starting, is stopping, or has no " + subject + " support");
+  }
+
+  std::map<std::string, Subject> subjects_;  // the keys are constant
   bus::Bus& bus_;
   cluster::InstanceOptions options_;
   const std::size_t partitions_;

@@ -44,7 +44,10 @@ class CommandRole final : public app::Extension {
 
   absl::Status Configure(app::EngineOptions& options, app::Host& host) override {
     options.is_gated = options_.stages.publishes;
-    options.prepare_shared_log = [this](app::SharedLog& log) { GateCluster(log); };
+    options.prepare_shared_log = [this, earlier = std::move(options.prepare_shared_log)](app::SharedLog& log) {
+      if (earlier) earlier(log);
+      GateCluster(log);
+    };
     if (options_.stages.consumes) {
       // This runs before anything is written, so a start after a failed one still knows that the data is incomplete.
       options.check_log = [this](const app::DataDirectory& directory, store::EventStore& /*log*/) -> absl::Status {

@@ -24,8 +24,9 @@ absl::Status CheckCanLeave(const CopyFoldersOptions& directory, const store::int
   }
   for (std::size_t i = 0; i < stored.logs.size(); ++i) {
     if (stored.logs[i].status.ok()) continue;
-    return absl::FailedPreconditionError(absl::StrCat("--leave_cluster: ", directory.data_dir, " lacks partition ", i,
-                                                      ". Use the directory of an instance without --copies"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("--leave_cluster: ", directory.data_dir, " lacks partition ", i,
+                     ". Restore a backup of a running instance, which has all partitions"));
   }
   return absl::OkStatus();
 }
@@ -40,7 +41,7 @@ absl::Status RequestNewTimeline(const std::string& data_dir) {
 absl::Status LeaveCluster(const CopyFoldersOptions& directory) {
   auto stored = store::internal::StoredLogs::Open(directory.data_dir);
   DAYBOOK_RETURN_IF_ERROR(stored.damage);
-  if (stored.logs.empty() || app::PartitionsIn(directory.data_dir) == 0) {
+  if (stored.logs.empty() || (app::PartitionsIn(directory.data_dir) == 0 && !stored.is_partial)) {
     return absl::NotFoundError(
         absl::StrCat("--leave_cluster: ", directory.data_dir, " has no log: correct --data_dir"));
   }
@@ -73,7 +74,7 @@ absl::Status LeaveCluster(const CopyFoldersOptions& directory) {
   }
   Log(LogLevel::kWarning, "this directory has left its cluster permanently: later starts do not need --leave_cluster",
       {{"data_dir", directory.data_dir}, {"journal", stored.journal}});
-  return absl::OkStatus();
+  return store::internal::UnmarkPartial(directory.data_dir);
 }
 
 }  // namespace daybook::topics::internal

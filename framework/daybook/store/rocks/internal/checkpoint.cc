@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
+#include "daybook/store/movable_log.h"
 #include "daybook/store/rocks/internal/committed_mark.h"
 #include "daybook/store/rocks/internal/live_files.h"
 #include "daybook/store/rocks/internal/rocks_event_store_impl.h"
@@ -38,6 +39,7 @@ namespace {
 constexpr std::uintmax_t kRoomBytes = 32 << 20;
 
 struct LogCopy {
+  std::shared_ptr<EventStore> replica;  // keeps the store of a movable log
   std::string folder;
   RocksEventStore* store;
   LiveFiles files;
@@ -65,16 +67,17 @@ absl::Status ListTogether(std::vector<LogCopy>& logs, std::size_t next) {
 absl::Status AddStores(const std::vector<OpenStore>& stores, std::vector<LogCopy>& logs,
                        std::vector<RowsCopy>& tables) {
   for (const OpenStore& store : stores) {
-    if (auto* const log = dynamic_cast<RocksEventStore*>(store.events); log != nullptr) {
+    const auto* const movable = dynamic_cast<MovableLog*>(store.events);
+    const std::shared_ptr<EventStore> replica = movable == nullptr ? nullptr : movable->replica();
+    if (movable != nullptr && replica == nullptr) continue;  // Checkpoint::logs omits it
+    if (auto* const log = dynamic_cast<RocksEventStore*>(replica != nullptr ? replica.get() : store.events);
+        log != nullptr) {
       DAYBOOK_RETURN_IF_ERROR(log->health());
-      logs.push_back({store.folder, log, LiveFiles(log->database())});
+      logs.push_back({replica, store.folder, log, LiveFiles(log->database())});
     } else if (auto* const rows = dynamic_cast<RocksKeyValue*>(store.rows); rows != nullptr) {
       tables.push_back({store.folder, rows, LiveFiles(rows->database())});
     } else {
-      return absl::UnimplementedError(
-          absl::StrCat(store.folder,
-                       " has no files that could be copied: it is in memory, or this instance keeps only some "
-                       "partitions (--copies). Use an instance that keeps all"));
+      return absl::UnimplementedError(absl::StrCat(store.folder, " is in memory, so it has no files to copy"));
     }
   }
   return absl::OkStatus();

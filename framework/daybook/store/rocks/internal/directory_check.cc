@@ -20,8 +20,9 @@ namespace {
 
 void CheckPartitions(const StoredLogs& stored, const std::vector<ModelMark>& models, DirectoryCheck& check) {
   const std::vector<StoredLogs::Log>& logs = stored.logs;
-  // Only an instance without read models can keep some partitions. A first start may have been interrupted.
-  const bool needs_all = !models.empty() || (!check.is_replica && stored.has_events());
+  // Release 0.3.0 kept some partitions without a mark, and without read models. A first start may have been
+  // interrupted.
+  const bool needs_all = !stored.is_partial && (!models.empty() || (!check.is_replica && stored.has_events()));
   for (std::size_t i = 0; i < logs.size(); ++i) {
     if (absl::IsNotFound(logs[i].status) && needs_all) check.conflicts.push_back(logs[i].folder + " is missing");
     if (logs[i].reader == nullptr || logs[i].reader->partition().value() == i) continue;
@@ -96,6 +97,19 @@ absl::Status OpenStoredLog(const std::filesystem::path& path, StoredLogs::Log& l
   return absl::OkStatus();
 }
 
+// It also describes a directory that has no replica at the moment.
+void ReadPartialMark(StoredLogs& stored) {
+  std::ifstream in(std::filesystem::path(stored.directory) / kSomePartitionsFile);
+  std::string journal;
+  std::uint16_t partitions = 0;
+  stored.is_partial = static_cast<bool>(in >> journal >> partitions);
+  if (!stored.is_partial) return;
+  if (stored.journal.empty()) stored.journal = journal;
+  if (!stored.logs.empty()) return;
+  for (const std::string& folder : DataLayout::ForNew(partitions).logs)
+    stored.logs.push_back({folder, absl::NotFoundError(folder)});
+}
+
 std::string CutFileOf(const StoredLogs& stored) { return std::filesystem::path(stored.directory) / "consistent-cut"; }
 
 std::string DescribeCut(const StoredLogs& stored) {
@@ -116,6 +130,7 @@ StoredLogs StoredLogs::Open(const std::string& directory) {
     log.status = OpenStoredLog(path, log, stored);
     if (HasStore(path)) stored.damage.Update(log.status);
   }
+  if (!stored.has_left_cluster) ReadPartialMark(stored);
   return stored;
 }
 
@@ -127,6 +142,18 @@ std::vector<std::optional<Position>> StoredLogs::ends() const {
 
 bool StoredLogs::has_events() const {
   return std::ranges::any_of(ends(), [](const std::optional<Position>& end) { return end > Position(); });
+}
+
+absl::Status MarkPartial(const std::string& directory, const std::string& journal, std::size_t partitions) {
+  return daybook::internal::ReplaceFile(std::filesystem::path(directory) / kSomePartitionsFile,
+                                        absl::StrCat(journal, " ", partitions, "\n"));
+}
+
+absl::Status UnmarkPartial(const std::string& directory) {
+  const std::filesystem::path file = std::filesystem::path(directory) / kSomePartitionsFile;
+  std::error_code error;
+  std::filesystem::remove(file, error);
+  return error ? absl::UnavailableError(absl::StrCat(file.string(), ": ", error.message())) : absl::OkStatus();
 }
 
 absl::Status MarkConsistent(const StoredLogs& stored) {

@@ -20,6 +20,14 @@
 // Thread safety: free functions. No other process writes to the directory.
 namespace daybook::store::internal {
 
+// Marks the directory of an instance with --copies, in which logs may be missing.
+inline constexpr char kSomePartitionsFile[] = "some-partitions";
+// In a checkpoint of such an instance: a secret with which its reader gets the other partitions.
+inline constexpr char kBackupTicketFile[] = "backup-ticket";
+
+absl::Status MarkPartial(const std::string& directory, const std::string& journal, std::size_t partitions);
+absl::Status UnmarkPartial(const std::string& directory);
+
 // The logs of a directory, opened for reading.
 struct StoredLogs {
   struct Log {
@@ -41,6 +49,7 @@ struct StoredLogs {
   absl::Status damage;    // the first error of a log that exists
   std::string journal;    // the topic that they replicate; empty = none
   bool has_left_cluster = false;
+  bool is_partial = false;  // see MarkPartial
 };
 
 // Records that these replicas show one instant of their journal. The mark is void once a log has grown.

@@ -1,0 +1,162 @@
+#include "daybook/erasure/internal/local_replicas.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/base/internal/seeded_bugs.h"
+#include "daybook/base/log.h"
+#include "daybook/base/status.h"
+#include "daybook/store/internal/data_layout.h"
+#include "daybook/store/movable_log.h"
+
+namespace daybook::erasure::internal {
+namespace {
+
+constexpr const char* kCleanPrefix = "erasure/clean/";
+
+std::string CleanNote(const ErasureNote& erasure, std::uint64_t rules) {
+  return absl::StrCat(Pack(PlaceOf(erasure)), " ", rules);
+}
+
+absl::Status CheckHasOnly(const std::filesystem::path& folder, const std::set<std::filesystem::path>& open) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
+    if (open.contains(entry->path()) || store::internal::IsLostAndFound(entry->path())) continue;
+    return absl::UnavailableError(absl::StrCat(entry->path().string(),
+                                               " is not an open replica, and may hold the values. If it stays after "
+                                               "the replicas have moved, stop the instance and delete it"));
+  }
+  if (!error || error == std::errc::no_such_file_or_directory) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat("cannot list ", folder.string(), ": ", error.message()));
+}
+
+}  // namespace
+
+absl::StatusOr<bool> LocalReplicas::Affects(const ErasureNote& erasure, std::size_t partition) const {
+  if (erasure.partition() == partition) return true;
+  DAYBOOK_ASSIGN_OR_RETURN(const v1::ErasureExposures noted, exposures_.Read(erasure));
+  return std::any_of(noted.exposures().begin(), noted.exposures().end(), [&](const auto& exposure) {
+    const auto holder = engine_.partition().PartitionOf(StreamId::Parse(exposure.stream()).value_or(StreamId()));
+    return !holder.ok() || holder->value() == partition;
+  });
+}
+
+absl::Status LocalReplicas::FindReturned(std::size_t partition, store::EventStore& replica,
+                                         const std::vector<ErasureNote>& erasures) {
+  if (daybook::internal::SeededBug("new_replica_counts_as_swept")) return absl::OkStatus();
+  StringSet clean;
+  DAYBOOK_RETURN_IF_ERROR(store::internal::ReadNotes(replica, kCleanPrefix, [&](std::string_view note) {
+    clean.emplace(note);
+    return true;
+  }));
+  for (const ErasureNote& erasure : erasures) {
+    if (clean.contains(CleanNote(erasure, rules_))) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_affected, Affects(erasure, partition));
+    if (is_affected) returned_.insert(Pack(PlaceOf(erasure)));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<LocalReplicas::Held> LocalReplicas::HoldAndCompare() {
+  Held held;
+  std::vector<std::size_t> arrived;
+  for (std::size_t i = 0; i < compared_.size(); ++i) {
+    held.push_back(store::MovableLog::Of(*list_.logs()[i])->replica());
+    // Locking the weak pointer could revive a replica that is being closed.
+    if (held[i] != nullptr && (compared_[i].owner_before(held[i]) || held[i].owner_before(compared_[i])))
+      arrived.push_back(i);
+  }
+  const std::uint64_t marks = list_.sweep_marks();
+  if (arrived.empty() && marks == compared_marks_) return held;
+  std::vector<ErasureNote> pending;
+  list_.VisitPending([&](const ErasureNote& note, const absl::Status& /*obstacle*/) {
+    pending.push_back(note);
+    return true;
+  });
+  for (const std::size_t i : arrived) {
+    DAYBOOK_RETURN_IF_ERROR(on_arrival_(*held[i]));
+    DAYBOOK_RETURN_IF_ERROR(FindReturned(i, *held[i], pending));
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(std::vector<ErasureNote> swept, list_.AllSwept());
+  for (std::size_t i = 0; i < held.size(); ++i) {
+    if (held[i] != nullptr) DAYBOOK_RETURN_IF_ERROR(FindReturned(i, *held[i], swept));
+  }
+  const std::set<std::uint64_t>& returned = returned_;
+  std::erase_if(swept, [&](const ErasureNote& note) { return !returned.contains(Pack(PlaceOf(note))); });
+  DAYBOOK_RETURN_IF_ERROR(Reopen(swept));
+  compared_.assign(held.begin(), held.end());
+  compared_marks_ = marks;
+  return held;
+}
+
+absl::Status LocalReplicas::Reopen(const std::vector<ErasureNote>& erasures) {
+  if (erasures.empty()) return absl::OkStatus();
+  DAYBOOK_RETURN_IF_ERROR(list_.Reopen(erasures));
+  Log(LogLevel::kInfo, "erasures are pending again, because a new replica or read model may hold their values",
+      {{"erasures", static_cast<std::int64_t>(erasures.size())}});
+  has_reopened_ = true;
+  return absl::OkStatus();
+}
+
+absl::Status LocalReplicas::ReopenBehind(const std::vector<store::internal::ModelMark>& marks) {
+  DAYBOOK_ASSIGN_OR_RETURN(std::vector<ErasureNote> swept, list_.AllSwept());
+  std::vector<projection::ProjectionStatus> models = engine_.models().Status();
+  for (projection::ProjectionStatus& model : models) {
+    model.partitions.clear();
+    for (const store::internal::ModelMark& mark : marks) {
+      if (mark.model == model.name)
+        model.partitions.push_back(
+            {PartitionId(static_cast<std::uint32_t>(mark.partition)), mark.mark.position, Position()});
+    }
+  }
+  std::erase_if(swept, [&](const ErasureNote& note) {
+    return std::ranges::all_of(models,
+                               [&](const auto& model) { return model.is_external || model.IsPast({PlaceOf(note)}); });
+  });
+  return Reopen(swept);
+}
+
+absl::Status LocalReplicas::Update() {
+  const absl::MutexLock lock(&mu_);
+  return HoldAndCompare().status();
+}
+
+absl::Status LocalReplicas::Check() {
+  const absl::MutexLock lock(&mu_);
+  DAYBOOK_ASSIGN_OR_RETURN(const Held held, HoldAndCompare());
+  const std::filesystem::path directory = engine_.directory().path;
+  const std::vector<std::string> folders = store::internal::DataLayout::ForNew(held.size()).logs;
+  std::set<std::filesystem::path> open;
+  for (std::size_t i = 0; i < held.size(); ++i) {
+    if (held[i] != nullptr) open.insert(directory / folders[i]);
+  }
+  // An instance may have been copying a whole directory before it got --copies.
+  for (const char* const folder : {"copy.unfinished", store::internal::kEventsFolder}) {
+    DAYBOOK_RETURN_IF_ERROR(CheckHasOnly(directory / folder, open));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<LocalReplicas::Held> LocalReplicas::BeginSweep(const std::set<std::uint64_t>& skipped) {
+  const absl::MutexLock lock(&mu_);
+  DAYBOOK_ASSIGN_OR_RETURN(Held held, HoldAndCompare());
+  std::erase_if(returned_, [&](std::uint64_t place) { return !skipped.contains(place); });
+  return held;
+}
+
+absl::Status LocalReplicas::NoteSwept(const Held& replicas, const std::vector<ErasureNote>& erasures) const {
+  for (std::size_t i = 0; i < replicas.size(); ++i) {
+    if (replicas[i] == nullptr) continue;
+    store::internal::NoteChanges notes;
+    for (const ErasureNote& erasure : erasures) {
+      DAYBOOK_ASSIGN_OR_RETURN(const bool is_affected, Affects(erasure, i));
+      if (is_affected) notes[absl::StrCat(kCleanPrefix, Pack(PlaceOf(erasure)))] = CleanNote(erasure, rules_);
+    }
+    if (!notes.empty()) DAYBOOK_RETURN_IF_ERROR(store::internal::WriteNotes(*replicas[i], notes));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace daybook::erasure::internal

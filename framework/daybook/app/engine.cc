@@ -15,6 +15,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/store/movable_log.h"
 
 namespace daybook::app {
 
@@ -84,6 +85,7 @@ absl::Status Engine::Start(ServiceParts parts, EngineOptions& options) {
   DAYBOOK_RETURN_IF_ERROR(backend_->Open(parts, options, history_));
   partition_ = backend_->opened().partition;
   partitions_ = partition_->parts();
+  if (!has_whole_log()) history_.LocateWith([this](const StreamId& stream) { return partition_->PartitionOf(stream); });
   for (const AggregatePart& aggregate : parts.aggregates) {
     commanders_.push_back({aggregate.category, aggregate.open(*partition_)});
     commanders_.back().commander->AddTo(router_);
@@ -128,6 +130,12 @@ absl::Status Engine::CommandsReadiness() const { return backend_->Readiness(); }
 internal::CommandGate* Engine::gate() const { return backend_->gate(); }
 bool Engine::may_fork() const { return gate() != nullptr && gate()->may_fork(); }
 LogPlaces Engine::LogEnds() const { return backend_->Ends(); }
+
+absl::Status Engine::CheckPartitions() const {
+  if (has_whole_log()) return absl::OkStatus();
+  for (const auto& log : backend_->opened().events) DAYBOOK_RETURN_IF_ERROR(store::CheckReachable(*log));
+  return absl::OkStatus();
+}
 
 absl::StatusOr<runtime::CommandOutcome> Engine::FindOutcome(PartitionId partition, CommandId id) {
   if (partition.value() < partitions_.size()) return partitions_[partition.value()]->FindOutcome(id);
@@ -219,6 +227,7 @@ absl::Status internal::CheckNotWithheld(const Engine& engine, const projection::
 
 absl::Status Engine::CheckModel(std::string_view name) {
   DAYBOOK_RETURN_IF_ERROR(internal::CheckNotWithheld(*this, *models_, name));
+  if (models_->External(name) == nullptr) DAYBOOK_RETURN_IF_ERROR(CheckPartitions());
   const std::string served = models_->ServedVersion(name);
   const auto gate = std::find_if(gates_.begin(), gates_.end(), [&](const auto& one) { return one->model == served; });
   DAYBOOK_CHECK(gate != gates_.end(), "the service has such a read model");

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -70,10 +71,14 @@ class History {
   // Removes the ETags that do not belong to this history of `stream`. Ask WhyNever before, not after: the result would
   // tell a caller about a stream before its access has been checked.
   Preconditions WithoutLostTags(Preconditions conditions, const StreamId& stream) const;
+  // Like WithoutLostTags, but returns kUnavailable if the stream is on another instance, which does not respond.
+  absl::StatusOr<Preconditions> ResolveTags(Preconditions conditions, const StreamId& stream) const;
 
   // For the framework. Sets the timelines of a partition. `log` outlives this object; null if it is not local.
   void Follow(PartitionId partition, const store::internal::Timelines& timelines, store::EventStore* log);
-  // The same for a remote log whose identity is known.
+  // Limits the search for a stream to its partition. Call it before the first request.
+  void LocateWith(std::function<absl::StatusOr<PartitionId>(const StreamId&)> partition_of);
+  // Like Follow, for a remote log whose identity is known.
   void FollowRemote(PartitionId partition, const store::internal::Timelines& timelines,
                     const store::internal::LogIdentity& identity);
   // Replaces the list of logs whose tokens are refused although this process does not know the id of its own log.

@@ -60,17 +60,19 @@ struct Pipeline::Impl : ApiContext {
   static runtime::OutcomeHandler Require(std::shared_ptr<const Impl> self, StreamId stream, Write& write,
                                          runtime::OutcomeHandler done) {
     const auto refused = std::make_shared<std::optional<Revision>>();
-    write.options.admits = [valid = self->history->WithoutLostTags(write.conditions, stream), refused,
-                            own = std::move(write.options.admits)](Revision now) {
+    absl::StatusOr<Preconditions> resolved = self->history->ResolveTags(write.conditions, stream);
+    absl::Status unresolved = resolved.status();  // a duplicate still gets its stored outcome
+    write.options.admits = [valid = std::move(resolved), refused, own = std::move(write.options.admits)](Revision now) {
       refused->reset();
       if (own && !own(now)) return false;
-      if (!valid.AllowRevision(now)) *refused = now;
+      if (!valid.ok() || !valid->AllowRevision(now)) *refused = now;
       return !refused->has_value();
     };
     return [self = std::move(self), stream = std::move(stream), conditions = std::move(write.conditions), refused,
+            unresolved = std::move(unresolved),
             done = std::move(done)](absl::StatusOr<runtime::CommandOutcome> outcome) mutable {
       if (ReasonOf(outcome.status()) != "REVISION_MISMATCH" || !*refused) return done(std::move(outcome));
-      done(self->Conflict(stream, **refused, conditions));
+      done(unresolved.ok() ? self->Conflict(stream, **refused, conditions) : unresolved);
     };
   }
 
@@ -277,6 +279,9 @@ absl::Status Pipeline::CheckModel(std::string_view model) const {
 }
 
 absl::Status Pipeline::CheckCaughtUp(std::string_view model) const {
+  if (impl_->engine != nullptr && !impl_->engine->has_whole_log() && impl_->models.External(model) == nullptr) {
+    DAYBOOK_RETURN_IF_ERROR(impl_->engine->CheckPartitions());
+  }
   const auto flag = impl_->caught_up.find(model);
   const bool has_flag = flag != impl_->caught_up.end();  // a version that was removed has none
   if (has_flag && flag->second.load(std::memory_order_relaxed) && !impl_->models.AnyStopped()) return absl::OkStatus();

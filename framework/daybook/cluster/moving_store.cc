@@ -7,6 +7,7 @@
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/moving_readers.h"
 #include "daybook/cluster/internal/peer_logs.h"
+#include "daybook/store/internal/history.h"
 
 namespace daybook::cluster {
 namespace {
@@ -34,7 +35,8 @@ void MovingStore::Use(std::shared_ptr<store::EventStore> store) {
 
 void MovingStore::KeepInputs(std::vector<store::InputPosition> inputs) {
   absl::MutexLock lock(&mu_);
-  kept_inputs_ = std::move(inputs);
+  kept_inputs_.clear();
+  for (store::InputPosition& input : inputs) kept_inputs_.emplace(std::move(input.source), std::move(input.value));
 }
 
 std::shared_ptr<store::EventStore> MovingStore::Current() const {
@@ -108,11 +110,17 @@ std::shared_ptr<const store::FeedIndex> MovingStore::FindIndex(const std::string
   return found == indexes_.end() ? nullptr : found->second.lock();
 }
 
-bool MovingStore::is_being_replayed() const {
+bool MovingStore::is_being_replayed() const { return AnyIndex(&store::FeedIndex::is_replaying); }
+
+bool MovingStore::has_settled_readers() const {
+  return replica() != nullptr ? !is_being_replayed() : !AnyIndex(&store::FeedIndex::has_local_rows);
+}
+
+bool MovingStore::AnyIndex(bool (store::FeedIndex::*test)() const) const {
   absl::MutexLock lock(&mu_);
-  return std::any_of(indexes_.begin(), indexes_.end(), [](const auto& entry) {
+  return std::any_of(indexes_.begin(), indexes_.end(), [test](const auto& entry) {
     const auto index = entry.second.lock();
-    return index != nullptr && index->is_replaying();
+    return index != nullptr && std::invoke(test, *index);
   });
 }
 
@@ -139,17 +147,26 @@ absl::StatusOr<std::vector<store::DeadlineRow>> MovingStore::DueDeadlines(Timest
 absl::StatusOr<std::optional<std::string>> MovingStore::FindInputPosition(std::string_view source) {
   {
     absl::MutexLock lock(&mu_);
-    for (const store::InputPosition& input : kept_inputs_) {
-      if (input.source == source) return std::optional(input.value);
-    }
+    if (const auto kept = kept_inputs_.find(source); kept != kept_inputs_.end()) return kept->second;
   }
   if (const auto store = peers_.logs != nullptr ? replica() : Current()) return store->FindInputPosition(source);
   v1::LogQuery query;
   query.set_partition(peers_.partition.value());
   query.mutable_input()->assign(source);
-  DAYBOOK_ASSIGN_OR_RETURN(const internal::LogPage reply, peers_.logs->Query(query));
-  return reply->has_input() ? std::optional(reply->input()) : std::nullopt;
+  const absl::StatusOr<internal::LogPage> reply = peers_.logs->Query(query);
+  // During an upgrade, callers do without it, as they did in that release.
+  if (reply.status() == internal::LeaderTooOld(peers_.partition)) return peers_.remote->FindInputPosition(source);
+  DAYBOOK_RETURN_IF_ERROR(reply.status());
+  std::optional<std::string> value = (*reply)->has_input() ? std::optional((*reply)->input()) : std::nullopt;
+  // These never change in a cluster, and are read on threads that must not block.
+  if (source == store::internal::LogIdentity::kSource || source == store::internal::Timelines::kSource ||
+      (value && source == "daybook.cursor_secret")) {
+    absl::MutexLock lock(&mu_);
+    kept_inputs_.emplace(source, value);
+  }
+  return value;
 }
+
 absl::StatusOr<Position> MovingStore::FindTag(std::string_view tag) { return Current()->FindTag(tag); }
 absl::Status MovingStore::AddTags(const store::TagPositions& tags) { return Current()->AddTags(tags); }
 absl::Status MovingStore::CheckTags() const { return Current()->CheckTags(); }

@@ -57,6 +57,7 @@ class MovingStore final : public store::MovableLog {
 
   std::shared_ptr<store::EventStore> replica() const override;
   bool is_on_disk() const override;
+  bool has_settled_readers() const override;
   absl::Status CheckReachable() const override;
   std::unique_ptr<store::Subscription> SubscribeTo(Position from, store::FeedFilter filter) override;
   void Expedite(Position position) override;
@@ -66,7 +67,7 @@ class MovingStore final : public store::MovableLog {
   struct Peers {
     std::shared_ptr<internal::PeerLogs> logs;
     PartitionId partition;
-    const store::EventStore* remote = nullptr;  // what Use gets while there is no replica
+    store::EventStore* remote = nullptr;  // what Use gets while there is no replica
     std::function<bool(PartitionId)> is_on_disk;
   };
   // Makes the whole log readable without a replica. Call it before Use.
@@ -81,13 +82,14 @@ class MovingStore final : public store::MovableLog {
 
  private:
   std::shared_ptr<store::EventStore> Current() const ABSL_LOCKS_EXCLUDED(mu_);
+  bool AnyIndex(bool (store::FeedIndex::*test)() const) const ABSL_LOCKS_EXCLUDED(mu_);
 
   Peers peers_;  // constant after Connect
 
   mutable absl::Mutex mu_;
   std::map<std::string, std::weak_ptr<const store::FeedIndex>> indexes_ ABSL_GUARDED_BY(mu_);
   std::shared_ptr<store::EventStore> current_ ABSL_GUARDED_BY(mu_);
-  std::vector<store::InputPosition> kept_inputs_ ABSL_GUARDED_BY(mu_);
+  std::map<std::string, std::optional<std::string>, std::less<>> kept_inputs_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace daybook::cluster

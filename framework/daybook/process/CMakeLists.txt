@@ -7,7 +7,8 @@ daybook_module(process
   SOURCES process_runner.cc internal/advance.cc internal/agenda.cc internal/call_desk.cc internal/catch_up.cc
           internal/clock_watch.cc internal/deadline_timers.cc internal/due_deadlines.cc internal/list_front.cc
           internal/list_news.cc internal/own_processes.cc internal/refusals.cc internal/todo.cc internal/trace_of.cc
-          call.cc internal/failure_report.cc internal/saga_machine.cc internal/took_effect.cc
+          call.cc internal/failure_report.cc internal/saga_machine.cc internal/todo_scopes.cc
+          internal/took_effect.cc
           internal/upcast_input.cc internal/inline_steps.cc internal/step_chain.cc internal/overdue.cc process_status.cc
           internal/call_queue.cc internal/derived_data.cc internal/held_work.cc internal/runner_calls.cc
           internal/saga_commands.cc internal/outbox_handovers.cc internal/outbox_lane.cc internal/outbox_process.cc

@@ -43,6 +43,10 @@ constexpr int kRowsAtOnce = 4096;                               // of one list, 
 constexpr std::size_t kCommandsAtOnce = 64;                     // in one call of the partition
 constexpr std::size_t kWaitingBytesMax = 64 * 1024 * 1024;      // of rows that wait; of more, only the keys are kept
 
+// With --copies. A wrong kLocalInputs delays an input, but must not lose it.
+constexpr absl::Duration kRemoteInputsPoll = absl::Milliseconds(20);
+constexpr absl::Duration kUnexpectedInputsPoll = absl::Seconds(1);
+
 // The router here knows the command. So it is another instance, of an older release, that does not.
 bool IsUnknownElsewhere(const absl::Status& status) { return ReasonOf(status) == "UNKNOWN_COMMAND_TYPE"; }
 
@@ -83,7 +87,9 @@ absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Call
                                     Take take) {
   auto kind = std::make_unique<Impl::Kind>();
   DAYBOOK_ASSIGN_OR_RETURN(kind->model, impl_->models.Model(todo));
-  auto news = std::make_shared<internal::ListNews>(impl_->waker);
+  const absl::Duration interval = code.has_local_inputs ? kUnexpectedInputsPoll : kRemoteInputsPoll;
+  auto news = std::make_shared<internal::ListNews>(
+      impl_->waker, std::make_unique<internal::TodoScopes>(category, partition_, interval));
   DAYBOOK_RETURN_IF_ERROR(impl_->models.Follow(todo, news));
   kind->todo = todo;
   kind->agenda.emplace(category, *kind->model, std::move(news), impl_->own, *impl_->options.clock,
@@ -170,7 +176,7 @@ void ProcessRunner::Impl::Run(const std::stop_token& stop) {
       if (kind->agenda->Update()) Look(*kind);
       AdvanceLanes(*kind);
       if (!own.has_any()) BeginAnew(*kind);  // the new leader reports what fails
-      if (kind->inline_steps != nullptr) kind->inline_steps->LiftBarriers(*kind->model, kind->agenda->stored());
+      if (kind->inline_steps != nullptr) kind->inline_steps->LiftBarriers(*kind->model, kind->agenda->StoredInFull());
     }
     desk.EndLate(options.clock->Monotonic());
     batch.reset();

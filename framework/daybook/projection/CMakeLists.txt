@@ -5,7 +5,8 @@ daybook_module(projection
   SOURCES internal/checkpoint.cc internal/fold_table.cc internal/large_values.cc internal/model_marks.cc
           internal/index_writer.cc internal/parked_events.cc internal/row_index.cc
           internal/pieces.cc internal/progress_board.cc internal/staged_writer.cc internal/versions.cc
-          internal/worker.cc internal/worker_parked.cc event_source.cc model_origin.cc projector.cc
+          internal/worker.cc internal/worker_parked.cc
+          internal/partial_rows.cc internal/worker_partial.cc event_source.cc model_origin.cc projector.cc
           projector_external.cc projector_versions.cc read_model.cc
   PUBLIC daybook::codec daybook::store absl::any_invocable
   PRIVATE absl::synchronization)

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
+#include "daybook/projection/internal/log_source.h"
 #include "daybook/store/internal/history.h"
 
 namespace daybook::projection {
@@ -52,6 +53,16 @@ LogTip TipOf(const store::EventView& event) { return store::internal::TipOf(even
 absl::StatusOr<std::unique_ptr<EventFeed>> StoreEventSource::Open(const FeedStart& start) {
   DAYBOOK_RETURN_IF_ERROR(CheckLogHolds(store_, start));
   return std::make_unique<StoreEventFeed>(store_.Subscribe(start.after.Next()));
+}
+
+absl::Status internal::LogSource::Check(const FeedStart& start) const {
+  DAYBOOK_RETURN_IF_ERROR(store::CheckReachable(log_));  // until then, its end is unknown
+  return CheckLogHolds(log_, start);
+}
+
+std::unique_ptr<EventFeed> internal::LogSource::Follow(Position after, store::FeedFilter filter) const {
+  return std::make_unique<StoreEventFeed>(movable_ == nullptr ? log_.Subscribe(after.Next())
+                                                              : movable_->SubscribeTo(after.Next(), std::move(filter)));
 }
 
 }  // namespace daybook::projection

@@ -76,22 +76,22 @@ ProjectionRunner::ProjectionRunner(const std::vector<store::EventStore*>& logs, 
     : impl_(MakeImpl(logs, read_models, std::move(options))) {}
 
 ProjectionRunner::ProjectionRunner(EventSource& source, store::KeyValue& read_models, ProjectorOptions options)
-    : impl_(std::make_unique<Impl>(std::vector<std::unique_ptr<EventSource>>(), std::vector<EventSource*>{&source},
-                                   read_models, std::move(options))) {}
+    : impl_(std::make_unique<Impl>(std::vector<std::unique_ptr<internal::LogSource>>(),
+                                   std::vector<EventSource*>{&source}, read_models, std::move(options))) {}
 
 ProjectionRunner::ProjectionRunner(std::span<EventSource* const> sources, store::KeyValue& read_models,
                                    ProjectorOptions options)
-    : impl_(std::make_unique<Impl>(std::vector<std::unique_ptr<EventSource>>(),
+    : impl_(std::make_unique<Impl>(std::vector<std::unique_ptr<internal::LogSource>>(),
                                    std::vector<EventSource*>(sources.begin(), sources.end()), read_models,
                                    std::move(options))) {}
 
 std::unique_ptr<ProjectionRunner::Impl> ProjectionRunner::MakeImpl(const std::vector<store::EventStore*>& logs,
                                                                    store::KeyValue& read_models,
                                                                    ProjectorOptions options) {
-  std::vector<std::unique_ptr<EventSource>> owned;
+  std::vector<std::unique_ptr<internal::LogSource>> owned;
   std::vector<EventSource*> sources;
   for (store::EventStore* const log : logs) {
-    sources.push_back(owned.emplace_back(std::make_unique<StoreEventSource>(*log)).get());
+    sources.push_back(owned.emplace_back(std::make_unique<internal::LogSource>(*log)).get());
   }
   return std::make_unique<Impl>(std::move(owned), std::move(sources), read_models, std::move(options));
 }
@@ -181,6 +181,14 @@ internal::Worker* ProjectionRunner::Find(std::string_view name) const {
   return nullptr;
 }
 
+void ProjectionRunner::Impl::Expedite(const LogPlaces& places) const {
+  for (const LogPlace& place : places) {
+    const std::size_t log = place.partition.value() - options.partition.value();
+    store::MovableLog* const movable = log < owned_sources.size() ? owned_sources[log]->movable() : nullptr;
+    if (movable != nullptr) movable->Expedite(place.position);
+  }
+}
+
 const internal::ParkedEvents* ProjectionRunner::Impl::ParkedOf(std::string_view name) const {
   for (const auto& worker : workers) {
     if (worker->name() == name) return &worker->parked();
@@ -251,6 +259,8 @@ void ProjectionRunner::WhenReached(std::vector<std::string> names, Position posi
 
 void ProjectionRunner::WhenReached(std::vector<std::string> names, LogPlaces places, absl::Duration timeout,
                                    ReachedHandler done) {
+  const bool reads_feeds = std::ranges::any_of(names, [this](const auto& name) { return External(name) == nullptr; });
+  if (reads_feeds) impl_->Expedite(places);
   if (impl_->versions.empty()) return impl_->board.WhenReached(names, places, timeout, std::move(done));
   std::vector<std::string> served;
   for (const std::string& name : names) served.push_back(ServedVersion(name));

@@ -29,6 +29,9 @@ class FeedIndex {
 
   // Returns whether the reader on this instance is still replaying a new replica.
   virtual bool is_replaying() const = 0;
+
+  // Returns whether it stores rows that must go with the replica.
+  virtual bool has_local_rows() const = 0;
 };
 
 // What a reader can do without, while it reads from another instance.
@@ -58,6 +61,9 @@ class MovableLog : public EventStore {
 
   // Returns whether this instance has files of the partition, even if it does not use them yet or any longer.
   virtual bool is_on_disk() const = 0;
+
+  // Returns false while a to-do list replays a new replica, or has rows of a replica that is not in use.
+  virtual bool has_settled_readers() const = 0;
 
   // Does not block. kUnavailable (reason PARTITION_UNAVAILABLE), with the partition's number: there is no replica here,
   // and no peer has responded yet, or for longer than a failover takes.

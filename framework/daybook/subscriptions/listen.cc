@@ -52,9 +52,8 @@ class ListenerExtension final : public app::Extension {
       host.health().AddNote(note, [] { return "turned off by --listen"; });
       return absl::OkStatus();
     }
-    if (!engine.has_whole_log()) {
-      return absl::FailedPreconditionError("it needs a replica of partition 0. Start the service without --copies");
-    }
+    if (engine.has_external_events())
+      return absl::FailedPreconditionError("it needs the log. Run it in the command service");
     Listener& listener = host.Keep(std::make_unique<Listener>(part_, std::move(connector), engine, host.metrics()));
     host.pages().Add(
         http::Method::kPost, absl::StrCat("/listeners/", part_.name, ":resume"),

@@ -17,7 +17,7 @@ namespace {
 
 absl::Status LogNotHere() {
   return WithReason(absl::FailedPreconditionError("This instance does not hold the whole log. Subscribe to the service "
-                                                  "that executes the commands, on an instance without --copies."),
+                                                  "that executes the commands."),
                     "LOG_NOT_HERE");
 }
 
@@ -55,7 +55,7 @@ class ServeExtension final : public app::Extension {
   }
 
   absl::Status Start(app::Engine& engine, app::Host& host) override {
-    if (!IsEnabled() || !engine.has_whole_log()) return absl::OkStatus();
+    if (!IsEnabled() || engine.has_external_events()) return absl::OkStatus();
     if (!engine.conflict().ok()) {
       hub_ = LogInConflict();
       return absl::OkStatus();

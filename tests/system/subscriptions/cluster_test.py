@@ -2,15 +2,13 @@
 
 import random
 
-import daybook
-
 from stack.kafka_cluster import Cluster
 from tests.system.service import wait_for
 from tests.system.subscriptions import case, kills
 
 
 class ClusterTest(case.ServiceCase):
-    def test_a_cursor_is_valid_on_every_instance_with_the_whole_log(self):
+    def test_a_cursor_is_valid_on_every_instance(self):
         rng = random.Random(case.SEED)
         brokers = Cluster(self.folder / "kafka", brokers=1, session_ms=30_000)
         self.addCleanup(brokers.end)
@@ -35,12 +33,16 @@ class ClusterTest(case.ServiceCase):
         load.stop()
         for instance in instances:
             kills.check_equal_to_log(instance, [subscriber])
-        self.check_copies(self.start(*flags, "--copies=2", name="partial"), instances[0], subscriber.cursor())
+        self.check_copies([self.start(*flags, "--copies=2", name=f"partial-{i}") for i in range(2)], instances[0])
 
-    def check_copies(self, partial, whole, cursor):
-        with self.assertRaises(daybook.RefusedError) as raised:
-            next(daybook.follow(partial.grpc))
-        self.assertEqual(raised.exception.reason, "LOG_NOT_HERE")
-        with self.assertLogs("daybook") as logs, daybook.follow([partial.grpc, whole.grpc], after=cursor) as both:
-            self.assertEqual(next(both.pages()).cursor, cursor)
-        self.assertIn("LOG_NOT_HERE", logs.output[0])
+    def check_copies(self, partials, whole):
+        subscriber = kills.Subscriber(self.folder / "partial.db", [partial.grpc for partial in partials])
+        self.addCleanup(subscriber.close)
+        load = kills.Load(partials)
+        self.addCleanup(load.stop)
+        kills.wait_for_progress([subscriber], len(whole.stored_events()) + 100)
+        load.stop()
+        kills.check_equal_to_log(whole, [subscriber])
+        for partial in partials:
+            self.assertLess(len(list((partial.data_dir / "events").iterdir())), 4)
+            self.assertEqual(partial.poll("after=end")["cursor"], whole.poll("after=end")["cursor"])

@@ -1,4 +1,4 @@
-// The parcel service with subscriptions and clustering. With --copies, it has no read models.
+// The parcel service with subscriptions and clustering.
 #include <algorithm>
 #include <cstddef>
 #include <string_view>
@@ -28,17 +28,10 @@ struct Bulk {
   static void Evolve(State&, const pb::Kinds&) {}
 };
 
-daybook::App MakeAppWithoutReadModels() {
-  daybook::App app({.name = "parcels", .about = "Parcels.", .version = "0.1.0"});
-  app.Add<daybook::app::ParcelAggregate>();
-  return app;
-}
-
 }  // namespace
 
 int main(int argc, char** argv) {
-  const bool has_copies = std::any_of(argv, argv + argc, [](std::string_view a) { return a.starts_with("--copies="); });
-  daybook::App app = has_copies ? MakeAppWithoutReadModels() : daybook::app::MakeParcelApp();
+  daybook::App app = daybook::app::MakeParcelApp();
   app.Add<Bulk>();
   app.Command<Bulk, daybook_test::v1::Kinds>(daybook::http::Method::kPut, "/bulk/{id}");
   app.With(daybook::subscriptions::Serve());

@@ -23,7 +23,7 @@ constexpr std::size_t kRecentPagesMax = 8;
 
 absl::Status ErrorOfCall(PartitionId partition, const absl::Status& status) {
   if (!absl::IsUnimplemented(status)) return PartitionUnavailable(partition, "its leader does not respond");
-  return PartitionUnavailable(partition, "its leader runs an earlier release, and must be upgraded");
+  return LeaderTooOld(partition);
 }
 
 absl::Status ErrorOfReply(PartitionId partition, const v1::LogReply& reply) {
@@ -39,6 +39,10 @@ absl::Status PartitionUnavailable(PartitionId partition, absl::string_view cause
       absl::StrCat("Partition ", partition.value(), " is unavailable: this instance has no replica of it, and ", cause,
                    ". Try again later.");
   return WithRetryAfter(WithReason(absl::UnavailableError(message), "PARTITION_UNAVAILABLE"), absl::Seconds(1));
+}
+
+absl::Status LeaderTooOld(PartitionId partition) {
+  return PartitionUnavailable(partition, "its leader runs an earlier release, and must be upgraded");
 }
 
 // One call to a peer. Its first queries ask for the ends, and the others for pages.

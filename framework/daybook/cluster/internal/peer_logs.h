@@ -127,6 +127,8 @@ class PeerLogs {
 };
 
 absl::Status PartitionUnavailable(PartitionId partition, absl::string_view cause);
+// The error of every query to a release that serves no logs.
+absl::Status LeaderTooOld(PartitionId partition);
 
 }  // namespace daybook::cluster::internal
 

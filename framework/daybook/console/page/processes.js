@@ -47,9 +47,10 @@ function instanceRow(one) {
 }
 
 async function instancesCard(title, query, ifEmpty) {
-  const {instances, next} = await get("console/processes", {...query, ...timeRange(query)});
+  const page = await get("console/processes", {...query, ...timeRange(query)});
+  const {instances, next} = page;
   const {name, key, failing} = query;
-  return card(`${title}: ${name}`,
+  return card(`${title}: ${name}`, partial(page),
     failing && instances.some((one) => one.can_retry) &&
       h("p", action("Retry all", withQuery("console/processes:retry", {all: 1, name}),
                     `Retry every instance of ${name} that waits for a retry, also those that are not shown?`)),

@@ -43,7 +43,7 @@ bool Agenda::Update() {
   if (own_version_ && !news.missed.empty()) Begin(shown_);
   for (ListNews::Batch& batch : news.batches) Add(std::move(batch));
   news_->SetWaiting(own_.has_any() && IsWaitingForList());
-  if (!own_.has_any() || !IsPast(stored_, own_.ends())) return false;
+  if (!own_.has_any() || !IsPast(stored_, own_.ends()) || !HasOwnRows()) return false;
   if (own_version_ != own_.version()) {
     own_version_ = own_.version();
     Begin(shown_);
@@ -51,6 +51,21 @@ bool Agenda::Update() {
   if (unread_ && IsPast(stored_, *unread_)) FindCallees();
   if (inputs_.size() > 1) FindWhatCanBeGiven();
   return true;
+}
+
+bool Agenda::HasOwnRows() const {
+  for (std::size_t log = 0; log < own_.logs().size(); ++log) {
+    if (own_.HasLog(log) && !news_->scopes()->HasLocalRows(own_.logs()[log]->options().partition)) return false;
+  }
+  return true;
+}
+
+LogPlaces Agenda::StoredInFull() const {
+  LogPlaces places;
+  for (const LogPlace& place : stored_) {
+    if (news_->scopes()->HasLocalRows(place.partition)) places.push_back(place);
+  }
+  return places;
 }
 
 void Agenda::Begin(const LogPlaces& told) {
@@ -241,13 +256,18 @@ Agenda::Inputs* Agenda::FirstInput() {
     inputs.rows.Refill(list_, In(inputs.partition, stored_));
     const TodoRow* const row = inputs.rows.first();
     if (inputs_.size() == 1) return row == nullptr ? nullptr : &inputs;
-    const Position given = In(inputs.partition, given_);
-    if (row == nullptr && !inputs.rows.HasAllUpTo(given)) return nullptr;  // it may be the first
-    if (row == nullptr || ReadPlace(row->key).position > given) continue;
+    if (row == nullptr && !inputs.rows.HasAllUpTo(In(inputs.partition, causes_)))
+      return nullptr;  // it may be the first
+    if (row == nullptr || (order_ == Order::kPerPartition && !CanBeGiven(inputs))) continue;
     if (!inputs.first_at) inputs.first_at = RecordedAt(row->value);
     if (first == nullptr || *inputs.first_at < *first->first_at) first = &inputs;
   }
-  return first;
+  // The logs lag by different amounts, so an event beyond `given_` can be the cause of one within it.
+  return first != nullptr && CanBeGiven(*first) ? first : nullptr;
+}
+
+bool Agenda::CanBeGiven(const Inputs& inputs) const {
+  return ReadPlace(inputs.rows.first()->key).position <= In(inputs.partition, given_);
 }
 
 bool Agenda::HasMoreInputs() {
@@ -257,7 +277,7 @@ bool Agenda::HasMoreInputs() {
 
 void Agenda::FindWhatCanBeGiven() {
   if (order_ == Order::kPerPartition) {
-    given_ = shown_;
+    given_ = causes_ = shown_;
     return;
   }
   while (true) {
@@ -271,6 +291,7 @@ void Agenda::FindWhatCanBeGiven() {
     const LogPlaces* const needed = needed_.Ends();
     if (needed == nullptr || !IsPast(shown_, *needed)) return;
     for (const LogPlace& place : next_) RaiseTo(place, given_);
+    causes_ = *needed;
     needed_.Forget();
   }
 }

@@ -47,8 +47,8 @@ class Agenda {
   bool Update();
   // Grows when it starts again, for example after a take-over. It then gives all rows again, even those under way.
   int begun() const { return begun_; }
-  // The stored list reflects the logs at least up to there.
-  const LogPlaces& stored() const { return stored_; }
+  // The stored list reflects the logs at least up to there. Partitions whose local rows it lacks are left out.
+  LogPlaces StoredInFull() const;
   // The calls that were cancelled since the last time.
   std::vector<std::string> TakeCancelled() { return std::exchange(cancelled_, {}); }
 
@@ -87,6 +87,8 @@ class Agenda {
   void Remove(const std::string& key);
   // Whether rows are missing here that the list does not show yet.
   bool IsWaitingForList() const;
+  // Whether the list has the local rows of all partitions that this instance leads.
+  bool HasOwnRows() const;
   // Finds the names that are called, once after each beginning.
   void FindCallees();
   // Makes them if they are not there.
@@ -94,6 +96,7 @@ class Agenda {
   std::optional<TodoRow> Next(ByPartition& fronts);
   // The first event that can be given of those whose order among the partitions matters.
   Inputs* FirstInput();
+  bool CanBeGiven(const Inputs& inputs) const;
   bool HasMoreInputs();
   bool HasGivenInputsUpTo(const LogPlaces& ends) const;
   // Moves `given_` on.
@@ -120,9 +123,10 @@ class Agenda {
   std::size_t turn_ = 0;  // which partition is asked first
 
   // With several partitions.
-  LogPlaces given_;  // events up to here can be given to processes
-  LogPlaces next_;   // up to here once the list shows all that is `needed_`: then it has everything that came before
-  CatchUp needed_;   // them, whatever the partition
+  LogPlaces given_;   // events up to here can be given to processes
+  LogPlaces causes_;  // all their causes are up to here
+  LogPlaces next_;    // up to here once the list shows all that is `needed_`: then it has everything that came before
+  CatchUp needed_;    // them, whatever the partition
 };
 
 }  // namespace daybook::process::internal

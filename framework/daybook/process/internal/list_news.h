@@ -14,6 +14,7 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/core/log_place.h"
 #include "daybook/process/internal/todo.h"
+#include "daybook/process/internal/todo_scopes.h"
 #include "daybook/projection/follower.h"
 
 namespace daybook::process::internal {
@@ -35,7 +36,8 @@ class ListNews final : public projection::RowFollower {
     LogPlaces missed;  // there was too much to keep: what was told up to there is lost. Else empty
   };
 
-  explicit ListNews(std::shared_ptr<daybook::internal::Waker> waker) : waker_(std::move(waker)) {}
+  ListNews(std::shared_ptr<daybook::internal::Waker> waker, std::unique_ptr<TodoScopes> scopes)
+      : waker_(std::move(waker)), scopes_(std::move(scopes)) {}
 
   News Take();
 
@@ -47,9 +49,11 @@ class ListNews final : public projection::RowFollower {
   void OnShown(const LogPlace& place) override;
   void OnStored(const LogPlace& place) override;
   bool IsWaiting() const override { return is_waiting_; }
+  TodoScopes* scopes() override { return scopes_.get(); }
 
  private:
   const std::shared_ptr<daybook::internal::Waker> waker_;
+  const std::unique_ptr<TodoScopes> scopes_;
   Batch told_;  // only the projection's threads use it, one at a time
   std::atomic<bool> is_waiting_ = false;
 

@@ -2,6 +2,7 @@
 #define DAYBOOK_PROJECTION_INTERNAL_CHECKPOINT_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -25,6 +26,9 @@ struct Checkpoint {
   std::uint64_t large = 0;          // how many values of the table are stored in pieces
   std::string cursor;               // where the source resumes; empty if the position is sufficient
   bool has_states_in_rows = false;  // a stream may have no state row, because the projection's row holds its state
+  // Only with RowScopes (partial_rows.h).
+  std::optional<Position> local_until = {};  // how far the local rows reflect the log; nullopt = up to `position`
+  std::optional<Position> last_shared = {};  // no later event has changed a shared row; nullopt = unknown
 };
 
 std::string EncodeCheckpoint(const Checkpoint& checkpoint);

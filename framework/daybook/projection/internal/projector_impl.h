@@ -50,7 +50,7 @@ struct ProjectionRunner::Impl {
   };
 
   // Sources that are not in `owned` outlive it.
-  Impl(std::vector<std::unique_ptr<EventSource>> owned, std::vector<EventSource*> all, store::KeyValue& models,
+  Impl(std::vector<std::unique_ptr<internal::LogSource>> owned, std::vector<EventSource*> all, store::KeyValue& models,
        ProjectorOptions options)
       : owned_sources(std::move(owned)),
         sources(std::move(all)),
@@ -70,6 +70,8 @@ struct ProjectionRunner::Impl {
     return false;
   }
 
+  // Fetches the events of other instances up to these places at once.
+  void Expedite(const LogPlaces& places) const;
   // Returns null if there is no such projection.
   const internal::ParkedEvents* ParkedOf(std::string_view name) const;
   const internal::ParkedEvents* ParkedOfServed(std::string_view name) const;
@@ -80,7 +82,7 @@ struct ProjectionRunner::Impl {
   void StartExternals() ABSL_EXCLUSIVE_LOCKS_REQUIRED(stop_mu);
 
   // Constant after Start.
-  const std::vector<std::unique_ptr<EventSource>> owned_sources;
+  const std::vector<std::unique_ptr<internal::LogSource>> owned_sources;
   const std::vector<EventSource*> sources;  // of options.partition and those that follow it
   store::KeyValue& models;
   const ProjectorOptions options;

@@ -24,6 +24,8 @@ constexpr absl::Duration kPatience = absl::Minutes(1);
 constexpr absl::Duration kBatchHangs = absl::Seconds(30);
 // How soon a source that could not be reached is tried again.
 constexpr absl::Duration kBetweenAttempts = absl::Milliseconds(500);
+// How soon it notices that a partition can be read, or that its replica has moved.
+constexpr absl::Duration kReplicaCheckInterval = absl::Milliseconds(200);
 // How often it looks for requests about parked events, while there are any.
 constexpr absl::Duration kPatienceWhileParked = absl::Milliseconds(50);
 // For projections without a follower or an interval of their own.
@@ -70,6 +72,8 @@ Worker::Worker(std::size_t index, std::unique_ptr<ProjectionBody> body, const st
     log.partition = first.Plus(static_cast<std::uint32_t>(log.number));
     log.source = source;
     log.is_store = dynamic_cast<StoreEventSource*>(source) != nullptr;
+    log.stored_log = dynamic_cast<const LogSource*>(source);
+    if (log.stored_log != nullptr) log.movable = log.stored_log->movable();
   }
 }
 
@@ -77,7 +81,7 @@ void Worker::Run(std::size_t number, const Settings& settings) {
   PartitionLog& log = *logs_[number];
   absl::Status status;
   do {
-    status = Open(log);
+    status = Open(log, settings);
     if (status.ok()) status = Loop(log, settings);
     {
       const absl::MutexLock turn(&turn_);
@@ -89,6 +93,7 @@ void Worker::Run(std::size_t number, const Settings& settings) {
         {{"projection", std::string(name())}, {"error", std::string(ToStd(status.message()))}});
     board_.Failed(index_ + log.number, status);
   } while (ReasonOf(status) == "PARKED_EVENTS_FULL" && AwaitRoom());
+  if (log.shared_events != nullptr) log.shared_events->SetReplaying(false);  // nobody must wait for it
   RefuseRequests(status);
 }
 
@@ -110,7 +115,10 @@ bool Worker::is_cancelled() const {
 
 absl::Status Worker::waiting() const {
   absl::MutexLock lock(&mu_);
-  for (const auto& log : logs_) DAYBOOK_RETURN_IF_ERROR(log->feed != nullptr ? log->feed->waiting() : log->unreachable);
+  for (const auto& log : logs_) {
+    DAYBOOK_RETURN_IF_ERROR(log->feed != nullptr ? log->feed->waiting() : log->unreachable);
+    if (log->movable != nullptr) DAYBOOK_RETURN_IF_ERROR(log->movable->CheckReachable());
+  }
   return absl::OkStatus();
 }
 
@@ -143,19 +151,24 @@ absl::StatusOr<Checkpoint> Worker::Load(const PartitionLog& log) {
   return log.checkpoint;
 }
 
-absl::Status Worker::Open(PartitionLog& log) {
+absl::Status Worker::Open(PartitionLog& log, const Settings& settings) {
   const absl::StatusOr<Checkpoint> checkpoint = Load(log);
   if (!checkpoint.ok()) return Annotate(checkpoint.status(), absl::StrCat("read model ", ToAbsl(name())));
-  absl::StatusOr<std::unique_ptr<EventFeed>> feed = OpenFeed(log, *checkpoint);
+  log.is_partial = checkpoint->local_until.has_value();
+  log.has_local_rows = checkpoint->local_until != Position();
+  if (log.is_partial && (scopes_ == nullptr || log.stored_log == nullptr)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(ToAbsl(name()), " was written with --copies, and only its process manager can complete it"));
+  }
+  if (log.shared_events != nullptr)
+    log.shared_events->Reset(checkpoint->last_shared.value_or(checkpoint->position), checkpoint->position);
+  absl::StatusOr<std::unique_ptr<EventFeed>> feed = OpenFeed(log, *checkpoint, settings);
   if (!feed.ok()) return Annotate(feed.status(), absl::StrCat("read model ", ToAbsl(name())));
   log.start_end = log.source->end();
-  {
-    absl::MutexLock lock(&mu_);
-    log.feed = *std::move(feed);
-    if (cancelled_) log.feed->Cancel();
-  }
+  UseFeed(log, *std::move(feed));
   if (follower_ != nullptr) {
     const absl::MutexLock turn(&turn_);
+    ReportLocalRows(log);
     follower_->OnShown({log.partition, checkpoint->position});
     follower_->OnStored({log.partition, checkpoint->position});
   }
@@ -163,18 +176,34 @@ absl::Status Worker::Open(PartitionLog& log) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::unique_ptr<EventFeed>> Worker::OpenFeed(PartitionLog& log, const Checkpoint& checkpoint) {
+void Worker::UseFeed(PartitionLog& log, std::unique_ptr<EventFeed> feed) {
+  absl::MutexLock lock(&mu_);
+  log.feed.swap(feed);
+  log.open_feed = log.feed.get();
+  if (cancelled_) log.feed->Cancel();
+}
+
+absl::StatusOr<std::unique_ptr<EventFeed>> Worker::OpenFeed(PartitionLog& log, const Checkpoint& checkpoint,
+                                                            const Settings& settings) {
   const FeedStart start{checkpoint.position, checkpoint.tip, checkpoint.cursor};
+  const auto open = [&]() -> absl::StatusOr<std::unique_ptr<EventFeed>> {
+    if (log.movable == nullptr) return log.source->Open(start);
+    DAYBOOK_RETURN_IF_ERROR(log.stored_log->Check(start));
+    return log.stored_log->Follow(start.after, FilterOf(log, settings));
+  };
   while (true) {
-    absl::StatusOr<std::unique_ptr<EventFeed>> feed = log.source->Open(start);
+    absl::StatusOr<std::unique_ptr<EventFeed>> feed = open();
     if (!absl::IsUnavailable(feed.status())) return feed;
-    Log(LogLevel::kWarning, "the events cannot be read yet",
-        {{"projection", std::string(name())}, {"error", std::string(ToStd(feed.status().message()))}});
+    if (log.movable == nullptr) {  // the cluster reports its partitions
+      Log(LogLevel::kWarning, "the events cannot be read yet",
+          {{"projection", std::string(name())}, {"error", std::string(ToStd(feed.status().message()))}});
+    }
     // What the table shows can be waited for already, however long the source takes.
     board_.Reached(index_ + log.number, checkpoint.position, checkpoint.events);
     absl::MutexLock lock(&mu_);
     log.unreachable = feed.status();
-    if (mu_.AwaitWithTimeout(absl::Condition(&cancelled_), kBetweenAttempts)) {
+    if (mu_.AwaitWithTimeout(absl::Condition(&cancelled_),
+                             log.movable == nullptr ? kBetweenAttempts : kReplicaCheckInterval)) {
       return absl::CancelledError("stopped before the events could be reached");
     }
   }
@@ -183,7 +212,6 @@ absl::StatusOr<std::unique_ptr<EventFeed>> Worker::OpenFeed(PartitionLog& log, c
 absl::Status Worker::Loop(PartitionLog& log, const Settings& settings) {
   {
     absl::MutexLock lock(&mu_);
-    log.open_feed = log.feed.get();
     takes_requests_ = true;
   }
   if (log.number == 0) {  // a new release may be able to apply them
@@ -196,10 +224,13 @@ absl::Status Worker::Loop(PartitionLog& log, const Settings& settings) {
   bool has_kept = false;
   while (true) {
     DAYBOOK_RETURN_IF_ERROR(AnswerRequests());
-    const absl::Duration patience = parked_.empty() ? kPatience : kPatienceWhileParked;
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_replaying, FollowReplica(log, settings));
+    absl::Duration patience = parked_.empty() ? kPatience : kPatienceWhileParked;
+    if (log.shared_events != nullptr) patience = kReplicaCheckInterval;
+    if (has_kept) patience = kPatienceWhileKept;
     const Position end = log.source->end();
     absl::StatusOr<std::vector<store::EventView>> events =
-        log.open_feed->NextBatch(settings.limits, has_kept ? kPatienceWhileKept : patience);
+        log.open_feed->NextBatch(settings.limits, is_replaying ? absl::ZeroDuration() : patience);
     if (absl::IsCancelled(events.status())) {
       absl::MutexLock lock(&mu_);
       return cancelled_ ? absl::OkStatus() : absl::UnavailableError("the event store was closed");
@@ -208,7 +239,7 @@ absl::Status Worker::Loop(PartitionLog& log, const Settings& settings) {
     // After a wait, `end` is out of date, but a backlog fills the batch.
     const bool catches_up =
         !events->empty() && events->back().position >= end && events->size() < settings.limits.events_max;
-    if (catches_up && WriteIntervalOf(log) > absl::ZeroDuration()) {
+    if (catches_up && !is_replaying && WriteIntervalOf(log) > absl::ZeroDuration()) {
       DAYBOOK_RETURN_IF_ERROR(TakeAndPause(log, *events, settings));
       has_kept = false;
     } else {
@@ -349,6 +380,7 @@ absl::Status Worker::Park(const PartitionLog& log, std::span<const store::EventV
 Worker::Applied Worker::ApplyAll(const PartitionLog& log, std::span<const store::EventView> events,
                                  const Settings& settings) {
   Applied out;
+  writer_.Select(SelectionOf(log));
   for (; out.events < events.size(); ++out.events) {
     const store::EventView& event = events[out.events];
     absl::Status status;
@@ -356,11 +388,12 @@ Worker::Applied Worker::ApplyAll(const PartitionLog& log, std::span<const store:
     switch (Judge(event.type, settings)) {
       case Verdict::kApply:
         status = ApplyOrWait(log, event, settings, out);
+        if (writer_.TakeSharedChange() && log.shared_events != nullptr) log.shared_events->Add(event.position);
         break;
       case Verdict::kSkip:
         break;
       case Verdict::kUnknown:
-        status = absl::NotFoundError("no aggregate that was added knows this type of event");
+        status = UnknownType();
         break;
     }
     if (!status.ok()) {
@@ -412,6 +445,10 @@ absl::Status Worker::At(const PartitionLog& log, const store::EventView& event, 
                         ToAbsl(event.stream), " revision ", event.revision.value(), ", type ", ToAbsl(event.type)));
 }
 
+absl::Status Worker::UnknownType() {
+  return absl::NotFoundError("no aggregate that was added knows this type of event");
+}
+
 Worker::Verdict Worker::Judge(std::string_view type, const Settings& settings) {
   const auto found = verdicts_.find(type);
   if (found != verdicts_.end()) return found->second;
@@ -431,6 +468,8 @@ absl::Status Worker::Commit(PartitionLog& log, std::span<const store::EventView>
   next.position = last.position;
   next.events += counted;
   next.tip = TipOf(last);
+  next.last_shared.reset();
+  if (log.shared_events != nullptr) next.last_shared = log.shared_events->Advance(last.position);
   next.cursor = log.open_feed->CursorAfter(events.size());
   if (daybook::internal::SeededBug("reached_before_commit")) [[unlikely]] {
     board_.Reached(index_ + log.number, next.position, next.events);

@@ -22,7 +22,9 @@
 #include "daybook/projection/follower.h"
 #include "daybook/projection/internal/checkpoint.h"
 #include "daybook/projection/internal/index_writer.h"
+#include "daybook/projection/internal/log_source.h"
 #include "daybook/projection/internal/parked_events.h"
+#include "daybook/projection/internal/partial_rows.h"
 #include "daybook/projection/internal/progress_board.h"
 #include "daybook/projection/internal/staged_writer.h"
 #include "daybook/projection/internal/typed_body.h"
@@ -62,7 +64,7 @@ class Worker {
 
   // Before Run. What was applied is then stored a little later, once there is more of it or nothing comes. A failing
   // event stops the projection: it is not parked.
-  void SetFollower(std::shared_ptr<RowFollower> follower) { follower_ = std::move(follower); }
+  void SetFollower(std::shared_ptr<RowFollower> follower);
 
   // Before Run.
   void SetIndex(const RowIndex& index) { row_index_.Define(index); }
@@ -89,13 +91,18 @@ class Worker {
     std::size_t number = 0;
     PartitionId partition;
     EventSource* source = nullptr;
-    bool is_store = false;  // the source is a store of this process
+    bool is_store = false;                        // the source is a store of this process
+    const LogSource* stored_log = nullptr;        // the source, if the runner has made it
+    store::MovableLog* movable = nullptr;         // its store, if the replica can come and go
+    std::shared_ptr<SharedEvents> shared_events;  // only with `movable` and scopes_
     // Under turn_.
     Checkpoint checkpoint;             // as it is stored
     std::optional<Checkpoint> staged;  // as it will be once what the writer has is stored
     // Its thread only.
     Position start_end;              // the log's end when the feed was opened
     EventFeed* open_feed = nullptr;  // `feed`, once it is open
+    bool is_partial = false;         // the checkpoint has local_until
+    bool has_local_rows = true;
     // Under mu_.
     std::unique_ptr<EventFeed> feed;
     absl::Status unreachable;  // while the feed cannot be opened
@@ -115,10 +122,12 @@ class Worker {
   };
 
   bool is_cancelled() const;
-  absl::Status Open(PartitionLog& log);
+  absl::Status Open(PartitionLog& log, const Settings& settings);
   // Reads what the table says of itself, and gives how far it holds `log`.
   absl::StatusOr<Checkpoint> Load(const PartitionLog& log);
-  absl::StatusOr<std::unique_ptr<EventFeed>> OpenFeed(PartitionLog& log, const Checkpoint& checkpoint);
+  absl::StatusOr<std::unique_ptr<EventFeed>> OpenFeed(PartitionLog& log, const Checkpoint& checkpoint,
+                                                      const Settings& settings);
+  void UseFeed(PartitionLog& log, std::unique_ptr<EventFeed> feed);
   absl::Status Loop(PartitionLog& log, const Settings& settings);
   // Applies a batch of the feed, which may be empty. Returns whether rows are kept for later.
   absl::StatusOr<bool> Take(PartitionLog& log, std::span<const store::EventView> events, const Settings& settings);
@@ -126,6 +135,10 @@ class Worker {
   absl::Duration WriteIntervalOf(const PartitionLog& log) const;
   // Stores a batch, and then lets events collect. If it is cancelled meanwhile, it applies one more batch.
   absl::Status TakeAndPause(PartitionLog& log, std::span<const store::EventView> events, const Settings& settings);
+  // Drops or replays local rows if the replica has moved. Returns whether a replay must continue. In worker_partial.cc.
+  absl::StatusOr<bool> FollowReplica(PartitionLog& log, const Settings& settings);
+  store::FeedFilter FilterOf(const PartitionLog& log, const Settings& settings);
+
   // These and all below, except AnswerRequests, AwaitRoom and RefuseRequests, are called under turn_. After an error
   // Discard is called before it is released.
   // Whether what was kept for later should not wait any longer.
@@ -153,6 +166,16 @@ class Worker {
   store::Durability DurabilityOfRows() const;
   void Discard();
 
+  // Local rows: worker_partial.cc.
+  void ReportLocalRows(const PartitionLog& log);
+  ScopedWriter::Selection SelectionOf(const PartitionLog& log) const;
+  // Replays one batch.
+  absl::Status ReplayLocalRows(PartitionLog& log, const Settings& settings);
+  absl::Status DropLocalRows(PartitionLog& log);
+  // Stages the deletion of those with these prefixes, and of a replay's context.
+  absl::Status DeleteLocalRows(const PartitionLog& log, std::vector<std::string> prefixes);
+  absl::Status StoreAt(PartitionLog& log, const Checkpoint& checkpoint);
+
   // Parked events: worker_parked.cc.
   absl::Status AnswerRequests();
   // After a stop because too much is parked: waits until some of it is not. False: cancelled, or it cannot go on.
@@ -164,6 +187,7 @@ class Worker {
   absl::StatusOr<bool> ReleaseCommand(Unpark how, const std::string& key, Unparked& out);
   Applied ApplyParked(const PartitionLog& log, const std::deque<ParkedEvent>& command);
 
+  static absl::Status UnknownType();
   Verdict Judge(std::string_view type, const Settings& settings);
   absl::Status At(const PartitionLog& log, const store::EventView& event, const absl::Status& why) const;
 
@@ -175,10 +199,11 @@ class Worker {
 
   std::vector<std::unique_ptr<PartitionLog>> logs_;  // fixed
   std::shared_ptr<RowFollower> follower_;            // null: nobody. Fixed once it runs
+  RowScopes* scopes_ = nullptr;                      // the follower's
 
   // Held by the thread that works on the table, and guards what is between here and busy_since_.
   absl::Mutex turn_;
-  StagedWriter writer_;
+  ScopedWriter writer_;
   IndexWriter row_index_{models_, table_};
   StringMap<Verdict> verdicts_;
   ParkedEvents parked_;                       // read from any thread

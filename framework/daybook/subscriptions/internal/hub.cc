@@ -8,6 +8,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/store/movable_log.h"
 #include "daybook/v1/subscriptions.pb.h"
 
 namespace daybook::subscriptions::internal {
@@ -17,9 +18,12 @@ constexpr std::size_t kNamesMax = 1024;
 constexpr absl::Duration kIsolationPoll = absl::Milliseconds(200);
 
 // An isolated instance would tell its subscribers that they have caught up, while the log grows elsewhere.
-absl::Status IsolationOf(const runtime::Partition& partition) {
-  const absl::Status health = partition.health();
-  return ReasonOf(health) == "INSTANCE_ISOLATED" ? health : absl::OkStatus();
+// Returns why this instance's events may be incomplete.
+absl::Status RefusalOf(const std::vector<runtime::Partition*>& partitions) {
+  if (absl::Status health = partitions.front()->health(); ReasonOf(health) == "INSTANCE_ISOLATED") return health;
+  for (runtime::Partition* const partition : partitions)
+    DAYBOOK_RETURN_IF_ERROR(store::CheckReachable(partition->store()));
+  return absl::OkStatus();
 }
 
 double LagOf(const Progress& progress, const std::vector<runtime::Partition*>& partitions) {
@@ -41,14 +45,14 @@ Hub::Hub(app::Engine& engine, observe::Metrics& metrics, const Presenter& presen
   metrics.AddCallback("subscribers", "Open subscriptions: gRPC streams and waiting HTTP requests", {},
                       [this] { return static_cast<double>(scheduler_.size()); });
   if (engine.is_shared())
-    isolation_poll_.emplace(kIsolationPoll, [this] { scheduler_.Refuse(IsolationOf(*partitions_.front())); });
+    isolation_poll_.emplace(kIsolationPoll, [this] { scheduler_.Refuse(RefusalOf(partitions_)); });
 }
 
 absl::StatusOr<PageReader> Hub::NewReader(const v1::FollowRequest& request) {
   if (!request.name().empty() && !IsSubscriberName(request.name())) {
     return BadParameter("name", absl::StrCat("expected ", kNameRule, "."));
   }
-  if (isolation_poll_) DAYBOOK_RETURN_IF_ERROR(IsolationOf(*partitions_.front()));
+  if (isolation_poll_) DAYBOOK_RETURN_IF_ERROR(RefusalOf(partitions_));
   DAYBOOK_ASSIGN_OR_RETURN(Filter filter, Filter::Parse(request, catalog_));
   DAYBOOK_ASSIGN_OR_RETURN(Cursor cursor, Cursor::Parse(request.after(), partitions_));
   std::shared_ptr<Progress> progress;

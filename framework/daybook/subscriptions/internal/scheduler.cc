@@ -6,6 +6,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
+#include "daybook/store/movable_log.h"
 
 namespace daybook::subscriptions::internal {
 namespace {
@@ -34,7 +35,9 @@ Subscriber::Wait Subscriber::WaitAfter(PageReader::End end, absl::Duration deadl
 }
 
 Scheduler::Scheduler(const Catalog& catalog, const std::vector<runtime::Partition*>& partitions) : catalog_(catalog) {
-  for (int i = 0; i < kWorkers; ++i) {
+  // Reading another instance's older events blocks a worker for a round trip.
+  const bool reads_peers = store::MovableLog::Of(partitions.front()->store()) != nullptr;
+  for (int i = 0; i < (reads_peers ? 4 * kWorkers : kWorkers); ++i) {
     threads_.push_back(daybook::internal::StartThread("subscriptions", [this] { Work(); }));
   }
   for (std::size_t i = 0; i < partitions.size(); ++i) {

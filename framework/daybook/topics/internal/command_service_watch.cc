@@ -131,9 +131,9 @@ struct CommandServiceWatch::Instance {
 
   absl::Status ServesEvents() const {
     if (!status.ok() || accepted.command_side().has_whole_log()) return status;
-    return absl::UnavailableError(absl::StrCat(
-        "the instance at ", address,
-        " runs with --copies, so it serves no events: add an instance without --copies to --writes_address"));
+    return absl::UnavailableError(
+        absl::StrCat("the instance at ", address,
+                     " runs with --copies, and cannot read all partitions: see its /cluster page, or upgrade it"));
   }
 
   std::string address;

@@ -59,7 +59,7 @@ class ServedLog {
         ReplaceInvalidUtf8(ToStd(Usable().message())));  // first: the timelines are final once it is OK
     side.set_loading(ReplaceInvalidUtf8(Loading()));
     side.set_is_cluster(engine_.is_shared());
-    side.set_has_whole_log(engine_.has_whole_log());
+    side.set_has_whole_log(engine_.CheckPartitions().ok());
     for (const auto& aggregate : engine_.aggregates()) side.add_categories(aggregate.category);
     for (runtime::Partition* const partition : engine_.partitions()) {
       v1::CommandSide::Partition& described = *side.add_partitions();

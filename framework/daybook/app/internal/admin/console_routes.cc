@@ -76,7 +76,7 @@ Source SourceOf(const ServiceParts& parts, Engine& engine) {
     source.logs[PartitionId(i)] =
         console::internal::PartitionLog::Of(engine.log(PartitionId(i)), &store::EventStore::DurableWatermark);
   }
-  source.is_partial = !engine.has_whole_log();
+  source.is_partial = engine.has_external_events();
   source.program = SchemaVersionOf(parts.aggregates);
   source.decode = &DecodedMessage;
   source.upcast = [&parts](const store::EventView& event) {
@@ -114,12 +114,19 @@ class ConsoleRoutes {
     AddUnlessTaken(router, http::Method::kGet, "/console/map", Queued([this](const http::Query&) { return Map(); }));
     if (engine_.has_external_events()) return;
     const auto add = [&](std::string_view path, auto read) {
-      const auto read_source = [this, read](const http::Query& query) { return read(source_, query); };
+      const auto read_source = [this, read](const http::Query& query) -> absl::StatusOr<json::object> {
+        DAYBOOK_RETURN_IF_ERROR(engine_.CheckPartitions());
+        return read(source_, query);
+      };
       AddUnlessTaken(router, http::Method::kGet, path, LocalOnly(Queued(read_source)));
     };
     add("/console/events", &console::internal::SearchEvents);
     add("/console/causes", &console::internal::FindCauses);
-    add("/console/processes", &console::internal::ListProcesses);
+    add("/console/processes", [this](const Source& source, const http::Query& query) {
+      auto page = console::internal::ListProcesses(source, query);
+      if (page.ok() && !engine_.has_whole_log()) (*page)["is_partial"] = true;  // the to-do lists are
+      return page;
+    });
     add("/console/state", [this](const Source&, const http::Query& query) { return LatestState(query); });
     AddProcessActions(source_, engine_, host);
     AddStatePage(parts_.aggregates, engine_.store(), unqueued_);

@@ -13,6 +13,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
+#include "daybook/store/movable_log.h"
 
 namespace daybook::app::internal {
 
@@ -109,7 +110,10 @@ void WhenLogHas(const Api& api, const LogPlaces& places, absl::AnyInvocable<void
   const LogPlaces ends = engine.LogEnds();
   const auto is_there = [&](const LogPlace& place) {
     const Position end = ends[place.partition.value()].position;
-    const bool is_read_from_leader = !engine.has_whole_log() && models.empty() && end == Position();
+    const bool is_read_from_leader =
+        models.empty() &&
+        (engine.has_external_events() ? end == Position()
+                                      : store::IsRemote(engine.partitions()[place.partition.value()]->store()));
     return is_read_from_leader || end >= place.position;
   };
   if (std::ranges::all_of(places, is_there)) return done(absl::OkStatus());

@@ -18,6 +18,7 @@
 #include "daybook/runtime/partition_set.h"
 #include "daybook/store/internal/history.h"
 #include "daybook/store/memory/memory_event_store.h"
+#include "daybook/store/movable_log.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -39,6 +40,17 @@ absl::Status OpenTogether(const std::vector<store::RocksEventStoreOptions>& logs
   }
   for (const absl::Status& result : results) DAYBOOK_RETURN_IF_ERROR(result);
   return absl::OkStatus();
+}
+
+constexpr absl::Duration kPeersWait = absl::Seconds(10);  // they may all be starting too
+
+absl::StatusOr<Position> AwaitEnd(store::EventStore& log, absl::Duration deadline) {
+  while (true) {
+    const absl::Status reached = store::CheckReachable(log);
+    if (reached.ok()) return log.DurableWatermark();
+    if (MonotonicNow() >= deadline) return reached;
+    daybook::internal::Sleep(absl::Milliseconds(20));
+  }
 }
 
 void WarnOfUnenforcedErasures(const std::vector<AggregatePart>& aggregates) {
@@ -102,7 +114,11 @@ absl::Status StoredLog::OpenLogs(Logs which, store::Durability durability, const
 
 absl::Status StoredLog::CheckSchemas(const ServiceParts& parts, const EngineOptions& options) const {
   SchemaCheck check = {opened_.directory.path, options.accept_schema_changes};
-  for (const auto& log : opened_.events) check.AddLog(*log, log->DurableWatermark());
+  const absl::Duration deadline = MonotonicNow() + kPeersWait;
+  for (const auto& log : opened_.events) {
+    check.AddLog(*log, log->DurableWatermark());
+    if (!has_whole_log()) check.logs.back().find_end = [&log, deadline] { return AwaitEnd(*log, deadline); };
+  }
   return CheckAndRecordSchemas(parts.aggregates, check);
 }
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/ticks.h"
 #include "daybook/base/status.h"
+#include "daybook/store/movable_log.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -35,7 +36,7 @@ absl::Status Ticker::Advance() {
   DAYBOOK_ASSIGN_OR_RETURN(const PartitionId number, engine_.partition().PartitionOf(stream_));
   runtime::Partition& partition = *engine_.partitions()[number.value()];
   const bool leads = partition.term() != 0;
-  if (!leads && !engine_.has_whole_log()) {
+  if (!leads && (engine_.has_external_events() || store::IsRemote(partition.store()))) {
     const absl::MutexLock lock(&mu_);
     last_.reset();
     return absl::OkStatus();

@@ -68,7 +68,8 @@ void AddRebuildRoutes(const ServiceParts& parts, Engine& engine, http::Router& r
 
 absl::Status DropModelsToRebuild(Engine& engine) {
   // After a conflict, a read model may hold the last copy of changes.
-  if (engine.directory().path.empty() || !engine.conflict().ok() || !engine.has_whole_log()) return absl::OkStatus();
+  if (engine.directory().path.empty() || !engine.conflict().ok() || engine.has_external_events())
+    return absl::OkStatus();
   for (const std::string& model : engine.read_models().TableNames()) {
     if (!IsRequested(engine, model)) continue;
     Log(LogLevel::kInfo, "rebuilding a read model, as requested", {{"projection", model}});

@@ -110,6 +110,8 @@ absl::StatusOr<std::string> FindAffectedEvent(const std::vector<ParsedVersion>& 
     };
     const SchemaCheck::Log& events = check.logs[static_cast<std::size_t>(log)];
     const Position after = start_of(versions[version]);
+    if (events.find_end)
+      return absl::StrCat("any in partition ", log, ", which no running instance can serve for a check");
     const Position last = std::min(start_of(versions[version + 1]), events.end);
     if (last <= after) continue;
     Log(LogLevel::kInfo, "reading the log, to see whether a schema change affects stored events",
@@ -192,6 +194,18 @@ v1::StoredSchemas WarnOfUnchecked(const absl::Status& why, v1::StoredSchemas rep
   return replacement;
 }
 
+// A log that cannot be reached keeps its find_end, and the new version is taken to begin with the previous one.
+SchemaCheck WithEnds(SchemaCheck check, const v1::SchemaVersion& previous) {
+  for (int i = 0; i < std::ssize(check.logs); ++i) {
+    SchemaCheck::Log& log = check.logs[static_cast<std::size_t>(i)];
+    if (!log.find_end) continue;
+    const absl::StatusOr<Position> end = log.find_end();
+    log.end = end.value_or(Position(i < previous.log_ends_size() ? previous.log_ends(i) : 0));
+    if (end.ok()) log.find_end = nullptr;
+  }
+  return check;
+}
+
 // Returns the file with the program's version; nullopt if it needs no change.
 absl::StatusOr<std::optional<v1::StoredSchemas>> WithCheckedVersion(const std::vector<AggregatePart>& aggregates,
                                                                     const SchemaCheck& check) {
@@ -210,10 +224,11 @@ absl::StatusOr<std::optional<v1::StoredSchemas>> WithCheckedVersion(const std::v
   if (!stored.ok()) return WarnOfUnchecked(stored.status(), std::move(first));
   if (stored->versions().empty()) return first;
   v1::SchemaVersion& added = *stored->add_versions() = program;
-  for (const SchemaCheck::Log& log : check.logs) added.add_log_ends(log.end.value());
+  const SchemaCheck resolved = WithEnds(check, stored->versions(stored->versions_size() - 2));
+  for (const SchemaCheck::Log& log : resolved.logs) added.add_log_ends(log.end.value());
   const absl::StatusOr<std::vector<ParsedVersion>> versions = ParseVersions(*stored);
   if (!versions.ok()) return WarnOfUnchecked(versions.status(), std::move(first));
-  DAYBOOK_RETURN_IF_ERROR(CompareVersions(*versions, check));
+  DAYBOOK_RETURN_IF_ERROR(CompareVersions(*versions, resolved));
   return *std::move(stored);
 }
 

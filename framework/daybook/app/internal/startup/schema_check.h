@@ -25,6 +25,8 @@ struct SchemaCheck {
   struct Log {
     Position end;
     std::function<std::unique_ptr<store::EventCursor>(Position from)> read;
+    // Replaces `end` for a log that may be on another instance. It is called only if the schemas have changed.
+    std::function<absl::StatusOr<Position>()> find_end = {};
   };
 
   // The log must outlive the check.

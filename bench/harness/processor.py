@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import pathlib
 from collections.abc import Collection
@@ -41,7 +42,10 @@ def thread_seconds(pids: Collection[int]) -> dict[str, float]:
                 name, _, fields = stat.read_text("utf-8", "replace").partition("(")[2].rpartition(")")
             except OSError:
                 continue
-            used[name] = used.get(name, 0) + sum(map(int, fields.split()[11:13])) / TICKS
+            seconds = sum(map(int, fields.split()[11:13])) / TICKS
+            with contextlib.suppress(OSError):  # ticks are too coarse for many threads that each do little
+                seconds = int(stat.with_name("schedstat").read_text("ascii").split()[0]) / 1e9 or seconds
+            used[name] = used.get(name, 0) + seconds
     return used
 
 

@@ -1,0 +1,1 @@
+"""What each instance stores and computes as a cluster grows."""

@@ -118,6 +118,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests/system/transfers/kill_test.py",
         [TRANSFERS, WITNESS, "--kills", 100],
     ),
+    "resizing": (
+        "money is conserved while a cluster grows from three to six instances and shrinks again, ten times with kills",
+        "tests/system/transfers/resizing_test.py",
+        [TRANSFERS, WITNESS, "instances", "--rounds", 10],
+    ),
     "postgres": (
         "read models in PostgreSQL equal a replay after 60 kills and freezes of three instances and of the database",
         "tests/system/postgres/faults_test.py",

@@ -16,6 +16,18 @@ if(TARGET transfers_banks)
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/isolation_test.py $<TARGET_FILE:transfers>)
   set_tests_properties(TransfersTest.ParticipantsAreIsolated PROPERTIES TIMEOUT 300 LABELS "system;slow")
 
+  if(TARGET PostgreSQL::PostgreSQL)
+    set(programs $<TARGET_FILE:transfers> $<TARGET_FILE:transfers_witness>)
+    add_test(NAME transfers.ledger COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/ledger_test.py ${programs})
+    set_tests_properties(transfers.ledger PROPERTIES TIMEOUT 300 LABELS "system;slow" SKIP_RETURN_CODE 77)
+    foreach(change instances partitions)
+      add_test(NAME transfers.more_${change}
+               COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/resizing_test.py ${programs} ${change})
+      set_tests_properties(transfers.more_${change} PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka
+                                                               COST 1000 SKIP_RETURN_CODE 77)
+    endforeach()
+  endif()
+
   # The same service, called by Mojaloop's own client.
   add_test(NAME TransfersTest.MojaloopsClientIsServed
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/mojaloop_test.py $<TARGET_FILE:transfers>)

@@ -1,6 +1,9 @@
 // Sends transfers of every kind to the example `transfers`, which may be killed at any time. Then it asks the API what
 // has become of them: no money is lost or made, nobody owes more than it may, each transfer has one end, and both sides
 // were told. It prints what is wrong, one line each, and ends with 1 if anything is.
+#include <poll.h>
+#include <unistd.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -29,6 +32,8 @@ ABSL_FLAG(std::uint16_t, port, 0, "of the service on 127.0.0.1");
 ABSL_FLAG(std::uint64_t, seed, 1, "of the transfers");
 ABSL_FLAG(std::size_t, transfers, 20'000, "how many");
 ABSL_FLAG(std::size_t, open, 500, "how many are under way at once");
+ABSL_FLAG(std::vector<std::string>, other_services, {}, "host:port of further instances that get requests");
+ABSL_FLAG(int, rate, 0, "send at most so many per second, and only until standard input ends; 0 = send all");
 
 namespace transfers::tests {
 namespace {
@@ -169,14 +174,23 @@ class LimitWatch {
   std::jthread thread_;
 };
 
+// Returns false if no more transfers are to be sent.
+bool AwaitTurn() {
+  const int rate = absl::GetFlag(FLAGS_rate);
+  pollfd input = {STDIN_FILENO, POLLIN, 0};
+  return rate == 0 || poll(&input, 1, 1000 / rate) <= 0;
+}
+
 std::vector<std::string> Run() {
   const std::uint16_t port = absl::GetFlag(FLAGS_port);
   const Mix mix = {.seed = absl::GetFlag(FLAGS_seed), .unhappy = 0.3, .is_rough = true};
   const std::size_t count = absl::GetFlag(FLAGS_transfers);
-  Banks banks({.services = {absl::StrCat("127.0.0.1:", port)}, .mix = mix, .transfers = count});
+  std::vector<std::string> services = absl::GetFlag(FLAGS_other_services);
+  services.push_back(absl::StrCat("127.0.0.1:", port));
+  Banks banks({.services = services, .mix = mix, .transfers = count});
   LimitWatch limits(port);
   bool goes_on = true;
-  for (std::size_t i = 0; i < count && goes_on; ++i) {
+  for (std::size_t i = 0; i < count && goes_on && AwaitTurn(); ++i) {
     banks.Send(i, daybook::MonotonicNow());
     goes_on = banks.AwaitOpen(absl::GetFlag(FLAGS_open), kPatience);
   }

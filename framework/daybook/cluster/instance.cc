@@ -290,10 +290,11 @@ std::size_t Instance::CopiesElsewhere(PartitionId partition) const {
   return copies;
 }
 
-forwarding::MakeFolder::result_type Instance::OfferReplica(std::uint32_t partition) {
-  const std::shared_ptr<store::EventStore> replica = partition < hosted_.size() ? hosted_[partition]->copy() : nullptr;
+forwarding::MakeFolder::result_type Instance::OfferReplica(PartitionId partition) {
+  const std::shared_ptr<store::EventStore> replica =
+      partition.value() < hosted_.size() ? hosted_[partition.value()]->copy() : nullptr;
   if (replica == nullptr || !options_.folders.offer) return absl::NotFoundError("it has no files of the partition");
-  DAYBOOK_RETURN_IF_ERROR(hosted_[partition]->health());
+  DAYBOOK_RETURN_IF_ERROR(hosted_[partition.value()]->health());
   return options_.folders.offer(*replica);
 }
 
@@ -398,7 +399,7 @@ absl::Status Instance::Serve(const bus::CommandRouter& router) {
   server.journal = options_.journal;
   server.respond = options_.respond;
   server.make_folder = options_.make_folder;
-  server.make_partition_folder = [this](std::uint32_t partition) { return OfferReplica(partition); };
+  server.make_partition_folder = [this](PartitionId partition) { return OfferReplica(partition); };
   server.copy_of = [this](PartitionId partition) {
     return partition.value() < hosted_.size() ? hosted_[partition.value()]->copy() : nullptr;
   };

@@ -182,7 +182,7 @@ class Instance {
   // Takes commands for the hosted partitions, by their numbers.
   absl::Status JoinPartitions(const std::vector<runtime::CommandCarrier*>& carriers);
   std::size_t CopiesElsewhere(PartitionId partition) const;
-  forwarding::MakeFolder::result_type OfferReplica(std::uint32_t partition);
+  forwarding::MakeFolder::result_type OfferReplica(PartitionId partition);
   // Reads what the journal holds now.
   absl::Status CatchUp();
   absl::Status WatchJournal();

@@ -47,7 +47,7 @@ class Member {
                                                       const std::vector<Replica*>& replicas) {
     return Join(options, bus, std::vector<HostedPartition*>(replicas.begin(), replicas.end()));
   }
-  // Is told the group's generation and this instance's partitions, which may be none. Generation -1: it is not a member now.
+  // Is told the group's generation and this instance's partitions, which may be none. Generation -1 = no member.
   using Proposed = std::function<void(bus::Generation generation, const std::vector<bool>& is_ours)>;
   // Like Join, but leaves it to `proposed` to assign the partitions.
   static absl::StatusOr<std::unique_ptr<Member>> JoinWith(const bus::MembershipOptions& options, bus::Bus& bus,

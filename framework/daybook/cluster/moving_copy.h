@@ -52,7 +52,7 @@ struct MovingCopyOptions {
   absl::Duration move_after = absl::Minutes(5);
   std::function<std::size_t()> copies_elsewhere;  // asks them now
   std::shared_ptr<store::EventStore> elsewhere;   // reads while there is no copy here
-  // Called before a new replica is opened. OK: a peer's files are in place, or the journal has everything. May be empty.
+  // Called before a new replica is opened. OK: a peer's files are in place, or the journal has all. May be empty.
   std::function<absl::Status(const std::function<bool()>& is_over)> fetch = {};
   // Called while a new replica catches up. After an error, that replica is deleted. May be empty.
   std::function<absl::Status()> check_room = {};

@@ -1,5 +1,6 @@
 #include "daybook/cluster/owner_watch.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -87,6 +88,12 @@ std::optional<std::size_t> OwnerWatch::TakeDue() {
 }
 
 void OwnerWatch::Run(const std::stop_token& stop) {
+  const std::stop_callback wake(stop, [this] { absl::MutexLock lock(&mu_); });  // re-evaluates the condition
+  const auto has_work = [&] {
+    mu_.AssertReaderHeld();
+    return stop.stop_requested() ||
+           std::ranges::any_of(partitions_, [](const Watched& one) { return one.is_wanted && one.is_doubted; });
+  };
   while (!stop.stop_requested()) {
     std::optional<std::size_t> due;
     {
@@ -95,6 +102,8 @@ void OwnerWatch::Run(const std::stop_token& stop) {
     }
     if (!due) {
       daybook::internal::WaitForStop(stop, kLookPause);
+      absl::MutexLock lock(&mu_);
+      mu_.AwaitWithTimeout(absl::Condition(&has_work), kLookEvery / 4);
       continue;
     }
     const bus::BusPartition partition(static_cast<std::int32_t>(*due));

@@ -43,7 +43,7 @@ absl::Status CopyFolder(const FolderCopyOptions& options,
   NameLog(log, context);
   v1::CopyRequest request;
   if (options.partition) {
-    request.set_partition(*options.partition);
+    request.set_partition(options.partition->value());
   } else {
     request.set_journal(options.journal);
   }

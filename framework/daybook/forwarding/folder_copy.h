@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/base/tls.h"
+#include "daybook/core/strong.h"
 
 namespace daybook::forwarding {
 
@@ -21,7 +22,7 @@ namespace daybook::forwarding {
 using MakeFolder = std::function<absl::StatusOr<std::shared_ptr<const std::string>>()>;
 
 // The same for the replica of one partition.
-using MakePartitionFolder = std::function<MakeFolder::result_type(std::uint32_t partition)>;
+using MakePartitionFolder = std::function<MakeFolder::result_type(PartitionId partition)>;
 
 struct FolderCopyOptions {
   std::string address;          // of the instance that has it, "host:port"
@@ -30,7 +31,7 @@ struct FolderCopyOptions {
   // Internal to the framework: the journal's terms, as in v1::LogName.
   std::vector<std::uint64_t> terms = {};
   // Copies only this partition's replica. A busy instance then gives kAborted, and one without it kNotFound.
-  std::optional<std::uint32_t> partition = std::nullopt;
+  std::optional<PartitionId> partition = std::nullopt;
 };
 
 // The next bytes of a file.

@@ -42,9 +42,10 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(topics_test SOURCES tests/cluster_page_test.cc tests/cluster_recovery_test.cc tests/command_side_test.cc
                                    tests/cluster_probes_test.cc tests/damaged_directory_test.cc tests/recovery_test.cc
                                    tests/cluster_backup_test.cc tests/split_test.cc tests/partial_processes_test.cc
+                                   tests/journal_retention_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook::testing_bus
          daybook::topic_source daybook_test_proto daybook_tool_parts
-    SLOW *SplitTest.*:ClusterBackupTest.*:ClusterRecoveryTest.*:*DamagedDirectoryTest.*:JournalRetentionTest.*:PartialProcessesTest.*)
+    SLOW *SplitTest.*:ClusterBackup*:ClusterRecovery*:*DamagedDirectory*:Journal*:MovedFiles*:PartialProcesses*)
   daybook_test(topics_listen_test SOURCES tests/listen_test.cc tests/publishing_test.cc tests/consuming_test.cc
                                           tests/command_role_test.cc tests/foreign_listen_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook_subscriptions_test_proto

@@ -12,7 +12,7 @@ namespace {
 
 TopicPartition GapSourceOf(const TopicPartition& source) { return {"daybook.gap:" + source.topic, source.partition}; }
 
-// An unreadable gap, as in a partition that is unreachable, is ignored. That can stop the consumer, but skips no record.
+// An unreadable gap, as in an unreachable partition, is ignored. That can stop the consumer, but skips no record.
 Offset EndOfStoredGap(store::EventStore& log, const Start& start) {
   if (!store::CheckReachable(log).ok()) return start.next;
   const std::string text =

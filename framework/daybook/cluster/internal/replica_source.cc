@@ -93,7 +93,7 @@ absl::Status ReplicaSource::CopyFrom(const std::string& address, PartitionId par
   v1::LogName log;
   terms_.Name(log);
   const forwarding::FolderCopyOptions request = {
-      address, options_.journal, options_.tls, {log.terms().begin(), log.terms().end()}, partition.value()};
+      address, options_.journal, options_.tls, {log.terms().begin(), log.terms().end()}, partition};
   Attempts& attempts = AttemptsAt(partition);
   DAYBOOK_RETURN_IF_ERROR(options_.folders.receive(partition, [&](const std::string& folder) {
     CopiedFiles files(folder);

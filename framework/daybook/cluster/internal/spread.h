@@ -10,7 +10,7 @@ namespace daybook::cluster::internal {
 // By partition, then by member: the cost of choosing that member. nullopt forbids it.
 using SpreadCosts = std::vector<std::vector<std::optional<int>>>;
 
-// Chooses `count` members for each partition, or all that are allowed if there are fewer. The members' loads are as even
+// Chooses `count` members for each partition, or all allowed ones if there are fewer. The members' loads are as even
 // as possible, and among such choices the total cost is the lowest. Returns the members of each partition, ascending.
 //
 // Thread safety: a free function.

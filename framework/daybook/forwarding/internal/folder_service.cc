@@ -102,7 +102,8 @@ class FolderService::Call final : public ::grpc::ServerWriteReactor<v1::CopiedPi
 }
 
 MakeFolder FolderService::MakerFor(const v1::CopyRequest& request) const {
-  if (request.has_partition() && make_partition_) return std::bind_front(make_partition_, request.partition());
+  if (request.has_partition() && make_partition_)
+    return std::bind_front(make_partition_, PartitionId(request.partition()));
   return request.journal() == journal_ ? make_ : nullptr;
 }
 

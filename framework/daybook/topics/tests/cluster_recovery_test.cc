@@ -2,8 +2,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <algorithm>
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -17,208 +15,27 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
 #include "daybook/app/app.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/memory/memory_bus.h"
-#include "daybook/bus/send_and_wait.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/journal_record.h"
 #include "daybook/cluster/journal_topic.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/testing/temporary_directory.h"
 #include "daybook/topics/cluster_import.h"
 #include "daybook/topics/command_side.h"
-#include "daybook/topics/copy_folders.h"
-#include "daybook/topics/internal/cluster_log.h"
 #include "daybook/topics/internal/expired_replica.h"
 #include "daybook/topics/internal/journal_start.h"
-#include "daybook/topics/internal/leave_cluster.h"
-#include "daybook/topics/store_folders.h"
+#include "daybook/topics/tests/cluster_on_disk.h"
 
 namespace daybook::topics::cluster_recovery_test {
 namespace {
 
-namespace fs = std::filesystem;
-using runtime::Account;
 using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::Not;
-
-constexpr std::size_t kPartitions = 4;
-constexpr int kAccounts = 12;
-constexpr char kJournal[] = "journal";
-constexpr absl::Duration kLong = absl::Minutes(1);
-constexpr absl::Duration kRetention = absl::Hours(168);
-
-struct LastEvents {
-  static constexpr std::string_view kName = "last_events.v1";
-  template <class Event>
-  static void On(const Recorded<Event>& recorded, ViewWriter& out) {
-    out.Put(recorded.stream.key(), absl::StrCat(recorded.revision.value()));
-  }
-};
-
-App MakeApp(std::size_t copies = 0) {
-  App app({.name = "accounts", .about = "Accounts.", .version = "1"});
-  app.Add<Account>();
-  if (copies == 0) app.Project<LastEvents, Account>();
-  return app;
-}
-
-std::string TextOf(const absl::Status& status) { return absl::StrCat(ReasonOf(status), " ", status.message()); }
-
-// What a caller keeps of a change.
-struct Seen {
-  StreamId stream;
-  Revision revision;
-  std::string tag;
-  std::string token;
-};
-
-// A running service: alone, or an instance.
-struct Node {
-  std::unique_ptr<app::Engine> engine;
-  const cluster::Instance* instance = nullptr;
-
-  absl::StatusOr<runtime::CommandOutcome> Do(int account, Account::Command command) const {
-    return engine->executor<Account>().ExecuteAndWait(absl::StrCat(account), std::move(command),
-                                                      {.deadline = absl::Now() + kLong});
-  }
-  void OpenAccounts() const {
-    for (int i = 0; i < kAccounts; ++i) ASSERT_EQ(Do(i, runtime::Open()).status(), absl::OkStatus());
-  }
-  // Fails unless it finds every account.
-  std::vector<Seen> DepositToAll() const {
-    std::vector<Seen> all;
-    for (int i = 0; i < kAccounts; ++i) {
-      const absl::StatusOr<runtime::CommandOutcome> done = Do(i, runtime::Deposit(1));
-      EXPECT_TRUE(done.ok() && done->event_count == 1) << i << " " << done.status();
-      if (!done.ok()) continue;
-      all.push_back({done->stream, done->revision, engine->history().TagOf(done->stream, done->revision),
-                     engine->history().TokenOf("accounts", done->place()).Encode()});
-    }
-    return all;
-  }
-  int CountValidTags(const std::vector<Seen>& all) const {
-    int valid = 0;
-    for (const Seen& seen : all) {
-      const app::Preconditions conditions = {.if_match = *app::EntityTags::Parse({seen.tag})};
-      valid += engine->history().WithoutLostTags(conditions, seen.stream).AllowRevision(seen.revision) ? 1 : 0;
-    }
-    return valid;
-  }
-  int CountValidTokens(const std::vector<Seen>& all) const {
-    int valid = 0;
-    for (const Seen& seen : all)
-      valid += engine->history().PlacesOf("accounts", kPartitions, {seen.token}).ok() ? 1 : 0;
-    return valid;
-  }
-  std::uint64_t events() const {
-    std::uint64_t sum = 0;
-    for (const LogPlace& end : engine->LogEnds()) sum += end.position.value();
-    return sum;
-  }
-};
-
-struct StartOptions {
-  std::string journal = kJournal;
-  std::size_t partitions = kPartitions;  // --partitions
-  std::size_t copies = 0;
-  int replication = 1;
-  absl::Duration retention = absl::InfiniteDuration();
-  std::function<void(cluster::CopyFolders&)> adjust_folders = [](cluster::CopyFolders&) {};
-};
-
-class ClusterRecoveryTest : public ::testing::Test {
- protected:
-  std::string Path(const std::string& name) const { return absl::StrCat(directory_.path(), "/", name); }
-  void CopyDirectory(const std::string& from, const std::string& to) const {
-    fs::copy(Path(from), Path(to), fs::copy_options::recursive);
-  }
-
-  absl::StatusOr<Node> TryJoin(const std::string& name, const StartOptions& start = {}) {
-    internal::JournalRequest request = {start.journal, Path(name), start.partitions, start.replication};
-    request.retention = start.retention;
-    DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, *bus_));
-    DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, *bus_));
-    if (start.copies != 0) {
-      DAYBOOK_RETURN_IF_ERROR(internal::SetExpiredPartitionsAside(Path(name), start.journal, plan));
-    } else if (internal::HasExpiredRecords(plan)) {
-      DAYBOOK_RETURN_IF_ERROR(
-          internal::RefillExpiredReplica({start.journal, plan.partitions, std::nullopt, Path(name)}, plan, *bus_));
-    }
-    cluster::InstanceOptions options;
-    const auto folders = std::make_shared<StoreFolders>();
-    options.make_folder = [folders] { return folders->Make(); };
-    options.retention = start.retention;
-    options.journal = start.journal;
-    options.drain_timeout = absl::ZeroDuration();
-    options.journal_check_interval = absl::Milliseconds(20);
-    options.copies = start.copies;
-    options.replication = start.replication;
-    options.folders = CopyFoldersOf({Path(name), plan.partitions, kRetention});
-    start.adjust_folders(options.folders);
-    const auto log = std::make_shared<internal::ClusterLog>(*bus_, options, plan.partitions);
-    DAYBOOK_ASSIGN_OR_RETURN(auto engine, MakeApp(start.copies).Open({.data_dir = Path(name), .shared_log = log}));
-    if (start.copies == 0) folders->Open(Path(name), engine->stores(), [] { return absl::OkStatus(); });
-    return Node{std::move(engine), log->instance()};
-  }
-  absl::StatusOr<Node> TryAlone(const std::string& name, std::size_t partitions = kPartitions) {
-    DAYBOOK_ASSIGN_OR_RETURN(auto engine, MakeApp().Open({.data_dir = Path(name), .partitions = partitions}));
-    return Node{std::move(engine)};
-  }
-  // These end the test program if the start fails.
-  Node Join(const std::string& name, const StartOptions& start = {}) { return TryJoin(name, start).value(); }
-  Node Alone(const std::string& name, std::size_t partitions = kPartitions) {
-    return TryAlone(name, partitions).value();
-  }
-  std::string JoinRefusal(const std::string& name, const StartOptions& start = {}) {
-    return TextOf(TryJoin(name, start).status());
-  }
-
-  absl::Status Import(const std::string& from, const std::string& to, std::size_t partitions = 0) {
-    app::Settings settings;
-    settings.data_dir = Path(to);
-    return ImportIntoCluster({Path(from), "new", partitions, 1}, MakeApp(), settings, *bus_);
-  }
-  absl::Status Leave(const std::string& name, std::size_t partitions = kPartitions) const {
-    return internal::LeaveCluster({Path(name), partitions, kRetention});
-  }
-
-  bool HasTopic(const std::string& topic) { return bus_->admin().DescribeTopic(topic, kLong).ok(); }
-  void CreateTopic(std::int32_t partitions = kPartitions) {
-    ASSERT_TRUE(bus_->admin().CreateTopic(cluster::JournalTopic(kJournal, partitions, 1), kLong).ok());
-  }
-  void DeleteTopic(const std::string& topic = kJournal) { ASSERT_TRUE(bus_->admin().DeleteTopic(topic, kLong).ok()); }
-  void AwaitMarker() {
-    const auto reader = bus_->NewConsumer({}).value();
-    ASSERT_TRUE(testing::Eventually([&] {
-      const absl::StatusOr<bus::OffsetRange> range = reader->Offsets({"journal.marker", bus::BusPartition(0)}, kLong);
-      return range.ok() && range->end > bus::Offset();
-    }));
-  }
-  bus::Offset End(std::int32_t partition) {
-    return bus_->NewConsumer({}).value()->Offsets({kJournal, bus::BusPartition(partition)}, kLong).value().end;
-  }
-  // Begins a term as release 0.2.0 does, without a header.
-  void WriteOpen(std::int32_t partition, std::uint64_t epoch) {
-    const std::string value = cluster::EncodeRecord(cluster::OpenRecord{.epoch = WriterEpoch(epoch)});
-    const auto producer = bus_->NewProducer({}).value();
-    ASSERT_TRUE(
-        producer->Send({.topic = kJournal, .partition = bus::BusPartition(partition), .value = value}, [](auto) {})
-            .ok());
-    ASSERT_TRUE(producer->Flush(kLong).ok());
-  }
-
-  // Two instances notice what `damage` does. Nobody starts afterwards, and the advice saves every event.
-  void ExpectRecoveryFrom(const std::function<void()>& damage, const std::string& finding);
-
-  std::unique_ptr<bus::Bus> bus_ = bus::NewMemoryBus();
-  const testing::TemporaryDirectory directory_;
-};
 
 // --- A forgotten flag ------------------------------------------------------------------------------------------------
 
@@ -304,7 +121,13 @@ TEST_F(ClusterRecoveryTest, ADirectoryWithDataCreatesNoTopic) {
 
 // --- A lost journal --------------------------------------------------------------------------------------------------
 
-void ClusterRecoveryTest::ExpectRecoveryFrom(const std::function<void()>& damage, const std::string& finding) {
+class JournalLossTest : public ClusterRecoveryTest {
+ protected:
+  // Two instances notice what `damage` does. Nobody starts afterwards, and the advice saves every event.
+  void ExpectRecoveryFrom(const std::function<void()>& damage, const std::string& finding);
+};
+
+void JournalLossTest::ExpectRecoveryFrom(const std::function<void()>& damage, const std::string& finding) {
   const auto advises_import =
       AllOf(HasSubstr("JOURNAL_LOST"), HasSubstr("--cluster_import"), Not(HasSubstr("empty its")));
   std::vector<Seen> acknowledged;
@@ -340,13 +163,12 @@ void ClusterRecoveryTest::ExpectRecoveryFrom(const std::function<void()>& damage
 }
 
 // Not marked as slow, so that the sanitizers see an instance being fenced.
-class JournalLossTest : public ClusterRecoveryTest {};
 
 TEST_F(JournalLossTest, ADeletedJournalIsRecovered) {
   ExpectRecoveryFrom([&] { DeleteTopic(); }, "was deleted");
 }
 
-TEST_F(ClusterRecoveryTest, AJournalThatWasDeletedWithItsMarkerIsRecovered) {
+TEST_F(JournalLossTest, AJournalThatWasDeletedWithItsMarkerIsRecovered) {
   ExpectRecoveryFrom(
       [&] {
         DeleteTopic("journal.marker");
@@ -355,7 +177,7 @@ TEST_F(ClusterRecoveryTest, AJournalThatWasDeletedWithItsMarkerIsRecovered) {
       "was deleted");
 }
 
-TEST_F(ClusterRecoveryTest, ARecreatedJournalIsRecovered) {
+TEST_F(JournalLossTest, ARecreatedJournalIsRecovered) {
   ExpectRecoveryFrom(
       [&] {
         DeleteTopic();
@@ -364,7 +186,7 @@ TEST_F(ClusterRecoveryTest, ARecreatedJournalIsRecovered) {
       "the journal journal was");
 }
 
-TEST_F(ClusterRecoveryTest, AnExpiredJournalIsRecovered) {
+TEST_F(JournalLossTest, AnExpiredJournalIsRecovered) {
   const auto expire = [&] {
     ASSERT_TRUE(bus_->admin().DeleteRecords({kJournal, bus::BusPartition(2)}, End(2), kLong).ok());
   };
@@ -385,200 +207,6 @@ TEST(JournalSettingsTest, ThoseThatLoseRecordsAreNamed) {
   topic.config.erase("retention.ms");
   EXPECT_THAT(TextOf(cluster::internal::CheckJournalSettings(topic)),
               AllOf(HasSubstr("cleanup.policy=compact, not delete"), HasSubstr("retention.ms=(default), not -1")));
-}
-
-// --- A retention -----------------------------------------------------------------------------------------------------
-
-class JournalRetentionTest : public ClusterRecoveryTest {
- protected:
-  void ExpireAll() {
-    for (std::int32_t i = 0; i < static_cast<std::int32_t>(kPartitions); ++i) {
-      ASSERT_EQ(bus_->admin().DeleteRecords({kJournal, bus::BusPartition(i)}, End(i), kLong), absl::OkStatus());
-    }
-  }
-  // Waits until the instance leads every partition, and the marker topic has its address.
-  void AwaitLeading(const Node& node) {
-    ASSERT_TRUE(testing::Eventually([&] {
-      const auto tail = bus::ReadTail(*bus_, {"journal.marker", bus::BusPartition(0)}, 1, kLong);
-      const auto all = node.instance->Partitions();
-      return tail.ok() && !tail->empty() && tail->records()[0].value == "used by " + node.instance->address() &&
-             std::all_of(all.begin(), all.end(), [](const auto& one) { return one.is_owner; });
-    }));
-  }
-
-  const StartOptions expiring_ = {.retention = absl::Hours(24 * 21)};
-};
-
-TEST_F(JournalRetentionTest, AnIdleClusterWhoseRecordsHaveAllExpiredStartsAndFailsOver) {
-  Join("a", expiring_).OpenAccounts();
-  AwaitLeading(Join("a", expiring_));  // its terms have no batches
-  CopyDirectory("a", "b");
-  ExpireAll();
-  std::optional<Node> first = Join("a", expiring_);
-  const Node second = Join("b", expiring_);
-  first->DepositToAll();
-  first.reset();
-  second.DepositToAll();
-  EXPECT_EQ(second.events(), 3U * kAccounts);
-  EXPECT_EQ(second.instance->health(), absl::OkStatus());
-  EXPECT_EQ(second.instance->topic_health(), absl::OkStatus());
-}
-
-TEST_F(JournalRetentionTest, AFormerLeaderStaysFencedAfterTheRecordOfItsSuccessorHasExpired) {
-  cluster::Term former;
-  {
-    const Node node = Join("a", expiring_);
-    node.OpenAccounts();
-    former = node.instance->Partitions()[0].term;
-  }
-  AwaitLeading(Join("a", expiring_));
-  ExpireAll();
-  const std::string late =
-      cluster::EncodeRecord(cluster::BatchRecord{former.epoch, former.writer, former.next, true, "damaged"});
-  const bus::OutgoingRecord record = {.topic = kJournal, .partition = bus::BusPartition(0), .value = late};
-  ASSERT_EQ(bus::SendAndWait(*bus_, "test", {&record, 1}, kLong), absl::OkStatus());
-  Join("a", expiring_).DepositToAll();
-}
-
-TEST_F(JournalRetentionTest, AnOldOrNewReplicaIsRefusedUntilAnotherInstanceRefillsIt) {
-  Join("a", expiring_).OpenAccounts();
-  CopyDirectory("a", "old");
-  Join("a", expiring_).DepositToAll();
-  ExpireAll();
-  const auto advice = AllOf(HasSubstr("REPLICA_EXPIRED"), HasSubstr("recent replica"), HasSubstr("--cluster_import"));
-  EXPECT_THAT(JoinRefusal("old", expiring_), AllOf(advice, HasSubstr("is too old")));
-  EXPECT_THAT(JoinRefusal("new", expiring_), AllOf(advice, HasSubstr("has no data")));
-  Alone("standalone").OpenAccounts();
-
-  const Node peer = Join("a", expiring_);
-  AwaitLeading(peer);
-  peer.DepositToAll();
-  for (std::int32_t i = 0; i < static_cast<std::int32_t>(kPartitions); ++i) {  // only the marker names the peer now
-    const cluster::Term term = peer.instance->Partitions()[static_cast<std::size_t>(i)].term;
-    const bus::Offset opened(End(i).value() - static_cast<std::int64_t>(term.next.value()));
-    ASSERT_TRUE(bus_->admin().DeleteRecords({kJournal, bus::BusPartition(i)}, opened.Next(), kLong).ok());
-  }
-  EXPECT_THAT(JoinRefusal("standalone", expiring_), HasSubstr("REPLICA_MISMATCH"));
-  for (const char* const name : {"old", "new"}) EXPECT_EQ(Join(name, expiring_).events(), 3U * kAccounts) << name;
-  internal::DataCopies copies;
-  for (const char* const name : {"old", "new", "standalone"}) internal::AddExpiredReplicaCopies(Path(name), copies);
-  ASSERT_EQ(copies.size(), 1U);
-  EXPECT_EQ(copies[0].lifetime(), absl::InfiniteDuration());
-  EXPECT_TRUE(fs::exists(Path("old/expired-replica-1/events")));
-  peer.DepositToAll();
-}
-
-TEST_F(JournalRetentionTest, AnInstanceNeitherChangesTheTopicNorAcceptsAShorterRetention) {
-  const StartOptions other = {.journal = "other", .retention = expiring_.retention};
-  Join("unlimited", {.journal = "other"}).OpenAccounts();
-  const Node node = Join("unlimited", other);
-  EXPECT_TRUE(testing::Eventually([&] { return !node.instance->topic_health().ok(); }));
-  EXPECT_THAT(TextOf(node.instance->topic_health()),
-              HasSubstr("other --add-config retention.ms=1814400000,segment.ms=86400000"));
-  node.DepositToAll();
-
-  Join("a", expiring_).OpenAccounts();
-  EXPECT_THAT(JoinRefusal("a"), HasSubstr("set --cluster_retention"));
-  EXPECT_THAT(JoinRefusal("a", {.retention = 2 * expiring_.retention}), HasSubstr("set --cluster_retention"));
-  ExpireAll();
-  EXPECT_THAT(JoinRefusal("a"), HasSubstr("start with --cluster_retention"));
-}
-
-// --- Replicas that move ----------------------------------------------------------------------------------------------
-
-class MovedFilesTest : public JournalRetentionTest {
- protected:
-  static void AwaitReplicas(const Node& node) {
-    ASSERT_TRUE(testing::Eventually([&] {
-      return std::ranges::all_of(node.instance->Partitions(),
-                                 [](const auto& one) { return one.kind == forwarding::CopyState::Kind::kKept; });
-    })) << node.instance->move_error();
-  }
-  static void AwaitMoveError(const Node& node, const std::string& text) {
-    ASSERT_TRUE(testing::Eventually([&] {
-      return TextOf(node.instance->move_error()).find(text) != std::string::npos;
-    })) << node.instance->move_error();
-  }
-  void AwaitAnnouncement(const Node& node, const std::string& journal) {
-    ASSERT_TRUE(testing::Eventually([&] {
-      const auto tail = bus::ReadTail(*bus_, {journal + ".marker", bus::BusPartition(0)}, 1, kLong);
-      return tail.ok() && !tail->empty() &&
-             tail->records().back().value.value_or("").ends_with(node.instance->address());
-    }));
-  }
-
-  StartOptions partial_ = {.copies = 2, .retention = expiring_.retention};
-};
-
-TEST_F(MovedFilesTest, AnExpiredReplicaWaitsForThePeerThatHasTheData) {
-  {
-    const Node node = Join("a", partial_);
-    node.OpenAccounts();
-    AwaitAnnouncement(node, kJournal);
-  }
-  CopyDirectory("a", "old");
-  Join("a", partial_).DepositToAll();
-  ExpireAll();
-  const Node old = Join("old", partial_);
-  AwaitMoveError(old, "Start an instance that has a recent replica");
-  EXPECT_TRUE(fs::exists(Path("old/expired-replica-1/events/0-of-4")));
-  {
-    const Node recent = Join("a", partial_);
-    AwaitReplicas(old);
-  }
-  old.DepositToAll();
-  EXPECT_EQ(old.events(), 3U * kAccounts);
-}
-
-TEST_F(MovedFilesTest, AnImportedTimelineOutlivesItsRecord) {
-  Join("lost").OpenAccounts();
-  ASSERT_EQ(Import("lost", "a"), absl::OkStatus());
-  const Node full = Join("a", {.journal = "new", .retention = expiring_.retention});
-  const std::vector<Seen> seen = full.DepositToAll();
-  AwaitAnnouncement(full, "new");
-  for (std::int32_t i = 0; i < static_cast<std::int32_t>(kPartitions); ++i) {
-    ASSERT_TRUE(bus_->admin().DeleteRecords({"new", bus::BusPartition(i)}, bus::Offset(2), kLong).ok());
-  }
-  partial_.journal = "new";
-  const Node partial = Join("b", partial_);
-  AwaitReplicas(partial);
-  EXPECT_EQ(partial.CountValidTags(seen) + partial.CountValidTokens(seen), 2 * kAccounts);
-}
-
-TEST_F(MovedFilesTest, ACopyWaitsForRoomAndLeftoversAreDeletedInTheEnd) {
-  const Node peer = Join("a", partial_);
-  peer.OpenAccounts();
-  for (const char* const name : {"b/events/0-of-4.removed/x", "b/events/1-of-4.arriving/x"})
-    fs::create_directories(Path(name));
-  std::atomic<std::uint64_t> free_bytes = (256 << 20) + 100;  // the reserve, and too little for a replica
-  std::atomic<bool> refuses = true;
-  partial_.adjust_folders = [&](cluster::CopyFolders& folders) {
-    folders.free_bytes = [&] { return free_bytes.load(); };
-    folders.remove_leftovers = [&, remove = folders.remove_leftovers](PartitionId id) {
-      return refuses ? absl::UnavailableError("refused") : remove(id);
-    };
-  };
-  const Node node = Join("b", partial_);
-  AwaitMoveError(node, "free space");
-  EXPECT_FALSE(fs::exists(Path("b/events/0-of-4")));
-  node.DepositToAll();
-  free_bytes = 1 << 30;
-  AwaitReplicas(node);
-  AwaitMoveError(node, "refused");
-  refuses = false;
-  ASSERT_TRUE(testing::Eventually([&] { return node.instance->move_error().ok(); }));
-  EXPECT_EQ(std::distance(fs::directory_iterator(Path("b/events")), {}), 4);
-}
-
-TEST_F(MovedFilesTest, TheJournalIsReplayedIfCopiesKeepFailing) {
-  partial_.adjust_folders = [](cluster::CopyFolders& folders) {
-    folders.offer = [](store::EventStore&) { return absl::UnavailableError("unreadable"); };
-  };
-  const Node peer = Join("a", partial_);
-  peer.OpenAccounts();
-  const Node node = Join("b", partial_);
-  AwaitReplicas(node);
-  EXPECT_EQ(node.events(), 1U * kAccounts);
 }
 
 // --- Topics that an administrator has created ------------------------------------------------------------------------

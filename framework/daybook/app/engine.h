@@ -164,7 +164,8 @@ class Engine {
   const bus::CommandRouter& router() const { return router_; }
 
   // Returns OK if the read model can be served. Otherwise returns kUnavailable, with the reason CATCHING_UP while it
-  // catches up after a start, READ_MODEL_STOPPED once it has stopped and lacks changes, PARTITION_UNAVAILABLE or ERASURES_MISSING.
+  // catches up after a start, READ_MODEL_STOPPED once it has stopped and lacks changes, PARTITION_UNAVAILABLE or
+  // ERASURES_MISSING.
   absl::Status CheckModel(std::string_view name);
 
   // Internal to this module: App::Open calls it.

@@ -26,7 +26,6 @@
 #include "daybook/runtime/internal/follow_ups.h"
 #include "daybook/runtime/internal/state_copies.h"
 #include "daybook/runtime/noted_processes.h"
-#include "daybook/store/movable_log.h"
 
 namespace daybook::process {
 
@@ -74,11 +73,9 @@ absl::Status ProcessRunner::CheckNotDeclared(std::string_view category) {
         " began with the events after its first start, so it cannot begin with the first event of the log now"));
   };
   for (runtime::Partition* const log : partition_.parts()) {
-    absl::Status checked = store::CheckReachable(log->store());
-    if (checked.ok()) checked = check(*log);
-    // The peers may be starting too. The check then precedes this instance's leadership.
-    const bool is_deferred = absl::IsUnavailable(checked) && store::MovableLog::Of(log->store()) != nullptr;
-    DAYBOOK_RETURN_IF_ERROR(is_deferred ? log->AtEachTerm(check) : checked);
+    const absl::Status checked = check(*log);
+    // With --copies, the peers may be starting too. The check then precedes this instance's leadership.
+    DAYBOOK_RETURN_IF_ERROR(absl::IsUnavailable(checked) ? log->AtEachTerm(check) : checked);
   }
   return absl::OkStatus();
 }

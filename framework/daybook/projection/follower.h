@@ -23,6 +23,8 @@ class RowScopes {
     kContext,  // only this partition's events use the row, but rows of both other scopes depend on it
   };
 
+  enum class LocalRows : bool { kIncomplete, kComplete };
+
   virtual ~RowScopes() = default;
 
   // Classifies a change that an event of `partition` makes. `value` is empty for a read or a deletion.
@@ -33,7 +35,7 @@ class RowScopes {
   virtual bool IsLocalTo(PartitionId partition, std::string_view key, std::string_view value) const = 0;
 
   // Reports whether the table has the partition's local rows. It has none before the first report.
-  virtual void OnLocalRows(PartitionId partition, bool are_complete) = 0;
+  virtual void OnLocalRows(PartitionId partition, LocalRows rows) = 0;
 
   // Returns how long shared rows may lag behind another instance's events.
   virtual absl::Duration feed_interval() const = 0;

@@ -34,7 +34,9 @@ Agenda::Agenda(std::string category, projection::ReadModel list, std::shared_ptr
       own_(own),
       order_(order),
       timers_(clock),
-      needed_(own.logs()) {}
+      needed_(own.logs()) {
+  news_->SetOrdered(order == Order::kCausal);
+}
 
 bool Agenda::Update() {
   ListNews::News news = news_->Take();

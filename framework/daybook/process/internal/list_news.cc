@@ -44,7 +44,7 @@ void ListNews::OnShown(const LogPlace& place) {
   {
     absl::MutexLock lock(&mu_);
     RaiseTo(place, shown_);
-    is_urgent = is_urgent || shown_.size() > 1;  // an input may wait for the progress of another partition
+    is_urgent = is_urgent || (is_ordered_ && shown_.size() > 1);
     bytes_ += bytes;
     if (bytes_ > kNewsBytesMax) {
       bytes_ = 0;

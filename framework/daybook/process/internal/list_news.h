@@ -41,6 +41,8 @@ class ListNews final : public projection::RowFollower {
 
   News Take();
 
+  // Whether an input can wait for the progress of other partitions.
+  void SetOrdered(bool is_ordered) { is_ordered_ = is_ordered; }
   // Whether the runner can only go on once the read model shows more.
   void SetWaiting(bool is_waiting) { is_waiting_ = is_waiting; }
 
@@ -56,6 +58,7 @@ class ListNews final : public projection::RowFollower {
   const std::unique_ptr<TodoScopes> scopes_;
   Batch told_;  // only the projection's threads use it, one at a time
   std::atomic<bool> is_waiting_ = false;
+  std::atomic<bool> is_ordered_ = true;
 
   absl::Mutex mu_;
   News news_ ABSL_GUARDED_BY(mu_);

@@ -60,9 +60,9 @@ bool TodoScopes::IsLocalTo(PartitionId partition, std::string_view key, std::str
   }
 }
 
-void TodoScopes::OnLocalRows(PartitionId partition, bool are_complete) {
+void TodoScopes::OnLocalRows(PartitionId partition, LocalRows rows) {
   const absl::MutexLock lock(&mu_);
-  if (are_complete) {
+  if (rows == LocalRows::kComplete) {
     complete_.insert(partition);
   } else {
     complete_.erase(partition);

@@ -26,7 +26,7 @@ class TodoScopes final : public projection::RowScopes {
   Scope ScopeOf(PartitionId partition, std::string_view key, std::string_view value) const override;
   std::vector<std::string> PrefixesOf(PartitionId partition) const override;
   bool IsLocalTo(PartitionId partition, std::string_view key, std::string_view value) const override;
-  void OnLocalRows(PartitionId partition, bool are_complete) override;
+  void OnLocalRows(PartitionId partition, LocalRows rows) override;
   absl::Duration feed_interval() const override { return feed_interval_; }
 
   bool HasLocalRows(PartitionId partition) const;

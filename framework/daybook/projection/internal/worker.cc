@@ -256,7 +256,7 @@ absl::StatusOr<bool> Worker::Take(PartitionLog& log, std::span<const store::Even
     if (IsTimeToStore()) {
       DAYBOOK_RETURN_IF_ERROR(StoreKept());
     }
-    return log.staged.has_value();
+    return log.staged && kept_by_ == &log;
   }
   // At least 1: a clock may begin at 0.
   busy_since_ = std::max<std::int64_t>(1, absl::ToInt64Microseconds(settings.clock->Monotonic()));
@@ -264,7 +264,7 @@ absl::StatusOr<bool> Worker::Take(PartitionLog& log, std::span<const store::Even
   busy_since_ = 0;
   if (!projected.ok()) Discard();
   DAYBOOK_RETURN_IF_ERROR(projected);
-  return log.staged.has_value();
+  return log.staged && kept_by_ == &log;
 }
 
 absl::Duration Worker::WriteIntervalOf(const PartitionLog& log) const {
@@ -479,6 +479,7 @@ absl::Status Worker::Commit(PartitionLog& log, std::span<const store::EventView>
     writer_.Keep(*follower_);
     follower_->OnShown({log.partition, last.position});
     kept_last_ = MonotonicNow();
+    kept_by_ = &log;
     pending_rows_.reset();
     if (!kept_since_) kept_since_ = kept_last_;
     if (!IsTimeToStore()) return absl::OkStatus();

@@ -129,7 +129,7 @@ class Worker {
                                                       const Settings& settings);
   void UseFeed(PartitionLog& log, std::unique_ptr<EventFeed> feed);
   absl::Status Loop(PartitionLog& log, const Settings& settings);
-  // Applies a batch of the feed, which may be empty. Returns whether rows are kept for later.
+  // Applies a batch of the feed, which may be empty. Returns whether this thread must store kept rows later.
   absl::StatusOr<bool> Take(PartitionLog& log, std::span<const store::EventView> events, const Settings& settings);
   // Zero: it does not pause.
   absl::Duration WriteIntervalOf(const PartitionLog& log) const;
@@ -209,6 +209,7 @@ class Worker {
   ParkedEvents parked_;                       // read from any thread
   std::optional<absl::Duration> kept_since_;  // monotonic; nullopt: nothing is kept
   absl::Duration kept_last_;                  // when the last of it came
+  const PartitionLog* kept_by_ = nullptr;     // from this log, whose thread alone watches for the time to store
   std::optional<std::size_t> pending_rows_;   // kept rows that are put once, up to a limit; nullopt: not counted
   absl::Status lost_;                         // why what was kept could not be stored: nobody can go on from there
 

@@ -56,7 +56,8 @@ store::FeedFilter Worker::FilterOf(const PartitionLog& log, const Settings& sett
 }
 
 void Worker::ReportLocalRows(const PartitionLog& log) {
-  if (scopes_ != nullptr) scopes_->OnLocalRows(log.partition, !log.is_partial);
+  using enum RowScopes::LocalRows;
+  if (scopes_ != nullptr) scopes_->OnLocalRows(log.partition, log.is_partial ? kIncomplete : kComplete);
   if (log.shared_events == nullptr) return;
   log.shared_events->SetLocalRows(log.has_local_rows);
   log.shared_events->SetReplaying(log.is_partial);
@@ -120,7 +121,7 @@ absl::Status Worker::ReplayLocalRows(PartitionLog& log, const Settings& settings
 
 absl::Status Worker::DropLocalRows(PartitionLog& log) {
   // In this order, the follower cannot lead the partition and still count on its rows.
-  scopes_->OnLocalRows(log.partition, /*are_complete=*/false);
+  scopes_->OnLocalRows(log.partition, RowScopes::LocalRows::kIncomplete);
   if (log.movable->is_on_disk()) return absl::OkStatus();
   Checkpoint next = log.checkpoint;
   DAYBOOK_RETURN_IF_ERROR(DeleteLocalRows(log, scopes_->PrefixesOf(log.partition)));

@@ -48,7 +48,8 @@ class Subscriber {
   PageReader reader_;
 };
 
-// Runs all subscribers on two threads, or eight with --copies. One more thread per partition reads new events once, wakes the waiting
+// Runs all subscribers on two threads, or eight with --copies.
+// One more thread per partition reads new events once, wakes the waiting
 // subscribers that may want them, and advances the cursors of the others. It sleeps while nobody waits.
 //
 // Thread safety: every method from any thread, but Stop not from Subscriber::Run. The logs outlive it.

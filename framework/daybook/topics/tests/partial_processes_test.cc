@@ -1,4 +1,5 @@
 // Process managers on instances that keep two replicas of each partition.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -16,6 +17,7 @@
 #include "daybook/store/movable_log.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/temporary_directory.h"
 #include "daybook/topics/tests/cluster_instance.h"
 
 namespace daybook::topics::partial_processes_test {
@@ -138,6 +140,20 @@ TEST_F(PartialProcessesTest, AWrongClaimOfLocalInputsLosesNone) {
   std::string digits = OrderSeenBy(0);
   std::ranges::sort(digits);
   EXPECT_EQ(digits, "123456789");
+}
+
+TEST_F(PartialProcessesTest, AManagerCannotMoveItsStartWhileNoPeerRuns) {
+  const testing::TemporaryDirectory directory;
+  const auto open = [&](const App& app) {
+    app::EngineOptions options = ClusterInstanceOptions(*bus_, kPartitions, 2);
+    options.data_dir = directory.path();
+    return app.Open(options).status();
+  };
+  app_.Add<Account>().Process<Digits, From::kNow, Account>();
+  ASSERT_EQ(open(app_), absl::OkStatus());
+  App changed({.name = "accounts", .about = "Accounts.", .version = "2"});
+  changed.Add<Account>().Process<Digits, From::kBeginning, Account>();
+  EXPECT_THAT(open(changed).ToString(), ::testing::HasSubstr("began with From::kNow"));
 }
 
 TEST_F(PartialProcessesTest, ProcessesContinueWhileEveryInstanceIsReplaced) {

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <utility>
 
 #include "daybook/app/internal/engine/stored_log.h"
@@ -7,6 +8,18 @@
 
 namespace daybook::app::internal {
 namespace {
+
+// The log knows where a process manager began, but it may be out of reach until this instance has joined its peers.
+absl::Status CheckProcessStarts(const ServiceParts& parts, store::KeyValue& read_models) {
+  const std::vector<std::string> tables = read_models.TableNames();
+  for (const ModelPart& list : parts.models) {
+    if (list.process.empty() || (list.is_wanted && !list.is_wanted())) continue;
+    if (std::ranges::count(tables, list.name + ".now") == 0) continue;
+    return absl::FailedPreconditionError("the process manager " + list.process +
+                                         " began with From::kNow, so it cannot use From::kBeginning. Change it back");
+  }
+  return absl::OkStatus();
+}
 
 class ReplicatedLog final : public StoredLog {
  public:
@@ -37,6 +50,7 @@ class ReplicatedLog final : public StoredLog {
 
   absl::StatusOr<runtime::Partition*> StartPartitions(const ServiceParts& parts, const EngineOptions& /*options*/,
                                                       runtime::PartitionOptions each, History& /*history*/) override {
+    if (!has_whole_log()) DAYBOOK_RETURN_IF_ERROR(CheckProcessStarts(parts, *opened_.read_models));
     each.prepare_term = runtime::TagAtTakeover(TaggedCategoriesOf(parts));
     DAYBOOK_ASSIGN_OR_RETURN(runtime::Partition* const all, cluster_->Open(each, logs()));
     if (!has_whole_log()) return all;  // each projection compares its checkpoints once the partitions can be read

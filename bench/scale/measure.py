@@ -108,7 +108,9 @@ class Bench:
             load = self.transfers
         argv += shape.flags(name, self.brokers.bootstrap)
         with running(shape, argv, self.folder / name) as instances, load(instances) as send:
-            pids = [*(one.worker.pid for one in instances), self.database.pid, self.brokers.brokers[1].pid]
+            database, broker = self.database.pid, self.brokers.brokers[1].pid
+            assert database and broker
+            pids = [*(one.worker.pid for one in instances), database, broker]
             await_rest(instances)
             bytes_before = self.stored_bytes(name, instances)
             time.sleep(2)  # pollers slow down after the warm-up

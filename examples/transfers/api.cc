@@ -131,8 +131,8 @@ void TakeAnswer(const RequestReader& reader, v1::PayeeCommand callback, Pending 
   if (!engine.has_whole_log())
     return transfers.Execute(reader.id(), std::move(callback), FromSender(reader), std::move(respond));
   // Otherwise the leader may run a release without PayeeCommand.
-  auto command = callback.has_abort() ? Transfer::Command(std::move(*callback.mutable_abort()))
-                                      : Transfer::Command(std::move(*callback.mutable_fulfil()));
+  auto command = callback.has_rejection() ? Transfer::Command(std::move(*callback.mutable_rejection()))
+                                          : Transfer::Command(std::move(*callback.mutable_fulfil()));
   auto guard = [parties = std::move(callback)](const TransferState& state) {
     const std::optional<daybook::Reject> refusal = CheckParties(state, parties);
     return refusal ? absl::Status(static_cast<absl::StatusCode>(refusal->code), refusal->message) : absl::OkStatus();
@@ -150,7 +150,7 @@ void TakeFulfilment(const http::Request& request, Pending pending) {
 void TakeRejection(const http::Request& request, Pending pending) {
   RequestReader reader(request);
   v1::PayeeCommand callback;
-  *callback.mutable_abort() = reader.ReadAbort();
+  *callback.mutable_rejection() = reader.ReadAbort();
   TakeAnswer(reader, std::move(callback), std::move(pending));
 }
 

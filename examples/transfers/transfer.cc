@@ -216,7 +216,8 @@ std::optional<Reject> CheckParties(const v1::TransferState& state, const v1::Pay
 
 Transfer::Decision Transfer::Decide(const State& state, const v1::PayeeCommand& command, const Context& context) {
   if (const std::optional<Reject> refusal = CheckParties(state, command)) return *refusal;
-  return command.has_abort() ? Decide(state, command.abort(), context) : Decide(state, command.fulfil(), context);
+  return command.has_rejection() ? Decide(state, command.rejection(), context)
+                                 : Decide(state, command.fulfil(), context);
 }
 
 void Transfer::Evolve(State& state, const v1::Prepared& event) { Receive(state, event); }

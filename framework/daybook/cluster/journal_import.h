@@ -48,8 +48,8 @@ struct ImportReport {
 //   DAYBOOK_ASSIGN_OR_RETURN(const auto log, store::RocksEventReader::Open("/var/lib/payees/events/0"));
 //   DAYBOOK_ASSIGN_OR_RETURN(const ImportReport done, ImportLogs(options, bus, {log.get()}, copies));
 //
-// Events keep everything but their positions. If there are as many logs as partitions, and the same streams in each,
-// they keep those, too. Process managers need either that, or a split: a multiple of the old number of partitions. Repeated commands get their first outcome, with another position.
+// Events keep everything but their positions, and those too if each log becomes one partition. Process managers need
+// that, or a split into a multiple of the partitions. Repeated commands get their first outcome, with another position.
 // Deadlines, inputs and timelines are kept. Snapshots are left out. At the end, the journal is compared with the logs.
 //
 // If it is interrupted, call it again with the same logs and copies, or with empty ones: it continues. Until it has

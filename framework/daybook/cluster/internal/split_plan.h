@@ -23,7 +23,7 @@ namespace daybook::cluster::internal {
 //
 // Thread safety: one thread at a time.
 // Invariants:
-//   1. Partition p has only events of the log p % logs, in their order. Translated positions therefore keep their order.
+//   1. Partition p has only events of the log p % logs, in their order. So translated positions keep their order.
 //   2. Each partition starts with one marker for each process manager, which says that the imported events are handled.
 //      Otherwise a new to-do list would deliver events that a single log has ignored.
 class SplitPlan {

@@ -28,7 +28,7 @@ from tests.data_fault import data_fault
 from tests.system.beneficiary.grpc_calls import field, grpc_status
 from tests.system.beneficiary.process_kill_test import screened
 from tests.system.beneficiary.screening_provider import Provider
-from tests.system.service import Service
+from tests.system.service import Service, wait_for
 
 TARGET = "/v1/clients/EBPCLI000042/beneficiaries"
 QUESTIONS = {"Acme": 1, "Later": 2}  # the provider fails at the first question about "Later"
@@ -119,10 +119,18 @@ def check_operations(instances: Instances) -> None:
 
 
 def check_instance_without_provider(instances: Instances) -> None:
-    """It would leave changed names unscreened in the partitions that it leads, so it warns."""
+    """It would leave changed names unscreened in the partitions that it leads, so it needs --cluster_retired."""
     flags = [flag for flag in instances.flags if not flag.startswith("--screening_url")]
     with Service(instances.binary, f"{instances.directory}/without-provider", *flags) as service:
         service.wait_line("a process manager that has run on this log is disabled")
+        service.wait_line("lacks the process manager screening")
+        for number in range(INSTANCES):
+            assert instances.services.pop(number).stop(60) == 0
+        shown = json.loads(service.request("GET", "/cluster", edge="admin")[2])
+        assert not any(one["here"] for one in shown["partitions"]) and "--cluster_retired" in shown["summary"], shown
+    instances.flags = [*flags, "--cluster_retired=screening"]
+    instances.start(0)
+    wait_for(lambda: instances.owner_of(0) == 0, "an instance that has retired the manager leads")
 
 
 def kill_who_screens(instances: Instances, beneficiaries: Beneficiaries, provider: Provider, after: int) -> int:

@@ -47,7 +47,7 @@ struct SweepOptions {
 //   1. A stream is rewritten only if its state after the erasing event is the same without the personal fields.
 //   2. Positions, revisions, ids and envelopes never change, and neither do the erasing event and later events.
 //   3. An erasure counts as swept only when the files and checkpoints that held its data are gone. A crash repeats
-//      the sweep.
+//      the sweep. With --copies, this covers the files of every instance.
 //   4. No cursor of Engine::store that is opened after an erasing event returns the values that it erases, and no saga
 //      starts a call with them. The same holds for an erasure that is only in the register.
 std::unique_ptr<app::Extension> Sweep();

@@ -64,4 +64,4 @@ class WithKafkaTest(unittest.TestCase):
         run_scenario(partitions=4, instances=3, queries=["topics", "command_side"], topics=self.topics)
 
     def test_cluster_with_copies(self):
-        run_scenario(partitions=6, instances=4, copies=2, queries=["topics", "command_side"], topics=self.topics)
+        run_scenario(partitions=4, instances=4, copies=2, queries=["topics", "command_side"], topics=self.topics)

@@ -4,6 +4,7 @@ import collections
 import contextlib
 import http.server
 import threading
+import time
 
 from stack.base import HOST
 
@@ -25,6 +26,8 @@ class Partner:
             def do_POST(self) -> None:
                 key = self.headers["Idempotency-Key"]
                 partner.keys[self.path[1:]].append(key)
+                if not partner.is_up and len(partner.keys[self.path[1:]]) > 2:
+                    time.sleep(3)  # otherwise the retries saturate a small machine
                 if partner.is_up:
                     partner.served.add(key)
                 self.send_response(200 if key in partner.served else 503)

@@ -242,6 +242,8 @@ absl::Status ErasureList::Reopen(const std::vector<ErasureNote>& notes) {
     changes[note.partition()][SweptKey(note)] = std::nullopt;
   }
   AddPending(pending);
+  for (const ErasureNote& note : pending)
+    SetObstacle(note, absl::UnavailableError("a new replica or read model may hold the values, until the next sweep"));
   for (const auto& [partition, changed] : changes) {
     DAYBOOK_RETURN_IF_ERROR(notes_->Write(partition, changed, store::Durability::kSynced));
   }

@@ -20,10 +20,11 @@ std::string CleanNote(const ErasureNote& erasure, std::uint64_t rules) {
   return absl::StrCat(Pack(PlaceOf(erasure)), " ", rules);
 }
 
-absl::Status CheckHasOnly(const std::filesystem::path& folder, const std::set<std::filesystem::path>& open) {
+absl::Status CheckNoLeftovers(const std::filesystem::path& folder,
+                              absl::FunctionRef<bool(const std::filesystem::path&)> is_leftover) {
   std::error_code error;
   for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
-    if (open.contains(entry->path()) || store::internal::IsLostAndFound(entry->path())) continue;
+    if (!is_leftover(entry->path()) || store::internal::IsLostAndFound(entry->path())) continue;
     return absl::UnavailableError(absl::StrCat(entry->path().string(),
                                                " is not an open replica, and may hold the values. If it stays after "
                                                "the replicas have moved, stop the instance and delete it"));
@@ -34,6 +35,14 @@ absl::Status CheckHasOnly(const std::filesystem::path& folder, const std::set<st
 
 }  // namespace
 
+std::set<std::size_t> LocalReplicas::PartitionsOnDisk() const {
+  std::set<std::size_t> partitions;
+  for (std::size_t i = 0; i < list_.logs().size(); ++i) {
+    if (store::MovableLog::Of(*list_.logs()[i])->is_on_disk()) partitions.insert(i);
+  }
+  return partitions;
+}
+
 absl::StatusOr<bool> LocalReplicas::Affects(const ErasureNote& erasure, std::size_t partition) const {
   if (erasure.partition() == partition) return true;
   DAYBOOK_ASSIGN_OR_RETURN(const v1::ErasureExposures noted, exposures_.Read(erasure));
@@ -43,14 +52,15 @@ absl::StatusOr<bool> LocalReplicas::Affects(const ErasureNote& erasure, std::siz
   });
 }
 
-absl::Status LocalReplicas::FindReturned(std::size_t partition, store::EventStore& replica,
+absl::Status LocalReplicas::FindReturned(std::size_t partition, store::EventStore* replica,
                                          const std::vector<ErasureNote>& erasures) {
   if (daybook::internal::SeededBug("new_replica_counts_as_swept")) return absl::OkStatus();
   StringSet clean;
-  DAYBOOK_RETURN_IF_ERROR(store::internal::ReadNotes(replica, kCleanPrefix, [&](std::string_view note) {
+  const auto add = [&](std::string_view note) {
     clean.emplace(note);
     return true;
-  }));
+  };
+  if (replica != nullptr) DAYBOOK_RETURN_IF_ERROR(store::internal::ReadNotes(*replica, kCleanPrefix, add));
   for (const ErasureNote& erasure : erasures) {
     if (clean.contains(CleanNote(erasure, rules_))) continue;
     DAYBOOK_ASSIGN_OR_RETURN(const bool is_affected, Affects(erasure, partition));
@@ -61,12 +71,13 @@ absl::Status LocalReplicas::FindReturned(std::size_t partition, store::EventStor
 
 absl::StatusOr<LocalReplicas::Held> LocalReplicas::HoldAndCompare() {
   Held held;
-  std::vector<std::size_t> arrived;
+  std::set<std::size_t> arrived;
   for (std::size_t i = 0; i < compared_.size(); ++i) {
     held.push_back(store::MovableLog::Of(*list_.logs()[i])->replica());
     // Locking the weak pointer could revive a replica that is being closed.
-    if (held[i] != nullptr && (compared_[i].owner_before(held[i]) || held[i].owner_before(compared_[i])))
-      arrived.push_back(i);
+    const bool is_other = compared_[i].owner_before(held[i]) || held[i].owner_before(compared_[i]);
+    const bool has_left_unseen = unseen_.contains(i) && !store::MovableLog::Of(*list_.logs()[i])->is_on_disk();
+    if (held[i] != nullptr ? is_other : has_left_unseen) arrived.insert(i);
   }
   const std::uint64_t marks = list_.sweep_marks();
   if (arrived.empty() && marks == compared_marks_) return held;
@@ -76,18 +87,19 @@ absl::StatusOr<LocalReplicas::Held> LocalReplicas::HoldAndCompare() {
     return true;
   });
   for (const std::size_t i : arrived) {
-    DAYBOOK_RETURN_IF_ERROR(on_arrival_(*held[i]));
-    DAYBOOK_RETURN_IF_ERROR(FindReturned(i, *held[i], pending));
+    if (held[i] != nullptr) DAYBOOK_RETURN_IF_ERROR(on_arrival_(*held[i]));
+    DAYBOOK_RETURN_IF_ERROR(FindReturned(i, held[i].get(), pending));
   }
   DAYBOOK_ASSIGN_OR_RETURN(std::vector<ErasureNote> swept, list_.AllSwept());
   for (std::size_t i = 0; i < held.size(); ++i) {
-    if (held[i] != nullptr) DAYBOOK_RETURN_IF_ERROR(FindReturned(i, *held[i], swept));
+    if (held[i] != nullptr || arrived.contains(i)) DAYBOOK_RETURN_IF_ERROR(FindReturned(i, held[i].get(), swept));
   }
   const std::set<std::uint64_t>& returned = returned_;
   std::erase_if(swept, [&](const ErasureNote& note) { return !returned.contains(Pack(PlaceOf(note))); });
   DAYBOOK_RETURN_IF_ERROR(Reopen(swept));
   compared_.assign(held.begin(), held.end());
   compared_marks_ = marks;
+  for (const std::size_t i : arrived) unseen_.erase(i);
   return held;
 }
 
@@ -132,11 +144,13 @@ absl::Status LocalReplicas::Check() {
   for (std::size_t i = 0; i < held.size(); ++i) {
     if (held[i] != nullptr) open.insert(directory / folders[i]);
   }
-  // An instance may have been copying a whole directory before it got --copies.
-  for (const char* const folder : {"copy.unfinished", store::internal::kEventsFolder}) {
-    DAYBOOK_RETURN_IF_ERROR(CheckHasOnly(directory / folder, open));
-  }
-  return absl::OkStatus();
+  DAYBOOK_RETURN_IF_ERROR(CheckNoLeftovers(directory / store::internal::kEventsFolder,
+                                           [&](const std::filesystem::path& entry) { return !open.contains(entry); }));
+  return CheckNoLeftovers(directory, [](const std::filesystem::path& entry) {
+    const std::string name = entry.filename();
+    return name == "copy.unfinished" || name == store::internal::kSupersededFolder ||
+           name.starts_with("expired-replica-");
+  });
 }
 
 absl::StatusOr<LocalReplicas::Held> LocalReplicas::BeginSweep(const std::set<std::uint64_t>& skipped) {

@@ -56,7 +56,9 @@ class LocalReplicas {
  private:
   absl::StatusOr<Held> HoldAndCompare() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::StatusOr<bool> Affects(const ErasureNote& erasure, std::size_t partition) const;
-  absl::Status FindReturned(std::size_t partition, store::EventStore& replica, const std::vector<ErasureNote>& erasures)
+  std::set<std::size_t> PartitionsOnDisk() const;
+  // A null replica counts as unswept.
+  absl::Status FindReturned(std::size_t partition, store::EventStore* replica, const std::vector<ErasureNote>& erasures)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status Reopen(const std::vector<ErasureNote>& erasures);
 
@@ -70,6 +72,8 @@ class LocalReplicas {
   absl::Mutex mu_;
   std::vector<std::weak_ptr<store::EventStore>> compared_ ABSL_GUARDED_BY(mu_){list_.logs().size()};
   std::uint64_t compared_marks_ ABSL_GUARDED_BY(mu_) = 0;
+  // The replicas of the last run that have not been compared. One may have arrived just before a crash.
+  std::set<std::size_t> unseen_ ABSL_GUARDED_BY(mu_) = PartitionsOnDisk();
   // The packed places of erasures whose values have arrived since their sweep began. Even if the replica leaves again,
   // the to-do lists may have copied them.
   std::set<std::uint64_t> returned_ ABSL_GUARDED_BY(mu_);

@@ -24,10 +24,9 @@ std::string WithHostName(const std::string& path) {
   return ReplaceInvalidUtf8(absl::StrCat(gethostname(host.data(), host.size() - 1) == 0 ? host.data() : "", ":", path));
 }
 
-// Host names alone need not be unique.
+// Containers can share a host name and a path, and another machine can inherit an address.
 bool HaveSameLocation(const RosterEntry& a, const RosterEntry& b) {
-  const auto host = [](const std::string& address) { return address.substr(0, address.rfind(':')); };
-  return a.directory() == b.directory() && host(a.address()) == host(b.address());
+  return a.directory() == b.directory() && a.address() == b.address();
 }
 
 void MarkForgotten(RosterEntry& entry) {

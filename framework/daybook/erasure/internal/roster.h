@@ -20,7 +20,7 @@ std::string NameOf(const RosterEntry& instance);
 // still hold erased values. The instances exchange their rosters with every call.
 //
 // Thread safety: Open first; everything else from any thread.
-// Invariant: an entry is forgotten only by an operator, or by a new directory at the same host and path. An instance
+// Invariant: an entry is forgotten only by an operator, or by a new directory with its address and path. An instance
 // that runs again renews its entry.
 class Roster {
  public:

@@ -42,6 +42,7 @@ TEST_F(PartialBackupTest, ABackupIsCompleteAndRunsInTheClusterOrAlone) {
     ASSERT_THAT(Tool(tool::RestoreCommand(), {PathOf("backups"), PathOf(name)}), EndsWith("OK"));
   Start("a");
   AwaitPlacement();
+  ForgetAbsentInstance();  // the old directory had another port
   SweepAll("a");
   for (const char* const name : {"a", "b", "c"}) EXPECT_THAT(Traces(name), IsEmpty());
 

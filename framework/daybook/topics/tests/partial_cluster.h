@@ -153,6 +153,17 @@ class PartialClusterTest : public ::testing::Test {
     const absl::Status status = command.run(arguments, out);
     return out.str() + status.ToString();
   }
+  v1::ErasureReport Report(const std::string& name) const {
+    v1::ErasureReport report;
+    EXPECT_TRUE(google::protobuf::util::JsonStringToMessage(Admin(name, "/erasures").body, &report).ok());
+    return report;
+  }
+  void ForgetAbsentInstance() const {
+    ASSERT_TRUE(testing::Eventually([&] { return Report("a").absent_instances_size() == 1; }));
+    const std::string absent = Report("a").absent_instances(0);
+    EXPECT_THAT(Tool(tool::ErasuresCommand(), {AddressOf("a"), "--forget=" + absent.substr(0, absent.find(' '))}),
+                ::testing::EndsWith("OK"));
+  }
   std::string Sweep(const std::string& name) const { return Tool(tool::ErasuresCommand(), {AddressOf(name), "sweep"}); }
   void SweepAll(const std::string& name) const {
     std::string output;

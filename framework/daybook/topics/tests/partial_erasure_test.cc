@@ -16,11 +16,6 @@ using ::testing::Not;
 
 class PartialErasureTest : public PartialClusterTest {
  protected:
-  v1::ErasureReport Report(const std::string& name) const {
-    v1::ErasureReport report;
-    EXPECT_TRUE(google::protobuf::util::JsonStringToMessage(Admin(name, "/erasures").body, &report).ok());
-    return report;
-  }
   void AwaitReport(const std::string& name, const std::string& text) const {
     std::string body;
     EXPECT_TRUE(testing::Eventually([&] { return absl::StrContains(body = Admin(name, "/erasures").body, text); }))
@@ -53,9 +48,8 @@ TEST_F(PartialErasureTest, OneSweepRemovesTwoErasuresOfEachStreamFromAllInstance
   SweepAll("b");
   EXPECT_THAT(Traces(), IsEmpty()) << testing::DataFault("a swept value is in a file");
   EXPECT_EQ(Report("c").erasures_size(), 2 * kPatients);
-  Start("c", 2, absl::InfiniteDuration());  // replicas move meanwhile, with their notes
-  AwaitPlacement();
-  AwaitReport("c", R"("pending":0)");
+  Start("c", 2, absl::InfiniteDuration());
+  EXPECT_THAT(Admin("c", "/metrics").body, HasSubstr("\nerasures_pending 0\n"));
 }
 
 TEST_F(PartialErasureTest, AnInstanceThatDoesNotSweepKeepsBothErasuresOfAStreamOpen) {
@@ -88,18 +82,15 @@ TEST_F(PartialErasureTest, AnAbsentInstanceIsNamedAfterARestartUntilItIsForgotte
   EXPECT_THAT(Tool(tool::ErasuresCommand(), {AddressOf("a"), "--forget=" + AddressOf("b")}),
               HasSubstr("No stopped instance"));
   std::filesystem::remove_all(PathOf("c"));
-  ASSERT_TRUE(testing::Eventually([&] { return Report("a").absent_instances_size() == 1; }));
-  const std::string absent = Report("a").absent_instances(0);
-  EXPECT_THAT(Tool(tool::ErasuresCommand(), {AddressOf("a"), "--forget=" + absent.substr(0, absent.find(' '))}),
-              EndsWith("OK"));
+  ForgetAbsentInstance();
   SweepAll("b");
   EXPECT_THAT(Traces(), IsEmpty());
 }
 
 TEST_F(PartialErasureTest, LeftoversOfAMoveKeepErasuresOpenBeforeAndAfterTheSweep) {
   ForgetAll();
-  const std::string leftover = PathOf("c/events/1-of-4.old");  // unlike .removed, the instance never deletes it
-  for (int round = 0; round < 2; ++round) {
+  // The instance never deletes these, so they stand for a replica that it cannot delete.
+  for (const std::string& leftover : {PathOf("c/events/1-of-4.old"), PathOf("c/expired-replica-1")}) {
     std::filesystem::create_directory(leftover);
     EXPECT_TRUE(testing::Eventually([&] { return absl::StrContains(Sweep("a"), leftover); }));
     EXPECT_EQ(Report("a").pending(), kPatients);
@@ -111,7 +102,7 @@ TEST_F(PartialErasureTest, LeftoversOfAMoveKeepErasuresOpenBeforeAndAfterTheSwee
 TEST_F(PartialErasureTest, AReplicaThatIsRebuiltFromTheJournalIsHiddenAndSweptAgain) {
   SweepAndRebuild(absl::InfiniteDuration());
   ASSERT_THAT(Traces(), Not(IsEmpty()));
-  for (const char* const name : {"a", "b", "c"}) AwaitReport(name, R"("pending":7)");  // one is elsewhere
+  for (const char* const name : {"a", "b", "c"}) AwaitReport(name, "a new replica");
   for (int i = 0; i < kPatients; ++i) {
     EXPECT_THAT(Api("b", "GET", absl::StrCat("/patients/", i, "/history")), Not(HasSubstr(erasure::kName)));
   }

@@ -26,6 +26,7 @@ constexpr absl::Duration kFollowInterval = absl::Milliseconds(200);
 constexpr absl::Duration kCarryInterval = absl::Milliseconds(100);
 // Each call would otherwise wait for a request to every peer.
 constexpr absl::Duration kRemoteLagMax = absl::Seconds(1);
+constexpr absl::Duration kReplicaOpenWait = absl::Minutes(1);
 constexpr int kGeneratedIdVersion = 5;
 
 std::vector<store::EventStore*> LogsOf(const app::Engine& engine) {
@@ -36,6 +37,17 @@ std::vector<store::EventStore*> LogsOf(const app::Engine& engine) {
   if (!logs.empty()) return logs;
   for (runtime::Partition* const partition : engine.partitions()) logs.push_back(&partition->store());  // in memory
   return logs;
+}
+
+// In a restored backup, only partition 0 knows of the register. Its replica opens in the background.
+absl::Status CheckNeedsNoRegister(app::Engine& engine, const RestoreGuard& guard) {
+  const store::MovableLog& log = *store::MovableLog::Of(engine.partitions().front()->store());
+  const absl::Duration deadline = MonotonicNow() + kReplicaOpenWait;
+  while (log.is_on_disk() && MonotonicNow() < deadline) {
+    if (const auto replica = log.replica()) return guard.RequireIn(*replica);
+    daybook::internal::Sleep(kCarryInterval);
+  }
+  return absl::OkStatus();  // LocalReplicas reports a replica that comes later
 }
 
 }  // namespace
@@ -72,6 +84,8 @@ std::unique_ptr<LocalReplicas> TrackedLog::NewReplicas() {
 absl::Status TrackedLog::Open() {
   DAYBOOK_RETURN_IF_ERROR(list_.Load());
   if (options_.drops_register && engine_.conflict().ok()) DAYBOOK_RETURN_IF_ERROR(guard_.DropRequirement());
+  if (replicas_ != nullptr && options_.register_file.empty())
+    DAYBOOK_RETURN_IF_ERROR(CheckNeedsNoRegister(engine_, guard_));
   DAYBOOK_RETURN_IF_ERROR(HideNoted());
   const absl::Status compared = CompareRegister();
   if (!is_partial_ || !absl::IsUnavailable(compared)) DAYBOOK_RETURN_IF_ERROR(compared);

@@ -40,6 +40,7 @@ TEST_F(PartialBackupTest, ABackupIsCompleteAndRunsInTheClusterOrAlone) {
   std::filesystem::remove_all(PathOf("a"));
   for (const char* const name : {"a", "alone"})
     ASSERT_THAT(Tool(tool::RestoreCommand(), {PathOf("backups"), PathOf(name)}), EndsWith("OK"));
+  ASSERT_THAT(StartWithoutRegister("a").ToString(), HasSubstr("Set --erasure_register"));
   Start("a");
   AwaitPlacement();
   ForgetAbsentInstance();  // the old directory had another port

@@ -100,6 +100,11 @@ class PartialClusterTest : public ::testing::Test {
     app.With(std::make_unique<erasure::EngineFinder>(instances_[name].engine));
     instances_[name].running = app.Start(app::Settings::ForTests(PathOf(name))).value();
   }
+  absl::Status StartWithoutRegister(const std::string& name) const {
+    App app = BadgeApp();
+    app.With(std::make_unique<MemoryCluster>(bus_, 2)).With(erasure::Sweep({absl::Hours(24), ""}));
+    return app.Start(app::Settings::ForTests(PathOf(name))).status();
+  }
   void Stop(const std::string& name) { instances_.erase(name); }
   void StopAll() { instances_.clear(); }
 

@@ -42,6 +42,12 @@ constexpr absl::Duration kQuietWhilePendingFor = absl::Milliseconds(500);
 constexpr std::size_t kKeptBytesMax = 16 * 1024 * 1024;
 constexpr absl::Duration kPatienceWhileKept = absl::Milliseconds(3);
 
+// With --copies, an instance has many logs with small commits, so wake-ups and writes cost more than the events do.
+constexpr absl::Duration kMovableWriteInterval = absl::Milliseconds(100);
+constexpr absl::Duration kMovablePatienceWhileKept = absl::Milliseconds(20);
+// A followed table is dormant if no row has changed for this long. It then pauses between batches.
+constexpr absl::Duration kDormantAfter = absl::Seconds(1);
+
 // As the parked events of all logs are kept.
 store::EventView WithPacked(std::size_t log, const store::EventView& event) {
   store::EventView packed = event;
@@ -227,7 +233,7 @@ absl::Status Worker::Loop(PartitionLog& log, const Settings& settings) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool is_replaying, FollowReplica(log, settings));
     absl::Duration patience = parked_.empty() ? kPatience : kPatienceWhileParked;
     if (log.shared_events != nullptr) patience = kReplicaCheckInterval;
-    if (has_kept) patience = kPatienceWhileKept;
+    if (has_kept) patience = log.movable != nullptr ? kMovablePatienceWhileKept : kPatienceWhileKept;
     const Position end = log.source->end();
     absl::StatusOr<std::vector<store::EventView>> events =
         log.open_feed->NextBatch(settings.limits, is_replaying ? absl::ZeroDuration() : patience);
@@ -244,6 +250,7 @@ absl::Status Worker::Loop(PartitionLog& log, const Settings& settings) {
       has_kept = false;
     } else {
       DAYBOOK_ASSIGN_OR_RETURN(has_kept, Take(log, *events, settings));
+      if (catches_up && !is_replaying && IsDormant(log)) board_.Pause(index_ + log.number, kMovableWriteInterval);
     }
   }
 }
@@ -272,7 +279,14 @@ absl::Duration Worker::WriteIntervalOf(const PartitionLog& log) const {
   if (!log.is_store) return absl::ZeroDuration();
   if (const std::optional<absl::Duration> own = body_->write_interval()) return *own;
   const bool is_eager = follower_ != nullptr || board_.TimeSinceAwaited(index_) < kEagerAfterWait;
-  return is_eager ? absl::ZeroDuration() : kDefaultWriteInterval;
+  if (is_eager) return absl::ZeroDuration();
+  return log.movable != nullptr ? kMovableWriteInterval : kDefaultWriteInterval;
+}
+
+bool Worker::IsDormant(const PartitionLog& log) {
+  if (log.shared_events == nullptr) return false;
+  const absl::MutexLock turn(&turn_);
+  return MonotonicNow() - had_rows_at_ > kDormantAfter;
 }
 
 absl::Status Worker::TakeAndPause(PartitionLog& log, std::span<const store::EventView> events,
@@ -480,6 +494,7 @@ absl::Status Worker::Commit(PartitionLog& log, std::span<const store::EventView>
     follower_->OnShown({log.partition, last.position});
     kept_last_ = MonotonicNow();
     kept_by_ = &log;
+    if (writer_.kept_bytes() > 0) had_rows_at_ = kept_last_;
     pending_rows_.reset();
     if (!kept_since_) kept_since_ = kept_last_;
     if (!IsTimeToStore()) return absl::OkStatus();

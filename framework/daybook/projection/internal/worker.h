@@ -133,6 +133,7 @@ class Worker {
   absl::StatusOr<bool> Take(PartitionLog& log, std::span<const store::EventView> events, const Settings& settings);
   // Zero: it does not pause.
   absl::Duration WriteIntervalOf(const PartitionLog& log) const;
+  bool IsDormant(const PartitionLog& log);
   // Stores a batch, and then lets events collect. If it is cancelled meanwhile, it applies one more batch.
   absl::Status TakeAndPause(PartitionLog& log, std::span<const store::EventView> events, const Settings& settings);
   // Drops or replays local rows if the replica has moved. Returns whether a replay must continue. In worker_partial.cc.
@@ -209,6 +210,7 @@ class Worker {
   ParkedEvents parked_;                       // read from any thread
   std::optional<absl::Duration> kept_since_;  // monotonic; nullopt: nothing is kept
   absl::Duration kept_last_;                  // when the last of it came
+  absl::Duration had_rows_at_;                // when it last included a row
   const PartitionLog* kept_by_ = nullptr;     // from this log, whose thread alone watches for the time to store
   std::optional<std::size_t> pending_rows_;   // kept rows that are put once, up to a limit; nullopt: not counted
   absl::Status lost_;                         // why what was kept could not be stored: nobody can go on from there

@@ -70,12 +70,29 @@ def text_of(entry: Entry) -> str:
     return ", ".join(f"{key} {value}" for key, value in entry.items() if key not in ("in", "kind", "name"))
 
 
+def with_indirect_bases(entries: list[Entry]) -> list[Entry]:
+    """A class still converts to a base that it inherits through another. Ambiguous base names are not followed."""
+    types = defaultdict(list)
+    for entry in entries:
+        if entry["kind"] == "type":
+            types[entry["name"].rpartition("::")[2]].append(entry)
+
+    def extend(entry: Entry) -> Entry:
+        bases = list(entry["bases"])
+        for base in bases:  # grows while it is read
+            if len(types[base]) == 1:
+                bases.extend(more for more in types[base][0].get("bases", []) if more not in bases)
+        return {**entry, "bases": bases}
+
+    return [extend(entry) if entry.get("bases") else entry for entry in entries]
+
+
 def breaks(recorded: list[Entry], today: list[Entry], reaches: Callable[[str, str], bool]) -> Iterator[tuple[str, str]]:
     """(name, what is wrong) for each recorded name that source code can no longer use as it did.
 
     reaches(header, other) tells whether including `header` brings `other`.
     """
-    names = by_key(today)
+    names = by_key(with_indirect_bases(today))
     for old in recorded:
         candidates = names.get((old["kind"], old["name"]), [])
         if not candidates:

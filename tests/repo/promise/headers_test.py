@@ -184,6 +184,18 @@ class CorrectionsTest(unittest.TestCase):
             corrections.read("HEADERS", "HEADERS daybook::kMax\n")
 
 
+class BasesTest(unittest.TestCase):
+    def test_a_base_may_become_indirect_but_must_not_go(self):
+        def derived(name, *bases):
+            return {"in": "a.h", "kind": "type", "name": f"daybook::{name}", "bases": list(bases)}
+
+        def broken(*today):
+            return [name for name, _ in compatible.breaks([derived("A", "Base")], list(today), lambda *_: True)]
+
+        self.assertEqual(broken(derived("A", "Middle"), derived("Middle", "Base")), [])
+        self.assertEqual(broken(derived("A", "Middle"), derived("Middle")), ["daybook::A"])
+
+
 if __name__ == "__main__":
     result = unittest.main(exit=False).result
     skipping.skip_if(result.skipped[0][1] if result.skipped and result.wasSuccessful() else "")

@@ -155,6 +155,8 @@ class Instance {
   absl::Status move_error() const;
   // Partitions that were added to the topic after the journal began.
   std::size_t unused_partitions() const;
+  // Returns InstanceOptions::copies.
+  std::size_t wanted_copies() const { return options_.copies; }
   // By their numbers.
   std::vector<PartitionState> Partitions() const;
   // The same, as far as it concerns the other instances.
@@ -207,8 +209,8 @@ class Instance {
   std::unique_ptr<internal::JointConsumer> consumer_;
   std::shared_ptr<OwnerWatch> owners_;                    // with options.copies
   std::shared_ptr<forwarding::CommandLinks> remote_;      // likewise: reads the copies of others
-  std::shared_ptr<internal::PeerLogs> peer_logs_;         // likewise
-  std::vector<MovingStore*> moving_stores_;               // likewise
+  std::shared_ptr<internal::PeerLogs> peer_logs_;         // with options.copies
+  std::vector<MovingStore*> moving_stores_;               // with options.copies
   std::vector<std::unique_ptr<HostedPartition>> hosted_;  // by their numbers
   std::vector<Replica*> replicas_;                        // the same, without options.copies
   std::vector<std::unique_ptr<runtime::CommandCarrier>> carriers_;

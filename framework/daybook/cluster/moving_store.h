@@ -67,7 +67,7 @@ class MovingStore final : public store::MovableLog {
   struct Peers {
     std::shared_ptr<internal::PeerLogs> logs;
     PartitionId partition;
-    store::EventStore* remote = nullptr;  // what Use gets while there is no replica
+    store::EventStore* remote = nullptr;  // passed to Use in place of a replica
     std::function<bool(PartitionId)> is_on_disk;
   };
   // Makes the whole log readable without a replica. Call it before Use.
@@ -77,7 +77,7 @@ class MovingStore final : public store::MovableLog {
   bool HasArrivedAtPeer(std::uint64_t asked) const;
   // Returns null if there is no such index.
   std::shared_ptr<const store::FeedIndex> FindIndex(const std::string& name) const;
-  // Returns whether a to-do list is still replaying the replica.
+  // Returns whether a to-do list is still replaying the replica, or has stopped.
   bool is_being_replayed() const;
 
  private:

@@ -41,8 +41,9 @@ absl::Status RemoteCopy::Asked::Read(const v1::ReadRequest& question, v1::ReadAn
   if (!absl::IsUnavailable(read) && !absl::IsDeadlineExceeded(read) && !absl::IsCancelled(read)) return read;
   if (place.is_wrong) place.is_wrong();
   DAYBOOK_RETURN_IF_ERROR(place.if_silent);
+  // Callers see this message, and must not learn the peer's address.
   return WithReason(absl::UnavailableError(absl::StrCat("this instance has no replica of partition ", partition.value(),
-                                                        ", and cannot query another instance: ", read.message())),
+                                                        ", and cannot reach its leader. Try again later")),
                     "LINK_BROKEN");
 }
 

@@ -161,6 +161,11 @@ ClusterReport ReportOn(const ClusterView& view) {
   report.is_well = report.summary.empty();
   if (report.is_well)
     report.summary = "The cluster is healthy. Every partition has a leader, and the replicas are up to date.";
+  const auto lacks_replicas = [&](const Partition& partition) { return partition.copies < view.wanted_copies; };
+  if (report.is_well && std::ranges::any_of(report.partitions, lacks_replicas)) {  // no alert: every restart causes it
+    report.summary = absl::StrCat("Every partition has a leader, but some have fewer than ", view.wanted_copies,
+                                  " replicas. Start the missing instances, or wait for --copies_move_after.");
+  }
   if (report.is_well && !view.isolated_peers.empty()) {  // that instance raises the alert
     report.summary = absl::StrCat("Every partition has a leader, but the instance at ", view.isolated_peers.front(),
                                   " is isolated. Its /cluster names the cause.", DescribeFailedCall(view));

@@ -30,7 +30,8 @@ struct ClusterView {
   absl::Status isolation = {};                 // as in cluster::Instance
   std::vector<std::string> isolated_peers = {};
   std::string disagreement = {};  // as in cluster::Instance
-  absl::Status move_error = {};   // likewise
+  absl::Status move_error = {};   // as in cluster::Instance
+  std::size_t wanted_copies = 0;  // --copies
 };
 
 // The same for operators.

@@ -25,6 +25,7 @@ ClusterView ClusterWatch::Look() const {
   view.isolation = instance_.isolation();
   view.disagreement = instance_.disagreement();
   view.move_error = instance_.move_error();
+  view.wanted_copies = instance_.wanted_copies();
   absl::MutexLock lock(&mu_);
   view.lost = lost_;
   return view;

@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/internal/fixed_input.h"
 #include "daybook/runtime/input_progress.h"
 
 namespace daybook::cluster::internal {
@@ -19,16 +20,6 @@ namespace {
 
 // Unlike daybook.processes, it lacks the managers that were retired, or removed under an earlier release.
 constexpr char kRequiredProcesses[] = "daybook.processes.required";
-
-class RequiredNote final : public runtime::InputProgress {
- public:
-  explicit RequiredNote(std::string categories) : categories_(std::move(categories)) {}
-  void Decided(std::uint64_t) override {}
-  store::InputPosition position() override { return {kRequiredProcesses, categories_}; }
-
- private:
-  const std::string categories_;
-};
 
 }  // namespace
 
@@ -43,12 +34,12 @@ absl::Status RequireProcessesOf(const v1::Share& instance, runtime::Partition& t
   required.insert(instance.processes().begin(), instance.processes().end());
   for (const std::string& process : instance.retired()) required.erase(process);
   if (required == before) return absl::OkStatus();
-  term.StoreInput(std::make_shared<RequiredNote>(absl::StrJoin(required, " ")),
-                  [](const absl::StatusOr<runtime::CommandOutcome>& stored) {
-                    if (stored.ok()) return;
-                    Log(LogLevel::kInfo, "the next leader records the partition's process managers",
-                        {{"reason", stored.status().ToString()}});
-                  });
+  bus::internal::StoreInputLater(term, {kRequiredProcesses, absl::StrJoin(required, " ")},
+                                 [](const absl::StatusOr<runtime::CommandOutcome>& stored) {
+                                   if (stored.ok()) return;
+                                   Log(LogLevel::kInfo, "the next leader records the partition's process managers",
+                                       {{"reason", stored.status().ToString()}});
+                                 });
   return absl::OkStatus();
 }
 

@@ -150,8 +150,7 @@ class Planner {
     if (able.empty()) return costs;
     const auto rank = [&](std::size_t member) {
       const v1::Share::Partition& held = Held(member, partition);
-      return std::tuple(members_[member].missing_duties, held.is_replaying() && !held.is_leader(),
-                        !Keeps(member, partition));
+      return std::tuple(members_[member].missing_duties, held.is_replaying(), !Keeps(member, partition));
     };
     const auto best = rank(std::ranges::min(able, {}, rank));
     for (const std::size_t member : able) {

@@ -53,7 +53,7 @@ bool NeedsPlan(const Shares& all) {
       all, [&](const auto& one) { return one.second.copies() > 0 || !MissingDuties(one.second, all).empty(); });
 }
 
-// The members' reports lag behind the plan. Planning from them would undo decisions that are being carried out.
+// The members' reports lag behind the plan. Planning from them would undo decisions that are in progress.
 Shares AsPlanned(Shares members, const v1::Placement& plan) {
   for (const std::string& address : plan.members()) {
     for (int i = 0; i < plan.partitions_size(); ++i) {
@@ -199,7 +199,7 @@ void Placer::Decide(const Shares& heard, const PeerStates& peers) {
 Moves Placer::AllowedMoves() const {
   const absl::Duration now = MonotonicNow();
   if (now - generation_since_ >= options_.copies_move_after) return Moves::kAll;
-  // An instance that keeps crashing must not postpone this for ever.
+  // An instance that keeps crashing must not postpone this indefinitely.
   const bool is_overdue = leaderless_since_ && now - *leaderless_since_ >= options_.copies_move_after;
   return is_overdue || now - generation_since_ >= kHolderWait ? Moves::kForLeaders : Moves::kForNewMembers;
 }

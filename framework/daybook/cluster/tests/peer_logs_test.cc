@@ -117,7 +117,7 @@ class PeerLogsTest : public ::testing::Test {
     EXPECT_TRUE(Eventually([&] { return calls_ > calls + 3; }));
     if (ours_[0].HasArrivedAtPeer(barrier)) return true;
     Append(*replicas_[0].log, {"a"});
-    replicas_[0].passed = 1;  // a slow peer must not be asked for ever newer barriers
+    replicas_[0].passed = 1;  // the polls must repeat the first barrier, or a slow peer never passes
     EXPECT_TRUE(Eventually([&] { return ours_[0].HasArrivedAtPeer(barrier); }));
     EXPECT_EQ(ours_[0].DurableWatermark(), Position(1));
     return false;
@@ -326,6 +326,19 @@ TEST_F(PartialListTest, AfterAnyMovesAndRestartsAFullInstanceCompletesTheList) {
                *partition_, router_);
   const Rows expected = RowsOf(*peer_);
   EXPECT_TRUE(Eventually([&] { return RowsOf(*own_) == expected; }));
+}
+
+TEST_F(PartialListTest, AStoppedListMakesEveryReplicaAPoorChoiceAsLeader) {
+  Connect();
+  for (std::size_t i = 0; i < kPartitions; ++i) Keep(i);
+  Follow();
+  RowsOf(*own_);
+  store::Batch unknown;
+  unknown.epoch = ours_[0].ClaimEpoch().value();
+  unknown.appends.push_back({StreamId("any", "1"), store::ExpectedRevision::Any(), {{"unknown", "", ""}}});
+  ASSERT_EQ(ours_[0].Append(unknown).status(), absl::OkStatus());
+  ASSERT_TRUE(Eventually([&] { return own_->models.AnyStopped(); }));
+  for (const MovingStore& store : ours_) EXPECT_TRUE(store.is_being_replayed());
 }
 
 TEST_F(PartialListTest, APeerLeavesOutTheEventsThatStayInTheirPartition) { EXPECT_LT(EventsSentTo("same"), 100); }

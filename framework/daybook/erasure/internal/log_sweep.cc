@@ -136,7 +136,7 @@ class LogSweep {
     Exposures routed;
     DAYBOOK_RETURN_IF_ERROR(finder_.AddStream(stream, PlaceOf(last).partition, Revision(last.revision()), routed));
     std::map<StreamId, Revision> boundaries;
-    // An earlier erasure may know instances to which its rewritten events no longer lead.
+    // Rewritten events may route differently, so the instances noted by earlier erasures count too.
     for (auto erasure = erasures.rbegin(); erasure != erasures.rend(); ++erasure) {
       Exposures exposures = std::exchange(routed, {});
       DAYBOOK_RETURN_IF_ERROR(exposures_.Complete(*erasure, exposures));

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <filesystem>
 #include <functional>
 #include <map>
+#include <system_error>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
@@ -18,6 +20,7 @@
 #include "daybook/erasure/internal/filtered_log.h"
 #include "daybook/erasure/internal/stream_search.h"
 #include "daybook/projection/internal/model_marks.h"
+#include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::erasure::internal {
 namespace {
@@ -83,6 +86,10 @@ std::unique_ptr<LocalReplicas> TrackedLog::NewReplicas() {
 
 absl::Status TrackedLog::Open() {
   DAYBOOK_RETURN_IF_ERROR(list_.Load());
+  // After a run with --copies, the journal has supplied the missing partitions, with their original values.
+  if (std::error_code error; log_notes_ != nullptr)
+    wants_sweep_ =
+        std::filesystem::exists(engine_.directory().path + "/" + store::internal::kSomePartitionsFile, error);
   if (options_.drops_register && engine_.conflict().ok()) DAYBOOK_RETURN_IF_ERROR(guard_.DropRequirement());
   if (replicas_ != nullptr && options_.register_file.empty())
     DAYBOOK_RETURN_IF_ERROR(CheckNeedsNoRegister(engine_, guard_));

@@ -69,14 +69,17 @@ class SharedEvents final : public store::FeedIndex {
   // Notes that all events up to `until` were applied, and returns Checkpoint::last_shared.
   Position Advance(Position until);
   void SetReplaying(bool is_replaying) { is_replaying_ = is_replaying; }
+  // A stopped list counts as replaying from then on, so that another holder leads.
+  void SetStopped() { has_stopped_ = true; }
   void SetLocalRows(bool has_any) { has_local_rows_ = has_any; }
 
   std::optional<Needed> NeededAfter(Position after) const override;
-  bool is_replaying() const override { return is_replaying_; }
+  bool is_replaying() const override { return is_replaying_ || has_stopped_; }
   bool has_local_rows() const override { return has_local_rows_; }
 
  private:
   std::atomic<bool> is_replaying_ = true;
+  std::atomic<bool> has_stopped_ = false;
   std::atomic<bool> has_local_rows_ = true;
   mutable absl::Mutex mu_;
   Position after_ ABSL_GUARDED_BY(mu_);  // it knows the events after this one

@@ -97,9 +97,11 @@ void Worker::Run(std::size_t number, const Settings& settings) {
     if (status.ok() || is_cancelled()) break;
     Log(LogLevel::kError, "projection stopped",
         {{"projection", std::string(name())}, {"error", std::string(ToStd(status.message()))}});
+    for (const auto& each : logs_) {
+      if (each->shared_events != nullptr) each->shared_events->SetStopped();
+    }
     board_.Failed(index_ + log.number, status);
   } while (ReasonOf(status) == "PARKED_EVENTS_FULL" && AwaitRoom());
-  if (log.shared_events != nullptr) log.shared_events->SetReplaying(false);  // nobody must wait for it
   RefuseRequests(status);
 }
 

@@ -169,7 +169,7 @@ TEST(ReadModelFormatTest, ACheckpointCutAnywhereIsDamage) {
     EXPECT_EQ(internal::DecodeCheckpoint(bytes.substr(0, size)).status().code(), absl::StatusCode::kDataLoss) << size;
   }
   EXPECT_EQ(internal::DecodeCheckpoint(bytes + "x").status().code(), absl::StatusCode::kDataLoss);
-  EXPECT_EQ(internal::DecodeCheckpoint("\x06" + bytes.substr(1)).status().code(),
+  EXPECT_EQ(internal::DecodeCheckpoint("\x07" + bytes.substr(1)).status().code(),
             absl::StatusCode::kFailedPrecondition);
 }
 

@@ -124,6 +124,8 @@ TEST(ClusterReportTest, CopiesAreCountedWhereverTheyAre) {
   EXPECT_TRUE(report.is_well);
   EXPECT_EQ(report.partitions[0].copies, 2u);
   EXPECT_EQ(report.partitions[1].copies, 2u);
+  view.wanted_copies = 3;
+  EXPECT_THAT(ReportOn(view).summary, HasSubstr("fewer than 3 replicas"));
   EXPECT_EQ(report.partitions[1].state, "A local replica is being created.");
   view.partitions[1].copy.next = bus::Offset();
   EXPECT_EQ(ReportOn(view).partitions[1].state, "There is no local replica.");

@@ -115,7 +115,9 @@ class PartialClusterTest : public ::testing::Test {
       for (const auto& [name, instance] : instances_) {
         std::size_t held = 0;
         for (std::size_t i = 0; i < holders.size(); ++i) {
-          if (store::IsRemote(instance.engine->partitions()[i]->store())) continue;
+          store::EventStore& log = instance.engine->partitions()[i]->store();
+          if (store::IsRemote(log) && store::MovableLog::Of(log)->is_on_disk()) return false;  // it is moving
+          if (store::IsRemote(log)) continue;
           ++holders[i];
           ++held;
         }

@@ -135,6 +135,13 @@ TEST_F(PartialErasureTest, ARebuiltReadModelReopensTheErasures) {
   EXPECT_THAT(Admin("c", "/metrics").body, HasSubstr("\nerasures_pending 8\n"));
 }
 
+TEST_F(PartialErasureTest, AnInstanceThatDropsCopiesSweepsWithoutBeingAsked) {
+  ForgetAll();
+  SweepAll("a");
+  Start("a", 0);
+  EXPECT_TRUE(testing::Eventually([&] { return Report("a").sweeps() > 0; }));
+}
+
 TEST_F(PartialErasureTest, AnInstanceWithAllPartitionsTakesPart) {
   ForgetAll();
   Start("full", 0);

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -147,7 +148,7 @@ TEST_F(PartialProcessesTest, AManagerCannotMoveItsStartWhileNoPeerRuns) {
   const auto open = [&](const App& app) {
     app::EngineOptions options = ClusterInstanceOptions(*bus_, kPartitions, 2);
     options.data_dir = directory.path();
-    return app.Open(options).status();
+    return app.Open(std::move(options)).status();  // the shared log must not outlive the engine
   };
   app_.Add<Account>().Process<Digits, From::kNow, Account>();
   ASSERT_EQ(open(app_), absl::OkStatus());

@@ -20,6 +20,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
+#include "daybook/base/status.h"
 #include "daybook/bus/command_router.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/tests/simulated_topic.h"
@@ -175,11 +176,21 @@ class ProcessSimulationTest : public ::testing::Test {
         kPatience));
     topic_.Wake(who);
   }
+  // After repeated faults, an instance can isolate itself. Its callers then use another one.
+  absl::Status DoAnywhere(const std::string& account, const Account::Command& command, int id) {
+    absl::Status status;
+    const auto is_served = [&] {
+      status = nodes_[Random(kInstances)]->Do(account, command, id);
+      return ReasonOf(status) != "INSTANCE_ISOLATED";
+    };
+    EXPECT_TRUE(Eventually(is_served, kPatience));
+    return status;
+  }
   void Begin(int relay) {
     const std::string first = Relay::KeyOf(absl::StrCat("r", relay), 0);
     for (int attempt = 0; attempt < 2; ++attempt) {  // the same again, of another instance
-      EXPECT_EQ(nodes_[Random(kInstances)]->Do(first, runtime::Open(), 2 * relay + 1), absl::OkStatus());
-      EXPECT_EQ(nodes_[Random(kInstances)]->Do(first, runtime::Deposit(1, "first"), 2 * relay + 2), absl::OkStatus());
+      EXPECT_EQ(DoAnywhere(first, runtime::Open(), 2 * relay + 1), absl::OkStatus());
+      EXPECT_EQ(DoAnywhere(first, runtime::Deposit(1, "first"), 2 * relay + 2), absl::OkStatus());
     }
   }
   std::uint64_t EventsAt(std::size_t who) const {

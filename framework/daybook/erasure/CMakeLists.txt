@@ -16,6 +16,7 @@ daybook_module(erasure
           internal/erased_calls.cc internal/published_events.cc internal/tracked_log.cc
           internal/cluster_progress.cc internal/local_replicas.cc internal/note_store.cc internal/noted_exposures.cc
           internal/peer_readers.cc internal/peer_survey.cc internal/readers.cc internal/roster.cc
+          internal/exposure_search.cc internal/model_feeds.cc internal/resumed_models.cc
           $<TARGET_OBJECTS:daybook_erasure_proto>
   PUBLIC daybook::app
   PRIVATE daybook::proto protobuf::libprotobuf absl::cleanup absl::synchronization)

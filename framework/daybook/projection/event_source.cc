@@ -61,8 +61,11 @@ absl::Status internal::LogSource::Check(const FeedStart& start) const {
 }
 
 std::unique_ptr<EventFeed> internal::LogSource::Follow(Position after, store::FeedFilter filter) const {
-  return std::make_unique<StoreEventFeed>(movable_ == nullptr ? log_.Subscribe(after.Next())
-                                                              : movable_->SubscribeTo(after.Next(), std::move(filter)));
+  if (movable_ == nullptr) return std::make_unique<StoreEventFeed>(log_.Subscribe(after.Next()));
+  const std::string model = filter.model;
+  std::unique_ptr<store::Subscription> events = movable_->SubscribeTo(after.Next(), std::move(filter));
+  if (const auto& wrap = movable_->model_feed_wrapper()) events = wrap(model, after.Next(), std::move(events));
+  return std::make_unique<StoreEventFeed>(std::move(events));
 }
 
 }  // namespace daybook::projection

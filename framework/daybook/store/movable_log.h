@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -40,6 +41,7 @@ struct FeedFilter {
   std::function<bool(std::string_view type)> skips = {};
   std::string index = {};                            // the name of the peer's FeedIndex; "" = none
   absl::Duration interval = absl::Milliseconds(20);  // between two requests, while events keep coming
+  std::string model = {};                            // the name of the read model; "" for other readers
 };
 
 // Internal to the framework: a partition's log on an instance that keeps only some replicas (cluster/moving_store.h).
@@ -78,6 +80,15 @@ class MovableLog : public EventStore {
 
   // Offers an index to the peers that run the same build.
   virtual void AddIndex(std::string name, std::weak_ptr<const FeedIndex> index) = 0;
+
+  // Lets erasure change the events that read models get. Set it before they start.
+  using ModelFeedWrapper = std::function<std::unique_ptr<Subscription>(const std::string& model, Position from,
+                                                                       std::unique_ptr<Subscription>)>;
+  void WrapModelFeeds(ModelFeedWrapper wrap) { wrap_model_feed_ = std::move(wrap); }
+  const ModelFeedWrapper& model_feed_wrapper() const { return wrap_model_feed_; }
+
+ private:
+  ModelFeedWrapper wrap_model_feed_;
 };
 
 // Returns whether reading this log takes calls to another instance now.

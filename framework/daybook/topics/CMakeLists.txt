@@ -54,7 +54,7 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(partial_cluster_test SOURCES tests/partial_backup_test.cc tests/partial_erasure_test.cc
     DEPS daybook::topics daybook::cluster daybook::erasure daybook::http_testing daybook::testing daybook_erasure_proto
          daybook_erasure_test_proto daybook_test_proto daybook_tool_parts ${daybook_rocksdb}
-    SLOW Partial* COSTLY)
+    SLOW Partial*:RestoredModel* COSTLY)
   daybook_test(query_service_test SOURCES tests/query_role_test.cc tests/query_service_test.cc
     DEPS daybook::topics daybook::cluster daybook::forwarding daybook::http_testing daybook::subscriptions
          daybook::testing daybook::testing_bus daybook_app_test_proto Boost::json gRPC::grpc++

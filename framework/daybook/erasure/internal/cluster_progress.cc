@@ -34,13 +34,12 @@ v1::ErasureReply::Progress OwnProgress(const SweptLog& log) {
 
 absl::Status DescribeReaders(const v1::ErasureQuery& query, const SweptLog& log, app::Host& host,
                              v1::ErasureReply& reply) {
-  Readers readers(log.engine, host);
+  Readers readers(log.engine, host, log.resumed);
   DAYBOOK_RETURN_IF_ERROR(readers.Refresh());
   for (const ErasureNote& erasure : query.readers_of()) {
     v1::ErasureReply::Readers& found = *reply.add_readers();
-    const bool is_known = erasure.partition() < log.list.logs().size() &&
-                          log.list.known_until(erasure.partition()).value() >= erasure.position();
-    found.set_obstacle(is_known ? ObstacleText(readers.CheckAll(erasure)) : "the erasing event has not arrived");
+    found.set_obstacle(log.list.IsKnown(erasure) ? ObstacleText(readers.CheckAll(erasure))
+                                                 : "the erasing event has not arrived");
     DAYBOOK_ASSIGN_OR_RETURN(*found.mutable_exposures(), log.exposures.Read(erasure));
   }
   return absl::OkStatus();
@@ -54,6 +53,10 @@ absl::StatusOr<v1::ErasureReply> RespondTo(const v1::ErasureQuery& query, const 
   v1::ErasureReply reply;
   if (query.wants_progress()) *reply.mutable_progress() = OwnProgress(log);
   if (!query.readers_of().empty()) DAYBOOK_RETURN_IF_ERROR(DescribeReaders(query, log, host, reply));
+  for (const ErasureNote& erasure : query.rewrites_of()) {
+    DAYBOOK_ASSIGN_OR_RETURN(const v1::ErasureExposures noted, log.exposures.Read(erasure));
+    reply.add_is_rewritten(noted.is_rewritten() || log.list.IsSwept(erasure));  // without --copies, nothing is noted
+  }
   const bool has_begun = query.starts_sweep() && sweeper.Request().ok();  // it may be off
   reply.set_is_sweeping(has_begun || sweeper.is_sweeping());
   return reply;

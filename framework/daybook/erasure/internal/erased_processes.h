@@ -40,7 +40,7 @@ class ErasedProcesses {
 
   // After an error, nothing was added. kUnavailable: the stream is on an instance that does not respond.
   absl::Status Add(const ErasureNote& erasure) ABSL_LOCKS_EXCLUDED(mu_);
-  // Like Add, for these exposures and the noted ones. It does not read the log.
+  // Like Add, for these exposures and the noted ones. It does not read the log, so any thread may call it.
   absl::Status AddKnown(const ErasureNote& erasure, Exposures exposures) ABSL_LOCKS_EXCLUDED(mu_);
   // Looks at the instances that are due, and sends their commands. It does not wait for outcomes.
   void Advance(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);

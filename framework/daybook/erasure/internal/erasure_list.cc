@@ -261,6 +261,22 @@ absl::StatusOr<std::vector<ErasureNote>> ErasureList::AllSwept() const {
   return swept;
 }
 
+bool ErasureList::IsSwept(const ErasureNote& note) const {
+  if (!IsKnown(note)) return false;  // first, because an erasure is pending before it is known
+  const absl::MutexLock lock(&mu_);
+  return !pending_.contains(KeyOf(note));
+}
+
+absl::Status ErasureList::VisitKnown(std::size_t partition, absl::FunctionRef<void(const ErasureNote&)> visit) {
+  const auto visit_own = [&](const ErasureNote& note, const absl::Status& /*obstacle*/) {
+    if (note.partition() == partition) visit(note);
+    return true;
+  };
+  const absl::MutexLock lock(&record_mu_);  // so that none changes its state meanwhile
+  VisitPending(visit_own);
+  return VisitSwept(partition, visit_own);
+}
+
 ErasureList::Counts ErasureList::counts() const {
   const absl::MutexLock lock(&mu_);
   return {pending_.size(), blocked_, pending_.empty() ? 0 : pending_.begin()->first.first};

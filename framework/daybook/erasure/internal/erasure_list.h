@@ -76,6 +76,10 @@ class ErasureList {
 
   // Every erasure up to here is pending or swept.
   Position known_until(std::size_t partition) const { return Position(known_[partition]); }
+  bool IsKnown(const ErasureNote& note) const {
+    return note.partition() < logs_.size() && known_until(note.partition()) >= PlaceOf(note).position;
+  }
+  bool IsSwept(const ErasureNote& note) const ABSL_LOCKS_EXCLUDED(mu_);
   // Changes whenever an erasure is marked as swept, before it stops being pending.
   std::uint64_t sweep_marks() const { return sweep_marks_; }
   Counts counts() const ABSL_LOCKS_EXCLUDED(mu_);
@@ -83,6 +87,9 @@ class ErasureList {
   void VisitPending(Visitor visit) const ABSL_LOCKS_EXCLUDED(mu_);
   // Newest first.
   absl::Status VisitSwept(std::size_t partition, Visitor visit) const;
+  // Visits each pending or swept erasure. The visitor must not call the list.
+  absl::Status VisitKnown(std::size_t partition, absl::FunctionRef<void(const ErasureNote&)> visit)
+      ABSL_LOCKS_EXCLUDED(record_mu_);
   absl::StatusOr<std::vector<ErasureNote>> AllSwept() const;
   const std::vector<store::EventStore*>& logs() const { return logs_; }
 

@@ -1,30 +1,23 @@
 #include "daybook/erasure/internal/exposures.h"
 
-#include <google/protobuf/descriptor.h>
-
-#include <set>
 #include <string>
 #include <utility>
 
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
-#include "daybook/codec/internal/personal_data.h"
 #include "daybook/erasure/internal/rewrite.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 
 namespace daybook::erasure::internal {
-namespace {
 
-bool IsPersonalType(const std::string& name) {
-  const auto* const type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(name);
-  if (type == nullptr) return false;
-  std::set<std::string> fields;
-  codec::internal::ListErasedFields(*type, fields);
-  return !fields.empty() || codec::internal::IsErasing(*type);
+void Exposure::Add(const Exposure& more) {
+  process = more.process;
+  has_personal_input = has_personal_input || more.has_personal_input;
+  if (more.last_input.position < last_input.position) return;
+  last_input = more.last_input;
+  ends_with_erasure = more.ends_with_erasure;
 }
-
-}  // namespace
 
 void WarnIfUnrouted(std::string_view stream, const absl::Status& routed) {
   if (routed.ok()) return;
@@ -38,7 +31,7 @@ ExposureFinder::ExposureFinder(const Rules& rules, std::vector<store::EventStore
     if (process.process_inputs == nullptr) continue;
     for (auto& slot : process.process_inputs()) {
       const std::string type = slot->type();
-      inputs_[type].push_back({&process, std::move(slot), IsPersonalType(type)});
+      inputs_[type].push_back({&process, std::move(slot)});
     }
   }
 }
@@ -80,8 +73,7 @@ absl::Status ExposureFinder::RouteEvent(const AggregatePart& aggregate, const st
       if (route.verb() == Route::Verb::kIgnore) continue;
       const StreamId instance(input.process->category, route.process_key());
       if (!instance.IsValid()) continue;
-      Exposure& exposure = exposures[instance];
-      exposure = {input.process, origin.place, rules_.Erases(event), exposure.has_personal_input || input.is_personal};
+      exposures[instance].Add({input.process, origin.place, rules_.Erases(event), rules_.IsPersonal(inputs->first)});
     }
   }
   return absl::OkStatus();

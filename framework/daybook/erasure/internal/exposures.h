@@ -17,6 +17,9 @@ namespace daybook::erasure::internal {
 
 // What one stream has passed to one process instance.
 struct Exposure {
+  // Adds more inputs from the same stream.
+  void Add(const Exposure& more);
+
   const AggregatePart* process = nullptr;
   LogPlace last_input = {};
   bool ends_with_erasure = false;   // the last input is an erasing event
@@ -42,7 +45,6 @@ class ExposureFinder {
   struct Input {
     const AggregatePart* process;
     std::unique_ptr<process::internal::InputSlot> slot;
-    bool is_personal;
   };
 
   absl::Status RouteEvent(const AggregatePart& aggregate, const store::EventView& event, PartitionId partition,

@@ -13,7 +13,6 @@
 #include "daybook/v1/process.pb.h"
 
 namespace daybook::erasure::internal {
-namespace {
 
 absl::StatusOr<EventReplacement> AsRewritten(const Rules& rules, const store::EventView& event) {
   if (event.type == codec::TypeName<v1::ProcessAdvanced>()) {
@@ -29,6 +28,8 @@ absl::StatusOr<EventReplacement> AsRewritten(const Rules& rules, const store::Ev
       runtime::internal::GuardUserCode("an upcaster", [&] { rewritten = WithoutPersonalData(*aggregate, event); }));
   return rewritten;
 }
+
+namespace {
 
 class FilteredCursor final : public store::EventCursor {
  public:

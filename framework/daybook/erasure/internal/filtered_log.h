@@ -19,6 +19,9 @@ enum class ReadOf : bool { kStream, kLog };
 // Returns cutoffs that cover every erasing event that was durable at the call. Thread safety: any thread.
 using NewCutoffs = std::function<absl::StatusOr<Cutoffs>(ReadOf)>;
 
+// Returns an event without the values that an erasure of its stream removes.
+absl::StatusOr<EventReplacement> AsRewritten(const Rules& rules, const store::EventView& event);
+
 // Returns a view of `log` whose cursors show events before their cutoffs as a sweep would rewrite them, and which has
 // no snapshots of them. An event that a sweep cannot rewrite is empty. The log and the rules outlive the view.
 std::unique_ptr<store::EventStore> NewFilteredLog(store::EventStore& log, const Rules& rules, NewCutoffs new_cutoffs);

@@ -43,13 +43,9 @@ std::set<std::size_t> LocalReplicas::PartitionsOnDisk() const {
   return partitions;
 }
 
-absl::StatusOr<bool> LocalReplicas::Affects(const ErasureNote& erasure, std::size_t partition) const {
-  if (erasure.partition() == partition) return true;
-  DAYBOOK_ASSIGN_OR_RETURN(const v1::ErasureExposures noted, exposures_.Read(erasure));
-  return std::any_of(noted.exposures().begin(), noted.exposures().end(), [&](const auto& exposure) {
-    const auto holder = engine_.partition().PartitionOf(StreamId::Parse(exposure.stream()).value_or(StreamId()));
-    return !holder.ok() || holder->value() == partition;
-  });
+// Only a search of a partition shows whether one of its process instances has taken the stream's events.
+bool LocalReplicas::Affects(const ErasureNote& erasure, std::size_t partition) const {
+  return erasure.partition() == partition || rules_.has_processes();
 }
 
 absl::Status LocalReplicas::FindReturned(std::size_t partition, store::EventStore* replica,
@@ -62,9 +58,8 @@ absl::Status LocalReplicas::FindReturned(std::size_t partition, store::EventStor
   };
   if (replica != nullptr) DAYBOOK_RETURN_IF_ERROR(store::internal::ReadNotes(*replica, kCleanPrefix, add));
   for (const ErasureNote& erasure : erasures) {
-    if (clean.contains(CleanNote(erasure, rules_))) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_affected, Affects(erasure, partition));
-    if (is_affected) returned_.insert(Pack(PlaceOf(erasure)));
+    if (clean.contains(CleanNote(erasure, rules_.hash()))) continue;
+    if (Affects(erasure, partition)) returned_.insert(Pack(PlaceOf(erasure)));
   }
   return absl::OkStatus();
 }
@@ -165,8 +160,8 @@ absl::Status LocalReplicas::NoteSwept(const Held& replicas, const std::vector<Er
     if (replicas[i] == nullptr) continue;
     store::internal::NoteChanges notes;
     for (const ErasureNote& erasure : erasures) {
-      DAYBOOK_ASSIGN_OR_RETURN(const bool is_affected, Affects(erasure, i));
-      if (is_affected) notes[absl::StrCat(kCleanPrefix, Pack(PlaceOf(erasure)))] = CleanNote(erasure, rules_);
+      if (!Affects(erasure, i)) continue;
+      notes[absl::StrCat(kCleanPrefix, Pack(PlaceOf(erasure)))] = CleanNote(erasure, rules_.hash());
     }
     if (!notes.empty()) DAYBOOK_RETURN_IF_ERROR(store::internal::WriteNotes(*replicas[i], notes));
   }

@@ -13,7 +13,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/engine.h"
 #include "daybook/erasure/internal/erasure_list.h"
-#include "daybook/erasure/internal/noted_exposures.h"
+#include "daybook/erasure/internal/rules.h"
 #include "daybook/store/internal/history.h"
 
 namespace daybook::erasure::internal {
@@ -33,9 +33,8 @@ class LocalReplicas {
   using OnArrival = std::function<absl::Status(store::EventStore& replica)>;
 
   // The first three arguments outlive it.
-  LocalReplicas(app::Engine& engine, ErasureList& list, NotedExposures& exposures, std::uint64_t rules,
-                OnArrival on_arrival)
-      : engine_(engine), list_(list), exposures_(exposures), rules_(rules), on_arrival_(std::move(on_arrival)) {}
+  LocalReplicas(app::Engine& engine, ErasureList& list, const Rules& rules, OnArrival on_arrival)
+      : engine_(engine), list_(list), rules_(rules), on_arrival_(std::move(on_arrival)) {}
 
   // Reopens the erasures that a replica has brought back.
   absl::Status Update() ABSL_LOCKS_EXCLUDED(mu_);
@@ -55,7 +54,7 @@ class LocalReplicas {
 
  private:
   absl::StatusOr<Held> HoldAndCompare() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::StatusOr<bool> Affects(const ErasureNote& erasure, std::size_t partition) const;
+  bool Affects(const ErasureNote& erasure, std::size_t partition) const;
   std::set<std::size_t> PartitionsOnDisk() const;
   // A null replica counts as unswept.
   absl::Status FindReturned(std::size_t partition, store::EventStore* replica, const std::vector<ErasureNote>& erasures)
@@ -64,8 +63,7 @@ class LocalReplicas {
 
   app::Engine& engine_;
   ErasureList& list_;
-  NotedExposures& exposures_;
-  const std::uint64_t rules_;
+  const Rules& rules_;
   const OnArrival on_arrival_;
   std::atomic<bool> has_reopened_ = false;
 

@@ -17,6 +17,7 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/erasure/internal/exposure_search.h"
 #include "daybook/erasure/internal/peer_readers.h"
 #include "daybook/erasure/internal/readers.h"
 #include "daybook/erasure/internal/rewrite.h"
@@ -55,8 +56,9 @@ class LogSweep {
         exposures_(log.exposures),
         replicas_(log.replicas),
         context_(context),
-        readers_(log.engine, context.host),
-        peer_readers_(log.peers, log.exposures) {}
+        readers_(log.engine, context.host, log.resumed),
+        peer_readers_(log.peers, log.exposures),
+        search_(log, logs_, context) {}
 
   absl::StatusOr<SweepEnd> Run() {
     const std::set<std::uint64_t> purged = purged_.Waiting();  // first, because they can be marked as swept meanwhile
@@ -71,6 +73,7 @@ class LogSweep {
       if (!purged.contains(Pack(PlaceOf(note)))) streams[note.stream()].push_back(note);
       return true;
     });
+    for (auto& [stream, erasures] : streams) std::ranges::sort(erasures, {}, &ErasureNote::revision);
     absl::Notification stopped;
     const std::stop_callback notify(context_.stop, [&] { stopped.Notify(); });
     const absl::Duration deadline = MonotonicNow() + kReaderWait;
@@ -85,22 +88,40 @@ class LogSweep {
  private:
   using Rewrites = std::vector<std::pair<std::size_t, Rewrite>>;  // each with its partition
 
-  // Leaves the streams that are waiting.
-  absl::Status PlanAll(std::map<std::string, StreamErasures>& streams) {
+  absl::Status RefreshReaders(const std::map<std::string, StreamErasures>& streams) {
     context_.set_activity(absl::StrCat("checking streams: ", streams.size(), " left"));
     std::vector<ErasureNote> all;
     for (const auto& [stream, erasures] : streams) all.insert(all.end(), erasures.begin(), erasures.end());
     DAYBOOK_RETURN_IF_ERROR(peer_readers_.Refresh(all));
-    DAYBOOK_RETURN_IF_ERROR(readers_.Refresh());
+    return readers_.Refresh();
+  }
+
+  absl::Status CheckReaders(const ErasureNote& erasure) const {
+    DAYBOOK_RETURN_IF_ERROR(readers_.CheckAll(erasure));
+    DAYBOOK_RETURN_IF_ERROR(peer_readers_.Check(erasure));
+    return CheckReplicasAreCurrent();
+  }
+
+  // Leaves the streams that are waiting.
+  absl::Status PlanAll(std::map<std::string, StreamErasures>& streams) {
+    DAYBOOK_RETURN_IF_ERROR(RefreshReaders(streams));
+    std::vector<ErasureNote> ready;
+    for (const auto& [stream, erasures] : streams) {
+      if (search_.NeedsSearch(erasures.back()) && CheckReaders(erasures.back()).ok()) ready.push_back(erasures.back());
+    }
+    if (!ready.empty()) {
+      DAYBOOK_RETURN_IF_ERROR(search_.Search(ready));
+      DAYBOOK_RETURN_IF_ERROR(RefreshReaders(streams));  // an instance may have joined meanwhile
+    }
     for (auto next = streams.begin(); next != streams.end();) {
       if (context_.stop.stop_requested()) return absl::CancelledError("the sweep was stopped");
-      StreamErasures& erasures = next->second;
-      std::ranges::sort(erasures, {}, &ErasureNote::revision);
+      const StreamErasures& erasures = next->second;
       absl::StatusOr<Rewrites> rewrites;
       const absl::Status thrown = runtime::internal::GuardUserCode("the domain", [&] { rewrites = Plan(erasures); });
       const absl::Status obstacle = thrown.ok() ? rewrites.status() : thrown;
       for (const ErasureNote& erasure : erasures) list_.SetObstacle(erasure, obstacle);
       if (obstacle.ok()) {
+        for (const ErasureNote& erasure : erasures) DAYBOOK_RETURN_IF_ERROR(exposures_.SetRewritten(erasure));
         accepted_.insert(accepted_.end(), erasures.begin(), erasures.end());
         for (auto& [partition, rewrite] : *rewrites) Add(std::move(rewrite), planned_[partition]);
       }
@@ -125,16 +146,12 @@ class LogSweep {
   // It also plans the rewrites of other instances' partitions, so that every instance meets the same obstacles.
   absl::StatusOr<Rewrites> Plan(const StreamErasures& erasures) {
     const ErasureNote& last = erasures.back();
-    const StreamId stream = StreamId::Parse(last.stream()).value_or(StreamId());
-    DAYBOOK_RETURN_IF_ERROR(readers_.CheckAll(last));
-    DAYBOOK_RETURN_IF_ERROR(peer_readers_.Check(last));
-    DAYBOOK_RETURN_IF_ERROR(CheckReplicasAreCurrent());
+    DAYBOOK_RETURN_IF_ERROR(CheckReaders(last));
     Rewrites rewrites;
     DAYBOOK_ASSIGN_OR_RETURN(Rewrite own,
-                             PlanStream(*logs_[last.partition()], *rules_.AggregateOf(stream.text()), last));
+                             PlanStream(*logs_[last.partition()], *rules_.AggregateOf(last.stream()), last));
     rewrites.emplace_back(last.partition(), std::move(own));
-    Exposures routed;
-    DAYBOOK_RETURN_IF_ERROR(finder_.AddStream(stream, PlaceOf(last).partition, Revision(last.revision()), routed));
+    DAYBOOK_ASSIGN_OR_RETURN(Exposures routed, search_.Find(last));
     std::map<StreamId, Revision> boundaries;
     // Rewritten events may route differently, so the instances noted by earlier erasures count too.
     for (auto erasure = erasures.rbegin(); erasure != erasures.rend(); ++erasure) {
@@ -227,7 +244,7 @@ class LogSweep {
   PeerReaders peer_readers_;
   LocalReplicas::Held held_;
   std::vector<store::EventStore*> logs_ = list_.logs();  // a held replica replaces its movable log
-  ExposureFinder finder_{rules_, list_.logs()};
+  ExposureSearch search_;
   store::internal::StreamRevisions rewritten_;
   std::vector<Rewrite> planned_{list_.logs().size()};  // by partition
   std::size_t planned_bytes_ = 0;

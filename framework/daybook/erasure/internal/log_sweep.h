@@ -9,12 +9,14 @@
 #include "absl/status/statusor.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
+#include "daybook/erasure/internal/erased_processes.h"
 #include "daybook/erasure/internal/erasure_list.h"
 #include "daybook/erasure/internal/hidden_events.h"
 #include "daybook/erasure/internal/local_replicas.h"
 #include "daybook/erasure/internal/noted_exposures.h"
 #include "daybook/erasure/internal/peer_survey.h"
 #include "daybook/erasure/internal/purged_erasures.h"
+#include "daybook/erasure/internal/resumed_models.h"
 #include "daybook/erasure/internal/rules.h"
 
 // The steps of one sweep. Thread safety: one sweep at a time, after the host has started.
@@ -34,7 +36,10 @@ struct SweptLog {
   PurgedErasures& purged;
   NotedExposures& exposures;
   PeerSurvey& peers;
-  LocalReplicas* replicas;  // null without --copies
+  ErasedProcesses& processes;
+  // Both are null without --copies.
+  LocalReplicas* replicas;
+  const ResumedModels* resumed;
 };
 
 enum class SweepEnd { kDone, kErasuresWait };

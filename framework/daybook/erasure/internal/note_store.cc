@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -66,6 +67,18 @@ class SeparateNotes final : public NoteStore {
 };
 
 }  // namespace
+
+absl::StatusOr<std::optional<Position>> ReadPosition(const NoteStore& notes, std::size_t partition,
+                                                     std::string_view key) {
+  std::optional<std::string> note;
+  DAYBOOK_RETURN_IF_ERROR(notes.Read(partition, key, [&](std::string_view value) {
+    note = value;
+    return false;
+  }));
+  if (!note) return std::nullopt;
+  if (std::uint64_t position = 0; absl::SimpleAtoi(*note, &position)) return Position(position);
+  return absl::DataLossError(absl::StrCat("the note ", ToAbsl(key), " of partition ", partition, " is damaged"));
+}
 
 std::unique_ptr<NoteStore> NewNotesInLogs(std::vector<store::EventStore*> logs) {
   return std::make_unique<NotesInLogs>(std::move(logs));

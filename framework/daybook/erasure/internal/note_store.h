@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,10 @@ class NoteStore {
   virtual absl::Status Write(std::size_t partition, const store::internal::NoteChanges& changes,
                              store::Durability durability) = 0;
 };
+
+// Reads a note that holds a position in decimal. Precondition: no other key starts with this one.
+absl::StatusOr<std::optional<Position>> ReadPosition(const NoteStore& notes, std::size_t partition,
+                                                     std::string_view key);
 
 // Keeps the notes in the logs, so that a backup says exactly what its own files hold. The logs outlive the result.
 std::unique_ptr<NoteStore> NewNotesInLogs(std::vector<store::EventStore*> logs);

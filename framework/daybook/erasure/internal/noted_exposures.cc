@@ -43,13 +43,14 @@ absl::StatusOr<v1::ErasureExposures> NotedExposures::Read(const ErasureNote& era
 }
 
 absl::Status NotedExposures::Merge(const ErasureNote& erasure, const v1::ErasureExposures& more) {
-  if (notes_ == nullptr || more.exposures().empty()) return absl::OkStatus();
+  if (notes_ == nullptr || more.ByteSizeLong() == 0) return absl::OkStatus();
   const absl::MutexLock lock(&mu_);
   DAYBOOK_ASSIGN_OR_RETURN(const v1::ErasureExposures noted, Read(erasure));
   std::map<std::string, NotedExposure> by_stream;
   for (const NotedExposure& one : noted.exposures()) by_stream[one.stream()] = one;
   for (const NotedExposure& one : more.exposures()) MergeExposure(one, by_stream[one.stream()]);
   v1::ErasureExposures merged;
+  merged.set_is_rewritten(noted.is_rewritten() || more.is_rewritten());
   for (const auto& [stream, one] : by_stream) *merged.add_exposures() = one;
   const std::string note = merged.SerializeAsString();
   if (note == noted.SerializeAsString()) return absl::OkStatus();
@@ -82,6 +83,12 @@ absl::Status NotedExposures::SetBoundary(const ErasureNote& erasure, const Strea
   NotedExposure& one = *more.add_exposures();
   one.set_stream(instance.text());
   one.set_boundary(boundary.value());
+  return Merge(erasure, more);
+}
+
+absl::Status NotedExposures::SetRewritten(const ErasureNote& erasure) {
+  v1::ErasureExposures more;
+  more.set_is_rewritten(true);
   return Merge(erasure, more);
 }
 

@@ -25,6 +25,7 @@ class NotedExposures {
   // Notes `found`, and extends it with what was noted before.
   absl::Status Complete(const ErasureNote& erasure, Exposures& found);
 
+  absl::Status SetRewritten(const ErasureNote& erasure);
   absl::Status SetBoundary(const ErasureNote& erasure, const StreamId& instance, Revision boundary);
   // Returns whether a sweep on any instance has found the process instance to be done with the erasure.
   bool HasBoundary(const ErasureNote& erasure, const StreamId& instance) const;

@@ -1,5 +1,7 @@
 #include "daybook/erasure/internal/peer_readers.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 
@@ -9,6 +11,22 @@ namespace {
 constexpr int kErasuresPerQuery = 2000;
 
 }  // namespace
+
+absl::Status LearnOfRewrites(PeerSurvey& peers, const std::vector<ErasureNote>& erasures, NotedExposures& exposures) {
+  absl::Status obstacle;
+  for (auto next = erasures.begin(); next != erasures.end();) {
+    v1::ErasureQuery query;
+    while (next != erasures.end() && query.rewrites_of_size() < kErasuresPerQuery) *query.add_rewrites_of() = *next++;
+    const Survey survey = peers.Ask(query);
+    obstacle.Update(survey.obstacle);
+    for (const auto& [address, reply] : survey.replies) {
+      for (int i = 0; i < std::min(reply.is_rewritten_size(), query.rewrites_of_size()); ++i) {
+        if (reply.is_rewritten(i)) DAYBOOK_RETURN_IF_ERROR(exposures.SetRewritten(query.rewrites_of(i)));
+      }
+    }
+  }
+  return obstacle;
+}
 
 absl::Status PeerReaders::Refresh(const std::vector<ErasureNote>& erasures) {
   common_ = absl::OkStatus();

@@ -11,6 +11,9 @@
 
 namespace daybook::erasure::internal {
 
+// Asks the instances which of these erasures are being rewritten anywhere, and notes that. kUnavailable: one is absent.
+absl::Status LearnOfRewrites(PeerSurvey& peers, const std::vector<ErasureNote>& erasures, NotedExposures& exposures);
+
 // Whether the other instances' readers have passed the erasing events. With --copies, they read this instance's
 // replicas, and may need the original values to find their own copies. Thread safety: one thread at a time.
 class PeerReaders {

@@ -25,7 +25,7 @@ absl::Status Readers::Refresh() {
   for (const projection::ProjectionStatus& status : statuses_) {
     if (status.name.starts_with(process::kTodoListPrefix)) DAYBOOK_RETURN_IF_ERROR(ReadInputs(status.name));
   }
-  return absl::OkStatus();
+  return engine_.read_models().Write({}, store::Durability::kSynced);
 }
 
 absl::Status Readers::CheckModels(LogPlace place) const {
@@ -51,6 +51,7 @@ absl::Status Readers::CheckAll(const ErasureNote& erasure) const {
       return absl::UnavailableError(absl::StrCat("a process manager has not handled revision ", input->second));
     }
   }
+  if (resumed_ != nullptr) DAYBOOK_RETURN_IF_ERROR(resumed_->Check(erasure));
   if (store::IsRemote(engine_.partitions()[erasure.partition()]->store())) return absl::OkStatus();  // others publish
   for (const app::internal::DataCopy& copy : host_.copies()) {
     if (!copy.has_passed || copy.has_passed(PlaceOf(erasure))) continue;

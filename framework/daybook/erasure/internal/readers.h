@@ -10,6 +10,7 @@
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
 #include "daybook/erasure/internal/erasure_list.h"
+#include "daybook/erasure/internal/resumed_models.h"
 
 namespace daybook::erasure::internal {
 
@@ -17,8 +18,11 @@ namespace daybook::erasure::internal {
 // Thread safety: one thread at a time, after the host has started.
 class Readers {
  public:
-  Readers(app::Engine& engine, app::Host& host) : engine_(engine), models_(engine.models()), host_(host) {}
+  // `resumed` is null without --copies.
+  Readers(app::Engine& engine, app::Host& host, const ResumedModels* resumed)
+      : engine_(engine), models_(engine.models()), host_(host), resumed_(resumed) {}
 
+  // Also makes the read models durable, so that none can need the original events again after a crash.
   absl::Status Refresh();
   absl::Status CheckModels(LogPlace place) const;
   // kUnavailable: a reader still needs the original events, or has not removed its own copy.
@@ -30,6 +34,7 @@ class Readers {
   app::Engine& engine_;
   projection::ProjectionRunner& models_;
   app::Host& host_;
+  const ResumedModels* const resumed_;
   absl::Status settled_;  // an error while a to-do list adapts to a replica that has come or gone
   std::vector<projection::ProjectionStatus> statuses_;
   std::map<std::string, std::uint64_t> inputs_;  // by stream: the first revision that a process has yet to handle

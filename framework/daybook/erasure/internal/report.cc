@@ -13,6 +13,7 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter_box.h"
 #include "daybook/erasure/internal/cluster_progress.h"
+#include "daybook/process/todo_list.h"
 #include "daybook/projection/internal/model_marks.h"
 
 namespace daybook::erasure::internal {
@@ -26,6 +27,14 @@ constexpr absl::Duration kSpillLifetime = absl::Hours(24);
 
 DataCopy FixedCopy(std::string place, Lifetime lifetime, std::string remedy = "") {
   return {std::move(place), [lifetime] { return lifetime; }, std::move(remedy)};
+}
+
+// Returns the category if the read model is the to-do list of a process manager that the service lacks.
+std::string RemovedProcessOf(std::string_view model, const app::Engine& engine) {
+  if (!model.starts_with(process::kTodoListPrefix)) return "";
+  model.remove_prefix(process::kTodoListPrefix.size());
+  const std::string category(model.substr(0, model.find('.')));
+  return std::ranges::count(engine.aggregates(), category, &AggregatePart::category) == 0 ? category : "";
 }
 
 std::string TimeText(std::int64_t micros) { return FormatTimestamp(Timestamp::FromMicros(micros)); }
@@ -114,6 +123,10 @@ absl::StatusOr<std::vector<DataCopy>> CopiesOfEngine(app::Engine& engine, absl::
   for (const store::internal::ModelMark& mark : marks) unused.insert(mark.model);
   for (const std::string& name : engine.models().Names()) unused.erase(name);
   for (const std::string& name : unused) {
+    if (const std::string process = RemovedProcessOf(name, engine); !process.empty()) {
+      copies.push_back(FixedCopy(absl::StrCat("events of the process manager ", process, ", which was removed"),
+                                 absl::InfiniteDuration(), "Add it again with ProcessIf, turned off, and sweep."));
+    }
     copies.push_back(
         FixedCopy(absl::StrCat("read model ", name, ", which is not updated"), absl::InfiniteDuration(),
                   absl::StrCat("Stop the service, and run `daybook models DIRECTORY rebuild ", name, "`.")));

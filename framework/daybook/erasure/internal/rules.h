@@ -27,8 +27,11 @@ class Rules {
 
   // Returns whether the event's type, or a type that it is upcast to, has the option `erases`.
   bool Erases(const store::EventView& event) const;
+  // Returns whether an erasure can change an event of this type, or whether the type erases.
+  bool IsPersonal(std::string_view type) const { return personal_.contains(type); }
   bool IsErasingType(std::string_view type) const { return categories_.contains(type); }
   bool has_erasing_types() const { return !categories_.empty(); }
+  bool has_processes() const { return has_processes_; }
   // Changes whenever a sweep may remove something that earlier sweeps have left.
   std::uint64_t hash() const { return hash_; }
   const std::vector<AggregatePart>& aggregates() const { return aggregates_; }
@@ -41,6 +44,8 @@ class Rules {
   const std::vector<AggregatePart>& aggregates_;
   StringMap<std::vector<std::string>> categories_;  // by erasing type
   StringSet erasable_;                              // categories
+  StringSet personal_;                              // stored and current types
+  bool has_processes_ = false;
   std::uint64_t hash_ = 0;
 };
 

@@ -60,6 +60,7 @@ TrackedLog::TrackedLog(app::Engine& engine, const Parts& parts, SweepOptions opt
       outcome_retention_(parts.outcome_retention),
       options_(std::move(options)),
       rules_(parts.aggregates),
+      models_(parts.models),
       cluster_(parts.cluster),
       is_partial_(!engine.has_whole_log()),
       log_notes_(is_partial_ || engine.stores().empty() ? nullptr : NewNotesInLogs(LogsOf(engine))),
@@ -68,17 +69,24 @@ TrackedLog::TrackedLog(app::Engine& engine, const Parts& parts, SweepOptions opt
       guard_(engine.stores().empty() ? "" : options_.register_file, engine, rules_, notes_),
       // A log in a conflict may be the wrong one, so it is left alone.
       list_(LogsOf(engine), engine.conflict().ok() ? notes_ : nullptr, rules_,
-            {std::bind_front(&TrackedLog::OnEvent, this), std::bind_front(&RestoreGuard::Add, &guard_),
+            {std::bind_front(&TrackedLog::OnEvent, this), std::bind_front(&TrackedLog::OnRecording, this),
              [this] { return !lost_.is_empty(); }}),
       processes_(engine, rules_, list_.logs(), hidden_, exposures_),
       lost_(engine, rules_, list_.logs(), parts.models, hidden_),
       replicas_(NewReplicas()),
       purged_(engine.directory().path, list_, replicas_.get()),
-      peers_(rules_.hash()) {}
+      peers_(rules_.hash()),
+      resumed_(NewResumedModels()) {}
+
+std::unique_ptr<ResumedModels> TrackedLog::NewResumedModels() {
+  if (replicas_ == nullptr || models_ == nullptr || !rules_.has_erasing_types() || !engine_.conflict().ok())
+    return nullptr;
+  return std::make_unique<ResumedModels>(engine_, rules_, list_, *notes_, exposures_, peers_);
+}
 
 std::unique_ptr<LocalReplicas> TrackedLog::NewReplicas() {
   if (!is_partial_ || engine_.stores().empty()) return nullptr;
-  return std::make_unique<LocalReplicas>(engine_, list_, exposures_, rules_.hash(), [this](store::EventStore& replica) {
+  return std::make_unique<LocalReplicas>(engine_, list_, rules_, [this](store::EventStore& replica) {
     DAYBOOK_RETURN_IF_ERROR(DistrustSweeps(replica));
     return guard_.RequireIn(replica);
   });
@@ -94,16 +102,27 @@ absl::Status TrackedLog::Open() {
   if (replicas_ != nullptr && options_.register_file.empty())
     DAYBOOK_RETURN_IF_ERROR(CheckNeedsNoRegister(engine_, guard_));
   DAYBOOK_RETURN_IF_ERROR(HideNoted());
+  if (is_partial_) DAYBOOK_RETURN_IF_ERROR(NoteModelsAtStart());
   const absl::Status compared = CompareRegister();
   if (!is_partial_ || !absl::IsUnavailable(compared)) DAYBOOK_RETURN_IF_ERROR(compared);
-  if (is_partial_) {
-    DAYBOOK_ASSIGN_OR_RETURN(marks_at_start_, projection::internal::ReadModelMarks(engine_.read_models()));
-  } else if (const absl::Status searched = list_.CatchUp(); !searched.ok()) {  // now, so that the first read need not
+  // Now, so that the first read need not.
+  if (const absl::Status searched = is_partial_ ? absl::OkStatus() : list_.CatchUp(); !searched.ok()) {
     Log(LogLevel::kError, "the log cannot be searched for erasing events, so its reads fail and calls wait",
         {{"error", searched.ToString()}});
   }
   engine_.HideErased(*this);
   if (rules_.has_erasing_types()) engine_.processes().WithholdCalls(std::bind_front(&TrackedLog::WithholdsCall, this));
+  return absl::OkStatus();
+}
+
+absl::Status TrackedLog::NoteModelsAtStart() {
+  DAYBOOK_ASSIGN_OR_RETURN(marks_at_start_, projection::internal::ReadModelMarks(engine_.read_models()));
+  if (resumed_ == nullptr) return absl::OkStatus();
+  DAYBOOK_RETURN_IF_ERROR(resumed_->Open(*models_, marks_at_start_));
+  list_.VisitPending([&](const ErasureNote& erasure, const absl::Status& /*obstacle*/) {
+    resumed_->Add({erasure});
+    return true;
+  });
   return absl::OkStatus();
 }
 
@@ -180,6 +199,11 @@ absl::Status TrackedLog::OnEvent(const store::EventView& event, PartitionId part
   return absl::OkStatus();
 }
 
+void TrackedLog::OnRecording(const std::vector<ErasureNote>& erasures) {
+  guard_.Add(erasures);
+  if (resumed_ != nullptr) resumed_->Add(erasures);
+}
+
 absl::StatusOr<Revision> TrackedLog::CutoffOf(std::string_view stream, ReadOf read) {
   const AggregatePart* const aggregate = rules_.AggregateOf(stream);
   const bool is_process = aggregate != nullptr && aggregate->process_inputs != nullptr;
@@ -253,7 +277,12 @@ absl::Status TrackedLog::StartFollowing(Sweeper* sweeper, app::Host& host) {
   }
   DAYBOOK_RETURN_IF_ERROR(AwaitComparison(host));
   if (options_.repeat && !engine_.is_shared()) DAYBOOK_RETURN_IF_ERROR(RepeatLost());
+  if (resumed_ != nullptr) {
+    host.AddRestartCheck([this] { return resumed_->rebuild(); });
+    model_check_.emplace(kFollowInterval, [this] { resumed_->Update(); });
+  }
   host.health().AddCheck("erasures", [this] {
+    if (resumed_ != nullptr) DAYBOOK_RETURN_IF_ERROR(resumed_->rebuild());
     if (!lost_.AffectsEveryone()) return absl::OkStatus();
     return WithReason(absl::FailedPreconditionError(DescribeLost()), "ERASURES_MISSING");
   });
@@ -267,6 +296,7 @@ absl::Status TrackedLog::StartFollowing(Sweeper* sweeper, app::Host& host) {
   if (rules_.has_erasing_types()) carrier_.emplace(kCarryInterval, [this] { processes_.Advance(stop_.get_token()); });
   host.AtStop([this] {
     stop_.request_stop();
+    model_check_.reset();
     carrier_.reset();
     follower_.reset();
     Follow();  // registers the last erasures

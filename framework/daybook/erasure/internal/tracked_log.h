@@ -26,6 +26,7 @@
 #include "daybook/erasure/internal/purged_erasures.h"
 #include "daybook/erasure/internal/report.h"
 #include "daybook/erasure/internal/restore_guard.h"
+#include "daybook/erasure/internal/resumed_models.h"
 #include "daybook/erasure/internal/rules.h"
 #include "daybook/erasure/internal/sweeper.h"
 #include "daybook/erasure/sweep.h"
@@ -71,8 +72,12 @@ class TrackedLog final : public app::internal::ErasedData {
   absl::Status error() const ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
-  SweptLog swept_log() { return {engine_, rules_, list_, hidden_, purged_, exposures_, peers_, replicas_.get()}; }
+  SweptLog swept_log() {
+    return {engine_, rules_, list_, hidden_, purged_, exposures_, peers_, processes_, replicas_.get(), resumed_.get()};
+  }
   std::unique_ptr<LocalReplicas> NewReplicas();
+  std::unique_ptr<ResumedModels> NewResumedModels();
+  absl::Status NoteModelsAtStart();
   absl::Status HideNoted();
   absl::Status CompareRegister();
   // With --copies, the comparison may need peers, and thus waits until this instance has joined them.
@@ -80,6 +85,7 @@ class TrackedLog final : public app::internal::ErasedData {
   absl::Status WithholdLost();
   absl::Status RepeatLost();
   absl::Status OnEvent(const store::EventView& event, PartitionId partition, const ErasureNote* erasure);
+  void OnRecording(const std::vector<ErasureNote>& erasures);
   // With --copies: searches only the partitions that can affect the stream.
   absl::StatusOr<Revision> CutoffOf(std::string_view stream, ReadOf read);
   bool WithholdsCall(const StreamId& process, std::string_view call_id);
@@ -90,6 +96,7 @@ class TrackedLog final : public app::internal::ErasedData {
   const absl::Duration outcome_retention_;
   const SweepOptions options_;
   const Rules rules_;
+  const std::vector<app::internal::ModelPart>* const models_;  // may be null
   PeerChannel* const cluster_;
   const bool is_partial_;
   const std::unique_ptr<NoteStore> log_notes_;
@@ -103,6 +110,7 @@ class TrackedLog final : public app::internal::ErasedData {
   const std::unique_ptr<LocalReplicas> replicas_;  // only with --copies, on disk
   PurgedErasures purged_;
   PeerSurvey peers_;
+  const std::unique_ptr<ResumedModels> resumed_;  // only with replicas_
   std::vector<store::internal::ModelMark> marks_at_start_;
   std::atomic<bool> is_compared_ = false;  // with the register; until then, the log is not searched
   std::atomic<bool> includes_peers_ = false;
@@ -114,7 +122,8 @@ class TrackedLog final : public app::internal::ErasedData {
   absl::Status error_ ABSL_GUARDED_BY(mu_);
 
   std::optional<daybook::internal::PeriodicTask> follower_;
-  std::optional<daybook::internal::PeriodicTask> carrier_;  // runs processes_
+  std::optional<daybook::internal::PeriodicTask> carrier_;      // runs processes_
+  std::optional<daybook::internal::PeriodicTask> model_check_;  // runs resumed_
 };
 
 }  // namespace daybook::erasure::internal

@@ -325,7 +325,13 @@ App MailingApp(std::unique_ptr<PostOffice> post = std::make_unique<PostOffice>()
   return app;
 }
 
-using ProcessErasureTest = PatientsTest;
+class ProcessErasureTest : public PatientsTest {
+ protected:
+  void AwaitEnd(const std::string& instance) const {
+    const auto has_ended = [&] { return absl::StrContains(Admin("GET", "/state?stream=" + instance).body, "_ENDED"); };
+    ASSERT_TRUE(testing::Eventually(has_ended));
+  }
+};
 
 TEST_F(ProcessErasureTest, APendingCallWithAnErasedValueFailsInsteadOfBeingMade) {
   Start(MailingApp<Mailing>(nullptr));
@@ -389,6 +395,22 @@ TEST_F(ProcessErasureTest, AnInstanceThatDoesNotRouteTheErasingEventBlocksTheEra
   EXPECT_THAT(Traces(), IsEmpty());
 }
 
+struct RenamedMailing : Mailing {
+  static Route RouteOf(const auto& /*recorded*/) { return Route::Continue("another"); }
+};
+
+TEST_F(ProcessErasureTest, AnInstanceIsErasedAlthoughItsRouteHasChanged) {
+  settings().partitions = 3;
+  Start(MailingApp<Mailing>());
+  ASSERT_TRUE(Admit("a", kName));
+  ASSERT_EQ(Api("DELETE", "/patients/a/stay").status / 100, 2);
+  AwaitEnd("mailing/a");
+  Start(MailingApp<RenamedMailing>());
+  Forget("a");
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  EXPECT_THAT(Traces(), IsEmpty());
+}
+
 struct Welcome {
   static constexpr std::string_view kCategory = "welcome";
   using Data = pb::Letter;
@@ -424,11 +446,43 @@ TEST_F(ProcessErasureTest, ASagaIsErasedWithItsStream) {
   Start(MailingApp<process::Saga<Welcome>>());
   ASSERT_TRUE(Admit("a", kName));
   const auto state = [&] { return Admin("GET", "/state?stream=welcome/a/1").body; };
-  ASSERT_TRUE(testing::Eventually([&] { return absl::StrContains(state(), "STATUS_ENDED"); }));
+  AwaitEnd("welcome/a/1");
   ASSERT_THAT(state(), HasSubstr(kName));
   Forget("a");
   EXPECT_THAT(state(), Not(HasSubstr(kName)));
   EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  EXPECT_THAT(Traces(), IsEmpty());
+}
+
+struct Farewell : Welcome {
+  using StartsOn = std::variant<pb::Discharged>;
+  static Data Start(const Recorded<pb::Discharged>& /*discharged*/) { return {}; }
+  static std::vector<process::SagaStep> Steps(const Data& /*letter*/) { return {}; }
+};
+
+TEST_F(ProcessErasureTest, ASagaIsErasedAlthoughItNoLongerStartsOnTheEvent) {
+  Start(MailingApp<process::Saga<Welcome>>());
+  ASSERT_TRUE(Admit("a", kName));
+  AwaitEnd("welcome/a/1");
+  Start(MailingApp<process::Saga<Farewell>>());
+  Forget("a");
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  EXPECT_THAT(Traces(), IsEmpty());
+}
+
+TEST_F(ProcessErasureTest, ARemovedManagerIsReportedUntilItReturnsTurnedOff) {
+  Start(MailingApp<Mailing>());
+  ASSERT_TRUE(Admit("a", kName));
+  ASSERT_EQ(Api("DELETE", "/patients/a/stay").status / 100, 2);
+  AwaitEnd("mailing/a");
+  Start(MailingApp<process::Saga<Farewell>>());
+  Forget("a");
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  EXPECT_THAT(Report().DebugString(), HasSubstr("process manager mailing, which was removed"));
+  App app = MailingApp<process::Saga<Farewell>>();
+  Start(std::move(app.ProcessIf<Mailing, Patient>([] { return std::optional<process::From>(); })));
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  EXPECT_THAT(Report().DebugString(), Not(HasSubstr("which was removed")));
   EXPECT_THAT(Traces(), IsEmpty());
 }
 

@@ -6,6 +6,7 @@
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/checkpoint.h"
 #include "daybook/projection/internal/keys.h"
+#include "daybook/store/internal/data_layout.h"
 
 namespace daybook::projection::internal {
 
@@ -53,6 +54,10 @@ bool HasStatesAsRows(store::KeyValue& read_models, const std::string& name) {
   const std::optional<std::string> row = model->Get(kCheckpointKey).value_or(std::nullopt);
   const auto checkpoint = DecodeCheckpoint(row.value_or(""));
   return checkpoint.ok() && checkpoint->has_states_in_rows;
+}
+
+std::string RebuildRequestFile(const std::string& data_dir, const std::string& name) {
+  return data_dir + "/" + store::internal::kReadModelsFolder + "/REBUILD-" + name;
 }
 
 }  // namespace daybook::projection::internal

@@ -26,6 +26,9 @@ bool LacksLocalRows(const ReadModel& model);
 // Returns whether each stored row is the state of the stream with the row's key.
 bool HasStatesAsRows(store::KeyValue& read_models, const std::string& name);
 
+// Returns the path of the empty file that makes the next start rebuild a read model.
+std::string RebuildRequestFile(const std::string& data_dir, const std::string& name);
+
 }  // namespace daybook::projection::internal
 
 #endif  // DAYBOOK_PROJECTION_INTERNAL_MODEL_MARKS_H_

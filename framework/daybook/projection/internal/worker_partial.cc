@@ -45,6 +45,7 @@ void Worker::SetFollower(std::shared_ptr<RowFollower> follower) {
 
 store::FeedFilter Worker::FilterOf(const PartitionLog& log, const Settings& settings) {
   store::FeedFilter filter;
+  filter.model = name();
   filter.skips = [this, settings](std::string_view type) {
     const absl::MutexLock turn(&turn_);
     return Judge(type, settings) == Verdict::kSkip;  // an unknown type must arrive, and stop the projection

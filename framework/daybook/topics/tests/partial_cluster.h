@@ -92,9 +92,11 @@ class PartialClusterTest : public ::testing::Test {
     AdmitAll();
   }
 
+  virtual App NewApp() const { return BadgeApp(); }
+
   void Start(const std::string& name, std::size_t copies = 2, absl::Duration sweep = absl::Hours(24)) {
     Stop(name);
-    App app = BadgeApp();
+    App app = NewApp();
     app.With(std::make_unique<MemoryCluster>(bus_, copies));
     app.With(erasure::Sweep({sweep, PathOf(name + ".register")}));
     app.With(std::make_unique<erasure::EngineFinder>(instances_[name].engine));

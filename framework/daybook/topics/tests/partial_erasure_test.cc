@@ -1,8 +1,10 @@
 #include <filesystem>
 #include <string>
+#include <vector>
 
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/seeded_bug.h"
+#include "daybook/tool/backup_command.h"
 #include "daybook/topics/tests/partial_cluster.h"
 
 namespace daybook::topics {
@@ -23,12 +25,12 @@ class PartialErasureTest : public PartialClusterTest {
   }
 
   // Sweeps everything, and restarts without the replicas of half the partitions. The journal has the original events.
-  void SweepAndRebuild(absl::Duration sweep) {
+  void SweepAndRebuild(absl::Duration sweep, const std::string& also_lost = "/nothing") {
     ForgetAll();
     SweepAll("a");
     StopAll();
     for (const std::string name : {"a", "b", "c"}) {
-      for (const char* const folder : {"/events/0-of-4", "/events/1-of-4"})
+      for (const char* const folder : {"/events/0-of-4", "/events/1-of-4", also_lost.c_str()})
         std::filesystem::remove_all(PathOf(name + folder));
       Start(name, 2, sweep);
     }
@@ -112,6 +114,13 @@ TEST_F(PartialErasureTest, AReplicaThatIsRebuiltFromTheJournalIsHiddenAndSweptAg
   EXPECT_THAT(Traces(), IsEmpty()) << testing::DataFault("a swept value is in a file");
 }
 
+// An instance has no such notes if it has swept without --copies.
+TEST_F(PartialErasureTest, ARebuiltReplicaIsSweptAlthoughNoInstanceRemembersTheRoutes) {
+  SweepAndRebuild(absl::Hours(24), "/erasure-notes");
+  SweepAll("a");
+  EXPECT_THAT(Traces(), IsEmpty()) << testing::DataFault("a swept value is in a file");
+}
+
 TEST_F(PartialErasureTest, GoesRedIfANewReplicaCountsAsSwept) {
   const testing::SeededBug bug("new_replica_counts_as_swept");
   SweepAndRebuild(absl::InfiniteDuration());
@@ -149,6 +158,125 @@ TEST_F(PartialErasureTest, AnInstanceWithAllPartitionsTakesPart) {
   SweepAll("full");
   StopAll();
   EXPECT_THAT(Traces(), IsEmpty());
+}
+
+// Lists patients by name until their second admission, so it needs the second event's value to find its row.
+struct Newcomers {
+  static constexpr std::string_view kName = "newcomers.v1";
+
+  static void On(const Recorded<daybook_test::v1::Admitted>& admitted, ViewWriter& out) {
+    const std::string key = absl::StrCat(std::string(admitted.stream.key()), "/", admitted.event.name().substr(0, 12));
+    admitted.revision == Revision(1) ? out.Put(key, "1") : out.Delete(key);
+  }
+  template <class Event>
+  static void On(const Recorded<Event>& /*other*/, ViewWriter& /*out*/) {}
+};
+
+class RestoredModelTest : public PartialErasureTest {
+ protected:
+  App NewApp() const override {
+    App app = BadgeApp();
+    app.Project<Newcomers, erasure::Patient>();
+    return app;
+  }
+
+  void AwaitModels(const std::string& name) {
+    for (int i = 0; i < kPatients; ++i) Api(name, "DELETE", absl::StrCat("/patients/", i, "/stay"));
+  }
+
+  // Returns the instance c to a snapshot of its volume from before a sweep.
+  void SweepAndRollBack() {
+    const testing::TemporaryDirectory snapshot;
+    AwaitModels("c");
+    Stop("c");
+    std::filesystem::copy(PathOf("c"), snapshot.path(), std::filesystem::copy_options::recursive);
+    Start("c");
+    AwaitPlacement();
+    AdmitAll();
+    ForgetAll();
+    SweepAll("a");
+    Stop("c");
+    std::filesystem::remove_all(PathOf("c"));
+    std::filesystem::copy(snapshot.path(), PathOf("c"), std::filesystem::copy_options::recursive);
+    Start("c");
+  }
+
+  // Adds an instance after an erasure that nobody has swept.
+  std::vector<std::string> TracesInANewModel() {
+    ForgetAll();
+    Api("a", "PUT", "/patients/later", R"({"name":"Bea"})");
+    Start("d");
+    AwaitPlacement();
+    AwaitModels("d");
+    Api("d", "DELETE", "/patients/later/stay");
+    Stop("d");
+    EXPECT_THAT(store::FilesWith("later/Bea", PathOf("d/read-models")), Not(IsEmpty()));
+    return store::FilesWith(absl::StrCat("/", erasure::kName), PathOf("d/read-models"));
+  }
+
+  void ExpectRebuild() {
+    EXPECT_TRUE(testing::Eventually(
+        [&] { return absl::StrContains(Admin("c", "/readyz?verbose").body, "may keep erased values"); }));
+    EXPECT_GT(Report("a").pending(), 0U) << testing::DataFault("an erasure counts as swept");
+    Start("c");
+    AwaitPlacement();
+  }
+};
+
+TEST_F(RestoredModelTest, AModelFromAVolumeSnapshotIsRebuiltIfItHasMissedASweep) {
+  SweepAndRollBack();
+  EXPECT_TRUE(testing::Eventually([&] { return absl::StrContains(Admin("c", "/livez").body, "needs a restart"); }));
+  ExpectRebuild();
+  SweepAll("a");
+  EXPECT_THAT(Traces(), IsEmpty()) << testing::DataFault("a swept value is in a file");
+}
+
+TEST_F(RestoredModelTest, GoesRedIfTheModelContinues) {
+  const testing::SeededBug bug("resumed_models_are_trusted");
+  SweepAndRollBack();
+  AwaitPlacement();
+  SweepAll("a");
+  EXPECT_THAT(Traces("c/read-models"), Not(IsEmpty()));
+}
+
+TEST_F(RestoredModelTest, AModelFromABackupIsRebuiltIfItHasMissedASweep) {
+  const testing::TemporaryDirectory backups;
+  AwaitModels("c");
+  ASSERT_THAT(Tool(tool::BackupCommand(), {AddressOf("c"), backups.path()}), EndsWith("OK"));
+  AdmitAll();
+  ForgetAll();
+  SweepAll("a");
+  Stop("c");
+  std::filesystem::remove_all(PathOf("c"));
+  ASSERT_THAT(Tool(tool::RestoreCommand(), {backups.path(), PathOf("c")}), EndsWith("OK"));
+  Start("c");
+  ExpectRebuild();
+  ForgetAbsentInstance();  // the old directory had another port
+  SweepAll("a");
+  EXPECT_THAT(Traces(), IsEmpty()) << testing::DataFault("a swept value is in a file");
+}
+
+// Its feed may move to a swept replica at any event, so the original values must not reach it in the first place.
+TEST_F(RestoredModelTest, ANewModelGetsNoErasedValuesFromUnsweptReplicas) {
+  EXPECT_THAT(TracesInANewModel(), IsEmpty()) << testing::DataFault("a new model has stored an erased value");
+}
+
+TEST_F(RestoredModelTest, GoesRedIfANewModelGetsTheStoredEvents) {
+  const testing::SeededBug bug("new_model_gets_stored_events");
+  EXPECT_THAT(TracesInANewModel(), Not(IsEmpty()));
+}
+
+TEST_F(RestoredModelTest, AnInstanceThatWasOnlyStoppedKeepsItsModels) {
+  AwaitModels("c");
+  Stop("c");
+  AdmitAll();
+  ForgetAll();
+  EXPECT_THAT(Sweep("a"), Not(EndsWith("OK")));
+  Start("c");
+  AwaitPlacement();
+  SweepAll("a");
+  EXPECT_FALSE(std::filesystem::exists(PathOf("c/read-models/REBUILD-newcomers.v1")));
+  EXPECT_THAT(Traces(), IsEmpty()) << testing::DataFault("a swept value is in a file");
 }
 
 }  // namespace

@@ -10,13 +10,13 @@
 #include "daybook/base/status.h"
 #include "daybook/console/internal/page.h"
 #include "daybook/projection/internal/external_model.h"
-#include "daybook/store/internal/data_layout.h"
+#include "daybook/projection/internal/model_marks.h"
 
 namespace daybook::app::internal {
 namespace {
 
 std::string RebuildFile(const Engine& engine, const std::string& model) {
-  return engine.directory().path + "/" + store::internal::kReadModelsFolder + "/REBUILD-" + model;
+  return projection::internal::RebuildRequestFile(engine.directory().path, model);
 }
 
 bool IsRequested(const Engine& engine, const std::string& model) {

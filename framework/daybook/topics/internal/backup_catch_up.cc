@@ -163,7 +163,7 @@ BackupSource BackupSourceOf(const cluster::Instance& instance, std::string journ
 }
 
 absl::Status ServeClusterBackups(const BackupSource& instance, const app::Engine& engine,
-                                 erasure::internal::PeerChannel& peers, app::Host& host) {
+                                 app::internal::PeerChannel& peers, app::Host& host) {
   ServeBackupCatchUp(instance, host, engine.has_whole_log() ? nullptr : &peers);
   if (engine.stores().empty()) return absl::OkStatus();
   LendReplicas(instance, engine.stores(), peers, host);
@@ -171,7 +171,7 @@ absl::Status ServeClusterBackups(const BackupSource& instance, const app::Engine
   return store::internal::MarkPartial(instance.replicas.data_dir, instance.journal, instance.replicas.partitions);
 }
 
-void ServeBackupCatchUp(BackupSource instance, app::Host& host, const erasure::internal::PeerChannel* peers) {
+void ServeBackupCatchUp(BackupSource instance, app::Host& host, const app::internal::PeerChannel* peers) {
   BorrowedReplicas* const borrowed = peers == nullptr ? nullptr : &BorrowedReplicas::Start(*peers, host);
   BackupCatchUp& catch_up = host.Keep(std::make_unique<BackupCatchUp>(std::move(instance), borrowed, host.metrics()));
   host.AtStop([&catch_up] { catch_up.Stop(); });

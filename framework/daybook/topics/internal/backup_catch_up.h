@@ -9,10 +9,10 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/app/host.h"
+#include "daybook/app/internal/startup/assembly.h"
 #include "daybook/bus/bus.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/cluster/instance.h"
-#include "daybook/erasure/internal/start.h"
 #include "daybook/topics/copy_folders.h"
 #include "daybook/topics/internal/checkpoint_advance.h"
 
@@ -26,11 +26,11 @@ BackupSource BackupSourceOf(const cluster::Instance& instance, std::string journ
 
 // Serves POST /checkpoints/{name}/catch_up until the host stops. With `peers`, it also gets the partitions that the
 // checkpoint lacks.
-void ServeBackupCatchUp(BackupSource instance, app::Host& host, const erasure::internal::PeerChannel* peers = nullptr);
+void ServeBackupCatchUp(BackupSource instance, app::Host& host, const app::internal::PeerChannel* peers = nullptr);
 
 // Serves the backups of this instance and of its peers, and notes in the data directory whether it is partial.
 absl::Status ServeClusterBackups(const BackupSource& instance, const app::Engine& engine,
-                                 erasure::internal::PeerChannel& peers, app::Host& host);
+                                 app::internal::PeerChannel& peers, app::Host& host);
 
 }  // namespace daybook::topics::internal
 

@@ -30,7 +30,7 @@ constexpr absl::Duration kPeerPieceMax = absl::Seconds(50);
 
 }  // namespace
 
-BorrowedReplicas& BorrowedReplicas::Start(const erasure::internal::PeerChannel& peers, app::Host& host) {
+BorrowedReplicas& BorrowedReplicas::Start(const app::internal::PeerChannel& peers, app::Host& host) {
   BorrowedReplicas& self = host.Keep(std::unique_ptr<BorrowedReplicas>(new BorrowedReplicas(peers)));
   self.renewer_.emplace(kLeaseRenewal, [&self] { self.RenewOrRelease(); });
   host.BeforeStop([&self] {
@@ -53,7 +53,7 @@ BorrowedReplicas& BorrowedReplicas::Start(const erasure::internal::PeerChannel& 
 
 absl::StatusOr<v1::BackupResponse> BorrowedReplicas::Call(const std::string& address, const v1::BackupRequest& request,
                                                           absl::Duration timeout) const {
-  const auto bytes = peers_.Call(address, erasure::internal::PeerChannel::kBackup, request.SerializeAsString(), timeout,
+  const auto bytes = peers_.Call(address, app::internal::PeerChannel::kBackup, request.SerializeAsString(), timeout,
                                  stop_.get_token());
   v1::BackupResponse response;
   if (bytes.ok() && response.ParseFromString(*bytes)) return response;

@@ -12,10 +12,10 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/host.h"
+#include "daybook/app/internal/startup/assembly.h"
 #include "daybook/app/long_reads.h"
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/bus/bus.h"
-#include "daybook/erasure/internal/start.h"
 #include "daybook/v1/forwarding.pb.h"
 
 namespace daybook::topics::internal {
@@ -28,7 +28,7 @@ namespace daybook::topics::internal {
 class BorrowedReplicas {
  public:
   // Serves POST /checkpoints/{name}/peer_file. The host owns the result.
-  static BorrowedReplicas& Start(const erasure::internal::PeerChannel& peers, app::Host& host);
+  static BorrowedReplicas& Start(const app::internal::PeerChannel& peers, app::Host& host);
 
   // Returns false if the checkpoint lacks nothing. kUnavailable names the partitions that no peer has.
   absl::StatusOr<bool> Borrow(const std::string& checkpoint) ABSL_LOCKS_EXCLUDED(mu_);
@@ -46,7 +46,7 @@ class BorrowedReplicas {
     std::map<std::string, std::string> files = {};  // each with its lender
   };
 
-  explicit BorrowedReplicas(const erasure::internal::PeerChannel& peers) : peers_(peers) {}
+  explicit BorrowedReplicas(const app::internal::PeerChannel& peers) : peers_(peers) {}
 
   absl::StatusOr<v1::BackupResponse> Call(const std::string& address, const v1::BackupRequest& request,
                                           absl::Duration timeout) const;
@@ -55,7 +55,7 @@ class BorrowedReplicas {
   absl::StatusOr<std::string> ReadPiece(const http::Request& request) ABSL_LOCKS_EXCLUDED(mu_);
   void RenewOrRelease() ABSL_LOCKS_EXCLUDED(mu_);
 
-  const erasure::internal::PeerChannel& peers_;
+  const app::internal::PeerChannel& peers_;
   std::stop_source stop_;
   absl::Mutex mu_;
   std::map<std::string, Backup> backups_ ABSL_GUARDED_BY(mu_);  // by the path of the checkpoint

@@ -21,6 +21,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/uuid.h"
+#include "daybook/erasure/internal/start.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/v1/forwarding.pb.h"
@@ -173,13 +174,13 @@ class Lender {
 
 }  // namespace
 
-void LendReplicas(BackupSource instance, std::vector<store::OpenStore> stores, erasure::internal::PeerChannel& peers,
+void LendReplicas(BackupSource instance, std::vector<store::OpenStore> stores, app::internal::PeerChannel& peers,
                   app::Host& host) {
   Lender& lender = host.Keep(std::make_unique<Lender>(std::move(instance), std::move(stores)));
-  peers.Serve(erasure::internal::PeerChannel::kBackup, std::bind_front(&Lender::Respond, &lender));
+  peers.Serve(app::internal::PeerChannel::kBackup, std::bind_front(&Lender::Respond, &lender));
   host.BeforeStop([&lender, &peers] {
     lender.Cancel();
-    peers.Serve(erasure::internal::PeerChannel::kBackup, nullptr);
+    peers.Serve(app::internal::PeerChannel::kBackup, nullptr);
   });
 }
 

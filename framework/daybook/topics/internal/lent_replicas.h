@@ -4,14 +4,14 @@
 #include <vector>
 
 #include "daybook/app/host.h"
-#include "daybook/erasure/internal/start.h"
+#include "daybook/app/internal/startup/assembly.h"
 #include "daybook/topics/internal/checkpoint_advance.h"
 
 namespace daybook::topics::internal {
 
 // Serves v1::BackupRequest until the host stops: it lends checkpoints of these logs to a peer that is being backed up.
 // A checkpoint is removed a minute after its last request. Thread safety: as app::Host.
-void LendReplicas(BackupSource instance, std::vector<store::OpenStore> stores, erasure::internal::PeerChannel& peers,
+void LendReplicas(BackupSource instance, std::vector<store::OpenStore> stores, app::internal::PeerChannel& peers,
                   app::Host& host);
 
 }  // namespace daybook::topics::internal

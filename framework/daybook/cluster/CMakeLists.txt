@@ -11,7 +11,7 @@ daybook_module(cluster
           internal/known_terms.cc internal/peers.cc internal/watched_producer.cc
           internal/log_server.cc internal/moving_readers.cc internal/peer_logs.cc
           internal/copied_files.cc internal/duties.cc internal/placement.cc internal/placer.cc
-          internal/replica_source.cc internal/spread.cc
+          internal/replica_source.cc internal/spread.cc internal/admission.cc
   PUBLIC daybook::bus daybook::forwarding daybook::runtime
   PRIVATE absl::synchronization protobuf::libprotobuf)
 set(forwarding_proto_headers $<TARGET_PROPERTY:daybook_forwarding_proto,INTERFACE_INCLUDE_DIRECTORIES>)

@@ -432,7 +432,8 @@ absl::Status Instance::Start(const bus::CommandRouter& router) {
     partitions.push_back(hosted.get());
   }
   checks_->Start(partitions);  // before joining, so that no handover waits for it
-  DAYBOOK_RETURN_IF_ERROR(placer_->Start(address_, partitions, owners_.get()));
+  const auto refuse = [this](PartitionId partition, const absl::Status& why) { gates_[partition.value()]->Block(why); };
+  DAYBOOK_RETURN_IF_ERROR(placer_->Start(address_, partitions, owners_.get(), refuse));
   return refuses_commands_ ? absl::OkStatus() : Join(partitions);
 }
 
@@ -488,6 +489,14 @@ absl::Status Instance::topic_health() const {
 }
 
 std::string Instance::disagreement() const { return placer_->disagreement(); }
+
+absl::Status Instance::admission() const { return placer_->admission(); }
+
+StalledWork Instance::stalled_work() const { return placer_->stalled_work(); }
+
+void Instance::WatchTodoLists(std::function<std::vector<std::string>()> stopped) {
+  placer_->WatchTodoLists(std::move(stopped));
+}
 
 absl::Status Instance::move_error() const {
   for (std::size_t i = 0; i < moving_stores_.size(); ++i) {

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -89,10 +90,22 @@ struct InstanceOptions {
   // Names the work that it does for the partitions that it leads, apart from process managers. It leaves the leadership
   // to instances with more roles.
   std::vector<std::string> roles = {};
-  // The categories of process managers that have run in this cluster, and that a leader no longer needs.
+  // The categories of process managers that have run in this cluster, and that a leader no longer needs. It may
+  // also name roles.
   std::vector<std::string> retired_processes = {};
   // Internal to the framework: responds to Instance::Ask. It may block. May be empty.
   std::function<absl::StatusOr<std::string>(const std::string& subject, const std::string& body)> respond = nullptr;
+  // Where it records the process managers with which it has passed Instance::admission. Empty: nowhere.
+  std::string admission_file = {};
+};
+
+// The work of leaders that no instance does now.
+struct StalledWork {
+  // The partitions that no running instance may lead for lack of a process manager, each with its commands' refusal.
+  std::map<PartitionId, absl::Status> leaderless;
+  // The roles and process managers that a partition's leader lacks, and its to-do lists that have stopped.
+  std::map<PartitionId, std::set<std::string>> waiting;
+  std::string description;  // names the partitions, the causes and the next steps; "" = nothing has stalled
 };
 
 // Checks the instance's address and certificate as its peers would. Instance::Open does so, too. kInvalidArgument.
@@ -138,6 +151,10 @@ class Instance {
   // two seconds at most. Unreachable peers, and those of release 0.3.0 or older, do not pause.
   void RequestPause(absl::Duration time) const;
 
+  // Internal to the framework: `stopped` returns the to-do lists that have stopped. While there are any, this instance
+  // leaves the leadership to others. It must not block, and is called until Stop.
+  void WatchTodoLists(std::function<std::vector<std::string>()> stopped);
+
   // Where the others reach it. Empty before Start.
   const std::string& address() const { return address_; }
   // OK, or why this instance decides nothing, or has a copy that has stopped.
@@ -151,6 +168,9 @@ class Instance {
   absl::Status topic_health() const;
   // Names the instances that differ in process managers, roles or `copies`; "" = none do.
   std::string disagreement() const;
+  // OK, or why this starting instance must not become ready; reason PROCESS_MANAGER_MISSING. Once OK, it stays OK.
+  absl::Status admission() const;
+  StalledWork stalled_work() const;
   // OK, or why a replica cannot be created or deleted. It is retried.
   absl::Status move_error() const;
   // Partitions that were added to the topic after the journal began.

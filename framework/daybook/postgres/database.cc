@@ -99,6 +99,12 @@ class Database::Impl final : public app::Extension {
     if (!options || engine_options.log_only) return absl::OkStatus();
     DAYBOOK_RETURN_IF_ERROR(CheckOptions(*options));
     DAYBOOK_RETURN_IF_ERROR(CheckNames(service_, definitions_));
+    writers_ = nullptr;
+    engine_options.prepare_shared_log = [this,
+                                         earlier = std::move(engine_options.prepare_shared_log)](app::SharedLog& log) {
+      if (earlier) earlier(log);
+      writers_ = dynamic_cast<const projection::internal::ExternalWriters*>(&log);
+    };
     engine_options.add_external_models.emplace_back([this, options, parts = engine_options.parts](app::Engine& engine) {
       return AddModels(*options, *parts, engine);
     });
@@ -152,6 +158,11 @@ class Database::Impl final : public app::Extension {
       internal::Model::Options model = {options, definition, {service_, VersionsOf(parts, definition.name)}, replaced};
       DAYBOOK_ASSIGN_OR_RETURN(const auto* const shown, internal::StateRows::ShownBy(parts, definition));
       if (shown != nullptr) model.read_rows = std::bind_front(&Impl::ReadRows, this, definition.name, *shown);
+      if (writers_ != nullptr) {
+        model.leader_lacks = [writers = writers_, name = definition.name](PartitionId partition) {
+          return writers->LeaderLacks(partition, name);
+        };
+      }
       DAYBOOK_RETURN_IF_ERROR(engine.models().AddExternal(
           std::make_shared<internal::Model>(std::move(model), std::move(translator), engine)));
     }
@@ -186,6 +197,7 @@ class Database::Impl final : public app::Extension {
   const OptionsSource options_;
   std::vector<Definition> definitions_;
   std::string service_;
+  const projection::internal::ExternalWriters* writers_ = nullptr;  // in a cluster
 
   absl::Mutex mu_;
   const projection::ProjectionRunner* runner_ ABSL_GUARDED_BY(mu_) = nullptr;  // valid while there is a pool

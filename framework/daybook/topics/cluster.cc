@@ -1,5 +1,6 @@
 #include "daybook/topics/cluster.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -119,10 +120,14 @@ std::vector<std::string> LeaderRolesOf(const app::Settings& settings) {
 }
 
 // Each leader writes its partitions' rows of a read model in another database.
-void AddExternalModels(const app::internal::ServiceParts& parts, std::vector<std::string>& roles) {
+void AddExternalModels(const app::internal::ServiceParts& parts, cluster::InstanceOptions& options) {
   for (const app::internal::ModelPart& model : parts.models) {
     if (!model.is_external || (model.is_wanted && !model.is_wanted())) continue;
-    roles.push_back("the read model " + parts.FirstVersionOf(model.name));
+    options.roles.push_back(internal::RoleOfModel(model.name));
+  }
+  for (const std::string& model : parts.replaced_models) {
+    const bool is_declared = std::ranges::count(parts.models, model, &app::internal::ModelPart::name) > 0;
+    if (!is_declared) options.retired_processes.push_back(internal::RoleOfModel(model));
   }
 }
 
@@ -213,7 +218,8 @@ class ClusterExtension final : public app::Extension {
     const std::size_t partitions = plan.partitions;
     replicas_ = {options.data_dir, partitions, options.outcome_retention, options.stream_directory_bytes_max};
     options_.folders = CopyFoldersOf(replicas_);
-    if (options.parts != nullptr) AddExternalModels(*options.parts, options_.roles);
+    if (!options.data_dir.empty()) options_.admission_file = options.data_dir + "/cluster-processes";
+    if (options.parts != nullptr) AddExternalModels(*options.parts, options_);
     const bool has_all = options_.copies == 0;
     if (has_all) {
       options_.make_folder = [folders = folders_] { return folders->Make(); };
@@ -243,6 +249,9 @@ class ClusterExtension final : public app::Extension {
         internal::BackupSourceOf(instance, options_.journal, replicas_, kafka_), engine, *log_, host));
     host.health().AddCheck("cluster", [&instance] { return instance.health(); });
     host.health().AddCheck("isolated", [&instance] { return instance.isolation(); });
+    host.health().AddCheck("process_managers", [&instance] { return instance.admission(); });
+    host.health().AddNote("stalled_work", [&instance] { return instance.stalled_work().description; });
+    log_->WatchTodoLists(engine.models());
     host.health().AddNote("journal", [&instance] { return std::string(instance.topic_health().message()); });
     const auto lags = std::make_shared<std::deque<observe::LagWatch>>();
     for (std::size_t i = 0; i < log_->partitions(); ++i) lags->emplace_back(absl::StrCat("records of partition ", i));

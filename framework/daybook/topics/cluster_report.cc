@@ -19,6 +19,7 @@ constexpr std::uint64_t kLagMax = 1000;
 
 bool HasOwner(const PartitionState& known, const ClusterView& view) {
   if (known.is_owner) return true;
+  if (view.stalled.leaderless.contains(known.partition)) return false;
   // With this instance's address, it is a term from before its restart.
   if (known.term.epoch == WriterEpoch() || known.term.address == view.address) return false;
   const auto owner = view.others.find(known.term.address);
@@ -34,11 +35,13 @@ std::size_t CopiesOf(const PartitionState& known, const ClusterView& view) {
   return copies;
 }
 
-std::string StateOf(const PartitionState& known, const Partition& partition) {
+std::string StateOf(const PartitionState& known, const Partition& partition, const cluster::StalledWork& stalled) {
   if (!known.health.ok()) return "The local replica has stopped.";
   if (!known.copy.connection.ok()) return "The local replica cannot reach Kafka.";
   if (known.term.epoch == WriterEpoch()) return "It has had no leader yet.";
+  if (stalled.leaderless.contains(known.partition)) return "No running instance has its process managers.";
   if (!partition.has_owner) return "Its leader does not respond.";
+  if (stalled.waiting.contains(known.partition)) return "Its leader cannot do all its work.";
   if (known.kind == CopyState::Kind::kNone) {
     return known.copy.next == bus::Offset() ? "There is no local replica." : "A local replica is being created.";
   }
@@ -53,7 +56,7 @@ Partition Describe(const PartitionState& known, const ClusterView& view) {
   for (const std::uint64_t count : known.copy.void_records) partition.void_records += count;
   partition.has_owner = HasOwner(known, view);
   partition.copies = CopiesOf(known, view);
-  partition.state = StateOf(known, partition);
+  partition.state = StateOf(known, partition, view.stalled);
   return partition;
 }
 
@@ -136,7 +139,7 @@ std::string FindTrouble(const ClusterView& view, const std::vector<Partition>& p
     return static_cast<std::size_t>(std::count_if(partitions.begin(), partitions.end(), is_so));
   };
   const std::size_t orphans = count([](const Partition& partition) { return !partition.has_owner; });
-  if (orphans > 0) {
+  if (orphans > view.stalled.leaderless.size()) {
     return absl::StrCat(
         Partitions(orphans), orphans == 1 ? " has" : " have",
         " no reachable leader, so commands wait. Failover starts after --cluster_session_timeout. If it does not, "
@@ -158,6 +161,8 @@ ClusterReport ReportOn(const ClusterView& view) {
   ClusterReport report;
   for (const PartitionState& known : view.partitions) report.partitions.push_back(Describe(known, view));
   report.summary = FindTrouble(view, report.partitions);
+  if (!view.stalled.description.empty())
+    absl::StrAppend(&report.summary, report.summary.empty() ? "" : " ", view.stalled.description);
   report.is_well = report.summary.empty();
   if (report.is_well)
     report.summary = "The cluster is healthy. Every partition has a leader, and the replicas are up to date.";

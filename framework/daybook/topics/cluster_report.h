@@ -32,6 +32,7 @@ struct ClusterView {
   std::string disagreement = {};  // as in cluster::Instance
   absl::Status move_error = {};   // as in cluster::Instance
   std::size_t wanted_copies = 0;  // --copies
+  cluster::StalledWork stalled = {};
 };
 
 // The same for operators.

@@ -24,6 +24,7 @@ ClusterView ClusterWatch::Look() const {
   view.isolated_peers = instance_.IsolatedPeers();
   view.isolation = instance_.isolation();
   view.disagreement = instance_.disagreement();
+  view.stalled = instance_.stalled_work();
   view.move_error = instance_.move_error();
   view.wanted_copies = instance_.wanted_copies();
   absl::MutexLock lock(&mu_);

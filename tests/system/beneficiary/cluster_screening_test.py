@@ -121,7 +121,8 @@ def check_operations(instances: Instances) -> None:
 def check_instance_without_provider(instances: Instances) -> None:
     """It would leave changed names unscreened in the partitions that it leads, so it needs --cluster_retired."""
     flags = [flag for flag in instances.flags if not flag.startswith("--screening_url")]
-    with Service(instances.binary, f"{instances.directory}/without-provider", *flags) as service:
+    with Service(instances.binary, f"{instances.directory}/without-provider", *flags, until=Service.SERVING) as service:
+        service.wait_unready("--cluster_retired=screening")
         service.wait_line("a process manager that has run on this log is disabled")
         service.wait_line("lacks the process manager screening")
         for number in range(INSTANCES):

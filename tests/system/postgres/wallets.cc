@@ -16,7 +16,7 @@
 #include "wallets/v1/wallets.pb.h"
 
 // The declarations depend on these, so main looks for them before they are parsed.
-DAYBOOK_FLAG(int, release, "Test", 1, "1 has totals.v1, 2 adds totals.v2, and 3 has only that");
+DAYBOOK_FLAG(int, release, "Test", 1, "0 has no tables, 1 has totals.v1, 2 adds totals.v2, and 3 has only that");
 DAYBOOK_FLAG(bool, seeded_bug, "Test", false, "commit without comparing the checkpoint");
 
 namespace wallets {
@@ -119,6 +119,11 @@ static int Main(int argc, char** argv) {
   app.Command<Wallet, v1::Pay>(Method::kPost, "/wallets/{id}:pay");
   app.Command<Wallet, v1::Describe>(Method::kPost, "/wallets/{id}:describe");
   app.Command<Wallet, v1::Forget>(Method::kPost, "/wallets/{id}:forget");
+  const auto run = [&] {
+    app.With(daybook::erasure::Sweep()).With(daybook::topics::Cluster()).With(daybook::topics::Kafka());
+    return app.Main(argc, argv);
+  };
+  if (has("--release=0")) return run();
   // [project]
   const auto database = daybook::postgres::Database::FromSettings();
   app.ProjectTo<Balances, Wallet>(database);
@@ -134,8 +139,7 @@ static int Main(int argc, char** argv) {
     app.ProjectTo<Totals2, Wallet>(database).Replaces<Totals>();
     // [version]
   }
-  app.With(daybook::erasure::Sweep()).With(daybook::topics::Cluster()).With(daybook::topics::Kafka());
-  return app.Main(argc, argv);
+  return run();
 }
 
 }  // namespace wallets

@@ -1,11 +1,13 @@
 #ifndef DAYBOOK_CLUSTER_INTERNAL_DUTIES_H_
 #define DAYBOOK_CLUSTER_INTERNAL_DUTIES_H_
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "daybook/cluster/instance.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 #include "daybook/v1/forwarding.pb.h"
@@ -27,11 +29,29 @@ absl::Status RequireProcessesOf(const v1::Share& instance, runtime::Partition& t
 // Returns whether the instance runs this manager, or has retired it.
 bool Covers(const v1::Share& instance, const std::string& process);
 
+// Returns the replica that knows the partition's latest term. Precondition: there is an instance.
+const v1::Share::Partition& LatestReplica(const Shares& all, int partition);
+
+// Returns the process managers that the partition requires, and that `instance` does not cover.
+std::set<std::string> MissingProcesses(const v1::Share& instance, const Shares& all, int partition);
+
 // Describes each duty that `instance` lacks, although one of `all` has it or a log requires it.
 std::set<std::string> MissingDuties(const v1::Share& instance, const Shares& all);
 
-// Names the instances that lack a duty or differ in --copies, and the next step. Returns "" if all agree.
+// Returns whether this partition's leader has work to do for the duty.
+bool Concerns(const std::string& duty, int partition);
+
+// Updates each partition's started roles in `own`, from what it leads and from what `all` remember. `all` includes it.
+void NoteStartedRoles(const Shares& all, v1::Share& own);
+
+// Names the instances that lack a duty, have a stopped list or differ in --copies. Returns "" if all agree.
 std::string DescribeDisagreement(const Shares& all);
+
+// Whether the shares include all members of the group.
+enum class Heard : std::uint8_t { kSome, kAll };
+
+// Returns what stalls, as `own` sees it. `all` includes it. Only with Heard::kAll can a partition be leaderless.
+StalledWork FindStalledWork(const v1::Share& own, const Shares& all, Heard heard);
 
 }  // namespace daybook::cluster::internal
 

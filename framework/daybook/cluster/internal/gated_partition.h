@@ -16,7 +16,7 @@
 
 namespace daybook::cluster::internal {
 
-// Passes everything to another partition unless it is closed or suspended, and then refuses commands at once.
+// Passes everything to another partition unless it is closed, suspended or blocked. It then refuses commands at once.
 //
 // Thread safety: every method from any thread.
 class GatedPartition final : public runtime::Partition {
@@ -24,7 +24,8 @@ class GatedPartition final : public runtime::Partition {
   explicit GatedPartition(std::unique_ptr<runtime::Partition> open)
       : open_(std::move(open)),
         closed_(open_->options(), open_->store()),
-        suspended_(open_->options(), open_->store()) {}
+        suspended_(open_->options(), open_->store()),
+        blocked_(open_->options(), open_->store()) {}
 
   // Also ends the commands that wait for an owner. It cannot be undone.
   void Close(const absl::Status& why) {
@@ -39,6 +40,12 @@ class GatedPartition final : public runtime::Partition {
     is_suspended_ = true;
   }
   void Resume() { is_suspended_ = false; }
+
+  // Like Suspend, but health() stays as it is, because no other instance would do better. OK ends it.
+  void Block(const absl::Status& why) {
+    if (!why.ok()) blocked_.Refuse(why);
+    is_blocked_ = !why.ok();
+  }
 
   void Submit(std::unique_ptr<runtime::internal::Request> request) override { taker().Submit(std::move(request)); }
   void SubmitTogether(std::vector<std::unique_ptr<runtime::internal::Request>> requests) override {
@@ -68,14 +75,17 @@ class GatedPartition final : public runtime::Partition {
  private:
   runtime::Partition& taker() {
     if (is_closed_) return closed_;
-    return is_suspended_ && open_->term() == 0 ? suspended_ : *open_;
+    if (is_suspended_ && open_->term() == 0) return suspended_;
+    return is_blocked_ && open_->term() == 0 ? blocked_ : *open_;
   }
 
   const std::unique_ptr<runtime::Partition> open_;
   runtime::StandingPartition closed_;     // never has a term
   runtime::StandingPartition suspended_;  // never has a term
+  runtime::StandingPartition blocked_;    // never has a term
   std::atomic<bool> is_closed_ = false;
   std::atomic<bool> is_suspended_ = false;
+  std::atomic<bool> is_blocked_ = false;
 };
 
 }  // namespace daybook::cluster::internal

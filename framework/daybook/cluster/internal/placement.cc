@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -23,9 +24,9 @@ constexpr std::uint64_t kTieBreakers = 16;
 class Planner {
  public:
   explicit Planner(const Shares& shares)
-      : keepers_(static_cast<std::size_t>(shares.begin()->second.partitions_size())) {
+      : shares_(shares), keepers_(static_cast<std::size_t>(shares.begin()->second.partitions_size())) {
     for (const auto& [address, share] : shares) {
-      members_.push_back({address, &share, MissingDuties(share, shares).size()});
+      members_.push_back({address, &share, MissingDuties(share, shares)});
       copies_ = std::max<std::size_t>(copies_, share.copies());
     }
   }
@@ -36,6 +37,7 @@ class Planner {
     for (std::size_t partition = 0; partition < keepers_.size(); ++partition) {
       const std::vector<std::size_t> able = AbleToLead(partition);
       KeepForLeader(partition, able, moves);
+      KeepForDuties(partition, able, moves);
       leading.push_back(CostsOfLeading(partition, able));
     }
     const Choice leaders = Spread(leading, 1);
@@ -46,7 +48,7 @@ class Planner {
       v1::Placement::Partition& placed = *plan.add_partitions();
       for (const std::size_t member : keepers_[partition]) placed.add_keepers(members_[member].address);
       if (!leaders[partition].empty()) placed.set_leader(members_[leaders[partition].front()].address);
-      placed.set_epoch(Latest(partition).epoch());
+      placed.set_epoch(LatestReplica(shares_, static_cast<int>(partition)).epoch());
     }
     return plan;
   }
@@ -57,7 +59,7 @@ class Planner {
   struct Candidate {
     std::string address;
     const v1::Share* share;
-    std::size_t missing_duties;
+    std::set<std::string> missing_duties;
   };
 
   const v1::Share::Partition& Held(std::size_t member, std::size_t partition) const {
@@ -74,15 +76,6 @@ class Planner {
                            [](const auto& held) { return held.is_wanted() || held.has_files(); });
   }
 
-  // Returns the replica that knows the latest term.
-  const v1::Share::Partition& Latest(std::size_t partition) const {
-    std::size_t latest = 0;
-    for (std::size_t member = 1; member < members_.size(); ++member) {
-      if (Held(member, partition).epoch() > Held(latest, partition).epoch()) latest = member;
-    }
-    return Held(latest, partition);
-  }
-
   int CostOfKeeping(std::size_t member, std::size_t partition) const {
     const v1::Share::Partition& held = Held(member, partition);
     if (held.has_files()) return held.is_wanted() ? 0 : 1;
@@ -91,11 +84,14 @@ class Planner {
     return kCostOfCopying + static_cast<int>(kTieBreakers + hash % kTieBreakers);
   }
 
-  // Members that lack duties get replicas only if there are too few others.
-  Choice Balance() const {
+  // Members that lack duties get replicas only if there are too few others. Until kAll, those that have replicas keep
+  // their share, or an upgraded member with an empty disk would copy everything.
+  Choice Balance(Moves moves) const {
+    const auto missing = [](const Candidate& member) { return member.missing_duties.size(); };
+    const std::size_t fewest = missing(*std::ranges::min_element(members_, {}, missing));
     std::map<std::size_t, std::vector<std::size_t>> tiers;
     for (std::size_t member = 0; member < members_.size(); ++member)
-      tiers[members_[member].missing_duties].push_back(member);
+      tiers[moves == Moves::kAll || IsNew(member) ? missing(members_[member]) : fewest].push_back(member);
     Choice all(keepers_.size());
     for (const auto& [missing_duties, tier] : tiers) {
       SpreadCosts costs(all.size(), SpreadCosts::value_type(members_.size()));
@@ -117,13 +113,13 @@ class Planner {
       }
     }
     if (copies_ == 0 || (moves != Moves::kAll && new_members.empty())) return;
-    Choice balanced = Balance();
+    Choice balanced = Balance(moves);
     const auto gains = [&](std::size_t member) { return LoadOf(member, balanced) > 0; };
     if (moves == Moves::kAll || absl::c_any_of(new_members, gains)) keepers_ = std::move(balanced);
   }
 
   std::vector<std::size_t> AbleToLead(std::size_t partition) const {
-    const auto& required = Latest(partition).required();
+    const auto& required = LatestReplica(shares_, static_cast<int>(partition)).required();
     std::vector<std::size_t> able;
     for (std::size_t member = 0; member < members_.size(); ++member) {
       const auto is_covered = [&](const std::string& process) { return Covers(*members_[member].share, process); };
@@ -138,10 +134,32 @@ class Planner {
     if (able.empty() || absl::c_any_of(able, is_complete)) return;
     const std::size_t best = std::ranges::min(able, {}, [&](std::size_t member) {
       return std::tuple(!Held(member, partition).has_files(), !Keeps(member, partition),
-                        members_[member].missing_duties, LoadOf(member, keepers_));
+                        members_[member].missing_duties.size(), LoadOf(member, keepers_));
     });
     const bool is_allowed = moves >= Moves::kForLeaders || Held(best, partition).has_files();
     if (is_allowed && !Keeps(best, partition)) keepers_[partition].push_back(best);
+  }
+
+  // Adds a keeper if the holders lack a duty that another member has. A duty that has never run on the partition is
+  // usually being rolled out, and will reach the holders soon.
+  void KeepForDuties(std::size_t partition, const std::vector<std::size_t>& able, Moves moves) {
+    std::vector<std::size_t> holders = able;
+    std::erase_if(holders, [&](std::size_t member) { return !Held(member, partition).is_complete(); });
+    if (holders.empty()) return;
+    const auto rank = [&](std::size_t member) {
+      return std::tuple(members_[member].missing_duties.size(), !Held(member, partition).has_files(),
+                        !Keeps(member, partition), LoadOf(member, keepers_));
+    };
+    const std::size_t best = std::ranges::min(able, {}, rank);
+    const std::set<std::string>& missing = members_[std::ranges::min(holders, {}, rank)].missing_duties;
+    if (Keeps(best, partition) || members_[best].missing_duties.size() == missing.size()) return;
+    const auto is_due = [&](const std::string& duty) {
+      if (!Concerns(duty, static_cast<int>(partition)) || members_[best].missing_duties.contains(duty)) return false;
+      const v1::Share::Partition& held = Held(best, partition);
+      return held.has_files() ||
+             moves >= (absl::c_linear_search(held.started(), duty) ? Moves::kForLeaders : Moves::kForDuties);
+    };
+    if (absl::c_any_of(missing, is_due)) keepers_[partition].push_back(best);
   }
 
   SpreadCosts::value_type CostsOfLeading(std::size_t partition, std::vector<std::size_t> able) const {
@@ -150,7 +168,8 @@ class Planner {
     if (able.empty()) return costs;
     const auto rank = [&](std::size_t member) {
       const v1::Share::Partition& held = Held(member, partition);
-      return std::tuple(members_[member].missing_duties, held.is_replaying(), !Keeps(member, partition));
+      return std::tuple(members_[member].missing_duties.size(), members_[member].share->stopped_size(),
+                        held.is_replaying(), !Keeps(member, partition));
     };
     const auto best = rank(std::ranges::min(able, {}, rank));
     for (const std::size_t member : able) {
@@ -159,6 +178,7 @@ class Planner {
     return costs;
   }
 
+  const Shares& shares_;
   std::vector<Candidate> members_;
   std::size_t copies_ = 0;  // 0 = every member keeps everything
   Choice keepers_;

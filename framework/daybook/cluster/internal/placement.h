@@ -11,7 +11,8 @@ namespace daybook::cluster::internal {
 // Which replicas may be created. Each value includes those before it.
 enum class Moves : std::uint8_t {
   kForNewMembers,  // the share of a member that has nothing
-  kForLeaders,     // one for each partition that no member can lead
+  kForLeaders,     // one for each partition that no member can lead, or whose holders lack a started role
+  kForDuties,      // one for each partition whose holders lack any duty that another member has
   kAll,
 };
 

@@ -49,8 +49,18 @@ void LearnLeaders(const v1::Share& share, OwnerWatch& owners) {
 }
 
 bool NeedsPlan(const Shares& all) {
-  return absl::c_any_of(
-      all, [&](const auto& one) { return one.second.copies() > 0 || !MissingDuties(one.second, all).empty(); });
+  return absl::c_any_of(all, [&](const auto& one) {
+    return one.second.copies() > 0 || !one.second.stopped().empty() || !MissingDuties(one.second, all).empty();
+  });
+}
+
+// Returns whether a partition has no leader, or one that lacks a duty.
+bool LeavesWorkUndone(const v1::Placement& plan, const Shares& members) {
+  std::set<std::string> leaders;
+  for (const v1::Placement::Partition& placed : plan.partitions()) leaders.insert(placed.leader());
+  return leaders.contains("") || absl::c_any_of(members, [&](const auto& one) {
+           return leaders.contains(one.first) && !MissingDuties(one.second, members).empty();
+         });
 }
 
 // The members' reports lag behind the plan. Planning from them would undo decisions that are in progress.
@@ -68,15 +78,17 @@ Shares AsPlanned(Shares members, const v1::Placement& plan) {
 }  // namespace
 
 Placer::Placer(const InstanceOptions& options, Peers& peers)
-    : options_(options), duties_(DutiesOf(options)), peers_(peers), own_(duties_) {
+    : options_(options), duties_(DutiesOf(options)), peers_(peers), own_(duties_), admission_(options.admission_file) {
   peers_.SetShare(duties_);  // or the first response would look like an older release's
 }
 
-absl::Status Placer::Start(std::string address, std::vector<HostedPartition*> partitions, OwnerWatch* owners) {
+absl::Status Placer::Start(std::string address, std::vector<HostedPartition*> partitions, OwnerWatch* owners,
+                           Refuse refuse) {
   const absl::MutexLock lock(&mu_);
   address_ = std::move(address);
   partitions_ = std::move(partitions);
   owners_ = owners;
+  refuse_ = std::move(refuse);
   for (PartitionId id; id.value() < partitions_.size(); id = id.Next()) {
     own_.add_partitions()->set_is_wanted(options_.copies == 0 || options_.folders.has(id));
     DAYBOOK_RETURN_IF_ERROR(partitions_[id.value()]->partition().AtEachTerm(
@@ -111,6 +123,11 @@ void Placer::Propose(bus::Generation generation, const std::vector<bool>& is_our
   Wake();
 }
 
+void Placer::WatchTodoLists(std::function<std::vector<std::string>()> stopped) {
+  const absl::MutexLock lock(&mu_);
+  stopped_lists_ = std::move(stopped);
+}
+
 void Placer::Run(const std::stop_token& stop) {
   const std::stop_callback wake(stop, [this] { Wake(); });
   for (absl::Duration pause; !stop.stop_requested(); waker_.SleepAtMost(pause)) {
@@ -122,6 +139,10 @@ void Placer::Run(const std::stop_token& stop) {
 
 void Placer::Step() {
   ObserveReplicas();
+  if (stopped_lists_) {
+    const std::vector<std::string> stopped = stopped_lists_();
+    own_.mutable_stopped()->Assign(stopped.begin(), stopped.end());
+  }
   PeerStates peers = peers_.states();
   Shares heard = {{address_, own_}};
   for (auto& [address, peer] : peers) {
@@ -130,8 +151,10 @@ void Placer::Step() {
   }
   TakeShares(heard);
   ReportDisagreement(heard);
+  NoteStartedRoles(heard, own_);
   Decide(heard, peers);
   Publish();
+  ReportDuties(std::move(heard));
 }
 
 void Placer::ObserveReplicas() {
@@ -200,8 +223,8 @@ Moves Placer::AllowedMoves() const {
   const absl::Duration now = MonotonicNow();
   if (now - generation_since_ >= options_.copies_move_after) return Moves::kAll;
   // An instance that keeps crashing must not postpone this indefinitely.
-  const bool is_overdue = leaderless_since_ && now - *leaderless_since_ >= options_.copies_move_after;
-  return is_overdue || now - generation_since_ >= kHolderWait ? Moves::kForLeaders : Moves::kForNewMembers;
+  if (stalled_since_ && now - *stalled_since_ >= options_.copies_move_after) return Moves::kForDuties;
+  return now - generation_since_ >= kHolderWait ? Moves::kForLeaders : Moves::kForNewMembers;
 }
 
 void Placer::MakePlan() {
@@ -222,13 +245,14 @@ void Placer::FollowPlan(const v1::Placement& plan) {
     replaceable.emplace_back(placed.epoch());
   }
   Lead(is_led);
-  const bool is_leaderless = absl::c_any_of(plan.partitions(), [](const auto& one) { return one.leader().empty(); });
-  leaderless_since_ = is_leaderless ? std::optional(leaderless_since_.value_or(MonotonicNow())) : std::nullopt;
+  stalled_since_ =
+      LeavesWorkUndone(plan, members_) ? std::optional(stalled_since_.value_or(MonotonicNow())) : std::nullopt;
   const absl::MutexLock lock(&results_mu_);
   replaceable_ = std::move(replaceable);
 }
 
 void Placer::FollowGroup() {
+  stalled_since_.reset();
   std::vector<bool> is_led;
   for (const v1::Share::Partition& held : own_.partitions()) is_led.push_back(held.is_proposed());
   const auto first = static_cast<std::size_t>(absl::c_find(is_led, true) - is_led.begin());
@@ -281,6 +305,23 @@ void Placer::ReportDisagreement(const Shares& heard) {
   Log(LogLevel::kWarning, "the instances of the cluster disagree", {{"finding", found}});
 }
 
+void Placer::ReportDuties(Shares heard) {
+  heard.insert(members_.begin(), members_.end());  // a silent member may still lead
+  const Heard extent = HasHeardAllMembers() ? Heard::kAll : Heard::kSome;
+  if (has_older_member_) admission_.Admit(own_);  // that release reports no replicas
+  const absl::Status admitted = admission_.Check(own_, heard, extent);
+  const StalledWork stalled = FindStalledWork(own_, heard, extent);
+  for (PartitionId id; id.value() < partitions_.size(); id = id.Next())
+    refuse_(id, stalled.leaderless.contains(id) ? stalled.leaderless.at(id) : absl::OkStatus());
+
+  const absl::MutexLock lock(&results_mu_);
+  admitted_ = admitted;
+  if (std::exchange(stalled_, stalled).description == stalled.description) return;
+  if (stalled.description.empty()) return Log(LogLevel::kInfo, "no work of the cluster is known to wait any longer");
+  Log(stalled.leaderless.empty() ? LogLevel::kWarning : LogLevel::kError, "work of the cluster has stalled",
+      {{"finding", stalled.description}});
+}
+
 bool Placer::MayReplace(PartitionId partition, const Term& term) const {
   const absl::MutexLock lock(&results_mu_);
   return !replaceable_.empty() && term.epoch <= replaceable_[partition.value()];
@@ -289,6 +330,16 @@ bool Placer::MayReplace(PartitionId partition, const Term& term) const {
 std::string Placer::disagreement() const {
   const absl::MutexLock lock(&results_mu_);
   return disagreement_;
+}
+
+absl::Status Placer::admission() const {
+  const absl::MutexLock lock(&results_mu_);
+  return admitted_;
+}
+
+StalledWork Placer::stalled_work() const {
+  const absl::MutexLock lock(&results_mu_);
+  return stalled_;
 }
 
 }  // namespace daybook::cluster::internal

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +15,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/admission.h"
 #include "daybook/cluster/internal/peers.h"
 #include "daybook/cluster/internal/placement.h"
 
@@ -32,22 +34,30 @@ namespace daybook::cluster::internal {
 //   3. A stale plan costs availability only, because the journal fences leaders.
 class Placer {
  public:
+  // Is told why a partition's commands must be refused, and OK when that ends. It must not block.
+  using Refuse = std::function<void(PartitionId, const absl::Status&)>;
+
   // The options outlive it, and the peers must be usable until Stop.
   Placer(const InstanceOptions& options, Peers& peers);
 
   // The partitions must be usable until Stop. With options.copies, they are MovingCopies, and `owners` is set.
-  absl::Status Start(std::string address, std::vector<HostedPartition*> partitions, OwnerWatch* owners);
+  absl::Status Start(std::string address, std::vector<HostedPartition*> partitions, OwnerWatch* owners, Refuse refuse);
   void Stop() { thread_ = {}; }
 
   // As Member::Proposed.
   void Propose(bus::Generation generation, const std::vector<bool>& is_ours) ABSL_LOCKS_EXCLUDED(mu_);
   // Call it when a peer's share has changed.
   void Wake() { waker_.Wake(); }
+  // As in Instance.
+  void WatchTodoLists(std::function<std::vector<std::string>()> stopped) ABSL_LOCKS_EXCLUDED(mu_);
 
   // As ReplicaOptions::may_replace.
   bool MayReplace(PartitionId partition, const Term& term) const ABSL_LOCKS_EXCLUDED(results_mu_);
   // As DescribeDisagreement.
   std::string disagreement() const ABSL_LOCKS_EXCLUDED(results_mu_);
+  // As in Instance.
+  absl::Status admission() const ABSL_LOCKS_EXCLUDED(results_mu_);
+  StalledWork stalled_work() const ABSL_LOCKS_EXCLUDED(results_mu_);
 
  private:
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
@@ -64,6 +74,7 @@ class Placer {
   void Lead(const std::vector<bool>& is_led) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Publish() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void ReportDisagreement(const Shares& heard) ABSL_LOCKS_EXCLUDED(results_mu_);
+  void ReportDuties(Shares heard) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) ABSL_LOCKS_EXCLUDED(results_mu_);
   absl::Status PrepareTerm(runtime::Partition& term) const;
 
   // Constant after Start.
@@ -73,6 +84,7 @@ class Placer {
   std::string address_;
   std::vector<HostedPartition*> partitions_;
   OwnerWatch* owners_ = nullptr;
+  Refuse refuse_;
 
   daybook::internal::Waker waker_;
   std::atomic<bool> has_older_member_ = false;
@@ -84,11 +96,16 @@ class Placer {
   std::string planned_for_ ABSL_GUARDED_BY(mu_);   // the inputs of own_.plan()
   bool is_changing_ ABSL_GUARDED_BY(mu_) = false;  // a replica or a term is about to begin
   absl::Duration generation_since_ ABSL_GUARDED_BY(mu_);
-  std::optional<absl::Duration> leaderless_since_ ABSL_GUARDED_BY(mu_);  // of any partition, across generations
+  // Since when a partition has lacked a leader with all duties, across generations.
+  std::optional<absl::Duration> stalled_since_ ABSL_GUARDED_BY(mu_);
+  std::function<std::vector<std::string>()> stopped_lists_ ABSL_GUARDED_BY(mu_);  // may be empty
+  Admission admission_ ABSL_GUARDED_BY(mu_);
 
   mutable absl::Mutex results_mu_;                                     // taken last
   std::vector<WriterEpoch> replaceable_ ABSL_GUARDED_BY(results_mu_);  // by partition; empty without a plan
   std::string disagreement_ ABSL_GUARDED_BY(results_mu_);
+  absl::Status admitted_ ABSL_GUARDED_BY(results_mu_);
+  StalledWork stalled_ ABSL_GUARDED_BY(results_mu_);
 
   std::jthread thread_;
 };

@@ -41,6 +41,7 @@ struct PlannedCluster {
           held.set_has_files(held.is_wanted());
           held.set_is_complete(held.is_wanted());
         }
+        internal::NoteStartedRoles(internal::Shares(members), share);
       }
     }
     return created;
@@ -121,6 +122,78 @@ TEST(ReplicaPlanTest, AnUpgradeThatAddsAManagerMovesDataOnlyIfItStalls) {
   EXPECT_THAT(cluster.led(), ElementsAre(8, 2, 2));
   EXPECT_EQ(cluster.Apply(Moves::kAll), 4);
   EXPECT_THAT(cluster.led(), ElementsAre(12, 0, 0));
+}
+
+TEST(ReplicaPlanTest, ARoleThatHasRunGetsAReplicaAsEarlyAsAMissingLeader) {
+  PlannedCluster cluster;
+  for (const char* const address : {"0", "1", "2", "3"}) cluster.Add(address).add_roles("--publish_events");
+  cluster.Apply(Moves::kAll);
+  for (const char* const address : {"1", "2", "3"}) cluster.members[address].clear_roles();
+  EXPECT_EQ(cluster.Apply(Moves::kForNewMembers), 0);
+  EXPECT_EQ(cluster.Apply(Moves::kForLeaders), 6);
+  EXPECT_THAT(cluster.led(), ElementsAre(12, 0, 0, 0));
+}
+
+TEST(ReplicaPlanTest, ANewRoleMovesDataOnlyWhenItIsOverdue) {
+  PlannedCluster cluster;
+  cluster.Add("0").add_roles("--publish_events");
+  cluster.Apply(Moves::kAll);
+  cluster.members["0"].clear_roles();  // a role that no instance has is forgotten
+  cluster.GrowTo(3);
+  cluster.members["0"].add_roles("--publish_events");
+  EXPECT_EQ(cluster.Apply(Moves::kForLeaders), 0);
+  EXPECT_EQ(cluster.Apply(Moves::kForDuties), 4);
+  EXPECT_THAT(cluster.led(), ElementsAre(12, 0, 0));
+}
+
+TEST(ReplicaPlanTest, AnUpgradedMemberWithAnEmptyDiskCopiesOnlyItsShare) {
+  PlannedCluster cluster;
+  cluster.GrowTo(3);
+  cluster.members.erase("0");
+  cluster.Add("0").add_roles("--publish_events");
+  EXPECT_EQ(cluster.Apply(Moves::kForNewMembers), 8);
+}
+
+TEST(ReplicaPlanTest, CommandsThatWaitForACapableHolderAreNamed) {
+  PlannedCluster cluster;
+  cluster.GrowTo(3);
+  cluster.members["0"].add_processes("payout");
+  for (auto& [address, share] : cluster.members) {
+    for (v1::Share::Partition& held : *share.mutable_partitions()) held.add_required("payout");
+  }
+  cluster.Apply(Moves::kForNewMembers);
+  const StalledWork stalled = internal::FindStalledWork(cluster.members["1"], cluster.members, internal::Heard::kAll);
+  EXPECT_THAT(stalled.description, ::testing::HasSubstr("commands wait, because the holders lack payout"));
+  EXPECT_TRUE(stalled.leaderless.empty());
+}
+
+TEST(ReplicaPlanTest, AReplacedReadModelIsNotMissed) {
+  PlannedCluster cluster;
+  cluster.Add("0").add_roles("the read model totals.v1");
+  cluster.Add("1").add_retired("the read model totals.v1");
+  EXPECT_EQ(internal::DescribeDisagreement(cluster.members), "");
+}
+
+TEST(ReplicaPlanTest, AListenerNeedsOnlyPartitionZero) {
+  PlannedCluster cluster;
+  cluster.GrowTo(3);
+  auto& [address, listener] =
+      *absl::c_find_if(cluster.members, [](const auto& one) { return !one.second.partitions(0).has_files(); });
+  listener.add_roles("--listen");
+  cluster.Apply(Moves::kForLeaders);
+  EXPECT_THAT(internal::FindStalledWork(listener, cluster.members, internal::Heard::kAll).description,
+              ::testing::StartsWith("In partition 0, work waits, because the leader lacks --listen."));
+  EXPECT_EQ(cluster.Apply(Moves::kForDuties), 1);
+  EXPECT_TRUE(listener.partitions(0).is_leader());
+}
+
+// The event that has stopped a list could stop the next holder's too.
+TEST(ReplicaPlanTest, AStoppedListMovesLeadersButNoReplicas) {
+  PlannedCluster cluster;
+  cluster.GrowTo(3);
+  for (const char* const address : {"0", "1"}) cluster.members[address].add_stopped("todo.payout");
+  EXPECT_EQ(cluster.Apply(Moves::kAll), 0);
+  EXPECT_THAT(cluster.led(), ElementsAre(2, 2, 8));
 }
 
 }  // namespace

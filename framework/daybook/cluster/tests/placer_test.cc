@@ -5,21 +5,29 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "daybook/base/reason.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/duties.h"
 #include "daybook/cluster/journal_topic.h"
+#include "daybook/runtime/executor.h"
+#include "daybook/runtime/tests/account.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/temporary_directory.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
 namespace daybook::cluster::placer_test {
 namespace {
 
+using ::testing::AllOf;
 using ::testing::HasSubstr;
 using Counts = std::vector<std::ptrdiff_t>;
 
@@ -79,6 +87,7 @@ class PlacerTest : public ::testing::Test {
       full.push_back(node.full.emplace_back(store::NewMemoryEventStore()).get());
     }
     options_.folders = disks_[number].Folders();
+    options_.admission_file = directory_.path() + "/" + std::to_string(number);
     node.instance =
         (options_.copies == 0 ? Instance::Open(options_, *bus_, full) : Instance::Open(options_, *bus_, moving))
             .value();
@@ -107,6 +116,7 @@ class PlacerTest : public ::testing::Test {
   }
 
   const std::unique_ptr<bus::Bus> bus_ = bus::NewMemoryBus();
+  const testing::TemporaryDirectory directory_;
   InstanceOptions options_;
   int partitions_ = 0;
   std::map<int, Disk> disks_;
@@ -192,11 +202,50 @@ TEST_F(PlacerTest, AReplayThatFillsTheDiskIsDeletedAndWaitsForMoreRoom) {
   EXPECT_EQ(Created(), 2);
 }
 
+TEST_F(PlacerTest, WorkThatWaitsForARolloutIsNamedAndCopiesNothing) {
+  for (std::size_t i = 0; i < kPartitions; ++i) {
+    for (const int number : {0, 1, 2}) disks_[number].has[i] = static_cast<int>(i % 3) != number;
+  }
+  const Instance& old = Start(1);
+  Start(2);
+  options_.roles = {"--publish_events"};
+  Start(0);
+  ASSERT_TRUE(Reaches({8, 2, 2}));
+  EXPECT_TRUE(testing::Eventually([&] {
+    return old.stalled_work().description.starts_with(
+        "In partitions 0, 3, 6, 9, work waits, because the leader lacks --publish_events.");
+  }));
+  const Instance& second = Start(2);
+  EXPECT_TRUE(Reaches({6, 0, 6}));
+  EXPECT_TRUE(testing::Eventually([&] { return second.stalled_work().description.empty(); }));
+  EXPECT_EQ(Created(), 0);
+}
+
 class MismatchTest : public PlacerTest, public ::testing::WithParamInterface<std::size_t> {
  protected:
   void SetUp() override {
     PlacerTest::SetUp();
     options_.copies = GetParam();
+  }
+
+  Instance& StartWith(int number, std::vector<std::string> processes) {
+    options_.partition.processes = std::move(processes);
+    return Start(number);
+  }
+  static bool IsAdmitted(const Instance& instance) {
+    return testing::Eventually([&] { return instance.admission().ok(); });
+  }
+  static bool IsKeptOut(const Instance& instance) {
+    absl::Status admission;
+    testing::Eventually([&] { return !absl::IsUnavailable(admission = instance.admission()); });
+    return ::testing::Value(admission.ToString(), HasSubstr("--cluster_retired=payout"));
+  }
+  static bool RequiresPayout(Instance& instance) {
+    return testing::Eventually([&] {
+      return absl::c_all_of(instance.partition().parts(), [](runtime::Partition* part) {
+        return internal::RequiredProcesses(part->store()).value_or(std::set<std::string>()).contains("payout");
+      });
+    });
   }
 };
 INSTANTIATE_TEST_SUITE_P(Copies, MismatchTest, ::testing::Values(0, 2));
@@ -229,6 +278,48 @@ TEST_P(MismatchTest, RollingUpgradesAddAndRetireAManager) {
   Start(1);
   EXPECT_TRUE(Reaches({6, 6}));  // its terms have ended the requirement
   EXPECT_TRUE(testing::Eventually([&] { return lacking.disagreement().empty(); }));
+}
+
+TEST_P(MismatchTest, ARolloutThatDropsAManagerStopsAtItsFirstInstance) {
+  ASSERT_TRUE(RequiresPayout(StartWith(0, {"payout"})));
+  ASSERT_TRUE(IsAdmitted(StartWith(1, {"payout"})));
+  EXPECT_TRUE(IsKeptOut(StartWith(1, {})));
+  EXPECT_TRUE(IsKeptOut(StartWith(1, {})));  // a restart changes nothing
+  EXPECT_TRUE(IsKeptOut(StartWith(2, {})));  // nor does an empty directory
+  options_.retired_processes = {"payout"};
+  EXPECT_TRUE(IsAdmitted(Start(1)));
+}
+
+TEST_P(MismatchTest, OldInstancesStayAdmittedWhileARolloutAddsAManager) {
+  Instance& old = StartWith(0, {});
+  ASSERT_TRUE(IsAdmitted(old));
+  ASSERT_TRUE(IsAdmitted(StartWith(1, {"payout"})));
+  ASSERT_TRUE(RequiresPayout(old));
+  EXPECT_EQ(old.admission(), absl::OkStatus());
+  const Instance& restarted = StartWith(0, {});
+  EXPECT_TRUE(IsAdmitted(restarted));
+  EXPECT_TRUE(IsKeptOut(StartWith(1, {})));  // a rollback
+  EXPECT_EQ(restarted.admission(), absl::OkStatus());
+}
+
+TEST_P(MismatchTest, CommandsAreRefusedWithTheCauseWhileNobodyHasTheManager) {
+  Instance& old = StartWith(0, {});
+  runtime::Executor<runtime::Account> accounts(old.partition());
+  StartWith(1, {"payout"});
+  ASSERT_TRUE(RequiresPayout(old));
+  nodes_.erase(1);
+  ASSERT_TRUE(testing::Eventually([&] { return old.stalled_work().leaderless.size() == kPartitions; }));
+  const absl::Status refusal = accounts.ExecuteAndWait("a", runtime::Open(), {}).status();
+  EXPECT_EQ(ReasonOf(refusal), "PROCESS_MANAGER_MISSING");
+  EXPECT_THAT(refusal.ToString(), AllOf(HasSubstr("lacks payout"), HasSubstr("--cluster_retired")));
+  EXPECT_EQ(old.partition().health(), absl::OkStatus());  // it still serves reads
+
+  options_.retired_processes = {"payout"};
+  StartWith(1, {});
+  ASSERT_TRUE(Reaches({6, 6}));
+  nodes_.erase(1);
+  ASSERT_TRUE(Reaches({12}));
+  EXPECT_EQ(accounts.ExecuteAndWait("a", runtime::Open(), {}).status(), absl::OkStatus());
 }
 
 }  // namespace

@@ -117,7 +117,7 @@ absl::Status Model::Step(Connection& database) {
   bool has_backlog = false;
   absl::Status leaders;
   for (PartitionSync& partition : partitions_) {
-    if (partition.awaits_leader()) leaders.Update(partition.CheckLeader());
+    if (partition.awaits_leader()) leaders.Update(partition.CheckLeader(options_.leader_lacks));
     if (!partition.has_work()) continue;
     DAYBOOK_ASSIGN_OR_RETURN(const bool has_more, partition.WriteBatch(database));
     has_backlog = has_backlog || has_more;
@@ -179,7 +179,7 @@ absl::Status Model::BeginRead(Connection& database) const {
       "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL search_path = " + Quote(schema_) + ", public"));
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Checkpoint> stored, checkpoints_.Read(database));
   for (std::size_t i = 0; i < stored.size(); ++i) {
-    if (stored[i].mark.position.value() < shown[i]) return absl::FailedPreconditionError("the tables have gone back");
+    if (stored[i].mark.position.value() < shown[i]) return absl::FailedPreconditionError("the tables lack events");
   }
   return absl::OkStatus();
 }

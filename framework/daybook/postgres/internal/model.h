@@ -38,6 +38,8 @@ class Model final : public projection::internal::ExternalModel {
     Catalog catalog;
     std::vector<std::string> replaced;  // the read models of earlier releases, whose schemas are dropped
     std::function<void(projection::internal::RowsHandler)> read_rows = {};
+    // Returns whether the partition's leader runs without this read model.
+    std::function<bool(PartitionId)> leader_lacks = [](PartitionId) { return false; };
   };
 
   // The engine outlives Run.
@@ -53,7 +55,8 @@ class Model final : public projection::internal::ExternalModel {
   void Serve(absl::Duration timeout, projection::ReachedHandler done) override;
   void RemoveVersion(projection::ReachedHandler done) override;
 
-  // Opens a query's transaction. kFailedPrecondition: its snapshot lacks something that this process has shown.
+  // Opens a query's transaction. kFailedPrecondition: its snapshot lacks something that this process has shown,
+  // or that a partition's leader does not write.
   absl::Status BeginRead(Connection& database) const;
 
  private:

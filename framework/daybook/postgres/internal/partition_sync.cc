@@ -34,12 +34,12 @@ bool PartitionSync::awaits_leader() const {
   const Checkpoint& stored = writer_.checkpoint();
   if (leads()) return false;
   if (has_log()) return stored.mark.position != log().DurableWatermark();
-  return !stored.log_end ||
-         stored.mark.position < std::max(*stored.log_end, model_.engine.LogEnds()[partition_.value()].position);
+  return !stored.log_end || stored.mark.position < std::max(*stored.log_end, KnownEnd());
 }
 
-absl::Status PartitionSync::CheckLeader() const {
-  if (MonotonicNow() - moved_at_ < kFailoverPatience) return absl::OkStatus();
+absl::Status PartitionSync::CheckLeader(const std::function<bool(PartitionId)>& lacks_model) {
+  if (MonotonicNow() - moved_at_ < kFailoverPatience && !lacks_model(partition_)) return absl::OkStatus();
+  highest_shown_ = std::max(highest_shown_.load(), KnownEnd().value());
   return absl::UnavailableError(
       absl::StrCat("the leader of partition ", partition_.value(),
                    " does not write it. Check that instance's /status, and that it has this read model and database"));
@@ -183,7 +183,7 @@ void PartitionSync::ShowPosition(const Checkpoint& checkpoint) {
          {"position", static_cast<std::int64_t>(position.value())}});
   }
   if (!shown_ || went_back || (!shown_error_.ok() && CurrentError().ok())) {
-    start_end_ = has_log() ? log().DurableWatermark() : checkpoint.log_end.value_or(position);
+    start_end_ = has_log() ? log().DurableWatermark() : std::max(checkpoint.log_end.value_or(position), KnownEnd());
     shown_error_ = absl::OkStatus();
     model_.progress.Started(partition_.value(), position, checkpoint.events, start_end_);
   } else {

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -45,13 +46,15 @@ class PartitionSync {
   bool leads() const { return term() != 0; }
   // Returns whether another process is expected to move the checkpoint.
   bool awaits_leader() const;
-  // Returns an error if it has not done so for a while.
-  absl::Status CheckLeader() const;
+  // Returns an error if it lacks the model, or has not done so for a while. It then raises `highest_shown` to the end
+  // of the log, so that queries fail until the tables have caught up.
+  absl::Status CheckLeader(const std::function<bool(PartitionId)>& lacks_model);
 
  private:
   std::uint64_t term() const;
   bool has_log() const { return model_.engine.has_whole_log() || leads(); }
   store::EventStore& log() const { return model_.engine.partitions()[partition_.value()]->store(); }
+  Position KnownEnd() const { return model_.engine.LogEnds()[partition_.value()].position; }
   // Compares the checkpoint with the log, and sets is_verified_ and conflict_.
   absl::Status Verify();
   absl::Status AwaitReplica();

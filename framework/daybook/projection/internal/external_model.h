@@ -59,6 +59,16 @@ class ExternalProgress {
   virtual bool PauseUnlessAwaited(absl::Duration duration) = 0;
 };
 
+// The leaders that write an external model. A cluster's app::SharedLog implements this.
+// Thread safety: any thread, once the log is open.
+class ExternalWriters {
+ public:
+  virtual ~ExternalWriters() = default;
+
+  // Returns whether the partition's leader is known to run without this version of a model. Does not block.
+  virtual bool LeaderLacks(PartitionId partition, const std::string& model) const = 0;
+};
+
 // A snapshot of a table of states, with the rows that projection::States would have. Thread safety: one thread.
 class ExternalRows {
  public:

@@ -16,13 +16,21 @@
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/moving_store.h"
 #include "daybook/erasure/internal/start.h"
+#include "daybook/process/todo_list.h"
+#include "daybook/projection/internal/external_model.h"
+#include "daybook/projection/projector.h"
 
 namespace daybook::topics::internal {
+
+// Returns the role of writing a read model in another database. Instances compare it, so it must not change.
+inline std::string RoleOfModel(const std::string& model) { return "the read model " + model; }
 
 // The log of a cluster, for the engine.
 //
 // Thread safety: as app::SharedLog. The bus outlives it.
-class ClusterLog final : public app::SharedLog, public erasure::internal::PeerChannel {
+class ClusterLog final : public app::SharedLog,
+                         public erasure::internal::PeerChannel,
+                         public projection::internal::ExternalWriters {
  public:
   ClusterLog(bus::Bus& bus, cluster::InstanceOptions options, std::size_t partitions)
       : bus_(bus), options_(std::move(options)), partitions_(partitions) {
@@ -76,6 +84,21 @@ class ClusterLog final : public app::SharedLog, public erasure::internal::PeerCh
     served.handler = std::move(handler);
   }
 
+  bool LeaderLacks(PartitionId partition, const std::string& model) const override {
+    return instance_->stalled_work().waiting[partition].contains(RoleOfModel(model));
+  }
+
+  // Makes the instance hand over its partitions when a to-do list stops. Call it after Open, with the engine's models.
+  void WatchTodoLists(const projection::ProjectionRunner& models) {
+    instance_->WatchTodoLists([&models] {
+      std::vector<std::string> stopped;
+      if (!models.AnyStopped()) return stopped;
+      for (const projection::ProjectionStatus& model : models.Status()) {
+        if (!model.error.ok() && model.name.starts_with(process::kTodoListPrefix)) stopped.push_back(model.name);
+      }
+      return stopped;
+    });
+  }
   // Call it before Open.
   void CheckReplicasWith(cluster::ReplicaCheck check) { options_.check_replica = std::move(check); }
   // Call it after Start, from any thread.

@@ -76,6 +76,14 @@ TEST(ClusterReportTest, ATermFromBeforeARestartHasNoOwner) {
   EXPECT_FALSE(ReportOn(view).partitions[0].has_owner);
 }
 
+TEST(ClusterReportTest, AFormerLeaderThatRespondsDoesNotHideStalledWork) {
+  ClusterView view = Healthy();
+  view.stalled = {{{PartitionId(1), absl::UnavailableError("")}}, {}, "In partition 1, no commands are accepted."};
+  const ClusterReport report = ReportOn(view);
+  EXPECT_FALSE(report.is_well || report.partitions[1].has_owner);
+  EXPECT_EQ(report.summary, view.stalled.description);
+}
+
 TEST(ClusterReportTest, TroubleOfAnotherInstanceIsSaid) {
   ClusterView view = Healthy();
   view.others[kOther] = OtherCopies({CopyState{}, CopyState{.lag = 1000000, .health = {}}});

@@ -1,4 +1,4 @@
-// Process managers on instances that keep two replicas of each partition.
+// Process managers in a cluster, mostly one that keeps two replicas of each partition.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -50,6 +50,11 @@ struct WronglyLocalDigits : Digits {
   static constexpr bool kLocalInputs = true;
 };
 
+// Its to-do list stops at the first deposit.
+struct FaultyDigits : Digits {
+  static Route RouteOf(const Recorded<pb::Deposited>& /*r*/) { return Route::StartOrContinue(""); }
+};
+
 class PartialProcessesTest : public ::testing::Test {
  protected:
   template <class P>
@@ -59,12 +64,13 @@ class PartialProcessesTest : public ::testing::Test {
     AwaitTwoReplicas();
   }
 
-  void AddInstance() {
+  void AddInstance() { AddInstance(app_, 2); }
+  const cluster::Instance& AddInstance(const App& app, std::size_t copies) {
     ClusterInstanceOptions(*bus_, kPartitions);  // creates the journal
     cluster::InstanceOptions instance;
     instance.journal = "journal";
     instance.build = "same";
-    instance.copies = 2;
+    instance.copies = copies;
     instance.copies_move_after = absl::Milliseconds(200);
     const auto kept = std::make_shared<std::array<std::atomic<bool>, kPartitions>>();
     instance.folders.has = [kept](PartitionId partition) { return kept->at(partition.value()).load(); };
@@ -77,8 +83,11 @@ class PartialProcessesTest : public ::testing::Test {
       return absl::OkStatus();
     };
     app::EngineOptions options;
-    options.shared_log = std::make_shared<internal::ClusterLog>(*bus_, instance, kPartitions);
-    engines_.push_back(app_.Open(options).value());
+    const auto log = std::make_shared<internal::ClusterLog>(*bus_, instance, kPartitions);
+    options.shared_log = log;
+    engines_.push_back(app.Open(options).value());
+    log->WatchTodoLists(engines_.back()->models());
+    return *log->instance();
   }
 
   void AwaitTwoReplicas() {
@@ -120,6 +129,7 @@ class PartialProcessesTest : public ::testing::Test {
 
   const std::shared_ptr<bus::Bus> bus_ = bus::NewMemoryBus();
   App app_{{.name = "accounts", .about = "Accounts.", .version = "1"}};
+  App faulty_{{.name = "accounts", .about = "Accounts.", .version = "2"}};
   std::vector<std::unique_ptr<app::Engine>> engines_;
 };
 
@@ -175,6 +185,51 @@ TEST_F(PartialProcessesTest, ProcessesContinueWhileEveryInstanceIsReplaced) {
       return status.inputs + status.commands + status.not_taken == 0;
     }));
   }
+}
+
+class StoppedListTest : public PartialProcessesTest, public ::testing::WithParamInterface<std::size_t> {
+ protected:
+  static constexpr int kProcesses = 24;
+
+  // Returns the first instance, whose list stops, once it leads half of the partitions.
+  const cluster::Instance& StartPair(const App& second) {
+    app_.Add<Account>().Process<Digits, From::kBeginning, Account>();
+    faulty_.Add<Account>().Process<FaultyDigits, From::kBeginning, Account>();
+    const cluster::Instance& first = AddInstance(faulty_, GetParam());
+    const cluster::Instance& other = AddInstance(second, GetParam());
+    EXPECT_TRUE(Eventually([&] { return Led(first) == kPartitions / 2 && Led(other) == kPartitions / 2; }));
+    return first;
+  }
+  void PayAll(int digit) {
+    for (int i = 0; i < kProcesses; ++i) Pay(Relay::KeyOf(absl::StrCat("p", i), digit), digit, "");
+  }
+  static std::size_t Led(const cluster::Instance& instance) {
+    return static_cast<std::size_t>(
+        std::ranges::count(instance.Partitions(), true, &cluster::PartitionState::is_owner));
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Copies, StoppedListTest, ::testing::Values(0, 2));
+
+TEST_P(StoppedListTest, ItsProcessesContinueOnAnotherInstance) {
+  const cluster::Instance& faulty = StartPair(app_);
+  PayAll(1);
+  PayAll(2);
+  for (int i = 0; i < kProcesses; ++i)
+    ASSERT_TRUE(Eventually([&] { return BalanceOf(Digits::kCategory, absl::StrCat("p", i)) == 12; })) << i;
+  EXPECT_TRUE(Eventually([&] { return Led(faulty) == 0 && faulty.stalled_work().description.empty(); }));
+}
+
+TEST_P(StoppedListTest, CommandsContinueIfItHasStoppedEverywhere) {
+  const cluster::Instance& first = StartPair(faulty_);
+  const std::vector<cluster::PartitionState> before = first.Partitions();
+  PayAll(1);
+  ASSERT_TRUE(
+      Eventually([&] { return first.stalled_work().waiting.size() == kPartitions && Led(first) == kPartitions / 2; }));
+  PayAll(2);
+  EXPECT_THAT(first.stalled_work().description, ::testing::HasSubstr("todo.digits has stopped"));
+  // A partition may move to the instance whose list stops last, and back.
+  for (const cluster::PartitionState& now : first.Partitions())
+    EXPECT_LE(now.term.epoch.value(), before[now.partition.value()].term.epoch.value() + 2);
 }
 
 }  // namespace

@@ -269,7 +269,8 @@ absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores)
     options.copies_elsewhere = [this, partition] { return CopiesElsewhere(partition); };
     options.fetch = [this, partition](const auto& is_over) { return source_->Fetch(partition, is_over); };
     options.check_room = [this, partition] { return source_->CheckRoomLeft(partition); };
-    options.elsewhere = std::make_shared<forwarding::RemoteCopy>(remote_, partition, leaders[i]);
+    options.elsewhere =
+        std::make_shared<forwarding::RemoteCopy>(remote_, partition, peer_logs_->ResponsiveLeader(partition));
     stores[i]->Connect({peer_logs_, partition, options.elsewhere.get(), options_.folders.has});
     hosted_.push_back(std::make_unique<MovingCopy>(std::move(options), *bus_, *producer_, owners_, *stores[i]));
   }

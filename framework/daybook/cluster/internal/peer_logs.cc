@@ -142,18 +142,49 @@ absl::StatusOr<LogPage> PeerLogs::ResultOf(const PageRequest& request) const {
   return request.result;
 }
 
-absl::StatusOr<LogPage> PeerLogs::Query(const v1::LogQuery& query) {
-  const std::string address = options_.leaders[query.partition()].address();
-  if (address.empty()) return PartitionUnavailable(PartitionId(query.partition()), "its leader is not known");
-  {
-    const absl::ReaderMutexLock lock(&mu_);
-    const PeerLog& log = logs_[query.partition()];
-    if (log.address == address) DAYBOOK_RETURN_IF_ERROR(log.failure);
+absl::Status PeerLogs::FailureAt(PartitionId partition, const std::string& address) const {
+  const absl::ReaderMutexLock lock(&mu_);
+  const PeerLog& log = logs_[partition.value()];
+  return log.address == address ? log.failure : absl::OkStatus();
+}
+
+// A poll of a frozen peer takes much longer to fail than a read. The next reply to a poll clears the failure.
+void PeerLogs::NoteFailedRead(PartitionId partition) {
+  const absl::Duration now = MonotonicNow();
+  const absl::MutexLock lock(&mu_);
+  const std::string& address = logs_[partition.value()].address;
+  for (PartitionId other; !address.empty() && other.value() < logs_.size(); other = other.Next()) {
+    PeerLog& log = logs_[other.value()];
+    if (log.address != address || now - log.heard_at < kQueryTimeout) continue;
+    log.failure.Update(PartitionUnavailable(other, "its leader does not respond"));
   }
+}
+
+forwarding::CopyPlace PeerLogs::ResponsiveLeader(PartitionId partition) {
+  forwarding::CopyPlace place;
+  place.address = [self = shared_from_this(), partition] {
+    const std::string address = self->options_.leaders[partition.value()].address();
+    const absl::Status failure = self->FailureAt(partition, address);
+    return failure.ok() || failure == LeaderTooOld(partition) ? address : "";  // that release serves streams
+  };
+  place.is_wrong = [self = shared_from_this(), partition] {
+    self->NoteFailedRead(partition);
+    if (const auto& doubt = self->options_.leaders[partition.value()].is_wrong) doubt();
+  };
+  return place;
+}
+
+absl::StatusOr<LogPage> PeerLogs::Query(const v1::LogQuery& query) {
+  const PartitionId partition(query.partition());
+  const std::string address = options_.leaders[partition.value()].address();
+  if (address.empty()) return PartitionUnavailable(partition, "its leader is not known");
+  DAYBOOK_RETURN_IF_ERROR(FailureAt(partition, address));
   v1::LogQueries queries;
   *queries.add_queries() = query;
   queries.set_barrier_wait_ms(kQueryBarrierWaitMs);
-  return Call(address, std::move(queries), kQueryTimeout).front();
+  absl::StatusOr<LogPage> page = Call(address, std::move(queries), kQueryTimeout).front();
+  if (!page.ok() && page.status() != LeaderTooOld(partition)) NoteFailedRead(partition);
+  return page;
 }
 
 LogPage PeerLogs::RecentPage(PartitionId partition, Position position) const {
@@ -322,7 +353,7 @@ std::vector<absl::StatusOr<LogPage>> PeerLogs::Call(const std::string& address, 
   request.set_partition(queries.queries(0).partition());  // an earlier release checks it before the question
   queries.set_build(options_.build);
   *request.mutable_logs() = std::move(queries);
-  const absl::Duration expiry = MonotonicNow() + kRecentPageLifetime;
+  const absl::Duration begun = MonotonicNow();
   v1::ReadAnswer response;
   const absl::Status called = options_.call(address, request, timeout, response);
 
@@ -343,9 +374,9 @@ std::vector<absl::StatusOr<LogPage>> PeerLogs::Call(const std::string& address, 
     if (!is_stopped_ && options_.clock != nullptr) options_.clock->SetForward(Timestamp::FromMicros(response.now_us()));
     PeerLog& log = logs_[partition.value()];
     log.end = std::max(log.end, Position(page->end()));
-    log.heard_at = MonotonicNow();
+    log.heard_at = std::max(log.heard_at, begun);  // a delayed reply says nothing about the time since
     if (page->events().empty() || !query.skipped_types().empty() || !query.index().empty()) continue;
-    log.recent.emplace_front(expiry, page);
+    log.recent.emplace_front(begun + kRecentPageLifetime, page);
     if (log.recent.size() > kRecentPagesMax) log.recent.pop_back();
   }
   return results;

@@ -42,7 +42,7 @@ struct PageRequest {
 // Invariants:
 //   1. end() never decreases, and covers every event that was returned.
 //   2. A barrier passes only when a replica has caught up with the journal after AskForAll, and end() includes that.
-class PeerLogs {
+class PeerLogs : public std::enable_shared_from_this<PeerLogs> {
  public:
   struct Options {
     std::function<absl::Status(const std::string& address, const v1::ReadRequest&, absl::Duration timeout,
@@ -74,7 +74,10 @@ class PeerLogs {
   // Returns null until there are events.
   absl::StatusOr<LogPage> ResultOf(const PageRequest& request) const;
 
-  // Calls the leader on this thread. It fails at once if the last poll has failed.
+  // Returns the leader for reads of single streams. It has no address while the leader is known not to respond, so that
+  // only the first read blocks its thread.
+  forwarding::CopyPlace ResponsiveLeader(PartitionId partition);
+  // Calls the leader on this thread. It fails at once while the leader is known not to respond.
   absl::StatusOr<LogPage> Query(const v1::LogQuery& query);
   // Returns an unfiltered page of the last second that has this position, or null. Live subscribers share them.
   LogPage RecentPage(PartitionId partition, Position position) const;
@@ -84,9 +87,9 @@ class PeerLogs {
     std::shared_ptr<store::EventStore> replica;
     std::string address;
     Position end;
-    absl::Duration heard_at = -absl::InfiniteDuration();
-    absl::Duration due;    // of the next poll, if nobody needs one earlier
-    absl::Status failure;  // of the last poll at `address`
+    absl::Duration heard_at = -absl::InfiniteDuration();  // when the latest successful call began
+    absl::Duration due;                                   // of the next poll, if nobody needs one earlier
+    absl::Status failure;                                 // of the last poll at `address`, or of a later read
     bool is_reported = false;
     bool is_expedited = false;
     Position awaited;  // requests for events up to here are due at once
@@ -105,6 +108,8 @@ class PeerLogs {
   };
   struct Poll;
 
+  absl::Status FailureAt(PartitionId partition, const std::string& address) const ABSL_LOCKS_EXCLUDED(mu_);
+  void NoteFailedRead(PartitionId partition) ABSL_LOCKS_EXCLUDED(mu_);
   void WatchLeaders(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   void NoteLeader(PartitionId partition, const std::string& address) ABSL_LOCKS_EXCLUDED(mu_);
   void RunPoller(const std::string& address, Poller& poller, const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);

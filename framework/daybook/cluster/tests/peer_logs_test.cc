@@ -75,8 +75,12 @@ class PeerLogsTest : public ::testing::Test {
   void Connect(const std::string& build = "same", absl::Duration failover_time = kLong) {
     const auto call = [this](const std::string&, const v1::ReadRequest& request, absl::Duration,
                              v1::ReadAnswer& response) {
-      if (is_cut_) return absl::UnavailableError("cut");
+      if (is_cut_) {
+        ++cut_calls_;
+        return absl::UnavailableError("cut");
+      }
       server_.Serve(request.logs(), response);
+      Eventually([this] { return !are_replies_held_; });
       for (const v1::LogReply& reply : response.logs()) events_sent_ += reply.events_size();
       ++calls_;
       return absl::OkStatus();
@@ -127,6 +131,8 @@ class PeerLogsTest : public ::testing::Test {
   std::array<MovingStore, kPartitions> theirs_;
   internal::LogServer server_ = {{}, {}, "same", &Clock::System()};
   std::atomic<bool> is_cut_ = false;
+  std::atomic<bool> are_replies_held_ = false;
+  std::atomic<int> cut_calls_ = 0;
   std::atomic<int> calls_ = 0;
   std::atomic<int> events_sent_ = 0;
   const std::shared_ptr<store::EventStore> no_replica_ = store::NewMemoryEventStore();
@@ -185,6 +191,31 @@ TEST_F(PeerLogsTest, AnUnreachablePartitionIsNamedAndItsSubscriptionsWait) {
   EXPECT_TRUE(Eventually([&] { return ReasonOf(ours_[2].CheckReachable()) == "PARTITION_UNAVAILABLE"; }));
   is_cut_ = false;
   EXPECT_THAT(Next(*subscription), ElementsAre(1));
+}
+
+TEST_F(PeerLogsTest, ADelayedReplyDoesNotMakeAPartitionReachable) {
+  Connect("same", absl::Seconds(1));
+  ASSERT_TRUE(Eventually([&] { return ours_[0].CheckReachable().ok(); }));
+  are_replies_held_ = true;
+  ours_[0].Expedite(Position(1));
+  EXPECT_TRUE(Eventually([&] { return !ours_[0].CheckReachable().ok(); }));
+  is_cut_ = true;
+  are_replies_held_ = false;
+  EXPECT_TRUE(Eventually([&] { return cut_calls_ > 0; }));
+  EXPECT_FALSE(ours_[0].CheckReachable().ok());
+}
+
+TEST_F(PeerLogsTest, APartitionIsUnreachableAtTheStartAndSoonAfterItsReplicaHasLeft) {
+  constexpr absl::Duration kFailoverTime = absl::Milliseconds(200);
+  is_cut_ = true;
+  Connect("same", kFailoverTime);
+  EXPECT_FALSE(ours_[0].CheckReachable().ok());
+  ours_[0].Use(replicas_[0].log);
+  EXPECT_TRUE(ours_[0].CheckReachable().ok());
+  ours_[0].Use(no_replica_);
+  const absl::Duration deadline = MonotonicNow() + kFailoverTime;
+  EXPECT_TRUE(Eventually([&] { return MonotonicNow() > deadline || !ours_[0].CheckReachable().ok(); }));
+  EXPECT_FALSE(ours_[0].CheckReachable().ok());
 }
 
 TEST_F(PeerLogsTest, ABarrierWaitsUntilThePeerHasCaughtUp) { EXPECT_FALSE(PassesEarly()); }

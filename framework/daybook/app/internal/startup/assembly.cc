@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "daybook/app/internal/admin/upcast_page.h"
 #include "daybook/app/internal/api/api.h"
 #include "daybook/app/internal/api/grpc_api.h"
@@ -18,6 +19,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/process/internal/overdue.h"
+#include "daybook/store/movable_log.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -65,6 +67,19 @@ void AddGrpcServices(std::vector<std::unique_ptr<rpc::NamedMethods>> declared, s
   }
 }
 
+// All instances lose a partition at once, so this is part of the check that load balancers exclude. That check shows
+// one error, and the note names every partition.
+void ExposeUnreachablePartitions(Engine& engine, Host& host) {
+  host.AddSharedCheck("follows", [&engine] { return engine.CheckPartitions(); });
+  host.health().AddNote("partitions", [&engine] {
+    std::vector<std::size_t> numbers;
+    for (std::size_t i = 0; i < engine.partitions().size(); ++i) {
+      if (!store::CheckReachable(engine.partitions()[i]->store()).ok()) numbers.push_back(i);
+    }
+    return numbers.empty() ? "" : absl::StrCat("these cannot be reached: ", absl::StrJoin(numbers, ", "));
+  });
+}
+
 }  // namespace
 
 void ExposeStorage(Engine& engine, Host& host) {
@@ -79,6 +94,7 @@ void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host) {
   ExposeReadModels(models, host.metrics());
   host.health().AddCheck("read_models", [&models] { return ReadinessForCallers(models); });
   host.health().AddNote("read_models", [&models] { return DescribeParked(models); });
+  if (!engine.has_whole_log() && !engine.has_external_events()) ExposeUnreachablePartitions(engine, host);
   AddModelPages(models, host.pages());
   host.AddDeadLetters(host.Keep(std::make_unique<ParkedLetters>(models)));
   AddModelStatus(models, lags, Clock::System(), host.status());

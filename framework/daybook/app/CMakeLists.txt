@@ -20,6 +20,7 @@ daybook_module(app
           internal/restart_watch.cc internal/role_settings.cc internal/roles.cc internal/service_parts.cc
           internal/admin/console_routes.cc internal/admin/process_routes.cc internal/admin/status_registry.cc
           internal/admin/upcast_page.cc internal/base64.cc internal/admin/operator_gate.cc
+          internal/admin/leader_calls.cc
           internal/api/authentication.cc internal/api/caller_rules.cc internal/lists/external_scan.cc
           internal/api/access_checks.cc internal/api/access_rules.cc internal/api/api.cc internal/api/event_history.cc
           internal/api/grpc_api.cc internal/api/grpc_batch.cc internal/api/grpc_command.cc internal/api/grpc_history.cc

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "daybook/app/internal/startup/assembly.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/erasure/internal/admin_pages.h"
@@ -75,7 +76,7 @@ class SweepExtension final : public app::Extension {
     cluster_ = nullptr;
     options.prepare_shared_log = [this, earlier = std::move(options.prepare_shared_log)](app::SharedLog& log) {
       if (earlier) earlier(log);
-      cluster_ = dynamic_cast<PeerChannel*>(&log);
+      cluster_ = dynamic_cast<app::internal::PeerChannel*>(&log);
     };
     const auto* const declared = options.parts;
     const auto* const models = declared == nullptr || options.log_only ? nullptr : &declared->models;
@@ -104,7 +105,7 @@ class SweepExtension final : public app::Extension {
   // From Configure to Start.
   SweepOptions options_;
   TrackedLog* log_ = nullptr;
-  PeerChannel* cluster_ = nullptr;
+  app::internal::PeerChannel* cluster_ = nullptr;
 };
 
 }  // namespace

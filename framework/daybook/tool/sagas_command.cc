@@ -30,7 +30,7 @@ namespace {
 constexpr char kSagasUsage[] = R"(usage: daybook sagas ADDRESS [COMMAND] [OPTIONS]
 
 Lists the failing and stuck sagas and other process instances of a running service, and repairs them. ADDRESS is its
---admin_address. In a cluster, only a partition's leader knows its failing calls, so ask each instance.
+--admin_address. In a cluster, any instance will do, because it asks the leaders of all partitions.
 
   daybook sagas 127.0.0.1:9091                          list them, with step, age, attempts and the partner's response
   daybook sagas 127.0.0.1:9091 --running                list all that have not finished
@@ -75,6 +75,9 @@ absl::StatusOr<std::vector<std::string>> ProcessNames(const Arguments& call) {
   return absl::NotFoundError(absl::StrCat(
       "--name=", *name, ": the service has only these: ", names.empty() ? "none" : absl::StrJoin(names, ", ")));
 }
+
+// Returns whether the service has asked the leaders of all partitions. Earlier releases never do.
+bool HasAllLeaders(const json::value& response) { return response.as_object().contains("has_all_leaders"); }
 
 // Without this warning, an instance that leads nothing would seem to report a healthy cluster.
 absl::Status WarnOfOtherLeaders(const Arguments& call) {
@@ -136,6 +139,7 @@ absl::Status ListSagas(const Arguments& call, std::ostream& out) {
   }
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> names, ProcessNames(call));
   std::uint64_t listed = 0;
+  bool is_whole = !names.empty();
   for (const std::string& name : names) {
     for (json::value cursor = ""; !cursor.is_null() && out.good();) {
       const std::string target =
@@ -150,10 +154,11 @@ absl::Status ListSagas(const Arguments& call, std::ostream& out) {
         }
       }
       cursor = page.at("next");
+      is_whole = is_whole && HasAllLeaders(page);
     }
   }
   if (!call.Has("json")) out << listed << (call.Has("running") ? " running\n" : " failing or stuck\n");
-  return WarnOfOtherLeaders(call);
+  return is_whole ? absl::OkStatus() : WarnOfOtherLeaders(call);
 }
 
 absl::Status RetrySagas(const Arguments& call, std::ostream& out) {
@@ -163,18 +168,20 @@ absl::Status RetrySagas(const Arguments& call, std::ostream& out) {
   for (std::string& name : queries) name.insert(0, "all&name=");
   if (!call.Has("all")) queries = {"stream=" + http::PercentEncode(call.words()[2])};
   std::uint64_t retried = 0;
+  bool is_whole = !queries.empty();
   for (const std::string& query : queries) {
     DAYBOOK_ASSIGN_OR_RETURN(
         const json::value response,
         AskAdminForJson(call.words()[0], http::Method::kPost, "/console/processes:retry?" + query, kRetryAllTimeMax));
     retried += response.at("retried").to_number<std::uint64_t>();
+    is_whole = is_whole && HasAllLeaders(response);
   }
   if (call.Has("json")) {
     out << json::serialize(json::object{{"retried", retried}}) << "\n";
   } else {
     out << retried << " retried\n";
   }
-  return call.Has("all") ? WarnOfOtherLeaders(call) : absl::OkStatus();
+  return call.Has("all") && !is_whole ? WarnOfOtherLeaders(call) : absl::OkStatus();
 }
 
 absl::Status ResolveSaga(const Arguments& call, std::ostream& out) {

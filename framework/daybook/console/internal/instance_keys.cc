@@ -19,6 +19,7 @@ namespace {
 namespace todo = process::internal;
 
 constexpr std::size_t kBusyRowsMax = 200'000;
+constexpr std::uint64_t kCountedWorkMax = 10'000;
 constexpr absl::Duration kSagaBackoffMax = absl::Minutes(61);
 constexpr absl::Duration kCountTime = absl::Milliseconds(50);
 
@@ -127,6 +128,7 @@ absl::Status ForEachBackoff(const Source& source, const std::string& category,
       continue;
     }
     const StreamId stream(category, key);
+    if (!source.Covers(stream)) continue;
     DAYBOOK_ASSIGN_OR_RETURN(const v1::ProcessState state, source.load_process(stream));
     if (const v1::SetDeadline* const backoff = FindBackoff(state)) DAYBOOK_RETURN_IF_ERROR(visit(stream, *backoff));
   }
@@ -142,12 +144,35 @@ absl::StatusOr<std::map<std::string, std::uint64_t>> CountOwnRetries(const Sourc
       DAYBOOK_ASSIGN_OR_RETURN(const bool more, rows->Next());
       if (!more) break;
       const StreamId stream(category, InstanceInRow(rows->key(), rows->value()));
-      if (!seen.emplace(stream.key()).second) continue;
+      if (!source.Covers(stream) || !seen.emplace(stream.key()).second) continue;
       DAYBOOK_ASSIGN_OR_RETURN(const v1::ProcessState state, source.load_process(stream));
       DAYBOOK_ASSIGN_OR_RETURN(const auto retried, OwnRetries(source, stream, state));
       for (const process::ProcessFailure& failure : retried) ++counts[failure.call];
     }
   }
+  return counts;
+}
+
+absl::StatusOr<std::map<std::string, std::uint64_t>> CountWork(const Source& source, const std::string& category,
+                                                               std::set<std::string> stuck) {
+  const projection::ReadModel list = source.todo_lists.at(category).Snapshot();
+  const auto count = [&](std::string_view prefix, std::uint64_t& rows) {
+    return VisitRows(list.ScanPrefix(prefix), [&](std::string_view key, std::string_view value) {
+      std::string instance = InstanceInRow(key, value);
+      if (!source.Covers(StreamId(category, instance))) return true;
+      if (key.starts_with(todo::kDeadlines) && (key.ends_with(todo::kSagaStuckMark) || key.ends_with(todo::kSagaStuck)))
+        stuck.insert(std::move(instance));
+      return ++rows < kCountedWorkMax;
+    });
+  };
+  std::map<std::string, std::uint64_t> counts;
+  DAYBOOK_RETURN_IF_ERROR(count(todo::kInputs, counts["process_inputs_waiting"]));
+  DAYBOOK_RETURN_IF_ERROR(count(todo::kCommands, counts["process_commands_waiting"]));
+  DAYBOOK_RETURN_IF_ERROR(count(todo::kCalls, counts["process_calls_waiting"]));
+  DAYBOOK_RETURN_IF_ERROR(count(todo::kDeadlines, counts["process_deadlines"]));
+  std::uint64_t marks = 0;  // they follow all other deadlines
+  DAYBOOK_RETURN_IF_ERROR(count(todo::DeadlinesFrom(daybook::internal::kNever.micros()), marks));
+  counts["process_sagas_stuck"] = stuck.size();
   return counts;
 }
 

@@ -1,6 +1,8 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -28,14 +30,33 @@ namespace {
 constexpr std::size_t kPageInstances = 50;
 constexpr std::size_t kPageInstancesMax = 1000;
 
-// A list consists of groups, and an instance is in at most one of them. The letter begins a cursor.
+// A list consists of groups, and an instance is in at most one of them. The letter begins a cursor, and the
+// groups of a list are in its order.
 enum class Group : char {
   kFailing = 'f',     // the runner or the saga retries it
   kOwnRetries = 'r',  // it retries a call itself
   kBusy = 'b',        // it has a pending call, command or deadline
   kIdle = 'i',        // it waits only for an event
-  kStarted = 's',     // of a search by key
+  kExact = 'e',       // of a search by key: it has this key
+  kStarted = 's',     // of a search by key: its key has this prefix
 };
+
+std::string CursorAt(Group group, const std::string& key) {
+  return absl::WebSafeBase64Escape(static_cast<char>(group) + key);
+}
+
+// Returns a text that sorts like the cursor's place in its list.
+std::string OrderOf(const json::value& cursor) {
+  std::string order;
+  return absl::WebSafeBase64Unescape(cursor.as_string().c_str(), &order) ? order : "";
+}
+
+absl::StatusOr<std::size_t> PageLimitOf(const http::Query& query) {
+  std::size_t limit = kPageInstances;
+  const std::string wanted = Trimmed(query, "limit");
+  if (wanted.empty() || (absl::SimpleAtoi(wanted, &limit) && limit > 0 && limit <= kPageInstancesMax)) return limit;
+  return absl::InvalidArgumentError(R"("limit" must be a number from 1 to 1000.)");
+}
 
 struct Instance {
   StreamId stream;
@@ -92,7 +113,7 @@ class InstanceList {
 
   absl::Status AddWithPrefix(const std::string& prefix) {
     for (const std::string& key : Spellings(prefix)) {  // the list may lack the newest instances
-      if (StreamId(category_, key).IsValid()) DAYBOOK_RETURN_IF_ERROR(Add(key, Group::kStarted));
+      if (StreamId(category_, key).IsValid()) DAYBOOK_RETURN_IF_ERROR(Add(key, Group::kExact));
     }
     DAYBOOK_ASSIGN_OR_RETURN(const auto keys, ProcessKeys(source_.todo_lists.at(category_), prefix, limit_));
     for (const std::string& key : keys) DAYBOOK_RETURN_IF_ERROR(Add(key, Group::kStarted));
@@ -142,7 +163,7 @@ class InstanceList {
   }
 
   absl::Status Add(const std::string& key, Group group) {
-    if (is_full() || listed_.contains(key)) return absl::OkStatus();
+    if (is_full() || listed_.contains(key) || !source_.Covers(StreamId(category_, key))) return absl::OkStatus();
     DAYBOOK_ASSIGN_OR_RETURN(Instance one, Load(key));
     if (!MayBeIn(group, one)) return absl::OkStatus();
     if (!one.is_held && one.saga.stuck().empty() && one.is_busy()) {
@@ -154,7 +175,9 @@ class InstanceList {
       since = since == Timestamp() ? failure.since : std::min(since, failure.since);
     if (!range_.Contains(since)) return absl::OkStatus();
     listed_.insert(key);
-    instances_.push_back(RowOf(one, since));
+    json::object row = RowOf(one, since);
+    if (source_.selects) row["cursor"] = CursorAt(group, key);  // for MergeProcessPages
+    instances_.push_back(std::move(row));
     return absl::OkStatus();
   }
 
@@ -207,7 +230,7 @@ absl::StatusOr<json::value> FillPage(const http::Query& query, InstanceList& lis
   }
   for (cursor.erase(0, 1); group != groups.end(); ++group) {
     DAYBOOK_ASSIGN_OR_RETURN(cursor, list.AddGroup(*group, cursor));
-    if (!cursor.empty()) return json::value(absl::WebSafeBase64Escape(static_cast<char>(*group) + cursor));
+    if (!cursor.empty()) return json::value(CursorAt(*group, cursor));
   }
   return json::value();
 }
@@ -237,11 +260,7 @@ absl::StatusOr<json::object> ListProcesses(const Source& source, const http::Que
   }
   if (!source.todo_lists.contains(name))
     return absl::NotFoundError("No such process manager runs here. Check its name.");
-  std::size_t limit = kPageInstances;
-  const std::string wanted = Trimmed(query, "limit");
-  if (!wanted.empty() && (!absl::SimpleAtoi(wanted, &limit) || limit == 0 || limit > kPageInstancesMax)) {
-    return absl::InvalidArgumentError(R"("limit" must be a number from 1 to 1000.)");
-  }
+  DAYBOOK_ASSIGN_OR_RETURN(const std::size_t limit, PageLimitOf(query));
   DAYBOOK_ASSIGN_OR_RETURN(const TimeRange range, TimeRangeOf(query));
   InstanceList list(source, name, range, limit);
   json::value next;
@@ -251,6 +270,30 @@ absl::StatusOr<json::object> ListProcesses(const Source& source, const http::Que
     DAYBOOK_RETURN_IF_ERROR(FindByKey(name, query, list));
   }
   return json::object{{"instances", list.instances()}, {"next", std::move(next)}};
+}
+
+// The result ends where the first of the pages ends, because that source may have more instances from there on.
+absl::StatusOr<json::object> MergeProcessPages(std::vector<json::object> pages, const http::Query& query) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::size_t limit, PageLimitOf(query));
+  std::optional<std::string> end;
+  std::map<std::string, json::object*> rows;
+  for (json::object& page : pages) {
+    if (const json::value& next = page.at("next"); !next.is_null() && (!end || OrderOf(next) < *end))
+      end = OrderOf(next);
+    for (json::value& row : page.at("instances").as_array()) rows[OrderOf(row.at("cursor"))] = &row.as_object();
+  }
+  json::array instances;
+  for (const auto& [order, row] : rows) {
+    if (end && order >= *end) break;
+    if (instances.size() == limit) {
+      if (Trimmed(query, "key").empty()) end = order;  // a search by key has one page
+      break;
+    }
+    row->erase("cursor");
+    instances.push_back(std::move(*row));
+  }
+  return json::object{{"instances", std::move(instances)},
+                      {"next", end ? json::value(absl::WebSafeBase64Escape(*end)) : json::value()}};
 }
 
 }  // namespace daybook::console::internal

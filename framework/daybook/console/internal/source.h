@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -61,6 +62,10 @@ struct Source {
   std::function<absl::StatusOr<v1::ProcessState>(const StreamId&)> load_process;
   // ProcessRunner::FailuresFrom. It is empty for a stopped service.
   std::function<std::vector<process::ProcessFailure>(std::string_view, std::string_view, std::size_t)> failures;
+  // Selects the process instances of some partitions, for a leader's part of a response. Empty: all of them.
+  std::function<bool(const StreamId&)> selects;
+
+  bool Covers(const StreamId& process) const { return !selects || selects(process); }
 };
 
 // The actor of the retries that operators request.
@@ -70,6 +75,8 @@ inline constexpr std::string_view kConsoleActor = "daybook.console";
 absl::StatusOr<boost::json::object> SearchEvents(const Source& source, const http::Query& query);
 absl::StatusOr<boost::json::object> FindCauses(const Source& source, const http::Query& query);
 absl::StatusOr<boost::json::object> ListProcesses(const Source& source, const http::Query& query);
+// Joins the pages that ListProcesses has returned for one query, from sources that select different instances.
+absl::StatusOr<boost::json::object> MergeProcessPages(std::vector<boost::json::object> pages, const http::Query& query);
 
 // Serves a request with one of them.
 void Respond(const http::Request& request,
@@ -86,6 +93,10 @@ absl::Status ForEachBackoff(const Source& source, const std::string& category,
 // Counts, by name, the failed calls that instances retry with their own deadlines. It reads only the instances that are
 // due next, so these are lower bounds.
 absl::StatusOr<std::map<std::string, std::uint64_t>> CountOwnRetries(const Source& source, const std::string& category);
+// Counts a process manager's stored work, up to 10,000 of each kind, by the name of its metric. `stuck` has the keys of
+// the instances that only the runner knows to be stuck.
+absl::StatusOr<std::map<std::string, std::uint64_t>> CountWork(const Source& source, const std::string& category,
+                                                               std::set<std::string> stuck);
 // Returns the pairs of a process manager and an aggregate that it has recently sent commands to.
 absl::StatusOr<boost::json::value> RecentSenders(const Source& source);
 

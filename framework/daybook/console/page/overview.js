@@ -26,10 +26,15 @@ const lostInstances = (cluster) => Object.entries(cluster?.lost ?? {}).map(([add
   summary("warn", h("b", `The instance at ${address} stopped responding`), " at ", time(at),
           ". Restart it, unless you have removed or replaced it."));
 
-// The metrics have neither the names of calls, nor the calls that a process retries with its own deadlines.
-async function failingCalls(metric) {
+// The metrics have neither the names of calls, nor the calls that a process retries with its own deadlines, nor the work
+// of other instances. The result's `metric` has the cluster's counts in place of this instance's.
+async function readProcesses(own) {
   const signs = ["process_calls_failed_total", "process_calls_failing", "process_calls_unhandled"];
-  return signs.some((name) => total(metric(name)) > 0) ? (await getIfServed("console/calls"))?.calls ?? [] : [];
+  const isNeeded = has("cluster") || signs.some((name) => total(own(name)) > 0);
+  const {calls = [], counts = {}, has_all_leaders: isWhole} = isNeeded && await getIfServed("console/calls") || {};
+  const metric = (name) =>
+    counts[name] ? Object.entries(counts[name]).map(([process, value]) => ({process, value})) : own(name);
+  return {calls, metric, isWhole};
 }
 
 function describeCall({call: name, failing, has_handler: hasHandler}) {
@@ -37,7 +42,7 @@ function describeCall({call: name, failing, has_handler: hasHandler}) {
   return `${count(failing, "call")} to "${name}" ${failing === 1 ? "is" : "are"} failing. `;
 }
 
-function processProblems(metric, calls) {
+function processProblems({metric, calls}) {
   const stuck = metric("process_sagas_stuck").filter((one) => one.value > 0);
   const row = (name, problem, step) => [link(name, "processes", {name}), problem, step];
   const rows = [
@@ -49,7 +54,7 @@ function processProblems(metric, calls) {
   return rows.length > 0 && card("Processes that need attention", table(["Process manager", "Problem", "Remedy"], rows));
 }
 
-function health(checks, metric, cluster, calls) {
+function health(checks, cluster, {metric, calls, isWhole}) {
   const failed = checks.find((check) => check.tone === "bad");
   if (failed) return summary("bad", h("b", "The service is not ready. "), advice(failed));
   if (cluster && !cluster.well) return summary("bad", cluster.summary);
@@ -67,7 +72,7 @@ function health(checks, metric, cluster, calls) {
   }
   const noted = checks.find((check) => check.tone === "warn");
   if (noted) return summary("warn", h("b", "The service is ready, with a warning. "), advice(noted));
-  if (cluster?.partitions.some((one) => !one.here)) {
+  if (!isWhole && cluster?.partitions.some((one) => !one.here)) {
     return summary("good", h("b", "This instance is healthy. "), "The other leaders report their own failing calls.");
   }
   return summary("good", h("b", "The service is healthy. "),
@@ -108,11 +113,10 @@ async function overviewView() {
   if (service.directory) return storedOverview();
   const [checks, metric, cluster] = await Promise.all([readChecks(), readMetrics(), getIfServed("cluster")]);
   addSample(metric);
-  const calls = await failingCalls(metric).catch((error) => error);
-  const named = calls instanceof Error ? [] : calls;
+  const processes = await readProcesses(metric).catch((error) => ({metric, calls: [], error}));
   return [
-    lostInstances(cluster), health(checks, metric, cluster, named), processProblems(metric, named),
-    calls instanceof Error && summary("warn", h("b", "The failing calls cannot be listed. "), calls.message),
+    lostInstances(cluster), health(checks, cluster, processes), processProblems(processes),
+    processes.error && summary("warn", h("b", "The failing calls cannot be listed. "), processes.error.message),
     h("div.columns",
       has("console/events") &&
         chart("Commands per second", [["errorRate", "rejected or failed", "bad"], ["rate", "all", "accent"]]),

@@ -50,7 +50,10 @@ async function instancesCard(title, query, ifEmpty) {
   const page = await get("console/processes", {...query, ...timeRange(query)});
   const {instances, next} = page;
   const {name, key, failing} = query;
-  return card(`${title}: ${name}`, partial(page),
+  return card(`${title}: ${name}`,
+    has("cluster") && !page.has_all_leaders &&
+      summary("warn", "A leader cannot be asked, so only the failing calls of this instance are shown. ",
+              link("See the leaders.", "cluster")),
     failing && instances.some((one) => one.can_retry) &&
       h("p", action("Retry all", withQuery("console/processes:retry", {all: 1, name}),
                     `Retry every instance of ${name} that waits for a retry, also those that are not shown?`)),
@@ -63,14 +66,14 @@ async function instancesCard(title, query, ifEmpty) {
 function noRetries(cursor) {
   if (cursor) return "There are no more.";
   if (service.directory) return "No saga is stuck. Only a running service shows all failing calls.";
-  return `Nothing is waiting for a retry${has("cluster") ? " in the partitions that this instance leads" : ""}.`;
+  return "Nothing is waiting for a retry.";
 }
 
 async function processesView(parameters, memory) {
-  const [{processes}, metric] = await Promise.all([get("console/processes"), !service.directory && readMetrics()]);
-  const stalled = !metric ? [] : (await readChecks()).filter(({name}) => /^process\./.test(name));
+  const [{processes}, own] = await Promise.all([get("console/processes"), !service.directory && readMetrics()]);
+  const stalled = !own ? [] : (await readChecks()).filter(({name}) => /^process\./.test(name));
   const warnings = stalled.map((one) => summary("warn", advice(one)));
-  const calls = metric ? await failingCalls(metric).catch(() => []) : [];
+  const {calls = [], metric} = own ? await readProcesses(own) : {};
   if (processes.length === 0) return [warnings, empty("No process manager runs here.")];
   const columns = Object.entries(!metric ? {} : {
     "Stuck": "sagas_stuck", "Retrying": "held", "Pending events": "inputs_waiting", "Commands": "commands_waiting",
@@ -83,15 +86,14 @@ async function processesView(parameters, memory) {
     processes[0];
   const rows = processes.map((process) => [
     link(process, "processes", {name: process}, process === name),
-    ...values(process).map((value) => number(value) + (value === 10_000 ? "+" : "")),
+    ...values(process).map((value) => number(value) + (value >= 10_000 ? "+" : "")),
   ]);
   const {cursor, failing, key, from, to} = parameters;
   const query = {name, from, to};
   return [
     warnings, card("Process managers", table(["Name", ...columns.map(([heading]) => heading)], rows),
       form("processes", {...query, key}, [["key", `Key of a ${name} instance, or its beginning`], ...timeFields],
-           "Find"),
-      has("cluster") && note("Only the leader of a process's partition shows its failed calls and commands.")),
+           "Find")),
     await Promise.all(key ? [instancesCard("Instances", {...query, key}, "No key starts with this text.")] : [
       (failing || !cursor) && instancesCard("Stuck or retrying", {...query, failing: 1, cursor}, noRetries(cursor)),
       !failing && instancesCard("Running", {...query, cursor}, `No ${cursor ? "further " : ""}instance is running.`),

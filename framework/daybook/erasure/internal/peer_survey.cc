@@ -26,11 +26,11 @@ absl::Status DescribeAbsence(const std::vector<std::string>& instances) {
 
 }  // namespace
 
-absl::Status PeerSurvey::Start(PeerChannel& channel, const app::Engine& engine, Respond respond) {
+absl::Status PeerSurvey::Start(app::internal::PeerChannel& channel, const app::Engine& engine, Respond respond) {
   channel_ = &channel;
   const Roster::Kind kind = engine.has_whole_log() ? Roster::Kind::kFull : Roster::Kind::kPartial;
   DAYBOOK_RETURN_IF_ERROR(roster_.Open(engine.directory().path, channel.address(), kind));
-  channel.Serve(PeerChannel::kErasure,
+  channel.Serve(app::internal::PeerChannel::kErasure,
                 [this, respond = std::move(respond)](const std::string& bytes) -> absl::StatusOr<std::string> {
                   v1::ErasureQuery query;
                   if (!query.ParseFromString(bytes)) return absl::InvalidArgumentError("the query is malformed");
@@ -47,7 +47,7 @@ absl::Status PeerSurvey::Start(PeerChannel& channel, const app::Engine& engine, 
 void PeerSurvey::Stop() {
   stop_.request_stop();
   greeter_.reset();
-  if (channel_ != nullptr) channel_->Serve(PeerChannel::kErasure, nullptr);
+  if (channel_ != nullptr) channel_->Serve(app::internal::PeerChannel::kErasure, nullptr);
 }
 
 void PeerSurvey::Greet() {
@@ -59,7 +59,8 @@ void PeerSurvey::Greet() {
 }
 
 absl::StatusOr<v1::ErasureReply> PeerSurvey::Call(const std::string& address, const std::string& query) {
-  const auto bytes = channel_->Call(address, PeerChannel::kErasure, query, kSurveyTimeout, stop_.get_token());
+  const auto bytes =
+      channel_->Call(address, app::internal::PeerChannel::kErasure, query, kSurveyTimeout, stop_.get_token());
   if (absl::IsUnimplemented(bytes.status())) return absl::UnavailableError("it must be upgraded");
   DAYBOOK_RETURN_IF_ERROR(bytes.status());
   v1::ErasureReply reply;

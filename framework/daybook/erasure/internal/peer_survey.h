@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "daybook/app/internal/startup/assembly.h"
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/erasure/internal/roster.h"
-#include "daybook/erasure/internal/start.h"
 #include "daybook/v1/erasure.pb.h"
 
 namespace daybook::erasure::internal {
@@ -34,7 +34,7 @@ class PeerSurvey {
   explicit PeerSurvey(std::uint64_t rules) : rules_(rules) {}
 
   // The channel is used until Stop.
-  absl::Status Start(PeerChannel& channel, const app::Engine& engine, Respond respond);
+  absl::Status Start(app::internal::PeerChannel& channel, const app::Engine& engine, Respond respond);
   void Stop();
 
   bool is_active() const { return roster_.has_partial_instance(); }
@@ -54,7 +54,7 @@ class PeerSurvey {
   void Greet();
 
   const std::uint64_t rules_;
-  PeerChannel* channel_ = nullptr;
+  app::internal::PeerChannel* channel_ = nullptr;
   Roster roster_;
   std::stop_source stop_;
   std::set<std::string> greeted_;  // only the greeter uses these two

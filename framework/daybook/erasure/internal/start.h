@@ -10,14 +10,11 @@
 #include "absl/time/time.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
-#include "daybook/app/internal/startup/assembly.h"
 #include "daybook/bus/internal/publisher_role.h"
 #include "daybook/erasure/sweep.h"
 
 // Adds the sweep to a program. Call StartCompaction before Host::ServeAdmin. Thread safety: as app::Host.
 namespace daybook::erasure::internal {
-
-using app::internal::PeerChannel;
 
 // Makes the next instance without --copies that opens this log sweep all its erasures again. Call it for a log that
 // joins the stores of another instance, of which its notes say nothing.

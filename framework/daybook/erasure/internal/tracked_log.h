@@ -16,6 +16,7 @@
 #include "absl/time/time.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
+#include "daybook/app/internal/startup/assembly.h"
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/erasure/internal/erased_processes.h"
 #include "daybook/erasure/internal/erasure_list.h"
@@ -42,8 +43,8 @@ class TrackedLog final : public app::internal::ErasedData {
     const std::vector<AggregatePart>& aggregates;
     const std::vector<app::internal::ModelPart>* models;  // null if other programs serve the reads
     absl::Duration outcome_retention;
-    PeerChannel* cluster;       // may be null
-    NoteStore* separate_notes;  // null without --copies
+    app::internal::PeerChannel* cluster;  // may be null
+    NoteStore* separate_notes;            // null without --copies
   };
 
   // The engine and the parts must be there whenever a method is called.
@@ -97,7 +98,7 @@ class TrackedLog final : public app::internal::ErasedData {
   const SweepOptions options_;
   const Rules rules_;
   const std::vector<app::internal::ModelPart>* const models_;  // may be null
-  PeerChannel* const cluster_;
+  app::internal::PeerChannel* const cluster_;
   const bool is_partial_;
   const std::unique_ptr<NoteStore> log_notes_;
   NoteStore* const notes_;  // may be null

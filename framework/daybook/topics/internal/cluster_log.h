@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "absl/synchronization/mutex.h"
+#include "daybook/app/internal/startup/assembly.h"
 #include "daybook/app/shared_log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/bus.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/moving_store.h"
-#include "daybook/erasure/internal/start.h"
 #include "daybook/process/todo_list.h"
 #include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/projector.h"
@@ -29,12 +29,12 @@ inline std::string RoleOfModel(const std::string& model) { return "the read mode
 //
 // Thread safety: as app::SharedLog. The bus outlives it.
 class ClusterLog final : public app::SharedLog,
-                         public erasure::internal::PeerChannel,
+                         public app::internal::PeerChannel,
                          public projection::internal::ExternalWriters {
  public:
   ClusterLog(bus::Bus& bus, cluster::InstanceOptions options, std::size_t partitions)
       : bus_(bus), options_(std::move(options)), partitions_(partitions) {
-    for (const char* const subject : {kErasure, kBackup}) subjects_.try_emplace(subject);
+    for (const char* const subject : {kErasure, kBackup, kProcesses}) subjects_.try_emplace(subject);
   }
 
   std::size_t partitions() const override { return partitions_; }
@@ -72,6 +72,11 @@ class ClusterLog final : public app::SharedLog,
   std::set<std::string> Peers() const override {
     std::set<std::string> addresses;
     for (const auto& [address, copies] : instance_->OtherCopies()) addresses.insert(address);
+    return addresses;
+  }
+  std::vector<std::string> Leaders() const override {
+    std::vector<std::string> addresses;
+    for (const cluster::PartitionState& known : instance_->Partitions()) addresses.push_back(known.term.address);
     return addresses;
   }
   absl::StatusOr<std::string> Call(const std::string& address, const std::string& subject, const std::string& request,

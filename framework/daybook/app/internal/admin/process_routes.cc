@@ -9,8 +9,10 @@
 #include <cstdint>
 #include <deque>
 #include <future>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +20,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/admin/json_responses.h"
+#include "daybook/app/internal/admin/leader_calls.h"
 #include "daybook/app/internal/admin/operator_gate.h"
 #include "daybook/app/local_only.h"
 #include "daybook/app/long_reads.h"
@@ -36,6 +39,9 @@ namespace {
 
 constexpr std::size_t kProcessRequestsMax = 64;
 constexpr std::size_t kRetriesInFlightMax = 256;
+constexpr std::size_t kCountedFailuresMax = 10'000;
+constexpr absl::Duration kLeaderReadTimeout = absl::Seconds(10);
+constexpr absl::Duration kLeaderRetryTimeout = absl::Minutes(10);
 
 using ProcessOutcome = absl::StatusOr<runtime::CommandOutcome>;
 
@@ -114,13 +120,48 @@ absl::Status ReadVerdictBody(std::string_view text, const JsonEndpoint* endpoint
   return ReadVerdictResponse(type, response, endpoint, verdict);
 }
 
+boost::json::object SumCalls(const std::vector<boost::json::object>& parts) {
+  std::map<std::pair<std::string, std::string>, std::pair<std::uint64_t, bool>> calls;
+  std::map<std::string, std::map<std::string, std::uint64_t>> counts;
+  for (const boost::json::object& part : parts) {
+    for (const boost::json::value& one : part.at("calls").as_array()) {
+      auto& [failing, lacks_handler] =
+          calls[{one.at("process").as_string().c_str(), one.at("call").as_string().c_str()}];
+      failing += one.at("failing").to_number<std::uint64_t>();
+      lacks_handler = lacks_handler || !one.at("has_handler").as_bool();
+    }
+    for (const auto& [metric, by_process] : boost::json::value_to<decltype(counts)>(part.at("counts"))) {
+      for (const auto& [process, count] : by_process) counts[metric][process] += count;
+    }
+  }
+  boost::json::array sums;
+  for (const auto& [name, sum] : calls) {
+    sums.push_back(
+        {{"process", name.first}, {"call", name.second}, {"failing", sum.first}, {"has_handler", !sum.second}});
+  }
+  return {{"calls", std::move(sums)}, {"counts", boost::json::value_from(counts)}};
+}
+
+boost::json::object SumRetries(const std::vector<boost::json::object>& parts) {
+  std::uint64_t retried = 0;
+  for (const boost::json::object& part : parts) retried += part.at("retried").to_number<std::uint64_t>();
+  return {{"done", true}, {"retried", retried}};
+}
+
 class ProcessRoutes {
  public:
-  ProcessRoutes(const console::internal::Source& source, Engine& engine) : source_(source), engine_(engine) {}
+  using Source = console::internal::Source;
 
-  void AddTo(http::Router& router) {
+  ProcessRoutes(const Source& source, Engine& engine, PeerChannel* peers) : source_(source), engine_(engine) {
+    if (peers != nullptr) leaders_.emplace(*peers, engine, std::bind_front(&ProcessRoutes::ServeAsLeader, this));
+  }
+
+  void AddTo(Host& host) {
     using console::internal::AddUnlessTaken;
-    AddUnlessTaken(router, http::Method::kGet, "/console/calls", Queued(reads_, &ProcessRoutes::FailingCalls));
+    if (leaders_) host.AtStop([this] { leaders_->Stop(); });
+    http::Router& router = host.pages();
+    AddUnlessTaken(router, http::Method::kGet, "/console/processes", LocalOnly(Queued(reads_, &ProcessRoutes::List)));
+    AddUnlessTaken(router, http::Method::kGet, "/console/calls", Queued(reads_, &ProcessRoutes::Calls));
     AddUnlessTaken(router, http::Method::kPost, "/console/processes:retry",
                    AdminAction(Queued(actions_, &ProcessRoutes::Retry)));
     AddUnlessTaken(router, http::Method::kPost, "/console/processes:resolve",
@@ -140,7 +181,7 @@ class ProcessRoutes {
           Result result;
           const absl::Status ran =
               runtime::internal::GuardUserCode("an admin request", [&] { result = (this->*serve)(request, query); });
-          if (ran.ok() && result.ok()) return result;
+          if (ran.ok() && (result.ok() || absl::IsDataLoss(result.status()))) return result;  // Respond explains it
           return ForOperators(ran.ok() ? result.status() : ran);
         };
         console::internal::Respond(request, guarded, responder);
@@ -148,12 +189,76 @@ class ProcessRoutes {
     };
   }
 
+  // Only its leader knows a partition's failing calls. An instance with all replicas can do without them, and its
+  // response then lacks "has_all_leaders".
+  Result OnLeaders(const LeaderCalls::Request& request, const http::Query& query,
+                   absl::FunctionRef<Result(std::vector<boost::json::object>)> merge) {
+    if (!leaders_) return ServeHere(request.route, source_, query);
+    absl::StatusOr<std::vector<boost::json::object>> parts = leaders_->Call(request);
+    if (absl::IsUnavailable(parts.status()) && engine_.has_whole_log()) return ServeHere(request.route, source_, query);
+    DAYBOOK_RETURN_IF_ERROR(parts.status());
+    DAYBOOK_ASSIGN_OR_RETURN(boost::json::object whole, merge(*std::move(parts)));
+    whole["has_all_leaders"] = true;
+    return whole;
+  }
+
+  Result ServeAsLeader(const std::string& route, const std::string& raw_query,
+                       const LeaderCalls::Partitions& partitions) {
+    DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(raw_query, http::QuerySyntax::kStrict));
+    Source led = source_;
+    std::erase_if(led.logs, [&](const auto& log) { return !partitions.contains(log.first); });
+    led.selects = [&](const StreamId& process) {
+      return partitions.contains(engine_.partition().PartitionOf(process).value_or(PartitionId()));
+    };
+    return ServeHere(route, led, query);
+  }
+
+  Result ServeHere(const std::string& route, const Source& source, const http::Query& query) {
+    if (route == "list") return console::internal::ListProcesses(source, query);
+    if (route == "calls") return FailingCalls(source);
+    if (route == "retry") return RetryOne(source, query);
+    if (route == "retry-all") return RetryAll(source, std::string(query.Last("name").value_or("")));
+    return absl::UnimplementedError("this release does not know the route");
+  }
+
+  Result List(const http::Request& request, const http::Query& query) {
+    DAYBOOK_RETURN_IF_ERROR(engine_.CheckPartitions());
+    if (!source_.todo_lists.contains(std::string(query.Last("name").value_or("")))) {
+      return console::internal::ListProcesses(source_, query);  // the names, or an error
+    }
+    return OnLeaders({"list", std::string(request.raw_query()), kLeaderReadTimeout}, query,
+                     [&](auto pages) { return console::internal::MergeProcessPages(std::move(pages), query); });
+  }
+
   // It returns only names and counts, so callers on other machines may have it.
-  Result FailingCalls(const http::Request& /*request*/, const http::Query& /*query*/) {
+  Result Calls(const http::Request& /*request*/, const http::Query& query) {
+    if (source_.todo_lists.empty()) return FailingCalls(source_);
+    DAYBOOK_RETURN_IF_ERROR(engine_.CheckPartitions());
+    return OnLeaders({"calls", "", kLeaderReadTimeout}, query, [](const auto& parts) { return SumCalls(parts); });
+  }
+
+  // The metrics count the work of all replicas here, so their sum would count it repeatedly.
+  absl::Status CountLedWork(const Source& source, const process::ProcessStatus& status,
+                            std::map<std::string, std::map<std::string, std::uint64_t>>& counts) const {
+    std::set<std::string> stuck;
+    for (const auto& failure : engine_.processes().FailuresFrom(status.name, "", kCountedFailuresMax)) {
+      if (failure.is_stuck && source.Covers(StreamId(status.name, failure.process_key)))
+        stuck.insert(failure.process_key);
+    }
+    DAYBOOK_ASSIGN_OR_RETURN(const auto work, console::internal::CountWork(source, status.name, std::move(stuck)));
+    for (const auto& [metric, count] : work) counts[metric][status.name] = count;
+    counts["process_held"][status.name] = status.held;
+    return absl::OkStatus();
+  }
+
+  Result FailingCalls(const Source& source) {
     boost::json::array calls;
+    std::map<std::string, std::map<std::string, std::uint64_t>> counts;
     for (process::ProcessStatus& status : engine_.processes().Status()) {
-      if (status.calls_failed > 0 && source_.todo_lists.contains(status.name)) {
-        DAYBOOK_ASSIGN_OR_RETURN(const auto own, console::internal::CountOwnRetries(source_, status.name));
+      const bool has_list = source.todo_lists.contains(status.name);
+      if (has_list && source.selects) DAYBOOK_RETURN_IF_ERROR(CountLedWork(source, status, counts));
+      if (has_list && status.calls_failed > 0) {
+        DAYBOOK_ASSIGN_OR_RETURN(const auto own, console::internal::CountOwnRetries(source, status.name));
         for (const auto& [call, count] : own) status.calls_failing[call] = std::max(status.calls_failing[call], count);
       }
       for (const std::string& call : status.calls_unhandled) status.calls_failing.try_emplace(call, 0);
@@ -163,7 +268,9 @@ class ProcessRoutes {
         calls.push_back({{"process", status.name}, {"call", call}, {"failing", count}, {"has_handler", has_handler}});
       }
     }
-    return boost::json::object{{"calls", std::move(calls)}};
+    boost::json::object response = {{"calls", std::move(calls)}};
+    if (source.selects) response["counts"] = boost::json::value_from(counts);
+    return response;
   }
 
   absl::StatusOr<StreamId> InstanceOf(const http::Query& query) const {
@@ -197,9 +304,20 @@ class ProcessRoutes {
     return Send(stream, reached, std::string(console::internal::kConsoleActor));
   }
 
+  Result Retry(const http::Request& request, const http::Query& query) {
+    LeaderCalls::Request call = {"retry-all", std::string(request.raw_query()), kLeaderRetryTimeout};
+    if (!query.Has("all") || query.Has("stream")) {
+      DAYBOOK_ASSIGN_OR_RETURN(const StreamId stream, InstanceOf(query));
+      call.route = "retry";
+      DAYBOOK_ASSIGN_OR_RETURN(call.only, engine_.partition().PartitionOf(stream));
+    } else if (!source_.todo_lists.contains(std::string(query.Last("name").value_or("")))) {
+      return absl::InvalidArgumentError("Name a process manager of this service, as in ?all&name=onboarding.");
+    }
+    return OnLeaders(call, query, [](const auto& parts) { return SumRetries(parts); });
+  }
+
   // A saga's backoff is a stored deadline, and any other backoff is in the leader's memory.
-  Result Retry(const http::Request& /*request*/, const http::Query& query) {
-    if (query.Has("all") && !query.Has("stream")) return RetryAll(std::string(query.Last("name").value_or("")));
+  Result RetryOne(const Source& source, const http::Query& query) {
     DAYBOOK_ASSIGN_OR_RETURN(const StreamId stream, InstanceOf(query));
     const bool was_held = engine_.processes().RetryNow(stream);
     DAYBOOK_ASSIGN_OR_RETURN(const v1::ProcessState state, source_.load_process(stream));
@@ -207,15 +325,14 @@ class ProcessRoutes {
       DAYBOOK_RETURN_IF_ERROR(SkipBackoff(stream, *backoff).get().status());
     } else if (!was_held) {
       return absl::FailedPreconditionError(
-          "This process is not waiting for a retry here. In a cluster, use the leader of its partition.");
+          leaders_ && !source.selects ? "The leader of this process's partition cannot be reached. Try again later."
+                                      : "This process is not waiting for a retry.");
     }
     return boost::json::object{{"done", true}, {"retried", 1}};
   }
 
-  Result RetryAll(const std::string& name) {
-    if (!source_.todo_lists.contains(name)) {
-      return absl::InvalidArgumentError("Name a process manager of this service, as in ?all&name=onboarding.");
-    }
+  Result RetryAll(const Source& source, const std::string& name) {
+    if (!source.todo_lists.contains(name)) return absl::NotFoundError("it does not run this process manager");
     std::size_t retried = engine_.processes().RetryAllNow(name);
     std::deque<std::future<ProcessOutcome>> in_flight;
     const auto wait_until = [&](std::size_t left) {
@@ -228,7 +345,7 @@ class ProcessRoutes {
       return status;
     };
     absl::Status status =
-        console::internal::ForEachBackoff(source_, name, [&](const StreamId& stream, const v1::SetDeadline& backoff) {
+        console::internal::ForEachBackoff(source, name, [&](const StreamId& stream, const v1::SetDeadline& backoff) {
           in_flight.push_back(SkipBackoff(stream, backoff));
           return wait_until(kRetriesInFlightMax);
         });
@@ -264,8 +381,9 @@ class ProcessRoutes {
     return boost::json::object{{"done", true}, {"revision", outcome.revision.value()}};
   }
 
-  const console::internal::Source& source_;
+  const Source& source_;
   Engine& engine_;
+  std::optional<LeaderCalls> leaders_;  // in a cluster
   LongReads reads_{kProcessRequestsMax};
   LongReads actions_{kProcessRequestsMax};  // they wait for commits
 };
@@ -282,8 +400,8 @@ void AddRunningProcesses(Engine& engine, console::internal::Source& source) {
   };
 }
 
-void AddProcessActions(const console::internal::Source& source, Engine& engine, Host& host) {
-  host.Keep(std::make_unique<ProcessRoutes>(source, engine)).AddTo(host.pages());
+void AddProcessRoutes(const console::internal::Source& source, Engine& engine, PeerChannel* peers, Host& host) {
+  host.Keep(std::make_unique<ProcessRoutes>(source, engine, peers)).AddTo(host);
 }
 
 }  // namespace daybook::app::internal

@@ -3,6 +3,7 @@
 
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
+#include "daybook/app/internal/startup/assembly.h"
 #include "daybook/console/internal/source.h"
 
 // What operators see of running process managers, and their actions on them. Thread safety: call both during startup.
@@ -11,9 +12,9 @@ namespace daybook::app::internal {
 // Lets `source` read the engine's process instances and their failures.
 void AddRunningProcesses(Engine& engine, console::internal::Source& source);
 
-// Adds the admin routes that name failing calls and act on process instances. `source` and `engine` belong to
-// earlier parts of the host.
-void AddProcessActions(const console::internal::Source& source, Engine& engine, Host& host);
+// Adds the admin routes that list process instances and failing calls, and that act on them. The arguments belong to
+// earlier parts of the host. `peers` is null outside a cluster.
+void AddProcessRoutes(const console::internal::Source& source, Engine& engine, PeerChannel* peers, Host& host);
 
 }  // namespace daybook::app::internal
 

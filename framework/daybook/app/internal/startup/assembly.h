@@ -42,7 +42,7 @@ class PeerChannel {
   // Returns the addresses of the other running instances. It does not block.
   virtual std::set<std::string> Peers() const = 0;
   // Returns the address of each partition's last known leader, or "". It does not block.
-  virtual std::vector<std::string> Leaders() const { return {}; }
+  virtual std::vector<std::string> Leaders() const = 0;
   // kUnimplemented: the peer runs an earlier release.
   virtual absl::StatusOr<std::string> Call(const std::string& address, const std::string& subject,
                                            const std::string& request, absl::Duration timeout,

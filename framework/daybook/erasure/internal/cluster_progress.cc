@@ -51,7 +51,10 @@ absl::StatusOr<v1::ErasureReply> RespondTo(const v1::ErasureQuery& query, const 
                                            app::Host& host) {
   if (!sweeper.HasHostStarted()) return absl::UnavailableError("it is starting");
   v1::ErasureReply reply;
-  if (query.wants_progress()) *reply.mutable_progress() = OwnProgress(log);
+  if (query.wants_progress()) {
+    *reply.mutable_progress() = OwnProgress(log);
+    for (const auto& copy : host.copies()) reply.mutable_progress()->add_places(ReplaceInvalidUtf8(copy.place));
+  }
   if (!query.readers_of().empty()) DAYBOOK_RETURN_IF_ERROR(DescribeReaders(query, log, host, reply));
   for (const ErasureNote& erasure : query.rewrites_of()) {
     DAYBOOK_ASSIGN_OR_RETURN(const v1::ErasureExposures noted, log.exposures.Read(erasure));
@@ -88,6 +91,7 @@ ClusterProgress::ClusterProgress(const SweptLog& log) {
 void ClusterProgress::Add(const std::string& name, const v1::ErasureReply::Progress& progress) {
   if (!progress.obstacle().empty())
     obstacle_.Update(absl::UnavailableError(absl::StrCat("on ", name, ", ", progress.obstacle())));
+  for (const std::string& place : progress.places()) places_.try_emplace(place, name);
   Instance& instance = instances_.emplace_back();
   instance.name = name;
   instance.known_until.assign(progress.known_until().begin(), progress.known_until().end());

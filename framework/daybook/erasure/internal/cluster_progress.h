@@ -30,6 +30,8 @@ class ClusterProgress {
   absl::Status Check(const ErasureNote& erasure) const;
 
   const std::vector<RosterEntry>& absent() const { return absent_; }
+  // Returns the places with copies that the other instances know, each with the name of one of them.
+  const std::map<std::string, std::string>& places() const { return places_; }
 
  private:
   struct Instance {
@@ -42,6 +44,7 @@ class ClusterProgress {
 
   absl::Status obstacle_;  // of every erasure
   std::vector<RosterEntry> absent_;
+  std::map<std::string, std::string> places_;
   std::vector<Instance> instances_;
 };
 

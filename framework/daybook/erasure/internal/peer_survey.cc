@@ -51,10 +51,13 @@ void PeerSurvey::Stop() {
 }
 
 void PeerSurvey::Greet() {
-  if (!is_active()) return;
   if (MonotonicNow() - greeted_at_ < kGreetAgain && std::ranges::includes(greeted_, channel_->Peers())) return;
   greeted_.clear();
-  for (const auto& [address, reply] : Ask({}).replies) greeted_.insert(address);
+  v1::ErasureQuery query;
+  *query.mutable_roster() = roster_.Snapshot();
+  for (const auto& [address, reply] : CallAll(query.SerializeAsString(), channel_->Peers())) {
+    if (reply.ok()) greeted_.insert(address);
+  }
   greeted_at_ = MonotonicNow();
 }
 
@@ -72,7 +75,9 @@ absl::StatusOr<v1::ErasureReply> PeerSurvey::Call(const std::string& address, co
 // A reply can name further instances, so there may be several rounds.
 PeerSurvey::Replies PeerSurvey::CallAll(const std::string& query, std::set<std::string> addresses) {
   for (Replies replies;;) {
-    for (const RosterEntry& other : roster_.Others()) addresses.insert(other.address());
+    for (const RosterEntry& other : roster_.Others()) {
+      if (is_active()) addresses.insert(other.address());
+    }
     addresses.erase(channel_->address());
     std::vector<std::jthread> calls;
     for (const std::string& address : addresses) {

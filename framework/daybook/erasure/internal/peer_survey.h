@@ -25,7 +25,8 @@ struct Survey {
   absl::Status obstacle;                            // kUnavailable: an instance is absent, or would erase other fields
 };
 
-// Asks all instances of a cluster about erasures, and responds to them. It is idle unless one of them has --copies.
+// Asks all instances of a cluster about erasures, and responds to them. Until one of them has --copies, it only
+// keeps the roster, so that an instance that has stopped by then is still remembered.
 // Thread safety: Start and Stop from the host's thread; everything else from any thread.
 class PeerSurvey {
  public:

@@ -79,6 +79,15 @@ void AddErasure(const ErasureNote& note, const absl::Status& obstacle, const std
   }
 }
 
+// An instance knows only the topics and databases of its own modes.
+std::vector<DataCopy> WithCopiesOfPeers(std::vector<DataCopy> copies, const ClusterProgress& cluster) {
+  for (const auto& [place, instance] : cluster.places()) {
+    if (std::ranges::count(copies, place, &DataCopy::place) > 0) continue;
+    copies.push_back(FixedCopy(place, std::nullopt, absl::StrCat("Run `daybook erasures` on ", instance, ".")));
+  }
+  return copies;
+}
+
 // Counts the erasures that are swept here but not everywhere, and visits them, oldest first.
 absl::Status VisitUnfinished(const ErasureList& list, const ClusterProgress& cluster, ErasureList::Visitor visit,
                              v1::ErasureReport& report) {
@@ -150,7 +159,7 @@ absl::Status DescribeErasures(const ErasureList* list, const ClusterProgress* cl
                               const std::vector<DataCopy>& copies, const ReportFilter& filter,
                               v1::ErasureReport& report) {
   std::vector<Lifetime> lifetimes;
-  for (const DataCopy& copy : copies) {
+  for (const DataCopy& copy : cluster == nullptr ? copies : WithCopiesOfPeers(copies, *cluster)) {
     const Lifetime& lifetime = lifetimes.emplace_back(copy.lifetime());
     v1::ErasureReport::Place& place = *report.add_places();
     place.set_place(copy.place);

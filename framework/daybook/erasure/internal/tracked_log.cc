@@ -356,7 +356,9 @@ absl::Status TrackedLog::Describe(std::vector<app::internal::DataCopy> copies, c
   }
   Follow();
   absl::Status failure = error();
-  failure.Update(list_.CatchUp(kRemoteLagMax));  // otherwise the list may be incomplete
+  const absl::Status searched = list_.CatchUp(kRemoteLagMax);  // otherwise the list may be incomplete
+  if (ReasonOf(searched) == "PARTITION_UNAVAILABLE") return searched;
+  failure.Update(searched);
   if (!failure.ok()) report.set_error(std::string(failure.message()));
   const auto cluster = peers_.is_active() ? std::make_unique<ClusterProgress>(swept_log()) : nullptr;
   const ErasureList::Counts counts = list_.counts();

@@ -1,4 +1,6 @@
 #include <filesystem>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,8 +18,24 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::Not;
 
+// Gives the instance c a copy outside its data directory, as --publish_events does.
+class ExportOfC final : public app::Extension {
+ public:
+  absl::Status Start(app::Engine& engine, app::Host& host) override {
+    if (engine.directory().path.ends_with("/c"))
+      host.copies().push_back({"the export of c", [] { return std::optional(absl::InfiniteDuration()); }});
+    return absl::OkStatus();
+  }
+};
+
 class PartialErasureTest : public PartialClusterTest {
  protected:
+  App NewApp() const override {
+    App app = BadgeApp();
+    app.With(std::make_unique<ExportOfC>());
+    return app;
+  }
+
   void AwaitReport(const std::string& name, const std::string& text) const {
     std::string body;
     EXPECT_TRUE(testing::Eventually([&] { return absl::StrContains(body = Admin(name, "/erasures").body, text); }))
@@ -87,6 +105,25 @@ TEST_F(PartialErasureTest, AnAbsentInstanceIsNamedAfterARestartUntilItIsForgotte
   ForgetAbsentInstance();
   SweepAll("b");
   EXPECT_THAT(Traces(), IsEmpty());
+}
+
+TEST_F(PartialErasureTest, AnInstanceThatStoppedBeforeCopiesWereTurnedOnIsAbsent) {
+  StopAll();
+  for (const std::string name : {"a", "b", "c"}) std::filesystem::remove_all(PathOf(name));
+  for (const char* const name : {"a", "b", "c"}) Start(name, 0);
+  ASSERT_TRUE(testing::Eventually([&] {
+    return std::filesystem::exists(PathOf("a/instances")) && !store::FilesWith(PathOf("c"), PathOf("a")).empty();
+  }));
+  Stop("c");
+  for (const char* const name : {"a", "b"}) Start(name);
+  AwaitPlacement();
+  ForgetAll();
+  EXPECT_THAT(Sweep("a"), AllOf(HasSubstr(PathOf("c")), Not(EndsWith("OK"))));
+}
+
+TEST_F(PartialErasureTest, TheReportNamesTheCopiesThatOnlyOtherInstancesKnow) {
+  ForgetAll();
+  for (const char* const name : {"a", "b"}) AwaitReport(name, "the export of c");
 }
 
 TEST_F(PartialErasureTest, LeftoversOfAMoveKeepErasuresOpenBeforeAndAfterTheSweep) {

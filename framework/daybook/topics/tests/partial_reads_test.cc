@@ -265,6 +265,7 @@ TEST_F(PartialReadsTest, APartitionWithoutHoldersFailsReadsInTimeAndKeepsTheInst
     ExpectUnavailable(Admin(target), "");
   EXPECT_TRUE(Eventually([&] { return MonotonicNow() > deadline || Api("/patients/0").status != 200; }));
   ExpectUnavailable(Api("/patients/0"), lacked);
+  ExpectUnavailable(Admin("/erasures"), lacked);
   EXPECT_EQ(Admin("/readyz").status, 503);
   EXPECT_THAT(Admin("/readyz?verbose").body, HasSubstr("[-]follows: PARTITION_UNAVAILABLE: Partition " + lacked));
   EXPECT_TRUE(Eventually([&] { return Admin("/readyz?exclude=follows").status == 200; }))

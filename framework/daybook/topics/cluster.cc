@@ -131,6 +131,14 @@ void AddExternalModels(const app::internal::ServiceParts& parts, cluster::Instan
   }
 }
 
+void WarnIfReplicasCanBeLost(const cluster::InstanceOptions& options) {
+  if (options.copies == 0 || options.retention == absl::InfiniteDuration()) return;
+  Log(LogLevel::kWarning,
+      "--copies with --cluster_retention can lose data. A damaged replica can replace a sound one, an instance can be "
+      "ready without its replicas, and an expired journal cannot rebuild them. Keep a verified backup that is younger "
+      "than the retention, and wait until /cluster shows all replicas before you replace an instance");
+}
+
 class ClusterExtension final : public app::Extension {
  public:
   void AdjustSettings(const App& /*app*/, app::Settings& settings) override {
@@ -201,6 +209,7 @@ class ClusterExtension final : public app::Extension {
     if (leaves_cluster_)
       return internal::LeaveCluster({options.data_dir, options.partitions, options.outcome_retention});
     if (options_.journal.empty()) return absl::OkStatus();
+    WarnIfReplicasCanBeLost(options_);
     DAYBOOK_ASSIGN_OR_RETURN(bus::Bus* const bus, internal::OpenHostedBus(kafka_, host));
     DAYBOOK_RETURN_IF_ERROR(internal::AwaitBrokers(*bus, kafka_.brokers, host));
     host.NoteStartStep("checking the journal " + options_.journal);

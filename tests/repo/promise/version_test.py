@@ -12,7 +12,7 @@ import tempfile
 import unittest
 
 VERSION_FILE = pathlib.Path()
-RELEASES = ("0.1", "0.1.0", "0.2", "0.2.0", "0.3", "0.3.0", "0.4", "0.4.0")
+RELEASES = ("0.1", "0.1.0", "0.2", "0.2.0", "0.3", "0.3.0", "0.4", "0.4.0", "0.5", "0.5.0")
 
 
 class VersionTest(unittest.TestCase):

@@ -22,7 +22,7 @@
 #include "daybook/cluster/internal/split_plan.h"
 #include "daybook/cluster/journal_place.h"
 #include "daybook/codec/message_codec.h"
-#include "daybook/runtime/internal/leader_input.h"
+#include "daybook/runtime/internal/outbox_cursors.h"
 #include "daybook/store/internal/history.h"
 #include "daybook/v1/outcome.pb.h"
 #include "daybook/v1/process.pb.h"

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "daybook/app/internal/startup/assembly.h"
+#include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/erasure/internal/admin_pages.h"

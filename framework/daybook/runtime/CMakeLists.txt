@@ -10,7 +10,7 @@ daybook_module(runtime
           internal/snapshot_writer.cc internal/staged_tags.cc internal/state_cache.cc internal/stream_reader.cc
           internal/spare_rows.cc internal/trace_request.cc command_source.cc remote_partition.cc internal/replayer.cc
           internal/trial_partition.cc internal/follow_ups.cc internal/request_without_tags.cc
-          internal/spill_file.cc internal/state_copies.cc internal/cached_parts.cc internal/leader_input.cc
+          internal/spill_file.cc internal/state_copies.cc internal/cached_parts.cc internal/outbox_cursors.cc
   PUBLIC daybook::store daybook::codec
   PRIVATE daybook::proto)
 

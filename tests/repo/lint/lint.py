@@ -194,6 +194,48 @@ def check_parameters(source):
         yield source.line_at(m.start()), "raw_id", f"{m.group().strip()}: use the strong type of core/strong.h"
 
 
+def declared_names(code):
+    """The names that these declarations introduce, without those inside their bodies."""
+    for nested, mark in ((r"\{[^{}]*\}", ";"), (r"\([^()]*\)", "="), (r"<[^<>;]*>", " ")):
+        while re.search(nested, code):
+            code = re.sub(nested, mark, code)
+    heads = (re.split(r"[={]| : | final\b", part)[0] for part in code.split("}")[0].split(";"))
+    return [words[-1] for head in heads if (words := re.findall(r"\b[A-Za-z_]\w*", head))]
+
+
+def internal_members(source):
+    """Yields (line, name) for each declaration under an "Internal to" note.
+
+    A note after code covers that line. Any other note ends at the next blank line or comment. A note about "the
+    remaining" members or "the rest" ends only at a blank line.
+    """
+    code = source.code.split("\n")
+    for m in re.finditer(r"\binternal[\s/]+to\b", source.comments, re.IGNORECASE):
+        line = source.line_at(m.start())
+        covered = code[line - 1]
+        spans_comments = re.search(r"\bThe (?:remaining|rest)\b", source.lines[line - 1])
+        for i in () if covered.strip() else range(line, len(source.lines)):
+            is_next_comment = covered.strip() and not code[i].strip()
+            if not source.lines[i].strip() or (is_next_comment and not spans_comments):
+                break
+            covered += code[i] + "\n"
+        for name in declared_names(re.sub(r"(?s)\b(?:public|protected|private):.*", "", covered)) or ["this section"]:
+            yield line, name
+
+
+def check_internal_members(source):
+    if not source.is_public_header:
+        return
+    released = list(layers.RELEASED_INTERNAL_MEMBERS.get(source.path.removeprefix("framework/"), []))
+    for line, name in internal_members(source):
+        if name in released:
+            released.remove(name)
+        else:
+            yield line, "internal_member", f"{name} would become public API: declare it in a header under internal/"
+    for name in released:
+        yield 1, "internal_member", f'{name} has no "Internal to" note: remove it from RELEASED_INTERNAL_MEMBERS'
+
+
 def check_using(source):
     """clang-tidy finds these only in its slow run per file, because a unity file hides them."""
     if not source.is_cpp or source.path in EXEMPT_FROM_TIDY:
@@ -251,6 +293,7 @@ def findings_in(source, list_of=read_list):
     """(line, rule, message) of one file, before the allow-list."""
     for check in (check_includes, check_forbidden, check_guard, check_lengths, check_parameters, check_todo):
         yield from check(source)
+    yield from check_internal_members(source)
     yield from check_using(source)
     yield from check_example_words(source)
     yield from check_listed(source, list_of)
@@ -289,10 +332,15 @@ def lint(paths, allowed=ALLOWED):
 
 
 def headers_across_modules(paths):
-    """The framework's headers that a file of another module includes."""
-    return {header for path in paths if layers.module_of(path) and path.endswith((".h", ".cc"))
-            for header, module in re.findall(r'#include "(daybook/(\w+)/.+)"', (ROOT / path).read_text("utf-8"))
-            if module != layers.module_of(path)}
+    """Maps the framework's headers to the other modules that include them."""
+    used = {}
+    for path in paths:
+        module = layers.module_of(path)
+        if module and path.endswith((".h", ".cc")):
+            for header, owner in re.findall(r'#include "(daybook/(\w+)/.+)"', (ROOT / path).read_text("utf-8")):
+                if owner != module:
+                    used.setdefault(header, set()).add(module)
+    return used
 
 
 def main(arguments):
@@ -308,6 +356,9 @@ def main(arguments):
                 found.append(f"tests/repo/lint/lint.py: ALLOWED: {entry[0]} in {entry[1]} excuses nothing: remove it")
         for why in layers.check_shared_internal(headers_across_modules(paths)):
             found.append(f"tests/repo/lint/layers.py: SHARED_INTERNAL: {why}")
+        for header in layers.RELEASED_INTERNAL_MEMBERS:
+            if f"framework/{header}" not in paths:
+                found.append(f"tests/repo/lint/layers.py: RELEASED_INTERNAL_MEMBERS: {header} is gone: remove it")
     for line in found:
         print(line)
     print(f"lint: {count} files, {len(found)} findings")

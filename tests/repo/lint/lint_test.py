@@ -5,6 +5,7 @@ import re
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 import layers  # noqa: E402
@@ -63,14 +64,22 @@ class LayersTest(unittest.TestCase):
         self.red("examples/beneficiary/api/x.cc", '"daybook/http/internal/parser.h"')
         self.red("framework/daybook/http/x.cc", '"daybook/http/testing/client.h"')
 
-    def test_the_shared_internal_headers_only_become_fewer(self):
-        def findings(used, limit):
-            return " ".join(layers.check_shared_internal(used, {"a.h", "b.h"}, limit))
+    def test_a_shared_internal_header_is_only_for_the_listed_modules(self):
+        include = '"daybook/store/internal/x.h"'
+        with mock.patch.dict(layers.SHARED_INTERNAL, {"daybook/store/internal/x.h": {"runtime"}}):
+            self.green(STORE, include)
+            self.green("framework/daybook/runtime/x.cc", include)
+            self.red("framework/daybook/bus/x.cc", include)
+            self.red("framework/daybook/bus/tests/x_test.cc", include)
+            self.red("examples/payee/x.cc", include)
 
-        self.assertEqual(findings({"a.h", "b.h"}, 2), "")
-        self.assertIn("must not grow", findings({"a.h", "b.h"}, 1))
-        self.assertIn("lower SHARED_INTERNAL_MAX to 2", findings({"a.h", "b.h"}, 3))
-        self.assertIn("no other module includes b.h", findings({"a.h"}, 2))
+    def test_a_stale_entry_of_a_shared_header_is_a_finding(self):
+        def findings(used):
+            return " ".join(layers.check_shared_internal(used, {"a.h": {"app", "bus"}}))
+
+        self.assertEqual(findings({"a.h": {"app", "bus"}}), "")
+        self.assertIn("bus/ does not need its entry for a.h", findings({"a.h": {"app"}}))
+        self.assertIn("no other module includes a.h", findings({"b.h": {"app"}}))
 
     def test_the_domain_knows_core_and_its_messages_only(self):
         domain = "examples/beneficiary/domain/x.cc"
@@ -147,6 +156,32 @@ class LayersTest(unittest.TestCase):
         expected = {name: ", ".join(m for m in names if m in layers.LAYERS[name]) for name in names}
         self.assertEqual({name: text.replace("`", "").strip() for name, text in shown.items() if name in expected},
                          {name: text or "nothing" for name, text in expected.items()})
+
+
+class InternalMembersTest(unittest.TestCase):
+    NOTE = "// Internal to the framework.\n"
+
+    def findings(self, body, released=(), path="framework/daybook/store/x.h"):
+        with mock.patch.dict(layers.RELEASED_INTERNAL_MEMBERS, {"daybook/store/x.h": released}):
+            return rules(path, header(path, f"struct S {{\n{body}\n}};"))
+
+    def test_a_public_header_gets_no_new_internal_member(self):
+        for body in (self.NOTE + "void F();", self.NOTE + "\nvoid F();", "int a = 0;  // internal to this module",
+                     "// It is internal\n// to the framework.\nstd::function<void(int)> f = {};"):
+            self.assertEqual(self.findings(body), ["internal_member"], body)
+            self.assertEqual(self.findings(body, path="framework/daybook/store/internal/x.h"), [], body)
+
+    def test_a_released_note_covers_no_further_members(self):
+        old = self.NOTE + "int F() const { return G(1); }\n"
+        for more in ("", "\nvoid G();", "// Public.\nvoid G();"):
+            self.assertEqual(self.findings(old + more, ["F"]), [], more)
+        for more in ("void G();", "void F(int overload);"):
+            self.assertEqual(self.findings(old + more, ["F"]), ["internal_member"], more)
+        section = "// The remaining fields are internal to the framework.\nint a;\n// New.\nint b;"
+        self.assertEqual(self.findings(section, ["a"]), ["internal_member"])
+
+    def test_a_stale_entry_is_a_finding(self):
+        self.assertEqual(self.findings("void F();", ["F"]), ["internal_member"])
 
 
 # rule: (what breaks it, what does not)

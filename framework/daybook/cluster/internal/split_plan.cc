@@ -11,7 +11,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/message_codec.h"
-#include "daybook/runtime/internal/leader_input.h"
+#include "daybook/runtime/internal/outbox_cursors.h"
 #include "daybook/v1/process.pb.h"
 
 namespace daybook::cluster::internal {

@@ -17,7 +17,7 @@
 #include "daybook/process/internal/todo.h"
 #include "daybook/process/todo_list.h"
 #include "daybook/projection/internal/model_marks.h"
-#include "daybook/runtime/internal/leader_input.h"
+#include "daybook/runtime/internal/outbox_cursors.h"
 #include "daybook/store/movable_log.h"
 #include "daybook/v1/process.pb.h"
 

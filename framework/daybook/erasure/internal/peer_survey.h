@@ -11,7 +11,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "daybook/app/internal/startup/assembly.h"
+#include "daybook/app/engine.h"
+#include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/erasure/internal/roster.h"
 #include "daybook/v1/erasure.pb.h"

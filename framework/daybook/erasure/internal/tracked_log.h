@@ -16,7 +16,7 @@
 #include "absl/time/time.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
-#include "daybook/app/internal/startup/assembly.h"
+#include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/erasure/internal/erased_processes.h"
 #include "daybook/erasure/internal/erasure_list.h"

@@ -18,7 +18,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/core/outbox.h"
 #include "daybook/process/internal/outbox_setup.h"
-#include "daybook/runtime/internal/leader_input.h"
+#include "daybook/runtime/internal/outbox_cursors.h"
 
 namespace daybook::process::internal {
 

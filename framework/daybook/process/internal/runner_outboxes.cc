@@ -15,7 +15,7 @@
 #include "daybook/bus/command_record.h"
 #include "daybook/bus/internal/fixed_input.h"
 #include "daybook/process/internal/runner_impl.h"
-#include "daybook/runtime/internal/leader_input.h"
+#include "daybook/runtime/internal/outbox_cursors.h"
 #include "daybook/runtime/noted_processes.h"
 
 namespace daybook::process {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/synchronization/mutex.h"
-#include "daybook/app/internal/startup/assembly.h"
+#include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/app/shared_log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/bus.h"

@@ -6,7 +6,7 @@
 
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
-#include "daybook/app/internal/startup/assembly.h"
+#include "daybook/app/internal/engine/peer_channel.h"
 
 namespace daybook::app::internal {
 

@@ -3,7 +3,7 @@
 
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
-#include "daybook/app/internal/startup/assembly.h"
+#include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/console/internal/source.h"
 
 // What operators see of running process managers, and their actions on them. Thread safety: call both during startup.

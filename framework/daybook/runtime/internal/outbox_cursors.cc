@@ -1,5 +1,6 @@
-#include "daybook/runtime/internal/leader_input.h"
+#include "daybook/runtime/internal/outbox_cursors.h"
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>

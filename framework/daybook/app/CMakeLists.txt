@@ -32,7 +32,7 @@ daybook_module(app
           internal/lists/list_pages.cc internal/lists/list_scans.cc internal/lists/text_folding.cc
           internal/engine/command_gate.cc internal/engine/held_saga.cc internal/engine/ticker.cc
           internal/engine/local_log.cc internal/engine/log_backend.cc internal/engine/remote_log.cc
-          internal/engine/replicated_log.cc internal/engine/stored_log.cc
+          internal/engine/replicated_log.cc internal/engine/stored_log.cc internal/engine/engine_core.cc
           internal/startup/assembly.cc internal/startup/listeners.cc internal/startup/model_lineage.cc
           internal/startup/model_rebuilds.cc internal/startup/row_schemas.cc internal/startup/schema_check.cc
           internal/startup/schema_changes.cc internal/startup/schema_version.cc internal/startup/scratch_copy.cc

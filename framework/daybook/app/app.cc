@@ -70,7 +70,6 @@ struct Assembly {
   const app::internal::RouteServer serve = {};   // set in every other service
   app::ExternalEvents external = {};
   app::Engine* engine = nullptr;
-  app::internal::PeerChannel* peers = nullptr;  // set in a cluster
 };
 
 void Assembly::KeepSchemas() const {
@@ -84,7 +83,6 @@ void Assembly::KeepSchemas() const {
 
 absl::Status Assembly::OpenEngine(app::EngineOptions options, const Extensions& active) {
   options.parts = &parts;
-  options.prepare_shared_log = [this](app::SharedLog& log) { peers = dynamic_cast<app::internal::PeerChannel*>(&log); };
   for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Configure(options, host));
   external = options.external_events;
   host.NoteStartStep("opening the stores");
@@ -169,7 +167,7 @@ absl::Status Assembly::Start() {
   DAYBOOK_RETURN_IF_ERROR(StartEngine(active));
   host.NoteStartStep("starting the extensions and listeners");
   for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Start(*engine, host));
-  app::internal::AddConsoleRoutes(parts, *engine, peers, host);
+  app::internal::AddConsoleRoutes(parts, *engine, host);
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.edges.admin_address));
   if (open_log) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(const app::internal::PublicAddresses bound, StartEdges());

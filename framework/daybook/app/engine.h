@@ -37,7 +37,7 @@ namespace daybook::app {
 namespace internal {
 class AccessRules;
 class CommandGate;
-class LogBackend;
+class EngineCore;
 }  // namespace internal
 
 // The events of a log that another process holds, as in a query service.
@@ -134,11 +134,11 @@ class Engine {
   // Returns all stores in the data directory; none if the engine is in memory.
   std::vector<store::OpenStore> stores() const;
   // Returns the partition that accepts the commands of all aggregates.
-  runtime::Partition& partition() { return *partition_; }
+  runtime::Partition& partition();
   // Returns the individual partitions, indexed by number. Their stores have erased values until a sweep.
-  const std::vector<runtime::Partition*>& partitions() const { return partitions_; }
+  const std::vector<runtime::Partition*>& partitions() const;
   // Issues and checks the ETags and consistency tokens of this log.
-  History& history() { return history_; }
+  History& history();
   // Returns OK, or kFailedPrecondition (reason HISTORY_CONFLICT) if the read models have changes that the log lacks.
   // All commands are then refused, and the message tells the operator what to do.
   const absl::Status& conflict() const;
@@ -150,10 +150,10 @@ class Engine {
   LogPlaces LogEnds() const;
   // Looks up a command's stored outcome. kNotFound: the partition does not exist, or has no outcome for this id.
   absl::StatusOr<runtime::CommandOutcome> FindOutcome(PartitionId partition, CommandId id);
-  projection::ProjectionRunner& models() { return *models_; }
+  projection::ProjectionRunner& models();
   // Returns the process runner, for AnswerCalls and Status. It has already been started.
-  process::ProcessRunner& processes() { return *processes_; }
-  const process::ProcessRunner& processes() const { return *processes_; }
+  process::ProcessRunner& processes();
+  const process::ProcessRunner& processes() const;
 
   // Returns an aggregate's executor. Precondition (checked): the service has this aggregate.
   template <Aggregate A>
@@ -161,7 +161,7 @@ class Engine {
     return static_cast<internal::CommanderOf<A>&>(commander(A::kCategory)).executor();
   }
   // Returns the router that dispatches any command of the service's aggregates by its type.
-  const bus::CommandRouter& router() const { return router_; }
+  const bus::CommandRouter& router() const;
 
   // Returns OK if the read model can be served. Otherwise returns kUnavailable, with the reason CATCHING_UP while it
   // catches up after a start, READ_MODEL_STOPPED once it has stopped and lacks changes, PARTITION_UNAVAILABLE or
@@ -177,9 +177,9 @@ class Engine {
   // Internal to this module: returns the secret of list cursors, or "" if the log has it.
   const std::string& cursor_secret() const;
   // Internal to this module: returns the owner and role rules of the aggregates.
-  const internal::AccessRules& access() const { return *access_; }
+  const internal::AccessRules& access() const;
   // Internal to the framework: returns the aggregates that were added.
-  const std::vector<internal::AggregatePart>& aggregates() const { return aggregates_; }
+  const std::vector<internal::AggregatePart>& aggregates() const;
   // Internal to the framework: returns the process managers that have run on this log, but are disabled now.
   const std::vector<std::string>& disabled_processes() const;
   // Internal to the framework: returns whether this is a query service.
@@ -189,12 +189,12 @@ class Engine {
   // Internal to the framework: returns whether store() may omit values of this stream.
   absl::StatusOr<bool> HidesValuesOf(const StreamId& stream) const;
   // Internal to the framework: between these calls, a restore has undone erasures, and withheld() applies.
-  void WithholdReads() { reads_withheld_.store(true, std::memory_order_relaxed); }
-  void ResumeReads() { reads_withheld_.store(false, std::memory_order_relaxed); }
+  void WithholdReads();
+  void ResumeReads();
   // Internal to the framework: null if nothing is withheld. Ask before you read.
   std::shared_ptr<const internal::Withheld> withheld() const;
   // Internal to the framework: counts the changes to past events in store(). Caches of past states are keyed by it.
-  std::atomic<std::uint64_t>& rewrites() { return rewrites_; }
+  std::atomic<std::uint64_t>& rewrites();
   // Call it before you serve data that does not come from store(), a checked read model or Executor::Load.
   // kUnavailable (reason ERASURES_MISSING): a restore has undone an erasure.
   absl::Status CheckReads() const;
@@ -204,37 +204,11 @@ class Engine {
   internal::CommandGate* gate() const;
 
  private:
-  struct Named {
-    std::string category;
-    std::unique_ptr<internal::Commander> commander;
-  };
-  struct Gate {
-    std::string model;
-    std::atomic<bool> open = false;  // has caught up since the start
-  };
+  friend class internal::EngineCore;
 
-  explicit Engine(std::unique_ptr<internal::LogBackend> backend);
-  absl::Status Start(internal::ServiceParts parts, EngineOptions& options);
-  absl::Status CheckCreate(const StreamId& stream) const;
+  explicit Engine(std::unique_ptr<internal::EngineCore> core);
 
-  // Each member depends on the members above it.
-  std::vector<internal::AggregatePart> aggregates_;
-  std::unique_ptr<const internal::AccessRules> access_;
-  std::atomic<internal::ErasedData*> erased_ = nullptr;
-  std::atomic<bool> reads_withheld_ = false;
-  std::atomic<std::uint64_t> rewrites_ = 0;
-  History history_;
-  const std::unique_ptr<internal::LogBackend> backend_;
-  runtime::Partition* partition_ = nullptr;
-  std::vector<runtime::Partition*> partitions_;
-  // Filtered views of partition_ and partitions_. They are set before erased_, and are null if nothing can be erased.
-  std::unique_ptr<store::EventStore> filtered_store_;
-  std::vector<std::unique_ptr<store::EventStore>> filtered_logs_;
-  std::vector<Named> commanders_;
-  bus::CommandRouter router_;
-  std::unique_ptr<projection::ProjectionRunner> models_;
-  std::unique_ptr<process::ProcessRunner> processes_;
-  std::vector<std::unique_ptr<Gate>> gates_;
+  const std::unique_ptr<internal::EngineCore> core_;
 };
 
 }  // namespace daybook::app

@@ -3,7 +3,6 @@
 #include <string>
 #include <utility>
 
-#include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/erasure/internal/admin_pages.h"
@@ -73,17 +72,12 @@ class SweepExtension final : public app::Extension {
       return absl::InvalidArgumentError("the sweep interval must be positive");
     }
     log_ = nullptr;
-    cluster_ = nullptr;
-    options.prepare_shared_log = [this, earlier = std::move(options.prepare_shared_log)](app::SharedLog& log) {
-      if (earlier) earlier(log);
-      cluster_ = dynamic_cast<app::internal::PeerChannel*>(&log);
-    };
     const auto* const declared = options.parts;
     const auto* const models = declared == nullptr || options.log_only ? nullptr : &declared->models;
     // The host gets these parts before the engine, so they outlive it.
     options.prepare_erasure = [this, &host, declared, models](app::Engine& engine) -> absl::Status {
       const TrackedLog::Parts parts = {declared == nullptr ? engine.aggregates() : declared->aggregates, models,
-                                       engine.partition().options().outcome_retention, cluster_, nullptr};
+                                       engine.partition().options().outcome_retention, nullptr};
       DAYBOOK_ASSIGN_OR_RETURN(log_, HideErased(options_, engine, parts, host));
       return absl::OkStatus();
     };
@@ -105,7 +99,6 @@ class SweepExtension final : public app::Extension {
   // From Configure to Start.
   SweepOptions options_;
   TrackedLog* log_ = nullptr;
-  app::internal::PeerChannel* cluster_ = nullptr;
 };
 
 }  // namespace

@@ -7,11 +7,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/app.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
 #include "daybook/postgres/internal/model.h"
 #include "daybook/postgres/internal/query_pool.h"
 #include "daybook/postgres/internal/state_rows.h"
+#include "daybook/projection/internal/external_model.h"
 
 namespace daybook::postgres {
 namespace {
@@ -99,12 +101,6 @@ class Database::Impl final : public app::Extension {
     if (!options || engine_options.log_only) return absl::OkStatus();
     DAYBOOK_RETURN_IF_ERROR(CheckOptions(*options));
     DAYBOOK_RETURN_IF_ERROR(CheckNames(service_, definitions_));
-    writers_ = nullptr;
-    engine_options.prepare_shared_log = [this,
-                                         earlier = std::move(engine_options.prepare_shared_log)](app::SharedLog& log) {
-      if (earlier) earlier(log);
-      writers_ = dynamic_cast<const projection::internal::ExternalWriters*>(&log);
-    };
     engine_options.add_external_models.emplace_back([this, options, parts = engine_options.parts](app::Engine& engine) {
       return AddModels(*options, *parts, engine);
     });
@@ -158,8 +154,8 @@ class Database::Impl final : public app::Extension {
       internal::Model::Options model = {options, definition, {service_, VersionsOf(parts, definition.name)}, replaced};
       DAYBOOK_ASSIGN_OR_RETURN(const auto* const shown, internal::StateRows::ShownBy(parts, definition));
       if (shown != nullptr) model.read_rows = std::bind_front(&Impl::ReadRows, this, definition.name, *shown);
-      if (writers_ != nullptr) {
-        model.leader_lacks = [writers = writers_, name = definition.name](PartitionId partition) {
+      if (const auto* const writers = app::internal::EngineCore::Of(engine).writers(); writers != nullptr) {
+        model.leader_lacks = [writers, name = definition.name](PartitionId partition) {
           return writers->LeaderLacks(partition, name);
         };
       }
@@ -197,7 +193,6 @@ class Database::Impl final : public app::Extension {
   const OptionsSource options_;
   std::vector<Definition> definitions_;
   std::string service_;
-  const projection::internal::ExternalWriters* writers_ = nullptr;  // in a cluster
 
   absl::Mutex mu_;
   const projection::ProjectionRunner* runner_ ABSL_GUARDED_BY(mu_) = nullptr;  // valid while there is a pool

@@ -42,10 +42,13 @@ LAYERS = {
     "tool": {"core", "base", "codec", "store", "projection", "http", "console"},
 }
 
+ENGINE_CORE = "daybook/app/internal/engine/engine_core.h"
+
 # An internal header may be included by its own module and by these. An entry that nothing needs is a finding.
 SHARED_INTERNAL = {
     "daybook/app/internal/admin/status_registry.h": {"topics"},
     "daybook/app/internal/engine/command_gate.h": {"topics"},
+    "daybook/app/internal/engine/engine_core.h": {"erasure", "postgres"},
     "daybook/app/internal/engine/peer_channel.h": {"erasure", "topics"},
     "daybook/app/internal/erased_data.h": {"erasure", "topics"},
     "daybook/app/internal/service_parts.h": {"subscriptions", "erasure", "postgres", "topics"},
@@ -273,6 +276,8 @@ def _check_private(source, include, target, module):
     """Another module's internal/ is promised to nobody, and its testing/ only to tests."""
     if source.path.startswith("bench/floors/"):
         return None  # a floor is the bare thing with our layout
+    if include == ENGINE_CORE and source.is_header:
+        return f"only .cc files include {include}, so that no public header depends on it: declare the class instead"
     if include in SHARED_INTERNAL and module:
         if module == target or module in SHARED_INTERNAL[include]:
             return None

@@ -81,6 +81,11 @@ class LayersTest(unittest.TestCase):
         self.assertIn("bus/ does not need its entry for a.h", findings({"a.h": {"app"}}))
         self.assertIn("no other module includes a.h", findings({"b.h": {"app"}}))
 
+    def test_no_header_includes_the_engines_core(self):
+        self.green("framework/daybook/app/x.cc", f'"{layers.ENGINE_CORE}"')
+        for path in ("framework/daybook/app/x.h", "framework/daybook/app/internal/x.h"):
+            self.assertEqual(rules(path, header(path, f'#include "{layers.ENGINE_CORE}"')), ["layers"], path)
+
     def test_the_domain_knows_core_and_its_messages_only(self):
         domain = "examples/beneficiary/domain/x.cc"
         self.green(domain, '"daybook/core/aggregate.h"')

@@ -10,6 +10,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
@@ -61,7 +62,7 @@ TrackedLog::TrackedLog(app::Engine& engine, const Parts& parts, SweepOptions opt
       options_(std::move(options)),
       rules_(parts.aggregates),
       models_(parts.models),
-      cluster_(parts.cluster),
+      cluster_(app::internal::EngineCore::Of(engine).peers()),
       is_partial_(!engine.has_whole_log()),
       log_notes_(is_partial_ || engine.stores().empty() ? nullptr : NewNotesInLogs(LogsOf(engine))),
       notes_(is_partial_ ? parts.separate_notes : log_notes_.get()),

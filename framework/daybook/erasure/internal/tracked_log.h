@@ -43,8 +43,7 @@ class TrackedLog final : public app::internal::ErasedData {
     const std::vector<AggregatePart>& aggregates;
     const std::vector<app::internal::ModelPart>* models;  // null if other programs serve the reads
     absl::Duration outcome_retention;
-    app::internal::PeerChannel* cluster;  // may be null
-    NoteStore* separate_notes;            // null without --copies
+    NoteStore* separate_notes;  // null without --copies
   };
 
   // The engine and the parts must be there whenever a method is called.
@@ -98,7 +97,7 @@ class TrackedLog final : public app::internal::ErasedData {
   const SweepOptions options_;
   const Rules rules_;
   const std::vector<app::internal::ModelPart>* const models_;  // may be null
-  app::internal::PeerChannel* const cluster_;
+  app::internal::PeerChannel* const cluster_;                  // may be null
   const bool is_partial_;
   const std::unique_ptr<NoteStore> log_notes_;
   NoteStore* const notes_;  // may be null

@@ -44,6 +44,7 @@ class CommandRole final : public app::Extension {
 
   absl::Status Configure(app::EngineOptions& options, app::Host& host) override {
     options.is_gated = options_.stages.publishes;
+    // The cluster needs its replica check before it opens, and a later extension may set options.shared_log.
     options.prepare_shared_log = [this, earlier = std::move(options.prepare_shared_log)](app::SharedLog& log) {
       if (earlier) earlier(log);
       GateCluster(log);

@@ -109,7 +109,7 @@ class ConsoleRoutes {
   ConsoleRoutes(ServiceParts parts, Engine& engine)
       : parts_(std::move(parts)), engine_(engine), source_(SourceOf(parts_, engine)) {}
 
-  void AddTo(Host& host, PeerChannel* peers) {
+  void AddTo(Host& host) {
     http::Router& router = host.pages();
     AddUnlessTaken(router, http::Method::kGet, "/console/map", Queued([this](const http::Query&) { return Map(); }));
     if (engine_.has_external_events()) return;
@@ -123,7 +123,7 @@ class ConsoleRoutes {
     add("/console/events", &console::internal::SearchEvents);
     add("/console/causes", &console::internal::FindCauses);
     add("/console/state", [this](const Source&, const http::Query& query) { return LatestState(query); });
-    AddProcessRoutes(source_, engine_, peers, host);
+    AddProcessRoutes(source_, engine_, host);
     AddStatePage(parts_.aggregates, engine_.store(), unqueued_);
     const auto replay = [this](http::Request request, http::Responder responder) {
       unqueued_.Find(http::Method::kGet, "/state").route->handler(std::move(request), std::move(responder));
@@ -200,8 +200,8 @@ boost::json::value DecodedMessage(std::string_view type, std::string_view bytes)
   return boost::json::parse(JsonOfMessage(type, bytes).value_or("null"), error);
 }
 
-void AddConsoleRoutes(const ServiceParts& parts, Engine& engine, PeerChannel* peers, Host& host) {
-  host.Keep(std::make_unique<ConsoleRoutes>(parts, engine)).AddTo(host, peers);
+void AddConsoleRoutes(const ServiceParts& parts, Engine& engine, Host& host) {
+  host.Keep(std::make_unique<ConsoleRoutes>(parts, engine)).AddTo(host);
 }
 
 }  // namespace daybook::app::internal

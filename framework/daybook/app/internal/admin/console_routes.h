@@ -6,13 +6,12 @@
 
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
-#include "daybook/app/internal/engine/peer_channel.h"
 
 namespace daybook::app::internal {
 
 // Adds /state and the routes of the console's views of an engine (docs/operate/console.md). Call it just before
-// Host::ServeAdmin, so that the program's own routes take precedence. `peers` is null outside a cluster.
-void AddConsoleRoutes(const ServiceParts& parts, Engine& engine, PeerChannel* peers, Host& host);
+// Host::ServeAdmin, so that the program's own routes take precedence.
+void AddConsoleRoutes(const ServiceParts& parts, Engine& engine, Host& host);
 
 // Returns null if the type is unknown or the bytes do not parse.
 boost::json::value DecodedMessage(std::string_view type, std::string_view bytes);

@@ -22,6 +22,7 @@
 #include "daybook/app/internal/admin/json_responses.h"
 #include "daybook/app/internal/admin/leader_calls.h"
 #include "daybook/app/internal/admin/operator_gate.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/local_only.h"
 #include "daybook/app/long_reads.h"
 #include "daybook/app/message_json.h"
@@ -152,7 +153,8 @@ class ProcessRoutes {
  public:
   using Source = console::internal::Source;
 
-  ProcessRoutes(const Source& source, Engine& engine, PeerChannel* peers) : source_(source), engine_(engine) {
+  ProcessRoutes(const Source& source, Engine& engine) : source_(source), engine_(engine) {
+    PeerChannel* const peers = EngineCore::Of(engine).peers();
     if (peers != nullptr) leaders_.emplace(*peers, engine, std::bind_front(&ProcessRoutes::ServeAsLeader, this));
   }
 
@@ -400,8 +402,8 @@ void AddRunningProcesses(Engine& engine, console::internal::Source& source) {
   };
 }
 
-void AddProcessRoutes(const console::internal::Source& source, Engine& engine, PeerChannel* peers, Host& host) {
-  host.Keep(std::make_unique<ProcessRoutes>(source, engine, peers)).AddTo(host);
+void AddProcessRoutes(const console::internal::Source& source, Engine& engine, Host& host) {
+  host.Keep(std::make_unique<ProcessRoutes>(source, engine)).AddTo(host);
 }
 
 }  // namespace daybook::app::internal

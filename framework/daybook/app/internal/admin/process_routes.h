@@ -3,7 +3,6 @@
 
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
-#include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/console/internal/source.h"
 
 // What operators see of running process managers, and their actions on them. Thread safety: call both during startup.
@@ -13,8 +12,8 @@ namespace daybook::app::internal {
 void AddRunningProcesses(Engine& engine, console::internal::Source& source);
 
 // Adds the admin routes that list process instances and failing calls, and that act on them. The arguments belong to
-// earlier parts of the host. `peers` is null outside a cluster.
-void AddProcessRoutes(const console::internal::Source& source, Engine& engine, PeerChannel* peers, Host& host);
+// earlier parts of the host.
+void AddProcessRoutes(const console::internal::Source& source, Engine& engine, Host& host);
 
 }  // namespace daybook::app::internal
 

@@ -42,6 +42,7 @@ class LogBackend {
   virtual LogPlaces Ends() const = 0;
   virtual absl::Status Readiness() const { return opened_.partition->health(); }
   virtual CommandGate* gate() const { return nullptr; }
+  virtual SharedLog* cluster() const { return nullptr; }  // set if the log is replicated
   const OpenLog& opened() const { return opened_; }
 
   // Removes from `parts` what cannot run on this kind of log. `history` outlives the backend.

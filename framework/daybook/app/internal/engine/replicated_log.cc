@@ -27,6 +27,7 @@ class ReplicatedLog final : public StoredLog {
 
   Kind kind() const override { return Kind::kReplicated; }
   bool has_whole_log() const override { return cluster_->has_all_partitions(); }
+  SharedLog* cluster() const override { return cluster_.get(); }
 
   absl::Status Open(ServiceParts& parts, const EngineOptions& options, History& history) override {
     if (options.prepare_shared_log) options.prepare_shared_log(*cluster_);

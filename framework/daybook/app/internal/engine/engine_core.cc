@@ -1,0 +1,206 @@
+#include "daybook/app/internal/engine/engine_core.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/app/internal/api/access_rules.h"
+#include "daybook/app/internal/engine/log_backend.h"
+#include "daybook/app/internal/engine/model_check.h"
+#include "daybook/app/internal/engine/peer_channel.h"
+#include "daybook/app/internal/startup/model_rebuilds.h"
+#include "daybook/app/internal/startup/row_schemas.h"
+#include "daybook/base/check.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+#include "daybook/base/strings.h"
+#include "daybook/projection/internal/external_model.h"
+#include "daybook/store/movable_log.h"
+
+namespace daybook::app::internal {
+namespace {
+
+absl::Status CatchingUp(std::string_view model) {
+  return WithRetryAfter(WithReason(absl::UnavailableError(absl::StrCat("The read model ", ToAbsl(model),
+                                                                       " is being built. Try again later.")),
+                                   "CATCHING_UP"),
+                        absl::Seconds(1));
+}
+
+absl::Status Stopped(std::string_view model) {
+  return WithReason(
+      absl::UnavailableError(absl::StrCat("The read model ", ToAbsl(model),
+                                          " has stopped, and lacks changes. An operator has to repair it.")),
+      "READ_MODEL_STOPPED");
+}
+
+}  // namespace
+
+EngineCore::EngineCore(std::unique_ptr<LogBackend> backend) : backend_(std::move(backend)) {}
+EngineCore::~EngineCore() = default;
+
+absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions& options) {
+  aggregates_ = parts.aggregates;
+  access_ = std::make_unique<AccessRules>(parts);
+  options.partition.check_load = std::bind_front(&EngineCore::CheckStream, this);
+  options.partition.check_create = std::bind_front(&EngineCore::CheckCreate, this);
+  options.partition.check_values = [this](const StreamId& stream) {
+    return HidesValuesOf(stream).value_or(true) ? absl::NotFoundError("they are erased") : CheckStream(stream);
+  };
+  options.partition.check_rights = std::bind_front(&AccessRules::CheckUse, access_.get());
+  DAYBOOK_RETURN_IF_ERROR(backend_->Open(parts, options, history_));
+  partition_ = backend_->opened().partition;
+  partitions_ = partition_->parts();
+  if (!backend_->has_whole_log())
+    history_.LocateWith([this](const StreamId& stream) { return partition_->PartitionOf(stream); });
+  for (const AggregatePart& aggregate : parts.aggregates) {
+    commanders_.push_back({aggregate.category, aggregate.open(*partition_)});
+    commanders_.back().commander->AddTo(router_);
+  }
+  DAYBOOK_RETURN_IF_ERROR(DropModelsToRebuild(engine));
+  projection::ProjectorOptions projector;
+  projector.clock = options.clock;
+  projector.on_shown = std::move(options.on_shown);
+  models_ = backend_->NewRunner(std::move(projector));
+  DAYBOOK_RETURN_IF_ERROR(AddModels(parts, engine.read_models(), *models_));
+  for (const auto& add : options.add_external_models) DAYBOOK_RETURN_IF_ERROR(add(engine));
+  RequestExternalRebuilds(engine);
+  for (const std::string& name : models_->Names()) {
+    DAYBOOK_RETURN_IF_ERROR(CheckAndRecordRowSchemas(parts, name, engine.read_models()));
+    gates_.push_back(std::make_unique<Gate>());
+    gates_.back()->model = name;
+  }
+  process::ProcessRunnerOptions processes;
+  processes.clock = options.clock;
+  processes.inline_share = options.process_inline_share;
+  processes_ = std::make_unique<process::ProcessRunner>(*partition_, router_, *models_, processes);
+  for (const AggregatePart& one : parts.aggregates) processes_->UpcastWith(one.category, one.upcasters);
+  for (const auto& add : parts.processes) DAYBOOK_RETURN_IF_ERROR(add(*processes_));
+  for (const auto& prepare : parts.before_processes) DAYBOOK_RETURN_IF_ERROR(prepare(engine));
+  DAYBOOK_RETURN_IF_ERROR(backend_->Prepare(parts, options));
+  if (options.prepare_erasure) DAYBOOK_RETURN_IF_ERROR(options.prepare_erasure(engine));
+  models_->Start();
+  processes_->Start();
+  return backend_->Start(router_);
+}
+
+PeerChannel* EngineCore::peers() const { return dynamic_cast<PeerChannel*>(backend_->cluster()); }
+
+const projection::internal::ExternalWriters* EngineCore::writers() const {
+  return dynamic_cast<const projection::internal::ExternalWriters*>(backend_->cluster());
+}
+
+absl::Status EngineCore::CheckPartitions() const {
+  if (backend_->has_whole_log()) return absl::OkStatus();
+  for (const auto& log : backend_->opened().events) DAYBOOK_RETURN_IF_ERROR(store::CheckReachable(*log));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<runtime::CommandOutcome> EngineCore::FindOutcome(PartitionId partition, CommandId id) {
+  if (partition.value() < partitions_.size()) return partitions_[partition.value()]->FindOutcome(id);
+  return absl::NotFoundError(absl::StrCat("there is no partition ", partition.value()));
+}
+
+void EngineCore::Stop(absl::Duration grace) {
+  if (processes_ != nullptr) processes_->BeginStop();
+  backend_->StopSharing(grace);
+  if (processes_ != nullptr) processes_->Stop();
+  backend_->Stop(grace);
+  if (models_ != nullptr) models_->Stop();
+}
+
+Commander& EngineCore::commander(std::string_view category) {
+  const auto found = std::find_if(commanders_.begin(), commanders_.end(),
+                                  [&](const Named& named) { return named.category == category; });
+  DAYBOOK_CHECK(found != commanders_.end(), "the service has such an aggregate");
+  return *found->commander;
+}
+
+std::vector<std::string> EngineCore::categories() const {
+  std::vector<std::string> all;
+  for (const Named& named : commanders_) all.push_back(named.category);
+  return all;
+}
+
+void EngineCore::HideErased(ErasedData& erased) {
+  filtered_store_ = erased.Filter(partition_->store());
+  for (runtime::Partition* const partition : partitions_) filtered_logs_.push_back(erased.Filter(partition->store()));
+  erased_ = &erased;
+}
+
+store::EventStore& EngineCore::store() {
+  return erased_ != nullptr && filtered_store_ != nullptr ? *filtered_store_ : partition_->store();
+}
+
+store::EventStore& EngineCore::log(PartitionId partition) {
+  const bool is_filtered = erased_ != nullptr && filtered_store_ != nullptr;
+  return is_filtered ? *filtered_logs_[partition.value()] : partitions_[partition.value()]->store();
+}
+
+absl::StatusOr<bool> EngineCore::HidesValuesOf(const StreamId& stream) const {
+  ErasedData* const erased = erased_;
+  return erased != nullptr ? erased->Filters(stream) : false;
+}
+
+std::shared_ptr<const Withheld> EngineCore::withheld() const {
+  const ErasedData* const erased = reads_withheld_.load(std::memory_order_relaxed) ? erased_.load() : nullptr;
+  return erased != nullptr ? erased->withheld() : nullptr;
+}
+
+absl::Status ErasuresMissing() {
+  return WithReason(
+      absl::UnavailableError("The response may hold personal data that was erased before a restore. It is "
+                             "withheld until an operator has repeated the erasures."),
+      "ERASURES_MISSING");
+}
+
+absl::Status EngineCore::CheckReads() const {
+  return reads_withheld_.load(std::memory_order_relaxed) ? ErasuresMissing() : absl::OkStatus();
+}
+
+absl::Status EngineCore::CheckStream(const StreamId& stream) const {
+  const std::shared_ptr<const Withheld> now = withheld();
+  return now != nullptr && now->streams.contains(stream.text()) ? ErasuresMissing() : absl::OkStatus();
+}
+
+absl::Status EngineCore::CheckCreate(const StreamId& stream) const {
+  const ErasedData* const erased = erased_;
+  if (erased == nullptr || !erased->IsErasedId(stream)) return absl::OkStatus();
+  return WithReason(
+      absl::FailedPreconditionError("This request has already created a resource, whose personal data was "
+                                    "then erased. Do not send it again."),
+      "RESOURCE_ERASED");
+}
+
+absl::Status CheckNotWithheld(const Engine& engine, const projection::ProjectionRunner& models,
+                              std::string_view model) {
+  const std::shared_ptr<const Withheld> now = engine.withheld();
+  if (now == nullptr) return absl::OkStatus();
+  const std::string served = models.ServedVersion(model);
+  return now->models.contains(served) || now->rows.contains(served) ? ErasuresMissing() : absl::OkStatus();
+}
+
+absl::Status EngineCore::CheckModel(const Engine& engine, std::string_view name) {
+  DAYBOOK_RETURN_IF_ERROR(CheckNotWithheld(engine, *models_, name));
+  if (models_->External(name) == nullptr) DAYBOOK_RETURN_IF_ERROR(CheckPartitions());
+  const std::string served = models_->ServedVersion(name);
+  const auto gate = std::find_if(gates_.begin(), gates_.end(), [&](const auto& one) { return one->model == served; });
+  DAYBOOK_CHECK(gate != gates_.end(), "the service has such a read model");
+  return CheckServedModel(*models_, served, (*gate)->open);
+}
+
+absl::Status CheckServedModel(const projection::ProjectionRunner& models, std::string_view served,
+                              std::atomic<bool>& caught_up) {
+  const bool open = caught_up.load(std::memory_order_relaxed);
+  if (open && !models.AnyStopped()) return absl::OkStatus();
+  for (const projection::ProjectionStatus& status : models.Status()) {
+    if (status.name != served) continue;
+    if (!status.error.ok()) return Stopped(served);
+    if (!open && !status.caught_up) return CatchingUp(served);
+    caught_up.store(true, std::memory_order_relaxed);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace daybook::app::internal

@@ -8,7 +8,7 @@ Then it reads commands from standard input, one per line, and responds to each w
     kill N                  ends broker N at once (SIGKILL)
     start N                 starts it again, with its data and its ports
     stop N, continue N      SIGSTOP and SIGCONT: it keeps its connections, and says nothing
-    lead N TOPIC PARTITION  makes broker N the leader; it must be in sync
+    lead N TOPIC PARTITION  makes broker N the leader once it is in sync, and waits until all serving brokers know it
     show TOPIC              {"partitions": [{"leader": 1, "replicas": [1, 2, 3], "in_sync": [1, 2, 3]}, …]}
 
 The response is {} if there is nothing to report, and {"error": "…"} if the command failed. It ends when its
@@ -104,7 +104,7 @@ class Cluster:
 
     def lead(self, node: int, topic: str, partition: int) -> None:
         self._broker(node)
-        kafka_partitions.lead(self._serving_port(), topic, partition, node)
+        kafka_partitions.lead(self._serving_ports(), topic, partition, node)
 
     def create(self, topic: str, partitions: int, configuration: dict[str, str] | None = None) -> None:
         """With a replica on each broker. Returns when all of them know it."""
@@ -114,7 +114,7 @@ class Cluster:
             kafka_partitions.show(broker.ports["PLAINTEXT"], topic)
 
     def show(self, topic: str) -> list[dict[str, Any]]:
-        return kafka_partitions.show(self._serving_port(), topic)
+        return kafka_partitions.show(self._serving_ports()[0], topic)
 
     def end(self) -> None:
         for broker in self.brokers.values():
@@ -135,11 +135,12 @@ class Cluster:
             raise Problem(f"broker {node} does not run", f"Start it: start {node}")
         os.kill(broker.pid, number)
 
-    def _serving_port(self) -> int:
-        for node, broker in self.brokers.items():
-            if node not in self.stopped and broker.is_running():
-                return broker.ports["PLAINTEXT"]
-        raise Problem("no broker runs", "Start one, or let one continue.")
+    def _serving_ports(self) -> list[int]:
+        ports = [broker.ports["PLAINTEXT"] for node, broker in self.brokers.items()
+                 if node not in self.stopped and broker.is_running()]
+        if not ports:
+            raise Problem("no broker runs", "Start one, or let one continue.")
+        return ports
 
 
 # --- the command -----------------------------------------------------------------------------------------------------

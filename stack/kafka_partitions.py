@@ -16,7 +16,13 @@ from stack.base import HOST, Problem
 METADATA, ELECT_LEADERS, ALTER_REASSIGNMENTS = 3, 43, 45
 PREFERRED = 0
 UNKNOWN_TOPIC, NO_LEADER, ELECTION_NOT_NEEDED = 3, 5, 84
+TIMED_OUT, NOT_CONTROLLER, NOT_IN_SYNC = 7, 41, 80
 ANSWER_SECONDS = 30
+ELECTION_SECONDS = 60
+
+
+class TransientError(Problem):
+    """The request may succeed later. A busy machine makes brokers fall out of sync, and changes their controller."""
 
 
 class Answer:
@@ -129,7 +135,27 @@ def find(port: int, topic: str) -> list[dict[str, Any]] | None:
     return [found[number] for number in sorted(found)]
 
 
-def lead(port: int, topic: str, partition: int, broker: int) -> None:
+def lead(ports: list[int], topic: str, partition: int, broker: int) -> None:
+    """Makes `broker` the leader once it is in sync, and returns when the brokers at all `ports` know it.
+
+    The controller confirms an election before the brokers apply it. Until then, they name the former leader.
+    """
+    deadline = time.monotonic() + ELECTION_SECONDS
+    while True:
+        try:
+            elect(ports[0], topic, partition, broker)
+            leaders = [show(port, topic)[partition]["leader"] for port in ports]
+            if set(leaders) == {broker}:
+                return
+            failure = Problem(f"the brokers name {leaders} as the leader of {topic}/{partition}", "See their logs.")
+        except TransientError as error:
+            failure = error
+        if time.monotonic() > deadline:
+            raise failure
+        time.sleep(0.05)
+
+
+def elect(port: int, topic: str, partition: int, broker: int) -> None:
     """Puts `broker` first among the partition's replicas, and has it elected."""
     partitions = show(port, topic)
     if not 0 <= partition < len(partitions) or broker not in partitions[partition]["replicas"]:
@@ -158,4 +184,5 @@ def check(answer: Answer, what: str, has_message: bool) -> None:
         answer.skip_tags()
     for code, message in errors:
         if code not in (0, ELECTION_NOT_NEEDED):
-            raise Problem(f"{what}: Kafka's error {code}: {message}", "Is the broker in sync?")
+            kind = TransientError if code in (TIMED_OUT, NOT_CONTROLLER, NOT_IN_SYNC) else Problem
+            raise kind(f"{what}: Kafka's error {code}: {message}", "Is the broker in sync?")

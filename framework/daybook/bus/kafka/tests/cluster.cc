@@ -83,15 +83,18 @@ BrokerCluster& SharedCluster() {
   return cluster;
 }
 
+void CreateClusterTopic(bus::Bus& bus, const bus::TopicSpec& spec) {
+  const absl::Status made = bus.admin().CreateTopic(spec, kBrokerLimit);
+  // If the answer of a slow broker comes too late, the request is repeated and finds its own topic.
+  EXPECT_TRUE(made.ok() || absl::IsAlreadyExists(made)) << made;
+}
+
 std::string NewReplicatedTopic(bus::Bus& bus, const std::map<std::string, std::string>& config,
                                std::int32_t partitions) {
   std::map<std::string, std::string> all = {{"min.insync.replicas", "2"}, {"message.timestamp.type", "LogAppendTime"}};
   for (const auto& [name, value] : config) all[name] = value;
   const std::string topic = UniqueName("topic");
-  const absl::Status made = bus.admin().CreateTopic(
-      {.topic = topic, .partitions = partitions, .replication = 3, .config = all}, kBrokerLimit);
-  // If the answer of a slow broker comes too late, the request is repeated and finds its own topic.
-  EXPECT_TRUE(made.ok() || absl::IsAlreadyExists(made)) << made;
+  CreateClusterTopic(bus, {.topic = topic, .partitions = partitions, .replication = 3, .config = all});
   return topic;
 }
 

@@ -32,7 +32,7 @@ class BrokerCluster {
   void Start(int broker);     // with the data and the address that it had; returns when it serves
   void Stop(int broker);      // SIGSTOP: its connections stay, and say nothing
   void Continue(int broker);  // SIGCONT
-  // Makes a broker that is in sync the leader of a partition.
+  // Makes a broker the leader of a partition once it is in sync. Returns when all serving brokers know it.
   void Lead(int broker, const std::string& topic, std::int32_t partition = 0);
 
   struct Partition {
@@ -55,6 +55,9 @@ class BrokerCluster {
 
 // The cluster that all tests of this process share. Each test leaves its three brokers running.
 BrokerCluster& SharedCluster();
+
+// Fails the test unless the topic exists afterwards.
+void CreateClusterTopic(bus::Bus& bus, const bus::TopicSpec& spec);
 
 // A topic as a journal needs it: three replicas, of which two must have a record, and the brokers' time-stamps.
 // `config` is added, and wins.

@@ -56,10 +56,10 @@ void Send(Bus& bus, const std::string& topic, int count) {
 }
 
 int Another(const BrokerCluster::Partition& partition) {
-  const auto found = std::find_if(partition.in_sync.begin(), partition.in_sync.end(),
+  const auto found = std::find_if(partition.replicas.begin(), partition.replicas.end(),
                                   [&](int broker) { return broker != partition.leader; });
-  EXPECT_NE(found, partition.in_sync.end());
-  return found == partition.in_sync.end() ? partition.leader : *found;
+  EXPECT_NE(found, partition.replicas.end());
+  return found == partition.replicas.end() ? partition.leader : *found;
 }
 
 TEST(KafkaClusterTest, ANewTopicIsOnThreeBrokersUnlessAnotherNumberIsWanted) {
@@ -71,7 +71,7 @@ TEST(KafkaClusterTest, ANewTopicIsOnThreeBrokersUnlessAnotherNumberIsWanted) {
   ASSERT_TRUE(EnsureKeptTopic(bus->admin(), "kept", kBrokerLimit).ok());
   EXPECT_TRUE(EnsureKeptTopic(bus->admin(), "kept", kBrokerLimit).ok()) << "it is there";
   EXPECT_TRUE(Eventually([&] { return copies("kept") == 3; })) << copies("kept");
-  ASSERT_TRUE(bus->admin().CreateTopic({.topic = "on-two", .replication = 2}, kBrokerLimit).ok());
+  testing::CreateClusterTopic(*bus, {.topic = "on-two", .replication = 2});
   EXPECT_TRUE(Eventually([&] { return copies("on-two") == 2; })) << copies("on-two");
 }
 
@@ -101,13 +101,13 @@ TEST(KafkaClusterTest, AReaderMissesNothingWhileLeadersMove) {
   std::jthread writer([&] { Send(*bus, topic, kRecords); });
   auto consumer = *bus->NewConsumer({.name = "test", .metadata_interval = absl::Milliseconds(100)});
   ASSERT_TRUE(consumer->AssignTopics({topic}, {}, kBrokerLimit).ok());
-  const absl::Duration deadline = MonotonicNow() + kBrokerLimit;
+  absl::Duration deadline = MonotonicNow() + kBrokerLimit;  // for the next record
   int read = 0;
   int moves = 0;
   while (read < kRecords && MonotonicNow() < deadline) {
     if (read > 50 * moves) {
       const BrokerCluster::Partition partition = SharedCluster().Show(topic);
-      SharedCluster().Lead(partition.in_sync[random() % partition.in_sync.size()], topic);
+      SharedCluster().Lead(partition.replicas[random() % partition.replicas.size()], topic);
       ++moves;
     }
     const auto batch = consumer->Poll({.records_max = 50});
@@ -115,6 +115,7 @@ TEST(KafkaClusterTest, AReaderMissesNothingWhileLeadersMove) {
     for (const Record& record : batch->records()) {
       ASSERT_EQ(record.value, absl::StrCat(read)) << testing::DataFault("a reader gets other records than were sent");
       ++read;
+      deadline = MonotonicNow() + kBrokerLimit;
     }
   }
   EXPECT_EQ(read, kRecords);
@@ -169,7 +170,8 @@ TEST(KafkaClusterTest, AReaderNoticesThatTheNewLeaderLacksWhatItHasRead) {
                           .config = {{"min.insync.replicas", "1"},
                                      {"message.timestamp.type", "LogAppendTime"},
                                      {"unclean.leader.election.enable", "true"}}};
-  ASSERT_TRUE(bus->admin().CreateTopic(spec, kBrokerLimit).ok());
+  testing::CreateClusterTopic(*bus, spec);
+  cluster.AwaitSync(topic);
   const BrokerCluster::Partition partition = cluster.Show(topic);
   const int one = partition.leader;
   const int other = Another(partition);

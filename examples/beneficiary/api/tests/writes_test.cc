@@ -8,6 +8,7 @@
 #include "beneficiary/api/tests/api_fixture.h"
 #include "beneficiary/domain/identity.h"
 #include "daybook/app/identifiers.h"
+#include "daybook/testing/eventually.h"
 
 namespace beneficiary {
 namespace {
@@ -370,7 +371,11 @@ TEST_F(WritesTest, PreferIsDoneAsFarAsItCanBeAndTheAnswerSaysHowFar) {
 TEST_F(WritesTest, WhatIsCommittedButNotShownSaysWhichReadModelsArePending) {
   const std::string path = Create();
   engine_->models().Stop();
-  const Reply accepted = Write("POST", path + ":deactivate", "", {{"Prefer", "wait=1"}});
+  Reply accepted;
+  EXPECT_TRUE(daybook::testing::Eventually([&] {  // the wait may end before the commit
+    accepted = Write("POST", path + ":deactivate", "", {{"Prefer", "wait=1"}, {"Idempotency-Key", "deactivate"}});
+    return accepted.status != 202 || At(accepted.body, "/status") == "\"succeeded\"";
+  }));
   ASSERT_EQ(accepted.status, 202) << accepted.body;
   EXPECT_EQ(At(accepted.body, "/status"), "\"succeeded\"");
   const Reply operation = Get(accepted.Header("Operation-Location"));

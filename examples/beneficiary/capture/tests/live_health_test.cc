@@ -137,7 +137,7 @@ class GatewayHealthTest : public ::testing::Test {
     options.data_dir = directory_.path();
     options.sources = {{"uk", "bos-uk"}};
     options.session_timeout = absl::Milliseconds(500);
-    options.hang_timeout = absl::Seconds(2);
+    options.hang_timeout = absl::Minutes(1);
     return options;
   }
   static std::string MetricsOf(Instance& gateway) {
@@ -180,6 +180,7 @@ TEST_F(GatewayHealthTest, AFullDiskStopsItWithTheReasonAndAnotherOneTakesOver) {
 TEST_F(GatewayHealthTest, OneThatHangsInAWriteSaysSo) {
   MakeTopics(*bus_, GetFixture("sample"), "bos-uk");
   Instance gateway(*bus_, Options());
+  gateway.options().hang_timeout = absl::Seconds(2);
   ASSERT_EQ(gateway.Start(), absl::OkStatus());
   ASSERT_TRUE(Eventually([&] { return gateway->Readiness().ok(); }));
   gateway.gate().Close();

@@ -120,8 +120,8 @@ class LiveGatewayTest : public ::testing::Test {
     options.data_dir = directory_.path();
     options.sources = std::move(sources);
     options.session_timeout = absl::Milliseconds(500);
-    options.hang_timeout = absl::Seconds(2);  // the time that a busy machine may take
-    options.command_partitions = 6;           // so that several are read back
+    options.hang_timeout = absl::Minutes(1);
+    options.command_partitions = 6;  // so that several are read back
     return options;
   }
   void Load(const std::string& name, const std::string& prefix) {
@@ -251,6 +251,7 @@ TEST_F(LiveGatewayTest, OneThatHangsIsFencedAndWhatItSendsLaterIsNeverSeen) {
   MakeTopics(*bus_, fixture, "bos-uk");
   Instance a(*bus_, Options());
   Instance b(*bus_, Options());
+  a.options().hang_timeout = b.options().hang_timeout = absl::Seconds(2);
   ASSERT_EQ(a.Start(), absl::OkStatus());
   ASSERT_TRUE(Eventually([&] { return a.IsActive(); }));
   ASSERT_EQ(b.Start(), absl::OkStatus());
@@ -438,7 +439,6 @@ TEST_F(LiveGatewayTest, WhatTheBrokerRefusesIsTriedAgainAndReadinessNamesIt) {
   Load("sample", "bos-uk");
   RefusingBus refusing(*bus_);
   Instance gateway(refusing, Options());
-  gateway.options().hang_timeout = absl::Seconds(60);  // who hangs loses the work, and forgets why it could not do it
   ASSERT_EQ(gateway.Start(), absl::OkStatus());
   const auto says_why = [&] {
     return absl::StrContains(std::string(gateway->Readiness().message()), "delivery to commands: too large");

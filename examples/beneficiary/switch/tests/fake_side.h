@@ -37,6 +37,7 @@ class FakeSide {
     http::Router router;
     router.Add(http::Method::kGet, "/client/beneficiaries", http::Answering([this](const http::Request& request) {
                  const auto query = http::Query::Parse(request.raw_query(), http::QuerySyntax::kLenient);
+                 on_read_();
                  return List(std::string(query->Last("client_id").value_or("")));
                }));
     router.Add(http::Method::kGet, "/clients", http::Answering([this](const http::Request& request) {

@@ -21,6 +21,7 @@ using ::testing::Not;
 using MoverTest = WritesTest;
 
 TEST_F(MoverTest, IfTheSidesDifferTheMoveIsRefusedUntilAPersonAcceptsIt) {
+  StartWithFakeClock();
   daybook_.Put("11", FakeSide::Beneficiary{kAna, "Other"});
   const Reply refused = Move(kAna, "daybook");
   EXPECT_EQ(refused.status, 409);
@@ -36,6 +37,7 @@ TEST_F(MoverTest, IfTheSidesDifferTheMoveIsRefusedUntilAPersonAcceptsIt) {
 }
 
 TEST_F(MoverTest, NoDifferenceIsLeftOut) {
+  StartWithFakeClock();
   for (int id = 100; id < 170; ++id) {
     bos_.Put(std::to_string(id), FakeSide::Beneficiary{kAna, "Acme"});
     daybook_.Put(std::to_string(id), FakeSide::Beneficiary{kAna, "Other"});
@@ -79,8 +81,7 @@ TEST_F(MoverTest, IfAWriteTakesTooLongTheOthersGoWhereTheyWentBefore) {
 }
 
 TEST_F(MoverTest, WhatIsWrittenDuringTheMoveMustReachTheOtherSide) {
-  options_.hold_max = absl::Milliseconds(500);
-  Start();
+  StartWithFakeClock();
   bos_.Hang();
   bos_.Follow(false);  // Daybook does not hear of it
   auto first = SendLater("PATCH", "/beneficiaries/11", R"({"name":"First"})");
@@ -96,6 +97,7 @@ TEST_F(MoverTest, WhatIsWrittenDuringTheMoveMustReachTheOtherSide) {
 }
 
 TEST_F(MoverTest, AnAcceptedDifferenceMayBeWrittenToDuringTheMove) {
+  StartWithFakeClock();
   daybook_.Put("11", FakeSide::Beneficiary{kAna, "Other"});
   bos_.Hang();
   bos_.Follow(false);
@@ -110,8 +112,6 @@ TEST_F(MoverTest, AnAcceptedDifferenceMayBeWrittenToDuringTheMove) {
 }
 
 TEST_F(MoverTest, WhatArrivesALittleLaterIsNoDifference) {
-  options_.comparer.settling_time = absl::Seconds(30);
-  Start();
   daybook_.Put("11", FakeSide::Beneficiary{kAna, "Old"});
   auto moved = Later([this] { return Move(kAna, "daybook"); });
   ASSERT_TRUE(Eventually([&] { return writes_->mover().status().moving.has_value(); }));
@@ -121,6 +121,8 @@ TEST_F(MoverTest, WhatArrivesALittleLaterIsNoDifference) {
 
 // What the other side shows is always a little older, so that the sides are never equal while somebody writes.
 TEST_F(MoverTest, AClientThatIsWrittenToAllTheTimeMovesToo) {
+  options_.hold_max = absl::Minutes(10);
+  StartWithFakeClock();
   bos_.Follow(false);
   absl::Notification over;
   std::jthread writer([&] {
@@ -141,6 +143,7 @@ TEST_F(MoverTest, AClientThatIsWrittenToAllTheTimeMovesToo) {
 }
 
 TEST_F(MoverTest, AllMoveButThoseWithAModeOfTheirOwn) {
+  StartWithFakeClock();
   ASSERT_EQ(Move(kEva, "bos").status, 200);
   daybook_.Put("22", FakeSide::Beneficiary{kEva, "Other"});  // stays, so that it does not matter
   ASSERT_EQ(Move("", "daybook").status, 200);
@@ -194,6 +197,7 @@ TEST(TwoSidesTest, TheSecondSideHasOnlyTheTimeThatIsLeft) {
 }
 
 TEST_F(MoverTest, ASideThatDoesNotAnswerIsADifference) {
+  StartWithFakeClock();
   ASSERT_EQ(Move(kAna, "daybook").status, 200);
   daybook_.Stop();
   const Reply refused = Move(kAna, "bos");

@@ -16,6 +16,7 @@
 #include "daybook/http/server.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/fake_clock.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace beneficiary::switching {
@@ -39,8 +40,8 @@ class WritesTest : public ::testing::Test {
     options_.bos.address = bos_.address();
     options_.daybook.address = daybook_.address();
     options_.daybook.timeout = absl::Seconds(20);
-    options_.comparer.settling_time = absl::Milliseconds(300);
-    options_.hold_max = absl::Seconds(20);  // of a slow machine
+    options_.comparer.settling_time = absl::Seconds(20);  // is also the timeout of a comparison's requests
+    options_.hold_max = absl::Seconds(20);                // of a slow machine
     Start();
   }
   void TearDown() override {
@@ -54,9 +55,14 @@ class WritesTest : public ::testing::Test {
     edge_.reset();
     writes_.reset();
   }
-  void Start() {
+  // For sides that keep differing. Time passes only with reads from BOS, so a comparison ends after four rounds.
+  void StartWithFakeClock() {
+    bos_.OnRead([this, step = options_.comparer.settling_time / 4] { clock_.Advance(step); });
+    Start(clock_);
+  }
+  void Start(const daybook::Clock& clock = daybook::Clock::System()) {
     End();
-    auto started = Writes::Start(directory_.path(), options_, daybook::Clock::System(),
+    auto started = Writes::Start(directory_.path(), options_, clock,
                                  [this](Side side, const WriteResult& result) { failures_.Add(side, result); });
     ASSERT_TRUE(started.ok()) << started.status();
     writes_ = *std::move(started);
@@ -110,6 +116,7 @@ class WritesTest : public ::testing::Test {
   }
 
   daybook::testing::TemporaryDirectory directory_;
+  daybook::testing::FakeClock clock_{daybook::Clock::System().Now()};
   FakeSide bos_;
   FakeSide daybook_;
   SwitchOptions options_;

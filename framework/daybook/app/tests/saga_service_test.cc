@@ -142,8 +142,11 @@ class SagaServiceTest : public ::testing::Test {
     std::ofstream(directory_.path() + "/token") << "sesame\n";
     absl::SetFlag(&FLAGS_bank_url, partner_.url());
     absl::SetFlag(&FLAGS_bank_token_file, directory_.path() + "/token");
-    absl::SetFlag(&FLAGS_bank_timeout, absl::Milliseconds(200));
+    absl::SetFlag(&FLAGS_bank_timeout, absl::Minutes(1));
   }
+
+  // For a partner that may never respond. Other requests may time out too, and are then retried.
+  static void ShortenTimeout() { absl::SetFlag(&FLAGS_bank_timeout, absl::Milliseconds(200)); }
 
   absl::Status Restart() {
     service_.reset();
@@ -187,6 +190,7 @@ class SagaServiceTest : public ::testing::Test {
 };
 
 TEST_F(SagaServiceTest, RetriesStoreNothingAndKeepTheirKeyAcrossRestarts) {
+  ShortenTimeout();
   ASSERT_EQ(Restart(), absl::OkStatus());
   partner_.Set("issue card", Mode::kDown);
   CreateAndEnable("7");
@@ -205,6 +209,7 @@ TEST_F(SagaServiceTest, RetriesStoreNothingAndKeepTheirKeyAcrossRestarts) {
 }
 
 TEST_F(SagaServiceTest, AnAccountThatIsDisabledWhileBeingEnabledIsCompensated) {
+  ShortenTimeout();
   ASSERT_EQ(Restart(), absl::OkStatus());
   partner_.Set("issue card", Mode::kSlow);
   CreateAndEnable("7");
@@ -292,6 +297,7 @@ TEST_F(SagaServiceTest, AnExceptionFromOnResponseIsLoggedEvenAfterFailedAttempts
 }
 
 TEST_F(SagaServiceTest, AnErraticPartnerAgreesWithTheAccountsAfterRestarts) {
+  ShortenTimeout();
   SCOPED_TRACE("--gtest_random_seed=" + std::to_string(partner_.seed));
   constexpr int kAccounts = 30;
   const auto operations = {"open ledger", "close ledger", "issue card", "cancel card"};

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/log_server.h"
 #include "daybook/process/process_runner.h"
@@ -80,6 +81,7 @@ class PeerLogsTest : public ::testing::Test {
         return absl::UnavailableError("cut");
       }
       server_.Serve(request.logs(), response);
+      if (are_replies_held_) ++held_calls_;
       Eventually([this] { return !are_replies_held_; });
       for (const v1::LogReply& reply : response.logs()) events_sent_ += reply.events_size();
       ++calls_;
@@ -132,6 +134,7 @@ class PeerLogsTest : public ::testing::Test {
   internal::LogServer server_ = {{}, {}, "same", &Clock::System()};
   std::atomic<bool> is_cut_ = false;
   std::atomic<bool> are_replies_held_ = false;
+  std::atomic<int> held_calls_ = 0;
   std::atomic<int> cut_calls_ = 0;
   std::atomic<int> calls_ = 0;
   std::atomic<int> events_sent_ = 0;
@@ -194,11 +197,15 @@ TEST_F(PeerLogsTest, AnUnreachablePartitionIsNamedAndItsSubscriptionsWait) {
 }
 
 TEST_F(PeerLogsTest, ADelayedReplyDoesNotMakeAPartitionReachable) {
-  Connect("same", absl::Seconds(1));
+  constexpr absl::Duration kFailoverTime = absl::Seconds(1);
+  Connect("same", kFailoverTime);
   ASSERT_TRUE(Eventually([&] { return ours_[0].CheckReachable().ok(); }));
   are_replies_held_ = true;
   ours_[0].Expedite(Position(1));
-  EXPECT_TRUE(Eventually([&] { return !ours_[0].CheckReachable().ok(); }));
+  EXPECT_TRUE(Eventually([&] { return held_calls_ > 0; }));
+  const absl::Duration outdated_at = MonotonicNow() + kFailoverTime;  // the held call began earlier
+  EXPECT_TRUE(Eventually([&] { return MonotonicNow() > outdated_at; }));
+  EXPECT_FALSE(ours_[0].CheckReachable().ok());
   is_cut_ = true;
   are_replies_held_ = false;
   EXPECT_TRUE(Eventually([&] { return cut_calls_ > 0; }));

@@ -178,16 +178,13 @@ TEST_F(ClientTest, ATimeLimitEndsTheRequestWaitingOrNotAndClosesItsConnection) {
   options.connections_max = 1;
   options.request_timeout = absl::Milliseconds(150);
   Connect(options);
-  absl::Notification second;
-  const absl::Time before = absl::Now();
-  client_->Send({.method = Method::kGet, .target = "/hold", .headers = {}, .body = {}, .timeout = absl::Seconds(20)},
+  client_->Send({.method = Method::kGet, .target = "/hold", .headers = {}, .body = {}, .timeout = absl::Minutes(1)},
                 [&](absl::StatusOr<ClientResponse> response) {
                   EXPECT_EQ(response.status().code(), absl::StatusCode::kCancelled);
                 });
   // The one connection is busy: this one waits, and gives up waiting.
   EXPECT_EQ(Get("/x").status().code(), absl::StatusCode::kDeadlineExceeded);
-  EXPECT_LT(absl::Now() - before, absl::Seconds(10));
-  client_->Stop();
+  client_->Stop();  // cancels the first request, which proves that the second did not wait for it
 
   Connect(options);
   EXPECT_EQ(Get("/hold").status().code(), absl::StatusCode::kDeadlineExceeded);

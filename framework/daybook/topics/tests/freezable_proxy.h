@@ -47,6 +47,15 @@ class FreezableProxy {
   void Freeze() {
     if (!is_frozen_.exchange(true)) thread_.join();
   }
+  // Returns whether a client has sent `text` since the proxy was frozen. Call it after Freeze has returned.
+  bool HasWithheld(const std::string& text) const {
+    for (std::size_t i = 1; i < sockets_.size(); i += 2) {
+      std::string bytes(1 << 20, '\0');
+      const ssize_t size = ::recv(sockets_[i].fd, bytes.data(), bytes.size(), MSG_PEEK | MSG_DONTWAIT);
+      if (size > 0 && bytes.find(text) != std::string::npos) return true;
+    }
+    return false;
+  }
 
  private:
   static sockaddr_in Loopback(std::uint16_t port) { return {AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}}; }

@@ -263,7 +263,9 @@ TEST_F(PartialReadsTest, APartitionWithoutHoldersFailsReadsInTimeAndKeepsTheInst
   const absl::Duration deadline = MonotonicNow() + kSessionTimeout + absl::Seconds(5);
   for (const char* const target : {"/console/processes?name=welcome", "/console/calls"})
     ExpectUnavailable(Admin(target), "");
-  EXPECT_TRUE(Eventually([&] { return MonotonicNow() > deadline || Api("/patients/0").status != 200; }));
+  // Another partition may be named first. A slow machine only makes the checks later than the deadline.
+  EXPECT_TRUE(Eventually(
+      [&] { return MonotonicNow() > deadline || absl::StrContains(Api("/patients/0").body, "Partition " + lacked); }));
   ExpectUnavailable(Api("/patients/0"), lacked);
   ExpectUnavailable(Admin("/erasures"), lacked);
   EXPECT_EQ(Admin("/readyz").status, 503);
@@ -279,13 +281,17 @@ TEST_F(PartialReadsTest, APartitionWithoutHoldersFailsReadsInTimeAndKeepsTheInst
 
 TEST_F(PartialReadsTest, OnlyTheFirstReadWaitsForAFrozenLeader) {
   StartCluster();
-  const std::string history = absl::StrCat("/patients/", FirstIn(Lacked(), "patient"), "/history");
+  const std::uint32_t lacked = Lacked();
+  const int first = FirstIn(lacked, "patient");
+  const std::string second = absl::StrCat("second", FirstIn(lacked, "patient", "second"));
+  const std::string history = absl::StrCat("/patients/", first, "/history");
   ASSERT_TRUE(Eventually([&] { return Api(history).status == 200; }));
-  LeaderOf(Lacked()).proxy->Freeze();
-  EXPECT_THAT(Api(history).body, HasSubstr(absl::StrCat("artition ", Lacked())));
-  const absl::Duration begun = MonotonicNow();
-  Api(history);
-  EXPECT_LT(MonotonicNow() - begun, absl::Seconds(1));                  // the timeout of a call
+  FreezableProxy& leader = *LeaderOf(lacked).proxy;
+  leader.Freeze();
+  EXPECT_THAT(Api(history).body, HasSubstr(absl::StrCat("artition ", lacked)));
+  EXPECT_THAT(Api("/patients/" + second + "/history").status, ::testing::AnyOf(503, 404));  // 404 from a new leader
+  EXPECT_TRUE(leader.HasWithheld(absl::StrCat("patient/", first)));
+  EXPECT_FALSE(leader.HasWithheld("patient/" + second));
   EXPECT_TRUE(Eventually([&] { return Api(history).status == 200; }));  // after the failover
 }
 

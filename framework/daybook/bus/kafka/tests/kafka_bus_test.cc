@@ -129,9 +129,14 @@ TEST(KafkaBusTest, WhoeverWaitsForRecordsSleeps) {
   const auto bus = *OpenKafkaBus({.brokers = "127.0.0.1:1"});
   const auto consumer = *bus->NewConsumer({.name = "test"});
   constexpr int kPolls = 100;
-  const absl::Duration before = ProcessorTimeOfThisThread();
-  for (int i = 0; i < kPolls; ++i) EXPECT_TRUE(consumer->Poll({.timeout = absl::Microseconds(2900)}).ok());
-  EXPECT_LT(ProcessorTimeOfThisThread() - before, kPolls * absl::Microseconds(300));
+  const auto cost_of_poll = [&](absl::Duration timeout) {
+    const absl::Duration before = ProcessorTimeOfThisThread();
+    for (int i = 0; i < kPolls; ++i) EXPECT_TRUE(consumer->Poll({.timeout = timeout}).ok());
+    return (ProcessorTimeOfThisThread() - before) / kPolls;
+  };
+  // A poll that spins through the rest of its last millisecond costs 800 us more with the second timeout.
+  const absl::Duration baseline = cost_of_poll(absl::Microseconds(2100));
+  EXPECT_LT(cost_of_poll(absl::Microseconds(2900)) - baseline, absl::Microseconds(300));
 }
 
 // Makes a topic and takes a record through it.

@@ -29,8 +29,9 @@ using testing::ChildProcess;
 using testing::kBrokerLimit;
 using testing::SharedBroker;
 
-constexpr absl::Duration kAtOnce = absl::Seconds(7);  // each closing has a patience of 5 s
-constexpr absl::Duration kLeft = absl::Seconds(12);   // a group or a consumer is closed, 5 s, a client given up, 5 s
+// Our timeouts add up to 10 s at most. Only a client that waits for librdkafka's defaults takes this long: 45 s for a
+// session, and 60 s for a request.
+constexpr absl::Duration kHangLimit = absl::Seconds(40);
 
 std::string NewTopic(Bus& bus) {
   const std::string topic = testing::UniqueName("topic");
@@ -126,7 +127,7 @@ TEST_F(KafkaFaultsTest, AKilledOwnerIsReplacedWhenItsSessionIsOver) {
   first->Signal(SIGKILL);
   const absl::Duration killed = MonotonicNow();
   AskUntil(*second, "acquired");
-  EXPECT_LT(MonotonicNow() - killed, absl::Seconds(20));
+  EXPECT_LT(MonotonicNow() - killed, kHangLimit);
   for (const char* line : {"init", "begin", "send 2", "commit"}) EXPECT_EQ(Ask(*second, line), "ok");
   EXPECT_EQ(ValuesOf(*bus, topic, 2), (std::vector<std::string>{"1", "2"}));
 }
@@ -247,21 +248,18 @@ void AwaitRebalance(const std::string& group) {
   EXPECT_EQ(state, "PreparingRebalance");
 }
 
-// What `member` says to Leave(timeout) and how long it takes until it is gone, while answers are lost.
-std::pair<absl::Status, absl::Duration> LeaveWithoutAnswers(std::unique_ptr<Membership> member,
-                                                            absl::Duration timeout) {
+// What `member` says to Leave(timeout) while answers are lost.
+absl::Status LeaveWithoutAnswers(std::unique_ptr<Membership> member, absl::Duration timeout) {
   auto lost = std::make_unique<testing::LostAnswers>();
   absl::Status status;
-  const absl::Duration before = MonotonicNow();
   internal::Attempt leaving([&] {
     status = member->Leave(timeout);
     member = nullptr;
   });
-  EXPECT_TRUE(leaving.Await(kBrokerLimit)) << "it does not end";
-  const absl::Duration taken = MonotonicNow() - before;
+  EXPECT_TRUE(leaving.Await(kHangLimit)) << "it does not end";
   lost = nullptr;
   EXPECT_TRUE(leaving.Await(kBrokerLimit));
-  return {status, taken};
+  return status;
 }
 
 TEST_F(KafkaFaultsTest, AnOwnerThatWasNotToldYetToLetGoLeavesWithoutAnAnswer) {
@@ -274,9 +272,8 @@ TEST_F(KafkaFaultsTest, AnOwnerThatWasNotToldYetToLetGoLeavesWithoutAnAnswer) {
   AwaitRebalance(options.group);
   // The owner's client hears of it with its next heartbeat.
   for (int i = 0; i < 5; ++i) EXPECT_EQ(*other->Poll(absl::Milliseconds(100)), std::nullopt);
-  const auto [status, taken] = LeaveWithoutAnswers(std::move(owner), absl::Seconds(5));
+  const absl::Status status = LeaveWithoutAnswers(std::move(owner), absl::Seconds(5));
   EXPECT_TRUE(status.ok()) << status;
-  EXPECT_LT(taken, kLeft);
   PollUntilOwner(*other);
 }
 
@@ -305,9 +302,8 @@ TEST_F(KafkaFaultsTest, LeavingEndsInTimeThoughLettingGoIsNotAnswered) {
   const auto bus = Open();
   auto owner = *bus->Join({.group = testing::UniqueName("group"), .topics = {NewTopic(*bus)}});
   PollUntilOwner(*owner);
-  const auto [status, taken] = LeaveWithoutAnswers(std::move(owner), absl::Seconds(1));
+  const absl::Status status = LeaveWithoutAnswers(std::move(owner), absl::Seconds(1));
   EXPECT_TRUE(absl::IsUnavailable(status)) << status;
-  EXPECT_LT(taken, kLeft);
 }
 
 TEST(KafkaBrokerFaultsTest, AKilledBrokerCostsProducersAndReadersNothing) {
@@ -458,19 +454,19 @@ TEST(KafkaBrokerFaultsTest, ClosingDoesNotWaitForABrokerThatIsAway) {
   const absl::Duration before = MonotonicNow();
   producer = nullptr;
   EXPECT_EQ(answers, 1);
-  EXPECT_LT(MonotonicNow() - before, kAtOnce) << "producer";
+  EXPECT_LT(MonotonicNow() - before, kHangLimit) << "producer";
   const absl::Duration second = MonotonicNow();
   transactional = nullptr;
-  EXPECT_LT(MonotonicNow() - second, kAtOnce) << "transactional producer";
+  EXPECT_LT(MonotonicNow() - second, kHangLimit) << "transactional producer";
   const absl::Duration third = MonotonicNow();
   membership = nullptr;
-  EXPECT_LT(MonotonicNow() - third, kLeft) << "membership";
+  EXPECT_LT(MonotonicNow() - third, kHangLimit) << "membership";
   const absl::Duration fourth = MonotonicNow();
   consumer = nullptr;
-  EXPECT_LT(MonotonicNow() - fourth, kLeft) << "consumer";
+  EXPECT_LT(MonotonicNow() - fourth, kHangLimit) << "consumer";
   const absl::Duration fifth = MonotonicNow();
   bus = nullptr;
-  EXPECT_LT(MonotonicNow() - fifth, kAtOnce) << "bus";
+  EXPECT_LT(MonotonicNow() - fifth, kHangLimit) << "bus";
 }
 
 // Writes transaction `number` and goes on until it is known to be there.

@@ -10,8 +10,9 @@ class SwitchProcess(Service):
     """with SwitchProcess(binary, data_dir, bos.address, daybook.address, "--initial_mode=shadow") as switch: …"""
 
     def __init__(self, binary, data_dir, bos, daybook, *flags):
-        super().__init__(binary, data_dir, f"--bos_address={bos}", f"--daybook_address={daybook}", *flags,
-                         edges=("rest", "admin"))
+        # With the default timeout of one second, a slow machine would cause fallbacks.
+        super().__init__(binary, data_dir, f"--bos_address={bos}", f"--daybook_address={daybook}",
+                         "--daybook_timeout=30s", *flags, edges=("rest", "admin"))
 
     def request(self, method, target, headers=None, body=None, edge="rest", timeout=90):
         return super().request(method, target, headers, body, edge, timeout)

@@ -71,7 +71,7 @@ class Upstream:
 
             def do_GET(self):
                 upstream.asked.append(dict(self.headers))
-                upstream.going.wait(60)
+                upstream.going.wait(600)
                 if upstream.closed:
                     self.close_connection = True
                     return

@@ -15,7 +15,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
@@ -281,9 +280,8 @@ class ProcessTest(unittest.TestCase):
 
     def test_a_thousand_requests_while_the_compared_side_hangs(self):
         self.daybook.hang()
-        with self.start("--initial_mode=shadow", "--compare_in_flight_max=32", "--compare_timeout=60s") as switch:
-            took = self.ask_a_thousand(switch, "bos", b'["bos"]')
-            self.assertLess(took[-1], 20, "no answer has waited for the side that hangs")
+        with self.start("--initial_mode=shadow", "--compare_in_flight_max=32", "--compare_timeout=1h") as switch:
+            self.ask_a_thousand(switch, "bos", b'["bos"]')  # a request that waited for its comparison would fail
             self.assertEqual(switch.comparisons()["dropped"], 1000 - 32)
             self.daybook.close()
             switch.wait_for(lambda: sum(switch.comparisons().values()) == 1000, "a verdict for each")
@@ -292,25 +290,23 @@ class ProcessTest(unittest.TestCase):
     def test_a_thousand_requests_while_the_chosen_side_hangs(self):
         self.daybook.hang()
         with self.start("--initial_mode=daybook", "--daybook_timeout=2s", "--suspend_after=3",
-                        "--suspend_for=60s") as switch:
-            took = self.ask_a_thousand(switch, "bos", b'["bos"]')
-            self.assertLess(took[500], 1, "most did not wait for the time-out")
+                        "--suspend_for=1h") as switch:
+            self.ask_a_thousand(switch, "bos", b'["bos"]')
             fallbacks = switch.wait_for(
                 lambda: (f := switch.evidence()["totals"]["fallbacks_from"]["daybook"])
                 and sum(f.values()) == 1000 and f, "the counts, which come behind the answers")
-            self.assertGreater(fallbacks["suspended"], 900)
+            self.assertGreater(fallbacks["suspended"], 900, "too many requests waited for the timeout")
             metrics = switch.request("GET", "/metrics", edge="admin")[2].decode()
             self.assertIn(f'switch_fallbacks_total{{from="daybook",reason="timeout"}} {fallbacks["timeout"]}', metrics)
 
     def ask_a_thousand(self, switch, answered_by, body):
-        """From 8 clients at once; the times sorted."""
-        took, wrong = [], []
+        """Sends the requests from 8 clients at once."""
+        statuses, wrong = [], []
 
         def ask():
             for _ in range(125):
-                began = time.monotonic()
                 status, headers, got = switch.get()
-                took.append(time.monotonic() - began)
+                statuses.append(status)
                 if (status, headers.get("X-Answered-By"), got) != (200, answered_by, body):
                     wrong.append((status, headers, got))
 
@@ -320,8 +316,7 @@ class ProcessTest(unittest.TestCase):
         for thread in threads:
             thread.join()
         self.assertEqual(wrong, [])
-        self.assertEqual(len(took), 1000)
-        return sorted(took)
+        self.assertEqual(len(statuses), 1000)
 
     def test_a_failing_side_is_told_in_a_header_and_a_metric(self):
         self.daybook.status = 503

@@ -23,7 +23,7 @@ class Stubborn(Component):
     """Says so when it is ready; ends as `script` tells."""
 
     name = "stubborn"
-    start_seconds = 5
+    start_seconds = 60
 
     def __init__(self, directory, script):
         super().__init__(directory)

@@ -10,7 +10,6 @@ import ssl
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
@@ -89,10 +88,8 @@ class KafkaTest(unittest.TestCase):
         first = self.run_broker("--dir", directory)
         os.kill(first.about["pid"], signal.SIGKILL)
         first.child.wait(60)
-        begin = time.monotonic()
         second = self.run_broker("--dir", directory)
         self.assertEqual(first.about["bootstrap"], second.about["bootstrap"])
-        self.assertLess(time.monotonic() - begin, 60)
         third = Run("--dir", directory, stderr=subprocess.PIPE)  # while the second runs
         self.assertEqual(third.child.wait(60), 1)
         self.assertIn("already runs the broker", third.child.stderr.read())

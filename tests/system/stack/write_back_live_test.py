@@ -8,7 +8,6 @@ import http.client
 import json
 import pathlib
 import sys
-import time
 import unittest
 import uuid
 from collections.abc import Callable
@@ -223,10 +222,9 @@ class WriteBackLiveTest(unittest.TestCase):
 
     def change_while_bos_is_down(self, path: str) -> None:
         self.bos.stop()
-        begin = time.monotonic()
         for number in range(5):
-            self.ask("PATCH", path, {"name": f"Acme {number}"})
-        self.assertLess(time.monotonic() - begin, 30)  # each would wait so long for BOS, if any did
+            # A write that waited for BOS would return a pending operation instead of the beneficiary.
+            self.assertEqual(self.ask("PATCH", path, {"name": f"Acme {number}"}).get("name"), f"Acme {number}")
         self.until(lambda: self.metric("write_back_waiting") == 1, "nobody sees that it waits")
         self.until(lambda: self.metric("write_back_oldest_seconds") > 0, "nobody sees since when")
         self.bos.start()

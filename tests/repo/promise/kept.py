@@ -22,7 +22,19 @@ Release 0.3.0, where each program was killed, and facts.json has ids, tokens and
     0.3.0/consolidation/   the directory and plan of `daybook-tables`, and dumps of its source and its destination
     0.3.0/lake/            a Delta table, its rows, and the directory of the `accounts` service, which is ahead of it
     0.3.0/mongo/           the outbox of `daybook-mongo` with unsent events, and the records that it published
-The scripts in recorders/ wrote query/ and the last three.
+Release 0.4.0:
+    0.4.0/embedded/        like one-process/
+    0.4.0/accounts/        sort and search indexes with page cursors, a restricted caller's key, and an open saga
+    0.4.0/cluster/         three killed `accounts` with --copies=2, their broker and a backup; open sagas and erasures
+    0.4.0/transfers/       atomic transfers, killed before the outbox had stored their timers
+    0.4.0/outbox/          the same after it has stored them
+    0.4.0/postgres/        the directory of the test program `wallets`, and a dump of its read models, which lag
+    0.4.0/archive/         a reused id, erasures by request and by a producer, and a broker with an unread event
+    0.4.0/consolidation/   as in 0.3.0, with ordered keys, equal rows and a pending truncation
+    0.4.0/lake/            as in 0.3.0
+    0.4.0/lake-policy/     a table of captured rows with an erasure policy, and the directory of `daybook-tables`
+    0.4.0/mongo/           as in 0.3.0, with versioned documents and replaced settings
+The scripts in recorders/ wrote 0.3.0/query/ and the last seven.
 
 No test may depend on the date. So services run with OUTCOME_RETENTION and without --screening_url, and brokers with
 BROKER_RETENTION. Some data names loopback ports that its service calls. A test must own them first.
@@ -39,6 +51,7 @@ import tempfile
 import unittest
 
 from stack.base import HOST, wait_until
+from stack.kafka import Broker, Options
 from tests.data_fault import data_fault
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -114,6 +127,11 @@ class KeptTest(unittest.TestCase):
         """Keeps other programs from the port, which refuses connections."""
         reserved = self.enterContext(socket.socket())
         self.when_free(port, lambda: contextlib.nullcontext(reserved.bind((HOST, port))))
+
+    def start_broker(self, folder):
+        broker = Broker(folder, Options(extra=BROKER_RETENTION))
+        self.addCleanup(broker.stop, clean=False)
+        return broker.start()
 
     def run_tool(self, *command):
         done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)

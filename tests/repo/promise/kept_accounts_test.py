@@ -1,4 +1,4 @@
-"""Today's `accounts` finishes the sagas and erasures that release 0.3.0 left, and restores its backup.
+"""Today's `accounts` finishes the sagas and erasures that earlier releases left, and restores a backup.
 
 The sagas' steps time out after an hour, and that hour is over at every later date. So the kept deadlines must fire,
 and each saga must finish its pending call and then undo its steps.
@@ -14,7 +14,8 @@ import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 import kept
-from examples.accounts.demo.partner import Faults, Partner
+from examples.accounts.demo.partner import Faults
+from keyed_partner import KeyedPartner
 from tests.data_fault import data_fault
 from tests.system.service import Service
 
@@ -34,22 +35,11 @@ PROBLEM = "urn:daybook:problem:"
 ERASED = "(?i)varnhope|tellwater"  # the holders of erased-swept and erased-pending
 
 
-class KeyedPartner(Partner):
-    """Is down at first, and notes the path and the idempotency key of each call."""
+class AccountsCase(kept.KeptTest):
+    release = ""
 
-    def __init__(self):
-        self.calls = set()
-        super().__init__()
-        self.faults = Faults(down=1)
-
-    def respond(self, path, key, request):
-        self.calls.add((path, key))
-        return super().respond(path, key, request)
-
-
-class AccountsTest(kept.KeptTest):
     def setUp(self):
-        self.folder = self.unpack(f"{KEPT}/data.tar.xz")
+        self.folder = self.unpack(f"{self.release}/accounts/data.tar.xz")
         self.partner = self.enterContext(contextlib.closing(KeyedPartner()))
 
     def start(self, name, **options):
@@ -60,10 +50,14 @@ class AccountsTest(kept.KeptTest):
             "--write_clients_header=X-Write-Clients", "--roles_header=X-Roles", **options))
 
     @staticmethod
-    def post(service, path, key, **fields):
-        headers = STAFF | {"Idempotency-Key": key, "Content-Type": "application/json"}
+    def post(service, path, key, caller=STAFF, **fields):
+        headers = caller | {"Idempotency-Key": key, "Content-Type": "application/json"}
         status, _, body = service.request("POST", path, headers, json.dumps(fields))
         return status, json.loads(body)
+
+
+class Release3Test(AccountsCase):
+    release = "0.3.0"
 
     def account(self, service, name):
         return self.get(service, f"/accounts/{IDS[name]}", STAFF)
@@ -122,6 +116,32 @@ class AccountsTest(kept.KeptTest):
         service.wait_ready(90)
         holders = [self.account(service, name)["holder"] for name in ("plain-1", "erased-swept", "erased-pending")]
         self.assertEqual(holders, ["Kept Holder 1", "", ""], data_fault("the restored holders differ"))
+
+
+class Release4Test(AccountsCase):
+    release = "0.4.0"
+
+    def test_indexes_cursors_and_a_restricted_key_are_kept_and_the_saga_finishes(self):
+        service, facts = self.start("data"), kept.facts_of("0.4.0/accounts")
+        waiting, answers = facts["waiting"], kept.lines_of("0.4.0/accounts/answers.ndjson.gz")
+        for then in answers:  # the timeout changes that account, but not its place in the lists
+            then["json"]["items"] = [{"id": waiting} if row["id"] == waiting else row for row in then["json"]["items"]]
+        self.assert_answers(service, answers, at_least=36)
+        ann = {"X-Caller-Identity": "ann", "X-Read-Clients": "acme", "X-Write-Clients": "acme", "Prefer": "wait=30"}
+        _, own = self.post(service, "/accounts", "kept-own", ann, client_id="acme", holder="Own Key",
+                           email="own@example.com")
+        self.assertIn(facts["own"], str(own), data_fault("a kept key is forgotten"))
+
+        self.assert_eventually(lambda: self.get(service, f"/accounts/{waiting}", STAFF)["status"], "STATUS_DISABLED")
+        self.partner.faults = Faults()
+        self.assert_eventually(lambda: {key: one.effects for key, one in self.partner.records().items()},
+                               {waiting: [OPEN, CLOSE]})
+        self.post(service, "/accounts", "later", ann, client_id="acme", holder="Emile Top", email="top@example.com")
+        self.assert_eventually(
+            lambda: [row["holder"] for row in self.get(service, "/accounts?q=emi&sort=holder", ann)["items"]],
+            ["Émile Sample", "Emile Top", "emilia Test"])
+        self.assertEqual(service.stop(), 0)
+        self.run_tool(DAYBOOK, "verify", self.folder / "data")
 
 
 if __name__ == "__main__":

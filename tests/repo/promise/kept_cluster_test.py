@@ -15,7 +15,6 @@ import unittest
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 import kept
 from stack import python, records
-from stack.kafka import Broker, Options
 from tests.data_fault import data_fault
 from tests.system.service import Service
 
@@ -47,11 +46,6 @@ class ClusterCase(kept.KeptTest):
         (kafka / "ports.json").unlink()  # the broker then chooses free ports
         self.reserve_former_ports(kafka)
         return kafka
-
-    def start_broker(self, folder):
-        broker = Broker(folder, Options(extra=kept.BROKER_RETENTION))
-        self.addCleanup(broker.stop, clean=False)
-        return broker.start()
 
 
 class Release2Test(ClusterCase):

@@ -1,78 +1,67 @@
-"""Today's `transfers` makes the calls that release 0.3.0 still owed, and completes its open transfers.
+"""Today's `transfers` makes the calls that earlier releases still owed, and completes their open transfers.
 
-The open transfers expire in 2096, and callbacks are given up by their count, so the date does not matter.
+The transfer named `expires` is overdue, and the others expire in 2096 or later, so the date does not matter.
 
 Run by ctest; by hand: kept_transfers_test.py TRANSFERS DAYBOOK
 """
 
-import base64
-import http.server
-import json
 import pathlib
 import sys
-import threading
 import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 import kept
+import participants
 from tests.data_fault import data_fault
 from tests.system.service import Service
 
 TRANSFERS = DAYBOOK = ""
-KEPT = "0.3.0/transfers"
-FACTS = kept.facts_of(KEPT)
-OWED = {("received", "POST"), ("reserved-request-pending", "POST"), ("committed-callback-pending", "PUT"),
-        ("committed-patch-pending", "PATCH"), ("aborted-callback-pending", "PUT")}
-OPEN = ("received", "reserved", "reserved-request-pending")
-FULFILMENT = base64.urlsafe_b64encode(bytes(range(32))).decode().rstrip("=")
-POSITIONS = {"north": 90000, "east": 15000, "south": -105000, "west": 0}  # once the open transfers are committed
+OWED_BY_OUTBOX = {("request-pending", "POST"), ("callback-pending", "PUT"), ("expires", "PUT")}
 
 
 class TransfersTest(kept.KeptTest):
-    def start_participants(self):
-        """Serves the endpoint of all kept accounts. Returns the set that collects (transfer, method) of each call."""
-        calls = set()
+    def start(self, name, answers, *flags):
+        facts = kept.facts_of(name)
+        self.ids, port = facts["transfers"], int(facts["endpoint"].rpartition(":")[2])
+        self.calls = self.when_free(port, lambda: participants.Participants(port, self.ids)).calls
+        self.service = self.enterContext(Service(TRANSFERS, self.unpack(f"{name}/data.tar.xz") / "data",
+                                                 f"--outcome_retention={kept.OUTCOME_RETENTION}", *flags))
+        self.assert_answers(self.service, kept.lines_of(f"{name}/answers.ndjson.gz"), at_least=answers)
 
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def accept(self):
-                text = self.path + self.rfile.read(int(self.headers["Content-Length"])).decode()
-                calls.update((name, self.command) for name, key in FACTS["transfers"].items() if key in text)
-                self.send_response(200)
-                self.send_header("Content-Length", "0")
-                self.send_header("Connection", "close")
-                self.end_headers()
+    def complete(self, owed, open_transfers, **positions):
+        """Waits for the owed calls, commits the open transfers, and stops the service. Returns any other calls."""
+        self.assert_eventually(lambda: owed - self.calls, set())
+        for name in open_transfers:
+            participants.fulfil(self.service, self.ids[name])
+        self.assert_eventually(
+            lambda: {name: self.get(self.service, f"/accounts/{name}.EUR")["position"] for name in positions},
+            positions)
+        results = {(name, "PUT") for name in open_transfers}
+        self.assert_eventually(lambda: results - self.calls, set())
+        self.assertEqual(self.service.stop(), 0)
+        self.run_tool(DAYBOOK, "verify", self.service.data_dir)
+        return self.calls - owed - results
 
-            do_POST = do_PUT = do_PATCH = accept
+    def test_the_processes_of_release_3_finish(self):
+        self.start("0.3.0/transfers", 17)
+        owed = {("received", "POST"), ("reserved-request-pending", "POST"), ("committed-callback-pending", "PUT"),
+                ("committed-patch-pending", "PATCH"), ("aborted-callback-pending", "PUT")}
+        others = self.complete(owed, ("received", "reserved", "reserved-request-pending"),
+                               north=90000, east=15000, south=-105000, west=0)
+        self.assertEqual(others, set(), data_fault("a call that had been made was repeated"))
 
-            def log_message(self, *_):
-                pass
+    def test_an_outbox_of_release_4_finds_its_recent_work_in_the_log(self):
+        self.start("0.4.0/transfers", 4, "--atomic_transfers")
+        # After a crash, an outbox may repeat its recent calls.
+        self.complete(OWED_BY_OUTBOX, ("reserved", "request-pending"), north=60000, south=-60000)
 
-        address = ("127.0.0.1", int(FACTS["endpoint"].rpartition(":")[2]))
-        server = self.when_free(address[1], lambda: http.server.ThreadingHTTPServer(address, Handler))
-        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        self.addCleanup(server.shutdown)
-        return calls
-
-    def fulfil(self, service, name):
-        headers = {"FSPIOP-Source": "south",
-                   "Content-Type": "application/vnd.interoperability.transfers+json;version=1.1"}
-        body = json.dumps({"transferState": "COMMITTED", "fulfilment": FULFILMENT})
-        self.assertEqual(service.request("PUT", f"/transfers/{FACTS['transfers'][name]}", headers, body)[0], 200)
-
-    def test_owed_calls_are_made_and_open_transfers_complete(self):
-        folder, calls = self.unpack(f"{KEPT}/data.tar.xz") / "data", self.start_participants()
-        with Service(TRANSFERS, folder, f"--outcome_retention={kept.OUTCOME_RETENTION}") as service:
-            self.assert_answers(service, kept.lines_of(f"{KEPT}/answers.ndjson.gz"), at_least=17)
-            self.assert_eventually(lambda: OWED - calls, set())
-            for name in OPEN:
-                self.fulfil(service, name)
-            self.assert_eventually(
-                lambda: {name: self.get(service, f"/accounts/{name}.EUR")["position"] for name in POSITIONS}, POSITIONS)
-            results = {(name, "PUT") for name in OPEN}
-            self.assert_eventually(lambda: results - calls, set())
-            self.assertEqual(service.stop(), 0)
-        self.assertEqual(calls, OWED | results, data_fault("a call that had been made was repeated"))
-        self.run_tool(DAYBOOK, "verify", folder)
+    def test_the_stored_timers_and_calls_of_release_4_take_effect(self):
+        self.start("0.4.0/outbox", 4, "--atomic_transfers")
+        self.assert_eventually(lambda: self.get(self.service, f"/ledger/{self.ids['expires']}")["code"],
+                               "TRANSFER_EXPIRED")
+        others = self.complete(OWED_BY_OUTBOX, ("reserved", "request-pending"), north=60000, south=-60000)
+        self.assertEqual({call for call in others if call[0] != "expires"}, set(),
+                         data_fault("the outbox has lost its position"))
 
 
 if __name__ == "__main__":

@@ -89,8 +89,10 @@ absl::StatusOr<LocalReplicas::Held> LocalReplicas::HoldAndCompare() {
   for (std::size_t i = 0; i < held.size(); ++i) {
     if (held[i] != nullptr || arrived.contains(i)) DAYBOOK_RETURN_IF_ERROR(FindReturned(i, held[i].get(), swept));
   }
-  const std::set<std::uint64_t>& returned = returned_;
-  std::erase_if(swept, [&](const ErasureNote& note) { return !returned.contains(Pack(PlaceOf(note))); });
+  std::erase_if(swept, [this](const ErasureNote& note) {
+    mu_.AssertHeld();
+    return !returned_.contains(Pack(PlaceOf(note)));
+  });
   DAYBOOK_RETURN_IF_ERROR(Reopen(swept));
   compared_.assign(held.begin(), held.end());
   compared_marks_ = marks;

@@ -69,8 +69,10 @@ void ResumedModels::Update() {
   {
     const absl::MutexLock lock(&mu_);
     if (!rebuild_.ok() || MonotonicNow() < retry_at_) return;
-    const std::vector<Position>& checked = checked_;
-    std::erase_if(queue_, [&](const ErasureNote& one) { return PlaceOf(one).position <= checked[one.partition()]; });
+    std::erase_if(queue_, [this](const ErasureNote& one) {
+      mu_.AssertHeld();
+      return PlaceOf(one).position <= checked_[one.partition()];
+    });
     erasures = queue_;
   }
   const absl::Status obstacle = CheckAll(erasures);

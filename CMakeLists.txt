@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(Daybook VERSION 0.4.0 LANGUAGES CXX
+project(Daybook VERSION 0.5.0 LANGUAGES CXX
         DESCRIPTION "Event-sourced aggregates for C++20")
 
 option(DAYBOOK_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
@@ -60,10 +60,16 @@ endif()
 if(DAYBOOK_BUILD_BENCH)
   add_subdirectory(bench)
 endif()
-# With GCC only: the build with Clang shows what a source has forgotten to include.
-if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # Through a precompiled header, GCC's flow analysis mistakes inlined library code for ours, and warns about it.
-  daybook_precompile(daybook_library_headers
-    OPTIONS -Wno-array-bounds -Wno-maybe-uninitialized -Wno-stringop-overflow -Wno-stringop-overread)
+if(daybook_is_dev_build)
+  include(DaybookDevelopment)
+endif()
+# Clang's other builds have no precompiled headers, so they show what a source has forgotten to include.
+if(PROJECT_IS_TOP_LEVEL AND (daybook_is_dev_build OR CMAKE_CXX_COMPILER_ID STREQUAL "GNU"))
+  set(quiet)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    # Through a precompiled header, GCC's flow analysis mistakes inlined library code for ours, and warns about it.
+    set(quiet -Wno-array-bounds -Wno-maybe-uninitialized -Wno-stringop-overflow -Wno-stringop-overread)
+  endif()
+  daybook_precompile(daybook_library_headers OPTIONS ${quiet})
   daybook_use_precompiled_below(${PROJECT_SOURCE_DIR} daybook_library_headers)
 endif()

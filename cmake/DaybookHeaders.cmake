@@ -11,8 +11,11 @@ function(daybook_precompile name)
   # Options that define a macro must be the same in every source that uses the headers. gRPC adds -pthread.
   set_target_properties(${name} PROPERTIES DAYBOOK_OPTIONS "-pthread;-fPIC;${arg_OPTIONS}")
   target_compile_options(${name} PRIVATE -pthread -fPIC ${arg_OPTIONS})
+  if(daybook_is_dev_build AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # see CCACHE_PCH_EXTSUM
+    file(CONFIGURE OUTPUT CMakeFiles/${name}.dir/cmake_pch.hxx.pch.sum CONTENT "${name}\n")
+  endif()
   set(large)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # clang-tidy would analyze them again for each file
+  if(daybook_is_dev_build OR CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # clang-tidy would analyze them again for each file
     set(large <boost/json.hpp> <google/protobuf/generated_message_reflection.h> <google/protobuf/message.h>
               <google/protobuf/wire_format.h>)
   endif()
@@ -33,18 +36,31 @@ function(daybook_use_precompiled target headers)
   target_precompile_headers(${target} REUSE_FROM ${headers})
 endfunction()
 
-# Gives `headers` to each library and program in `directory` and below that has no precompiled headers yet.
-function(daybook_use_precompiled_below directory headers)
+# Sets `out` to the libraries and programs in `directory` and below.
+function(daybook_compiled_targets directory out)
+  set(found)
   get_property(targets DIRECTORY ${directory} PROPERTY BUILDSYSTEM_TARGETS)
   foreach(target IN LISTS targets)
     get_target_property(type ${target} TYPE)
-    get_target_property(has_headers ${target} PRECOMPILE_HEADERS_REUSE_FROM)
-    if(type MATCHES "^(STATIC_LIBRARY|EXECUTABLE)$" AND NOT has_headers)
-      daybook_use_precompiled(${target} ${headers})
+    if(type MATCHES "^(STATIC_LIBRARY|EXECUTABLE)$")
+      list(APPEND found ${target})
     endif()
   endforeach()
   get_property(below DIRECTORY ${directory} PROPERTY SUBDIRECTORIES)
   foreach(one IN LISTS below)
-    daybook_use_precompiled_below(${one} ${headers})
+    daybook_compiled_targets(${one} targets)
+    list(APPEND found ${targets})
+  endforeach()
+  set(${out} ${found} PARENT_SCOPE)
+endfunction()
+
+# Gives `headers` to each library and program in `directory` and below that has no precompiled headers yet.
+function(daybook_use_precompiled_below directory headers)
+  daybook_compiled_targets(${directory} targets)
+  foreach(target IN LISTS targets)
+    get_target_property(has_headers ${target} PRECOMPILE_HEADERS_REUSE_FROM)
+    if(NOT has_headers)
+      daybook_use_precompiled(${target} ${headers})
+    endif()
   endforeach()
 endfunction()

@@ -1,7 +1,7 @@
 include(GoogleTest)
 
 # A test's own code runs once, so its cost is compile time. It gets no optimisation, and no line tables, because
-# assertions name their lines. The code under test has both. ThreadSanitizer keeps its -O1, because inlining
+# assertions name their lines. ThreadSanitizer keeps the build's optimisation, because inlining
 # decides which frames the suppressions in tests/tsan.supp see.
 set(daybook_test_options $<$<CONFIG:Release>:-g0>)
 if(NOT DAYBOOK_SANITIZE MATCHES "thread")
@@ -46,7 +46,8 @@ file(WRITE ${daybook_test_sources} "")
 # One test executable; each of its tests is a ctest test of its own, so that a failure is named by its sentence. Its
 # label says what it needs (CONTRIBUTING.md); without one it is a unit test. SLOW is a GoogleTest filter:
 # tests that match it are also labelled slow, and ./dev test --quick leaves them out. COSTLY puts all of them into
-# the second tier, so that the first does not compile the executable.
+# the second tier, so that the first does not compile the executable. The quick unit tests of the framework, of the
+# tutorial and of Beneficiary are also labelled starter: ./dev test runs them by default.
 function(daybook_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "COSTLY" "LABEL;PREFIX;SHARED;SLOW;TIMEOUT" "SOURCES;DEPS")
   if(NOT arg_TIMEOUT)
@@ -64,6 +65,10 @@ function(daybook_test name)
   if(arg_SLOW STREQUAL "*")
     set(labels ${slow_labels})
   endif()
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  if(labels STREQUAL "unit" AND folder MATCHES "^(framework|examples/beneficiary|examples/payee)(/|$)")
+    list(APPEND labels starter)
+  endif()
   list(TRANSFORM arg_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ OUTPUT_VARIABLE paths)
   if(arg_SHARED)
     get_target_property(shared_paths ${arg_SHARED} SOURCES)
@@ -78,22 +83,21 @@ function(daybook_test name)
   if(arg_PREFIX)
     set(prefix TEST_PREFIX ${arg_PREFIX})
   endif()
-  macro(discover filter list)
+  set(labelling)  # a script for CTest, because gtest_discover_tests takes only one label
+  macro(discover filter list list_labels)
     gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 ${prefix} TEST_FILTER "${filter}"
                          TEST_LIST ${list} PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS ${arg_LABEL})
+    string(APPEND labelling
+           "if(${list})\n  set_tests_properties(\${${list}} PROPERTIES LABELS \"${list_labels}\")\nendif()\n")
   endmacro()
   if(arg_SLOW)
-    discover("-${arg_SLOW}" ${name}_quick)
-    discover("${arg_SLOW}" ${name}_slow)
-    # The function above takes one label only.
-    set(slow ${CMAKE_CURRENT_BINARY_DIR}/${name}_slow.cmake)
-    file(WRITE ${slow} "if(${name}_slow)\n  set_tests_properties(\${${name}_slow} PROPERTIES LABELS "
-                         "\"${slow_labels}\")\nendif()\n")
-    if(arg_COSTLY)  # This test stands in for an executable that is not built, and fails.
-      file(APPEND ${slow} "set_tests_properties(${name}_NOT_BUILT PROPERTIES LABELS \"${slow_labels}\")\n")
-    endif()
-    set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${slow})
+    discover("-${arg_SLOW}" ${name}_quick "${labels}")
+    discover("${arg_SLOW}" ${name}_slow "${slow_labels}")
   else()
-    discover("*" ${name}_quick)
+    discover("*" ${name}_quick "${labels}")
   endif()
+  # This test stands in for an executable that is not built, and fails.
+  string(APPEND labelling "set_tests_properties(${name}_NOT_BUILT PROPERTIES LABELS \"${labels}\")\n")
+  file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/${name}_labels.cmake "${labelling}")
+  set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/${name}_labels.cmake)
 endfunction()

@@ -4,17 +4,30 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 
+set(daybook_is_dev_build FALSE)
 if(PROJECT_IS_TOP_LEVEL)
   # Line tables only: full debug information doubles the time to compile and link.
   set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
   set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")
+  set(CMAKE_CXX_FLAGS_DEV "-O1")  # GCC compiles no faster at -O0
+  string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Dev daybook_is_dev_build)
+
+  set(cache_settings)
+  if(daybook_is_dev_build AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    set(CMAKE_CXX_FLAGS_DEV "-O0")
+    # Clang's precompiled headers contain the clone's path, so ccache hashes a constant file in their place. It still
+    # sees the headers inside them, in Clang's list of dependencies. CMake's own options would name that path too.
+    set(cache_settings CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1)
+    set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
+    add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
+  endif()
 
   find_program(DAYBOOK_CCACHE ccache)
   if(DAYBOOK_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     # The base directory makes a fresh clone in another folder hit the cache.
     set(CMAKE_CXX_COMPILER_LAUNCHER
         ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
-        CCACHE_SLOPPINESS=time_macros,pch_defines ${DAYBOOK_CCACHE})
+        CCACHE_SLOPPINESS=time_macros,pch_defines ${cache_settings} ${DAYBOOK_CCACHE})
     add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
   endif()
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
@@ -36,7 +49,8 @@ endif()
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 
 if(DAYBOOK_SANITIZE)
-  add_compile_options(-fsanitize=${DAYBOOK_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all -O1)
+  add_compile_options(-fsanitize=${DAYBOOK_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all
+                      $<IF:$<CONFIG:Dev>,-g1,-O1>)
   add_link_options(-fsanitize=${DAYBOOK_SANITIZE})
   # For tests of memory's size, which a sanitizer multiplies: the compiler's own macros do not tell in every build.
   add_compile_definitions(DAYBOOK_SANITIZED)

@@ -5,7 +5,7 @@
 #   conda    the conda-forge environment of environment.yml, in the user's cache. It needs no root.
 
 readonly packages_file=cmake/packages.txt environment_file=cmake/environment.yml
-readonly tested_systems='debian-12 debian-13'
+readonly tested_systems='debian-12 debian-13' ci_system=debian-12
 
 # Sets deps (the source), builds (the folder of its builds) and, for conda, environment.
 choose_libraries() {
@@ -23,11 +23,9 @@ default_source() {
   if is_tested_system && [[ $EUID -eq 0 || ! $(missing_packages build) ]]; then echo system; else echo conda; fi
 }
 
-is_tested_system() {
-  local system
-  system=$(ID='' VERSION_ID='' && . /etc/os-release 2>/dev/null && echo "$ID-$VERSION_ID") || return 1
-  [[ " $tested_systems " == *" $system "* ]]
-}
+system_name() { (ID='' VERSION_ID='' && . /etc/os-release 2>/dev/null && echo "$ID-$VERSION_ID") || echo unknown; }
+
+is_tested_system() { [[ " $tested_systems " == *" $(system_name) "* ]]; }
 
 # install_packages [PART…]: what every build needs, and these parts of packages.txt.
 install_packages() {

@@ -7,10 +7,10 @@ import sys
 
 from stack import cluster_demo, overview, records
 from stack import demo as demonstration
-from stack.base import RELEASE, ROOT, Problem, say
+from stack.base import BUILD, ROOT, Problem, say
 from stack.stack import DIRECTORY, Stack
 
-BINARIES = RELEASE / "examples" / "beneficiary"
+BINARIES = BUILD / "examples" / "beneficiary"
 
 DESCRIPTION = """Runs the systems around Daybook, without containers: PostgreSQL, Kafka, Kafka Connect with Debezium,
 and BOS, the Django application whose changes they carry. Only this machine can reach them. Their data is in

@@ -8,10 +8,10 @@ from collections.abc import Iterator
 from typing import Any
 
 from stack import web
-from stack.base import HOST, RELEASE, ROOT, Problem, free_ports
+from stack.base import BUILD, HOST, ROOT, Problem, free_ports
 from stack.component import Component
 
-PROGRAM = RELEASE / "examples/archive/daybook-archive"
+PROGRAM = BUILD / "examples/archive/daybook-archive"
 REQUIREMENTS = ROOT / "examples/archive/demo/requirements.txt"
 
 
@@ -28,7 +28,7 @@ class Archive(Component):
 
     def command(self) -> list[str]:
         if not self.program.exists():
-            raise Problem(f"{self.program} is missing.", "Run ./dev build daybook-archive.")
+            raise Problem(f"{self.program} is missing.", f"Run ./dev build --{BUILD.name} daybook-archive.")
         return [str(self.program), *(f"--{name}={value}" for name, value in self.settings.items())]
 
     def is_ready(self) -> bool:

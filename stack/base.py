@@ -14,6 +14,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 HOST = "127.0.0.1"
 BUILDS = ROOT / (os.environ.get("DAYBOOK_BUILDS") or "build")  # ./dev sets build/conda for conda-forge's libraries
 RELEASE = BUILDS / "release"
+BUILD = ROOT / (os.environ.get("DAYBOOK_BUILD") or RELEASE)  # ./dev sets the build that its command uses
 CACHE = ROOT / "build" / "stack-cache"  # what is fetched or made once: jars, environments, class-data archives
 
 

@@ -9,7 +9,7 @@ import time
 from typing import Any
 
 from stack import agreement, both_sides, followed_change, screened_write, web
-from stack.base import Problem, say
+from stack.base import BUILD, RELEASE, Problem, say
 from stack.bos import Bos
 from stack.daybook import Service, set_mode
 from stack.stack import Stack
@@ -168,3 +168,5 @@ def tell(callers: Callers, before: dict[str, Any], now: dict[str, Any], agreed: 
         print(f"  {len(callers.failures):5} requests failed. The first: {callers.failures[0]}")
     bos, daybook = (now["latency"][side]["p50_ms"] for side in ("bos", "daybook"))
     print(f"The p50 latency was {bos:.3g} ms in BOS, and {daybook:.3g} ms in Daybook.", flush=True)
+    if BUILD != RELEASE:
+        print("This build of Daybook is mostly unoptimised. ./dev demo --release shows its real speed.", flush=True)

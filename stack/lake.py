@@ -7,12 +7,12 @@ import sys
 from typing import Any
 
 from stack import web
-from stack.base import HOST, RELEASE, ROOT, Problem, free_ports
+from stack.base import BUILD, HOST, ROOT, Problem, free_ports
 from stack.component import Component
 
 COMMAND = [sys.executable, "-m", "examples.lake.daybook_lake"]  # after stack.python.enter
 REQUIREMENTS = ROOT / "examples/lake/demo/requirements.txt"
-BENEFICIARY = RELEASE / "examples/beneficiary/beneficiary"
+BENEFICIARY = BUILD / "examples/beneficiary/beneficiary"
 RECORDING = ROOT / "tests/fixtures/bos-a/records.ndjson.gz"
 
 
@@ -42,7 +42,7 @@ class Beneficiary(Component):
     def __init__(self, directory: pathlib.Path, program: pathlib.Path, *flags: str) -> None:
         super().__init__(directory)
         if not program.exists():
-            raise Problem(f"{program} is missing.", "Run ./dev build beneficiary.")
+            raise Problem(f"{program} is missing.", f"Run ./dev build --{BUILD.name} beneficiary.")
         self.http, self.grpc, self.admin = (f"{HOST}:{port}" for port in free_ports(3))
         self._command = [str(program.resolve()), f"--data_dir={self.directory}/data", f"--http_address={self.http}",
                          f"--grpc_address={self.grpc}", f"--admin_address={self.admin}", "--subscriptions", *flags]

@@ -17,10 +17,10 @@ from collections.abc import Sequence
 from typing import Any, Self
 
 from stack import conda, python, web
-from stack.base import HOST, RELEASE, Problem, accepts, free_ports
+from stack.base import BUILD, HOST, Problem, accepts, free_ports
 from stack.component import Component
 
-PROGRAM = RELEASE / "examples" / "mongo_outbox" / "daybook-mongo"
+PROGRAM = BUILD / "examples" / "mongo_outbox" / "daybook-mongo"
 REQUIREMENTS = pathlib.Path(__file__).with_name("mongo-requirements.txt")
 BECOME_PRIMARY = """
 import sys, time, pymongo
@@ -118,7 +118,8 @@ class Sidecar(_Server):
 
     def command(self, **overrides: object) -> list[str]:
         if not self.program.exists():
-            raise Problem(f"{self.program} is missing.", "Install libmongoc-dev, and run ./dev build daybook-mongo.")
+            raise Problem(f"{self.program} is missing.",
+                          f"Install libmongoc-dev, and run ./dev build --{BUILD.name} daybook-mongo.")
         return [str(self.program), *(f"--{name}={value}" for name, value in (self.settings | overrides).items())]
 
     def is_ready(self) -> bool:

@@ -8,13 +8,13 @@ from collections.abc import Iterator
 from typing import Any
 
 from stack import web
-from stack.base import HOST, RELEASE, Problem, free_ports
+from stack.base import BUILD, HOST, Problem, free_ports
 from stack.component import Component
 from stack.connect import Connect, Source
 from stack.kafka import Broker
 from stack.postgres import USER, Postgres
 
-PROGRAM = RELEASE / "examples/consolidation/daybook-tables"
+PROGRAM = BUILD / "examples/consolidation/daybook-tables"
 
 
 def uri(postgres: Postgres, database: str) -> str:
@@ -40,7 +40,7 @@ class Tables(Component):
     def __init__(self, directory: pathlib.Path, program: pathlib.Path = PROGRAM, **settings: object) -> None:
         super().__init__(directory)
         if not program.exists():
-            raise Problem(f"{program} is missing.", "Run ./dev build daybook-tables.")
+            raise Problem(f"{program} is missing.", f"Run ./dev build --{BUILD.name} daybook-tables.")
         self.program = program.resolve()
         self.data, self.plan = self.directory / "data", self.directory / "tables.json"
         self.http, self.grpc, self.admin = (f"{HOST}:{port}" for port in free_ports(3))

@@ -154,7 +154,7 @@ def too_long(*_):
 def run(arguments):
     probe = pathlib.Path(arguments.binaries, "bench", "live_probe")
     if not probe.exists():
-        raise Problem(f"{probe} is not built", "Build it: ./dev build")
+        raise Problem(f"{probe} is not built", "Build it: ./dev build --release")
     signal.signal(signal.SIGALRM, too_long)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     signal.alarm(LIMIT_SECONDS)

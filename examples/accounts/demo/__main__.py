@@ -61,7 +61,7 @@ def main() -> None:
     parser.add_argument("--instances", type=int, choices=(1, 3), default=1, help="3 runs a cluster, with Kafka")
     parser.add_argument("--login", action="store_true", help="show bearer tokens and the console's sign-in instead")
     parser.add_argument("--serve", action="store_true", help="keep running afterwards, and print requests to try")
-    parser.add_argument("--binary", type=pathlib.Path, default=BINARY, help="the service (default: the release build)")
+    parser.add_argument("--binary", type=pathlib.Path, default=BINARY, help="the service (default: what ./dev built)")
     arguments = parser.parse_args()
     if arguments.login and (arguments.kafka or arguments.instances > 1):
         parser.error("--login runs one instance without Kafka")

@@ -12,12 +12,12 @@ from typing import Any, Self
 
 from examples.accounts.demo.partner import Partner
 from stack import process, python
-from stack.base import HOST, RELEASE, Problem, free_ports, wait_until
+from stack.base import BUILD, HOST, Problem, free_ports, wait_until
 from stack.kafka_cluster import Cluster
 from stack.postgres import Postgres
 
 HERE = pathlib.Path(__file__).resolve().parent
-BINARY = RELEASE / "examples/accounts/accounts"
+BINARY = BUILD / "examples/accounts/accounts"
 TIMEOUT_S = 120
 
 
@@ -103,7 +103,7 @@ class Deployment(contextlib.ExitStack):
     def start(self, binary: pathlib.Path, folder: pathlib.Path, *, instances: int, kafka: bool,
               seed: int | None = None) -> Self:
         if not binary.is_file():
-            raise Problem(f"{binary} does not exist.", "Build it with ./dev build accounts.")
+            raise Problem(f"{binary} does not exist.", f"Build it with ./dev build --{BUILD.name} accounts.")
         self.schemas = folder / "schemas.binpb"
         subprocess.run(["protoc", f"-I{HERE.parent / 'proto'}", f"-I{HERE.parents[2] / 'proto'}", "--include_imports",
                         f"--descriptor_set_out={self.schemas}",

@@ -1,6 +1,6 @@
 // Transfers in any order that can occur. For many more of them:
 //
-//   build/release/examples/transfers/transfers_simulation_test --seeds=50000
+//   build/dev/examples/transfers/transfers_simulation_test --seeds=50000
 #include <gtest/gtest.h>
 
 #include <cstdint>

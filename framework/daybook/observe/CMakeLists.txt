@@ -7,6 +7,9 @@ daybook_module(observe
   PRIVATE Boost::json prometheus-cpp::core)
 # A program has the settings of the objects that it links.
 set_source_files_properties(program_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+if(daybook_is_dev_build)
+  target_compile_definitions(daybook_observe PRIVATE DAYBOOK_DEV_BUILD)  # programs say so when they start
+endif()
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(observe_test

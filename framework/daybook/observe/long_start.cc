@@ -13,7 +13,13 @@ constexpr absl::Duration kBetweenLooks = absl::Milliseconds(100);
 }  // namespace
 
 LongStart::LongStart(ShutdownSignal& shutdown)
-    : shutdown_(shutdown), thread_(daybook::internal::StartThread("start-watch", [this] { Watch(); })) {}
+    : shutdown_(shutdown), thread_(daybook::internal::StartThread("start-watch", [this] { Watch(); })) {
+#if defined(DAYBOOK_DEV_BUILD)
+  Log(LogLevel::kInfo,
+      "this is a development build, which is mostly unoptimised. Measure with ./dev run --release, and deploy what "
+      "./dev build --package builds");
+#endif
+}
 
 LongStart::~LongStart() { is_over_.Notify(); }
 

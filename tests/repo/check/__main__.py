@@ -2,13 +2,15 @@
 
 stages:
   lint         format, layers, ruff and mypy; clang-tidy on changed targets
-  tests        the first tier
+  tests        ./dev test, then the rest of the first tier
   promise      the promise tests of the second tier
+  kafka        one scenario with every role, in a cluster on a real broker
   compile      the store and changed targets, against Debian 13's RocksDB and the current libraries
   sanitizers   TSan and ASan on the unit tests of up to three changed modules
   rotation     everything else, least recently passed first; only with --ci, --complete or --stage
 
-Warnings are errors. Work that needs a missing tool is named as not run; with --ci or --complete, that is a failure.
+The tests use the build of ./dev run and ./dev test.
+Work that needs a missing tool is named as not run; with --ci or --complete, that is a failure.
 """
 
 import argparse
@@ -28,11 +30,13 @@ STAGES = [
     Stage("lint", required.lint, is_required=True),
     Stage("tests", required.first_tier, is_required=True),
     Stage("promise", required.promise, is_required=True),
+    Stage("kafka", required.kafka, is_required=True),
     Stage("compile", required.compile_check, is_required=True),
     Stage("sanitizers", sanitizers.changed_modules, is_required=False),
     Stage("rotation", rotation.rotation, is_required=False),
 ]
 CUT_OFF_MINUTE, LAST_MINUTE = 75, 84  # CI is killed at minute 90
+ROTATION_MINUTES = 15
 
 
 def parse() -> argparse.Namespace:
@@ -48,11 +52,13 @@ def parse() -> argparse.Namespace:
                         help="run only this stage; can be repeated")
     parser.add_argument("--cut-off", type=float, metavar="MINUTE",
                         help=f"when sanitizers and rotation end; {CUT_OFF_MINUTE} with --ci")
+    parser.add_argument("--rotation", type=float, metavar="MINUTES",
+                        help=f"how long the rotation may take; {ROTATION_MINUTES} with --ci")
     parser.add_argument("--limit", type=float, metavar="MINUTE",
                         help=f"when the other stages end, and fail; {LAST_MINUTE} with --ci")
     given = parser.parse_args()
-    if given.complete and (given.cut_off is not None or given.limit is not None):
-        parser.error("a complete run has no time limit. Leave out --cut-off and --limit, or use --ci.")
+    if given.complete and (given.cut_off, given.rotation, given.limit) != (None, None, None):
+        parser.error("a complete run has no time limit. Leave out --cut-off, --rotation and --limit, or use --ci.")
     return given
 
 
@@ -63,13 +69,14 @@ def limits_for(given: argparse.Namespace) -> Limits:
         return started + 60 * (minute if minute is not None else in_ci if given.ci else math.inf)
 
     end = moment(given.limit, LAST_MINUTE)
-    return Limits(started, min(moment(given.cut_off, CUT_OFF_MINUTE), end), end)
+    return Limits(started, min(moment(given.cut_off, CUT_OFF_MINUTE), end), end,
+                  {"rotation": moment(given.rotation, ROTATION_MINUTES) - started})
 
 
 def stages_for(given: argparse.Namespace) -> list[Stage]:
     if given.ci and (regex := os.environ.pop("DAYBOOK_CI_TESTS", "")):
         def matching(_: Scope) -> Plan:
-            yield Task("matching tests", [dev_test("release", "-R", regex)])
+            yield Task("matching tests", [dev_test("dev", "-R", regex)])
 
         say("all stages are skipped, because DAYBOOK_CI_TESTS selects tests")
         return [Stage("tests", matching, is_required=True)]
@@ -109,7 +116,6 @@ def check(given: argparse.Namespace) -> int:
 def main() -> int:
     given = parse()
     os.chdir(ROOT)
-    os.environ["DAYBOOK_WERROR"] = "ON"
     for number in (signal.SIGTERM, signal.SIGHUP):  # the steps have their own session, and must be ended from here
         signal.signal(number, signal.default_int_handler)
     try:

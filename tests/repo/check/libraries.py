@@ -69,7 +69,7 @@ def debian13_headers() -> pathlib.Path:
 
 
 def findings_in(first_options: Sequence[str], target: Target) -> str:
-    runs = [targets.run([compiler, *first_options, *options, "-fsyntax-only", file], RELEASE)
+    runs = [targets.run([compiler, *first_options, *options, "-Werror", "-fsyntax-only", file], RELEASE)
             for file, (compiler, *options) in target.commands.items()]
     return "\n".join(done.stdout or f"The compiler ended with exit code {done.returncode}."
                      for done in runs if done.returncode != 0)

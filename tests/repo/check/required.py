@@ -10,6 +10,7 @@ from tests.repo.check.tasks import Deferred, Plan, Scope, Step, Task, dev_test, 
 TIDY_TARGETS_MAX = 10
 COMPILED_TARGETS_MAX = {"debian13": 4, "current": 24}  # besides the store
 PROMISE_TESTS = r"^promise\."
+KAFKA_SCENARIO = r"^deployments\.with_copies$"
 
 
 def missing_system_libraries() -> str:
@@ -45,11 +46,16 @@ def lint(scope: Scope) -> Plan:
 
 
 def first_tier(_: Scope) -> Plan:
-    yield Task("first tier", [dev_test("release")])
+    yield Task("starter tests", [dev_test("dev")])
+    yield Task("rest of the first tier", [dev_test("dev", "--first", ctest=("-LE", "^starter$"))])
 
 
 def promise(_: Scope) -> Plan:
-    yield Task("promise tests of the second tier", [dev_test("release", "--rest", "-R", PROMISE_TESTS)])
+    yield Task("promise tests of the second tier", [dev_test("dev", "--rest", "-R", PROMISE_TESTS)])
+
+
+def kafka(_: Scope) -> Plan:
+    yield Task("scenario with Kafka", [dev_test("dev", "--rest", "-R", KAFKA_SCENARIO)])
 
 
 def compile_step(versions: str, *names: str) -> Step:

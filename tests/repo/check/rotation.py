@@ -14,6 +14,7 @@ from tests.repo.house.run_tests import escaped
 from tests.repo.lint import new_files
 
 SECOND_TIER_PIECES = 6
+REQUIRED_TESTS = f"{required.PROMISE_TESTS}|{required.KAFKA_SCENARIO}"
 
 
 def second_tier_labels() -> str:
@@ -34,16 +35,16 @@ def is_googletest(test: dict[str, Any]) -> bool:
 
 def second_tier(scope: Scope, digest: str) -> Iterator[Task]:
     """Tests that share a lock have similar names, so striping the names keeps both processors busy."""
-    build, labels = scope.configure("release"), second_tier_labels()
-    listed = listed_tests(build, "--label-regex", labels, "--exclude-regex", required.PROMISE_TESTS)
+    build, labels = scope.configure("dev"), second_tier_labels()
+    listed = listed_tests(build, "--label-regex", labels, "--exclude-regex", REQUIRED_TESTS)
     names = sorted(test["name"] for test in listed if not is_googletest(test))
     build_all = Step(["./dev", "build"])
     for number in range(min(SECOND_TIER_PIECES, len(names))):
-        piece = dev_test("release", "--rest", ctest=("-R", any_of(names[number::SECOND_TIER_PIECES])))
+        piece = dev_test("dev", "--rest", ctest=("-R", any_of(names[number::SECOND_TIER_PIECES])))
         yield Task(f"second tier, piece {number + 1}", [build_all, piece], digest)
     # CTest knows GoogleTest's cases only after the build, so they are selected by excluding the others.
     if len(names) < len(listed) or any(Selection(label=labels).admits(one.labels) for one in executables(build)):
-        piece = dev_test("release", "--rest", ctest=("-E", f"{required.PROMISE_TESTS}|{any_of(names)}"))
+        piece = dev_test("dev", "--rest", ctest=("-E", f"{REQUIRED_TESTS}|{any_of(names)}"))
         yield Task("second tier, GoogleTest", [build_all, piece], digest)
 
 
@@ -66,9 +67,11 @@ def tidy_per_file() -> Iterator[Task]:
 def pieces(scope: Scope) -> Iterator[Task]:
     """In the order in which they run while the ledger is empty."""
     digest = sources.digest(sources.all_files())
+    yield Task("optimised build", [Step(["./dev", "build", "--release", "daybook_installable"])], digest)
     yield from second_tier(scope, digest)
     yield from whole_sanitizer_builds(digest)
-    yield Task("Clang build", [Step(["./dev", "build", "--clang"])], digest, required.missing_system_libraries())
+    yield Task("optimised first tier", [Step(["./dev", "build", "--release"]), dev_test("release", "--first")], digest)
+    yield Task("each source alone", [Step(["./dev", "build", "--clang"])], digest, required.missing_system_libraries())
     if scope.changes:
         yield Task("other libraries on the remaining targets", [required.compile_step(one) for one in libraries.PINS],
                    digest, required.missing_micromamba())

@@ -41,6 +41,11 @@ class Limits:
     started: float
     cut_off: float = math.inf  # optional work ends here
     end: float = math.inf  # everything ends here
+    stage_seconds: dict[str, float] = dataclasses.field(default_factory=dict)  # the durations of optional stages
+
+    def cut_off_for(self, stage: Stage) -> float:
+        """For a stage that starts now."""
+        return min(self.cut_off, time.time() + self.stage_seconds.get(stage.name, math.inf))
 
 
 class OutOfTime(Exception):
@@ -112,6 +117,7 @@ class Runner:
     def __init__(self, changes: Changes | None, limits: Limits, needs_every_tool: bool) -> None:
         self.scope = scope_for(changes, limits.end)
         self.limits = limits
+        self.cut_off = limits.cut_off  # of the current stage
         self.needs_every_tool = needs_every_tool
         self.durations: list[str] = []
         self.omissions: list[str] = []
@@ -122,7 +128,8 @@ class Runner:
         shutil.rmtree(RESULTS, ignore_errors=True)
 
     def run_stage(self, stage: Stage) -> None:
-        if not stage.is_required and (self.failures or time.time() >= self.limits.cut_off):
+        self.cut_off = self.limits.cut_off_for(stage)
+        if not stage.is_required and (self.failures or time.time() >= self.cut_off):
             why = "an earlier stage failed" if self.failures else "no time was left"
             self.omissions.append(f"{stage.name}: skipped, because {why}. By hand: ./dev check --stage {stage.name}")
             return
@@ -142,7 +149,7 @@ class Runner:
             self.fail(task.name, f"It could not run: {task.missing}.")
         elif task.missing:
             self.omissions.append(f"{task.name}: not run, because {task.missing}.")
-        elif not stage.is_required and time.time() >= self.limits.cut_off:
+        elif not stage.is_required and time.time() >= self.cut_off:
             self.not_started.append(task.name)
         else:
             started, (hits, misses) = time.time(), cache_counts()
@@ -172,7 +179,7 @@ class Runner:
         return "passed"
 
     def run_step(self, stage: Stage, task: Task, step: Step) -> int:
-        until = math.inf if stage.is_required else self.limits.cut_off
+        until = math.inf if stage.is_required else self.cut_off
         deadline = self.limits.end if step.stops_itself else min(until, self.limits.end)
         print(f"$ {step}", flush=True)
         if step.results:

@@ -19,7 +19,7 @@ if [[ $1 == check ]]; then exec "$PYTHON" -m tests.repo.check "${@:2}"; fi
 if [[ $1 == exec ]]; then DAYBOOK_BUILDS=build/$DAYBOOK_DEPS exec "${@:2}"; fi
 if [[ $* == *build.ninja ]]; then [[ $* != $BROKEN ]]; exit; fi
 echo "$*" >> build/calls
-echo "$DAYBOOK_WERROR ${DAYBOOK_TEST_UNTIL:+until}" >> build/environments
+echo "$DAYBOOK_WERROR$DAYBOOK_TEST_UNTIL" >> build/environments
 if [[ $* == $SLOW ]]; then
   sleep 600 &
   echo $! > build/sleeper
@@ -27,8 +27,8 @@ if [[ $* == $SLOW ]]; then
 fi
 if [[ $* == $BROKEN ]]; then exit 1; fi
 if [[ $1 != test ]]; then exit 0; fi
-results=${DAYBOOK_BUILDS:-build}/release
-if [[ $2 == --?san-core ]]; then results=${DAYBOOK_BUILDS:-build}/${2#--}; fi
+results=${DAYBOOK_BUILDS:-build}/dev
+if [[ $2 == --?san-core || $2 == --release ]]; then results=${DAYBOOK_BUILDS:-build}/${2#--}; fi
 if [[ $2 == --rest ]]; then results+=/rest; fi
 mkdir -p $results/failures
 failed='' outputs='' failure=''
@@ -123,8 +123,8 @@ class SampleProjectTest(unittest.TestCase):
                 entries.append({"command": command, "file": str(unity)})
         self.write(build / "compile_commands.json", json.dumps(entries))
         self.write(build / "build.ninja", "")
-        self.write(build / "CTestTestfile.cmake", SECOND_TIER)
-        for preset in ("release", "tsan-core", "asan-core"):
+        self.write(build.parent / "dev/CTestTestfile.cmake", SECOND_TIER)
+        for preset in ("dev", "tsan-core", "asan-core"):
             self.write(f"{builds}/{preset}/test_sources.txt", executables)
 
     def start(self, *argv, **settings):

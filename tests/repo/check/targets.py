@@ -1,4 +1,7 @@
-"""The C++ targets of the release build, and how to run one check on several of them."""
+"""The C++ targets of the release build, and how to run one check on several of them.
+
+That build is only configured. Unlike the development build, it has GCC's options and one whole unity file per target.
+"""
 
 import concurrent.futures
 import dataclasses
@@ -64,7 +67,7 @@ def run(argv: Sequence[str], folder: pathlib.Path = ROOT) -> subprocess.Complete
 
 
 def dev_build(*targets: str) -> None:
-    if (done := run([str(ROOT / "dev"), "build", *targets])).returncode != 0:
+    if (done := run([str(ROOT / "dev"), "build", "--release", *targets])).returncode != 0:
         raise Problem(f"{done.stdout}\n{os.path.relpath(RELEASE, ROOT)} could not be prepared.",
                       "Correct what is named above, and run this again.")
 

@@ -53,6 +53,6 @@ def python(*arguments: str) -> list[str]:
 
 
 def dev_test(preset: str, *options: str, ctest: tuple[str, ...] = ()) -> Step:
-    argv = ["./dev", "test", *([] if preset == "release" else [f"--{preset}"]), *options, "--retry"]
+    argv = ["./dev", "test", *([] if preset == "dev" else [f"--{preset}"]), *options, "--retry"]
     results = BUILDS / preset / "rest" if "--rest" in options else BUILDS / preset
     return Step([*argv, "--", *ctest] if ctest else argv, results, stops_itself=True)

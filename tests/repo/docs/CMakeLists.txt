@@ -11,8 +11,9 @@ add_test(NAME docs.generators COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURC
 add_test(NAME docs.site COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/site_test.py)
 if(TARGET beneficiary)
   add_test(NAME docs.readme_requests
-           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/readme_requests_test.py $<TARGET_FILE:beneficiary>)
-  set_tests_properties(docs.readme_requests PROPERTIES TIMEOUT 300 LABELS system)
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/readme_requests_test.py $<TARGET_FILE:beneficiary>
+                   $<IF:$<CONFIG:Dev>,dev,other>)
+  set_tests_properties(docs.readme_requests PROPERTIES TIMEOUT 300 LABELS "system;starter")
 endif()
 if(TARGET beneficiary AND TARGET beneficiary-switch AND TARGET payee AND TARGET transfers)
   # With the folder of the examples instead, the test would need all of them.

@@ -3,7 +3,7 @@
 
 usage: generate.py [--update] [EXAMPLES | PROGRAM…]      also as ./dev docs [--update]
 
-EXAMPLES is the folder with the built examples, such as build/release/examples. Without it or its programs, only
+EXAMPLES is the folder with the built examples, such as build/dev/examples. Without it or its programs, only
 reasons.md is covered. The text above a page's marker is written by hand.
 """
 

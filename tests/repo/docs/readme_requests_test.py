@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Sends the README's requests to the service that ./dev run starts, on ports of its own.
 
-usage: readme_requests_test.py BINARY
+usage: readme_requests_test.py BINARY dev|other     whether it is a development build
 """
 
 import json
@@ -19,7 +19,7 @@ from tests.system.service import Service
 
 RECORDS = FIXTURES / "sample" / "records.ndjson.gz"
 EDGES = {"8080": "rest", "9091": "admin"}  # by their default ports
-BINARY = ""
+BINARY = BUILD_KIND = ""
 
 
 def requests_of(document):
@@ -61,7 +61,12 @@ class ReadmeTest(ReadmeRequests):
             finally:
                 self.assertEqual(service.stop(), 0)
 
+    def test_only_a_development_build_says_that_it_is_one(self):
+        with tempfile.TemporaryDirectory() as folder, Service(BINARY, folder) as service:
+            service.wait_line("serving")
+            self.assertEqual("this is a development build" in "".join(service.lines), BUILD_KIND == "dev")
+
 
 if __name__ == "__main__":
-    BINARY = sys.argv.pop()
+    BUILD_KIND, BINARY = sys.argv.pop(), sys.argv.pop()
     unittest.main(verbosity=2)

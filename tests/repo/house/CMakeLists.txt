@@ -1,6 +1,6 @@
 # The scripts ./dev and .ci/run rely on. What they do does not depend on how the C++ was built: no sanitizer runs.
 if(NOT DAYBOOK_SANITIZE)
-  foreach(name dev ci run_tests totals needed_targets skipped)
+  foreach(name dev builds ci run_tests totals needed_targets skipped)
     add_test(NAME house.${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
     set_tests_properties(house.${name} PROPERTIES TIMEOUT 300 LABELS system)
   endforeach()

@@ -12,12 +12,16 @@ from stack.base import wait_until
 from stack.process import started_at
 from tests.repo.check.sample_project import MODULES, SampleProjectTest
 
-REQUIRED = ["fmt --check", "lint.py", "new_files.py --python", "test --retry", r"test --rest -R ^promise\. --retry"]
+FIRST_TIER = ["test --retry", "test --first --retry -- -LE ^starter$"]
+REQUIRED = ["fmt --check", "lint.py", "new_files.py --python", *FIRST_TIER, r"test --rest -R ^promise\. --retry",
+            r"test --rest -R ^deployments\.with_copies$ --retry"]
 SANITIZERS = [call for preset in ("--tsan-core", "--asan-core") for module in ("tool", "http", "bus") for call in
               (f"build {preset} {module}_test", f"test {preset} --quick --in framework/daybook/{module} --retry")]
-ROTATION = ["build", r"test --rest --retry -- -R ^(a\.kafka)$", "build", r"test --rest --retry -- -R ^(b\.page)$",
+ROTATION = ["build --release daybook_installable",
+            "build", r"test --rest --retry -- -R ^(a\.kafka)$", "build", r"test --rest --retry -- -R ^(b\.page)$",
             "build --tsan-core", "test --tsan-core --all --retry -- -LE ^slow$",
-            "build --asan-core", "test --asan-core --all --retry -- -LE ^slow$", "build --clang",
+            "build --asan-core", "test --asan-core --all --retry -- -LE ^slow$",
+            "build --release", "test --release --first --retry", "build --clang",
             *(f"new_files.py --cpp framework/daybook/{module}" for module in sorted(MODULES))]
 IMPLICIT = "class {0} {{\n public:\n  {0}(int value);\n}};\n"
 
@@ -29,9 +33,10 @@ class StagesTest(SampleProjectTest):
     def test_required_stages_come_first_and_only_they_run_again_on_the_same_content(self):
         code, output = self.ci()
         self.assertEqual((code, self.calls()), (0, REQUIRED + SANITIZERS + ROTATION), output)
-        self.assertEqual(output.splitlines()[-1], "25 passed, 0 failed")
+        self.assertEqual(output.splitlines()[-1], "29 passed, 0 failed")
         environments = (self.root / "build/environments").read_text().splitlines()
-        self.assertEqual((environments[:3], set(environments[3:])), (["ON "] * 3, {"ON until"}))
+        self.assertEqual(environments[:5], [""] * 5, "required stages change no option, and have no cut-off")
+        self.assertTrue(all(environments[5:]))
         code, output = self.ci()
         self.assertEqual((code, self.calls()), (0, REQUIRED), output)
         self.assertIn("store with debian13 libraries: passed", output)
@@ -42,11 +47,11 @@ class StagesTest(SampleProjectTest):
         self.assertEqual((code, self.calls()), (1, REQUIRED))
         self.assertIn("    the reason\n", output)
         self.assertIn("rotation: skipped, because an earlier stage failed", output)
-        self.assertEqual(output.splitlines()[-2:], ["failed tests: bad", "8 passed, 1 failed"])
+        self.assertEqual(output.splitlines()[-2:], ["failed tests: bad", "10 passed, 1 failed"])
 
     def test_a_failure_without_a_test_counts_in_the_last_line(self):
         code, output = self.ci("--stage=tests", BROKEN="test *")
-        self.assertEqual((code, output.splitlines()[-1]), (1, "0 passed, 1 failed"))
+        self.assertEqual((code, output.splitlines()[-1]), (1, "0 passed, 2 failed"))
         self.assertIn("Again by hand: ./dev test --retry", output)
         code, output = self.ci("--stage=compile", BROKEN="*build.ninja")
         self.assertEqual((code, output.splitlines()[-1]), (1, "0 passed, 1 failed"))
@@ -55,17 +60,23 @@ class StagesTest(SampleProjectTest):
         self.assertEqual(self.ci("--stage=rotation", BROKEN="build --clang")[0], 1)
         self.write("README.md", "")
         self.assertEqual(self.ci("--stage=rotation")[0], 0)
-        self.assertEqual(self.calls(), ["build --clang", *ROTATION[:8]])
+        self.assertEqual(self.calls(), ["build --clang", *ROTATION[:11]])
 
     def test_required_stages_ignore_the_cut_off_which_counts_from_the_start_of_ci(self):
         code, output = self.check("--ci", "--stage=tests", "--stage=sanitizers",
                                   DAYBOOK_CI_STARTED=str(time.time() - 76 * 60))
-        self.assertEqual((code, self.calls()), (0, ["test --retry"]), output)
+        self.assertEqual((code, self.calls()), (0, FIRST_TIER), output)
         self.assertIn("sanitizers: skipped, because no time was left", output)
+
+    def test_the_rotation_gets_fifteen_minutes_from_its_own_start(self):
+        before = time.time()
+        self.check("--ci", "--stage=rotation", DAYBOOK_CI_STARTED=str(before - 30 * 60))
+        (until,) = set((self.root / "build/environments").read_text().split())
+        self.assertTrue(before <= float(until) - 15 * 60 <= time.time(), until)
 
     def test_required_stages_fail_at_the_limit(self):
         code, output = self.check("--ci", "--stage=tests", "--stage=promise", "--limit=0.02", SLOW="test *")
-        self.assertEqual((code, output.splitlines()[-1]), (1, "0 passed, 2 failed"))
+        self.assertEqual((code, output.splitlines()[-1]), (1, "0 passed, 3 failed"))
         self.assertIn("first tier failed. It is required, but did not finish", output)
 
     def test_what_is_cut_off_is_named_and_is_no_failure(self):
@@ -75,17 +86,17 @@ class StagesTest(SampleProjectTest):
             code, output = self.check("--ci", "--stage=rotation", f"--cut-off={minute}", SLOW="build")
             if sleeper.read_text():
                 break
-        self.assertEqual((code, self.calls()), (0, ["build"]), output)
+        self.assertEqual((code, self.calls()), (0, ROTATION[:2]), output)
         self.assertIn("second tier, piece 1: cut off, because the time was over. By hand: ./dev build &&", output)
-        self.assertRegex(output, r"(?s)No time was left for: second tier, piece 2, .*Clang\s+build")
+        self.assertRegex(output, r"(?s)No time was left for: second tier, piece 2, .*source\s+alone")
         self.assertIsNone(started_at(int(sleeper.read_text())))
 
     def test_a_piece_that_is_cut_off_twice_goes_to_the_end_of_the_rotation(self):
-        cut_off = "from tests.repo.check import ledger; ledger.record_cut_off('second tier, piece 1')"
+        cut_off = "from tests.repo.check import ledger; ledger.record_cut_off('optimised build')"
         for place in (0, -1):
             self.run_program(sys.executable, "-c", cut_off)
             pieces = re.findall(r"(?m)^  (.+?): ", self.ci("--plan", "--stage=rotation")[1])
-            self.assertEqual(pieces[place], "second tier, piece 1")
+            self.assertEqual(pieces[place], "optimised build")
 
     def test_an_interrupted_check_ends_its_processes_and_fails(self):
         sleeper = self.write("build/sleeper", "")
@@ -110,8 +121,8 @@ class StagesTest(SampleProjectTest):
         self.assertEqual((code, self.calls()), (0, ["test -R Store|Kill --retry"]))
 
     def test_the_googletest_cases_of_the_second_tier_are_a_piece_even_before_they_are_built(self):
-        self.write("build/release/test_sources.txt", f"kafka_test|stack||{self.root}/framework/daybook/bus/code.cc\n")
-        self.assertIn(r"--rest --retry -- -E '^promise\.|^(a\.kafka|b\.page)$'",
+        self.write("build/dev/test_sources.txt", f"kafka_test|stack||{self.root}/framework/daybook/bus/code.cc\n")
+        self.assertIn(r"--rest --retry -- -E '^promise\.|^deployments\.with_copies$|^(a\.kafka|b\.page)$'",
                       self.ci("--plan", "--stage=rotation")[1])
 
 

@@ -53,8 +53,9 @@ def dev(*args, **kwargs):
 
 def copy_dev(folder):
     (folder / "cmake").mkdir(mode=0o755)
-    for name in ("dev", "cmake/libraries.sh", "cmake/environment.yml", "cmake/conda_toolchain.cmake"):
-        shutil.copy(ROOT / name, folder / name)
+    shutil.copy(ROOT / "dev", folder)
+    for name in ("builds.sh", "libraries.sh", "environment.yml", "conda_toolchain.cmake"):
+        shutil.copy(ROOT / "cmake" / name, folder / "cmake")
 
 
 class HelpTest(unittest.TestCase):
@@ -119,14 +120,14 @@ no-such-package-6
         return re.findall(r"no-such-package-(\d)\b", result.stderr)
 
     def test_without_root_a_command_names_what_it_needs_and_exits_3(self):
-        for command in (["run"], ["build"], ["test", "--quick"], ["test", "-R", "Name"]):
+        for command in (["run"], ["build"], ["test"], ["test", "--quick"], ["test", "-R", "Name"]):
             self.assertEqual(self.missing_for(*command), ["1"], command)
         for command in (["build", "--clang"], ["lint"]):
             self.assertEqual(self.missing_for(*command), ["1", "2"], command)
         self.assertEqual(self.missing_for("demo"), ["1", "3", "5"])
 
     def test_only_the_second_tier_needs_a_browser_and_kafka(self):
-        self.assertEqual(self.missing_for("test"), ["1", "2", "3"])
+        self.assertEqual(self.missing_for("test", "--first"), ["1", "2", "3"])
         for tier in ("--all", "--rest"):
             self.assertEqual(self.missing_for("test", tier), ["1", "2", "3", "4", "5", "6"])
 

@@ -47,7 +47,7 @@ class FreshCloneTest(readme.ReadmeRequests):
 
     def setUp(self) -> None:
         self.system = SYSTEMS[ARGS.system]
-        self.service = f"{self.system.clone}/{self.system.builds}/release/examples/beneficiary/beneficiary"
+        self.service = f"{self.system.clone}/{self.system.builds}/dev/examples/beneficiary/beneficiary"
 
     def shell(self, *lines: str) -> str:
         """Runs the lines in the clone. Shows their standard output as it comes, and returns it."""
@@ -112,8 +112,8 @@ class FreshCloneTest(readme.ReadmeRequests):
         return path, service.request("GET", path)[2]
 
     def test_test(self) -> None:
-        """./dev test passes. It includes the store's crash tests, and opens the data of each release."""
-        self.shell("./dev test")
+        """The first tier passes. It includes the store's crash tests, and opens the data of each release."""
+        self.shell("./dev test --first")
 
     def test_git(self) -> None:
         """A project from ./dev new builds Daybook from a git URL, and runs."""
@@ -123,7 +123,7 @@ class FreshCloneTest(readme.ReadmeRequests):
     def test_installed(self) -> None:
         """A project from the installed daybook new builds with the installed package, and runs."""
         prefix = f"{self.system.home}/installed"
-        install = f"./dev exec cmake --install {self.system.builds}/release --prefix {prefix}"
+        install = f"./dev exec cmake --install {self.system.builds}/dev --prefix {prefix}"
         self.shell(f"rm -rf {prefix}", "./dev build daybook_installable", f"{install} >/dev/null")
         self.check_new_project(f"{prefix}/bin/daybook", "invoices")
 

@@ -2,7 +2,11 @@
 if(DAYBOOK_SANITIZE OR NOT DAYBOOK_INSTALL)
   return()
 endif()
-set(compiler --compiler=${CMAKE_CXX_COMPILER} "--launcher=${DAYBOOK_CCACHE}")
+set(users_compiler ${CMAKE_CXX_COMPILER})
+if(daybook_is_dev_build)
+  set(users_compiler g++)  # the default in a user's project, even if Clang built Daybook
+endif()
+set(compiler --compiler=${users_compiler} "--launcher=${DAYBOOK_CCACHE}")
 add_test(NAME packaging.consumers
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/packaging_test.py --source=${PROJECT_SOURCE_DIR}
                  --build=${PROJECT_BINARY_DIR} ${compiler} PackagingTest)

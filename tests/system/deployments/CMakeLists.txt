@@ -21,6 +21,8 @@ set(run ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run.py $<TARGET_FILE:c
 add_test(NAME deployments.without_kafka COMMAND ${run} WithoutKafkaTest)
 set_tests_properties(deployments.without_kafka PROPERTIES TIMEOUT 600 LABELS system)
 add_test(NAME deployments.with_kafka COMMAND ${run} WithKafkaTest)
-set_tests_properties(deployments.with_kafka PROPERTIES TIMEOUT 1500 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
-set_tests_properties(deployments.without_kafka deployments.with_kafka
+add_test(NAME deployments.with_copies COMMAND ${run} WithCopiesTest)  # CI requires this one
+set_tests_properties(deployments.with_kafka deployments.with_copies
+                     PROPERTIES TIMEOUT 1500 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
+set_tests_properties(deployments.without_kafka deployments.with_kafka deployments.with_copies
                      PROPERTIES ENVIRONMENT SST_DUMP=$<TARGET_FILE:sst_dump>)

@@ -35,7 +35,7 @@ class WithoutKafkaTest(unittest.TestCase):
         run_scenario(partitions=4, queries=["command_side"])
 
 
-class WithKafkaTest(unittest.TestCase):
+class BrokerTest(unittest.TestCase):
     brokers: Cluster
 
     @classmethod
@@ -49,6 +49,8 @@ class WithKafkaTest(unittest.TestCase):
         self.topics = Topics(self.brokers.bootstrap)
         self.addCleanup(self.topics.delete)
 
+
+class WithKafkaTest(BrokerTest):
     def test_topics(self):
         run_scenario(partitions=1, queries=["topics"], topics=self.topics)
 
@@ -63,5 +65,7 @@ class WithKafkaTest(unittest.TestCase):
     def test_cluster_with_partitions(self):
         run_scenario(partitions=4, instances=3, queries=["topics", "command_side"], topics=self.topics)
 
+
+class WithCopiesTest(BrokerTest):
     def test_cluster_with_copies(self):
         run_scenario(partitions=4, instances=4, copies=2, queries=["topics", "command_side"], topics=self.topics)

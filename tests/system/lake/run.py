@@ -11,7 +11,7 @@ import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import lake, python
-from stack.base import RELEASE
+from stack.base import BUILD
 
 PROGRAMS = {"tool": "framework/daybook/tool/daybook", "parcels": "tests/system/subscriptions/subscribed_parcels",
             "beneficiary": "examples/beneficiary/beneficiary", "archive": "examples/archive/daybook-archive",
@@ -21,8 +21,8 @@ PROGRAMS = {"tool": "framework/daybook/tool/daybook", "parcels": "tests/system/s
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     for name, path in PROGRAMS.items():
-        parser.add_argument(f"--{name}", type=os.path.abspath, default=f"{RELEASE}/{path}",
-                            help=f"default: build/release/{path}")
+        parser.add_argument(f"--{name}", type=os.path.abspath, default=f"{BUILD}/{path}",
+                            help=f"default: {path} in the build")
     parser.add_argument("--long", action="store_true", help="20 kills per test, a large log, and a fresh installation")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 31))
     parser.add_argument("-k", default="*", help="only the tests whose name contains this")

@@ -1,0 +1,72 @@
+"""Tests what ./dev build compiles again, with the project's CMake modules on a library of three sources."""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from tests import ROOT
+
+PROJECT = """cmake_minimum_required(VERSION 3.25)
+project(Sample LANGUAGES CXX)
+include(cmake/DaybookToolchain.cmake)
+include(cmake/DaybookHeaders.cmake)
+function(daybook_precompile)  # the real one needs the libraries
+endfunction()
+add_library(daybook_app STATIC app/one.cc app/two.cc app/lists/three.cc)
+target_link_libraries(daybook_app PRIVATE daybook_warnings)
+include(cmake/DaybookDevelopment.cmake)
+"""
+APP, LISTS = "unity_app_cxx.cxx", "unity_lists_cxx.cxx"
+
+
+class BuildsTest(unittest.TestCase):
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="a clone ")))
+        shutil.copytree(ROOT / "cmake", self.root / "cmake")
+        for name in ("dev", "CMakePresets.json", ".gitignore"):
+            shutil.copy(ROOT / name, self.root)
+        (self.root / "cmake/packages.txt").write_text("")
+        (self.root / "CMakeLists.txt").write_text(PROJECT)
+        (self.root / "app/lists").mkdir(parents=True)
+        for source in ("one", "two", "lists/three"):
+            self.edit(source, "")
+
+    def edit(self, source, text):
+        (self.root / f"app/{source}.cc").write_text(text)
+
+    def commit(self):
+        git = ["git", "-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false"]
+        for words in (["init"], ["add", "."], ["commit", "--message=Change"]):
+            subprocess.run([*git, *words], cwd=self.root, check=True, capture_output=True)
+
+    def compiled(self, code=0, **settings):
+        done = subprocess.run([self.root / "dev", "build"], env=os.environ | {"CCACHE_DISABLE": "1"} | settings,
+                              capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return sorted(re.findall(r"Building CXX object .*/(.+)\.o", done.stderr))
+
+    def test_an_edited_source_is_compiled_alone_until_it_is_committed(self):
+        self.commit()
+        self.assertEqual(self.compiled(), [APP, LISTS])
+        self.edit("one", "int first;\n")
+        self.assertEqual(self.compiled(), ["one.cc", APP])
+        self.edit("one", "int second;\n")
+        self.assertEqual(self.compiled(), ["one.cc"])
+        self.assertEqual(self.compiled(), [])
+        self.commit()
+        self.assertEqual(self.compiled(), [APP])
+
+    def test_sources_without_git_build_and_the_variable_decides_whether_warnings_are_errors(self):
+        self.edit("one", "void Unused(int parameter) {}\n")
+        self.assertEqual(self.compiled(DAYBOOK_WERROR="OFF"), [APP, LISTS])
+        self.assertIn(APP, self.compiled(code=1, DAYBOOK_WERROR="ON"))
+
+
+if __name__ == "__main__":
+    unittest.main()

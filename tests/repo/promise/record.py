@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Records what a release offers in recorded/. Refuses if it breaks what earlier releases recorded.
 
-usage: record.py [BUILD-FOLDER]   the folder of a complete build; by default the release build
+usage: record.py BUILD-FOLDER   the folder of a complete build
 """
 
 from __future__ import annotations
@@ -16,9 +16,6 @@ import routes
 import surface
 import topics
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-from stack.base import RELEASE
-
 PROGRAMS = (
     "examples/beneficiary/beneficiary", "examples/beneficiary/beneficiary-command",
     "examples/beneficiary/beneficiary-gateway", "examples/beneficiary/beneficiary-query",
@@ -29,10 +26,10 @@ PROGRAMS = (
 
 
 def main(arguments: list[str]) -> int:
-    if len(arguments) > 1 or any(argument.startswith("-") for argument in arguments):
+    if len(arguments) != 1 or any(argument.startswith("-") for argument in arguments):
         print(__doc__)
         return 0 if "--help" in arguments or "-h" in arguments else 2
-    build = pathlib.Path(arguments[0] if arguments else RELEASE).resolve()
+    build = pathlib.Path(arguments[0]).resolve()
     package, contracts = f"{build}/package/DaybookConfig.cmake", f"{build}/tests/repo/promise/promise_contracts"
     programs = [f"{build}/{program}" for program in PROGRAMS]
     if missing := [file for file in (package, contracts, *programs) if not pathlib.Path(file).is_file()]:

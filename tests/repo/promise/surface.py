@@ -36,11 +36,12 @@ API_PROTOS = ROOT / "proto" / "beneficiary" / "api"
 REASON = re.compile(r"`([A-Z]{2}[A-Z0-9_]*)`")
 # In an example's code. Its other capitalized literals are SQL, a stage of Kafka Connect, and names of variables.
 EXAMPLE_REASON = re.compile(r'"(?!BEGIN"|COMMIT"|VALUE_CONVERTER"|DAYBOOK_)([A-Z][A-Z_]{4,})"')
-COMMAND = re.compile(r"^  daybook-[a-z]+ ([a-z]+)\b", re.MULTILINE)
+COMMAND = re.compile(r"^  daybook-[a-z]+ ([a-z][a-z-]*)\b", re.MULTILINE)
 SETTING = re.compile(r"^  --(\w+)(?:=\w+)?(?:  \(default (.*)\))?$", re.MULTILINE)
 ENVIRONMENT = re.compile(r"Environment: (\w+)_NAME\b")
 # The files with one name a line, and what corrections.txt calls them.
-NAME_LISTS = {"components.txt": "COMPONENTS", "reasons.txt": "REASONS", "subcommands.txt": "SUBCOMMANDS"}
+NAME_LISTS = {"components.txt": "COMPONENTS", "reasons.txt": "REASONS", "subcommands.txt": "SUBCOMMANDS",
+              "defaults.txt": "DEFAULTS"}
 
 
 def settings(program: str, old: str, new: str) -> Iterator[Finding]:
@@ -80,6 +81,13 @@ def reasons() -> list[str]:
         for file in (ROOT / "examples" / example).glob("*.[ch]*"):
             found |= {f"{example}:{name}" for name in EXAMPLE_REASON.findall(file.read_text("utf-8"))}
     return sorted(found)
+
+
+def defaults() -> list[str]:
+    """The framework's settings as --NAME=DEFAULT, from their generated page. No recorded program has them all."""
+    page = (ROOT / "docs/reference/settings.md").read_text("utf-8")
+    rows = re.findall(r"^\| `(--\w+)` \| `?(.*?)`? \|", page, re.MULTILINE)
+    return sorted({f"{name}={default}" for name, default in rows})
 
 
 def gone(old: str, new: str) -> list[Finding]:
@@ -152,7 +160,8 @@ def texts_of(program: str) -> dict[str, str]:
 def today(package: str, contracts_program: str, binaries: list[str]) -> dict[str, str]:
     """The text of each file in recorded/ as it would be now."""
     texts = {"components.txt": lines(components_of(pathlib.Path(package).read_text("utf-8"))),
-             "contracts.txt": contracts_of(contracts_program), "reasons.txt": lines(reasons())}
+             "contracts.txt": contracts_of(contracts_program), "reasons.txt": lines(reasons()),
+             "defaults.txt": lines(defaults())}
     for program in binaries:
         texts |= texts_of(program)
     return texts

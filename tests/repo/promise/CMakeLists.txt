@@ -57,13 +57,14 @@ endforeach()
 promise_integration_test(kept_archive_test kept_archive_test daybook-archive)
 promise_integration_test(kept_consolidation_test kept_consolidation_test daybook-tables)
 promise_integration_test(kept_mongo_test kept_mongo_test daybook-mongo)
-promise_test(stack kept_lake_test $<TARGET_FILE:accounts>)
+promise_test(stack kept_lake_test $<TARGET_FILE:accounts> $<TARGET_FILE:daybook-tables>)
+promise_test(system kept_postgres_test $<TARGET_FILE:wallets>)
 promise_test(stack kept_stack_test ${processes})
 promise_test(stack kept_cluster_test $<TARGET_FILE:beneficiary>)
 promise_test(stack routes ${services} ${integrations})
 promise_test(stack topics $<TARGET_FILE:accounts> ${integrations})
 set_tests_properties(promise.kept_stack_test promise.kept_cluster_test promise.kept_mongo_test promise.routes
-  promise.topics PROPERTIES LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000 TIMEOUT 900)
+  promise.kept_archive_test promise.topics PROPERTIES LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000 TIMEOUT 900)
 set_tests_properties(promise.kept_lake_test PROPERTIES TIMEOUT 900)  # its first run downloads packages
 
 add_executable(promise_contracts contracts.cc)
@@ -73,6 +74,9 @@ if(NOT TARGET daybook_tool)
 endif()
 promise_test(system kept_accounts_test $<TARGET_FILE:accounts> $<TARGET_FILE:daybook_tool>)
 promise_test(system kept_transfers_test $<TARGET_FILE:transfers> $<TARGET_FILE:daybook_tool>)
+promise_test(stack kept_replicas_test $<TARGET_FILE:accounts> $<TARGET_FILE:daybook_tool>)
+set_tests_properties(promise.kept_replicas_test
+  PROPERTIES LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000 TIMEOUT 900)
 if(DAYBOOK_INSTALL)
   promise_test(system surface ${PROJECT_BINARY_DIR}/package/DaybookConfig.cmake $<TARGET_FILE:promise_contracts>
     ${services} $<TARGET_FILE:daybook_tool>)

@@ -1,6 +1,6 @@
-"""Today's `daybook-lake` continues a table of release 0.3.0 at its cursor, and erases from its files.
+"""Today's `daybook-lake` continues the tables of earlier releases at their cursors, and erases from their files.
 
-Run by ctest; by hand: kept_lake_test.py ACCOUNTS
+Run by ctest; by hand: kept_lake_test.py ACCOUNTS TABLES
 """
 
 import json
@@ -10,13 +10,12 @@ import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 import kept
-from lake_source import LakeSource
+from lake_source import CapturedSource, LakeSource
 from stack import lake, python
 from tests.data_fault import data_fault
 
-ACCOUNTS = ""
-KEPT = "0.3.0/lake"
-IDS = kept.facts_of(KEPT)["accounts"]
+ACCOUNTS = TABLES = ""
+HOLDERS = ("Aldous", "Brenna", "Corwin", "Delphine", "Evander")
 
 
 def holders_in_files(table):
@@ -24,23 +23,24 @@ def holders_in_files(table):
     import pyarrow.parquet as pq  # needs the virtual environment
 
     text = str([pq.ParquetFile(file).read().to_pydict() for file in table.rglob("*.parquet")])
-    return {holder for holder in IDS if holder in text}
+    return {holder for holder in HOLDERS if holder in text}
 
 
 class LakeTest(kept.KeptTest):
-    def test_rows_stay_events_follow_once_and_erasures_complete(self):
-        source = self.enterContext(LakeSource(ACCOUNTS, self.unpack(f"{KEPT}/data.tar.xz")))
+    def assert_rows_stay_events_follow_once_and_erasures_complete(self, name):
+        brenna = kept.facts_of(name)["accounts"]["Brenna"]
+        source = self.enterContext(LakeSource(ACCOUNTS, self.unpack(f"{name}/data.tar.xz")))
         self.assertEqual(holders_in_files(source.table), {"Aldous", "Brenna", "Corwin", "Delphine"})
-        source.forget(IDS["Brenna"])
+        source.forget(brenna)
         source.copy("--retain=0s")
 
         rows = json.loads(json.dumps(source.rows(), default=str))
         events = self.get(source.service, "/events?wait=0")["events"]
         self.assertEqual([row["id"] for row in rows], [event["id"] for event in events],
                          data_fault("events are lost or repeated"))
-        before = kept.lines_of(f"{KEPT}/rows.ndjson.gz")
+        before = kept.lines_of(f"{name}/rows.ndjson.gz")
         for then, row in zip(before, rows[: len(before)], strict=True):
-            if then["subject"].endswith(IDS["Brenna"]):
+            if then["subject"].endswith(brenna):
                 self.assertTrue(row["erased"], row)
             else:
                 self.assertEqual(kept.lost(then, row), [], data_fault("a kept row differs"))
@@ -48,8 +48,24 @@ class LakeTest(kept.KeptTest):
                          [None, None, "Corwin", "Delphine", "Evander"], data_fault("new rows use other columns"))
         self.assertEqual(holders_in_files(source.table), {"Corwin", "Delphine", "Evander"})
 
+    def test_release_3(self):
+        self.assert_rows_stay_events_follow_once_and_erasures_complete("0.3.0/lake")
+
+    def test_release_4(self):
+        self.assert_rows_stay_events_follow_once_and_erasures_complete("0.4.0/lake")
+
+    def test_a_table_of_release_4_remembers_what_a_captured_change_erases(self):
+        folder = self.unpack("0.4.0/lake-policy/data.tar.xz")
+        source = self.enterContext(CapturedSource(TABLES, folder, 100, {1: None, 2: "GONE-2"}))
+        source.copy("--retain=0s")
+        clients = [(client["ref"], client["name"]) for row in source.rows() if (client := row["public_client"])]
+        self.assertCountEqual(clients, [("ref-1", None), ("ref-2", None), ("ref-3", "Corwin"), ("ref-2", "GONE-2")],
+                              data_fault("the wrong values were erased"))
+        self.assertEqual(holders_in_files(source.table), {"Corwin"})
+
 
 if __name__ == "__main__":
     python.enter("lake", lake.REQUIREMENTS)
-    ACCOUNTS = sys.argv.pop(1)
+    ACCOUNTS, TABLES = sys.argv[1:3]
+    del sys.argv[1:3]
     unittest.main(verbosity=2)

@@ -1,4 +1,4 @@
-"""Scripts that write a release's data for kept/, with the programs of the release build.
+"""Scripts that write a release's data for kept/, with that release's programs.
 
-usage: python3 -m tests.repo.promise.recorders.NAME FOLDER
+usage: python3 -m tests.repo.promise.recorders.NAME FOLDER PROGRAM…
 """

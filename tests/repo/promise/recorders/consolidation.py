@@ -1,26 +1,34 @@
-"""Records `daybook-tables` with translated keys, both kinds of decisions, waiting rows, and an unapplied event."""
+"""Records `daybook-tables` with translated keys, decisions, waiting rows, a truncation and an unapplied event."""
 
 import argparse
+import json
 import pathlib
-import re
 import shutil
-import subprocess
 import tempfile
 
-from stack import tables
-from stack.postgres import BINARIES, Postgres
+from stack import recording
+from stack.postgres import Postgres
 from tests.repo.promise.recorders import files
-from tests.system.consolidation.apply.case import CLIENTS, ApplyCase
+from tests.system.consolidation.apply.case import CLIENTS, NUMBERS, ApplyCase
+
+MORE_TABLES = "CREATE TABLE country (code text PRIMARY KEY); CREATE TABLE staging (id serial PRIMARY KEY, note text);"
 
 
-def dump(postgres, database):
-    """Leaves out the comments and the psql commands, which depend on PostgreSQL's version."""
-    text = subprocess.check_output([BINARIES / "pg_dump", "--no-owner", tables.uri(postgres, database)], text=True)
-    return re.sub(r"(?m)^(--.*|\\(un)?restrict .*|SET transaction_timeout.*|)\n", "", text)
+def truncate_staging(case):
+    """Leaves the truncation pending."""
+    case.source("TRUNCATE staging")
+    line = json.loads(recording.record(next(NUMBERS), "staging", {}, None))
+    line |= {"key": None, "value": json.dumps(json.loads(line["value"]) | {"op": "t", "before": None})}
+    case.service.settings["records"].write_text(json.dumps(line) + "\n")
+    case.service.launch()
+    case.until(lambda: "accept-truncation" in case.service.readiness())
+    case.service.stop()
 
 
 def record(case, out):
-    case.create(CLIENTS)
+    case.create(CLIENTS + MORE_TABLES, "--merge_equal=country", "--keys=staging=compact")
+    case.merged("INSERT INTO country VALUES ('ES'), ('FR')")
+    case.apply("INSERT INTO country VALUES ('ES'); INSERT INTO staging VALUES (7, 'truncated')")
     case.merged("INSERT INTO client (ref, name) VALUES ('a', 'ours'), ('b', 'ours'), ('d', 'ours')")
     case.apply("""INSERT INTO client VALUES (41, 'a', 'theirs'), (42, 'b', 'theirs'), (43, 'c', 'theirs'),
                                             (44, 'd', 'theirs'), (45, 'e', 'deleted'), (46, 'f', 'to delete');
@@ -36,16 +44,17 @@ def record(case, out):
     case.until(lambda: "unapplied" in str(list(case.service.events())))
     files.write_lines(out / "events.ndjson.gz", case.service.events())
     case.service.stop(clean=False)
+    truncate_staging(case)
 
     files.pack(out / "data.tar.xz", case.service.data)
     shutil.copy(case.service.plan, out)
     for database in ("eu", "merged"):
-        (out / f"{database}.sql").write_text(dump(case.postgres, database), "utf-8")
+        files.write_dump(out / f"{database}.sql", case.postgres, database)
 
 
 def main():
-    out, case = files.output_folder(), ApplyCase()
-    case.given = argparse.Namespace(program=tables.PROGRAM, seed=0)
+    (out, program), case = files.arguments("TABLES"), ApplyCase()
+    case.given = argparse.Namespace(program=program, seed=0)
     with tempfile.TemporaryDirectory(prefix="daybook-kept-") as name:
         case.postgres = Postgres(pathlib.Path(name) / "postgres").start()
         try:

@@ -4,14 +4,13 @@ import pathlib
 import tarfile
 import tempfile
 
-from stack.base import RELEASE
 from stack.kafka import Broker, Options
 from tests.repo.promise import kept
 from tests.repo.promise.recorders import files
 from tests.system.service import Service
 
 
-def record(work, out):
+def record(work, out, program):
     with tarfile.open(out.parent / "cluster/kafka.tar.xz") as archive:
         archive.extractall(work)
     (work / "kafka/ports.json").unlink()
@@ -19,8 +18,7 @@ def record(work, out):
     try:
         # A clean stop stores the read models. The second run is killed.
         for end in (Service.stop, Service.kill):
-            with Service(RELEASE / "examples/beneficiary/beneficiary", work / "data", "--queries_only",
-                         f"--kafka_brokers={broker.bootstrap}") as service:
+            with Service(program, work / "data", "--queries_only", f"--kafka_brokers={broker.bootstrap}") as service:
                 end(service)
     finally:
         broker.stop(clean=False)
@@ -29,4 +27,4 @@ def record(work, out):
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory(prefix="daybook-kept-") as name:
-        record(pathlib.Path(name), files.output_folder())
+        record(pathlib.Path(name), *files.arguments("BENEFICIARY"))

@@ -148,8 +148,10 @@ absl::Status KafkaConsumer::AssignTopics(std::vector<std::string> topics, std::s
   const absl::Duration deadline = MonotonicNow() + timeout;
   std::vector<Start> all(starts.begin(), starts.end());
   std::map<std::string, std::int32_t> counts;
+  std::vector<Start> resumed = all;
+  std::erase_if(resumed, [](const Start& start) { return start.next <= Offset(); });
   for (const std::string& topic : topics) {
-    const absl::StatusOr<std::int32_t> count = AskCount(topic, starts, deadline - MonotonicNow());
+    const absl::StatusOr<std::int32_t> count = AskCount(topic, resumed, deadline - MonotonicNow());
     if (!count.ok() && !absl::IsNotFound(count.status())) return count.status();
     counts[topic] = count.value_or(0);
     for (std::int32_t i = 0; i < counts[topic]; ++i) {
@@ -170,13 +172,12 @@ absl::Status KafkaConsumer::AssignTopics(std::vector<std::string> topics, std::s
   return Replace(std::move(topics), all, deadline - MonotonicNow());
 }
 
-// How many partitions a topic has; more patiently if some of it has been read.
-absl::StatusOr<std::int32_t> KafkaConsumer::AskCount(const std::string& topic, std::span<const Start> starts,
+// How many partitions a topic has. It waits for the `expected` ones, which a lagging broker may not know yet.
+absl::StatusOr<std::int32_t> KafkaConsumer::AskCount(const std::string& topic, std::span<const Start> expected,
                                                      absl::Duration timeout) const {
   std::int32_t known = 0;
-  for (const Start& start : starts) {
-    const bool was_read = start.partition.topic == topic && start.next > Offset();
-    if (was_read) known = std::max(known, start.partition.partition.value() + 1);
+  for (const Start& start : expected) {
+    if (start.partition.topic == topic) known = std::max(known, start.partition.partition.value() + 1);
   }
   if (known == 0) return AskPartitionCount(client_->get(), topic, timeout);
   return AskKnownPartitionCount(client_->get(), topic, known, timeout);

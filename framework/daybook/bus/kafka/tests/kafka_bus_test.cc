@@ -12,6 +12,7 @@
 #include <fstream>
 #include <map>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/synchronization/mutex.h"
@@ -137,6 +138,20 @@ TEST(KafkaBusTest, WhoeverWaitsForRecordsSleeps) {
   // A poll that spins through the rest of its last millisecond costs 800 us more with the second timeout.
   const absl::Duration baseline = cost_of_poll(absl::Microseconds(2100));
   EXPECT_LT(cost_of_poll(absl::Microseconds(2900)) - baseline, absl::Microseconds(300));
+}
+
+// To a consumer, a topic that is created late looks like a broker that learns of it late.
+TEST(KafkaBusTest, AssignWaitsUntilTheBrokerKnowsANewTopic) {
+  const auto bus = *OpenKafkaBus(Plain());
+  const auto consumer = *bus->NewConsumer({.name = "test"});
+  const Start start = {.partition = {"known-late", BusPartition(0)}};
+  ASSERT_TRUE(absl::IsNotFound(consumer->Offsets(start.partition, kBrokerLimit).status()));  // connects
+  const std::jthread creator(
+      [&] { EXPECT_TRUE(bus->admin().CreateTopic({.topic = "known-late"}, kBrokerLimit).ok()); });
+  const absl::Duration before = MonotonicNow();
+  const absl::Status assigned = consumer->Assign({&start, 1}, kBrokerLimit);
+  const bool has_waited = MonotonicNow() - before > absl::Seconds(4);  // a starved broker can outlast its patience
+  EXPECT_TRUE(assigned.ok() || has_waited) << assigned;
 }
 
 // Makes a topic and takes a record through it.

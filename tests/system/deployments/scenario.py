@@ -6,7 +6,7 @@ import json
 import time
 import unittest
 import uuid
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 import daybook
@@ -170,15 +170,26 @@ class Scenario:
         self.request(403, "GET /events", None, rights("c1"), process)
 
     def check_console(self, process: Process) -> None:
-        def events(query: str) -> Any:
-            return json.loads(web.ask(f"http://{process.admin}/console/{query}").body)["events"]
+        """The console limits the time of each search, so a page may end early."""
+        def get(query: str) -> Any:
+            return json.loads(web.ask(f"http://{process.admin}/console/{query}").body)
 
-        [old] = events("events?key=c1-ann&type=SignedUp")
-        check.assertEqual(old["read_as"][0]["event"]["email"], "ann@example.org")
-        for order in events("events?type=CardOrdered")[:3]:
-            tree = events(f"causes?event={order['partition']}:{order['position']}")
+        def search(query: str) -> Iterator[Any]:
+            cursor = ""
+            while cursor is not None:
+                page = get(f"events?{query}&cursor={cursor}")
+                yield from page["events"]
+                cursor = page["next"]
+
+        def has_causes(order: Any) -> bool:
+            tree = get(f"causes?event={order['partition']}:{order['position']}")["events"]
             check.assertEqual({event["stream"].split("/")[1] for event in tree}, {order["stream"].split("/")[1]})
-            check.assertEqual(["parent" in event for event in tree[:2]], [False, True])
+            return ["parent" in event for event in tree[:2]] == [False, True]
+
+        [old] = search("key=c1-ann&type=SignedUp")
+        check.assertEqual(old["read_as"][0]["event"]["email"], "ann@example.org")
+        for order in itertools.islice(search("type=CardOrdered"), 3):
+            wait_until(has_causes, "the console finds the causes of an order", order)
 
     def switch_read_model(self, process: Process) -> None:
         check.assertEqual({row["model_version"] for row in self.rows(process)}, {1})

@@ -20,6 +20,7 @@ from stack.handler import QuietHandler
 from tests.system.service import Service
 
 TRANSFERS = ""
+CONNECTIONS_MAX = 64  # to one participant
 
 
 class Proxy(http.server.ThreadingHTTPServer):
@@ -77,8 +78,17 @@ class IsolationTest(unittest.TestCase):
             self.assertTrue(wait_until(lambda: self.proxy.asked.count("quick") > asked, 60))
             return self.metric("process_calls_failed_total") == timeouts
 
-        # On a busy machine, the hanging calls time out one after another, so many attempts can coincide with one.
-        self.assertTrue(wait_until(overtakes, 60), "it waits until hanging calls have timed out")
+        def overtakes_after_a_restart() -> bool:
+            self.service.kill()
+            asked = self.proxy.asked.count("slow")
+            self.service = self.enterContext(Service(TRANSFERS, self.service.data_dir))
+            self.assertTrue(wait_until(lambda: self.proxy.asked.count("slow") >= asked + CONNECTIONS_MAX, 60))
+            return overtakes()
+
+        # On a slow machine, the first calls time out before the last ones start, so every attempt meets a timeout.
+        # After a restart, they all start together.
+        self.assertTrue(overtakes() or wait_until(overtakes_after_a_restart, 60),
+                        "it waits until hanging calls have timed out")
 
     def test_a_failing_call_is_reported(self) -> None:
         self.prepare("t", "broken")

@@ -6,24 +6,26 @@ is_configured_with() {
   [[ $(sed -n "s/^$2:[A-Z]*=//p" "$builds/$1/CMakeCache.txt") == "$3" ]]
 }
 
+is_ci_system() { [[ $deps == system && $(system_name) == "$ci_system" && $(uname -m) == x86_64 ]]; }
+
 # werror_for PRESET: warnings are errors where the compiler and the libraries are CI's. Elsewhere, a warning that CI
 # cannot see must not stop a user's build.
 werror_for() {
   if [[ ${DAYBOOK_WERROR:-} ]]; then
     echo "$DAYBOOK_WERROR"
-  elif [[ $deps == system && $(system_name) == "$ci_system" && $(uname -m) == x86_64 &&
-    ! $1 =~ ^(package|debug|delays)$ && ! $(other_compiler_for "$1") ]]; then
+  elif is_ci_system && [[ ! $1 =~ ^(package|debug|delays)$ && ! $(other_compiler_for "$1") ]]; then
     echo ON
   else
     echo OFF
   fi
 }
 
-# other_compiler_for PRESET: the compiler that replaces the preset's own, if any.
+# other_compiler_for PRESET: the compiler that replaces the preset's own, if any. Only CI's Clang is known to link
+# with the system's libraries and with programs that GCC builds.
 other_compiler_for() {
   if [[ $deps == conda ]]; then
     echo "$CXX"
-  elif [[ $1 == dev ]] && ! command -v clang++ >/dev/null; then
+  elif [[ $1 =~ ^(dev|asan|tsan) ]] && ! { is_ci_system && command -v clang++ >/dev/null; }; then
     echo g++
   fi
 }
@@ -73,12 +75,13 @@ prepare() {
     die "$exit_usage" "--$1 needs Debian's packages: the conda-forge environment has no Clang, and its Abseil" \
       "does not work with sanitizers. Run it on Debian 12, with DAYBOOK_DEPS=system."
   fi
+  local parts=()
   case $1 in
-    asan* | tsan*) install_packages clang sanitizers ;;
-    clang) install_packages clang ;;
-    dev) if ((EUID == 0)); then install_packages clang; else install_packages; fi ;;  # GCC serves without Clang
-    *) install_packages ;;
+    asan* | tsan*) if is_ci_system; then parts=(clang sanitizers); fi ;;
+    clang) parts=(clang) ;;
+    dev) if is_ci_system && ((EUID == 0)); then parts=(clang); fi ;;  # without root, GCC serves if Clang is missing
   esac
+  install_packages "${parts[@]}"
   note_edited_sources "$1"
   configure "$1"
   export DAYBOOK_BUILD=$root/$builds/$1  # where the scripts that follow find the programs

@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # The part of ./dev that configures and builds the presets of CMakePresets.json, each in its own folder.
 
-# is_configured_with PRESET NAME VALUE
-is_configured_with() {
-  [[ $(sed -n "s/^$2:[A-Z]*=//p" "$builds/$1/CMakeCache.txt") == "$3" ]]
-}
+readonly development_presets='^(dev|asan|tsan)'
+
+# cached PRESET NAME: a value in CMake's cache.
+cached() { sed -n "s/^$2:[A-Z]*=//p" "$builds/$1/CMakeCache.txt"; }
 
 is_ci_system() { [[ $deps == system && $(system_name) == "$ci_system" && $(uname -m) == x86_64 ]]; }
 
@@ -25,29 +25,37 @@ werror_for() {
 other_compiler_for() {
   if [[ $deps == conda ]]; then
     echo "$CXX"
-  elif [[ $1 =~ ^(dev|asan|tsan) ]] && ! { is_ci_system && command -v clang++ >/dev/null; }; then
+  elif [[ $1 =~ $development_presets ]] && ! { is_ci_system && command -v clang++ >/dev/null; }; then
     echo g++
   fi
 }
 
+# needs_fresh_cache PRESET COMPILER: whether something differs that CMake cannot change in a configured folder.
+needs_fresh_cache() {
+  if [[ $(cached "$1" CMAKE_HOME_DIRECTORY) != "$root" ]]; then return 0; fi
+  if [[ $deps == conda ]]; then
+    [[ $(cached "$1" CMAKE_TOOLCHAIN_FILE) != "$CMAKE_TOOLCHAIN_FILE" ]]
+  else
+    [[ $1 =~ $development_presets && /$(cached "$1" CMAKE_CXX_COMPILER) != */"${2:-clang++}" ]]
+  fi
+}
+
 configure() {
-  local preset=$1 folder=$builds/$1 werror compiler origin
+  local preset=$1 folder=$builds/$1 werror compiler
   werror=$(werror_for "$preset")
   compiler=$(other_compiler_for "$preset")
-  # CMake cannot change these in a configured folder.
-  origin="$root|$compiler|${CMAKE_TOOLCHAIN_FILE:-}"
-  local options=("-DDAYBOOK_WERROR=$werror" "-DDAYBOOK_ORIGIN:INTERNAL=$origin")
+  local options=("-DDAYBOOK_WERROR=$werror")
   if [[ $compiler ]]; then options+=("-DCMAKE_CXX_COMPILER=$compiler"); fi
   if [[ -f $folder/CMakeCache.txt ]]; then
-    if ! is_configured_with "$preset" DAYBOOK_ORIGIN "$origin"; then
+    if needs_fresh_cache "$preset" "$compiler"; then
       say "$folder was configured for another folder, compiler or environment"
       options+=(--fresh)
-    elif [[ -f $folder/build.ninja ]] && is_configured_with "$preset" DAYBOOK_WERROR "$werror"; then
+    elif [[ -f $folder/build.ninja && $(cached "$preset" DAYBOOK_WERROR) == "$werror" ]]; then
       return
     fi
   fi
   say "configuring $folder"
-  cmake --preset "$preset" -B "$folder" --no-warn-unused-cli "${options[@]}" >&2
+  cmake --preset "$preset" -B "$folder" "${options[@]}" >&2
 }
 
 # note_edited_sources PRESET: lists the uncommitted sources for DaybookDevelopment.cmake. A new list reruns CMake.

@@ -62,6 +62,13 @@ class BuildsTest(unittest.TestCase):
         self.commit()
         self.assertEqual(self.compiled(), [APP])
 
+    def test_options_that_were_configured_by_hand_stay(self):
+        folder = self.root / os.environ.get("DAYBOOK_BUILDS", "build") / "release"
+        subprocess.run(["cmake", "--preset=release", f"-B{folder}", "-DOWN_OPTION:BOOL=ON"], cwd=self.root, check=True,
+                       capture_output=True)
+        subprocess.run([self.root / "dev", "build", "--release", "build.ninja"], check=True, capture_output=True)
+        self.assertTrue("OWN_OPTION:BOOL=ON" in (folder / "CMakeCache.txt").read_text())
+
     def test_sources_without_git_build_and_the_variable_decides_whether_warnings_are_errors(self):
         self.edit("one", "void Unused(int parameter) {}\n")
         self.assertEqual(self.compiled(DAYBOOK_WERROR="OFF"), [APP, LISTS])

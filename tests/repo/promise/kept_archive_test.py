@@ -50,7 +50,7 @@ class ArchiveTest(kept.KeptTest):
         service = self.start(folder, (f"--kafka_brokers={broker.bootstrap}", f"--topics={','.join(TOPICS)}"))
         self.assert_eventually(lambda: b'"later"' in service.request("GET", "/archive?id=later")[2], True)
         self.assertEqual([one["id"] for one in self.get(service, f"/events?wait=0&after={facts['cursor']}")["events"]],
-                         ["unread", "later"], data_fault("events are lost, repeated or no longer erased"))
+                         ["unread", "later"], data_fault("events are missing or duplicated, or erased ones returned"))
         self.assert_eventually(lambda: service.metric_values('archive_records_total{outcome="duplicate"}'), [2])
         self.assertEqual(service.metric_values("archive_erasures_skipped"), [1])
         self.assert_erasure_continues(service, folder, kept_erasures=2)

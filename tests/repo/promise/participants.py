@@ -8,6 +8,7 @@ import json
 import threading
 
 from stack.base import HOST
+from stack.handler import QuietHandler
 
 SECRET = bytes(range(32))
 MEDIA_TYPE = "application/vnd.interoperability.transfers+json;version=1.1"
@@ -26,20 +27,14 @@ class Participants(http.server.ThreadingHTTPServer):
         self.server_close()
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
+class Handler(QuietHandler):
     def accept(self):
         text = self.path + self.rfile.read(int(self.headers["Content-Length"])).decode()
         calls = {(name, self.command) for name, key in self.server.transfers.items() if key in text}
         self.server.calls.update(calls)
-        self.send_response(503 if calls & self.server.failing else 200)
-        self.send_header("Content-Length", "0")
-        self.send_header("Connection", "close")
-        self.end_headers()
+        self.respond(503 if calls & self.server.failing else 200, headers={"Connection": "close"})
 
     do_POST = do_PUT = do_PATCH = accept
-
-    def log_message(self, *_):
-        pass
 
 
 def encode(value):

@@ -6,12 +6,11 @@ from typing import Any
 
 from stack.base import Problem
 from tests import ROOT
-from tests.repo.check import ledger, libraries, required, sanitizers, sources
+from tests.repo.check import analyzer, ledger, libraries, required, sanitizers, sources, tidy
 from tests.repo.check.tasks import Plan, Scope, Step, Task, dev_test, python
 from tests.repo.house.listed_tests import listed_tests
 from tests.repo.house.needed_targets import Selection, executables
 from tests.repo.house.run_tests import escaped
-from tests.repo.lint import new_files
 
 SECOND_TIER_PIECES = 6
 REQUIRED_TESTS = f"{required.PROMISE_TESTS}|{required.KAFKA_SCENARIO}"
@@ -54,13 +53,16 @@ def whole_sanitizer_builds(digest: str) -> Iterator[Task]:
         yield Task(f"{sanitizer} on all modules", steps, digest, required.missing_system_libraries())
 
 
-def tidy_per_file() -> Iterator[Task]:
-    modules: dict[str, list[str]] = {}
-    for path in sorted(sources.new_cpp_files()):
-        modules.setdefault(new_files.module_of(path), []).append(path)
-    for module, paths in modules.items():
-        step = Step(python("tests/repo/lint/new_files.py", "--cpp", module), stops_itself=True)
-        yield Task(f"analyzer on {module}", [step], sources.digest({".clang-tidy", *sources.with_includes(paths)}),
+def analyzer_per_module() -> Iterator[Task]:
+    for module, paths in analyzer.files_by_module().items():
+        yield Task(f"analyzer on {module}", [Step(python("-m", analyzer.__name__, module))], analyzer.digest(paths),
+                   required.missing_tidy())
+
+
+def tidy_on_remaining_targets(scope: Scope, digest: str) -> Iterator[Task]:
+    scope.configure("release")
+    if names := [one.name for one in tidy.candidates() if ledger.read(one.entry).digest != one.digest]:
+        yield Task("clang-tidy on the remaining targets", [Step(python("-m", tidy.__name__, *names))], digest,
                    required.missing_tidy())
 
 
@@ -75,7 +77,8 @@ def pieces(scope: Scope) -> Iterator[Task]:
     if scope.changes:
         yield Task("other libraries on the remaining targets", [required.compile_step(one) for one in libraries.PINS],
                    digest, required.missing_micromamba())
-    yield from tidy_per_file()
+        yield from tidy_on_remaining_targets(scope, digest)
+    yield from analyzer_per_module()
 
 
 def rotation(scope: Scope) -> Plan:

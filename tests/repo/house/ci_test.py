@@ -21,9 +21,9 @@ ROTATION = ["build --release daybook_installable",
             "build", r"test --rest --retry -- -R ^(a\.kafka)$", "build", r"test --rest --retry -- -R ^(b\.page)$",
             "build --tsan-core", "test --tsan-core --all --retry -- -LE ^slow$",
             "build --asan-core", "test --asan-core --all --retry -- -LE ^slow$",
-            "build --release", "test --release --first --retry", "build --clang",
-            *(f"new_files.py --cpp framework/daybook/{module}" for module in sorted(MODULES))]
+            "build --release", "test --release --first --retry", "build --clang"]
 IMPLICIT = "class {0} {{\n public:\n  {0}(int value);\n}};\n"
+NULL_READ = "inline int {0}() {{\n  int* value = nullptr;\n  return *value;\n}}\n"
 
 
 class StagesTest(SampleProjectTest):
@@ -34,6 +34,7 @@ class StagesTest(SampleProjectTest):
         code, output = self.ci()
         self.assertEqual((code, self.calls()), (0, REQUIRED + SANITIZERS + ROTATION), output)
         self.assertEqual(output.splitlines()[-1], "29 passed, 0 failed")
+        self.assertEqual(re.findall(r"\[1/1\] framework/daybook/(\w+)/code.cc: passed", output), sorted(MODULES))
         environments = (self.root / "build/environments").read_text().splitlines()
         self.assertEqual(environments[:5], [""] * 5, "required stages change no option, and have no cut-off")
         self.assertTrue(all(environments[5:]))
@@ -159,6 +160,11 @@ class SelectionTest(SampleProjectTest):
         self.assertIn("libraries current store tool_test app bus http tool store_test app_test bus_test http_test\n",
                       self.check("--plan", "--stage=compile")[1])
 
+    def test_the_rotation_runs_clang_tidy_on_the_targets_that_have_not_passed_it(self):
+        self.run_program(sys.executable, "-m", "tests.repo.check.tidy", *MODULES, "app_test", "bus_test")
+        self.assertIn("check.tidy store_test http_test tool_test\n",
+                      self.check("--ci", "--plan", "--stage=rotation")[1])
+
     def test_a_shallow_clone_uses_the_commits_that_it_has(self):
         for depth, expected in ((2, ["tool"]), (1, ["store", "app", "bus"])):
             self.git("clone", f"--depth={depth}", f"file://{self.root}", "build/shallow")
@@ -201,6 +207,21 @@ class ChecksTest(SampleProjectTest):
             code, output = self.check("--stage=lint")
             self.assertEqual((code, re.findall(r"app/(\w+\.h):\d+:\d+: ", output)), (len(found), found), output)
             self.assertIn("[1/1] clang-tidy of app: ", output)
+
+    @unittest.skipUnless(shutil.which("clang-tidy-14"), "clang-tidy-14 is not installed")
+    def test_the_analyzer_follows_paths_in_each_new_source_and_header(self):
+        self.write("build/bin/clang-tidy-14", f'#!/bin/sh\nexec {shutil.which("clang-tidy-14")} "$@"\n')
+        analyze = (sys.executable, "-m", "tests.repo.check.analyzer", "framework/daybook/app")
+        self.assertEqual(self.run_program(*analyze)[0], 0)
+        for name, included in (("code.cc", "first.h"), ("first.h", "old.h"), ("old.h", "second.h"), ("second.h", ""),
+                               ("unused.h", ""), ("tests/code_test.cc", "")):
+            stem, include = pathlib.Path(name).stem, f'#include "daybook/app/{included}"' if included else ""
+            self.write(f"framework/daybook/app/{name}",
+                       f"#ifndef {stem}_\n#define {stem}_\n{include}\n{NULL_READ.format(stem)}#endif\n")
+        for _ in range(2):  # a failure is not recorded as a pass
+            code, output = self.run_program(*analyze)
+            found = re.findall(r"(?m)^framework/daybook/app/(\S+):6:10: error: Dereference", output)
+            self.assertEqual((code, sorted(found)), (1, ["code.cc", "first.h", "second.h", "unused.h"]), output)
 
 
 if __name__ == "__main__":

@@ -9,6 +9,8 @@ The older files, listed in existing_files.txt, are exempt. The rules are in .cla
 need no type annotations, and the slow analyzer of clang-tidy leaves them out. What is missing is made first: the
 preset `clang` in build/clang, the headers generated there, and the Python tools.
 
+Each C++ file is parsed by itself. For whole modules, tidy.py and analyzer.py in tests/repo/check are far cheaper.
+
 DAYBOOK_TEST_UNTIL (seconds since 1970; CI sets it) is the moment from which the remaining C++ files are skipped. What
 was found until then is reported as usual. The files changed last are checked first.
 
@@ -42,6 +44,10 @@ BUILD = ROOT / "build" / "clang"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "daybook-clang-tidy"
 BY_HAND = "./dev build --clang"
 SUFFIXES = (".cc", ".h", ".py")
+# Only newer libraries than Debian 12's can compile these, and clang-tidy runs with Debian 12's.
+UNCOMPILABLE = {"framework/daybook/base/internal/abseil_versions.cc"}
+# Inlines only small functions, and limits the work for each function: docs/internals/design/build.md.
+ANALYZER_OPTIONS = ["-Xclang", "-analyzer-config", "-Xclang", "mode=shallow,max-nodes=10000"]
 
 
 def run(argv: list[str], **environment: str) -> subprocess.CompletedProcess[str]:
@@ -131,7 +137,7 @@ def tidy(path: str, options: list[str]) -> str:
         return ""
     checks = ["--checks=-clang-analyzer-*"] if is_test(path) else []
     found = run(["clang-tidy-14", "--quiet", "--warnings-as-errors=*", "--header-filter=^$", *checks, path,
-                 "--", "-xc++", *options])
+                 "--", "-xc++", *options, *ANALYZER_OPTIONS])
     if found.returncode == 0:
         if mark is not None:
             mark.parent.mkdir(parents=True, exist_ok=True)
@@ -199,7 +205,7 @@ def check_python(paths: list[str]) -> Iterator[str]:
 
 
 def read_exempt() -> set[str]:
-    return {line for line in lint.EXEMPT_FROM_TIDY if not line.startswith("#")}
+    return {line for line in lint.EXEMPT_FROM_TIDY if not line.startswith("#")} | UNCOMPILABLE
 
 
 def module_of(path: str) -> str:

@@ -16,6 +16,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/cdc/internal/column_reader.h"
+#include "daybook/cdc/internal/column_text.h"
 #include "daybook/cdc/internal/likely_cause.h"
 #include "daybook/cdc/internal/misread.h"
 
@@ -28,6 +29,8 @@ using internal::Misread;
 
 constexpr std::string_view kNewKeyHeader = "__debezium.newkey";
 constexpr std::string_view kOldKeyHeader = "__debezium.oldkey";
+// Debezium nests at most two, and each one takes a stack frame.
+constexpr int kPayloadDepthMax = 8;
 
 // The transaction part of "txid:lsn". Ids that are no numbers (other connectors) are hashed; the top bit keeps the two
 // kinds apart.
@@ -92,6 +95,15 @@ struct Envelope {
   bool is_cloud_event = false;
 };
 
+// A time that no event can carry counts as absent, like one that is not a number.
+std::int64_t CommitMicros(const Envelope& envelope) {
+  constexpr std::int64_t kYear10000Micros = 253'402'300'800'000'000;
+  const std::int64_t micros =
+      envelope.time_us ? *envelope.time_us
+                       : internal::MicrosFromNumber(envelope.time_ms.value_or(0), internal::TimeUnit::kMillis);
+  return micros > -kYear10000Micros && micros < kYear10000Micros ? micros : 0;
+}
+
 // The first element of Debezium's `sequence`, ["end of the last commit","lsn"] as text. nullopt: null, or not that.
 std::optional<std::uint64_t> FirstOfSequence(std::string_view text) {
   if (text.substr(0, 2) != "[\"") return std::nullopt;
@@ -123,9 +135,9 @@ struct ChangeParser::Impl {
   absl::Status ParseValue(const Record& record, Change& change);
   int TableOfEnvelope(std::string_view topic, int hint);
   absl::Status ReadAgainWithoutRow(simdjson::padded_string_view text, Change& change);
-  absl::Status ReadEnvelope(json::object object, int table, bool inside_payload, Change& change);
+  absl::Status ReadEnvelope(json::object object, int table, int depth, Change& change);
   absl::Status ReadEnvelopeMember(json::field& field, int table, Change& change, bool& known);
-  absl::Status ReadPayload(json::value value, int table, Change& change);
+  absl::Status ReadPayload(json::value value, int table, int depth, Change& change);
   absl::Status ReadCloudEventMember(json::field& field, int table, Change& change);
   absl::Status ReadSource(json::value value);
   absl::Status ReadTransactionBlock(json::value value);
@@ -134,7 +146,7 @@ struct ChangeParser::Impl {
   absl::Status ReadRow(json::object row, int table, Change& change);
   absl::Status ReadSchema(json::value value);
   absl::Status ReadKey(std::string_view text, std::string_view place, int table, std::string& out);
-  absl::Status ReadKeyObject(json::object object, std::string_view place, int table, std::string& out);
+  absl::Status ReadKeyObject(json::object object, std::string_view place, int table, int depth, std::string& out);
   absl::Status Finish(const Record& record, Change& change);
   absl::Status FinishRow(const Record& record, Change& change);
   absl::Status FinishTransaction(Change& change);
@@ -330,20 +342,21 @@ absl::Status ChangeParser::Impl::ReadSchema(json::value value) {
   return absl::OkStatus();
 }
 
-absl::Status ChangeParser::Impl::ReadPayload(json::value value, int table, Change& change) {
+absl::Status ChangeParser::Impl::ReadPayload(json::value value, int table, int depth, Change& change) {
   json::object object;
   if (value.get_object().get(object) != simdjson::SUCCESS) {
     bool null = false;
     envelope.has_others = value.is_null().get(null) != simdjson::SUCCESS || !null;  // null: as a tombstone
     return absl::OkStatus();
   }
-  return ReadEnvelope(object, table, true, change);
+  if (depth == kPayloadDepthMax) return Misread("payload", "nested too deeply");
+  return ReadEnvelope(object, table, depth + 1, change);
 }
 
 absl::Status ChangeParser::Impl::ReadCloudEventMember(json::field& field, int table, Change& change) {
   const json::raw_json_string name = field.key();
   std::string_view text;
-  if (name == "data") return ReadPayload(field.value(), table, change);
+  if (name == "data") return ReadPayload(field.value(), table, 0, change);
   if (name == "iodebeziumop") {
     if (field.value().get_string().get(text) == simdjson::SUCCESS) envelope.operation = std::string(text);
   } else if (name == "iodebeziumschema") {
@@ -410,7 +423,7 @@ absl::Status ChangeParser::Impl::ReadEnvelopeMember(json::field& field, int tabl
   return absl::OkStatus();
 }
 
-absl::Status ChangeParser::Impl::ReadEnvelope(json::object object, int table, bool inside_payload, Change& change) {
+absl::Status ChangeParser::Impl::ReadEnvelope(json::object object, int table, int depth, Change& change) {
   for (auto member : object) {
     json::field field;
     DAYBOOK_CDC_JSON("", std::move(member).get(field));
@@ -418,20 +431,20 @@ absl::Status ChangeParser::Impl::ReadEnvelope(json::object object, int table, bo
     if (name == "schema") {
       DAYBOOK_RETURN_IF_ERROR(ReadSchema(field.value()));
     } else if (name == "payload") {
-      DAYBOOK_RETURN_IF_ERROR(ReadPayload(field.value(), table, change));
-    } else if (!inside_payload && name == "specversion") {
+      DAYBOOK_RETURN_IF_ERROR(ReadPayload(field.value(), table, depth, change));
+    } else if (depth == 0 && name == "specversion") {
       envelope.is_cloud_event = true;
     } else {
       bool known = false;
       DAYBOOK_RETURN_IF_ERROR(ReadEnvelopeMember(field, table, change, known));
       envelope.has_others = envelope.has_others || !known;
-      if (!known && !inside_payload) DAYBOOK_RETURN_IF_ERROR(ReadCloudEventMember(field, table, change));
+      if (!known && depth == 0) DAYBOOK_RETURN_IF_ERROR(ReadCloudEventMember(field, table, change));
     }
   }
   return absl::OkStatus();
 }
 
-absl::Status ChangeParser::Impl::ReadKeyObject(json::object object, std::string_view place, int table,
+absl::Status ChangeParser::Impl::ReadKeyObject(json::object object, std::string_view place, int table, int depth,
                                                std::string& out) {
   const std::vector<int>& key_columns = catalog->key_columns(table);
   const Table& schema = catalog->tables()[static_cast<std::size_t>(table)];
@@ -445,7 +458,8 @@ absl::Status ChangeParser::Impl::ReadKeyObject(json::object object, std::string_
     if (json::object inner;  // key columns can have these names too
         (name == "payload" || name == "schema") && field.value().get_object().get(inner) == simdjson::SUCCESS) {
       if (name == "schema") continue;
-      return ReadKeyObject(inner, place, table, out);
+      if (depth == kPayloadDepthMax) return Misread(place, "nested too deeply");
+      return ReadKeyObject(inner, place, table, depth + 1, out);
     }
     for (std::size_t i = 0; i < key_columns.size(); ++i) {
       const Column& column = schema.columns[static_cast<std::size_t>(key_columns[i])];
@@ -477,7 +491,7 @@ absl::Status ChangeParser::Impl::ReadKey(std::string_view text, std::string_view
   if (document.get_object().get(object) != simdjson::SUCCESS) {
     return Misread(place, absl::StrCat("expected an object: ", internal::LikelyCause(text)));
   }
-  return ReadKeyObject(object, place, table, out);
+  return ReadKeyObject(object, place, table, 0, out);
 }
 
 absl::Status ChangeParser::Impl::FinishTransaction(Change& change) {
@@ -584,7 +598,7 @@ absl::Status ChangeParser::Impl::ParseTombstone(const Record& record, Change& ch
 }
 
 absl::Status ChangeParser::Impl::Finish(const Record& record, Change& change) {
-  change.source_time_us = envelope.time_us ? *envelope.time_us : envelope.time_ms.value_or(0) * 1000;
+  change.source_time_us = CommitMicros(envelope);
   change.database = envelope.database;
   change.connector_version = envelope.version;
   if (envelope.transaction) {
@@ -622,7 +636,7 @@ absl::Status ChangeParser::Impl::ReadAgainWithoutRow(simdjson::padded_string_vie
   json::object object;
   DAYBOOK_CDC_JSON("", parser.iterate(text).get(document));
   DAYBOOK_CDC_JSON("", document.get_object().get(object));
-  return ReadEnvelope(object, -1, false, change);
+  return ReadEnvelope(object, -1, 0, change);
 }
 
 // `hint`: the table that the topic had before, usually right.
@@ -649,7 +663,7 @@ absl::Status ChangeParser::Impl::ParseValue(const Record& record, Change& change
         document.get_object().get(object) != simdjson::SUCCESS) {
       return Misread("", absl::StrCat("not a change event: ", internal::LikelyCause(*record.value)));
     }
-    const absl::Status read = ReadEnvelope(object, table, false, change);
+    const absl::Status read = ReadEnvelope(object, table, 0, change);
     // Even if a column was bad: whose record it is decides what becomes of it, and `source` follows `after`.
     if (!read.ok() && table >= 0 && !ReadAgainWithoutRow(text, change).ok()) {
       change.table = table;

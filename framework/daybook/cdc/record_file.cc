@@ -90,6 +90,13 @@ absl::Status ReadNumber(std::string_view member, json::value value, std::int64_t
   return absl::OkStatus();
 }
 
+// A time that overflows as microseconds counts as unknown.
+absl::Status ReadMillis(std::string_view member, json::value value, std::int64_t& out) {
+  DAYBOOK_RETURN_IF_ERROR(ReadNumber(member, value, out));
+  if (out < INT64_MIN / 1000 || out > INT64_MAX / 1000) out = 0;
+  return absl::OkStatus();
+}
+
 using HeaderParts = std::optional<Stretch>[2];
 
 // {"key","value"}, as rpk writes a header.
@@ -166,8 +173,8 @@ absl::Status ReadMember(json::field& field, std::string& bytes, RawRecord& recor
     seen.offset = true;
     return ReadNumber("offset", value, record.offset);
   }
-  if (name == "timestamp") return ReadNumber("timestamp", value, record.timestamp_ms);
-  if (name == "ts") return ReadNumber("ts", value, record.timestamp_ms);
+  if (name == "timestamp") return ReadMillis("timestamp", value, record.timestamp_ms);
+  if (name == "ts") return ReadMillis("ts", value, record.timestamp_ms);
   if (name == "key") return ReadBytes("key", value, bytes, record.key);
   if (name == "value") return ReadBytes("value", value, bytes, record.value);
   if (name == "payload") return ReadBytes("payload", value, bytes, record.value);

@@ -70,13 +70,16 @@ ColumnForm ColumnReader::FormOf(const Column& column) const {
   return found == forms_->end() ? ColumnForm() : found->second;
 }
 
-absl::Status ColumnReader::ReadDecimal(json::value value, const Column& column, Value& out) const {
+absl::Status ColumnReader::ReadDecimal(json::value value, const Column& column, Value& out, bool& is_left_out) const {
   json::json_type type;
   DAYBOOK_CDC_JSON(column.name, value.type().get(type));
   std::optional<std::string> text;
   if (type == json::json_type::string) {
     std::string_view raw;
+    // simdjson's buffer has room for each string once, so a second get_string() can overflow it.
     DAYBOOK_CDC_JSON(column.name, value.get_string().get(raw));
+    is_left_out = IsPlaceholder(raw);
+    if (is_left_out) return absl::OkStatus();
     text = DecimalFromText(raw, column);
   } else if (type == json::json_type::number) {
     std::string_view token = value.raw_json_token();
@@ -149,11 +152,8 @@ absl::Status ColumnReader::Read(json::value value, const Column& column, Value& 
     case ColumnType::kTimestampMicros:
     case ColumnType::kTimestampMillis:
       return ReadTime(value, column, out);
-    case ColumnType::kDecimal: {
-      std::string_view text;
-      is_left_out = value.get_string().get(text) == simdjson::SUCCESS && IsPlaceholder(text);
-      return is_left_out ? absl::OkStatus() : ReadDecimal(value, column, out);
-    }
+    case ColumnType::kDecimal:
+      return ReadDecimal(value, column, out, is_left_out);
     case ColumnType::kFloat: {
       std::string_view token = value.raw_json_token();
       token = token.substr(0, token.find_last_not_of(" \t\r\n") + 1);

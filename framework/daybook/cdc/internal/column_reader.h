@@ -43,7 +43,7 @@ class ColumnReader {
 
  private:
   absl::Status ReadText(simdjson::ondemand::value value, const Column& column, Value& out, bool& is_left_out) const;
-  absl::Status ReadDecimal(simdjson::ondemand::value value, const Column& column, Value& out) const;
+  absl::Status ReadDecimal(simdjson::ondemand::value value, const Column& column, Value& out, bool& is_left_out) const;
   absl::Status ReadTime(simdjson::ondemand::value value, const Column& column, Value& out) const;
   std::optional<std::string> DecimalFromText(std::string_view raw, const Column& column) const;
   ColumnForm FormOf(const Column& column) const;

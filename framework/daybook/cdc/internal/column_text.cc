@@ -196,7 +196,7 @@ std::optional<std::string> ParseDecimalNumber(std::string_view token, int scale)
   const std::size_t e = token.find_first_of("eE");
   std::int64_t exponent = 0;
   if (e != std::string_view::npos && !absl::SimpleAtoi(ToAbsl(token.substr(e + 1)), &exponent)) return std::nullopt;
-  if (std::abs(exponent) > kExponentMax) return std::nullopt;
+  if (exponent < -kExponentMax || exponent > kExponentMax) return std::nullopt;
   std::string digits(token.substr(0, e));
   const std::size_t point = std::min(digits.find('.'), digits.size());
   digits.erase(point, 1);

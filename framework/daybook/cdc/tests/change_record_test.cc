@@ -259,5 +259,34 @@ TEST_F(ChangeRecordTest, MutatedRecordsNeverCrash) {
   EXPECT_GT(refused, kRounds / 4);
 }
 
+TEST_F(ChangeRecordTest, AnImpossibleCommitTimeIsAbsent) {
+  for (const std::string time :
+       {R"("ts_ms":9223372036854775807)", R"("ts_ms":-9223372036854775807)", R"("ts_us":253402300800000000)"}) {
+    const std::string value = R"({"op":"t","source":{"schema":"public","table":"owner",)" + time + "}}";
+    ASSERT_EQ(Parse(make_.Raw("bos.public.owner", std::nullopt, value)), absl::OkStatus());
+    EXPECT_EQ(change_.source_time_us, 0) << time;
+  }
+}
+
+TEST_F(ChangeRecordTest, ADecimalWithTheLeastExponentIsRefused) {
+  EXPECT_EQ(ParseOwner(R"({"id":1,"name":"a","size":1e-9223372036854775808})").code(),
+            absl::StatusCode::kInvalidArgument);
+}
+
+TEST_F(ChangeRecordTest, ADecimalMayFillMostOfItsRecord) {
+  const std::string digits = std::string(131'072, '7') + ".25";  // the most that PostgreSQL allows before the point
+  ASSERT_EQ(ParseOwner(R"({"id":1,"name":"a","size":")" + digits + "\"}"), absl::OkStatus());
+  EXPECT_TRUE(Column("size") == Value(Decimal{digits}));
+}
+
+TEST_F(ChangeRecordTest, DeeplyNestedPayloadsAreRefused) {
+  constexpr std::size_t kDepth = 80'000;
+  std::string nested;
+  for (std::size_t i = 0; i < kDepth; ++i) nested += R"({"payload":)";
+  nested += R"({"id":1})" + std::string(kDepth, '}');
+  EXPECT_THAT(Parse(make_.Raw("bos.public.owner", std::nullopt, nested)).ToString(), HasSubstr("nested too deeply"));
+  EXPECT_THAT(Parse(make_.Raw("bos.public.owner", nested, std::nullopt)).ToString(), HasSubstr("nested too deeply"));
+}
+
 }  // namespace
 }  // namespace daybook::cdc

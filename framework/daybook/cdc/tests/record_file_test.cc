@@ -246,5 +246,13 @@ TEST_F(RecordFileTest, MutatedLinesNeverCrash) {
   EXPECT_GT(seen.bad.size(), 1000u);
 }
 
+TEST_F(RecordFileTest, ATimestampThatOverflowsAsMicrosecondsIsUnknown) {
+  const auto file = RecordFile::Open(Write(R"({"topic":"t","partition":0,"offset":1,"ts":1700000000000000000})"));
+  RecordBatch batch;
+  ASSERT_TRUE(file.value()->Read(1, batch).ok());
+  ASSERT_EQ(batch.records().size(), 1u);
+  EXPECT_EQ(batch.records()[0].timestamp_ms, 0);
+}
+
 }  // namespace
 }  // namespace daybook::cdc

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json/value.hpp>
 #include <charconv>
+#include <cmath>
 #include <string_view>
 #include <vector>
 
@@ -40,6 +41,15 @@ void AppendNumber(Number number, std::string& out) {
   out.append(buffer, end);
 }
 
+// Boost.JSON 1.81 reads 1e999 as infinity, and 0e999 as NaN. JSON has no words for them.
+void AppendDouble(double number, std::string& out) {
+  if (std::isinf(number)) {
+    out += number > 0 ? "1e999" : "-1e999";
+  } else {
+    AppendNumber(std::isnan(number) ? 0.0 : number, out);
+  }
+}
+
 void Append(const json::value& value, std::string& out);
 
 void AppendObject(const json::object& object, std::string& out) {
@@ -74,7 +84,7 @@ void Append(const json::value& value, std::string& out) {
       AppendNumber(value.get_uint64(), out);
       break;
     case json::kind::double_:
-      AppendNumber(value.get_double(), out);
+      AppendDouble(value.get_double(), out);
       break;
     case json::kind::string:
       AppendJsonString({value.get_string().data(), value.get_string().size()}, out);

@@ -51,5 +51,9 @@ TEST(JsonTextTest, EscapesNeitherHideNorFakeADuplicateField) {
   }
 }
 
+TEST(CanonicalJsonTest, NumbersWithHugeExponentsStayJson) {
+  EXPECT_EQ(CanonicalJson(boost::json::parse("[2e999,-2e999,0e999]")), "[1e999,-1e999,0]");
+}
+
 }  // namespace
 }  // namespace daybook::app

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
+#include <limits>
 #include <string>
 #include <vector>
 
@@ -90,6 +91,26 @@ TEST(MessageJsonTest, WhatHasNoMeaningIsNamed) {
     ASSERT_EQ(malformed.size(), 1u) << text;
     EXPECT_EQ(malformed.front().pointer, pointer) << text;
   }
+}
+
+TEST(MessageJsonTest, TheLargestFloatReadsBack) {
+  Kinds message;
+  message.set_single(std::numeric_limits<float>::max());
+  Kinds again;
+  EXPECT_TRUE(Read(Write(message), again).empty());
+  EXPECT_EQ(again.single(), message.single());
+  EXPECT_EQ(Read(R"({"single":3.4028236e38,"real":1e999})", again).size(), 2u);
+}
+
+TEST(MessageJsonTest, ViolationsDoNotMultiplyALongMapKey) {
+  const std::string key(20'000, '0');
+  std::string text = R"({"by_number":{")" + key + R"(":{"first":1)";
+  for (int i = 0; i < 1000; ++i) text += ",\"" + std::to_string(i) + "\":1";
+  Kinds message;
+  const std::vector<Violation> malformed = Read(text + "}}}", message);
+  ASSERT_FALSE(malformed.empty());
+  EXPECT_EQ(malformed.front().pointer, "/by_number/" + key + "/first");
+  EXPECT_LT(malformed.size(), 10u);
 }
 
 }  // namespace

@@ -94,6 +94,16 @@ std::string_view UnparsedSyntax(std::string_view path, std::string_view place) {
   return path.ends_with(';') || path.ends_with(',') ? "ends with a separator" : "";
 }
 
+// There are no escapes, so it looks for quotes that `value` does not close early.
+std::string InQuotes(std::string_view value) {
+  const std::string text(value);
+  const std::string usual = text.find('"') == std::string::npos ? '"' + text + '"' : "'" + text + "'";
+  for (const std::string& quoted : {usual, '"' + text + '"', "\u201C" + text + "\u201D", "\u2018" + text + "\u2019"}) {
+    if (Unquote(quoted) == value) return quoted;
+  }
+  return usual;
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<GivenSetting>> ReadConfigFile(const std::string& path) {
@@ -125,8 +135,7 @@ absl::StatusOr<std::vector<GivenSetting>> ReadConfigFile(const std::string& path
 
 std::string ConfigLine(std::string_view name, std::string_view value) {
   const bool is_plain = !StartsWithQuote(value) && WithoutComment(StripBlanks(value)) == value;
-  const char* const quote = is_plain ? "" : (value.find('"') == std::string_view::npos ? "\"" : "'");
-  return absl::StrCat(ToAbsl(name), " = ", quote, ToAbsl(value), quote, "\n");
+  return absl::StrCat(ToAbsl(name), " = ", is_plain ? std::string(value) : InQuotes(value), "\n");
 }
 
 absl::Status CheckDirectoryName(const GivenSetting& given) {

@@ -142,7 +142,7 @@ TEST_F(TextFilesTest, AnUnquotedPasswordIsTakenLiterally) {
 }
 
 TEST_F(TextFilesTest, TheSettingsInForceReadBackUnchanged) {
-  for (const std::string password : {"a #b", "\"ab\"", " a ", "it's"}) {
+  for (const std::string password : {"a #b", "\"ab\"", " a ", "it's", "\"a'#b", "a\" #b' #c"}) {
     ASSERT_EQ(Parse("--text_password=" + password), "");
     EXPECT_EQ(ParseFile(ConfigInForce()), "");
     EXPECT_EQ(FlagValue(FLAGS_text_password), password);

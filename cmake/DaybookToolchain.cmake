@@ -54,6 +54,11 @@ if(DAYBOOK_SANITIZE)
   add_link_options(-fsanitize=${DAYBOOK_SANITIZE})
   # For tests of memory's size, which a sanitizer multiplies: the compiler's own macros do not tell in every build.
   add_compile_definitions(DAYBOOK_SANITIZED)
+  if(DAYBOOK_SANITIZE MATCHES "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    # Coverage feedback lets the fuzzer link these libraries, which saves a build of its own.
+    add_compile_options(
+      "$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,STATIC_LIBRARY>:-fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp>")
+  endif()
   if(DAYBOOK_SANITIZE MATCHES "thread")
     # mold exports a symbol that a shared library uses, whatever the version script says.
     add_link_options(-fuse-ld=bfd LINKER:--version-script=${CMAKE_CURRENT_LIST_DIR}/tsan.map)

@@ -3,7 +3,6 @@
 #include <simdjson.h>
 
 #include <algorithm>
-#include <cstring>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/escaping.h"
@@ -19,6 +18,7 @@
 #include "daybook/cdc/internal/column_text.h"
 #include "daybook/cdc/internal/likely_cause.h"
 #include "daybook/cdc/internal/misread.h"
+#include "daybook/cdc/internal/padded_copy.h"
 
 namespace daybook::cdc {
 namespace {
@@ -48,22 +48,6 @@ SnapshotPhase PhaseOf(std::string_view text) {
   if (text == "incremental") return SnapshotPhase::kIncremental;
   return SnapshotPhase::kRead;
 }
-
-// simdjson reads a few bytes past the end, so input is copied to where it may.
-class PaddedCopy {
- public:
-  simdjson::padded_string_view Of(std::string_view text) {
-    if (buffer_.size() < text.size() + simdjson::SIMDJSON_PADDING) {
-      buffer_.resize(2 * text.size() + simdjson::SIMDJSON_PADDING);
-    }
-    text.copy(buffer_.data(), text.size());
-    std::memset(buffer_.data() + text.size(), 0, simdjson::SIMDJSON_PADDING);
-    return simdjson::padded_string_view(buffer_.data(), text.size(), buffer_.size());
-  }
-
- private:
-  std::string buffer_;
-};
 
 // What the envelope's own members say, before they are made a Change.
 struct Envelope {
@@ -160,8 +144,8 @@ struct ChangeParser::Impl {
   internal::ColumnReader columns;
   simdjson::ondemand::parser parser;
   simdjson::ondemand::parser key_parser;
-  PaddedCopy value_copy;
-  PaddedCopy key_copy;
+  internal::PaddedCopy value_copy;
+  internal::PaddedCopy key_copy;
   Envelope envelope;
   StringMap<int> table_of_topic;               // learned from `source`; saves a second pass over the record
   std::vector<std::vector<int>> column_order;  // per table: the column last seen at each place of a row

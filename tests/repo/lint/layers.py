@@ -276,6 +276,8 @@ def _check_private(source, include, target, module):
     """Another module's internal/ is promised to nobody, and its testing/ only to tests."""
     if source.path.startswith("bench/floors/"):
         return None  # a floor is the bare thing with our layout
+    if source.path.startswith("tests/fuzz/"):
+        return None  # one program calls the parsers of all modules
     if include == ENGINE_CORE and source.is_header:
         return f"only .cc files include {include}, so that no public header depends on it: declare the class instead"
     if include in SHARED_INTERNAL and module:

@@ -61,6 +61,8 @@ class LayersTest(unittest.TestCase):
     def test_internal_headers_stay_inside_their_module(self):
         self.red("framework/daybook/runtime/x.cc", '"daybook/store/internal/keys.h"')
         self.green(STORE, '"daybook/store/internal/keys.h"')
+        self.green("tests/fuzz/x.cc", '"daybook/store/internal/keys.h"')
+        self.red("tests/system/x.cc", '"daybook/store/internal/keys.h"')
         self.red("examples/beneficiary/api/x.cc", '"daybook/http/internal/parser.h"')
         self.red("framework/daybook/http/x.cc", '"daybook/http/testing/client.h"')
 

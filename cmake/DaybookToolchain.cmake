@@ -56,8 +56,8 @@ if(DAYBOOK_SANITIZE)
   add_compile_definitions(DAYBOOK_SANITIZED)
   if(DAYBOOK_SANITIZE MATCHES "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     # Coverage feedback lets the fuzzer link these libraries, which saves a build of its own.
-    add_compile_options(
-      "$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,STATIC_LIBRARY>:-fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp>")
+    set(daybook_coverage -fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp)
+    add_compile_options("$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,STATIC_LIBRARY>:${daybook_coverage}>")
   endif()
   if(DAYBOOK_SANITIZE MATCHES "thread")
     # mold exports a symbol that a shared library uses, whatever the version script says.

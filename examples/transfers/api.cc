@@ -59,25 +59,26 @@ bool Admit(const RequestReader& reader, Pending& pending) {
   return is_admitted;
 }
 
+void Fail(Pending& pending, const absl::Status& status) {
+  const http::Problem problem = app::ProblemOfStatus(status);
+  const Error::Code code = http::ToInt(problem.status) >= 500 ? Error::INTERNAL_ERROR : Error::NOT_VALID;
+  pending.responder.Send(http::Response(problem.status, http::kJson, ErrorBody(code, problem.detail)));
+}
+
 // An error that depends on the state of a transfer goes to the sender as a callback. The response has all other errors,
 // and also this one if the sender has no address.
 void Refuse(Pending& pending, const http::Problem& problem, Error::Code code) {
   const std::string body = ErrorBody(code, problem.detail);
   const bool is_conflict = problem.status == StatusCode::kConflict;
-  if ((is_conflict || code == Error::TRANSFER_UNKNOWN) &&
-      pending.callbacks.SendError(pending.sender, pending.id, body)) {
-    return pending.responder.Send(http::Response(pending.accepted));
+  if (is_conflict || code == Error::TRANSFER_UNKNOWN) {
+    const absl::StatusOr<bool> is_sent = pending.callbacks.SendError(pending.sender, pending.id, body);
+    if (!is_sent.ok()) return Fail(pending, is_sent.status());
+    if (*is_sent) return pending.responder.Send(http::Response(pending.accepted));
   }
   // The API has neither 409 nor 422.
   StatusCode status = code == Error::TRANSFER_UNKNOWN ? StatusCode::kNotFound : StatusCode::kBadRequest;
   if (problem.status == StatusCode::kForbidden) status = problem.status;
   pending.responder.Send(http::Response(status, http::kJson, body));
-}
-
-void Fail(Pending& pending, const absl::Status& status) {
-  const http::Problem problem = app::ProblemOfStatus(status);
-  const Error::Code code = http::ToInt(problem.status) >= 500 ? Error::INTERNAL_ERROR : Error::NOT_VALID;
-  pending.responder.Send(http::Response(problem.status, http::kJson, ErrorBody(code, problem.detail)));
 }
 
 // Whether a request that changes nothing makes the switch send the result of the transfer again.

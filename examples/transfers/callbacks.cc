@@ -95,9 +95,10 @@ void Callbacks::RepeatResult(const Participant& to, const std::string& id) {
   Send(to, EndpointOf(AccountOf(to.name, transfer->terms())), NotificationMessage(id, *transfer), IgnoreResult);
 }
 
-bool Callbacks::SendError(const Participant& to, const std::string& id, std::string body) {
+absl::StatusOr<bool> Callbacks::SendError(const Participant& to, const std::string& id, std::string body) {
   const absl::StatusOr<std::string> endpoint = AnyEndpointOf(to.name, id);
-  if (!endpoint.ok() || endpoint->empty()) return false;
+  if (!endpoint.ok()) return absl::UnavailableError("The sender's address cannot be read. Send the request again.");
+  if (endpoint->empty()) return false;
   Send(to, endpoint, ErrorMessage(to, id, std::move(body)), IgnoreResult);
   return true;
 }

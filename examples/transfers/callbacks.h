@@ -34,7 +34,8 @@ class Callbacks {
   // Repeats the last callback to the payer, or the commit notification to the payee, if the transfer has ended.
   void RepeatResult(const Participant& to, const std::string& id);
   // Sends an error callback. False: no open account gives the participant's address.
-  bool SendError(const Participant& to, const std::string& id, std::string body);
+  // kUnavailable: the address could not be looked up.
+  absl::StatusOr<bool> SendError(const Participant& to, const std::string& id, std::string body);
 
  private:
   // Called once: whether the participant has an account and took the message, or why not.

@@ -22,6 +22,8 @@
 #include "daybook/testing/fake_clock.h"
 #include "daybook/testing/temporary_directory.h"
 #include "transfers/account.h"
+#include "transfers/api.h"
+#include "transfers/clearing.h"
 #include "transfers/tests/messages.h"
 #include "transfers/transfer.h"
 
@@ -251,6 +253,20 @@ TEST_P(TransfersTest, ARejectionReleasesTheMoney) {
   EXPECT_TRUE(Shows("/accounts/alpha.USD", R"("position":0)"));
   EXPECT_EQ(Fulfil("t1"), 200) << last_;
   EXPECT_THAT(beta_.Take("PUT /transfers/t1/error"), AllOf(HasSubstr("3100"), HasSubstr("it is ABORTED")));
+}
+
+// Without its read models, the service fails to look up an address, as it does while a partition is unreachable.
+TEST(ErrorCallbackTest, AFailedLookupOfTheSendersAddressAsksForARetry) {
+  const daybook::testing::TemporaryDirectory directory;
+  daybook::App app({.name = "transfers"});
+  app.Add<Account>().Add<Transfer>();
+  app.Process<Clearing, daybook::process::From::kBeginning, Transfer>();
+  app.With(std::make_unique<FspiopApi>());
+  const auto running = app.Start(daybook::app::Settings::ForTests(directory.path()));
+  ASSERT_TRUE(running.ok()) << running.status();
+  const auto reply = Client((*running)->http_port()).Get("/transfers/t9", {{"FSPIOP-Source", "alpha"}});
+  ASSERT_TRUE(reply.ok()) << reply.status();
+  EXPECT_EQ(reply->status, 503) << reply->body;
 }
 
 // On a clock of its own, and without the API.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/check.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
@@ -282,6 +283,8 @@ absl::Status Follower::CompareWithSent(const bus::Record& record) {
 // --- Applying --------------------------------------------------------------------------------------------------------
 
 absl::Status Follower::Take(const JournalRecord& record, const bus::ReadMark& mark) {
+  DAYBOOK_CHECK(mark.offset == next_ || SeededBug("journal_place_unchecked"),
+                "journal records are applied once, in order and without a gap");
   const Judgement judged = rules_.Judge(record);
   if (judged.kind == Judgement::Kind::kBatch) DAYBOOK_RETURN_IF_ERROR(Apply(judged, mark));
   if (judged.kind != Judgement::Kind::kVoid) is_inside_batch_ = judged.kind == Judgement::Kind::kPiece;
@@ -293,6 +296,7 @@ absl::Status Follower::Take(const JournalRecord& record, const bus::ReadMark& ma
     case Judgement::Kind::kTerm: {
       watched_.has_opened = watched_.has_opened || term.writer == watched_.writer;
       absl::MutexLock lock(&begun_mu_);
+      DAYBOOK_CHECK(term.epoch > begun_.epoch, "each term has a higher epoch than the one before");
       begun_ = term;
       break;
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/check.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -220,6 +221,7 @@ absl::StatusOr<std::vector<store::EventView>> MergedLog::Take(const store::Batch
   }
   given_.clear();
   DropRepeatedPlaceholders();
+  const Position first = next_;
   std::size_t bytes = 0;
   while (given_.size() < limits.events_max && bytes < limits.bytes_max) {
     const std::size_t before = given_.size();
@@ -230,6 +232,8 @@ absl::StatusOr<std::vector<store::EventView>> MergedLog::Take(const store::Batch
     for (std::size_t i = before; i < given_.size(); ++i) bytes += given_[i].bytes;
   }
   if (given_.empty()) DAYBOOK_RETURN_IF_ERROR(CheckNotMissing());
+  DAYBOOK_CHECK(next_ == first.Plus(given_.size()) && (given_.empty() || given_.back().event.position.Next() == next_),
+                "the merged log advances by exactly the events that it returns");
   std::vector<store::EventView> out;
   out.reserve(given_.size());
   for (Held& held : given_) out.push_back(ViewOf(held.event, held.envelope));

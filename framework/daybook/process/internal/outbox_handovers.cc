@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "daybook/base/check.h"
 #include "daybook/base/internal/trace_context.h"
 #include "daybook/bus/command_record.h"
 #include "daybook/core/log_place.h"
@@ -86,6 +87,7 @@ std::vector<Ticket> OutboxHandovers::Advance() {
 
 void OutboxHandovers::SendRound(const std::string& key) {
   Line& line = lines_.at(key);
+  DAYBOOK_CHECK(line.unanswered == 0, "an aggregate has at most one round of handovers in flight");
   line.succeeded = line.unanswered = std::min(line.waiting.size(), kRoundMax);
   in_flight_ += line.unanswered;
   bus::BusCommand command;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "daybook/base/check.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/runtime/internal/work.h"
 
@@ -14,6 +15,7 @@ Answerer::Answerer(std::size_t waiting_max, Answer answer)
 
 void Answerer::Add(std::vector<std::unique_ptr<Request>>& requests) {
   absl::MutexLock lock(&mu_, absl::Condition(this, &Answerer::HasRoom));
+  DAYBOOK_CHECK(!stopping_, "no request is added after Stop, when nothing would answer it");
   MoveBehind(waiting_, requests);
 }
 

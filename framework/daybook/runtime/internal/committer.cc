@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/check.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/internal/wait.h"
@@ -256,6 +257,7 @@ void Committer::RunDecider() {
     drained.clear();
   }
   absl::MutexLock lock(&mu_);
+  DAYBOOK_CHECK(waiting_commands_ == 0, "the decider leaves no admitted command behind");
   decider_done_ = true;
   writer_wakeup_.Signal();
   decider_ended_.SignalAll();
@@ -414,6 +416,8 @@ void Committer::LetTheDeciderCatchUp() {
 }
 
 void Committer::Finish(Work& work) {
+  DAYBOOK_CHECK(work.last_chunk > durable_chunk_.load(std::memory_order_acquire),
+                "chunks are committed once, in the order in which they were decided");
   absl::Status status = refusal();
   if (status.ok()) {
     if (SeededBug("ack_before_sync")) {
@@ -497,6 +501,8 @@ absl::Status Committer::Confirm(const Work& work) {
 
 void Committer::NoteCommitBegan(absl::Duration now) {
   absl::MutexLock lock(&mu_);
+  DAYBOOK_CHECK(poisoned_.ok(), "nothing is committed after a failed commit");
+  DAYBOOK_CHECK(!commit_began_.has_value(), "the decider and the writer never commit at the same time");
   commit_began_ = now;
 }
 

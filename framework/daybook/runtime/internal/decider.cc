@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/check.h"
 #include "daybook/base/internal/prefetch.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
@@ -45,6 +46,8 @@ Decider::Decider(const PartitionOptions& options, store::EventStore& store, Posi
       parts_(options, std::bind_front(&Decider::FindUnbroken, this)) {}
 
 void Decider::BeginChunk(std::uint64_t chunk, std::uint64_t durable_chunk) {
+  DAYBOOK_CHECK(durable_chunk_ <= durable_chunk && durable_chunk < chunk,
+                "the durable chunk never moves back, and precedes the one that is being decided");
   chunk_ = chunk;
   durable_chunk_ = durable_chunk;
   const Timestamp now = options_.clock->Now();
@@ -280,7 +283,11 @@ CachedState* Decider::FindCached(const Request& request) {
 absl::StatusOr<CachedState*> Decider::FindState(const Request& request) {
   CachedState* cached = FindCached(request);
   if (cached != nullptr && !cached->broken) return cached;
-  if (cached != nullptr) cache_.Erase(*cached);  // MustWaitFor has seen to it that the log holds all of it
+  if (cached != nullptr) {
+    // MustWaitFor and FindUnbroken ensure this.
+    DAYBOOK_CHECK(cached->staged_in <= durable_chunk_, "a state is reloaded only when all its events are durable");
+    cache_.Erase(*cached);
+  }
   DAYBOOK_ASSIGN_OR_RETURN(LoadedState loaded, cache_.Load(store_, *request.ops, request.stream));
   states_loaded_.fetch_add(1, std::memory_order_relaxed);
   snapshots_ignored_.fetch_add(loaded.snapshots_ignored, std::memory_order_relaxed);

@@ -1,12 +1,14 @@
 #include "daybook/store/internal/durable_watermark.h"
 
+#include "daybook/base/check.h"
 #include "daybook/base/clock.h"
 
 namespace daybook::store::internal {
 
 void DurableWatermark::Advance(Position to) {
   absl::MutexLock lock(&mu_);
-  if (to.value() <= position_.load(std::memory_order_relaxed)) return;
+  DAYBOOK_CHECK(to >= Get(), "the durable watermark never moves back");
+  if (to == Get()) return;
   position_.store(to.value(), std::memory_order_release);
   changed_.SignalAll();
 }

@@ -9,6 +9,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/base/check.h"
 #include "daybook/base/internal/prefetch.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
@@ -208,6 +209,8 @@ absl::Status RocksEventStore::AddToMemory(const CommitRow& commit, const Batch& 
 }
 
 absl::Status RocksEventStore::Commit(const Batch& batch, const Appended& appended) {
+  DAYBOOK_CHECK(log_end_ == watermark_->Get() || SeededBug("position_kept_on_abort"),
+                "a batch continues the log at its durable end, without a gap");
   const CommitRow commit = {commit_.number + 1, appended.last};
   DAYBOOK_RETURN_IF_ERROR(StageCommit(commit, batch));
   rocksdb::WriteOptions options;

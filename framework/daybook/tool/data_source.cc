@@ -156,6 +156,9 @@ absl::Status CheckIsDataDirectory(const fs::path& directory, const std::vector<S
 }
 
 bool HasModelOfOwnLog(const DataSource& source) {
+  // The checkpoints of a query service that follows its command side look the same.
+  std::error_code unknown;
+  if (fs::exists(source.directory() / store::internal::kQuerySourceFile, unknown)) return false;
   const auto models = store::ReadRocksKeyValue((source.directory() / store::internal::kReadModelsFolder).string());
   if (!models.ok()) return false;
   const std::vector<std::string> tables = (*models)->TableNames();

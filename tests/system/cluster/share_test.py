@@ -36,9 +36,13 @@ BODY = json.dumps({"client_id": "EBPCLI000042", "details": {"name": "Payee", "ty
 
 
 class Instance:
-    def __init__(self, binary: str, directory: pathlib.Path, flags: list[str]) -> None:
+    def __init__(self, binary: str, directory: pathlib.Path, flags: list[str], until: str) -> None:
         self.directory = directory
-        self.service = Service(binary, str(directory), *flags, f"--cluster_address=127.0.0.1:{free_ports(1)[0]}")
+        self.service = Service(binary, str(directory), *flags, f"--cluster_address=127.0.0.1:{free_ports(1)[0]}",
+                               until=until)
+
+    def passes_probe(self) -> bool:
+        return bool(self.service.request("GET", "/readyz?exclude=follows", edge="admin")[0] == 200)
 
     def partitions(self) -> list[dict[str, Any]]:
         status, _, body = self.service.request("GET", "/cluster", edge="admin")
@@ -140,7 +144,11 @@ def check_restart(instances: list[Instance], start: Callable[..., Instance]) -> 
     for instance in instances:  # together, because their --copies_move_after is short
         instance.service.kill()
     for i, instance in enumerate(instances):
-        instances[i] = start(instance.directory.name, "--copies_move_after=5m")
+        # The check "follows" needs every partition, so the first instance would pass it only by rebuilding the others.
+        instances[i] = start(instance.directory.name, "--copies_move_after=5m", until=Service.SERVING)
+        wait_for(instances[i].passes_probe, "the instance passes a load balancer's probe")
+    for instance in instances:
+        instance.service.wait_ready(120)
     check_shares(instances)
     for instance in instances:
         assert instance.service.stop(60) == 0
@@ -153,8 +161,8 @@ def run(arguments: argparse.Namespace, directory: pathlib.Path, brokers: Cluster
     flags = [f"--cluster={TOPIC}", "--cluster_replication=1", f"--partitions={PARTITIONS}", "--copies=2",
              "--copies_move_after=2s", "--cluster_session_timeout=1s", f"--kafka_brokers={brokers.bootstrap}"]
 
-    def start(name: str, *more: str) -> Instance:
-        return Instance(arguments.intake, directory / name, [*flags, *more])
+    def start(name: str, *more: str, until: str = Service.READY) -> Instance:
+        return Instance(arguments.intake, directory / name, [*flags, *more], until)
 
     instances: list[Instance] = []
     try:

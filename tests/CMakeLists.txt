@@ -14,6 +14,7 @@ endif()
 foreach(folder accounts archive auth
                beneficiary beneficiary-command beneficiary-gateway beneficiary-query beneficiary-switch
         cluster console consolidation deployments mistakes mongo_outbox parcels stack subscriptions transfers lake
-        credentials postgres avro bench)
+        credentials postgres random avro bench)
   add_subdirectory(system/${folder})
 endforeach()
+add_subdirectory(fuzz)

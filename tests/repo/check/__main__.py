@@ -5,6 +5,7 @@ stages:
   tests        ./dev test, then the rest of the first tier
   promise      the promise tests of the second tier
   kafka        one scenario with every role, in a cluster on a real broker
+  random       the saved plans of the random test
   compile      the store and changed targets, against Debian 13's RocksDB and the current libraries
   sanitizers   TSan and ASan on the unit tests of up to three changed modules
   rotation     everything else, least recently passed first; only with --ci, --complete or --stage
@@ -31,6 +32,7 @@ STAGES = [
     Stage("tests", required.first_tier, is_required=True),
     Stage("promise", required.promise, is_required=True),
     Stage("kafka", required.kafka, is_required=True),
+    Stage("random", required.random_plans, is_required=True),
     Stage("compile", required.compile_check, is_required=True),
     Stage("sanitizers", sanitizers.changed_modules, is_required=False),
     Stage("rotation", rotation.rotation, is_required=False),

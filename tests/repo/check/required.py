@@ -11,6 +11,7 @@ TIDY_TARGETS_MAX = 10
 COMPILED_TARGETS_MAX = {"debian13": 4, "current": 24}  # besides the store
 PROMISE_TESTS = r"^promise\."
 KAFKA_SCENARIO = r"^deployments\.with_copies$"
+RANDOM_TESTS = r"^random\."
 
 
 def missing_system_libraries() -> str:
@@ -56,6 +57,10 @@ def promise(_: Scope) -> Plan:
 
 def kafka(_: Scope) -> Plan:
     yield Task("scenario with Kafka", [dev_test("dev", "--rest", "-R", KAFKA_SCENARIO)])
+
+
+def random_plans(_: Scope) -> Plan:
+    yield Task("saved plans of the random test", [dev_test("dev", "--rest", "-R", RANDOM_TESTS)])
 
 
 def compile_step(versions: str, *names: str) -> Step:

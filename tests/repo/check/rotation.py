@@ -13,7 +13,7 @@ from tests.repo.house.needed_targets import Selection, executables
 from tests.repo.house.run_tests import escaped
 
 SECOND_TIER_PIECES = 6
-REQUIRED_TESTS = f"{required.PROMISE_TESTS}|{required.KAFKA_SCENARIO}"
+REQUIRED_TESTS = f"{required.PROMISE_TESTS}|{required.KAFKA_SCENARIO}|{required.RANDOM_TESTS}"
 
 
 def second_tier_labels() -> str:

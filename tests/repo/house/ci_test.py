@@ -14,7 +14,7 @@ from tests.repo.check.sample_project import MODULES, SampleProjectTest
 
 FIRST_TIER = ["test --retry", "test --first --retry -- -LE ^starter$"]
 REQUIRED = ["fmt --check", "lint.py", "new_files.py --python", *FIRST_TIER, r"test --rest -R ^promise\. --retry",
-            r"test --rest -R ^deployments\.with_copies$ --retry"]
+            r"test --rest -R ^deployments\.with_copies$ --retry", r"test --rest -R ^random\. --retry"]
 SANITIZERS = [call for preset in ("--tsan-core", "--asan-core") for module in ("tool", "http", "bus") for call in
               (f"build {preset} {module}_test", f"test {preset} --quick --in framework/daybook/{module} --retry")]
 ROTATION = ["build --release daybook_installable",
@@ -123,7 +123,7 @@ class StagesTest(SampleProjectTest):
 
     def test_the_googletest_cases_of_the_second_tier_are_a_piece_even_before_they_are_built(self):
         self.write("build/dev/test_sources.txt", f"kafka_test|stack||{self.root}/framework/daybook/bus/code.cc\n")
-        self.assertIn(r"--rest --retry -- -E '^promise\.|^deployments\.with_copies$|^(a\.kafka|b\.page)$'",
+        self.assertIn(r"--rest --retry -- -E '^promise\.|^deployments\.with_copies$|^random\.|^(a\.kafka|b\.page)$'",
                       self.ci("--plan", "--stage=rotation")[1])
 
 

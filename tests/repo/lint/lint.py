@@ -36,6 +36,8 @@ ALLOWED = [
     ("mutex", "framework/daybook/base/internal/wait.h", "its timeout must follow the monotonic clock"),
     ("example_words", "framework/daybook/app/identifiers.h", "the default of a released struct must stay"),
     ("raw_id", "framework/daybook/cdc/*.h", "Kafka's partitions are not ours, and are signed 32-bit numbers there"),
+    ("getenv", "tests/system/random/service/*", "it is configured before any flag is parsed"),
+    ("sleep", "tests/system/random/service/machine.cc", "it polls memory that another process writes"),
 ]
 
 # name: (pattern on code without comments and literals, where it does not apply, what to do instead)

@@ -179,7 +179,7 @@ def check_cpp(paths: list[str], until: float) -> Iterator[str | None]:
 def base_of(path: str) -> str:
     """Where the names of a file's imports begin: scripts import their neighbours, packages begin at the root."""
     folder = (ROOT / path).parent
-    return str(ROOT if (folder / "__init__.py").is_file() else folder)
+    return str(ROOT if (folder / "__init__.py").is_file() or (folder / "__main__.py").is_file() else folder)
 
 
 def check_python(paths: list[str]) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""The club's topics, as a third-party Kafka client sees them."""
+"""A service's topics, as a third-party Kafka client sees them."""
 
 import time
 
@@ -14,13 +14,15 @@ TIMEOUT_S = 60
 class Topics:
     def __init__(self, bootstrap: str) -> None:
         self.bootstrap = bootstrap
-        self._settings = {"bootstrap.servers": bootstrap, "broker.address.family": "v4", "enable.metrics.push": False}
+        self._settings = {"bootstrap.servers": bootstrap, "broker.address.family": "v4", "enable.metrics.push": False,
+                          "log_level": 2}
 
-    def send(self, commands: list[tuple[str, str, str, bytes]], category: str = "member") -> None:
+    def send(self, commands: list[tuple[str, str, str, bytes]], category: str = "member",
+             topic: str = COMMANDS) -> None:
         """Sends commands, each given as its id, key, type and payload."""
         producer = Producer(self._settings | {"enable.idempotence": True})
         for command_id, key, kind, payload in commands:
-            producer.produce(COMMANDS, key=key, value=payload, headers={
+            producer.produce(topic, key=key, value=payload, headers={
                 "ce_specversion": "1.0", "ce_id": command_id, "ce_source": "/test", "ce_type": kind,
                 "ce_subject": f"{category}/{key}", "content-type": "application/protobuf"})
         assert producer.flush(TIMEOUT_S) == 0, "the broker did not accept all commands"
@@ -48,6 +50,12 @@ class Topics:
     def names(self) -> set[str]:
         admin = AdminClient(self._settings)
         return set(admin.list_topics(timeout=TIMEOUT_S).topics)
+
+    def expire(self, topic: str, offsets: dict[int, int]) -> None:
+        """Deletes each partition's records before its offset, as a retention does."""
+        admin = AdminClient(self._settings)
+        for deletion in admin.delete_records([TopicPartition(topic, *end) for end in offsets.items()]).values():
+            deletion.result()
 
     def delete(self, prefix: str | tuple[str, ...] = "club.") -> None:
         admin = AdminClient(self._settings)

@@ -1,0 +1,37 @@
+# The random test: docs/internals/design/random-test.md. Every new feature joins it.
+# This folder has no __init__.py, which would hide Python's module random from the scripts in tests/system.
+if(NOT TARGET sst_dump OR NOT TARGET daybook_auth OR NOT TARGET daybook_postgres)
+  return()
+endif()
+
+daybook_add_protos(random_bank_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/service PROTOS bank/v1/bank.proto
+  DEPS daybook::proto)
+add_executable(random_bank service/bank.cc)
+target_link_libraries(random_bank PRIVATE daybook_warnings daybook::auth daybook::erasure daybook::postgres
+                      daybook::subscriptions daybook::topics random_bank_proto)
+target_include_directories(random_bank PRIVATE ${PROJECT_SOURCE_DIR})
+daybook_test_code(random_bank)
+add_library(random_machine MODULE service/machine.cc)
+target_compile_features(random_machine PRIVATE cxx_std_20)
+target_link_libraries(random_machine PRIVATE daybook_warnings ${CMAKE_DL_LIBS})
+add_dependencies(random_bank random_machine daybook_tool sst_dump)
+
+add_test(NAME random.checkers COMMAND Python3::Interpreter -m unittest tests.system.random.checkers_test)
+set_tests_properties(random.checkers PROPERTIES LABELS system WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+
+function(daybook_random_test name)
+  add_test(NAME random.${name}
+           COMMAND ${CMAKE_COMMAND} -E env DAYBOOK_BUILD=${PROJECT_BINARY_DIR}
+                   ${Python3_EXECUTABLE} -m tests.system.random --shrink=0 ${ARGN})
+  set_tests_properties(random.${name} PROPERTIES
+    TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000 SKIP_RETURN_CODE 77
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} ENVIRONMENT RANDOM_PROGRAM=$<TARGET_FILE:random_bank>)
+endfunction()
+
+file(GLOB plans CONFIGURE_DEPENDS plans/*.json)
+daybook_random_test(plans ${plans})
+set(short_plan ${CMAKE_CURRENT_SOURCE_DIR}/plans/query-service-rebuild.json)
+daybook_random_test(finds_duplicates ${short_plan} --seeded-bug=dedup_unchecked_in_store)
+set_tests_properties(random.finds_duplicates PROPERTIES PASS_REGULAR_EXPRESSION "rule 1, duplicate")
+daybook_random_test(finds_wrong_indexes ${short_plan} --seeded-bug=sort_entries_stay)
+set_tests_properties(random.finds_wrong_indexes PROPERTIES PASS_REGULAR_EXPRESSION "rule 2, ")

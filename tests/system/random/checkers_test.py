@@ -1,0 +1,94 @@
+"""The random test's own logic: each check finds its fault in a small history, and plans shrink."""
+
+import dataclasses
+import unittest
+from unittest import mock
+
+from tests.system.random import plan, report, safety
+from tests.system.random.history import Call, History, Read, Write
+from tests.system.random.shrink import shrink
+
+
+class SafetyTest(unittest.TestCase):
+    def setUp(self):
+        effects = {"call": True, "timer_ms": 1}
+        self.first = Write("1", "ann", "post", "a.ann", {"effects": effects}, 0, 1, "acknowledged")
+        self.second = Write("2", "ann", "post", "a.ann", {"also": "a.bob"}, 2, 3, "acknowledged")
+        self.history = History(writes=[self.first, self.second], calls=[Call("mail", "1", "key", 200, 1)],
+                               markers={"a.ann": "mk0123456789ab", "a.bob": "mk0123456789ab"})
+        self.log = {"a.ann": ["1", "2", "1/timer"], "a.bob": ["2/part"]}
+
+    def symptoms(self):
+        findings = (*safety.check(self.history, self.log), *safety.unfinished(self.history, self.log, has_saga=False))
+        return [symptom for _, symptom, _ in findings]
+
+    def read(self, rows, caller="ann", route="view", after="", fold=1):
+        rows = [{"id": wallet, "entries": entries, "version": len(entries), "total": len(entries),
+                 "email": "mk0123456789ab"} for wallet, entries in rows.items()]
+        self.history.reads = [Read(caller, route, "a.ann", "instance", 4, 200 if rows else 404, rows, after, fold)]
+        return self.symptoms()
+
+    def test_logs(self):
+        for entries, expected in (("1 2 1/timer", []), ("2", ["lost_write", "phantom_call"]), ("1 2", ["timer_lost"]),
+                                  ("2 1 1/timer", ["reordered"]), ("1 2 2 1/timer", ["duplicate"]),
+                                  ("1 1/timer", ["partial_write"]), ("1 2 1/timer 9", ["phantom"])):
+            self.log["a.ann"] = entries.split()
+            self.assertEqual(self.symptoms(), expected, entries)
+
+    def test_overlapping_writes_may_have_either_order(self):
+        self.second.start, self.log["a.ann"] = 0.5, ["2", "1", "1/timer"]
+        self.assertEqual(self.symptoms(), [])
+
+    def test_responses(self):
+        changes: dict[str, dict] = {"refused_write_stored": {"result": "refused"}, "forbidden_write": {"caller": "cy"},
+                                    "condition_ignored": {"etag": '"5"', "after_version": 5},
+                                    "wrong_outcome": {"versions": {1, 2}}}
+        for symptom, change in changes.items():
+            self.history.writes[0] = dataclasses.replace(self.first, **change)
+            self.assertEqual(self.symptoms(), [symptom])
+
+    def test_reads(self):
+        self.assertEqual(self.read({"a.ann": ["1"]}, after="1"), [])
+        self.assertEqual(self.read({"a.ann": ["1"]}, after="2"), ["token_ignored"])
+        self.assertEqual(self.read({}, after="2"), ["token_ignored"])
+        self.assertEqual(self.read({"a.ann": ["2"]}), ["wrong_row"])
+        self.assertEqual(self.read({"a.ann": ["1"]}, caller="cy"), ["forbidden_read"])
+        self.assertEqual(self.read({"a.ann": ["1"]}, fold=2), ["stale_fold"])
+        self.assertEqual(self.read({"a.ann": ["1"], "a.bob": ["2/part"]}, route="list"), ["partial_read"])
+
+    def test_calls(self):
+        for calls, symptom in (([("1", "key", 503)], "call_lost"), ([("1", "a", 503), ("1", "b", 200)], "key_changed"),
+                               ([("1", "key", 200), ("2", "key", 200)], "key_reused")):
+            self.history.calls = [Call("mail", *call, 1) for call in calls]
+            self.assertEqual(self.symptoms(), [symptom])
+
+    def test_a_marker_counts_only_after_its_erasure(self):
+        self.history.hidden_since["mk0123456789ab"] = 5
+        self.assertFalse(self.history.erased_in(b'"mk0123456789ab"', 4))
+        self.assertTrue(self.history.erased_in(b'"mk0123456789ab"', 6))
+
+
+class PlanTest(unittest.TestCase):
+    def test_seeds_reach_every_pair_and_survive_a_file(self):
+        plans = [plan.draw(seed) for seed in range(6000)]
+        self.assertEqual({pair for one in plans for pair in plan.pairs_of(one)}, plan.possible_pairs())
+        for one in plans[:50]:
+            self.assertEqual(plan.Plan.from_json(one.to_json().encode()), one)
+
+    def test_shrinking_keeps_only_what_the_failure_needs(self):
+        def fails(one):
+            return one.has("atomic") and {"kill", "sweep"} <= one.names()
+
+        smallest = shrink(next(filter(fails, map(plan.draw, range(1000)))), fails)
+        self.assertEqual((smallest.features, smallest.names()), (("erasure", "atomic"), {"kill", "sweep"}))
+
+
+class KnownFailuresTest(unittest.TestCase):
+    def test_an_entry_needs_its_symptom_its_text_and_all_its_conditions(self):
+        def known_as(symptom, detail, tags):
+            return report.Violation(6, symptom, detail, frozenset(tags)).known_as
+
+        entry = {"name": "Z", "symptoms": ["stops"], "detail": "503", "when": ["a", "b|c"]}
+        with mock.patch.dict(report.KNOWN_FAILURES, failure=[entry]):
+            self.assertEqual([known_as("stops", "503", "ac"), known_as("stops", "503", "bc"),
+                              known_as("stops", "500", "ac"), known_as("crash", "503", "ac")], ["Z", "", "", ""])

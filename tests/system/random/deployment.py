@@ -1,0 +1,161 @@
+"""The processes of a plan, their settings, and the load balancer in front of them."""
+
+import contextlib
+import pathlib
+import random
+import subprocess
+import uuid
+
+from stack.base import BUILD, HOST
+from tests.system.random.history import History
+from tests.system.random.node import Node
+from tests.system.random.partner import Partner
+from tests.system.random.plan import Plan
+from tests.system.random.report import RECOVERY_S, SESSION_S, Report
+from tests.system.random.servers import DATABASE, ISSUER, Servers
+
+TOOL = BUILD / "framework/daybook/tool/daybook"
+COMMANDS, EVENTS = "bank.wallet.commands.v1", "bank.wallet.events.v1"
+TIGHT_LIMITS = {"state_cache_mib": 1, "read_model_cache_mib": 1, "stream_directory_mib": 1, "spill_file_mib": 0,
+                "process_inline_share": 0.5, "in_flight_max": 2, "drain_timeout": "100ms", "writes_timeout": "1s"}
+
+
+def tool_problem(*arguments: object) -> str:
+    """Runs the daybook command, and returns its output if it fails."""
+    try:
+        done = subprocess.run([TOOL, *map(str, arguments)], capture_output=True, text=True, timeout=RECOVERY_S,
+                              check=False)
+    except subprocess.TimeoutExpired:
+        return f"daybook {arguments[0]} does not finish"
+    return f"daybook {arguments[0]} fails: {done.stderr}{done.stdout}" if done.returncode else ""
+
+
+class Deployment(contextlib.ExitStack):
+    def __init__(self, plan: Plan, folder: pathlib.Path, servers: Servers, report: Report) -> None:
+        super().__init__()
+        self.plan, self.folder, self.servers, self.report = plan, folder, servers, report
+        self.history = History(plan.has("rules"))
+        self.partitions = 4 if plan.has("partitions") else 1
+        self.journal = f"bank.journal.{uuid.uuid4().hex[:8]}"  # also a consumer group, whose members outlive a run
+        self.fold = 1
+        self.partner = Partner(self.history, report)
+        self.callback(self.partner.close)
+        self._ports = servers.free_ports(40)
+        count = 3 + plan.has("four_instances") if plan.has("replicated") else 1
+        self.instances = [self._new_node(f"instance-{number}") for number in range(count)]
+        self.spares = [self._new_node(f"instance-{count}")] if plan.has("replicated") else []
+        sources = ["command_side", "topics"][:1 + plan.has("topics")] if plan.has("query_service") else []
+        self.queries = [self._new_node(f"query-{source}") for source in sources]
+        report.describe_system = self._describe
+
+    @property
+    def nodes(self) -> list[Node]:
+        return self.instances + self.queries
+
+    def node(self, number: int) -> Node:
+        return self.nodes[number % len(self.nodes)]
+
+    def instance(self, number: int) -> Node:
+        return self.instances[number % len(self.instances)]
+
+    def ready_nodes(self) -> list[Node]:
+        """In random order. The load balancer knows nothing but the probes."""
+        ready = [node for node in self.nodes if node.ready_since]
+        return random.sample(ready, len(ready))
+
+    def balance(self) -> Node | None:
+        return next(iter(self.ready_nodes()), None)
+
+    def peer_ports(self, node: Node) -> list[int]:
+        return [node.ports["cluster"], node.ports["writes"]]
+
+    def holders(self) -> dict[int, list[Node]]:
+        """The instances whose files have a sound replica, by partition."""
+        held = {node: node.sound_replicas() for node in self.instances}
+        return {number: [node for node in held if number in held[node]] for number in range(self.partitions)}
+
+    def live_holders(self) -> dict[int, list[Node]]:
+        """Leaves out the replicas that their instances no longer keep up to date."""
+        pages = {node: node.cluster_page().get("partitions") for node in self.instances}
+        return {number: [node for node in nodes if not pages[node] or pages[node][number]["copy"] != "none"]
+                for number, nodes in self.holders().items()}
+
+    def start(self) -> None:
+        if self.plan.has("postgres"):
+            self.servers.replace_database()
+        if self.plan.has("kafka"):
+            self.servers.topics.delete("bank.")
+        for node in self.nodes + self.spares:
+            node.flags |= self._common_flags()
+            node.flags |= self._query_flags(node) if node in self.queries else self._instance_flags(node)
+            self._intercept(node)
+        for node in self.nodes:
+            node.start()
+
+    def _new_node(self, name: str) -> Node:
+        node = Node(self.folder / name, self._ports, self.report)
+        node.environment = {"RANDOM_FEATURES": " ".join(self.plan.features), "RANDOM_SEEDED_BUG": self.plan.seeded_bug,
+                            "RANDOM_BROKEN": f"{self.folder}/broken-"}
+        self.callback(node.close)
+        return node
+
+    def _common_flags(self) -> dict[str, object]:
+        flags: dict[str, object] = {"partner_url": f"http://{HOST}:{self.partner.server_port}",
+                                    "partner_timeout": f"{SESSION_S}s",
+                                    "erasure_sweep": "3s" if self.plan.has("frequent_sweeps") else "24h",
+                                    "erasure_register": self.folder / "erasures"}
+        if self.plan.has("tokens"):
+            (self.folder / "token").write_text(self.servers.tokens["staff"], "ascii")
+            flags |= {"oidc_issuer": ISSUER, "oidc_audience": "bank", "oidc_keys_file": self.servers.keys_file}
+        else:
+            flags |= {"read_clients_header": "x-read", "write_clients_header": "x-write", "roles_header": "x-roles"}
+        if self.plan.has("postgres"):
+            flags["postgres_url"] = self.servers.postgres.url(DATABASE)
+        return flags | (TIGHT_LIMITS if self.plan.has("tight_limits") else {})
+
+    def _instance_flags(self, node: Node) -> dict[str, object]:
+        has = self.plan.has
+        flags: dict[str, object] = {"cluster_partitions" if has("replicated") else "partitions": self.partitions}
+        if self.queries:
+            flags["writes_address"] = node.address("writes")
+        if has("kafka"):
+            flags["kafka_brokers"] = self.servers.kafka.bootstrap
+        if has("topics"):
+            flags |= {"publish_events": "true", "consume_commands": "true"}
+        if has("replicated"):
+            flags |= {"cluster": self.journal, "cluster_address": node.address("cluster"),
+                      "cluster_replication": self.servers.brokers, "cluster_session_timeout": f"{SESSION_S}s",
+                      "cluster_retention": "21d" if has("retention") else None}
+        if has("copies"):
+            flags |= {"copies": 2, "copies_move_after": f"{2 * SESSION_S}s" if has("quick_moves") else None}
+        if has("listener"):
+            flags["listen"] = ",".join(f"echo={one.address('grpc')}" for one in self.instances + self.spares)
+            flags |= ({"listen_token_file": f"echo={self.folder}/token"} if has("tokens") else
+                      {"listen_metadata": "echo=x-caller-identity:staff,echo=x-read:*,echo=x-roles:staff"})
+        return flags
+
+    def _query_flags(self, node: Node) -> dict[str, object]:
+        source = node.name.removeprefix("query-")
+        return {"queries_only": "true", "events_from": source,
+                "kafka_brokers": self.servers.kafka.bootstrap if source == "topics" else None,
+                "writes_address": ",".join(one.address("writes") for one in self.instances + self.spares)}
+
+    def _intercept(self, node: Node) -> None:
+        """A proxy costs CPU time, so only the kinds of links that the plan cuts get one."""
+        links = {link for link in ("peers", "kafka", "postgres")
+                 if self.plan.has(link) and self.plan.names() & {f"cut_{link}", "cut_everything"}}
+        for link in links:
+            for port in self.ports_of(link, node):
+                node.machine.intercept(port)
+
+    def ports_of(self, link: str, caller: Node) -> list[int]:
+        if link == "peers":
+            return [port for one in self.instances + self.spares if one is not caller for port in self.peer_ports(one)]
+        return self.servers.kafka_ports if link == "kafka" else [self.servers.postgres.port]
+
+    def _describe(self) -> None:
+        for node in self.nodes:
+            page = node.cluster_page()
+            leads = [number for number, one in enumerate(page.get("partitions", [])) if one["here"]]
+            cluster = f"; it leads {leads} of {sorted(node.replicas())}; /cluster: {page['summary']}" if page else ""
+            self.report.note(f"    {node}: {node.complaints() or 'ready'}{cluster}")

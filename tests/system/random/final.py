@@ -1,0 +1,132 @@
+"""The checks of a system at rest: its log, and every copy of it in rows, tables, topics and files."""
+
+import contextlib
+import dataclasses
+import functools
+import math
+import shutil
+import time
+from typing import Any
+
+from stack.base import Problem
+from tests.system.random import safety
+from tests.system.random.client import Client
+from tests.system.random.deployment import EVENTS, tool_problem
+from tests.system.random.history import Log, log_of
+from tests.system.random.liveness import Liveness
+from tests.system.random.node import Node
+from tests.system.random.report import RECOVERY_S
+from tests.system.random.servers import DATABASE
+from tests.system.random.workload import Workload
+from tests.system.traces import rows_of
+
+
+def check_history(client: Client, log: Log) -> None:
+    for finding in safety.check(client.history, log):
+        client.report.violate(*finding)
+
+
+def check_so_far(liveness: Liveness) -> None:
+    """Checks the history while timers and sagas still append to the log. The workload must be stopped."""
+    client = liveness.client
+    history = dataclasses.replace(client.history, reads=list(client.history.reads))
+    liveness.settle()  # every replica now has what those reads have shown
+    for finding in safety.check(history, log_of(client.events(client.deployment.instances[0]))):
+        client.report.violate(*finding)
+
+
+def await_effects(client: Client) -> list[Any]:
+    """Returns the final log."""
+    deployment = client.deployment
+    events: list[Any] = []
+    open_work: list[tuple[int, str, str]] = []
+
+    def unfinished() -> object:
+        events[:] = client.events(deployment.instances[0])
+        open_work[:] = safety.unfinished(client.history, log_of(events), deployment.plan.has("saga"))
+        return open_work
+
+    due = max(write.start + (write.effect("timer_ms") or 0) / 1000 for write in client.history.writes)
+    time.sleep(max(0, due - time.monotonic()))
+    begin = time.monotonic()
+    client.report.wait(unfinished, RECOVERY_S)
+    for finding in open_work:
+        client.report.violate(*finding, client.report.was_starved(begin))
+    return events
+
+
+def difference(place: object, found: Log, log: Log) -> str:
+    for wallet in sorted(found.keys() | log.keys()):
+        if (has := found.get(wallet, [])) != (wanted := log.get(wallet, [])):
+            return f"{place} has {len(has)} of {len(wanted)} entries of {wallet}: {has[-5:]} instead of {wanted[-5:]}"
+    return ""
+
+
+def check_convergence(workload: Workload, events: list[Any]) -> None:
+    client, deployment, log = workload.client, workload.deployment, log_of(events)
+    require = functools.partial(client.report.require, 2, "diverged")
+
+    def row(node: Node, route: str, wallet: str) -> str:
+        response, rows = client.read(node, route, wallet)
+        place = f"the {route} at {node} ({200 if rows else response})"
+        return difference(place, {one["id"]: one["entries"] for one in rows}, {wallet: log[wallet]})
+
+    def replica(node: Node) -> str:
+        return difference(node, log_of(client.events(node)), log)
+
+    def subscriber() -> str:
+        workload.receive_page()
+        return difference("the subscriber", log_of(workload.received), log)
+
+    def topic() -> str:
+        data = {event["id"]: event["data"] for event in events}
+        records = deployment.servers.topics.read_events(EVENTS)
+        return difference("the topic", log_of([{"subject": subject, "data": data.get(name, {"entry": name})}
+                                               for subject, name in records]), log)
+
+    def table() -> str:
+        posted = sorted(event["data"]["entry"] for event in events if event["type"] == "bank.v1.Posted")
+        try:
+            rows = deployment.servers.postgres.sql("SELECT entry FROM bank_mailing_v1.posted", DATABASE).split()
+        except Problem as problem:
+            return str(problem)
+        return difference("the table", {"all wallets": sorted(rows)}, {"all wallets": posted})
+
+    for node in deployment.instances[1:]:
+        require(functools.partial(replica, node))
+    for node in deployment.nodes:
+        for route in client.models:
+            for wallet in log:
+                require(functools.partial(row, node, route, wallet))
+    require(subscriber)
+    if deployment.plan.has("topics"):
+        require(topic)
+    if deployment.plan.has("postgres"):
+        require(table)
+
+
+def check_sweep(client: Client) -> None:
+    """Rule 4: after a sweep, no file or table has a value that was erased before it."""
+    deployment, history, report = client.deployment, client.history, client.report
+    report.note("the operator sweeps")
+    for folder in deployment.folder.glob("*/expired-replica-*"):  # the manual tells the operator to delete these
+        shutil.rmtree(folder)
+    for node in deployment.nodes:
+        report.require(4, "not_swept", functools.partial(tool_problem, "erasures", node.address("admin"), "sweep"))
+        for path in (node.log, *node.data_dir.rglob("*")):
+            with contextlib.suppress(FileNotFoundError, IsADirectoryError):
+                content = path.read_bytes() + (rows_of(path) if path.suffix == ".sst" else b"")
+                if erased := history.erased_in(content, math.inf):
+                    report.violate(4, "erased_in_file", f"{path.relative_to(deployment.folder)} has those of {erased}")
+    for table in ("bank_mailing_v1.address", "bank_tables_v1.wallet") if deployment.plan.has("postgres") else ():
+        rows = deployment.servers.postgres.sql(f"SET bytea_output = escape; SELECT * FROM {table}", DATABASE)
+        if erased := history.erased_in(rows.encode(), math.inf):
+            report.violate(4, "erased_in_table", f"{table} has the addresses of {erased}")
+
+
+def check_files(client: Client) -> None:
+    """The service itself finds its log dense, and its read models equal to a rebuild, indexes included."""
+    with (node := client.deployment.instances[0]).stopped():
+        code, output = node.run_once(verify="true")
+    if code != 0:
+        client.report.violate(2, "verify_fails", output)

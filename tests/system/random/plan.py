@@ -1,0 +1,144 @@
+"""What a seed draws: a deployment, features, and rounds of faults and operator actions.
+
+Each table maps a name to the tag that it needs. A plan's tags are its layout, its features, and what they imply.
+"""
+
+import dataclasses
+import functools
+import itertools
+import json
+import random
+from collections.abc import Mapping
+from typing import Self
+
+LAYOUTS = ("copies", "alone", "queries", "alone", "queries", "cluster", "alone", "queries", "alone", "queries")
+FEATURES = {
+    "partitions": "", "projection": "", "postgres": "", "outbox": "", "saga": "", "listener": "", "erasure": "",
+    "atomic": "", "rules": "", "tokens": "", "tight_limits": "", "topics": "", "heavy_load": "",
+    "stored_timers": "outbox", "frequent_sweeps": "erasure",
+    "retention": "replicated", "query_service": "replicated", "quick_moves": "copies", "four_instances": "copies",
+}
+FEATURE_SHARES = {"topics": 0.25, "stored_timers": 0.15, "query_service": 0.25, "four_instances": 0.3,
+                  "heavy_load": 0.2, "frequent_sweeps": 0.35}
+FAULTS = {
+    "kill": "", "crash_loop": "", "freeze": "", "full_disk": "", "hanging_disk": "", "failing_sync": "",
+    "cut_peers": "peers", "cut_kafka": "kafka", "cut_postgres": "postgres", "cut_everything": "peers",
+    "kafka_down": "kafka", "kafka_hangs": "kafka", "postgres_down": "postgres",
+    "partner_down": "calls", "partner_hangs": "calls", "partner_refuses": "saga",
+    "projection_throws": "projection", "outbox_throws": "outbox", "unstorable_row": "postgres",
+}
+RELEASES = {"new_fold": "", "new_placement": "partitions", "new_command_name": "outbox"}
+ACTIONS = RELEASES | {
+    "back_up": "", "restore": "", "sweep": "erasure", "rebuild_models": "", "rebuild_tables": "postgres",
+    "restore_database": "postgres", "restart": "", "omit_flag": "", "lose_directory": "peers",
+    "grow": "replicated", "shrink": "repairs", "replace_volumes": "replicated", "small_volumes": "copies",
+    "damage_replica": "replicated",
+}
+# These can leave the data unusable, which ends the run, so they come last.
+DESTRUCTIVE = ("new_placement", "small_volumes", "damage_replica")
+# A brief fault heals before the service has reacted. A long one outlasts the framework's fixed timeouts.
+DURATIONS = {"brief": 8, "checked": 11, "long": 1}
+
+
+@dataclasses.dataclass(frozen=True)
+class Round:
+    faults: tuple[tuple[str, int], ...] = ()  # each with the number of its process, modulo their count
+    duration: str = "checked"
+    action: str = ""
+    target: int = 0
+
+    def names(self) -> list[str]:
+        return [name for name, _ in self.faults] + [self.action] * bool(self.action)
+
+
+@dataclasses.dataclass(frozen=True)
+class Plan:
+    seed: int
+    layout: str
+    features: tuple[str, ...] = ()
+    rounds: tuple[Round, ...] = ()
+    seeded_bug: str = ""
+
+    @functools.cached_property
+    def tags(self) -> frozenset[str]:
+        tags = {self.layout, *self.features}
+        for tag, sources in (("replicated", {"cluster", "copies"}), ("kafka", {"replicated", "topics"}),
+                             ("query_service", {"queries"}), ("peers", {"replicated", "queries"}),
+                             ("calls", {"outbox", "saga"}), ("repairs", {"cluster", "quick_moves"})):
+            if tags & sources:
+                tags.add(tag)
+        return frozenset(tags)
+
+    def has(self, tag: str) -> bool:
+        return tag in self.tags
+
+    def names(self) -> set[str]:
+        return {name for one in self.rounds for name in one.names()}
+
+    def possible(self, table: Mapping[str, str]) -> list[str]:
+        return [name for name, needed in table.items() if not needed or self.has(needed)]
+
+    def is_valid(self) -> bool:
+        return (self.layout in LAYOUTS and set(self.features) <= set(self.possible(FEATURES))
+                and all(one.duration in DURATIONS and one.action in ("", *self.possible(ACTIONS))
+                        and {name for name, _ in one.faults} <= set(self.possible(FAULTS)) for one in self.rounds))
+
+    def __str__(self) -> str:
+        rounds = ", ".join(" + ".join(one.names()) for one in self.rounds)
+        return f"{self.layout} with {' '.join(self.features) or 'no features'}: {rounds or 'no faults'}"
+
+    def to_json(self) -> str:
+        fields = dataclasses.asdict(self)
+        rounds = ",\n  ".join(map(json.dumps, fields.pop("rounds")))
+        return f'{json.dumps(fields)[:-1]},\n "rounds": [\n  {rounds}\n]}}\n'
+
+    @classmethod
+    def from_json(cls, text: bytes) -> Self:
+        fields = json.loads(text)
+        rounds = tuple(Round(**one | {"faults": tuple((name, int(target)) for name, target in one.get("faults", ()))})
+                       for one in fields["rounds"])
+        plan = cls(**fields | {"features": tuple(fields["features"]), "rounds": rounds})
+        if not plan.is_valid():
+            raise ValueError("it has an unknown name, or a step that its layout and features do not allow")
+        return plan
+
+
+def draw_round(plan: Plan, rng: random.Random) -> Round:
+    def pick(table: Mapping[str, str], excluded: set[str]) -> str:
+        """Clusters are costly, so they prefer what only they can test."""
+        names = [name for name in plan.possible(table) if name not in excluded]
+        weights = [3 if table[name] in ("replicated", "copies", "repairs") or name == "kill" else 1 for name in names]
+        return rng.choices(names, weights)[0]
+
+    faults: list[tuple[str, int]] = []
+    for _ in range(rng.choice((0, 1, 1, 1, 2, 2, 2))):
+        faults.append((pick(FAULTS, {name for name, _ in faults} - {"kill"}), rng.randrange(60)))
+    done = plan.names() & {"grow", "shrink"} | (set(RELEASES) if plan.names() & set(RELEASES) else set())
+    action = pick(ACTIONS, done) if not faults or rng.random() < 0.7 else ""
+    durations = DURATIONS | ({"long": 4} if plan.has("replicated") else {})
+    return Round(tuple(faults), rng.choices(list(durations), list(durations.values()))[0], action, rng.randrange(60))
+
+
+def draw(seed: int, layout: str = "") -> Plan:
+    """The seed's last digit chooses the layout, so a fifth of any consecutive seeds are clusters."""
+    rng = random.Random(seed)
+    plan = Plan(seed, layout or LAYOUTS[seed % len(LAYOUTS)])
+    for feature in FEATURES:
+        share = 0.9 if feature == "partitions" and plan.has("replicated") else FEATURE_SHARES.get(feature, 0.6)
+        if rng.random() < share and feature in plan.possible(FEATURES):
+            plan = dataclasses.replace(plan, features=(*plan.features, feature))
+    for _ in range(3):
+        plan = dataclasses.replace(plan, rounds=(*plan.rounds, draw_round(plan, rng)))
+    return dataclasses.replace(plan, rounds=tuple(sorted(plan.rounds, key=lambda one: one.action in DESTRUCTIVE)))
+
+
+def pairs_of(plan: Plan) -> set[tuple[str, str]]:
+    return {(feature, name) for feature in (plan.layout, *plan.features) for name in plan.names()}
+
+
+def possible_pairs() -> set[tuple[str, str]]:
+    pairs: set[tuple[str, str]] = set()
+    for layout in LAYOUTS:
+        full = Plan(0, layout, tuple(Plan(0, layout, tuple(FEATURES)).possible(FEATURES)))
+        pairs.update(itertools.product((layout, *full.features), full.possible(FAULTS | ACTIONS)))
+    return pairs

@@ -1,0 +1,194 @@
+"""Executes one plan, and saves what a person needs to understand its failure."""
+
+import concurrent.futures
+import contextlib
+import dataclasses
+import functools
+import json
+import pathlib
+import shutil
+import tempfile
+import time
+import traceback
+
+from tests.system.random import final
+from tests.system.random.actions import AFTER_RECOVERY, Operator
+from tests.system.random.backups import Backups
+from tests.system.random.client import Client
+from tests.system.random.deployment import Deployment
+from tests.system.random.faults import BAD_NOTES, Faults
+from tests.system.random.history import log_of
+from tests.system.random.liveness import CANARIES, Liveness
+from tests.system.random.plan import FAULTS, RELEASES, Plan, Round
+from tests.system.random.report import SESSION_S, Abort, Report, Violation, clock_time
+from tests.system.random.servers import Servers
+from tests.system.random.workload import LASTING, Workload
+
+ERASABLE = [f"{wallet}.0" for wallet in LASTING[::2]]
+LONG_S = 35  # after 30 seconds, a commit counts as hanging, and an outbox stores its timers
+
+
+@dataclasses.dataclass(frozen=True)
+class Result:
+    plan: Plan
+    violations: list[Violation]
+    rounds_begun: int
+    is_complete: bool
+    requests: int
+    seconds: float
+
+    @property
+    def unexpected(self) -> list[Violation]:
+        return [one for one in self.violations if not one.known_as and not one.is_starved]
+
+    @property
+    def known(self) -> list[str]:
+        return sorted({one.known_as for one in self.violations} - {""})
+
+    @property
+    def verdict(self) -> str:
+        if self.unexpected:
+            return "FAILED"
+        if any(not one.known_as for one in self.violations):
+            return "inconclusive"
+        return "passed" if self.is_complete else "ended by a known failure"
+
+
+class Run:
+    def __init__(self, deployment: Deployment) -> None:
+        self.deployment, self.plan, self.report = deployment, deployment.plan, deployment.report
+        self.client = Client(deployment)
+        self.workload = Workload(self.client)
+        self.liveness = Liveness(self.client)
+        self.backups = Backups(self.liveness, self.workload)
+        self.operator = Operator(self.liveness, self.backups)
+        self.rounds_begun = 0
+        self.is_complete = False
+
+    def execute(self) -> None:
+        self.deployment.callback(self.workload.stop)
+        self._begin()
+        releases = [step for step in self.plan.rounds if step.action in RELEASES]
+        for step in self.plan.rounds:
+            if self.rounds_begun:  # the next round may leave no log to compare with
+                self.workload.stop()
+                final.check_so_far(self.liveness)
+                self.workload.start()
+            self.rounds_begun += 1
+            if self.plan.has("stored_timers") and step is (releases or self.plan.rounds)[0]:
+                self._store_timers()
+            self._play(step)
+        self.workload.stop()
+        self.liveness.settle()
+        events = final.await_effects(self.client)
+        self.report.note(f"the log is complete, with {len(events)} events")
+        try:
+            final.check_convergence(self.workload, events)
+        finally:
+            final.check_history(self.client, log_of(events))
+        if self.client.history.erasures():
+            final.check_sweep(self.client)
+        if not self.plan.has("replicated"):
+            final.check_files(self.client)
+        self.is_complete = True
+
+    def _write(self, verb: str, wallet: str, **body: object) -> None:
+        write = self.client.new_write("staff", verb, wallet, **body)
+        self.report.require(6, "no_recovery", functools.partial(self.client.unsent, write))
+
+    def _begin(self) -> None:
+        self.deployment.start()
+        self.report.require(6, "no_start", self.liveness.unready)
+        for wallet in LASTING + ERASABLE:
+            self._write("open", wallet)
+        self.liveness.settle()
+        self.liveness.partition_of = {event["subject"].removeprefix("wallet/"): int(event["source"].rpartition("/")[2])
+                                      for event in self.client.events(self.deployment.instances[0])}
+        assert len(set(self.liveness.partition_of.values())) == self.deployment.partitions, self.liveness.partition_of
+        self.workload.start()
+        if "restore_database" in self.plan.names():
+            self.backups.dump_database()
+        if "restore" in self.plan.names():
+            self.workload.await_burst(2)
+            self.backups.back_up(0)
+
+    def _store_timers(self) -> None:
+        self.workload.stop()
+        for wallet in CANARIES:
+            self._write("post", wallet, effects={"timer_ms": (LONG_S + 20) * 1000})
+        self.report.note("the outbox gets time to store its timers")
+        time.sleep(LONG_S)
+        self.workload.start()
+
+    def _play(self, step: Round) -> None:
+        self.report.tags -= {*FAULTS, "partition_without_leader"}
+        self.report.note(f"ROUND {self.rounds_begun}: {' + '.join(step.names())}, {step.duration}")
+        if self.plan.has("retention"):
+            self.operator.expire_journal()
+        if self.plan.has("topics"):
+            self.client.enqueue(LASTING[::2])
+        if self.plan.has("erasure"):  # of a wallet that the first backups have
+            self._write("forget", ERASABLE[self.rounds_begun % len(ERASABLE)])
+        self.operator.healed.clear()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool, contextlib.ExitStack() as afterwards:
+            afterwards.callback(self.operator.healed.set)
+            action = None
+            with Faults(self.client) as faults:
+                self._endure(step, faults)
+                if step.action and step.action not in AFTER_RECOVERY:
+                    action = pool.submit(self.operator.perform, step.action, step.target)
+                self.workload.await_burst(3)
+            self.report.note("all faults have healed")
+        if action:
+            action.result()
+        self.operator.release_parked(step)
+        self.liveness.settle()
+        if step.action in AFTER_RECOVERY:
+            self.operator.perform(step.action, step.target)
+            self.liveness.settle()
+
+    def _endure(self, step: Round, faults: Faults) -> None:
+        for name, target in sorted(step.faults, key=lambda fault: fault[0] not in BAD_NOTES):
+            self.workload.await_burst(2)
+            faults.inject(name, target)
+        if not step.faults or step.duration == "brief":
+            return
+        self.workload.await_burst(5)
+        # Work must also continue once the instances have noticed that a peer's partitions are missing.
+        time.sleep(LONG_S if step.duration == "long" else 3 * SESSION_S * self.plan.has("copies"))
+        self.liveness.check_progress(faults)
+        if step.duration == "long":
+            self.liveness.check_repair(faults)
+        self.liveness.check_honesty()
+
+
+def save(deployment: Deployment, folder: pathlib.Path) -> None:
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / "plan.json").write_text(deployment.plan.to_json(), "utf-8")
+    (folder / "timeline.txt").write_text(f"{deployment.plan}\n\n{deployment.report.timeline()}", "utf-8")
+    history, offset = deployment.history, time.time() - time.monotonic()
+    records = [{"kind": type(one).__name__} | vars(one) for one in (*history.writes, *history.reads, *history.calls)]
+    with (folder / "history.ndjson").open("w", encoding="utf-8") as file:
+        for record in sorted(records, key=lambda record: record["start"]):
+            times = {name: clock_time(record[name] + offset) for name in ("start", "end") if name in record}
+            print(json.dumps(record | times, default=list), file=file)
+    for log in deployment.folder.glob("*.log"):
+        shutil.copy(log, folder)
+
+
+def run(plan: Plan, servers: Servers, results: pathlib.Path) -> Result:
+    """Replaces the folder `results` with the run's record."""
+    begin, report = time.monotonic(), Report(set(plan.tags))
+    with tempfile.TemporaryDirectory(prefix="daybook-random-") as scratch:
+        one = Run(Deployment(plan, pathlib.Path(scratch).resolve(), servers, report))
+        try:
+            with one.deployment, contextlib.suppress(Abort):
+                one.execute()
+        except Exception:
+            report.violate(0, "test_error", traceback.format_exc()[-1400:])
+        finally:
+            report.ended.set()
+        shutil.rmtree(results, ignore_errors=True)
+        save(one.deployment, results)
+    requests = len(one.client.history.writes) + len(one.client.history.reads)
+    return Result(plan, report.violations, one.rounds_begun, one.is_complete, requests, time.monotonic() - begin)

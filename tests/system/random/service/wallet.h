@@ -1,0 +1,103 @@
+#ifndef DAYBOOK_TESTS_SYSTEM_RANDOM_SERVICE_WALLET_H_
+#define DAYBOOK_TESTS_SYSTEM_RANDOM_SERVICE_WALLET_H_
+
+#include <cstdlib>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "bank/v1/bank.pb.h"
+#include "daybook/core/aggregate.h"
+
+namespace bank {
+
+// Declarations come before the settings are parsed, so the test chooses them through the environment.
+inline std::string Variable(const char* name) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+inline bool Has(const std::string& feature) {
+  return (" " + Variable("RANDOM_FEATURES") + " ").find(" " + feature + " ") != std::string::npos;
+}
+
+template <class Message>
+Message WithEntry(const std::string& entry) {
+  Message message;
+  message.set_entry(entry);
+  return message;
+}
+
+// Keys have the form GROUP.NAME. No command but Open is idempotent, so a duplicate shows as a repeated entry.
+// The parameters are what a second release can change.
+template <int kFold, class Timer>
+struct Wallet {
+  static constexpr std::string_view kCategory = "wallet";
+  static constexpr int kFoldVersion = kFold;
+  using TimerCommand = Timer;
+  using State = v1::WalletState;
+  using Command = std::variant<v1::Open, v1::Post, Timer, v1::Forget>;
+  using Event = std::variant<v1::Opened, v1::Posted, v1::Unsubscribed, v1::Forgotten>;
+  using Decision = daybook::Decision<Event>;
+
+  static std::string PlacementOf(std::string_view key) {
+    static const bool is_changed = Has("new_placement");
+    return std::string(key.substr(0, key.find('.'))) + (is_changed ? "-moved" : "");
+  }
+
+  template <class E>
+  static void Append(State& state, const E& event) {
+    state.add_entries(event.entry());
+    state.set_total(state.total() + kFold);
+  }
+  static void Evolve(State& state, const v1::Opened& event) {
+    state.set_client_id(event.client_id());
+    state.set_owner(event.owner());
+    state.set_email(event.email());
+    Append(state, event);
+  }
+  static void Evolve(State& state, const v1::Posted& event) {
+    if (!event.effects().note().empty()) state.set_note(event.effects().note());
+    Append(state, event);
+  }
+  static void Evolve(State& state, const v1::Unsubscribed& event) { Append(state, event); }
+  static void Evolve(State& state, const v1::Forgotten& event) {
+    state.clear_email();
+    Append(state, event);
+  }
+
+  static Decision Decide(const State& state, const v1::Open& command, const daybook::Context&) {
+    if (!state.owner().empty()) return daybook::Reject{daybook::Code::kAlreadyExists, "WALLET_EXISTS"};
+    auto event = WithEntry<v1::Opened>(command.entry());
+    event.set_client_id(command.client_id());
+    event.set_owner(command.owner());
+    event.set_email(command.email());
+    return daybook::Emit(event);
+  }
+  static Decision Decide(const State& state, const v1::Post& command, const daybook::Context& context) {
+    if (state.owner().empty()) return daybook::Reject{daybook::Code::kNotFound, "NO_SUCH_WALLET"};
+    if (daybook::Revision(state.entries_size()) != context.revision || state.total() != kFold * state.entries_size()) {
+      return daybook::Reject{daybook::Code::kInvalidArgument, "WRONG_STATE"};
+    }
+    if (!command.also().empty()) {
+      const auto part = WithEntry<v1::Post>(command.entry() + "/part");
+      if (const auto refusal = context.Try<Wallet>(command.also(), part)) return *refusal;
+    }
+    if (command.reject()) return daybook::Reject{daybook::Code::kFailedPrecondition, "AS_REQUESTED"};
+    auto event = WithEntry<v1::Posted>(command.entry());
+    *event.mutable_effects() = command.effects();
+    return daybook::Emit(event);
+  }
+  static Decision Decide(const State&, const Timer& command, const daybook::Context&) {
+    return daybook::Emit(WithEntry<v1::Posted>(command.entry()));
+  }
+  static Decision Decide(const State& state, const v1::Forget& command, const daybook::Context&) {
+    auto unsubscribed = WithEntry<v1::Unsubscribed>(command.entry());
+    unsubscribed.set_email(state.email());
+    return daybook::Emit(unsubscribed, WithEntry<v1::Forgotten>(command.entry() + "/erased"));
+  }
+};
+
+}  // namespace bank
+
+#endif  // DAYBOOK_TESTS_SYSTEM_RANDOM_SERVICE_WALLET_H_

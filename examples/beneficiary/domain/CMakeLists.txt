@@ -31,6 +31,9 @@ if(DAYBOOK_BUILD_TESTS)
       tests/masking_test.cc tests/validation_test.cc
     DEPS beneficiary::domain daybook::testing
     SLOW BosSyncPropertyTest.*:SoundnessTest.*)
-  daybook_test(beneficiary_long_lists_test SOURCES tests/long_lists_test.cc DEPS beneficiary::domain)
-  target_link_options(beneficiary_long_lists_test PRIVATE LINKER:--wrap=memcmp)
+  # It has one thread, and replaces operator new, which Clang's ThreadSanitizer does not allow.
+  if(NOT DAYBOOK_SANITIZE MATCHES "thread")
+    daybook_test(beneficiary_long_lists_test SOURCES tests/long_lists_test.cc DEPS beneficiary::domain)
+    target_link_options(beneficiary_long_lists_test PRIVATE LINKER:--wrap=memcmp)
+  endif()
 endif()

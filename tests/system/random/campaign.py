@@ -5,23 +5,21 @@ import concurrent.futures
 import dataclasses
 import functools
 import multiprocessing.util
-import os
 import pathlib
+import shlex
 import shutil
 import tempfile
 import time
 from collections.abc import Iterator
 
-from stack.base import Problem
 from tests.data_fault import data_fault
-from tests.system.random.node import PROGRAM
 from tests.system.random.plan import Plan, pairs_of, possible_pairs
+from tests.system.random.report import KNOWN_FAILURES
 from tests.system.random.run import Result, run
 from tests.system.random.servers import Servers
 from tests.system.random.shrink import shrink
 
 INCONCLUSIVE = 77  # CTest reports it as skipped
-MEMORY = "/dev/shm"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -41,6 +39,11 @@ def servers_of_worker(brokers: int) -> Servers:
     return servers
 
 
+def next_step(folder: pathlib.Path, options: Options) -> str:
+    arguments = [str(folder / "plan.json"), *[f"--brokers={options.brokers}"] * (options.brokers > 1)]
+    return f"    See {folder}/timeline.txt. To repeat it: ./dev test --random {shlex.join(arguments)}"
+
+
 def run_one(name: str, plan: Plan, options: Options) -> Result:
     folder = options.results / name
     print(f"{name}: {plan}", flush=True)
@@ -49,7 +52,7 @@ def run_one(name: str, plan: Plan, options: Options) -> Result:
     lines = [f"{name}: {result.verdict} after {result.seconds:.0f} s and {result.requests} requests{known}"]
     if others := [one for one in result.violations if not one.known_as]:
         lines += [f"    {one}" + " (the machine was starved)" * one.is_starved for one in others]
-        lines.append(f"    See {folder}/timeline.txt. To repeat it: ./dev test --random {folder}/plan.json")
+        lines.append(next_step(folder, options))
     print("\n".join(lines), flush=True)
     if result.unexpected and options.shrink_s:
         shrink_failure(result, folder, options)
@@ -71,16 +74,15 @@ def shrink_failure(failure: Result, folder: pathlib.Path, options: Options) -> N
         return fails
 
     smallest = shrink(failure.plan, still_fails)
-    outcome = "no smaller plan has failed" if smallest == failure.plan else f"{folder}/shrunk has {smallest}"
-    print(f"{folder.name}: {outcome}", flush=True)
+    if time.monotonic() > deadline:
+        print(f"{folder.name}: shrinking ran out of time. A longer --shrink may remove more", flush=True)
+    if smallest == failure.plan:
+        print(f"{folder.name}: no smaller plan has failed", flush=True)
+    else:
+        print(f"{folder.name}: smallest failing plan: {smallest}\n{next_step(folder / 'shrunk', options)}", flush=True)
 
 
 def run_all(plans: Iterator[tuple[str, Plan]], options: Options) -> list[Result]:
-    if not PROGRAM.exists():
-        raise Problem(f"{PROGRAM} is not built.", "Start this test with ./dev test --random.")
-    os.environ["JAVA_TOOL_OPTIONS"] = "-XX:TieredStopAtLevel=1"  # optimising does not pay in a short-lived broker
-    if os.path.isdir(MEMORY) and shutil.disk_usage(MEMORY).free > (1 + options.jobs) << 30:
-        tempfile.tempdir = MEMORY  # no fault here drops unsynced data, so waiting for a disk would test nothing
     futures = []
     with concurrent.futures.ProcessPoolExecutor(options.jobs) as pool:
         for name, plan in plans:
@@ -105,8 +107,9 @@ def write_coverage(results: list[Result], file: pathlib.Path) -> str:
 def summarize(results: list[Result], options: Options) -> int:
     verdicts = collections.Counter(result.verdict for result in results)
     print("\n" + ", ".join(f"{count} {verdict}" for verdict, count in verdicts.items()) + ".")
-    if known := collections.Counter(name for result in results for name in result.known):
-        print("Known failures:", ", ".join(f"{name} in {count}" for name, count in sorted(known.items())))
+    about = {entry["name"]: entry["about"] for entry in reversed(KNOWN_FAILURES.get("failure", []))}
+    for name, count in sorted(collections.Counter(name for result in results for name in result.known).items()):
+        print(f"Known failure {name}, in {count} of them: {about[name]}")
     print(write_coverage(results, options.results / "coverage.txt"))
     if any(one.rule == 1 for result in results for one in result.unexpected):
         print(data_fault("a run has broken rule 1"))

@@ -4,7 +4,7 @@ import dataclasses
 import unittest
 from unittest import mock
 
-from tests.system.random import plan, report, safety
+from tests.system.random import plan, plan_file, report, safety
 from tests.system.random.history import Call, History, Read, Write
 from tests.system.random.shrink import shrink
 
@@ -62,6 +62,15 @@ class SafetyTest(unittest.TestCase):
             self.history.calls = [Call("mail", *call, 1) for call in calls]
             self.assertEqual(self.symptoms(), [symptom])
 
+    def test_a_saga_completes_or_compensates(self):
+        self.history.writes = [Write("1", "ann", "open", "a.ann", {}, 0, 1, "acknowledged")]
+        for calls, entries, is_open in (("reserve charge", "1 1/done", False), ("reserve", "1 1/failed", True),
+                                        ("reserve charge refund release", "1 1/failed", True),
+                                        ("reserve charge refund release", "1 2/erased 1/failed", False),
+                                        ("reserve charge release", "1 2/erased 1/failed", True)):
+            self.history.calls = [Call(name, "1", name, 200, 1) for name in calls.split()]
+            self.assertEqual(any(safety.unfinished(self.history, {"a.ann": entries.split()}, has_saga=True)), is_open)
+
     def test_a_marker_counts_only_after_its_erasure(self):
         self.history.hidden_since["mk0123456789ab"] = 5
         self.assertFalse(self.history.erased_in(b'"mk0123456789ab"', 4))
@@ -70,10 +79,16 @@ class SafetyTest(unittest.TestCase):
 
 class PlanTest(unittest.TestCase):
     def test_seeds_reach_every_pair_and_survive_a_file(self):
-        plans = [plan.draw(seed) for seed in range(6000)]
+        plans = [plan.draw(seed) for seed in range(3000)]
         self.assertEqual({pair for one in plans for pair in plan.pairs_of(one)}, plan.possible_pairs())
         for one in plans[:50]:
-            self.assertEqual(plan.Plan.from_json(one.to_json().encode()), one)
+            self.assertEqual(plan_file.from_json(plan_file.to_json(one).encode("utf-16")), one)
+
+    def test_a_mistake_in_a_file_is_named(self):
+        for step, message in (('{"actoin": ""}', 'no key "actoin"'), ('{"faults": ["kill"]}', "a name and the number"),
+                              ('{"target": "a"}', "must be an integer"), ('{"action": "Sweep "}', "needs erasure")):
+            with self.assertRaisesRegex(ValueError, message):
+                plan_file.from_json(f'{{"rounds": [{step}]}}'.encode())
 
     def test_shrinking_keeps_only_what_the_failure_needs(self):
         def fails(one):

@@ -6,15 +6,15 @@ import random
 import subprocess
 import uuid
 
-from stack.base import BUILD, HOST
+from stack.base import HOST
 from tests.system.random.history import History
-from tests.system.random.node import Node
+from tests.system.random.node import PROGRAM, Node
 from tests.system.random.partner import Partner
 from tests.system.random.plan import Plan
 from tests.system.random.report import RECOVERY_S, SESSION_S, Report
 from tests.system.random.servers import DATABASE, ISSUER, Servers
 
-TOOL = BUILD / "framework/daybook/tool/daybook"
+TOOL = PROGRAM.with_name("daybook")
 COMMANDS, EVENTS = "bank.wallet.commands.v1", "bank.wallet.events.v1"
 TIGHT_LIMITS = {"state_cache_mib": 1, "read_model_cache_mib": 1, "stream_directory_mib": 1, "spill_file_mib": 0,
                 "process_inline_share": 0.5, "in_flight_max": 2, "drain_timeout": "100ms", "writes_timeout": "1s"}

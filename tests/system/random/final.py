@@ -4,14 +4,16 @@ import contextlib
 import dataclasses
 import functools
 import math
+import re
 import shutil
+import subprocess
 import time
 from typing import Any
 
 from stack.base import Problem
 from tests.system.random import safety
 from tests.system.random.client import Client
-from tests.system.random.deployment import EVENTS, tool_problem
+from tests.system.random.deployment import EVENTS, TOOL, tool_problem
 from tests.system.random.history import Log, log_of
 from tests.system.random.liveness import Liveness
 from tests.system.random.node import Node
@@ -35,6 +37,11 @@ def check_so_far(liveness: Liveness) -> None:
         client.report.violate(*finding)
 
 
+def stuck_sagas(node: Node) -> list[str]:
+    listed = subprocess.run([TOOL, "sagas", node.address("admin")], capture_output=True, text=True, check=False)
+    return re.findall(r"^onboarding/(\S+)/1 +stuck", listed.stdout, re.MULTILINE)
+
+
 def await_effects(client: Client) -> list[Any]:
     """Returns the final log."""
     deployment = client.deployment
@@ -43,7 +50,8 @@ def await_effects(client: Client) -> list[Any]:
 
     def unfinished() -> object:
         events[:] = client.events(deployment.instances[0])
-        open_work[:] = safety.unfinished(client.history, log_of(events), deployment.plan.has("saga"))
+        stuck = stuck_sagas(deployment.instances[0]) if open_work else []
+        open_work[:] = safety.unfinished(client.history, log_of(events), deployment.plan.has("saga"), stuck)
         return open_work
 
     due = max(write.start + (write.effect("timer_ms") or 0) / 1000 for write in client.history.writes)

@@ -18,8 +18,10 @@ CANARIES = [f"{group}.bob" for group in GROUPS]
 
 
 def together(tasks: Iterable[Callable[[], object]]) -> None:
-    with concurrent.futures.ThreadPoolExecutor(32) as pool:
-        list(pool.map(lambda task: task(), tasks))
+    pool = concurrent.futures.ThreadPoolExecutor(32)
+    results = pool.map(lambda task: task(), tasks)
+    pool.shutdown(wait=False)  # an interrupted run does not wait for the tasks' deadlines
+    list(results)
 
 
 class Liveness:
@@ -52,7 +54,7 @@ class Liveness:
         if self.has("replicated"):
             require(lambda: self.unready() or self._too_few_replicas(self.deployment.instances))
         self._holders = self.deployment.live_holders()
-        self.report.note("everything works")
+        self.report.note("every process is ready and up to date")
 
     def unready(self) -> str:
         for node in self.deployment.nodes:

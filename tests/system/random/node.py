@@ -13,12 +13,12 @@ from collections.abc import Iterator
 from typing import Any
 
 from stack import process, web
-from stack.base import BUILD, HOST
+from stack.base import HOST
 from tests.data_fault import WANTED_ENDS
 from tests.system.random.machine import Machine
 from tests.system.random.report import PROGRESS_S, RECOVERY_S, Report
 
-PROGRAM = BUILD / os.environ.get("RANDOM_PROGRAM", "tests/system/random/random_bank")
+PROGRAM = pathlib.Path(os.environ["RANDOM_PROGRAM"])  # the other programs are beside it
 PROBE = "/readyz?exclude=follows"  # as in the Helm chart
 DAMAGE = b"a damaged sector"
 

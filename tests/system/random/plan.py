@@ -6,10 +6,8 @@ Each table maps a name to the tag that it needs. A plan's tags are its layout, i
 import dataclasses
 import functools
 import itertools
-import json
 import random
 from collections.abc import Mapping
-from typing import Self
 
 LAYOUTS = ("copies", "alone", "queries", "alone", "queries", "cluster", "alone", "queries", "alone", "queries")
 FEATURES = {
@@ -78,29 +76,14 @@ class Plan:
     def possible(self, table: Mapping[str, str]) -> list[str]:
         return [name for name, needed in table.items() if not needed or self.has(needed)]
 
-    def is_valid(self) -> bool:
-        return (self.layout in LAYOUTS and set(self.features) <= set(self.possible(FEATURES))
-                and all(one.duration in DURATIONS and one.action in ("", *self.possible(ACTIONS))
-                        and {name for name, _ in one.faults} <= set(self.possible(FAULTS)) for one in self.rounds))
+    def unmet_needs(self) -> list[str]:
+        needs = FEATURES | FAULTS | ACTIONS
+        impossible = {*self.features, *self.names()} - set(self.possible(needs))
+        return [f"{name} (needs {needs[name]})" for name in sorted(impossible)]
 
     def __str__(self) -> str:
         rounds = ", ".join(" + ".join(one.names()) for one in self.rounds)
         return f"{self.layout} with {' '.join(self.features) or 'no features'}: {rounds or 'no faults'}"
-
-    def to_json(self) -> str:
-        fields = dataclasses.asdict(self)
-        rounds = ",\n  ".join(map(json.dumps, fields.pop("rounds")))
-        return f'{json.dumps(fields)[:-1]},\n "rounds": [\n  {rounds}\n]}}\n'
-
-    @classmethod
-    def from_json(cls, text: bytes) -> Self:
-        fields = json.loads(text)
-        rounds = tuple(Round(**one | {"faults": tuple((name, int(target)) for name, target in one.get("faults", ()))})
-                       for one in fields["rounds"])
-        plan = cls(**fields | {"features": tuple(fields["features"]), "rounds": rounds})
-        if not plan.is_valid():
-            raise ValueError("it has an unknown name, or a step that its layout and features do not allow")
-        return plan
 
 
 def draw_round(plan: Plan, rng: random.Random) -> Round:

@@ -61,14 +61,16 @@ class Report:
         threading.Thread(target=self._watch_scheduler, daemon=True).start()
 
     def note(self, text: str) -> None:
-        self.lines.append((time.time(), text))
+        if not self.lines or self.lines[-1][1] != text:
+            self.lines.append((time.time(), text))
 
     def violate(self, rule: int, symptom: str, detail: object, is_starved: bool = False) -> None:
         violation = Violation(rule, symptom, str(detail)[:1500], frozenset(self.tags), is_starved)
         known = violation.known_as
         if all((one.symptom, one.is_starved, one.known_as) != (symptom, is_starved, known) for one in self.violations):
             self.violations.append(violation)
-            self.note(f"VIOLATION of {violation}" + (f" (known as {known})" if known else ""))
+            first_line = str(violation).splitlines()[0]
+            self.note(f"known failure {known}: {first_line}" if known else f"VIOLATION of {violation}")
 
     def wait(self, problem: Problem, seconds: float) -> object:
         """Returns what an attempt that began after the deadline has found, or a false value."""

@@ -11,7 +11,7 @@ import tempfile
 import time
 import traceback
 
-from tests.system.random import final
+from tests.system.random import final, plan_file
 from tests.system.random.actions import AFTER_RECOVERY, Operator
 from tests.system.random.backups import Backups
 from tests.system.random.client import Client
@@ -78,6 +78,7 @@ class Run:
             if self.plan.has("stored_timers") and step is (releases or self.plan.rounds)[0]:
                 self._store_timers()
             self._play(step)
+        self.workload.await_burst(1 if self.plan.rounds else 10)
         self.workload.stop()
         self.liveness.settle()
         events = final.await_effects(self.client)
@@ -132,15 +133,18 @@ class Run:
         self.operator.healed.clear()
         with concurrent.futures.ThreadPoolExecutor(1) as pool, contextlib.ExitStack() as afterwards:
             afterwards.callback(self.operator.healed.set)
+            afterwards.push(lambda error, *_: self.report.ended.set() if error else None)  # ends the action's waits
             action = None
             with Faults(self.client) as faults:
                 self._endure(step, faults)
                 if step.action and step.action not in AFTER_RECOVERY:
                     action = pool.submit(self.operator.perform, step.action, step.target)
                 self.workload.await_burst(3)
-            self.report.note("all faults have healed")
-        if action:
-            action.result()
+            if step.faults:
+                self.report.note("all faults have healed")
+            self.operator.healed.set()
+            if action:
+                action.result()
         self.operator.release_parked(step)
         self.liveness.settle()
         if step.action in AFTER_RECOVERY:
@@ -164,7 +168,7 @@ class Run:
 
 def save(deployment: Deployment, folder: pathlib.Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
-    (folder / "plan.json").write_text(deployment.plan.to_json(), "utf-8")
+    (folder / "plan.json").write_text(plan_file.to_json(deployment.plan), "utf-8")
     (folder / "timeline.txt").write_text(f"{deployment.plan}\n\n{deployment.report.timeline()}", "utf-8")
     history, offset = deployment.history, time.time() - time.monotonic()
     records = [{"kind": type(one).__name__} | vars(one) for one in (*history.writes, *history.reads, *history.calls)]
@@ -177,7 +181,7 @@ def save(deployment: Deployment, folder: pathlib.Path) -> None:
 
 
 def run(plan: Plan, servers: Servers, results: pathlib.Path) -> Result:
-    """Replaces the folder `results` with the run's record."""
+    """Replaces the folder `results` with the run's record, also if it is interrupted."""
     begin, report = time.monotonic(), Report(set(plan.tags))
     with tempfile.TemporaryDirectory(prefix="daybook-random-") as scratch:
         one = Run(Deployment(plan, pathlib.Path(scratch).resolve(), servers, report))
@@ -188,7 +192,7 @@ def run(plan: Plan, servers: Servers, results: pathlib.Path) -> Result:
             report.violate(0, "test_error", traceback.format_exc()[-1400:])
         finally:
             report.ended.set()
-        shutil.rmtree(results, ignore_errors=True)
-        save(one.deployment, results)
+            shutil.rmtree(results, ignore_errors=True)
+            save(one.deployment, results)
     requests = len(one.client.history.writes) + len(one.client.history.reads)
     return Result(plan, report.violations, one.rounds_begun, one.is_complete, requests, time.monotonic() - begin)

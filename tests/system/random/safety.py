@@ -1,12 +1,15 @@
 """Rules 1 to 5 and 9, as pure functions of the history and the final log. The model is a plain fold of that log."""
 
 import collections
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from typing import Any
 
 from tests.system.random.history import CLIENTS, History, Log, Read, Write, owner_of
 
 Findings = Iterator[tuple[int, str, str]]  # rule, symptom and detail
+SAGA_ENDS = ("reserve charge done", "reserve release failed")
+# An erasure fails a saga at any step, even while its last command is in flight.
+ERASED_SAGA_ENDS = ("failed", "reserve charge refund release failed", "reserve charge refund release done failed")
 
 
 def check(history: History, log: Log) -> Findings:
@@ -32,13 +35,13 @@ def check_entries(history: History, log: Log) -> Findings:
             write = writes.get(entry.partition("/")[0])
             is_direct = write is not None and (wallet, entry) in write.parts()
             if entry in seen:
-                yield 1 if is_direct else 3, "duplicate", f"{wallet} has {entry} twice"
+                yield 1 if is_direct else 3, "duplicate", f"wallet {wallet} has entry {entry} twice"
             elif write and is_direct:
                 if latest and write.end < latest.start:
                     yield 1, "reordered", f"{write} ended before {latest} began, but follows it in {wallet}"
                 latest = write if not latest or write.start > latest.start else latest
             elif not write or write.entry not in seen:
-                yield 1, "phantom", f"{wallet} has {entry}, but not its cause"
+                yield 1, "phantom", f"wallet {wallet} has entry {entry}, but not its cause"
             seen.add(entry)
 
 
@@ -127,8 +130,8 @@ def check_calls(history: History, log: Log) -> Findings:
             yield 3, "key_reused", f"the calls {sorted(shared)} share the key {key}, so the partner executes only one"
 
 
-def unfinished(history: History, log: Log, has_saga: bool) -> Findings:
-    """The work that stored events ask for, and that has not taken effect yet."""
+def unfinished(history: History, log: Log, has_saga: bool, stuck: Container[str] = ()) -> Findings:
+    """The work that stored events ask for, and that has not taken effect yet. `stuck` has the reported wallets."""
     executed = {(call.name, call.entry) for call in history.calls if call.status == 200}
     for write in history.writes:
         entries = log.get(write.wallet, [])
@@ -144,5 +147,7 @@ def unfinished(history: History, log: Log, has_saga: bool) -> Findings:
         if write.verb == "open" and has_saga:
             steps = [name for name in ("reserve", "charge", "refund", "release") if (name, write.entry) in executed]
             steps += [end for end in ("done", "failed") if f"{write.entry}/{end}" in entries]
-            if steps not in (["reserve", "charge", "done"], ["reserve", "release", "failed"]):
+            ends = SAGA_ENDS + ERASED_SAGA_ENDS if is_erased(entries) else SAGA_ENDS
+            # After an erasure, a refusal does not tell whether an earlier attempt took effect, so a person decides.
+            if " ".join(steps) not in ends and not (is_erased(entries) and write.wallet in stuck):
                 yield 3, "saga_unfinished", f"the saga of {write} has the steps {steps}"

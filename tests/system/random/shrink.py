@@ -11,6 +11,10 @@ def smaller_plans(plan: Plan) -> Iterator[tuple[object, Plan]]:
     def with_round(index: int, *new: Round) -> Plan:
         return replace(plan, rounds=(*plan.rounds[:index], *new, *plan.rounds[index + 1:]))
 
+    if plan.rounds:
+        yield "all rounds", replace(plan, rounds=())
+    if plan.features:
+        yield "all features", replace(plan, features=())
     for index, step in enumerate(plan.rounds):
         yield step, with_round(index)
     for index, step in enumerate(plan.rounds):
@@ -27,7 +31,7 @@ def smaller_plans(plan: Plan) -> Iterator[tuple[object, Plan]]:
 def shrink(plan: Plan, still_fails: Callable[[Plan], bool]) -> Plan:
     """Tries each reduction once. A failure that depends on timing may therefore keep steps that it does not need."""
     tried: set[object] = set()
-    while untried := [(part, one) for part, one in smaller_plans(plan) if part not in tried and one.is_valid()]:
+    while untried := [(part, one) for part, one in smaller_plans(plan) if part not in tried and not one.unmet_needs()]:
         removed, candidate = untried[0]
         tried.add(removed)
         if still_fails(candidate):

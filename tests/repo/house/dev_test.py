@@ -70,7 +70,7 @@ class HelpTest(unittest.TestCase):
             self.assertIn(f"usage: ./dev {command}", one.stdout)
 
     def test_the_long_runs_have_a_help_of_their_own_and_name_a_wrong_one(self):
-        for name in ("writes", "soak"):
+        for name in ("ingestion", "soak"):
             self.assertRegex(dev("test", "--long", "--help").stdout, rf"(?m)^  {name} ")
 
     def test_an_unknown_command_or_option_is_a_usage_error_that_names_it(self):

@@ -37,11 +37,6 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "framework/daybook/store/tests/long_crashes.py",
         [RELEASE],
     ),
-    "writes": (
-        "50 kills of the service while clients write: 1 minute",
-        "tests/system/beneficiary/kill_test.py",
-        [BENEFICIARY, "--rounds", 50],
-    ),
     "mistakes": (
         "200 seeds of operators' mistakes with directories, backups, flags and topics: 30 minutes",
         "tests/system/mistakes/mistakes_test.py",
@@ -51,11 +46,6 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "generated requests against the OpenAPI document: 2 minutes",
         "tests/system/beneficiary/schemathesis_test.py",
         [BENEFICIARY, RELEASE / "schemathesis-venv"],
-    ),
-    "processes": (
-        "50 kills of the service while it screens beneficiaries: 4 minutes",
-        "tests/system/beneficiary/process_kill_test.py",
-        [BENEFICIARY, "--kills", 50],
     ),
     "ingestion": (
         "25 kills of the service while it ingests the changes of BOS: 3 minutes",

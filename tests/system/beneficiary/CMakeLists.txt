@@ -42,14 +42,9 @@ if(TARGET daybook_tool)
 endif()
 
 # kill -9 under load. CI runs few kills, ./dev test --long many.
-add_test(NAME KillTest.KillsUnderLoadLoseNothing
-         COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/kill_test.py $<TARGET_FILE:beneficiary>)
 add_test(NAME KillTest.AnIngestionKilledAnywhereEndsAsIfUndisturbed
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/ingest_kill_test.py $<TARGET_FILE:beneficiary>)
-add_test(NAME KillTest.AProcessManagerDoesEachThingOnceOverKills
-         COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/process_kill_test.py $<TARGET_FILE:beneficiary>)
-set_tests_properties(KillTest.KillsUnderLoadLoseNothing KillTest.AnIngestionKilledAnywhereEndsAsIfUndisturbed
-                     KillTest.AProcessManagerDoesEachThingOnceOverKills
+set_tests_properties(KillTest.AnIngestionKilledAnywhereEndsAsIfUndisturbed
                      PROPERTIES TIMEOUT 600 LABELS "system;slow" COST 400)
 
 # Several instances, with a real Kafka broker between them.

@@ -21,12 +21,13 @@ import sys
 import tempfile
 import threading
 import time
+from collections.abc import Callable
+from typing import Any
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault
 from tests.system.beneficiary.grpc_calls import field, grpc_status
-from tests.system.beneficiary.process_kill_test import screened
 from tests.system.beneficiary.screening_provider import Provider
 from tests.system.service import Service, wait_for
 
@@ -34,6 +35,18 @@ TARGET = "/v1/clients/EBPCLI000042/beneficiaries"
 QUESTIONS = {"Acme": 1, "Later": 2}  # the provider fails at the first question about "Later"
 INSTANCES = 3
 REGISTERED_PER_KILL = 24
+
+
+def screened(instance: Callable[[], Service], beneficiary: str, seconds: float = 120) -> dict[str, Any]:
+    """The beneficiary, once it is screened. `instance` chooses the service for each request."""
+    end = time.monotonic() + seconds
+    while True:
+        status, _, body = instance().request("GET", f"/v1/beneficiaries/{beneficiary}")
+        shown: dict[str, Any] = json.loads(body)
+        if status == 200 and shown["screening"]["status"] == "clear":
+            return shown
+        assert time.monotonic() < end, data_fault(f"{beneficiary} is not screened after {seconds} s: {body!r}")
+        threading.Event().wait(0.02)
 
 
 class Instances:

@@ -33,7 +33,7 @@ class StagesTest(SampleProjectTest):
     def test_required_stages_come_first_and_only_they_run_again_on_the_same_content(self):
         code, output = self.ci()
         self.assertEqual((code, self.calls()), (0, REQUIRED + SANITIZERS + ROTATION), output)
-        self.assertEqual(output.splitlines()[-1], "29 passed, 0 failed")
+        self.assertEqual(output.splitlines()[-1], "30 passed, 0 failed")
         self.assertEqual(re.findall(r"\[1/1\] framework/daybook/(\w+)/code.cc: passed", output), sorted(MODULES))
         environments = (self.root / "build/environments").read_text().splitlines()
         self.assertEqual(environments[:5], [""] * 5, "required stages change no option, and have no cut-off")
@@ -48,7 +48,7 @@ class StagesTest(SampleProjectTest):
         self.assertEqual((code, self.calls()), (1, REQUIRED))
         self.assertIn("    the reason\n", output)
         self.assertIn("rotation: skipped, because an earlier stage failed", output)
-        self.assertEqual(output.splitlines()[-2:], ["failed tests: bad", "10 passed, 1 failed"])
+        self.assertEqual(output.splitlines()[-2:], ["failed tests: bad", "11 passed, 1 failed"])
 
     def test_a_failure_without_a_test_counts_in_the_last_line(self):
         code, output = self.ci("--stage=tests", BROKEN="test *")

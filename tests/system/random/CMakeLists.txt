@@ -28,7 +28,9 @@ function(daybook_random_test name)
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} ENVIRONMENT RANDOM_PROGRAM=$<TARGET_FILE:random_bank>)
 endfunction()
 
-file(GLOB plans CONFIGURE_DEPENDS plans/*.json)
+# A glob with CONFIGURE_DEPENDS would break `ninja -n`, which ./dev and CI rely on.
+set(plans copies cluster failing-disk kills query-service-rebuild restore sweeps topics)
+list(TRANSFORM plans REPLACE ".+" "${CMAKE_CURRENT_SOURCE_DIR}/plans/\\0.json")
 daybook_random_test(plans ${plans})
 set(short_plan ${CMAKE_CURRENT_SOURCE_DIR}/plans/query-service-rebuild.json)
 daybook_random_test(finds_duplicates ${short_plan} --seeded-bug=dedup_unchecked_in_store)

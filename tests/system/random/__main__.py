@@ -49,7 +49,7 @@ def positive(text: str) -> int:
 def seeded_bug(name: str) -> str:
     sources = (ROOT / "framework").rglob("*.cc")
     if name and not any(f'SeededBug("{name}")' in path.read_text("utf-8") for path in sources):
-        raise argparse.ArgumentTypeError(f"there is no seeded bug {name}. `git grep 'SeededBug(' framework` lists them")
+        raise argparse.ArgumentTypeError(f"unknown seeded bug {name}. `git grep 'SeededBug(' framework` lists them")
     return name
 
 

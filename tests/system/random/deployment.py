@@ -75,7 +75,7 @@ class Deployment(contextlib.ExitStack):
         return {number: [node for node in held if number in held[node]] for number in range(self.partitions)}
 
     def live_holders(self) -> dict[int, list[Node]]:
-        """Leaves out the replicas that their instances no longer keep up to date."""
+        """Omits replicas that are on disk, but do not follow the journal."""
         pages = {node: node.cluster_page().get("partitions") for node in self.instances}
         return {number: [node for node in nodes if not pages[node] or pages[node][number]["copy"] != "none"]
                 for number, nodes in self.holders().items()}

@@ -86,12 +86,10 @@ RecordBatch KafkaConsumer::Gathered::Finish() {
   std::size_t header = 0;
   for (std::size_t i = 0; i < memory->messages.size(); ++i) {
     const rd_kafka_message_t* message = memory->messages[i].get();
-    rd_kafka_timestamp_type_t kind = RD_KAFKA_TIMESTAMP_NOT_AVAILABLE;
-    const std::int64_t time_ms = rd_kafka_message_timestamp(message, &kind);
     records.push_back({.topic = rd_kafka_topic_name(message->rkt),
                        .partition = BusPartition(message->partition),
                        .offset = Offset(message->offset),
-                       .timestamp = Timestamp::FromMillis(kind == RD_KAFKA_TIMESTAMP_NOT_AVAILABLE ? 0 : time_ms),
+                       .timestamp = TimestampOf(*message),
                        .key = BytesOf(message->key, message->key_len),
                        .value = BytesOf(message->payload, message->len),
                        .headers = headers.subspan(header, header_ends[i] - header)});
@@ -350,9 +348,7 @@ void KafkaConsumer::Take(MessageHandle message, Gathered& batch) {
     if (!refused_.empty()) NoteRead(rd_kafka_topic_name(message->rkt), message->partition);
     state->leader = leader;
     state->next = Offset(message->offset + 1);
-    rd_kafka_timestamp_type_t kind = RD_KAFKA_TIMESTAMP_NOT_AVAILABLE;
-    const std::int64_t time_ms = rd_kafka_message_timestamp(message.get(), &kind);
-    state->last = ReadMark{Offset(message->offset), Timestamp::FromMillis(time_ms)};
+    state->last = ReadMark{Offset(message->offset), TimestampOf(*message)};
   }
   batch.bytes += message->len + message->key_len;
   AppendHeaders(message.get(), batch.memory->headers);

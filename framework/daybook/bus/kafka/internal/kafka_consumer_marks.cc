@@ -74,8 +74,7 @@ absl::StatusOr<bool> KafkaConsumer::StepCheck(absl::Duration timeout) {
     return true;
   }
   if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR && message->offset == mark.offset.value()) {
-    rd_kafka_timestamp_type_t kind = RD_KAFKA_TIMESTAMP_NOT_AVAILABLE;
-    const std::int64_t time_ms = rd_kafka_message_timestamp(message.get(), &kind);
+    const std::int64_t time_ms = TimestampOf(*message).millis();
     if (time_ms != mark.timestamp.millis()) {
       return Recreated(partition, mark, ToStd(absl::StrCat("one of time ", time_ms)));
     }

@@ -359,13 +359,11 @@ std::vector<KafkaProducer::Answered> KafkaProducer::SortOut(std::vector<Failed> 
 // The newest connection may be newer than the one that brought the answer. Then the change shows one record early, but
 // the new connection is there already, so this does no harm.
 Delivery KafkaProducer::PlaceOf(const Client& client, const rd_kafka_message_t& message) {
-  rd_kafka_timestamp_type_t kind = RD_KAFKA_TIMESTAMP_NOT_AVAILABLE;
-  const std::int64_t time_ms = rd_kafka_message_timestamp(&message, &kind);
   const auto leader = static_cast<std::uint32_t>(rd_kafka_message_broker_id(&message));
   const std::uint64_t connection = client.connections().newest();
   return {.partition = BusPartition(message.partition),
           .offset = Offset(std::max<std::int64_t>(message.offset, -1)),  // librdkafka has more of them for "unknown"
-          .timestamp = Timestamp::FromMillis(time_ms),
+          .timestamp = TimestampOf(message),
           .leadership = Leadership(connection << 32 | leader)};
 }
 

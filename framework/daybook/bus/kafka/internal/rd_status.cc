@@ -1,6 +1,8 @@
 #include "daybook/bus/kafka/internal/rd_status.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <limits>
 #include <string>
 
 #include "absl/strings/match.h"
@@ -112,6 +114,14 @@ absl::Status AskAgain(absl::Duration timeout, absl::FunctionRef<absl::Status(abs
 int ToMilliseconds(absl::Duration timeout) {
   const absl::Duration limited = std::clamp(timeout, absl::ZeroDuration(), absl::Hours(24));
   return static_cast<int>(absl::ToInt64Milliseconds(absl::Ceil(limited, absl::Milliseconds(1))));
+}
+
+Timestamp TimestampOf(const rd_kafka_message_t& message) {
+  constexpr std::int64_t kMillisMax = std::numeric_limits<std::int64_t>::max() / 1000;
+  rd_kafka_timestamp_type_t kind = RD_KAFKA_TIMESTAMP_NOT_AVAILABLE;
+  const std::int64_t time_ms = rd_kafka_message_timestamp(&message, &kind);
+  if (kind == RD_KAFKA_TIMESTAMP_NOT_AVAILABLE || time_ms > kMillisMax || time_ms < -kMillisMax) return {};
+  return Timestamp::FromMillis(time_ms);
 }
 
 }  // namespace daybook::bus::internal

@@ -8,6 +8,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "daybook/core/timestamp.h"
 
 namespace daybook::bus::internal {
 
@@ -27,6 +28,10 @@ absl::Status AskAgain(absl::Duration timeout, absl::FunctionRef<absl::Status(abs
 // For librdkafka's time-outs: at least 0, at most a day. Rounded up: with 0 for the last part of a millisecond, a loop
 // that waits would spin.
 int ToMilliseconds(absl::Duration timeout);
+
+// The record's timestamp, or the epoch if it has none that a Timestamp can hold. Producers choose it freely, and some
+// send nanoseconds by mistake.
+Timestamp TimestampOf(const rd_kafka_message_t& message);
 
 }  // namespace daybook::bus::internal
 

@@ -19,6 +19,7 @@
 #include "daybook/bus/kafka/tests/broker.h"
 #include "daybook/bus/kafka/tests/lost_answers.h"
 #include "daybook/testing/data_fault.h"
+#include "daybook/testing/eventually.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::bus {
@@ -90,6 +91,31 @@ class KafkaFaultsTest : public ::testing::Test {
     return said;
   }
 };
+
+TEST_F(KafkaFaultsTest, AReaderResumesAfterATimestampInNanoseconds) {
+  const auto bus = Open();
+  const TopicPartition partition = {testing::UniqueName("topic"), BusPartition(0)};
+  const TopicSpec lenient = {.topic = partition.topic,
+                             .config = {{"message.timestamp.after.max.ms", "9223372036854775807"}}};
+  ASSERT_EQ(bus->admin().CreateTopic(lenient, kBrokerLimit), absl::OkStatus());
+  internal::Client client{{{.brokers = SharedBroker().plain().bootstrap}}, internal::Role::kProducer, "test"};
+  ASSERT_EQ(client.Start(client.MakeConf({}).value()), absl::OkStatus());
+  ASSERT_EQ(rd_kafka_producev(client.get(), RD_KAFKA_VTYPE_TOPIC, partition.topic.c_str(), RD_KAFKA_VTYPE_TIMESTAMP,
+                              std::int64_t{1'800'000'000'123'456'789}, RD_KAFKA_VTYPE_END),
+            RD_KAFKA_RESP_ERR_NO_ERROR);
+
+  const auto reader = bus->NewConsumer({.name = "test"}).value();
+  ASSERT_EQ(reader->AssignTopics({partition.topic}, {}, kBrokerLimit), absl::OkStatus());
+  ReadMark mark;
+  ASSERT_TRUE(testing::Eventually([&] {
+    const RecordBatch batch = reader->Poll({}).value();
+    for (const Record& record : batch.records()) mark = {record.offset, record.timestamp};
+    return !batch.records().empty();
+  }));
+  EXPECT_EQ(mark.timestamp, Timestamp());
+  const std::vector<Start> starts = {{.partition = partition, .next = Offset(1), .last = mark}};
+  EXPECT_EQ(reader->AssignTopics({partition.topic}, starts, kBrokerLimit), absl::OkStatus());
+}
 
 TEST_F(KafkaFaultsTest, AStoppedOwnerIsReplacedAndItsLateCommitIsRefused) {
   const auto bus = Open();

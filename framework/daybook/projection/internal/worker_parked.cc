@@ -47,7 +47,7 @@ absl::Status Worker::AnswerRequests() {
     }
     absl::Status failure;
     for (Request& request : requests) {
-      absl::StatusOr<Unparked> result;
+      absl::StatusOr<Unparked> result = Unparked();
       if (!failure.ok()) {
         result = failure;
       } else {

@@ -226,7 +226,7 @@ class RefilledEventSource::Feed final : public projection::EventFeed {
   void Disconnect() {
     std::unique_ptr<projection::EventFeed> old;  // closing it takes a while
     const absl::MutexLock lock(&mu_);
-    old = std::move(feed_);
+    old.swap(feed_);
   }
 
   absl::StatusOr<std::vector<store::EventView>> Pause(absl::Duration timeout) {

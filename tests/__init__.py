@@ -8,7 +8,13 @@ change:
     from tests.data_fault import data_fault
 """
 
+import os
 import pathlib
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 FIXTURES = ROOT / "tests" / "fixtures"
+
+
+def users_path(text: str) -> pathlib.Path:
+    """./dev runs its commands in ROOT, but a relative argument starts in the user's directory."""
+    return pathlib.Path(os.environ.get("DAYBOOK_CALLED_FROM", ""), text)

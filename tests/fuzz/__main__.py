@@ -15,7 +15,7 @@ import tempfile
 import time
 
 from stack.base import BUILDS, say
-from tests import ROOT
+from tests import ROOT, users_path
 
 BUILD = ROOT / (os.environ.get("DAYBOOK_BUILD") or BUILDS / "asan")
 LIMITS = ["-max_len=65536", "-timeout=20", "-malloc_limit_mb=64", "-rss_limit_mb=1024"]
@@ -79,8 +79,8 @@ def main() -> int:
     usage.add_argument("--seconds", type=int, default=300, metavar="N",
                        help="for each parser (default: 300); 0 runs only the seeds")
     usage.add_argument("--seed", type=int, default=0, metavar="N", help="of the mutations (default: random)")
-    usage.add_argument("--input", type=pathlib.Path, metavar="FILE", help="run one PARSER on only this input")
-    usage.add_argument("--program", type=pathlib.Path, metavar="FILE", default=BUILD / "tests/fuzz/daybook_fuzz",
+    usage.add_argument("--input", type=users_path, metavar="FILE", help="run one PARSER on only this input")
+    usage.add_argument("--program", type=users_path, metavar="FILE", default=BUILD / "tests/fuzz/daybook_fuzz",
                        help="use this daybook_fuzz instead of the build's")
     given = usage.parse_intermixed_args()
     if given.seconds < 0:

@@ -28,6 +28,7 @@ from collections.abc import Iterator
 
 from stack import python
 from stack.base import BUILD, ROOT, Problem, say, scratch_folder
+from tests import users_path
 from tests.system.random import plan_file
 from tests.system.random.plan import LAYOUTS, Plan, draw
 
@@ -51,10 +52,6 @@ def seeded_bug(name: str) -> str:
     if name and not any(f'SeededBug("{name}")' in path.read_text("utf-8") for path in sources):
         raise argparse.ArgumentTypeError(f"unknown seeded bug {name}. `git grep 'SeededBug(' framework` lists them")
     return name
-
-
-def users_path(text: str) -> pathlib.Path:
-    return pathlib.Path(os.environ.get("DAYBOOK_CALLED_FROM", ""), text)
 
 
 def named_plan(text: str) -> tuple[str, Plan]:

@@ -223,8 +223,12 @@ class LibraryAvroSchema final : public AvroSchema {
     if (reader == nullptr || avro_generic_value_new(type_.get(), &value) != 0)
       return absl::InternalError(avro_strerror());
     const std::unique_ptr<avro_value_t, decltype(&avro_value_decref)> owner(&value, avro_value_decref);
-    if (avro_value_read(reader.get(), &value) != 0) return absl::InvalidArgumentError(avro_strerror());
+    // The library allocates whatever length a string claims, and leaks it if the datum is shorter.
+    if (avro_skip_data(reader.get(), avro_value_get_schema(&value)) != 0)
+      return absl::InvalidArgumentError("the datum is truncated, or has another schema");
     if (avro_skip(reader.get(), 1) == 0) return absl::InvalidArgumentError("bytes follow the end of the datum");
+    avro_reader_reset(reader.get());
+    if (avro_value_read(reader.get(), &value) != 0) return absl::InvalidArgumentError(avro_strerror());
     std::string out = prefix_;
     if (!AppendAvroValue(value, out)) return absl::InvalidArgumentError("a string is not UTF-8");
     if (!prefix_.empty()) out += '}';

@@ -25,7 +25,7 @@ if(DAYBOOK_BUILD_TESTS)
             tests/history_test.cc tests/partitions_test.cc tests/queries_test.cc tests/render_test.cc
             tests/versions_test.cc
     DEPS beneficiary::read_models beneficiary_fixture_set daybook::rocks daybook::testing Boost::json
-    SLOW *ReadModelFixtureTest.*)
+    SLOW *ReadModelFixtureTest.*:QueriesTest.APageOfLarge*)
   target_compile_definitions(beneficiary_read_models_test PRIVATE
     BENEFICIARY_GOLDEN_DIR="${CMAKE_CURRENT_SOURCE_DIR}/tests/golden")
 endif()

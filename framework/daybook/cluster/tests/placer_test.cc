@@ -174,6 +174,7 @@ TEST_F(PlacerTest, AMemberWithoutAnAssignmentKeepsAReplica) {
 TEST_F(PlacerTest, TheGroupDecidesWhileAnOlderReleaseIsAMember) {
   Instance& first = Start(0);
   Start(1);
+  ASSERT_TRUE(Reaches({6, 6}, {12, 12}));  // later, new replicas would wait for copies_move_after
   const auto server = forwarding::CommandServer::Start({}, nodes_[0].router, first.partition()).value();
   const std::string address = "127.0.0.1:" + std::to_string(server->port());
   const std::unique_ptr<bus::Producer> producer = bus_->NewProducer({}).value();

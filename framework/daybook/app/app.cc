@@ -107,7 +107,7 @@ absl::Status Assembly::StartEngine(const Extensions& active) {
   DAYBOOK_RETURN_IF_ERROR(OpenEngine(std::move(options), active));
   app::internal::ExposeEngine(*engine, lags, host);
   if (is_query_service()) {
-    host.health().AddCheck("follows", [this, &lags, lag = std::make_shared<observe::LagWatch>("events")] {
+    host.AddSharedCheck("follows", [this, &lags, lag = std::make_shared<observe::LagWatch>("events")] {
       return app::CheckFollowing(engine->models(), lags, *lag);
     });
   } else {

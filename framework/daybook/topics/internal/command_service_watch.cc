@@ -322,10 +322,7 @@ std::vector<std::uint64_t> CommandServiceWatch::ForeignLogs() const {
 void CommandServiceWatch::Choose(int partition) {
   const auto index = static_cast<std::size_t>(partition);
   const absl::Duration now = MonotonicNow();
-  std::uint64_t end = 0;
-  for (const auto& instance : instances_) {
-    if (instance->status.ok()) end = std::max(end, instance->Partition(partition).end());
-  }
+  const std::uint64_t end = LongestLog(partition);
   for (const auto& instance : instances_) {
     if (instance->Partition(partition).end() >= end) instance->progress_at[index] = now;
   }
@@ -342,6 +339,19 @@ void CommandServiceWatch::Choose(int partition) {
   };
   improve(choices_[index].for_commands, [&](const Instance& one) { return one.TakesCommands(partition).ok(); });
   improve(choices_[index].for_events, [](const Instance& one) { return one.ServesEvents().ok(); });
+}
+
+std::uint64_t CommandServiceWatch::LongestLog(int partition) const {
+  std::uint64_t end = 0;
+  for (const auto& instance : instances_) {
+    if (instance->status.ok()) end = std::max(end, instance->Partition(partition).end());
+  }
+  return end;
+}
+
+Position CommandServiceWatch::EndOf(PartitionId partition) const {
+  const absl::ReaderMutexLock lock(&mu_);
+  return Position(LongestLog(static_cast<int>(partition.value())));
 }
 
 absl::Status CommandServiceWatch::health() const {

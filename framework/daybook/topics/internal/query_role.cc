@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <atomic>
+#include <deque>
 #include <filesystem>
 #include <limits>
 #include <optional>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/engine.h"
@@ -19,6 +21,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/topic_event_source.h"
+#include "daybook/observe/lag_watch.h"
 #include "daybook/runtime/partition_set.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/internal/history_file.h"
@@ -65,6 +68,7 @@ class QueryRole final : public app::Extension {
   absl::Status PrepareDirectory(const app::DataDirectory& directory, app::Host& host);
   absl::Status CheckFirstLoad() const;
   absl::Status CheckComplete() const;
+  absl::Status CheckPublisher();
   void ConfirmPartitions();
   void SaveSource();
 
@@ -77,6 +81,7 @@ class QueryRole final : public app::Extension {
   FollowedHistory* history_ = nullptr;
   app::FirstLoad* first_load_ = nullptr;
   app::Engine* engine_ = nullptr;
+  std::deque<observe::LagWatch> publisher_lags_;  // by partition
   std::optional<QuerySourceFile> saved_;
   absl::Duration positions_due_;
   std::atomic<bool> confirms_partitions_ = false;  // partitions_ is still an assumption
@@ -195,6 +200,10 @@ absl::Status QueryRole::Start(app::Engine& engine, app::Host& host) {
   engine_ = &engine;
   history_->Mirror(&engine.history());
   host.health().AddCheck("first_load", [this] { return CheckFirstLoad(); });
+  if (!is_direct() && watch_ != nullptr) {
+    for (std::size_t i = 0; i < partitions_; ++i) publisher_lags_.emplace_back("events");
+    host.AddSharedCheck("follows", [this] { return CheckPublisher(); });
+  }
   host.AddRestartCheck([this] {
     if (!confirms_partitions_ || !has_more_partitions_) return absl::OkStatus();
     return absl::UnavailableError("the topics have more partitions than this process assumed at its start");
@@ -254,6 +263,20 @@ absl::Status QueryRole::CheckFirstLoad() const {
 absl::Status QueryRole::CheckComplete() const {
   DAYBOOK_RETURN_IF_ERROR(engine_->models().Readiness());
   return CheckFirstLoad();
+}
+
+// Topics whose publisher has stalled look idle, so only the command side can tell that events are missing.
+absl::Status QueryRole::CheckPublisher() {
+  std::vector<projection::ProjectionStatus> readers = engine_->models().Status();
+  std::erase_if(readers, [](const auto& status) { return status.is_external || !status.error.ok(); });
+  absl::Status lag;
+  for (std::uint32_t i = 0; i < partitions_ && !readers.empty(); ++i) {
+    Position arrived;
+    for (const auto& reader : readers) arrived = std::max(arrived, reader.partitions[i].position);
+    lag.Update(publisher_lags_[i].Check(arrived.value(), watch_->EndOf(PartitionId(i)).value(), MonotonicNow()));
+  }
+  if (lag.ok()) return lag;
+  return Annotate(lag, "the topics have not delivered the command side's latest events (see its /readyz?verbose)");
 }
 
 void QueryRole::SaveSource() {

@@ -13,7 +13,7 @@ if(NOT DAYBOOK_SANITIZE)  # about the schemas alone
 endif()
 foreach(folder accounts archive auth
                beneficiary beneficiary-command beneficiary-gateway beneficiary-query beneficiary-switch
-        cluster console consolidation deployments mistakes mongo_outbox parcels stack subscriptions transfers lake
+        cluster console consolidation deployments mongo_outbox parcels stack subscriptions transfers lake
         credentials postgres random avro bench)
   add_subdirectory(system/${folder})
 endforeach()

@@ -37,11 +37,6 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "framework/daybook/store/tests/long_crashes.py",
         [RELEASE],
     ),
-    "mistakes": (
-        "200 seeds of operators' mistakes with directories, backups, flags and topics: 30 minutes",
-        "tests/system/mistakes/mistakes_test.py",
-        [BENEFICIARY, TOOL],
-    ),
     "api": (
         "generated requests against the OpenAPI document: 2 minutes",
         "tests/system/beneficiary/schemathesis_test.py",
@@ -112,11 +107,6 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "money is conserved while a cluster grows from three to six instances and shrinks again, ten times with kills",
         "tests/system/transfers/resizing_test.py",
         [TRANSFERS, WITNESS, "instances", "--rounds", 10],
-    ),
-    "postgres": (
-        "read models in PostgreSQL equal a replay after 60 kills and freezes of three instances and of the database",
-        "tests/system/postgres/faults_test.py",
-        [RELEASE / "tests/system/postgres/wallets", "--instances=3", "--faults=60"],
     ),
     "accounts": (
         "50 kills of the example accounts while 1,000 accounts go through sagas with a failing partner: 1 minute",

@@ -2,7 +2,7 @@
 
 import time
 
-from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
+from confluent_kafka import OFFSET_END, Consumer, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
 COMMANDS = "club.member.commands.v1"
@@ -56,6 +56,10 @@ class Topics:
         admin = AdminClient(self._settings)
         for deletion in admin.delete_records([TopicPartition(topic, *end) for end in offsets.items()]).values():
             deletion.result()
+
+    def expire_all(self, topic: str) -> None:
+        admin = AdminClient(self._settings)
+        self.expire(topic, dict.fromkeys(admin.list_topics(timeout=TIMEOUT_S).topics[topic].partitions, OFFSET_END))
 
     def delete(self, prefix: str | tuple[str, ...] = "club.") -> None:
         admin = AdminClient(self._settings)

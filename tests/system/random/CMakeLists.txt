@@ -29,9 +29,13 @@ function(daybook_random_test name)
 endfunction()
 
 # A glob with CONFIGURE_DEPENDS would break `ninja -n`, which ./dev and CI rely on.
-set(plans copies cluster failing-disk kills query-service-rebuild restore sweeps topics)
-list(TRANSFORM plans REPLACE ".+" "${CMAKE_CURRENT_SOURCE_DIR}/plans/\\0.json")
-daybook_random_test(plans ${plans})
+function(daybook_random_plans name)
+  list(TRANSFORM ARGN REPLACE ".+" "${CMAKE_CURRENT_SOURCE_DIR}/plans/\\0.json" OUTPUT_VARIABLE files)
+  daybook_random_test(${name} ${files})
+endfunction()
+
+daybook_random_plans(plans copies cluster failing-disk kills query-service-rebuild restore sweeps topics)
+daybook_random_plans(mistakes cluster-mistakes topic-mistakes old-files wrong-files)
 set(short_plan ${CMAKE_CURRENT_SOURCE_DIR}/plans/query-service-rebuild.json)
 daybook_random_test(finds_duplicates ${short_plan} --seeded-bug=dedup_unchecked_in_store)
 set_tests_properties(random.finds_duplicates PROPERTIES PASS_REGULAR_EXPRESSION "rule 1, duplicate")

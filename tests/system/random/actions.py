@@ -10,37 +10,44 @@ from stack.base import Problem
 from tests.system.random import final
 from tests.system.random.backups import Backups
 from tests.system.random.deployment import tool_problem
+from tests.system.random.file_mistakes import FileMistakes
+from tests.system.random.kafka_mistakes import KafkaMistakes
 from tests.system.random.liveness import CANARIES, Liveness
 from tests.system.random.node import DAMAGE, Node
-from tests.system.random.plan import RELEASES, Round
+from tests.system.random.plan import KAFKA_MISTAKES, MISTAKES, RELEASES, WRONG_FILES, Round
 from tests.system.random.report import DETECTION_S, PROGRESS_S, SESSION_S, Abort
 from tests.system.random.servers import DATABASE
 from tests.system.random.workload import VICTIM
 
 # These wait until everything works again. All other actions begin during their round's faults.
-AFTER_RECOVERY = ("restore", "restore_database", "omit_flag", "damage_replica", "sweep")
+AFTER_RECOVERY = ("restore", "restore_database", "damage_replica", "sweep", *MISTAKES)
 
 
 class Operator:
     def __init__(self, liveness: Liveness, backups: Backups) -> None:
-        self.liveness, self.client, self.workload = liveness, liveness.client, backups.workload
+        self.liveness, self.client, self.workload = liveness, liveness.client, backups.branches.workload
         self.deployment, self.report = liveness.deployment, liveness.report
         self.healed = threading.Event()
         self.back_up, self.restore, self.restore_database = backups.back_up, backups.restore, backups.restore_database
+        self._files, self._kafka = FileMistakes(backups), KafkaMistakes(backups)
 
     def perform(self, action: str, target: int) -> None:
         self.report.note(f"ACTION {action}")
         self.report.tags.add(action)
         if action in RELEASES:
             self._release(action)
+        elif action in WRONG_FILES:
+            source, place = action.split("_")
+            self._files.replace(source, place, target)
+        elif action in MISTAKES:
+            getattr(self._kafka if action in KAFKA_MISTAKES else self._files, action)(target)
         else:
             getattr(self, action)(target)
 
     def release_parked(self, step: Round) -> None:
         """After the fix for a bad event, the operator retries or drops what it has parked."""
         if "unstorable_row" in step.names():
-            write = self.client.new_write("staff", "post", VICTIM, effects={"note": "corrected"})
-            self.report.require(6, "no_recovery", lambda: self.client.unsent(write))
+            self.client.execute("post", VICTIM, effects={"note": "corrected"})
             self._unpark("tables.v1", "table", self.deployment.instances)
         if "projection_throws" in step.names():
             model = f"books.v{self.deployment.fold}"
@@ -79,17 +86,6 @@ class Operator:
 
     def restart(self, _: int) -> None:
         self._roll_out(lambda _: None)
-
-    def omit_flag(self, target: int) -> None:
-        """Each of these flags protects data, so the program must refuse to start, and name it."""
-        node = self.deployment.instance(target)
-        names = [name for name in ("erasure_register", "cluster", "partitions") if node.flags.get(name, 1) != 1]
-        name = names[target // 4 % len(names)]
-        with node.stopped():
-            code, output = node.run_once(**{name: None})
-        if not code or name not in output:
-            self.report.violate(7, "mistake_accepted", f"without --{name}, {node} exits with {code}: {output}")
-            raise Abort
 
     def lose_directory(self, target: int) -> None:
         nodes = self.deployment.nodes if self.deployment.plan.has("replicated") else self.deployment.queries
@@ -147,20 +143,18 @@ class Operator:
         self.report.require(6, "damage_stays", damaged, DETECTION_S)
 
     def _drop_and_rebuild(self, model: str, node: Node) -> None:
-        self.workload.stop()  # dropped events are missing from the rows until the rebuild
-        self.report.note(f"the operator drops the parked events at {node}, and rebuilds")
-        self.report.require(6, "no_recovery", self.liveness.unready)
-        tool_problem("models", node.address("admin"), "drop", model, "--all")
-        self._rebuild(model, node)
-        self.workload.start()
+        with self.workload.paused():  # dropped events are missing from the rows until the rebuild
+            self.report.note(f"the operator drops the parked events at {node}, and rebuilds")
+            self.report.require(6, "no_recovery", self.liveness.unready)
+            tool_problem("models", node.address("admin"), "drop", model, "--all")
+            self._rebuild(model, node)
 
     def _rebuild(self, model: str, node: Node) -> None:
         with node.stopped():
             self.report.require(6, "tool_fails", lambda: tool_problem("models", node.data_dir, "rebuild", model), 0)
 
     def _unpark(self, model: str, route: str, nodes: list[Node]) -> None:
-        write = self.client.new_write("staff", "post", VICTIM)
-        self.report.require(6, "no_recovery", lambda: self.client.unsent(write))
+        write = self.client.execute("post", VICTIM)
 
         def parked() -> str:
             for node in nodes:
@@ -216,8 +210,7 @@ class Operator:
             install(f"{old} {change}", node)
         deployment.fold = 2 if change == "new_fold" else 1
         for wallet in CANARIES:
-            write = self.client.new_write("staff", "post", wallet)
-            self.report.require(6, "no_recovery", functools.partial(self.client.unsent, write))
+            write = self.client.execute("post", wallet)
             if write.result == "refused":
                 self.report.violate(9, "aggregate_vanished", write)
                 raise Abort

@@ -79,7 +79,7 @@ class SafetyTest(unittest.TestCase):
 
 class PlanTest(unittest.TestCase):
     def test_seeds_reach_every_pair_and_survive_a_file(self):
-        plans = [plan.draw(seed) for seed in range(3000)]
+        plans = [plan.draw(seed) for seed in range(20000)]
         self.assertEqual({pair for one in plans for pair in plan.pairs_of(one)}, plan.possible_pairs())
         for one in plans[:50]:
             self.assertEqual(plan_file.from_json(plan_file.to_json(one).encode("utf-16")), one)

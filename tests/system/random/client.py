@@ -92,6 +92,12 @@ class Client:
             self.send(write, node or self.deployment.balance())
         return str(write) if write.result == "unknown" else ""
 
+    def execute(self, verb: str, wallet: str, node: Node | None = None, **body: Any) -> Write:
+        """Sends a write as staff until it has a result."""
+        write = self.new_write("staff", verb, wallet, **body)
+        self.report.require(6, "no_recovery", lambda: self.unsent(write, node))
+        return write
+
     def read(self, node: Node | None, route: str, wallet: str, after: Write | None = None,
              caller: str = "staff") -> tuple[web.Answer, list[Any]]:
         path = ROUTES[route].format(wallet=wallet, caller=caller, marker=self.history.markers[wallet][:-2],

@@ -3,8 +3,10 @@
 import contextlib
 import pathlib
 import random
+import shutil
 import subprocess
 import uuid
+from collections.abc import Iterator
 
 from stack.base import HOST
 from tests.system.random.history import History
@@ -30,17 +32,21 @@ def tool_problem(*arguments: object) -> str:
     return f"daybook {arguments[0]} fails: {done.stderr}{done.stdout}" if done.returncode else ""
 
 
+def new_journal() -> str:
+    return f"bank.journal.{uuid.uuid4().hex[:8]}"  # also a consumer group, whose members outlive a run
+
+
 class Deployment(contextlib.ExitStack):
     def __init__(self, plan: Plan, folder: pathlib.Path, servers: Servers, report: Report) -> None:
         super().__init__()
         self.plan, self.folder, self.servers, self.report = plan, folder, servers, report
         self.history = History(plan.has("rules"))
         self.partitions = 4 if plan.has("partitions") else 1
-        self.journal = f"bank.journal.{uuid.uuid4().hex[:8]}"  # also a consumer group, whose members outlive a run
+        self.journal = new_journal()
         self.fold = 1
         self.partner = Partner(self.history, report)
         self.callback(self.partner.close)
-        self._ports = servers.free_ports(40)
+        self._ports = servers.free_ports(45)
         count = 3 + plan.has("four_instances") if plan.has("replicated") else 1
         self.instances = [self._new_node(f"instance-{number}") for number in range(count)]
         self.spares = [self._new_node(f"instance-{count}")] if plan.has("replicated") else []
@@ -91,6 +97,26 @@ class Deployment(contextlib.ExitStack):
             self._intercept(node)
         for node in self.nodes:
             node.start()
+
+    def replace_queries(self) -> None:
+        for query in self.queries:
+            with query.stopped():
+                query.wipe()
+
+    @contextlib.contextmanager
+    def other_installation(self, **flags: object) -> Iterator[Node]:
+        """A new single instance of the same release, without a database, a listener or Kafka."""
+        other = self._new_node("other")
+        shutil.rmtree(other.data_dir, ignore_errors=True)
+        features = set(self.instances[0].environment["RANDOM_FEATURES"].split()) - {"postgres", "listener"}
+        other.environment["RANDOM_FEATURES"] = " ".join(features)
+        other.flags |= self._common_flags() | {"partitions": self.partitions, "postgres_url": None,
+                                               "erasure_register": self.folder / "other-erasures"} | flags
+        other.start()
+        yield other
+        with other.stopped():
+            other.close()
+        self._ports += other.ports.values()
 
     def _new_node(self, name: str) -> Node:
         node = Node(self.folder / name, self._ports, self.report)

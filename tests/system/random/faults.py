@@ -10,6 +10,7 @@ from tests.system.random.client import Client
 from tests.system.random.machine import Disk
 from tests.system.random.node import Node
 from tests.system.random.report import SESSION_S
+from tests.system.random.servers import DATABASE
 from tests.system.random.workload import VICTIM
 
 # These faults are a write, so they come first in their round.
@@ -54,8 +55,7 @@ class Faults(contextlib.ExitStack):
         if note.isalpha():
             (switch := self._deployment.folder / f"broken-{note}").touch()
             self.callback(switch.unlink)
-        write = self._client.new_write("staff", "post", VICTIM, effects={"note": note})
-        self._client.report.require(6, "no_recovery", lambda: self._client.unsent(write))
+        self._client.execute("post", VICTIM, effects={"note": note})
 
     def _cut(self, node: Node, link: str) -> None:
         self.lacking[link].add(node)
@@ -70,12 +70,24 @@ class Faults(contextlib.ExitStack):
             self.enter_context(node.stopped(signal.SIGKILL))
         elif name == "freeze":
             self._until_healed(node.send_signal, signal.SIGSTOP, signal.SIGCONT)
+        elif name == "freeze_in_transaction":
+            self._freeze_in_transaction(node)
         elif name == "crash_loop":
             self._keep_killing(node)
         else:
             if name == "failing_sync":  # repairing a disk takes a reboot
                 self.callback(node.send_signal, signal.SIGKILL)
             self._until_healed(node.machine.set_disk, DISKS[name], Disk.SOUND)
+
+    def _freeze_in_transaction(self, node: Node) -> None:
+        """A lock holds the writers inside their transactions. The frozen one then blocks a row that all need."""
+        postgres, writers = self._deployment.servers.postgres, self._deployment.partitions
+        waiting = "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'"
+        with contextlib.ExitStack() as lock:
+            if "freeze" not in self._client.report.tags and not self.lacking["postgres"]:  # the lock could hang
+                lock.enter_context(postgres.session(DATABASE))("BEGIN; LOCK bank_mailing_v1.posted")
+                self._client.report.wait(lambda: int(postgres.sql(waiting)) < min(writers, 3), 1)
+            self._until_healed(node.send_signal, signal.SIGSTOP, signal.SIGCONT)
 
     def _keep_killing(self, node: Node) -> None:
         healed = threading.Event()

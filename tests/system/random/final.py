@@ -70,6 +70,22 @@ def difference(place: object, found: Log, log: Log) -> str:
     return ""
 
 
+def table_difference(client: Client, events: list[Any]) -> str:
+    posted = sorted(event["data"]["entry"] for event in events if event["type"] == "bank.v1.Posted")
+    query = "SET search_path = bank_mailing_v1; TABLE total; TABLE posted"
+    try:
+        total, *lines = client.deployment.servers.postgres.sql(query, DATABASE).split()
+    except Problem as problem:
+        return str(problem)
+    rows = [line.split("|") for line in lines]
+    transactions = {row[0]: row[1] for row in rows}
+    for entry, transaction in rows:
+        if transactions.get(f"{entry}/part", transaction) != transaction:
+            client.report.violate(1, "partial_read", f"PostgreSQL has got the parts of {entry} in two transactions")
+    miscount = "" if int(total) == len(posted) else f"the running total is {total} instead of {len(posted)}"
+    return difference("the table", {"all wallets": sorted(row[0] for row in rows)}, {"all wallets": posted}) or miscount
+
+
 def check_convergence(workload: Workload, events: list[Any]) -> None:
     client, deployment, log = workload.client, workload.deployment, log_of(events)
     require = functools.partial(client.report.require, 2, "diverged")
@@ -92,14 +108,6 @@ def check_convergence(workload: Workload, events: list[Any]) -> None:
         return difference("the topic", log_of([{"subject": subject, "data": data.get(name, {"entry": name})}
                                                for subject, name in records]), log)
 
-    def table() -> str:
-        posted = sorted(event["data"]["entry"] for event in events if event["type"] == "bank.v1.Posted")
-        try:
-            rows = deployment.servers.postgres.sql("SELECT entry FROM bank_mailing_v1.posted", DATABASE).split()
-        except Problem as problem:
-            return str(problem)
-        return difference("the table", {"all wallets": sorted(rows)}, {"all wallets": posted})
-
     for node in deployment.instances[1:]:
         require(functools.partial(replica, node))
     for node in deployment.nodes:
@@ -110,7 +118,7 @@ def check_convergence(workload: Workload, events: list[Any]) -> None:
     if deployment.plan.has("topics"):
         require(topic)
     if deployment.plan.has("postgres"):
-        require(table)
+        require(functools.partial(table_difference, client, events))
 
 
 def check_sweep(client: Client) -> None:

@@ -8,6 +8,7 @@ from typing import Any
 CLIENTS = {"staff": "*", "ann": "north", "bob": "north", "cy": "south"}  # by caller
 OWNERS = ("ann", "bob", "cy")
 MARKER = re.compile(rb"mk[0-9a-f]{12}")  # each wallet's personal value
+FOREIGN = "foreign"  # the entry of every write to another installation
 
 Log = dict[str, list[str]]  # each wallet's entries
 
@@ -94,6 +95,9 @@ class History:
     def may_use(self, caller: str, wallet: str) -> bool:
         owner = owner_of(wallet)
         return caller in ("staff", owner) or (not self.has_rules and CLIENTS[caller] == CLIENTS[owner])
+
+    def acknowledged(self) -> list[Write]:
+        return [write for write in self.writes if write.result == "acknowledged"]
 
     def erasures(self) -> list[Write]:
         return [write for write in self.writes if write.verb == "forget" and write.result == "acknowledged"]

@@ -12,6 +12,7 @@ from tests.system.random.history import Write
 from tests.system.random.node import Node
 from tests.system.random.report import DETECTION_S, PROGRESS_S, Abort, Problem
 from tests.system.random.safety import effects_of
+from tests.system.random.servers import DATABASE
 from tests.system.random.workload import GROUPS
 
 CANARIES = [f"{group}.bob" for group in GROUPS]
@@ -42,8 +43,7 @@ class Liveness:
                 require(functools.partial(client.unsent, write))
         erasures = client.history.erasures()
         for wallet in CANARIES:
-            write = client.new_write("staff", "post", wallet)
-            require(functools.partial(client.unsent, write))
+            write = client.execute("post", wallet)
             if write.result == "refused":
                 raise Abort  # the client has reported it
             for node in self.deployment.nodes:
@@ -119,6 +119,8 @@ class Liveness:
         for route in client.models:
             if route != "table" or leaders - lacking["postgres"]:
                 needs[f"{route}_stops"] = self._unseen(route, write, "")
+        if "table_stops" in needs:
+            needs["total_stops"] = functools.partial(self._uncounted, write)
         for suffix in effects_of(write):
             needs[f"{suffix[1:]}_stops"] = self._unseen("view", write, suffix)
         if write.effect("call") and not lacking["partner"]:
@@ -139,6 +141,10 @@ class Liveness:
 
     def _unseen(self, route: str, write: Write, suffix: str) -> Problem:
         return self._anywhere(lambda node: self.client.unseen(node, route, write, suffix))
+
+    def _uncounted(self, write: Write) -> str:
+        query = f"SELECT 1 FROM bank_mailing_v1.posted WHERE entry = '{write.entry}'"
+        return "" if self.deployment.servers.postgres.sql(query, DATABASE).strip() else f"PostgreSQL lacks {write}"
 
     def _unreadable(self, node: Node, wallet: str) -> str:
         response, rows = self.client.read(node, "view", wallet)

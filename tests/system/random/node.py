@@ -99,6 +99,16 @@ class Node:
                 self._holds -= 1
                 self.ready_since = None
 
+    @contextlib.contextmanager
+    def running_meanwhile(self) -> Iterator[None]:
+        """Runs a stopped node without its supervisor, and outside the load balancer."""
+        self._report.note(f"{self} starts by hand")
+        with self._spawn(self.flags, self.log) as running:
+            try:
+                yield
+            finally:
+                running.kill()
+
     def run_once(self, **changed_flags: object) -> tuple[int | None, str]:
         """Runs the program while the node is stopped. The exit code is None if it keeps running."""
         output = self.data_dir.with_suffix(".once")

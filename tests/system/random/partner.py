@@ -8,7 +8,7 @@ import time
 
 from stack.base import HOST
 from stack.handler import QuietHandler
-from tests.system.random.history import Call, History
+from tests.system.random.history import FOREIGN, Call, History
 from tests.system.random.report import SESSION_S, Report
 
 
@@ -24,12 +24,14 @@ class Partner(http.server.ThreadingHTTPServer):
         threading.Thread(target=self.serve_forever, args=(0.1,), daemon=True).start()
 
     def execute(self, name: str, key: str, body: bytes) -> int:
-        now = time.monotonic()
+        now, entry = time.monotonic(), json.loads(body)["entry"]
+        if entry == FOREIGN:
+            return 200
         if erased := self._history.erased_in(body, now - SESSION_S):  # a call may be in flight during the erasure
             self._report.violate(4, "erased_in_call", f"the call {name} has the address of {erased}")
         is_refused = name == "charge" and "partner_refuses" in self.faults
         status = 503 if "partner_down" in self.faults else self._responses.setdefault(key, 422 if is_refused else 200)
-        self._history.calls.append(Call(name, json.loads(body)["entry"], key, status, now))
+        self._history.calls.append(Call(name, entry, key, status, now))
         while "partner_hangs" in self.faults and time.monotonic() < now + 2 * SESSION_S:
             time.sleep(0.5)
         return status

@@ -21,14 +21,28 @@ FEATURE_SHARES = {"topics": 0.25, "stored_timers": 0.15, "query_service": 0.25, 
 FAULTS = {
     "kill": "", "crash_loop": "", "freeze": "", "full_disk": "", "hanging_disk": "", "failing_sync": "",
     "cut_peers": "peers", "cut_kafka": "kafka", "cut_postgres": "postgres", "cut_everything": "peers",
-    "kafka_down": "kafka", "kafka_hangs": "kafka", "postgres_down": "postgres",
+    "kafka_down": "kafka", "kafka_hangs": "kafka", "postgres_down": "postgres", "freeze_in_transaction": "postgres",
     "partner_down": "calls", "partner_hangs": "calls", "partner_refuses": "saga",
     "projection_throws": "projection", "outbox_throws": "outbox", "unstorable_row": "postgres",
 }
 RELEASES = {"new_fold": "", "new_placement": "partitions", "new_command_name": "outbox"}
-ACTIONS = RELEASES | {
+# A part of a data directory is rolled back, deleted, or taken from another installation.
+WRONG_FILES = {
+    "old_models": "", "old_log": "", "old_folders": "", "old_volume": "",
+    "lost_models": "", "lost_log": "", "lost_folders": "single", "lost_volume": "single",
+    "foreign_models": "single", "foreign_log": "single", "foreign_folders": "single", "foreign_volume": "",
+}
+KAFKA_MISTAKES = {
+    "share_topics": "single_publisher", "delete_topic": "single_publisher", "expire_topic": "single_publisher",
+    "delete_journal": "replicated", "empty_journal": "replicated",
+}
+MISTAKES = WRONG_FILES | KAFKA_MISTAKES | {
+    "omit_flag": "", "change_partitions": "single", "start_on_backup": "", "share_backups": "",
+    "lose_history_file": "single",
+}
+ACTIONS = RELEASES | MISTAKES | {
     "back_up": "", "restore": "", "sweep": "erasure", "rebuild_models": "", "rebuild_tables": "postgres",
-    "restore_database": "postgres", "restart": "", "omit_flag": "", "lose_directory": "peers",
+    "restore_database": "postgres", "restart": "", "lose_directory": "peers",
     "grow": "replicated", "shrink": "repairs", "replace_volumes": "replicated", "small_volumes": "copies",
     "damage_replica": "replicated",
 }
@@ -62,9 +76,12 @@ class Plan:
         tags = {self.layout, *self.features}
         for tag, sources in (("replicated", {"cluster", "copies"}), ("kafka", {"replicated", "topics"}),
                              ("query_service", {"queries"}), ("peers", {"replicated", "queries"}),
-                             ("calls", {"outbox", "saga"}), ("repairs", {"cluster", "quick_moves"})):
+                             ("calls", {"outbox", "saga"}), ("repairs", {"cluster", "quick_moves"}),
+                             ("single", {"alone", "queries"})):
             if tags & sources:
                 tags.add(tag)
+        if {"single", "topics"} <= tags:
+            tags.add("single_publisher")
         return frozenset(tags)
 
     def has(self, tag: str) -> bool:
@@ -86,12 +103,16 @@ class Plan:
         return f"{self.layout} with {' '.join(self.features) or 'no features'}: {rounds or 'no faults'}"
 
 
+def weight(name: str, needed: str) -> float:
+    """Costly deployments prefer what only they can test. The many mistakes must not crowd out the other actions."""
+    is_preferred = needed in ("replicated", "copies", "repairs", "single_publisher") or name == "kill"
+    return (3 if is_preferred else 1) * (0.3 if name in MISTAKES else 1)
+
+
 def draw_round(plan: Plan, rng: random.Random) -> Round:
     def pick(table: Mapping[str, str], excluded: set[str]) -> str:
-        """Clusters are costly, so they prefer what only they can test."""
         names = [name for name in plan.possible(table) if name not in excluded]
-        weights = [3 if table[name] in ("replicated", "copies", "repairs") or name == "kill" else 1 for name in names]
-        return rng.choices(names, weights)[0]
+        return rng.choices(names, [weight(name, table[name]) for name in names])[0]
 
     faults: list[tuple[str, int]] = []
     for _ in range(rng.choice((0, 1, 1, 1, 2, 2, 2))):

@@ -3,7 +3,6 @@
 import concurrent.futures
 import contextlib
 import dataclasses
-import functools
 import json
 import pathlib
 import shutil
@@ -14,6 +13,7 @@ import traceback
 from tests.system.random import final, plan_file
 from tests.system.random.actions import AFTER_RECOVERY, Operator
 from tests.system.random.backups import Backups
+from tests.system.random.branches import Branches
 from tests.system.random.client import Client
 from tests.system.random.deployment import Deployment
 from tests.system.random.faults import BAD_NOTES, Faults
@@ -22,9 +22,8 @@ from tests.system.random.liveness import CANARIES, Liveness
 from tests.system.random.plan import FAULTS, RELEASES, Plan, Round
 from tests.system.random.report import SESSION_S, Abort, Report, Violation, clock_time
 from tests.system.random.servers import Servers
-from tests.system.random.workload import LASTING, Workload
+from tests.system.random.workload import ERASABLE, LASTING, Workload
 
-ERASABLE = [f"{wallet}.0" for wallet in LASTING[::2]]
 LONG_S = 35  # after 30 seconds, a commit counts as hanging, and an outbox stores its timers
 
 
@@ -60,7 +59,7 @@ class Run:
         self.client = Client(deployment)
         self.workload = Workload(self.client)
         self.liveness = Liveness(self.client)
-        self.backups = Backups(self.liveness, self.workload)
+        self.backups = Backups(Branches(self.liveness, self.workload))
         self.operator = Operator(self.liveness, self.backups)
         self.rounds_begun = 0
         self.is_complete = False
@@ -71,9 +70,8 @@ class Run:
         releases = [step for step in self.plan.rounds if step.action in RELEASES]
         for step in self.plan.rounds:
             if self.rounds_begun:  # the next round may leave no log to compare with
-                self.workload.stop()
-                final.check_so_far(self.liveness)
-                self.workload.start()
+                with self.workload.paused():
+                    final.check_so_far(self.liveness)
             self.rounds_begun += 1
             if self.plan.has("stored_timers") and step is (releases or self.plan.rounds)[0]:
                 self._store_timers()
@@ -93,15 +91,11 @@ class Run:
             final.check_files(self.client)
         self.is_complete = True
 
-    def _write(self, verb: str, wallet: str, **body: object) -> None:
-        write = self.client.new_write("staff", verb, wallet, **body)
-        self.report.require(6, "no_recovery", functools.partial(self.client.unsent, write))
-
     def _begin(self) -> None:
         self.deployment.start()
         self.report.require(6, "no_start", self.liveness.unready)
         for wallet in LASTING + ERASABLE:
-            self._write("open", wallet)
+            self.client.execute("open", wallet)
         self.liveness.settle()
         self.liveness.partition_of = {event["subject"].removeprefix("wallet/"): int(event["source"].rpartition("/")[2])
                                       for event in self.client.events(self.deployment.instances[0])}
@@ -116,7 +110,7 @@ class Run:
     def _store_timers(self) -> None:
         self.workload.stop()
         for wallet in CANARIES:
-            self._write("post", wallet, effects={"timer_ms": (LONG_S + 20) * 1000})
+            self.client.execute("post", wallet, effects={"timer_ms": (LONG_S + 20) * 1000})
         self.report.note("the outbox gets time to store its timers")
         time.sleep(LONG_S)
         self.workload.start()
@@ -129,7 +123,7 @@ class Run:
         if self.plan.has("topics"):
             self.client.enqueue(LASTING[::2])
         if self.plan.has("erasure"):  # of a wallet that the first backups have
-            self._write("forget", ERASABLE[self.rounds_begun % len(ERASABLE)])
+            self.client.execute("forget", ERASABLE[self.rounds_begun % len(ERASABLE)])
         self.operator.healed.clear()
         with concurrent.futures.ThreadPoolExecutor(1) as pool, contextlib.ExitStack() as afterwards:
             afterwards.callback(self.operator.healed.set)

@@ -1,10 +1,12 @@
 """Four callers with different rights who keep writing and reading, and one subscriber."""
 
 import concurrent.futures
+import contextlib
 import json
 import random
 import threading
 import time
+from collections.abc import Iterator
 from typing import Any
 
 from tests.system.random.client import Client
@@ -13,6 +15,7 @@ from tests.system.random.node import Node
 
 GROUPS = ("a", "d", "c", "f")  # one in each of four partitions
 LASTING = [f"{group}.{owner}" for group in GROUPS for owner in OWNERS]  # opened first, and never erased
+ERASABLE = [f"{wallet}.0" for wallet in LASTING[::2]]
 VICTIM = LASTING[0]  # gets the events that a handler cannot take
 BURST_S = 0.4
 
@@ -21,6 +24,7 @@ class Workload:
     def __init__(self, client: Client) -> None:
         self.client = client
         self.deployment = client.deployment
+        self.history = client.history
         self.received: list[Any] = []  # by the subscriber
         self.may_lose_events = False  # after a restore
         self._cursor = ""
@@ -40,6 +44,12 @@ class Workload:
         self._stopping.set()
         for thread in self._threads:
             thread.result()
+
+    @contextlib.contextmanager
+    def paused(self) -> Iterator[None]:
+        self.stop()
+        yield
+        self.start()
 
     def await_burst(self, count: int) -> None:
         """Returns while requests are in flight. Between such calls the load is low, which keeps the history short."""
@@ -75,15 +85,13 @@ class Workload:
                 if node and not self._stopping.is_set():
                     operation(caller, node, rng)
 
-    def _acknowledged(self) -> list[Write]:
-        return [write for write in self.client.history.writes if write.result == "acknowledged"]
-
     def _wallet(self, caller: str, rng: random.Random, is_lasting: bool | None = None) -> str:
         """Usually one of the caller's own, and often in the first group."""
         wallets = LASTING + 3 * LASTING[:len(OWNERS)]
         if not (rng.random() < 0.75 if is_lasting is None else is_lasting):
-            wallets = [one.wallet for one in self._acknowledged() if one.verb == "open" and one.wallet not in LASTING]
-        own = [wallet for wallet in wallets if self.client.history.may_use(caller, wallet)]
+            wallets = [one.wallet for one in self.history.acknowledged()
+                       if one.verb == "open" and one.wallet not in LASTING]
+        own = [wallet for wallet in wallets if self.history.may_use(caller, wallet)]
         return rng.choice(own if own and rng.random() < 0.85 else wallets)
 
     def _new_post(self, caller: str, rng: random.Random) -> Write:
@@ -116,7 +124,7 @@ class Workload:
             self.client.send(write, self.deployment.balance())
 
     def _retry(self, caller: str, node: Node, rng: random.Random) -> None:
-        if own := [write for write in self.client.history.writes[:-1] if write.caller == caller and write.response
+        if own := [write for write in self.history.writes[:-1] if write.caller == caller and write.response
                    and write.result in ("acknowledged", "unknown")]:
             self.client.send(rng.choice(own[-rng.choice((5, len(own))):]), node)
 
@@ -129,7 +137,7 @@ class Workload:
 
     def _read(self, caller: str, node: Node, rng: random.Random) -> None:
         route = rng.choice([*self.client.models, "statement", "history", "list", "search"])
-        write = rng.choice(self._acknowledged()[-10:])
-        if (erasures := self.client.history.erasures()) and rng.random() < 0.3:
+        write = rng.choice(self.history.acknowledged()[-10:])
+        if (erasures := self.history.erasures()) and rng.random() < 0.3:
             write = rng.choice(erasures)
         self.client.read(node, route, write.wallet, write if rng.random() < 0.5 else None, caller)

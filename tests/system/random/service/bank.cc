@@ -83,15 +83,19 @@ struct Tables : daybook::postgres::States<W> {
   static constexpr std::string_view kName = "tables.v1";
 };
 
-// No constraint keeps an event from counting twice, and an address is deleted by its value.
+// No constraint keeps an event from counting twice, all partitions share a row, and an address is deleted by its value.
 struct Mailing {
   static constexpr std::string_view kName = "mailing.v1";
-  static constexpr std::string_view kSchema = "CREATE TABLE address (email text); CREATE TABLE posted (entry text)";
+  static constexpr std::string_view kSchema = R"(
+      CREATE TABLE address (email text);
+      CREATE TABLE posted (entry text, transaction_id xid8 DEFAULT pg_current_xact_id());
+      CREATE TABLE total AS SELECT 0 AS posts)";
 
   static void On(const Recorded<v1::Opened>& opened, Sql& sql) {
     if (!opened.event.email().empty()) sql.Execute("INSERT INTO address VALUES ($1)", opened.event.email());
   }
   static void On(const Recorded<v1::Posted>& posted, Sql& sql) {
+    sql.Execute("UPDATE total SET posts = posts + 1");
     sql.Execute("INSERT INTO posted VALUES ($1)", posted.event.entry());
   }
   static void On(const Recorded<v1::Unsubscribed>& unsubscribed, Sql& sql) {

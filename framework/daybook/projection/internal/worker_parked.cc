@@ -47,7 +47,7 @@ absl::Status Worker::AnswerRequests() {
     }
     absl::Status failure;
     for (Request& request : requests) {
-      absl::StatusOr<Unparked> result = Unparked();
+      absl::StatusOr<Unparked> result;
       if (!failure.ok()) {
         result = failure;
       } else {
@@ -58,7 +58,7 @@ absl::Status Worker::AnswerRequests() {
           Discard();
         }
       }
-      request.done(std::move(result));
+      request.done(result);
     }
     DAYBOOK_RETURN_IF_ERROR(failure);
   }

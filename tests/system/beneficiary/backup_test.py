@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A backup of a running service has its dead letters: after a restore, their records are not read again.
+"""A restored service has its dead letters, and refuses the ETags and tokens of the changes that it has lost.
 
     backup_test.py BENEFICIARY DAYBOOK
 """
@@ -9,12 +9,15 @@ import re
 import sys
 import tempfile
 import unittest
+from typing import Any
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests.data_fault import data_fault
 from tests.system.service import Service, run_program
 
 BENEFICIARY = DAYBOOK = ""
+TOKEN = "Consistency-Token"
+WAIT = {"Prefer": "wait=60"}
 
 
 def admin_of(service: Service) -> str:
@@ -55,6 +58,20 @@ class BackupTest(unittest.TestCase):
         with (self.folder / "data" / name).open("ab") as file:
             file.write(b'{"line":"ha')
         self.assertEqual((self.back_up_and_restore() / name).read_bytes(), whole)
+
+    def test_the_etag_and_the_token_of_a_lost_change_are_refused(self) -> None:
+        def rename(service: Service, etag: str, name: str) -> Any:
+            return service.request("PATCH", path, WAIT | {"If-Match": etag}, f'{{"name": "{name}"}}')
+
+        created = self.service.request("POST", "/v1/clients/EBPCLI000001/beneficiaries",
+                                       WAIT | {"Idempotency-Key": "first"}, '{"name": "A", "type": "business"}')[1]
+        path, data = created["Location"], self.back_up_and_restore()
+        lost = rename(self.service, created["ETag"], "Lost")[1]
+        with Service(BENEFICIARY, data, "--bos_instance=uk") as restored:
+            self.assertEqual(rename(restored, created["ETag"], "Kept")[0], 200)
+            self.assertEqual(restored.request("GET", path, {"If-None-Match": lost["ETag"]})[0], 200)
+            self.assertEqual(rename(restored, lost["ETag"], "Overwritten")[0], 412)
+            self.assertIn(b"token-lost", restored.request("GET", path, {TOKEN: lost[TOKEN]})[2])
 
 
 if __name__ == "__main__":

@@ -45,13 +45,13 @@ def kill_postgres(server):
 
 
 class Wallets(Service):
-    def send(self, wallet, verb, body=None, *, wait=30, key=None, timeout=60):
+    def send(self, wallet, verb, body=None, *, wait=30):
         """Returns the status, the consistency token and the body."""
-        headers = {"Content-Type": "application/json", "Idempotency-Key": key or str(uuid.uuid4())}
+        headers = {"Content-Type": "application/json", "Idempotency-Key": str(uuid.uuid4())}
         if wait:
             headers["Prefer"] = f"wait={wait}"
         status, headers, text = self.request("POST", f"/wallets/{wallet}:{verb}", headers, json.dumps(body or {}),
-                                             timeout=timeout)
+                                             timeout=60)
         return status, headers.get("Consistency-Token"), json.loads(text)
 
     def deposit(self, wallet, cents, wait=30):
@@ -60,9 +60,9 @@ class Wallets(Service):
         assert status < 300, body
         return token
 
-    def get(self, target, token=None, timeout=60):
+    def get(self, target, token=None):
         """Returns the body, or else the error's reason."""
-        status, _, text = self.request("GET", target, {"Consistency-Token": token} if token else {}, timeout=timeout)
+        status, _, text = self.request("GET", target, {"Consistency-Token": token} if token else {}, timeout=60)
         body = json.loads(text)
         return body if status == 200 else body["type"].split(":")[-1].upper().replace("-", "_")
 

@@ -322,7 +322,10 @@ std::vector<std::uint64_t> CommandServiceWatch::ForeignLogs() const {
 void CommandServiceWatch::Choose(int partition) {
   const auto index = static_cast<std::size_t>(partition);
   const absl::Duration now = MonotonicNow();
-  const std::uint64_t end = LongestLog(partition);
+  std::uint64_t end = 0;
+  for (const auto& instance : instances_) {
+    if (instance->status.ok()) end = std::max(end, instance->Partition(partition).end());
+  }
   for (const auto& instance : instances_) {
     if (instance->Partition(partition).end() >= end) instance->progress_at[index] = now;
   }
@@ -341,17 +344,14 @@ void CommandServiceWatch::Choose(int partition) {
   improve(choices_[index].for_events, [](const Instance& one) { return one.ServesEvents().ok(); });
 }
 
-std::uint64_t CommandServiceWatch::LongestLog(int partition) const {
-  std::uint64_t end = 0;
-  for (const auto& instance : instances_) {
-    if (instance->status.ok()) end = std::max(end, instance->Partition(partition).end());
-  }
-  return end;
-}
-
 Position CommandServiceWatch::EndOf(PartitionId partition) const {
   const absl::ReaderMutexLock lock(&mu_);
-  return Position(LongestLog(static_cast<int>(partition.value())));
+  Position end;
+  for (const auto& instance : instances_) {
+    if (absl::IsFailedPrecondition(instance->status)) continue;  // it may have another log
+    end = std::max(end, Position(instance->Partition(static_cast<int>(partition.value())).end()));
+  }
+  return end;
 }
 
 absl::Status CommandServiceWatch::health() const {

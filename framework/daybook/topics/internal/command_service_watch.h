@@ -74,7 +74,7 @@ class CommandServiceWatch {
 
   // Returns the instance for events. kFailedPrecondition: the command side has another log. kUnavailable: try again.
   absl::StatusOr<Route> EventsOf(PartitionId partition) const;
-  // Returns the end of the longest log among the instances that respond, or 0.
+  // Returns the end of the command side's log, or 0 if it is unknown. An unreachable instance's last response counts.
   Position EndOf(PartitionId partition) const;
   // Returns SCHEMA_INCOMPATIBLE if that is why no instance is used.
   absl::Status SchemaConflict() const;
@@ -102,7 +102,6 @@ class CommandServiceWatch {
   absl::Status CompareSchemas(Instance& instance) const;
   absl::Status FollowTimelines(const v1::Copies& described);
   std::vector<std::uint64_t> ForeignLogs() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  std::uint64_t LongestLog(int partition) const ABSL_SHARED_LOCKS_REQUIRED(mu_);
   void Choose(int partition) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   forwarding::CommandLinks& links_;

@@ -19,6 +19,7 @@
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/topic_event_source.h"
 #include "daybook/observe/lag_watch.h"
@@ -201,7 +202,7 @@ absl::Status QueryRole::Start(app::Engine& engine, app::Host& host) {
   history_->Mirror(&engine.history());
   host.health().AddCheck("first_load", [this] { return CheckFirstLoad(); });
   if (!is_direct() && watch_ != nullptr) {
-    for (std::size_t i = 0; i < partitions_; ++i) publisher_lags_.emplace_back("events");
+    for (std::size_t i = 0; i < partitions_; ++i) publisher_lags_.emplace_back(absl::StrCat("events of partition ", i));
     host.AddSharedCheck("follows", [this] { return CheckPublisher(); });
   }
   host.AddRestartCheck([this] {
@@ -276,7 +277,9 @@ absl::Status QueryRole::CheckPublisher() {
     lag.Update(publisher_lags_[i].Check(arrived.value(), watch_->EndOf(PartitionId(i)).value(), MonotonicNow()));
   }
   if (lag.ok()) return lag;
-  return Annotate(lag, "the topics have not delivered the command side's latest events (see its /readyz?verbose)");
+  return WithReason(absl::UnavailableError(absl::StrCat("this query service ", lag.message(),
+                                                        ". Check that the command side can publish: see its /readyz")),
+                    "FALLEN_BEHIND");
 }
 
 void QueryRole::SaveSource() {

@@ -565,6 +565,24 @@ TEST_F(QueryRoleTest, OnTopicsItRefusesAnUnrelatedLongerLogAndItsTokens) {
   }
 }
 
+TEST_F(QueryRoleTest, UnpublishedEventsAreReportedAlsoWhileTheCommandSideIsDown) {
+  SideOptions options = {.topics = bus_.get()};
+  auto side = StartSide(options);
+  ASSERT_TRUE(side->BecomesReady());
+  Node query(QueryApp(options.address, EventsFrom::kTopics), Path("query"));
+  ASSERT_TRUE(Shows(query, Create(*side, "a")));
+  side.reset();
+  options.topics = nullptr;
+  side = StartSide(options);
+  ASSERT_TRUE(side->BecomesReady());
+  Create(*side, "b");
+  ASSERT_TRUE(query.Reports("FALLEN_BEHIND"));
+  side.reset();
+  ASSERT_TRUE(query.Reports("does not respond"));
+  EXPECT_EQ(query.Admin("/readyz").status, 503);
+  EXPECT_EQ(query.Admin("/readyz?exclude=follows").status, 200);
+}
+
 TEST_F(QueryRoleTest, ExpiredEventsComeFromTheCommandSideAndLaterOnesFromTheTopics) {
   SideOptions options = {.topics = bus_.get()};
   const auto side = StartSide(options);

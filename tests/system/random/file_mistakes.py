@@ -123,7 +123,7 @@ class FileMistakes:
         return snapshot
 
     def _install(self, node: Node, place: str, files: pathlib.Path | None) -> None:
-        self.report.note(f"{node} gets the {place} of {files.name}" if files else f"{node} loses its {place}")
+        self.report.note(f"{node} gets its {place} from {files.name}/" if files else f"{node} loses its {place}")
         for folder in PLACES[place]:
             shutil.rmtree(node.data_dir / folder)
             if files:

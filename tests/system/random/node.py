@@ -69,7 +69,8 @@ class Node:
                         if not any(DAMAGE in table.read_bytes() for table in folder.glob("*.sst"))}
 
     def wipe(self) -> None:
-        self._report.note(f"{self} loses its data directory")
+        if self.data_dir.exists():
+            self._report.note(f"{self} loses its data directory")
         shutil.rmtree(self.data_dir, ignore_errors=True)
 
     def start(self) -> None:

@@ -26,7 +26,8 @@ FAULTS = {
     "projection_throws": "projection", "outbox_throws": "outbox", "unstorable_row": "postgres",
 }
 RELEASES = {"new_fold": "", "new_placement": "partitions", "new_command_name": "outbox"}
-# A part of a data directory is rolled back, deleted, or taken from another installation.
+# A part of a data directory is rolled back, deleted, or taken from another installation. "folders" means the log and
+# the read models, and "volume" includes the files beside them.
 WRONG_FILES = {
     "old_models": "", "old_log": "", "old_folders": "", "old_volume": "",
     "lost_models": "", "lost_log": "", "lost_folders": "single", "lost_volume": "single",
@@ -45,6 +46,12 @@ ACTIONS = RELEASES | MISTAKES | {
     "restore_database": "postgres", "restart": "", "lose_directory": "peers",
     "grow": "replicated", "shrink": "repairs", "replace_volumes": "replicated", "small_volumes": "copies",
     "damage_replica": "replicated",
+}
+# A plan has the tag on the left if it has one of those on the right.
+IMPLIED = {
+    "single": ("alone", "queries"), "replicated": ("cluster", "copies"), "peers": ("queries", "cluster", "copies"),
+    "kafka": ("topics", "cluster", "copies"), "query_service": ("queries",), "calls": ("outbox", "saga"),
+    "repairs": ("cluster", "quick_moves"),
 }
 # These can leave the data unusable, which ends the run, so they come last.
 DESTRUCTIVE = ("new_placement", "small_volumes", "damage_replica")
@@ -74,12 +81,7 @@ class Plan:
     @functools.cached_property
     def tags(self) -> frozenset[str]:
         tags = {self.layout, *self.features}
-        for tag, sources in (("replicated", {"cluster", "copies"}), ("kafka", {"replicated", "topics"}),
-                             ("query_service", {"queries"}), ("peers", {"replicated", "queries"}),
-                             ("calls", {"outbox", "saga"}), ("repairs", {"cluster", "quick_moves"}),
-                             ("single", {"alone", "queries"})):
-            if tags & sources:
-                tags.add(tag)
+        tags |= {tag for tag, sources in IMPLIED.items() if tags.intersection(sources)}
         if {"single", "topics"} <= tags:
             tags.add("single_publisher")
         return frozenset(tags)
@@ -96,7 +98,9 @@ class Plan:
     def unmet_needs(self) -> list[str]:
         needs = FEATURES | FAULTS | ACTIONS
         impossible = {*self.features, *self.names()} - set(self.possible(needs))
-        return [f"{name} (needs {needs[name]})" for name in sorted(impossible)]
+        meanings = {tag: " or ".join(sources) for tag, sources in IMPLIED.items()}
+        meanings["single_publisher"] = "topics, with alone or queries"
+        return [f"{name} (needs {meanings.get(needs[name], needs[name])})" for name in sorted(impossible)]
 
     def __str__(self) -> str:
         rounds = ", ".join(" + ".join(one.names()) for one in self.rounds)

@@ -21,7 +21,7 @@ def from_json(text: bytes) -> Plan:
     plan = Plan(fields["seed"], _choice("layout", fields["layout"], set(LAYOUTS)), features,
                 tuple(map(_round, fields["rounds"])), fields["seeded_bug"])
     if unmet := plan.unmet_needs():
-        raise ValueError(f"its layout and features do not allow {', '.join(unmet)}. See the tags in plan.py")
+        raise ValueError(f"its layout and features do not allow {', '.join(unmet)}")
     return plan
 
 

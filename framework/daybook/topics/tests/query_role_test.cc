@@ -21,7 +21,6 @@
 #include "daybook/process/saga.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/testing/forgetting_bus.h"
-#include "daybook/testing/forwarding_bus.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/topics/internal/cluster_log.h"
 #include "daybook/topics/internal/journal_start.h"
@@ -29,6 +28,7 @@
 #include "daybook/topics/internal/writes_server.h"
 #include "daybook/topics/tests/freezable_proxy.h"
 #include "daybook/topics/tests/parcel_caller.h"
+#include "daybook/topics/tests/pausable_bus.h"
 
 namespace daybook::topics {
 namespace {
@@ -87,30 +87,6 @@ App WithScales() {
   declared.Process<Scales, process::From::kBeginning, ParcelAggregate>();
   return declared;
 }
-
-// While it is paused, its consumers receive nothing.
-class PausableBus final : public testing::ForwardingBus {
- public:
-  using ForwardingBus::ForwardingBus;
-  absl::StatusOr<std::unique_ptr<bus::Consumer>> NewConsumer(const bus::ConsumerOptions& options) override {
-    DAYBOOK_ASSIGN_OR_RETURN(auto inner, ForwardingBus::NewConsumer(options));
-    return std::make_unique<Consumer>(std::move(inner), is_paused);
-  }
-
-  std::atomic<bool> is_paused = false;
-
- private:
-  struct Consumer final : testing::ForwardingConsumer {
-    Consumer(std::unique_ptr<bus::Consumer> inner, const std::atomic<bool>& paused)
-        : ForwardingConsumer(std::move(inner)), is_paused(paused) {}
-    absl::StatusOr<bus::RecordBatch> Poll(const bus::PollOptions& options) override {
-      absl::StatusOr<bus::RecordBatch> batch = ForwardingConsumer::Poll(options);
-      EXPECT_TRUE(testing::Eventually([this] { return !is_paused; }));
-      return batch;
-    }
-    const std::atomic<bool>& is_paused;
-  };
-};
 
 struct SideOptions {
   std::string name = "command";

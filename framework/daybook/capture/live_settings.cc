@@ -8,7 +8,7 @@
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
 #include "daybook/capture/internal/schema_registry.h"
-#include "daybook/topics/internal/forget_positions.h"
+#include "daybook/topics/internal/publish/forget_positions.h"
 
 DAYBOOK_FLAG(std::string, sources, "Capture", "",
              "the captured databases, each with the prefix of its topics: uk:db-uk,eu:db-eu");

@@ -4,27 +4,31 @@ daybook_module(topics
           command_program.h command_side.h copy_folders.h kafka_settings.h listen.h query_program.h store_folders.h
           kafka.h
   SOURCES bus_figures.cc cluster.cc cluster_import.cc cluster_page.cc cluster_report.cc cluster_watch.cc
-          command_metrics.cc command_program.cc command_side.cc copy_folders.cc kafka_settings.cc query_program.cc
-          store_folders.cc internal/command_service_watch.cc internal/remote_writes.cc internal/writes_settings.cc
-          internal/journal_start.cc internal/leave_cluster.cc internal/backup_catch_up.cc internal/publishing.cc
-          internal/borrowed_replicas.cc internal/checkpoint_advance.cc internal/lent_replicas.cc
-          internal/journal_cut.cc
-          internal/idle_processes.cc internal/stopped_log_source.cc
-          internal/followed_history.cc listen.cc internal/checked_events.cc internal/schemas_topic.cc
-          internal/query_checks.cc internal/query_role.cc internal/query_settings.cc internal/query_source_file.cc
-          internal/query_topics.cc internal/remote_events.cc internal/writes_server.cc
-          internal/consuming.cc internal/topic_copies.cc internal/expired_replica.cc internal/refilled_events.cc
-          kafka.cc internal/command_engine.cc internal/command_role.cc internal/forget_positions.cc
-          internal/stage_status.cc internal/topic_settings.cc internal/topic_stages.cc internal/oidc_tokens.cc
-          internal/cluster_probes.cc
+          command_metrics.cc copy_folders.cc kafka.cc kafka_settings.cc listen.cc store_folders.cc
+          internal/oidc_tokens.cc internal/schemas_topic.cc internal/topic_copies.cc
+          internal/cluster/backup_catch_up.cc internal/cluster/borrowed_replicas.cc
+          internal/cluster/checkpoint_advance.cc internal/cluster/cluster_probes.cc internal/cluster/expired_replica.cc
+          internal/cluster/idle_processes.cc internal/cluster/journal_cut.cc internal/cluster/journal_start.cc
+          internal/cluster/leave_cluster.cc internal/cluster/lent_replicas.cc internal/cluster/stopped_log_source.cc
+          internal/compat/command_engine.cc internal/compat/command_program.cc internal/compat/command_side.cc
+          internal/compat/query_program.cc
+          internal/publish/command_role.cc internal/publish/consuming.cc internal/publish/forget_positions.cc
+          internal/publish/publishing.cc internal/publish/stage_status.cc internal/publish/topic_settings.cc
+          internal/publish/topic_stages.cc
+          internal/query/checked_events.cc internal/query/command_service_watch.cc internal/query/followed_history.cc
+          internal/query/query_checks.cc internal/query/query_role.cc internal/query/query_settings.cc
+          internal/query/query_source_file.cc internal/query/query_topics.cc internal/query/refilled_events.cc
+          internal/query/remote_events.cc internal/query/remote_writes.cc internal/query/writes_server.cc
+          internal/query/writes_settings.cc
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store daybook::subscriptions
   PRIVATE daybook::console daybook::cluster daybook::cluster_data daybook::erasure daybook::forwarding daybook::rocks
           daybook::topic_source absl::synchronization Boost::json)
 # A program has the settings of the objects that it links. Each of these is an object of its own, so that a program can
 # have other settings under the same names.
-set_source_files_properties(cluster.cc command_program.cc internal/writes_settings.cc kafka_settings.cc query_program.cc
-                            internal/query_settings.cc listen.cc kafka.cc internal/forget_positions.cc
-                            internal/topic_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(cluster.cc internal/compat/command_program.cc internal/query/writes_settings.cc
+                            kafka_settings.cc internal/compat/query_program.cc internal/query/query_settings.cc
+                            listen.cc kafka.cc internal/publish/forget_positions.cc internal/publish/topic_settings.cc
+                            PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # A program that only reads the Kafka settings does not link the rest of the module.
 set_source_files_properties(internal/oidc_tokens.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(NOT TARGET daybook_topics)

@@ -19,8 +19,8 @@
 #include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/topics/copy_folders.h"
-#include "daybook/topics/internal/idle_processes.h"
-#include "daybook/topics/internal/journal_start.h"
+#include "daybook/topics/internal/cluster/idle_processes.h"
+#include "daybook/topics/internal/cluster/journal_start.h"
 
 namespace daybook::topics {
 namespace {

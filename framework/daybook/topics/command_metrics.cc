@@ -10,7 +10,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/partition_metrics.h"
 #include "daybook/app/status_json.h"
-#include "daybook/topics/internal/stage_status.h"
+#include "daybook/topics/internal/publish/stage_status.h"
 
 namespace daybook::topics {
 

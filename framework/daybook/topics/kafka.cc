@@ -11,13 +11,13 @@
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/topics/internal/command_role.h"
 #include "daybook/topics/internal/hosted_bus.h"
-#include "daybook/topics/internal/publishing.h"
-#include "daybook/topics/internal/query_role.h"
-#include "daybook/topics/internal/query_settings.h"
-#include "daybook/topics/internal/query_source_file.h"
-#include "daybook/topics/internal/topic_settings.h"
+#include "daybook/topics/internal/publish/command_role.h"
+#include "daybook/topics/internal/publish/publishing.h"
+#include "daybook/topics/internal/publish/topic_settings.h"
+#include "daybook/topics/internal/query/query_role.h"
+#include "daybook/topics/internal/query/query_settings.h"
+#include "daybook/topics/internal/query/query_source_file.h"
 
 DAYBOOK_FLAG(bool, publish_events, "Topics", false, "publish the log to the event and state topics");
 DAYBOOK_FLAG(bool, consume_commands, "Topics", false, "execute the commands on the command topics");

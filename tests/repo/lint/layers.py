@@ -117,7 +117,7 @@ SHARED_INTERNAL = {
     "daybook/subscriptions/internal/catalog.h": {"topics"},
     "daybook/subscriptions/internal/conversion.h": {"topics"},
     "daybook/subscriptions/internal/listener_source.h": {"topics"},
-    "daybook/topics/internal/forget_positions.h": {"capture"},
+    "daybook/topics/internal/publish/forget_positions.h": {"capture"},
     "daybook/topics/internal/topic_copies.h": {"capture"},
 }
 

@@ -18,9 +18,9 @@
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/tool/backup_command.h"
 #include "daybook/tool/backup_list.h"
-#include "daybook/topics/internal/backup_catch_up.h"
-#include "daybook/topics/internal/journal_cut.h"
-#include "daybook/topics/internal/leave_cluster.h"
+#include "daybook/topics/internal/cluster/backup_catch_up.h"
+#include "daybook/topics/internal/cluster/journal_cut.h"
+#include "daybook/topics/internal/cluster/leave_cluster.h"
 #include "daybook/topics/tests/cluster_instance.h"
 
 namespace daybook::topics::cluster_backup_test {

@@ -9,8 +9,8 @@
 #include "daybook/app/engine.h"
 #include "daybook/bus/bus.h"
 #include "daybook/store/memory/memory_event_store.h"
-#include "daybook/topics/internal/cluster_log.h"
-#include "daybook/topics/internal/journal_start.h"
+#include "daybook/topics/internal/cluster/cluster_log.h"
+#include "daybook/topics/internal/cluster/journal_start.h"
 
 namespace daybook::topics {
 

@@ -26,10 +26,10 @@
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/topics/cluster_import.h"
 #include "daybook/topics/copy_folders.h"
-#include "daybook/topics/internal/cluster_log.h"
-#include "daybook/topics/internal/expired_replica.h"
-#include "daybook/topics/internal/journal_start.h"
-#include "daybook/topics/internal/leave_cluster.h"
+#include "daybook/topics/internal/cluster/cluster_log.h"
+#include "daybook/topics/internal/cluster/expired_replica.h"
+#include "daybook/topics/internal/cluster/journal_start.h"
+#include "daybook/topics/internal/cluster/leave_cluster.h"
 #include "daybook/topics/store_folders.h"
 
 // Instances with data directories, on a bus in memory.

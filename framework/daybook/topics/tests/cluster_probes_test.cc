@@ -1,4 +1,4 @@
-#include "daybook/topics/internal/cluster_probes.h"
+#include "daybook/topics/internal/cluster/cluster_probes.h"
 
 #include <gtest/gtest.h>
 

@@ -26,8 +26,8 @@
 #include "daybook/testing/eventually.h"
 #include "daybook/topics/cluster_import.h"
 #include "daybook/topics/command_side.h"
-#include "daybook/topics/internal/expired_replica.h"
-#include "daybook/topics/internal/journal_start.h"
+#include "daybook/topics/internal/cluster/expired_replica.h"
+#include "daybook/topics/internal/cluster/journal_start.h"
 #include "daybook/topics/tests/cluster_on_disk.h"
 
 namespace daybook::topics::cluster_recovery_test {

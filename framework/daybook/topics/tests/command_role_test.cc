@@ -1,4 +1,4 @@
-#include "daybook/topics/internal/command_role.h"
+#include "daybook/topics/internal/publish/command_role.h"
 
 #include <atomic>
 #include <filesystem>
@@ -12,8 +12,8 @@
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/forwarding_bus.h"
-#include "daybook/topics/internal/command_engine.h"
-#include "daybook/topics/internal/query_source_file.h"
+#include "daybook/topics/internal/compat/command_engine.h"
+#include "daybook/topics/internal/query/query_source_file.h"
 #include "daybook/topics/kafka.h"
 #include "daybook/topics/listen.h"
 #include "daybook/topics/tests/cluster_instance.h"

@@ -1,4 +1,4 @@
-#include "daybook/topics/internal/consuming.h"
+#include "daybook/topics/internal/publish/consuming.h"
 
 #include <array>
 #include <deque>

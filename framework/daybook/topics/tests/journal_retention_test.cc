@@ -17,7 +17,7 @@
 #include "daybook/cluster/journal_record.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/topics/internal/expired_replica.h"
+#include "daybook/topics/internal/cluster/expired_replica.h"
 #include "daybook/topics/tests/cluster_on_disk.h"
 
 namespace daybook::topics::cluster_recovery_test {

@@ -9,8 +9,8 @@
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/bus/send_and_wait.h"
 #include "daybook/subscriptions/tests/listening.h"
-#include "daybook/topics/internal/cluster_log.h"
-#include "daybook/topics/internal/journal_start.h"
+#include "daybook/topics/internal/cluster/cluster_log.h"
+#include "daybook/topics/internal/cluster/journal_start.h"
 
 DAYBOOK_DECLARE_FLAG(std::vector<std::string>, listen);
 DAYBOOK_DECLARE_FLAG(std::vector<std::string>, listen_topics);

@@ -10,7 +10,7 @@
 #include "daybook/tool/inspect_command.h"
 #include "daybook/tool/promote_command.h"
 #include "daybook/tool/verify_command.h"
-#include "daybook/topics/internal/leave_cluster.h"
+#include "daybook/topics/internal/cluster/leave_cluster.h"
 #include "daybook/topics/tests/partial_cluster.h"
 
 namespace daybook::topics {

@@ -14,9 +14,9 @@
 #include "daybook/store/movable_log.h"
 #include "daybook/tool/erasures_command.h"
 #include "daybook/topics/copy_folders.h"
-#include "daybook/topics/internal/backup_catch_up.h"
-#include "daybook/topics/internal/cluster_log.h"
-#include "daybook/topics/internal/journal_start.h"
+#include "daybook/topics/internal/cluster/backup_catch_up.h"
+#include "daybook/topics/internal/cluster/cluster_log.h"
+#include "daybook/topics/internal/cluster/journal_start.h"
 
 namespace daybook::topics {
 

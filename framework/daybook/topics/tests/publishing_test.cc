@@ -1,4 +1,4 @@
-#include "daybook/topics/internal/publishing.h"
+#include "daybook/topics/internal/publish/publishing.h"
 
 #include <array>
 #include <deque>

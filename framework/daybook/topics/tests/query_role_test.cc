@@ -1,5 +1,5 @@
 // Query services against command sides with several partitions, process managers or a cluster.
-#include "daybook/topics/internal/query_role.h"
+#include "daybook/topics/internal/query/query_role.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -22,10 +22,10 @@
 #include "daybook/store/internal/history_file.h"
 #include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
-#include "daybook/topics/internal/cluster_log.h"
-#include "daybook/topics/internal/journal_start.h"
-#include "daybook/topics/internal/publishing.h"
-#include "daybook/topics/internal/writes_server.h"
+#include "daybook/topics/internal/cluster/cluster_log.h"
+#include "daybook/topics/internal/cluster/journal_start.h"
+#include "daybook/topics/internal/publish/publishing.h"
+#include "daybook/topics/internal/query/writes_server.h"
 #include "daybook/topics/tests/freezable_proxy.h"
 #include "daybook/topics/tests/parcel_caller.h"
 #include "daybook/topics/tests/pausable_bus.h"

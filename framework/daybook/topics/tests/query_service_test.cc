@@ -23,7 +23,7 @@
 #include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/topics/command_side.h"
-#include "daybook/topics/internal/query_role.h"
+#include "daybook/topics/internal/query/query_role.h"
 #include "daybook/topics/tests/parcel_caller.h"
 #include "daybook/v1/operations.pb.h"
 

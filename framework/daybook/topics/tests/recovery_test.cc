@@ -25,7 +25,7 @@
 #include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/topics/command_side.h"
-#include "daybook/topics/internal/followed_history.h"
+#include "daybook/topics/internal/query/followed_history.h"
 
 namespace daybook::topics::recovery_test {
 namespace {

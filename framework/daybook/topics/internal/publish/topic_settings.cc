@@ -1,0 +1,96 @@
+#include "daybook/topics/internal/publish/topic_settings.h"
+
+#include <cstddef>
+#include <vector>
+
+#include "daybook/base/config.h"
+#include "daybook/base/status.h"
+#include "daybook/bus/dead_letter_replay.h"
+#include "daybook/bus/internal/retention.h"
+#include "daybook/topics/internal/publish/forget_positions.h"
+#include "daybook/topics/kafka_settings.h"
+
+DAYBOOK_FLAG(int, in_flight_max, "Topics", 4096, "maximum commands in flight; the others stay on their topics");
+DAYBOOK_FLAG(std::vector<std::string>, upstream_admin, "Topics", {},
+             "admin addresses of the gateways, or in a query service of the command side: on its first start, this "
+             "process is not ready until one of them is, because data may still be missing; empty = not checked");
+DAYBOOK_FLAG(bool, create_topics, "Topics", true, "create the topics that do not exist");
+DAYBOOK_FLAG(
+    int, replication, "Topics", 0,
+    "replication factor of the topics that it creates; 0 = three, or the number of brokers if there are fewer");
+DAYBOOK_FLAG(std::string, events_retention, "Topics", "",
+             "how long the event topics keep their records, such as 21d, and the state topics their replaced states; "
+             "query services then need writes_address; empty = for ever");
+DAYBOOK_FLAG(std::string, dead_letter_retention, "Topics", "",
+             "how long the dead-letter topics keep their records, handled or not, such as 21d; empty = for ever");
+
+DAYBOOK_FLAG(
+    std::string, replay_dead_letters, "Instead of serving", "",
+    "resend the dead letters of this command topic, unless there is a later command for the same aggregate, then exit");
+DAYBOOK_FLAG(bool, recover_from_topics, "Instead of serving", false,
+             "append the events that the event topics have and the log lacks, as after a restore, then exit");
+
+namespace daybook::topics::internal {
+namespace {
+
+constexpr absl::Duration kReplayTimeout = absl::Minutes(10);
+
+absl::Status Replay(const TopicSettings& settings, std::ostream& out) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto bus, bus::OpenKafkaBus(settings.kafka));
+  DAYBOOK_ASSIGN_OR_RETURN(const bus::ReplayReport report,
+                           bus::ReplayDeadLetters(*bus, settings.replay_dead_letters, kReplayTimeout));
+  out << report.sent << " dead letters resent; skipped: " << report.overtaken
+      << " with a later command for the same aggregate, " << report.without_key << " without a key";
+  if (report.handled > 0) out << ", " << report.handled << " that were resent or discarded individually";
+  out << '\n';
+  return absl::OkStatus();
+}
+
+// It ignores --must_exist, which a service's settings often have, because it can recover into an empty directory.
+absl::Status Recover(const TopicSettings& settings, std::ostream& out) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto bus, bus::OpenKafkaBus(settings.kafka));
+  DAYBOOK_ASSIGN_OR_RETURN(const RecoveredEvents recovered, RecoverFromTopics(settings.role.stages.side, *bus));
+  out << recovered.end.value() - recovered.after.value() << " events recovered; the log ends at position "
+      << recovered.end.value() << ". Start the service without --recover_from_topics." << '\n';
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<TopicSettings> ReadTopicSettings(const CommandService& service) {
+  TopicSettings settings;
+  settings.replay_dead_letters = FlagValue(FLAGS_replay_dead_letters);
+  settings.recover_from_topics = FlagValue(FLAGS_recover_from_topics);
+  if (settings.recover_from_topics && !settings.replay_dead_letters.empty()) {
+    return absl::InvalidArgumentError("--recover_from_topics and --replay_dead_letters cannot be used together");
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(settings.kafka, ReadKafkaSettings(service.name));
+  DAYBOOK_ASSIGN_OR_RETURN(settings.role.writes, ReadWritesSettings());
+  settings.role.upstream_admin = FlagValue(FLAGS_upstream_admin);
+  CommandSideOptions& side = settings.role.stages.side;
+  side.service = service;
+  side.forget_positions = ReadForgetPositions();
+  if (!FlagValue(FLAGS_create_topics)) side.topics = CommandSideOptions::Topics::kExpect;
+  side.replication = FlagValue(FLAGS_replication);
+  if (side.replication < 0 || side.replication > 32) return absl::InvalidArgumentError("--replication must be 0 to 32");
+  TopicRetention& retention = settings.role.stages.retention;
+  DAYBOOK_ASSIGN_OR_RETURN(retention.events,
+                           bus::internal::ParseRetention("events_retention", FlagValue(FLAGS_events_retention)));
+  DAYBOOK_ASSIGN_OR_RETURN(
+      retention.dead_letters,
+      bus::internal::ParseRetention("dead_letter_retention", FlagValue(FLAGS_dead_letter_retention)));
+  const int in_flight_max = FlagValue(FLAGS_in_flight_max);
+  if (in_flight_max < 1 || in_flight_max > 1'000'000) {
+    return absl::InvalidArgumentError("--in_flight_max must be 1 to 1000000");
+  }
+  side.in_flight_max = static_cast<std::size_t>(in_flight_max);
+  return settings;
+}
+
+std::optional<absl::Status> RunTopicTask(const TopicSettings& settings, std::ostream& out) {
+  if (!settings.replay_dead_letters.empty()) return Replay(settings, out);
+  if (settings.recover_from_topics) return Recover(settings, out);
+  return std::nullopt;
+}
+
+}  // namespace daybook::topics::internal

@@ -1,0 +1,32 @@
+#ifndef DAYBOOK_TOPICS_INTERNAL_PUBLISH_TOPIC_SETTINGS_H_
+#define DAYBOOK_TOPICS_INTERNAL_PUBLISH_TOPIC_SETTINGS_H_
+
+#include <optional>
+#include <ostream>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "daybook/bus/kafka/kafka_bus.h"
+#include "daybook/topics/command_side.h"
+#include "daybook/topics/internal/publish/command_role.h"
+
+namespace daybook::topics::internal {
+
+// The settings that Kafka() and RunCommands share.
+struct TopicSettings {
+  CommandRoleOptions role;
+  bus::KafkaOptions kafka;
+  std::string replay_dead_letters;
+  bool recover_from_topics = false;
+};
+
+// The caller enables the stages, and sets the data directory and the timeouts. kInvalidArgument names the setting.
+absl::StatusOr<TopicSettings> ReadTopicSettings(const CommandService& service);
+
+// Runs --replay_dead_letters or --recover_from_topics, and prints the result. Returns nullopt if neither is set.
+std::optional<absl::Status> RunTopicTask(const TopicSettings& settings, std::ostream& out);
+
+}  // namespace daybook::topics::internal
+
+#endif  // DAYBOOK_TOPICS_INTERNAL_PUBLISH_TOPIC_SETTINGS_H_

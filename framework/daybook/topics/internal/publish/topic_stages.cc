@@ -1,0 +1,169 @@
+#include "daybook/topics/internal/publish/topic_stages.h"
+
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "daybook/app/internal/engine/command_gate.h"
+#include "daybook/base/internal/backoff.h"
+#include "daybook/base/internal/wait.h"
+#include "daybook/base/log.h"
+#include "daybook/base/status.h"
+#include "daybook/bus/internal/retention.h"
+#include "daybook/bus/internal/topic_setup.h"
+
+namespace daybook::topics::internal {
+namespace {
+
+constexpr absl::Duration kCreateTopicsTimeout = absl::Seconds(5);
+constexpr absl::Duration kCreateTopicsRetryMin = absl::Milliseconds(500);
+constexpr absl::Duration kCreateTopicsRetryMax = absl::Seconds(3);
+
+// An existing topic may keep its records for longer than `specs` say. It is not changed, because instances that do not
+// have the retention yet would stop publishing.
+absl::Status EnsureServiceTopics(bus::Admin& admin, const std::vector<bus::TopicSpec>& specs) {
+  std::vector<bus::TopicSpec> required = specs;
+  std::vector<bus::TopicSpec> expiring;
+  for (std::size_t i = 0; i < specs.size(); ++i) {
+    auto& config = required[i].config;
+    if (config.erase("segment.ms") + config.erase("max.compaction.lag.ms") > 0) expiring.push_back(specs[i]);
+  }
+  if (!expiring.empty()) {
+    DAYBOOK_RETURN_IF_ERROR(bus::internal::CreateMissingTopics(admin, specs, kCreateTopicsTimeout));
+  }
+  const absl::Status ensured = bus::EnsureTopics(admin, required, kCreateTopicsTimeout);
+  if (absl::IsFailedPrecondition(ensured) && absl::StrContains(ensured.message(), "retention.ms=")) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(ensured.message(), ". If that is intended, set --events_retention or --dead_letter_retention"));
+  }
+  DAYBOOK_RETURN_IF_ERROR(ensured);
+  for (const bus::TopicSpec& spec : expiring) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bus::TopicSpec present, admin.DescribeTopic(spec.topic, kCreateTopicsTimeout));
+    const absl::Status expires = bus::internal::CheckRecordsExpire(present, spec.config);
+    if (expires.ok()) continue;
+    Log(LogLevel::kWarning, "a retention is not applied yet", {{"advice", std::string(expires.message())}});
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<TopicStages>> TopicStages::Start(const TopicStagesOptions& options, bus::Bus& bus,
+                                                                app::Engine& engine) {
+  std::unique_ptr<TopicStages> stages(new TopicStages(engine));
+  const CommandSideOptions& side = options.side;
+  std::vector<bus::TopicSpec> specs;
+  if (options.consumes) {
+    DAYBOOK_RETURN_IF_ERROR(stages->StartConsuming(side, bus));
+    specs = ConsumedTopics(side.service.command_topics, side.replication, options.retention);
+  }
+  if (options.publishes) {
+    DAYBOOK_RETURN_IF_ERROR(stages->StartPublishing(options, bus));
+    stages->PublishSchemas(side, bus);
+    const auto published =
+        PublishedTopics(side.service.routes, engine.partitions().size(), side.replication, options.retention);
+    specs.insert(specs.end(), published.begin(), published.end());
+  }
+  if (side.topics == CommandSideOptions::Topics::kCreate) {
+    const absl::MutexLock lock(&stages->mu_);
+    stages->topics_ = absl::UnavailableError("the topics are being checked");
+    stages->topic_creator_ =
+        daybook::internal::StartThread("topic-creator", [raw = stages.get(), &bus, specs](const std::stop_token& stop) {
+          raw->CreateTopics(bus.admin(), specs, stop);
+        });
+  }
+  return stages;
+}
+
+TopicStages::~TopicStages() { StopConsuming(absl::ZeroDuration()); }
+
+absl::Status TopicStages::StartPublishing(const TopicStagesOptions& options, bus::Bus& bus) {
+  if (engine_.is_shared() && options.journal.empty()) {
+    return absl::InvalidArgumentError("a shared log can be published only with --cluster, which fences its publishers");
+  }
+  const CommandService& service = options.side.service;
+  PublishingOptions publishing;
+  publishing.name = service.name;
+  publishing.routes = service.routes;
+  for (bus::EventRoute& route : publishing.routes) {
+    const auto given = service.aggregates.upcasters.find(route.category);
+    if (route.upcasters.empty() && given != service.aggregates.upcasters.end()) route.upcasters = given->second;
+  }
+  publishing.aggregates = service.aggregates.parts;
+  if (engine_.is_shared()) {
+    publishing.journal = options.journal;
+    publishing.on_compared = options.on_conflict;
+  }
+  publishing.topics_expire = options.retention.events != absl::InfiniteDuration();
+  publishing.on_published = options.side.on_published;
+  publishing.engine = &engine_;
+  if (auto* const gate = engine_.gate()) {
+    publishing.on_compared = [gate](const absl::Status& result) { gate->OnCompared(result); };
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(publishing_, Publishing::Start(std::move(publishing), bus, engine_.partitions()));
+  return absl::OkStatus();
+}
+
+void TopicStages::PublishSchemas(const CommandSideOptions& side, bus::Bus& bus) {
+  std::vector<std::string> topics;
+  for (const bus::EventRoute& route : side.service.routes) topics.push_back(route.events_topic);
+  // No query service can read topics with public events, and the stored events are private.
+  if (topics.empty() || !CheckTopicsHaveStoredEvents(side.service.aggregates.parts).ok()) return;
+  using IfMissing = SchemaPublisher::IfMissing;
+  schemas_ = std::make_unique<SchemaPublisher>(
+      bus, SchemasTopicOf(topics), app::internal::SchemaHistoryOf(engine_.aggregates(), engine_.directory().path),
+      side.topics == CommandSideOptions::Topics::kCreate ? IfMissing::kCreate : IfMissing::kWait);
+}
+
+absl::Status TopicStages::StartConsuming(const CommandSideOptions& side, bus::Bus& bus) {
+  bus::CommandConsumerOptions consuming;
+  consuming.name = side.service.name;
+  consuming.topics = side.service.command_topics;
+  if (const auto* const gate = engine_.gate()) consuming.may_read = [gate] { return gate->MayReadTopics(); };
+  consuming.log_is_shared = engine_.is_shared();
+  consuming.in_flight_max = side.in_flight_max;
+  consuming.forget_positions = side.forget_positions;
+  consuming.on_answered = side.on_answered;
+  DAYBOOK_ASSIGN_OR_RETURN(consuming_,
+                           Consuming::Start(std::move(consuming), bus, engine_.partition(), engine_.router()));
+  return absl::OkStatus();
+}
+
+void TopicStages::CreateTopics(bus::Admin& admin, const std::vector<bus::TopicSpec>& specs,
+                               const std::stop_token& stop) {
+  daybook::internal::Backoff backoff(kCreateTopicsRetryMin, kCreateTopicsRetryMax);
+  do {
+    const absl::Status result = EnsureServiceTopics(admin, specs);
+    const absl::MutexLock lock(&mu_);
+    if (stop.stop_requested()) return;
+    if (result != topics_) {
+      const bool is_expected = result.ok() || absl::IsUnavailable(result);
+      Log(is_expected ? LogLevel::kInfo : LogLevel::kWarning, "topics", {{"status", result.ToString()}});
+    }
+    topics_ = result;
+    if (result.ok()) return;
+  } while (!daybook::internal::WaitForStop(stop, backoff.Next()));
+}
+
+void TopicStages::StopConsuming(absl::Duration grace) {
+  topic_creator_.request_stop();
+  if (consuming_ != nullptr) consuming_->Stop(grace);
+}
+
+void TopicStages::StopPublishing(absl::Duration grace) {
+  if (publishing_ != nullptr) publishing_->Stop(grace);
+}
+
+absl::Status TopicStages::TopicsReadiness() const {
+  const absl::MutexLock lock(&mu_);
+  return topics_;
+}
+
+absl::Status TopicStages::Readiness() const {
+  DAYBOOK_RETURN_IF_ERROR(engine_.CommandsReadiness());
+  if (consuming_ != nullptr) DAYBOOK_RETURN_IF_ERROR(consuming_->consumer().Readiness());
+  if (publishing_ != nullptr) DAYBOOK_RETURN_IF_ERROR(publishing_->Readiness());
+  return TopicsReadiness();
+}
+
+}  // namespace daybook::topics::internal

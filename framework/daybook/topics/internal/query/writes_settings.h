@@ -1,0 +1,31 @@
+#ifndef DAYBOOK_TOPICS_INTERNAL_QUERY_WRITES_SETTINGS_H_
+#define DAYBOOK_TOPICS_INTERNAL_QUERY_WRITES_SETTINGS_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_split.h"
+#include "daybook/base/tls.h"
+
+namespace daybook::topics::internal {
+
+// The connection over which query services pass writes on to the command service.
+struct WritesSettings {
+  std::string address;  // "host:port", or several with commas in a query service; "" = there is no connection
+  std::optional<TlsFiles> tls;
+
+  std::vector<std::string> addresses() const { return absl::StrSplit(address, ',', absl::SkipEmpty()); }
+  std::string host() const { return address.substr(0, address.rfind(':')); }
+};
+
+// Reads --writes_address and its TLS files. kInvalidArgument names the setting.
+absl::StatusOr<WritesSettings> ReadWritesSettings();
+
+// Logs the address with the service's note, and warns if the connection is not protected.
+void LogWrites(const WritesSettings& settings, const std::string& note);
+
+}  // namespace daybook::topics::internal
+
+#endif  // DAYBOOK_TOPICS_INTERNAL_QUERY_WRITES_SETTINGS_H_

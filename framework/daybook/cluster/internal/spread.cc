@@ -8,10 +8,18 @@ namespace daybook::cluster::internal {
 namespace {
 
 // A minimum-cost flow, built from shortest paths. A path gives a partition to a member, which may pass one of its own
-// partitions on to another member, and so on. Only the last member's load grows.
+// partitions on to another member, and so on. Only the last member's load grows. No step may make the zones of its
+// partition less even.
 class Spreading {
  public:
-  explicit Spreading(const SpreadCosts& costs) : costs_(costs), chosen_(costs.size()), loads_(costs.front().size()) {}
+  Spreading(const SpreadCosts& costs, const std::vector<std::string>& zones)
+      : costs_(costs), chosen_(costs.size()), loads_(costs.front().size()) {
+    for (std::size_t member = 0; member < loads_.size(); ++member) {
+      const bool has_zone = member < zones.size() && !zones[member].empty();
+      zones_.push_back(has_zone ? static_cast<std::size_t>(std::ranges::find(zones, zones[member]) - zones.begin())
+                                : member);
+    }
+  }
 
   void AddMemberTo(std::size_t partition) {
     const std::vector<Hop> hops = FindPaths(partition);
@@ -40,13 +48,33 @@ class Spreading {
     std::optional<std::size_t> from;  // the member that gives it up
   };
 
+  bool IsChosen(std::size_t partition, std::size_t member) const {
+    return std::ranges::binary_search(chosen_[partition], member);
+  }
+
+  std::ptrdiff_t ChosenInZoneOf(std::size_t partition, std::size_t member) const {
+    return std::ranges::count(chosen_[partition], zones_[member], [&](std::size_t other) { return zones_[other]; });
+  }
+
+  bool KeepsZonesEven(const Hop& offer, std::size_t member) const {
+    const std::size_t partition = offer.partition;
+    const std::ptrdiff_t there = ChosenInZoneOf(partition, member);
+    if (there == 0) return true;
+    if (offer.from) return zones_[*offer.from] == zones_[member] || there < ChosenInZoneOf(partition, *offer.from);
+    for (std::size_t other = 0; other < zones_.size(); ++other) {
+      if (costs_[partition][other] && !IsChosen(partition, other) && ChosenInZoneOf(partition, other) < there)
+        return false;
+    }
+    return true;
+  }
+
   // Offers a partition to the members that lack it. Returns whether that shortens a path.
   bool Offer(const Hop& offer, std::vector<Hop>& hops) const {
     bool is_shorter = false;
     for (std::size_t member = 0; member < hops.size(); ++member) {
       const std::optional<int>& cost = costs_[offer.partition][member];
       if (!cost || offer.cost + *cost >= hops[member].cost) continue;
-      if (std::ranges::binary_search(chosen_[offer.partition], member)) continue;
+      if (IsChosen(offer.partition, member) || !KeepsZonesEven(offer, member)) continue;
       hops[member] = {offer.cost + *cost, offer.partition, offer.from};
       is_shorter = true;
     }
@@ -71,13 +99,15 @@ class Spreading {
   const SpreadCosts& costs_;
   std::vector<std::vector<std::size_t>> chosen_;
   std::vector<std::size_t> loads_;
+  std::vector<std::size_t> zones_;  // by member: the first member of its zone
 };
 
 }  // namespace
 
-std::vector<std::vector<std::size_t>> Spread(const SpreadCosts& costs, std::size_t count) {
+std::vector<std::vector<std::size_t>> Spread(const SpreadCosts& costs, std::size_t count,
+                                             const std::vector<std::string>& zones) {
   if (costs.empty()) return {};
-  Spreading spreading(costs);
+  Spreading spreading(costs, zones);
   for (std::size_t partition = 0; partition < costs.size(); ++partition) {
     for (std::size_t i = 0; i < std::min(count, costs[partition].size()); ++i) spreading.AddMemberTo(partition);
   }

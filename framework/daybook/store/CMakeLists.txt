@@ -25,6 +25,7 @@ daybook_module(rocks
           rocks/internal/log_bypass.cc rocks/internal/log_rewrite.cc rocks/internal/page_rewrites.cc
           rocks/internal/memtable.cc rocks/internal/purge.cc
           rocks/internal/directory_loader.cc rocks/internal/stream_directory.cc
+          rocks/internal/first_damage.cc rocks/internal/scrub.cc rocks/internal/written_logs.cc
   HOT rocks/internal/format.cc
   PUBLIC daybook::store
   PRIVATE ${daybook_rocksdb} absl::cleanup absl::flat_hash_map absl::inlined_vector absl::synchronization)
@@ -42,7 +43,7 @@ if(DAYBOOK_BUILD_TESTS)
       ${daybook_rocksdb})
   string(CONCAT rocks_store_slow "Format2Test.ACrash*:IndexRepairTest.*:IngestCrashTest.*:KeptDirectoryTest.*:"
                                  "RocksCrashTest.*:RocksFaultsTest.*:SmallFilesTest.*:*.ExpectedRevisionsHold*:"
-                                 "LogRewrite*:*.APowerCut*:SpareLogsTest.AnEventStore*")
+                                 "ScrubTest.*:LogRewrite*:*.APowerCut*:SpareLogsTest.AnEventStore*")
   # These run on both formats of the event store.
   daybook_shared_tests(rocks_event_store_tests
     SOURCES rocks/tests/checkpoint_test.cc rocks/tests/rocks_crash_test.cc rocks/tests/rocks_event_store_test.cc
@@ -51,7 +52,7 @@ if(DAYBOOK_BUILD_TESTS)
   set(format1_sources rocks/tests/every_crash.cc rocks/tests/tested_format_1.cc)
   set(format2_sources rocks/tests/every_crash.cc rocks/tests/tested_format_2.cc rocks/tests/format2_test.cc
       rocks/tests/index_repair_test.cc rocks/tests/ingest_crash_test.cc rocks/tests/kept_directory_test.cc
-      rocks/tests/spare_logs_test.cc rocks/tests/log_rewrite_test.cc)
+      rocks/tests/spare_logs_test.cc rocks/tests/log_rewrite_test.cc rocks/tests/scrub_test.cc)
   daybook_test(rocks_store_test
     SOURCES rocks/tests/crc32c_test.cc rocks/tests/fault_file_system_test.cc rocks/tests/format_test.cc
             rocks/tests/log_file_test.cc rocks/tests/memory_index_test.cc rocks/tests/read_ahead_test.cc

@@ -221,7 +221,7 @@ absl::Status RocksEventStore::Commit(const Batch& batch, const Appended& appende
         FromRocks(written, absl::StrCat(options_.path, ": batch ", commit.number,
                                         " failed. Whether it is stored is known only after the store is opened again"));
     poison_.Set(error);
-    return error;
+    return first_damage_.Report(error);
   }
   marker_.Synced(rows_);
   DAYBOOK_RETURN_IF_ERROR(AddToMemory(commit, batch, appended));
@@ -268,7 +268,7 @@ absl::Status RocksEventStore::WriteSnapshots(const std::vector<SnapshotRow>& sna
   const absl::Status written =
       FromRocks(Write(rocksdb::WriteOptions(), rows), absl::StrCat(options_.path, ": snapshots"));
   if (!written.ok()) poison_.Set(written);
-  return written;
+  return first_damage_.Report(written);
 }
 
 absl::Status RocksEventStore::StageSnapshots(const std::vector<SnapshotRow>& snapshots, Position watermark,
@@ -288,7 +288,7 @@ absl::Status RocksEventStore::StageSnapshots(const std::vector<SnapshotRow>& sna
 
 absl::StatusOr<std::optional<SnapshotRow>> RocksEventStore::FindSnapshot(const StreamId& stream) {
   const absl::StatusOr<std::optional<std::string>> value = Get(Family::kSnapshots, stream.text());
-  if (!value.ok() && !absl::IsDataLoss(value.status())) return value.status();
+  if (!value.ok() && !absl::IsDataLoss(value.status())) return first_damage_.Report(value.status());
   if (value.ok() && !value->has_value()) return std::optional<SnapshotRow>();
   std::optional<SnapshotRow> row;
   if (value.ok()) row = ParseSnapshot(stream, **value);
@@ -323,7 +323,7 @@ absl::StatusOr<std::vector<std::optional<std::string>>> RocksEventStore::GetMany
   std::vector<std::optional<std::string>> rows(keys.size());
   for (std::size_t i = 0; i < keys.size(); ++i) {
     if (statuses[i].IsNotFound()) continue;
-    if (!statuses[i].ok()) return ReadError(statuses[i], family, keys[i]);
+    if (!statuses[i].ok()) return first_damage_.Report(ReadError(statuses[i], family, keys[i]));
     rows[i].emplace(values[i].data(), values[i].size());
   }
   return rows;
@@ -350,7 +350,7 @@ absl::StatusOr<StreamHead> RocksEventStore::HeadOf(std::string_view stream) cons
 
 absl::StatusOr<StreamHead> RocksEventStore::StoredHead(std::string_view stream) const {
   absl::StatusOr<StreamHead> head = ReadHead(stream);
-  if (!head.ok() && format_ > 1) return index_damage_.Explain(head.status());
+  if (!head.ok()) return first_damage_.Report(ExplainIndexError(head.status()));
   return head;
 }
 
@@ -412,7 +412,9 @@ absl::StatusOr<std::optional<OutcomeRow>> RocksEventStore::FindOutcome(CommandId
   std::optional<std::string> value;
   if (memory_ != nullptr) value = memory_->FindOutcome(id);
   if (!value && (memory_ == nullptr || id.uuid() <= memory_->last_stored_outcome())) {
-    DAYBOOK_ASSIGN_OR_RETURN(value, Get(Family::kOutcomes, key));
+    absl::StatusOr<std::optional<std::string>> stored = Get(Family::kOutcomes, key);
+    if (!stored.ok()) return first_damage_.Report(stored.status());
+    value = *std::move(stored);
   }
   return OutcomeIn(value, key, not_before);
 }
@@ -421,7 +423,7 @@ absl::StatusOr<std::optional<OutcomeRow>> RocksEventStore::OutcomeIn(const std::
                                                                      std::string_view key, Timestamp not_before) const {
   if (!value) return std::optional<OutcomeRow>();
   std::optional<OutcomeRow> row = ParseOutcome(key, *value);
-  if (!row) return DamagedRow("outcomes", key);
+  if (!row) return first_damage_.Report(DamagedRow("outcomes", key));
   if (row->decided_at < not_before) return std::optional<OutcomeRow>();
   return row;
 }
@@ -474,10 +476,10 @@ absl::StatusOr<std::vector<DeadlineRow>> RocksEventStore::DueDeadlines(Timestamp
   floor = rows->Valid() ? rows->key().ToString() : std::max(floor, end);
   for (; rows->Valid() && due.size() < limit; rows->Next()) {
     std::optional<DeadlineRow> row = ParseDeadline(ToView(rows->key()), ToView(rows->value()));
-    if (!row) return DamagedRow("deadlines", ToView(rows->key()));
+    if (!row) return first_damage_.Report(DamagedRow("deadlines", ToView(rows->key())));
     due.push_back(*std::move(row));
   }
-  if (!rows->status().ok()) return FromRocks(rows->status(), absl::StrCat(options_.path, ": deadlines"));
+  if (!rows->status().ok()) return first_damage_.Report(FromRocks(rows->status(), options_.path + ": deadlines"));
   absl::MutexLock lock(&deadline_mu_);
   if (set == deadlines_set_) deadline_floor_ = std::max(deadline_floor_, floor);
   return due;
@@ -485,10 +487,11 @@ absl::StatusOr<std::vector<DeadlineRow>> RocksEventStore::DueDeadlines(Timestamp
 
 absl::StatusOr<std::optional<std::string>> RocksEventStore::FindInputPosition(std::string_view source) {
   const std::string key = MetaInputKey(source);
-  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> value, Get(Family::kMeta, key));
-  if (!value) return std::optional<std::string>();
-  const std::optional<std::string_view> position = OpenSeal(key, *value);
-  if (!position) return DamagedRow("meta", key);
+  const absl::StatusOr<std::optional<std::string>> value = Get(Family::kMeta, key);
+  if (!value.ok()) return first_damage_.Report(value.status());
+  if (!*value) return std::optional<std::string>();
+  const std::optional<std::string_view> position = OpenSeal(key, **value);
+  if (!position) return first_damage_.Report(DamagedRow("meta", key));
   return std::optional<std::string>(*position);
 }
 

@@ -72,7 +72,7 @@ class LogCursor : public EventCursor {
     }
     absl::Status read = ahead_ == nullptr ? Read() : TakeFromThread();
     if (!read.ok()) [[unlikely]]
-      return error_ = std::move(read);
+      return error_ = families_.Report(read);
     from_ = from_.Next();
     return true;
   }
@@ -122,7 +122,7 @@ class StreamCursor : public EventCursor {
     if (first_ > last_) return false;
     const Revision revision = direction_ == Direction::kForwards ? first_ : last_;
     error_ = Read(revision);
-    if (!error_.ok()) return error_;
+    if (!error_.ok()) return error_ = families_.Report(error_);
     if (direction_ == Direction::kForwards) {
       first_ = first_.Next();
     } else {
@@ -242,7 +242,7 @@ class PageLogReader : public LogReader {
     const std::size_t size_before = out.size();
     if (ReadWith(memtables, from, to, limits, out).ok()) return absl::OkStatus();
     out.resize(size_before);
-    return ReadWith(ScanOptions(from, to), from, to, limits, out);
+    return families_.Report(ReadWith(ScanOptions(from, to), from, to, limits, out));
   }
 
  private:

@@ -7,6 +7,7 @@
 
 #include "daybook/store/event_store.h"
 #include "daybook/store/internal/log_subscription.h"
+#include "daybook/store/rocks/internal/first_damage.h"
 #include "daybook/store/rocks/internal/index_damage.h"
 #include "daybook/store/rocks/internal/memory_index.h"
 
@@ -18,6 +19,11 @@ struct LogFamilies {
   rocksdb::ColumnFamilyHandle* events;
   rocksdb::ColumnFamilyHandle* index;
   const IndexDamage* damage = nullptr;  // is told if the index is damaged; nullptr in format 1
+  FirstDamage* first_damage = nullptr;  // nullptr in a store that is only read
+
+  absl::Status Report(const absl::Status& error) const {
+    return first_damage == nullptr ? error : first_damage->Report(error);
+  }
 };
 
 // The log from `from` to `to`, both durable.

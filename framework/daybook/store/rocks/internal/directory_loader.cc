@@ -30,14 +30,15 @@ namespace {
 constexpr std::size_t kHeadsPerStep = 1024;
 constexpr std::uint64_t kRowsWorthASeek = 64;
 
-bool GiveUpLoading(const std::string& path, const std::string& error) {
+bool GiveUpLoading(const std::string& path, const absl::Status& error, FirstDamage& damage) {
+  damage.Record(error);
   Log(LogLevel::kWarning, "the index cannot be read completely, so commands may be slower. Run `daybook verify`",
-      {{"store", path}, {"error", error}});
+      {{"store", path}, {"error", error.ToString()}});
   return false;
 }
 
 // Returns whether more is left to do.
-bool LoadSomeHeads(rocksdb::Iterator& rows, const std::string& path, StreamDirectory& directory) {
+bool LoadSomeHeads(rocksdb::Iterator& rows, const std::string& path, StreamDirectory& directory, FirstDamage& damage) {
   std::vector<StreamDirectory::Entry> entries;
   std::string last_key;
   while (rows.Valid() && entries.size() < kHeadsPerStep) {
@@ -47,7 +48,7 @@ bool LoadSomeHeads(rocksdb::Iterator& rows, const std::string& path, StreamDirec
       continue;
     }
     const std::optional<StreamHead> head = ParseHeadValue(key, ToView(rows.value()));
-    if (!head) return GiveUpLoading(path, "the checksum of a head does not match its bytes");
+    if (!head) return GiveUpLoading(path, absl::DataLossError(path + ": a head in the index is damaged"), damage);
     const std::string_view stream = key.substr(0, key.size() - kRevisionSize);
     entries.push_back({directory.KeyOf(stream), *head});
     if (head->revision.value() < kRowsWorthASeek) {
@@ -57,7 +58,7 @@ bool LoadSomeHeads(rocksdb::Iterator& rows, const std::string& path, StreamDirec
       rows.Seek(ToSlice(last_key));
     }
   }
-  if (!rows.status().ok()) return GiveUpLoading(path, rows.status().ToString());
+  if (!rows.status().ok()) return GiveUpLoading(path, FromRocks(rows.status(), path), damage);
   const bool has_room = directory.AddStored(entries);
   if (!rows.Valid()) directory.SetLoaded();
   return has_room && rows.Valid();
@@ -65,17 +66,18 @@ bool LoadSomeHeads(rocksdb::Iterator& rows, const std::string& path, StreamDirec
 
 }  // namespace
 
-std::jthread LoadDirectory(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* index, StreamDirectory& directory) {
+std::jthread LoadDirectory(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* index, StreamDirectory& directory,
+                           FirstDamage& damage) {
   rocksdb::ReadOptions options = Reading();
   options.total_order_seek = true;
   options.fill_cache = false;
   std::unique_ptr<rocksdb::Iterator> rows(db.NewIterator(options, index));
   rows->SeekToFirst();
-  if (!LoadSomeHeads(*rows, db.GetName(), directory)) return {};
+  if (!LoadSomeHeads(*rows, db.GetName(), directory, damage)) return {};
   return daybook::internal::StartThread(
-      "stream-loader", [rows = std::move(rows), path = db.GetName(), &directory](const std::stop_token& stop) {
+      "stream-loader", [rows = std::move(rows), path = db.GetName(), &directory, &damage](const std::stop_token& stop) {
         bool more = true;
-        while (more && !stop.stop_requested()) more = LoadSomeHeads(*rows, path, directory);
+        while (more && !stop.stop_requested()) more = LoadSomeHeads(*rows, path, directory, damage);
       });
 }
 

@@ -5,6 +5,7 @@
 
 #include <thread>
 
+#include "daybook/store/rocks/internal/first_damage.h"
 #include "daybook/store/rocks/internal/stream_directory.h"
 
 namespace daybook::store::internal {
@@ -14,7 +15,8 @@ namespace daybook::store::internal {
 // the directory stays incomplete, so the reader that needs the row gets the error.
 //
 // Precondition: every head that is not in the table yet is in the directory.
-std::jthread LoadDirectory(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* index, StreamDirectory& directory);
+std::jthread LoadDirectory(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* index, StreamDirectory& directory,
+                           FirstDamage& damage);
 
 }  // namespace daybook::store::internal
 

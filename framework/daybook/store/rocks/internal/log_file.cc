@@ -13,7 +13,7 @@ namespace {
 // https://github.com/facebook/rocksdb/wiki/Write-Ahead-Log-File-Format: blocks of 32 KiB, in them records of
 // {masked CRC-32C, little-endian length, type} and the payload. A batch is one record, or several if it does not fit
 // into the block: {sequence 8, count 4, entries}.
-constexpr std::size_t kBlock = 32 * 1024;
+constexpr std::size_t kBlock = kLogBlockBytes;
 constexpr std::size_t kHeader = 7;
 constexpr std::size_t kBatchHeader = 12;
 constexpr std::size_t kMarkerEntry = 2;  // a tag and the length, before the marker's text
@@ -72,6 +72,15 @@ std::optional<BatchHead> HeadFrom(std::string_view log, const Record& record) {
 }
 
 }  // namespace
+
+bool HasWholeRecords(std::string_view block) {
+  for (std::uint64_t offset = 0; offset < block.size() && offset + kHeader <= kBlock;) {
+    const std::optional<Record> record = RecordAt(block, offset);
+    if (!record) return false;
+    offset = record->end;
+  }
+  return true;
+}
 
 BatchHead ReadBatchHead(std::string_view batch) {
   BatchHead head;

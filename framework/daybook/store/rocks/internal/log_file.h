@@ -1,12 +1,19 @@
 #ifndef DAYBOOK_STORE_ROCKS_INTERNAL_LOG_FILE_H_
 #define DAYBOOK_STORE_ROCKS_INTERNAL_LOG_FILE_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string_view>
 #include <vector>
 
 namespace daybook::store::internal {
+
+// Write-ahead logs and the MANIFEST consist of blocks of this size.
+inline constexpr std::size_t kLogBlockBytes = 32 * 1024;
+
+// Whether the written part of one block consists of records with valid checksums.
+bool HasWholeRecords(std::string_view block);
 
 // The beginning of a batch in RocksDB's write-ahead log.
 struct BatchHead {

@@ -172,10 +172,13 @@ absl::Status ReadNotes(EventStore& log, std::string_view prefix, absl::FunctionR
   const std::unique_ptr<rocksdb::Iterator> rows(store->database().NewIterator(Reading()));
   for (rows->Seek(first); rows->Valid() && rows->key().starts_with(first); rows->Next()) {
     const std::optional<std::string_view> value = OpenSeal(ToView(rows->key()), ToView(rows->value()));
-    if (!value) return absl::DataLossError(absl::StrCat(path, ": the row ", rows->key().ToString(), " is damaged"));
+    if (!value) {
+      return store->first_damage().Report(
+          absl::DataLossError(absl::StrCat(path, ": the row ", rows->key().ToString(), " is damaged")));
+    }
     if (!visit(*value)) break;
   }
-  return FromRocks(rows->status(), absl::StrCat(path, ": notes"));
+  return store->first_damage().Report(FromRocks(rows->status(), absl::StrCat(path, ": notes")));
 }
 
 }  // namespace daybook::store::internal

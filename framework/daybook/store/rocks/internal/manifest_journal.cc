@@ -169,6 +169,7 @@ absl::StatusOr<std::optional<TornManifest>> FindTornManifest(rocksdb::FileSystem
   DAYBOOK_ASSIGN_OR_RETURN(const std::string current, ReadAll(file_system, absl::StrCat(path, "/CURRENT")));
   if (current != absl::StrCat(last->manifest, "\n")) return none;  // of an earlier MANIFEST
   TornManifest torn = {absl::StrCat(path, "/", last->manifest), "", *std::move(last)};
+  if (file_system.FileExists(torn.file, IOOptions(), nullptr).IsNotFound()) return none;  // RocksDB reports the damage
   DAYBOOK_ASSIGN_OR_RETURN(torn.content, ReadAll(file_system, torn.file));
   const ManifestWrite& write = torn.last;
   if (torn.content.size() < write.offset || torn.content.compare(write.offset, write.bytes.size(), write.bytes) == 0) {

@@ -21,6 +21,7 @@
 #include "daybook/store/rocks/internal/committed_mark.h"
 #include "daybook/store/rocks/internal/cursors.h"
 #include "daybook/store/rocks/internal/families.h"
+#include "daybook/store/rocks/internal/first_damage.h"
 #include "daybook/store/rocks/internal/format.h"
 #include "daybook/store/rocks/internal/index_damage.h"
 #include "daybook/store/rocks/internal/ingester.h"
@@ -32,6 +33,7 @@
 #include "daybook/store/rocks/internal/run_files.h"
 #include "daybook/store/rocks/internal/stream_directory.h"
 #include "daybook/store/rocks/internal/synced_marker.h"
+#include "daybook/store/rocks/internal/written_logs.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 
 namespace daybook::store::internal {
@@ -76,6 +78,14 @@ class RocksEventStore : public EventStore {
   // Like IngestAll, but writers continue meanwhile.
   absl::Status IngestEarlierBatches();
   PageRewrites& page_rewrites() { return *page_rewrites_; }
+
+  // For scrub.h. Every read passes its error through FirstDamage::Report.
+  FirstDamage& first_damage() { return first_damage_; }
+  const WrittenLogs& written_logs() const { return *written_logs_; }
+  // IndexDamage::Explain, in the formats that can rebuild the index.
+  absl::Status ExplainIndexError(const absl::Status& error) const {
+    return format_ > 1 ? index_damage_.Explain(error) : error;
+  }
 
   // Moves the rows of `index` and `outcomes` that are in memory to files. Format 1 has none.
   absl::Status IngestAll();
@@ -151,7 +161,8 @@ class RocksEventStore : public EventStore {
   void AwaitVisible(const StreamHead& head) const;
   absl::Status DamagedRow(std::string_view table, std::string_view key) const;
   LogFamilies log_families() const {
-    return {opened_.db.get(), family(Family::kEvents), family(Family::kIndex), format_ > 1 ? &index_damage_ : nullptr};
+    return {opened_.db.get(), family(Family::kEvents), family(Family::kIndex), format_ > 1 ? &index_damage_ : nullptr,
+            &first_damage_};
   }
 
   // Appending, under write_mu_.
@@ -192,8 +203,10 @@ class RocksEventStore : public EventStore {
   const RunLimits limits_;
   std::uint32_t format_;            // constant once the store is open
   bool index_was_damaged_ = false;  // likewise
+  mutable FirstDamage first_damage_;
   Poison poison_;
   const IndexDamage index_damage_;
+  std::shared_ptr<WrittenLogs> written_logs_;
   OpenDatabase opened_;
   SyncedMarker marker_;
   std::shared_ptr<internal::DurableWatermark> watermark_;

@@ -32,7 +32,7 @@ RocksEventStore::RocksEventStore(const RocksEventStoreOptions& options,
       file_system_(std::move(file_system)),
       limits_(limits),
       format_(options.format),
-      poison_(options.path),
+      poison_(options.path, &first_damage_),
       index_damage_(file_system_, options.path),
       directory_(options.stream_directory_bytes_max) {}
 
@@ -66,9 +66,10 @@ absl::StatusOr<std::unique_ptr<RocksEventStore>> RocksEventStore::OpenOnce(
     const RocksEventStoreOptions& options, const std::shared_ptr<rocksdb::FileSystem>& file_system,
     const RunLimits& limits) {
   std::unique_ptr<RocksEventStore> store(new RocksEventStore(options, file_system, limits));
-  DAYBOOK_RETURN_IF_ERROR(store->OpenDatabaseFiles());
-  DAYBOOK_RETURN_IF_ERROR(Annotate(store->Recover(), options.path));
-  return store;
+  absl::Status status = store->OpenDatabaseFiles();
+  if (status.ok()) status = Annotate(store->Recover(), options.path);
+  if (status.ok()) return store;
+  return IsDamage(status) ? absl::DataLossError(status.message()) : status;
 }
 
 absl::Status RocksEventStore::OpenDatabaseFiles() {
@@ -95,11 +96,14 @@ absl::Status RocksEventStore::OpenDatabaseFiles() {
       DAYBOOK_RETURN_IF_ERROR(spares->Find());
       files = spares;
     }
+    written_logs_ = std::make_shared<WrittenLogs>(files);
     // The marker is not started: the latest sequence number may be an ingest's, and in no log.
-    DAYBOOK_ASSIGN_OR_RETURN(opened_, OpenWithoutDamagedIndex(options, files, options_.path, families, index_damage_));
+    DAYBOOK_ASSIGN_OR_RETURN(opened_,
+                             OpenWithoutDamagedIndex(options, written_logs_, options_.path, families, index_damage_));
     return absl::OkStatus();
   }
-  DAYBOOK_ASSIGN_OR_RETURN(opened_, OpenFamilies(options, file_system_, options_.path, families));
+  written_logs_ = std::make_shared<WrittenLogs>(file_system_);
+  DAYBOOK_ASSIGN_OR_RETURN(opened_, OpenFamilies(options, written_logs_, options_.path, families));
   // Recovery has written everything to synced files.
   marker_.Start(opened_.db->GetLatestSequenceNumber());
   return absl::OkStatus();
@@ -143,7 +147,7 @@ absl::Status RocksEventStore::Recover() {
   DAYBOOK_RETURN_IF_ERROR(CheckLogEnd(stored));
   if (stored < format_) DAYBOOK_RETURN_IF_ERROR(ChangeFrom1());
   if (format_ > 1) DAYBOOK_RETURN_IF_ERROR(StartMemoryIndex());
-  directory_loader_ = LoadDirectory(*opened_.db, family(Family::kIndex), directory_);
+  directory_loader_ = LoadDirectory(*opened_.db, family(Family::kIndex), directory_, first_damage_);
   absl::MutexLock lock(&write_mu_);
   watermark_ = std::make_shared<internal::DurableWatermark>(log_end_);
   return absl::OkStatus();

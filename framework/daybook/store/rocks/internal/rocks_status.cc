@@ -40,12 +40,14 @@ std::string RocksLogger::last_warning() const {
 absl::Status Poison::Check() const {
   if (!set_.load(std::memory_order_acquire)) return absl::OkStatus();
   absl::MutexLock lock(&mu_);
+  if (damage_ != nullptr && damage_->is_replica() && IsDamage(first_)) return damage_->Report(first_);
   return absl::UnavailableError(
       absl::StrCat(path_, ": a write has failed, and writes are refused until the store is opened again. ",
                    "The first error was: ", first_.ToString()));
 }
 
 void Poison::Set(const absl::Status& error) {
+  if (damage_ != nullptr) damage_->Record(error);
   absl::MutexLock lock(&mu_);
   if (!first_.ok()) return;
   first_ = error;

@@ -14,6 +14,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/store/rocks/internal/first_damage.h"
 
 namespace daybook::store::internal {
 
@@ -45,7 +46,8 @@ class RocksLogger : public rocksdb::Logger {
 // The first error of a store that makes every later write fail. Thread safety: every method from any thread.
 class Poison {
  public:
-  explicit Poison(std::string path) : path_(std::move(path)) {}
+  // `damage` records each error before it takes effect, and outlives this object.
+  explicit Poison(std::string path, FirstDamage* damage = nullptr) : path_(std::move(path)), damage_(damage) {}
 
   // OK, or kUnavailable with the first error.
   absl::Status Check() const;
@@ -54,6 +56,7 @@ class Poison {
 
  private:
   const std::string path_;
+  FirstDamage* const damage_;
   std::atomic<bool> set_{false};
   mutable absl::Mutex mu_;
   absl::Status first_ ABSL_GUARDED_BY(mu_);

@@ -32,10 +32,10 @@ absl::StatusOr<Position> RocksEventStore::FindStoredTag(std::string_view tag) co
   const rocksdb::Status read = opened_.db->Get(Reading(), family(Family::kTags), ToSlice(tag), &value);
   if (read.IsNotFound()) return Position();
   // The tag may be personal data, so no message has it.
-  if (!read.ok()) return FromRocks(read, absl::StrCat(options_.path, ": the table \"tags\""));
+  if (!read.ok()) return first_damage_.Report(FromRocks(read, absl::StrCat(options_.path, ": the table \"tags\"")));
   const std::optional<std::uint64_t> position = ParseNumberValue(tag, value);
-  if (!position) return absl::DataLossError(absl::StrCat(options_.path, ": a row of the table \"tags\" is damaged"));
-  return Position(*position);
+  if (position) return Position(*position);
+  return first_damage_.Report(absl::DataLossError(options_.path + ": a row of the table \"tags\" is damaged"));
 }
 
 absl::Status RocksEventStore::AddTags(const TagPositions& tags) {

@@ -12,12 +12,14 @@
 #include "daybook/app/internal/api/caller_rules.h"
 #include "daybook/app/internal/engine/held_saga.h"
 #include "daybook/app/internal/startup/assembly.h"
+#include "daybook/app/internal/startup/store_repair.h"
 #include "daybook/app/lag_board.h"
 #include "daybook/app/partition_metrics.h"
 #include "daybook/app/process_metrics.h"
 #include "daybook/app/read_model_status.h"
 #include "daybook/app/schemas.h"
 #include "daybook/base/log.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/observe/lag_watch.h"
@@ -86,9 +88,15 @@ absl::Status Assembly::OpenEngine(app::EngineOptions options, const Extensions& 
   for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Configure(options, host));
   external = options.external_events;
   host.NoteStartStep("opening the stores");
-  DAYBOOK_ASSIGN_OR_RETURN(auto opened,
-                           open_log ? open_log(std::move(options)) : app::Engine::Open(parts, std::move(options)));
-  engine = &host.Keep(std::move(opened));
+  auto opened = open_log ? open_log(std::move(options)) : app::Engine::Open(parts, std::move(options));
+  if (!opened.ok()) {
+    for (const auto& extension : active) {
+      if (auto* const repair = dynamic_cast<app::internal::StoreRepair*>(extension.get()))
+        return repair->Repair(opened.status(), host);
+    }
+    return opened.status();
+  }
+  engine = &host.Keep(*std::move(opened));
   host.AtStop([this] { engine->Stop(settings.edges.drain_timeout); });
   return absl::OkStatus();
 }
@@ -125,7 +133,18 @@ void Assembly::ExposeLog() const {
     if (engine->partitions().size() > 1) labels.emplace_back("partition", std::to_string(i));
     app::ExposePartition(*engine->partitions()[i], host.metrics(), labels);
   }
-  host.health().AddCheck("partition", [this] { return engine->CommandsReadiness(); });
+  const auto check = [this] { return engine->CommandsReadiness(); };
+  if (!engine->is_shared()) return host.health().AddCheck("partition", check);
+  // A missing leader or a waiting commit affects all instances, so load balancers must not see it. The cluster's own
+  // checks fail if this instance is at fault.
+  host.AddSharedCheck("follows", check);
+  host.health().AddCheck("partition", [check] {
+    const absl::Status readiness = check();
+    const std::string reason = ReasonOf(readiness);
+    return absl::IsUnavailable(readiness) && (reason.empty() || reason == "NOT_OWNER" || reason == "NO_OWNER")
+               ? absl::OkStatus()
+               : readiness;
+  });
 }
 
 absl::StatusOr<app::internal::PublicAddresses> Assembly::StartEdges() {

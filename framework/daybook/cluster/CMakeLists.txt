@@ -10,8 +10,9 @@ daybook_module(cluster
           replica.cc internal/replica_checks.cc internal/announced_address.cc internal/candidacy.cc internal/fitness.cc
           internal/known_terms.cc internal/peers.cc internal/watched_producer.cc
           internal/log_server.cc internal/moving_readers.cc internal/peer_logs.cc
-          internal/copied_files.cc internal/duties.cc internal/placement.cc internal/placer.cc
-          internal/replica_source.cc internal/spread.cc internal/admission.cc
+          internal/copier.cc internal/duties.cc internal/placement.cc internal/placer.cc
+          internal/replica_source.cc internal/spread.cc internal/admission.cc internal/progress_watch.cc
+          internal/read_sources.cc internal/redundancy.cc internal/replica_guard.cc
   PUBLIC daybook::bus daybook::forwarding daybook::runtime
   PRIVATE absl::synchronization protobuf::libprotobuf)
 set(forwarding_proto_headers $<TARGET_PROPERTY:daybook_forwarding_proto,INTERFACE_INCLUDE_DIRECTORIES>)
@@ -37,7 +38,7 @@ if(DAYBOOK_BUILD_TESTS)
             tests/process_simulation_test.cc tests/replica_tags_test.cc tests/simulated_journal.cc
             tests/simulation_test.cc tests/announced_address_test.cc tests/fitness_test.cc tests/backup_support_test.cc
             tests/peer_logs_test.cc
-            tests/placement_test.cc tests/placer_test.cc
+            tests/placement_test.cc tests/placer_test.cc tests/spread_test.cc
     DEPS daybook::cluster_data daybook::process daybook::testing daybook::testing_bus daybook_test_proto
     SLOW SimulationTest.Nothing*:*LeftOutRuleTest.*:ProcessSimulationTest.*:PartialListTest.After*)
   if(TARGET cluster_test)

@@ -111,17 +111,17 @@ absl::StatusOr<std::unique_ptr<Follower>> Follower::Open(const FollowerOptions& 
 }
 
 absl::Status Follower::health() const {
-  absl::MutexLock lock(&mu_);
-  return stopped_;
+  absl::MutexLock lock(&shown_mu_);
+  return shown_health_;
 }
 
 Term Follower::term() const {
-  absl::MutexLock lock(&mu_);
-  return rules_.term();
+  absl::MutexLock lock(&shown_mu_);
+  return shown_.term;
 }
 
 Term Follower::last_begun() const {
-  absl::MutexLock lock(&begun_mu_);
+  absl::MutexLock lock(&shown_mu_);
   return begun_;
 }
 
@@ -134,8 +134,8 @@ FollowerStats Follower::stats() const {
   const std::vector<bus::PartitionProgress> progress = consumer_->Progress();
   const std::optional<bus::Offset> end = progress.empty() ? std::nullopt : progress.front().end;
   const absl::Status connection = consumer_->health();
-  absl::MutexLock lock(&mu_);
-  return {batches_, void_records_, next_, end, connection, rules_.term()};
+  absl::MutexLock lock(&shown_mu_);
+  return {shown_.batches, shown_.void_records, shown_.next, end, connection, shown_.term};
 }
 
 void Follower::Close() {
@@ -155,6 +155,8 @@ void Follower::Stop(const absl::Status& cause) {
   stopped_ = Annotate(cause, absl::StrCat("the replica of the journal ", options_.journal.ToString(), " has stopped"));
   Log(LogLevel::kError, "a replica of the journal has stopped",
       {{"journal", options_.journal.ToString()}, {"offset", next_.value()}, {"error", cause.ToString()}});
+  absl::MutexLock lock(&shown_mu_);
+  shown_health_ = stopped_;
 }
 
 // --- Reading ---------------------------------------------------------------------------------------------------------
@@ -179,15 +181,9 @@ absl::Status Follower::ReadToEnd(absl::Duration timeout) {
   });
 }
 
-std::uint64_t Follower::AskEnd() {
-  absl::MutexLock lock(&mu_);
-  return ++ends_wanted_;
-}
+std::uint64_t Follower::AskEnd() { return ++ends_wanted_; }
 
-bool Follower::HasReadTo(std::uint64_t asked) const {
-  absl::MutexLock lock(&mu_);
-  return ends_reached_ >= asked;
-}
+bool Follower::HasReadTo(std::uint64_t asked) const { return ends_reached_ >= asked; }
 
 absl::Status Follower::CatchUp(absl::FunctionRef<absl::Status()> given_up) {
   absl::MutexLock lock(&mu_);
@@ -290,23 +286,26 @@ absl::Status Follower::Take(const JournalRecord& record, const bus::ReadMark& ma
   if (judged.kind != Judgement::Kind::kVoid) is_inside_batch_ = judged.kind == Judgement::Kind::kPiece;
   if (judged.kind != Judgement::Kind::kBatch) DAYBOOK_RETURN_IF_ERROR(StorePlace(mark));
   next_ = mark.offset.Next();
+  absl::MutexLock lock(&shown_mu_);
+  shown_.next = next_;
+  shown_.term = rules_.term();
   NoteIfAtEnd();
   const Term& term = rules_.term();
   switch (judged.kind) {
     case Judgement::Kind::kTerm: {
       watched_.has_opened = watched_.has_opened || term.writer == watched_.writer;
-      absl::MutexLock lock(&begun_mu_);
       DAYBOOK_CHECK(term.epoch > begun_.epoch, "each term has a higher epoch than the one before");
       begun_ = term;
       break;
     }
     case Judgement::Kind::kBatch:
+      ++shown_.batches;
       if (term.writer == watched_.writer) watched_.last = RecordNumber(term.next.value() - 1);
       break;
     case Judgement::Kind::kPiece:
       break;
     case Judgement::Kind::kVoid:
-      ++void_records_[static_cast<std::size_t>(judged.void_reason)];
+      ++shown_.void_records[static_cast<std::size_t>(judged.void_reason)];
       break;
   }
   return absl::OkStatus();
@@ -320,10 +319,7 @@ absl::Status Follower::Apply(const Judgement& judged, const bus::ReadMark& mark)
   batch.inputs.push_back(EncodePlace({options_.journal, mark, term}));
   SetClock(batch);  // first: once it is appended, others react to it
   const absl::Status appended = store_.Append(batch).status();
-  if (appended.ok() || absl::IsUnavailable(appended) || absl::IsResourceExhausted(appended)) {
-    if (appended.ok()) ++batches_;
-    return appended;
-  }
+  if (appended.ok() || absl::IsUnavailable(appended) || absl::IsResourceExhausted(appended)) return appended;
   return absl::Status(appended.code(), absl::StrCat("this replica differs from the journal: ", appended.message(), ". ",
                                                     internal::AdviceOnMismatch()));
 }

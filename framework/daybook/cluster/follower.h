@@ -2,6 +2,7 @@
 #define DAYBOOK_CLUSTER_FOLLOWER_H_
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -71,6 +72,7 @@ struct FollowerStats {
 //   2. What it cannot read or apply stops it, and each later call returns that error. It skips nothing.
 //   3. It stops if the journal is not the one that it has read: the topic was recreated, or its brokers have lost
 //      records. It checks this when it opens, and whenever the bus does (bus/consumer.h).
+//   4. Its state can be read while a batch is being stored, so a hanging disk does not block the health checks.
 class Follower {
  public:
   // Continues where the store was left, or begins with the first record if the store is empty. Bus and store outlive
@@ -108,7 +110,7 @@ class Follower {
   // OK, or why it has stopped.
   absl::Status health() const;
   Term term() const;
-  // As the last term that counts began. It never waits while a batch is being stored, so every command can ask.
+  // As the last term that counts began.
   Term last_begun() const;
   FollowerStats stats() const;
 
@@ -154,7 +156,10 @@ class Follower {
 
   Follower(const FollowerOptions& options, store::EventStore& store, std::unique_ptr<bus::Consumer> consumer,
            bus::Offset next, const Term& term)
-      : options_(options), store_(store), consumer_(std::move(consumer)), next_(next), rules_(term), begun_(term) {}
+      : options_(options), store_(store), consumer_(std::move(consumer)), next_(next), rules_(term), begun_(term) {
+    shown_.next = next;
+    shown_.term = term;
+  }
 
   // Reads until `enough`, or until all is read that the journal held at the call.
   absl::Status ReadUntil(absl::FunctionRef<bool()> enough, absl::FunctionRef<absl::Status()> given_up)
@@ -194,17 +199,17 @@ class Follower {
   // the next record proves nothing before it has been read.
   std::optional<bus::Leadership> leadership_ ABSL_GUARDED_BY(mu_);
   // The journal's end is asked for when somebody wants to read up to it.
-  std::uint64_t ends_wanted_ ABSL_GUARDED_BY(mu_) = 0;
+  std::atomic<std::uint64_t> ends_wanted_ = 0;
   std::uint64_t ends_known_ ABSL_GUARDED_BY(mu_) = 0;
-  std::uint64_t ends_reached_ ABSL_GUARDED_BY(mu_) = 0;  // more may come while `end_` is asked for again
+  std::atomic<std::uint64_t> ends_reached_ = 0;  // more may come while `end_` is asked for again
   bus::Offset end_ ABSL_GUARDED_BY(mu_);
   absl::Status stopped_ ABSL_GUARDED_BY(mu_);
   bool clocks_agree_ ABSL_GUARDED_BY(mu_) = true;
-  std::uint64_t batches_ ABSL_GUARDED_BY(mu_) = 0;
-  std::array<std::uint64_t, kVoidReasons> void_records_ ABSL_GUARDED_BY(mu_) = {};
 
-  mutable absl::Mutex begun_mu_;  // taken after mu_
-  Term begun_ ABSL_GUARDED_BY(begun_mu_);
+  mutable absl::Mutex shown_mu_;  // taken after mu_
+  Term begun_ ABSL_GUARDED_BY(shown_mu_);
+  FollowerStats shown_ ABSL_GUARDED_BY(shown_mu_);  // without the consumer's figures
+  absl::Status shown_health_ ABSL_GUARDED_BY(shown_mu_);
 };
 
 }  // namespace daybook::cluster

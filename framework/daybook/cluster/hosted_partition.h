@@ -26,6 +26,7 @@ struct PartitionState {
   Position position;  // where the log ends here
   absl::Status health;
   forwarding::CopyState::Kind kind = forwarding::CopyState::Kind::kKept;  // kNone: `copy` is about one that is made now
+  absl::Status damage = {};  // OK, or why the local replica does not count until it has been replaced
 };
 
 // A partition on an instance: a Replica, or a MovingCopy, which has one at times.

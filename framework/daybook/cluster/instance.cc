@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <filesystem>
 #include <thread>
 #include <utility>
 
@@ -15,6 +16,7 @@
 #include "daybook/cluster/internal/announced_address.h"
 #include "daybook/cluster/internal/candidacy.h"
 #include "daybook/cluster/internal/gated_partition.h"
+#include "daybook/cluster/internal/instance_access.h"
 #include "daybook/cluster/internal/joint_consumer.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/internal/journal_survey.h"
@@ -24,7 +26,10 @@
 #include "daybook/cluster/internal/peer_logs.h"
 #include "daybook/cluster/internal/peers.h"
 #include "daybook/cluster/internal/placer.h"
+#include "daybook/cluster/internal/progress_watch.h"
+#include "daybook/cluster/internal/read_sources.h"
 #include "daybook/cluster/internal/replica_checks.h"
+#include "daybook/cluster/internal/replica_guard.h"
 #include "daybook/cluster/internal/replica_source.h"
 #include "daybook/cluster/internal/watched_producer.h"
 #include "daybook/cluster/journal_owner.h"
@@ -39,7 +44,6 @@ constexpr absl::Duration kLogEvery = absl::Seconds(5);
 // For copies that come and go. Each has a reader of its own.
 constexpr std::size_t kQueueBytes = 16 * 1024 * 1024;
 constexpr absl::Duration kBrokerTimeout = absl::Seconds(5);
-constexpr absl::Duration kDescribeTimeout = absl::Seconds(1);
 constexpr absl::Duration kSearchTimeout = absl::Seconds(30);
 constexpr absl::Duration kSearchAgain = absl::Milliseconds(100);
 constexpr absl::Duration kElectionTime = absl::Seconds(5);  // of a failover, after the session timeout
@@ -85,6 +89,13 @@ forwarding::CopyPlace PlaceOfOwner(const std::weak_ptr<OwnerWatch>& owners, Part
   return place;
 }
 
+runtime::internal::WorkProgress ProgressOfCommits(HostedPartition& hosted) {
+  const runtime::PartitionStats stats = hosted.partition().stats();
+  return {stats.batches + stats.commands_unchanged + stats.commands_rejected + stats.commands_duplicate +
+              stats.states_loaded,
+          stats.queue_commands > 0};
+}
+
 // Looks for another owner when the present one does not carry out a command.
 class DoubtingCarrier final : public runtime::CommandCarrier {
  public:
@@ -117,6 +128,7 @@ Instance::Instance(const InstanceOptions& options)
     : options_(options),
       checks_(std::make_unique<internal::ReplicaChecks>(
           options.check_replica, [this](const absl::Status& conflict) { RefuseCommands(conflict); })),
+      progress_(std::make_shared<internal::ProgressWatch>(options.session_timeout)),
       terms_(std::make_shared<internal::KnownTerms>(options.journal)),
       clock_(options.partition.event_clock == nullptr ? *options.partition.clock : *options.partition.event_clock,
              Timestamp()) {}
@@ -178,8 +190,8 @@ absl::Status Instance::Connect(bus::Bus& bus) {
   peers_ = std::make_unique<internal::Peers>(
       *links_, options_.session_timeout, [this](absl::Duration time) { producer_->Pause(time); },
       [this] { placer_->Wake(); });
-  placer_ = std::make_unique<internal::Placer>(options_, *peers_);
-  source_ = std::make_unique<internal::ReplicaSource>(options_, bus, *peers_, *terms_);
+  placer_ = std::make_unique<internal::Placer>(options_, *peers_, *progress_);
+  guard_ = std::make_unique<internal::ReplicaGuard>(options_, bus, *links_, *peers_, *terms_);
   return absl::OkStatus();
 }
 
@@ -205,6 +217,7 @@ ReplicaOptions Instance::OptionsOf(PartitionId partition, std::size_t partitions
   options.partition.event_clock = &clock_;
   options.partition.partition = partition;
   options.drain_timeout = options_.drain_timeout;
+  options.known_damage = options_.folders.known_damage;
   options.may_lead = [this, partition] { return checks_->HasPassed(partition); };
   options.may_replace = [this, partition](const Term& term) { return placer_->MayReplace(partition, term); };
   return options;
@@ -235,12 +248,21 @@ absl::Status Instance::CheckStoredCopies(std::size_t partitions) {
                                                                  .queue_bytes_max = kQueueBytes}));
   std::vector<std::unique_ptr<store::EventStore>> stores;
   std::vector<std::unique_ptr<Follower>> followers;
-  for (PartitionId partition; partition.value() < partitions; partition = partition.Next()) {
-    if (!options_.folders.has(partition)) continue;
+  const auto open = [&](PartitionId partition) -> absl::Status {
     DAYBOOK_ASSIGN_OR_RETURN(stores.emplace_back(), options_.folders.open(partition));
     DAYBOOK_ASSIGN_OR_RETURN(followers.emplace_back(), Follower::Open(OptionsOf(partition, partitions).follower,
                                                                       joint->NewPart(), *stores.back()));
+    return absl::OkStatus();
+  };
+  absl::Status damage;
+  for (PartitionId partition; partition.value() < partitions; partition = partition.Next()) {
+    const absl::Status opened = options_.folders.has(partition) ? open(partition) : absl::OkStatus();
+    if (!internal::IsDamage(opened) || !options_.folders.replace) DAYBOOK_RETURN_IF_ERROR(opened);
+    damage.Update(opened);
   }
+  // Damaged files are replaced only if something shows that the directory belongs to a cluster.
+  if (std::error_code error; followers.empty() && !std::filesystem::exists(options_.admission_file, error))
+    return damage;
   const absl::Status started = followers.empty() ? absl::OkStatus() : joint->Start(kSearchTimeout);
   return started.ok() ? started : Follower::CannotContinue(started, options_.journal);
 }
@@ -266,9 +288,11 @@ absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores)
     options.folders = options_.folders;
     options.copies = options_.copies;
     options.move_after = options_.copies_move_after;
-    options.copies_elsewhere = [this, partition] { return CopiesElsewhere(partition); };
-    options.fetch = [this, partition](const auto& is_over) { return source_->Fetch(partition, is_over); };
-    options.check_room = [this, partition] { return source_->CheckRoomLeft(partition); };
+    options.copies_elsewhere = [this, partition] { return guard_->CountVerifiedElsewhere(partition); };
+    options.fetch = [this, partition](const auto& is_over) {
+      return guard_->source().Fetch(partition, peer_logs_->end(partition), is_over);
+    };
+    options.check_room = [this, partition] { return guard_->source().CheckRoomLeft(partition); };
     options.elsewhere =
         std::make_shared<forwarding::RemoteCopy>(remote_, partition, peer_logs_->ResponsiveLeader(partition));
     stores[i]->Connect({peer_logs_, partition, options.elsewhere.get(), options_.folders.has});
@@ -277,25 +301,12 @@ absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores)
   return absl::OkStatus();
 }
 
-std::size_t Instance::CopiesElsewhere(PartitionId partition) const {
-  const auto keeps = [partition](const absl::StatusOr<std::vector<forwarding::CopyState>>& all) {
-    if (!all.ok() || partition.value() >= all->size()) return false;
-    const forwarding::CopyState& copy = (*all)[partition.value()];
-    return copy.health.ok() && copy.kind == forwarding::CopyState::Kind::kKept;
-  };
-  std::size_t copies = 0;
-  for (const auto& [address, peer] : peers_->states()) {
-    if (peer.report && peer.report->address() != address) continue;  // a former name of an instance
-    if (peer.response && keeps(*peer.response) && keeps(remote_->DescribeCopies(address, kDescribeTimeout))) ++copies;
-  }
-  return copies;
-}
-
 forwarding::MakeFolder::result_type Instance::OfferReplica(PartitionId partition) {
   const std::shared_ptr<store::EventStore> replica =
       partition.value() < hosted_.size() ? hosted_[partition.value()]->copy() : nullptr;
   if (replica == nullptr || !options_.folders.offer) return absl::NotFoundError("it has no files of the partition");
   DAYBOOK_RETURN_IF_ERROR(hosted_[partition.value()]->health());
+  if (!hosted_[partition.value()]->state().damage.ok()) return absl::NotFoundError("its replica is damaged");
   return options_.folders.offer(*replica);
 }
 
@@ -398,7 +409,10 @@ absl::Status Instance::Serve(const bus::CommandRouter& router) {
   server.clock = &clock_;
   server.copies = [this] { return Copies(); };
   server.journal = options_.journal;
-  server.respond = options_.respond;
+  server.respond = [this](const std::string& subject, const std::string& body) -> absl::StatusOr<std::string> {
+    if (subject == internal::ReplicaGuard::kSubject) return guard_->Respond(body);
+    return options_.respond ? options_.respond(subject, body) : absl::UnimplementedError("the subject is unknown");
+  };
   server.make_folder = options_.make_folder;
   server.make_partition_folder = [this](PartitionId partition) { return OfferReplica(partition); };
   server.copy_of = [this](PartitionId partition) {
@@ -425,13 +439,17 @@ absl::Status Instance::Serve(const bus::CommandRouter& router) {
 
 absl::Status Instance::Start(const bus::CommandRouter& router) {
   NoteTerms();
+  std::vector<HostedPartition*> partitions;
+  for (const auto& hosted : hosted_) partitions.push_back(hosted.get());
+  guard_->Start(partitions);
   DAYBOOK_RETURN_IF_ERROR(Serve(router));
   if (journal_expires()) watch_->Announce(address_, history_);
-  std::vector<HostedPartition*> partitions;
-  for (const auto& hosted : hosted_) {
-    hosted->Announce(address_);
-    partitions.push_back(hosted.get());
-  }
+  for (const auto& hosted : hosted_) hosted->Announce(address_);
+  sources_ = std::make_unique<internal::ReadSources>(
+      internal::ReadSources::Options{address_, options_.session_timeout + 2 * options_.journal_check_interval, *peers_,
+                                     *watch_, [this] { return Partitions(); }, peer_logs_.get()});
+  commit_watch_ = progress_->Watch(
+      {"the execution of commands", [this](PartitionId id) { return ProgressOfCommits(*hosted_[id.value()]); }});
   checks_->Start(partitions);  // before joining, so that no handover waits for it
   const auto refuse = [this](PartitionId partition, const absl::Status& why) { gates_[partition.value()]->Block(why); };
   DAYBOOK_RETURN_IF_ERROR(placer_->Start(address_, partitions, owners_.get(), refuse));
@@ -476,6 +494,8 @@ void Instance::Stop(absl::Duration grace) {
   }
   if (partition_ != nullptr) partition_->Stop(left());
   checks_->Stop();
+  commit_watch_.reset();
+  if (guard_ != nullptr) guard_->Stop();
   if (placer_ != nullptr) placer_->Stop();
   if (peers_ != nullptr) peers_->Stop();
   if (peer_logs_ != nullptr) peer_logs_->Stop();
@@ -493,6 +513,21 @@ std::string Instance::disagreement() const { return placer_->disagreement(); }
 
 absl::Status Instance::admission() const { return placer_->admission(); }
 
+absl::Status Instance::share_readiness() const { return placer_->share_readiness(); }
+
+ReplicaShortage Instance::shortage() const { return {internal::ReplicasNeeded(options_), placer_->overdue()}; }
+
+absl::Status Instance::CheckCurrent(PartitionId partition) const { return sources_->CheckCurrent(partition); }
+
+std::shared_ptr<void> internal::InstanceAccess::Watch(Instance& instance, runtime::internal::LeaderWork work) {
+  return instance.progress_->Watch(std::move(work));
+}
+
+bool internal::InstanceAccess::NeedsRestart(const Instance& instance) {
+  return instance.watch_->contact().is_reached && instance.watch_->findings().loss.empty() &&
+         instance.guard_->needs_restart(instance.address_);
+}
+
 StalledWork Instance::stalled_work() const { return placer_->stalled_work(); }
 
 void Instance::WatchTodoLists(std::function<std::vector<std::string>()> stopped) {
@@ -504,7 +539,7 @@ absl::Status Instance::move_error() const {
     DAYBOOK_RETURN_IF_ERROR(
         Annotate(static_cast<const MovingCopy&>(*hosted_[i]).move_error(), absl::StrCat("partition ", i)));
   }
-  return absl::OkStatus();
+  return guard_->repair_error();
 }
 
 std::size_t Instance::unused_partitions() const { return watch_->findings().unused_partitions; }
@@ -524,7 +559,11 @@ absl::Status Instance::health() const {
 
 void Instance::RequestPause(absl::Duration time) const { peers_->RequestPause(time); }
 
-absl::Status Instance::isolation() const { return candidacy_ == nullptr ? absl::OkStatus() : candidacy_->isolation(); }
+absl::Status Instance::isolation() const {
+  if (candidacy_ == nullptr) return absl::OkStatus();
+  DAYBOOK_RETURN_IF_ERROR(candidacy_->isolation());
+  return sources_->isolation();
+}
 
 std::map<std::string, absl::StatusOr<std::vector<forwarding::CopyState>>> Instance::OtherCopies() const {
   std::map<std::string, absl::StatusOr<std::vector<forwarding::CopyState>>> responses;
@@ -550,7 +589,9 @@ std::vector<std::string> Instance::IsolatedPeers() const {
 
 std::vector<forwarding::CopyState> Instance::Copies() const {
   std::vector<forwarding::CopyState> all;
-  for (const PartitionState& known : Partitions()) all.push_back({known.copy.lag(), known.health, known.kind});
+  for (const PartitionState& known : Partitions()) {
+    all.push_back({known.copy.lag(), known.health.ok() ? known.damage : known.health, known.kind});
+  }
   return all;
 }
 

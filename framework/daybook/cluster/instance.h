@@ -40,14 +40,17 @@ namespace daybook::cluster {
 namespace internal {
 class Candidacy;
 class GatedPartition;
+struct InstanceAccess;
 class JointConsumer;
 class JournalWatch;
 class KnownTerms;
 class PeerLogs;
 class Peers;
 class Placer;
+class ProgressWatch;
+class ReadSources;
 class ReplicaChecks;
-class ReplicaSource;
+class ReplicaGuard;
 class WatchedProducer;
 }  // namespace internal
 
@@ -69,7 +72,7 @@ struct InstanceOptions {
   forwarding::MakeFolder make_folder;                 // for new instances (instance_copy.h); empty: they get none
   // How many instances have a copy of each partition. 0: all.
   std::size_t copies = 0;
-  // With `copies`: how long the group must stay as it is before copies move that are not needed at once.
+  // With `copies`: how long a replica may be missing, and how long the group must be stable before a rebalancing.
   absl::Duration copies_move_after = absl::Minutes(5);
   CopyFolders folders;
   // Between two checks of the journal's topic. A deletion takes four of them to confirm.
@@ -97,6 +100,16 @@ struct InstanceOptions {
   std::function<absl::StatusOr<std::string>(const std::string& subject, const std::string& body)> respond = nullptr;
   // Where it records the process managers with which it has passed Instance::admission. Empty: nowhere.
   std::string admission_file = {};
+  // With `copies`: this file exists until a new instance has passed Instance::share_readiness. Empty: there is none.
+  std::string share_file = {};
+  // With `copies`: a partition's replicas go to different zones. Empty: the instance is a zone of its own.
+  std::string zone = {};
+};
+
+// How far the partitions are from having enough sound replicas.
+struct ReplicaShortage {
+  std::size_t needed = 0;         // for each partition
+  std::set<std::size_t> overdue;  // the partitions that have had fewer for InstanceOptions::copies_move_after
 };
 
 // The work of leaders that no instance does now.
@@ -106,6 +119,7 @@ struct StalledWork {
   // The roles and process managers that a partition's leader lacks, and its to-do lists that have stopped.
   std::map<PartitionId, std::set<std::string>> waiting;
   std::string description;  // names the partitions, the causes and the next steps; "" = nothing has stalled
+  std::set<PartitionId> without_progress = {};  // their leaders have the work, but it does not advance
 };
 
 // Checks the instance's address and certificate as its peers would. Instance::Open does so, too. kInvalidArgument.
@@ -170,8 +184,14 @@ class Instance {
   std::string disagreement() const;
   // OK, or why this starting instance must not become ready; reason PROCESS_MANAGER_MISSING. Once OK, it stays OK.
   absl::Status admission() const;
+  // OK, or which replicas this starting instance still waits for; reason REPLICAS_MISSING. Once OK, it stays OK.
+  absl::Status share_readiness() const;
+  ReplicaShortage shortage() const;
+  // OK, or why nothing recent shows that this instance reads the whole partition. Reason INSTANCE_ISOLATED: it has
+  // lost Kafka and all its peers. Call it after Start.
+  absl::Status CheckCurrent(PartitionId partition) const;
   StalledWork stalled_work() const;
-  // OK, or why a replica cannot be created or deleted. It is retried.
+  // OK, or why a replica cannot be created, replaced or deleted. It is retried.
   absl::Status move_error() const;
   // Partitions that were added to the topic after the journal began.
   std::size_t unused_partitions() const;
@@ -192,6 +212,8 @@ class Instance {
                                   absl::Duration timeout, const std::stop_token& stop) const;
 
  private:
+  friend struct internal::InstanceAccess;
+
   explicit Instance(const InstanceOptions& options);
 
   bool journal_expires() const { return options_.retention != absl::InfiniteDuration(); }
@@ -203,7 +225,6 @@ class Instance {
   absl::Status OpenMovingCopies(const std::vector<MovingStore*>& stores);
   // Takes commands for the hosted partitions, by their numbers.
   absl::Status JoinPartitions(const std::vector<runtime::CommandCarrier*>& carriers);
-  std::size_t CopiesElsewhere(PartitionId partition) const;
   forwarding::MakeFolder::result_type OfferReplica(PartitionId partition);
   // Reads what the journal holds now.
   absl::Status CatchUp();
@@ -221,6 +242,7 @@ class Instance {
   std::vector<std::string> history_;  // by partition, for the marker topic
   std::atomic<bool> refuses_commands_ = false;
   const std::unique_ptr<internal::ReplicaChecks> checks_;
+  const std::shared_ptr<internal::ProgressWatch> progress_;
   const std::shared_ptr<internal::KnownTerms> terms_;  // shared with remote_, which can outlive the instance
 
   // Each uses those above it.
@@ -240,10 +262,12 @@ class Instance {
   std::unique_ptr<internal::Peers> peers_;
   // The partitions and the peers call these two until Stop.
   std::unique_ptr<internal::Placer> placer_;
-  std::unique_ptr<internal::ReplicaSource> source_;
+  std::unique_ptr<internal::ReplicaGuard> guard_;
   std::unique_ptr<forwarding::CommandServer> server_;
   std::unique_ptr<internal::JournalWatch> watch_;
   std::unique_ptr<internal::Candidacy> candidacy_;
+  std::unique_ptr<internal::ReadSources> sources_;
+  std::shared_ptr<void> commit_watch_;
 };
 
 }  // namespace daybook::cluster

@@ -7,7 +7,6 @@
 #include <cerrno>
 #include <cstdint>
 #include <filesystem>
-#include <set>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -19,10 +18,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/cluster/internal/copied_files.h"
-#include "daybook/cluster/internal/journal_checks.h"
-#include "daybook/cluster/internal/known_terms.h"
-#include "daybook/cluster/journal_owner.h"
+#include "daybook/cluster/internal/copier.h"
 #include "daybook/forwarding/folder_copy.h"
 #include "daybook/store/internal/data_layout.h"
 
@@ -32,8 +28,6 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr absl::Duration kFindTimeout = absl::Seconds(10);
-constexpr std::size_t kMarkerRecords = 256;
 constexpr char kUnfinished[] = "copy.unfinished";
 
 absl::Status ErrorAt(const fs::path& path, const std::error_code& error) {
@@ -100,19 +94,6 @@ absl::Status MoveOldData(const fs::path& data_dir, const fs::path& to) {
   return absl::OkStatus();
 }
 
-// The latest one comes first.
-absl::StatusOr<std::vector<std::string>> AnnouncedAddresses(bus::Bus& bus, const std::string& journal) {
-  const bus::TopicPartition marker = {internal::MarkerTopicOf(journal), bus::BusPartition(0)};
-  DAYBOOK_ASSIGN_OR_RETURN(const bus::RecordBatch tail, bus::ReadTail(bus, marker, kMarkerRecords, kFindTimeout));
-  std::vector<std::string> addresses;
-  for (const bus::Record& record : tail.records()) {
-    const std::string_view value = record.value.value_or("");
-    if (!value.starts_with(internal::kMarkerAddressPrefix)) continue;
-    addresses.emplace(addresses.begin(), value.substr(internal::kMarkerAddressPrefix.size()));
-  }
-  return addresses;
-}
-
 absl::Status CopyFrom(const std::string& address, const std::vector<std::uint64_t>& terms,
                       const InstanceCopyOptions& options, const ArrivalFolder& arrival) {
   const absl::Duration begun = MonotonicNow();
@@ -121,15 +102,13 @@ absl::Status CopyFrom(const std::string& address, const std::vector<std::uint64_
   std::error_code error;
   DAYBOOK_RETURN_IF_ERROR(arrival.Clear());
   Log(LogLevel::kInfo, "this new instance requests the data of another instance", {{"address", address}});
-  internal::CopiedFiles files(folder);
-  DAYBOOK_RETURN_IF_ERROR(
-      forwarding::CopyFolder({.address = address, .journal = options.journal, .tls = options.tls, .terms = terms},
-                             [&](const forwarding::FolderPiece& piece) {
-                               if (options.on_progress)
-                                 options.on_progress(files.bytes() + piece.bytes.size(), piece.folder_bytes);
-                               return files.Take(piece);
-                             }));
-  DAYBOOK_RETURN_IF_ERROR(files.End());
+  const auto on_progress = [&](std::uint64_t received, std::uint64_t total) {
+    if (options.on_progress) options.on_progress(received, total);
+    return absl::OkStatus();
+  };
+  DAYBOOK_ASSIGN_OR_RETURN(const std::uint64_t bytes,
+                           internal::CopyFiles({address, options.journal, options.tls, terms}, folder, on_progress));
+  if (options.verify) DAYBOOK_RETURN_IF_ERROR(options.verify(folder));
   DAYBOOK_RETURN_IF_ERROR(SyncDisk(folder));
   if (!options.old_data_to.empty()) DAYBOOK_RETURN_IF_ERROR(MoveOldData(data_dir, options.old_data_to));
   // Logs without read models are complete, since these can be built again. So the logs come first.
@@ -141,7 +120,7 @@ absl::Status CopyFrom(const std::string& address, const std::vector<std::uint64_
   DAYBOOK_RETURN_IF_ERROR(SyncDisk(data_dir));
   Log(LogLevel::kInfo, "this new instance has copied the data of another one",
       {{"address", address},
-       {"bytes", static_cast<std::int64_t>(files.bytes())},
+       {"bytes", static_cast<std::int64_t>(bytes)},
        {"seconds", absl::ToDoubleSeconds(MonotonicNow() - begun)}});
   return absl::OkStatus();
 }
@@ -151,29 +130,14 @@ absl::Status CopyFrom(const std::string& address, const std::vector<std::uint64_
 absl::Status CopyFromInstance(const InstanceCopyOptions& options, bus::Bus& bus) {
   ArrivalFolder arrival(options.data_dir);
   DAYBOOK_RETURN_IF_ERROR(arrival.Lock());
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<OwnerSearch> search, OwnerSearch::Open(bus));
-  std::vector<std::uint64_t> terms;
-  std::set<std::string> asked = {""};
-  absl::Status last = absl::NotFoundError("no other instance is available");
-  const auto copies_from = [&](const std::string& address) {
-    if (asked.insert(address).second) last = Annotate(CopyFrom(address, terms, options, arrival), address);
-    return last.ok();
-  };
-  for (std::size_t i = 0; i < options.partitions; ++i) {
-    const bus::TopicPartition journal = {options.journal, bus::BusPartition(static_cast<std::int32_t>(i))};
-    const absl::StatusOr<Term> term = search->Find(journal, kFindTimeout);
-    if (!term.ok() && options.journal_expires) break;  // the record that began the term may have expired
-    DAYBOOK_RETURN_IF_ERROR(term.status());
-    if (term->writer != Uuid()) terms.push_back(internal::HashOfTerm(term->writer));
-    if (copies_from(term->address)) return last;
+  DAYBOOK_ASSIGN_OR_RETURN(const internal::CopySources sources, internal::FindCopySources(options, bus));
+  absl::Status result = absl::NotFoundError("no other instance is available");
+  for (const std::string& address : sources.addresses) {
+    absl::Status copied = Annotate(CopyFrom(address, sources.terms, options, arrival), address);
+    if (copied.ok()) return copied;
+    if (!absl::IsDataLoss(result)) result = std::move(copied);
   }
-  if (!options.journal_expires) return last;
-  const absl::StatusOr<std::vector<std::string>> announced = AnnouncedAddresses(bus, options.journal);
-  if (!announced.ok()) return Annotate(announced.status(), internal::MarkerTopicOf(options.journal));
-  for (const std::string& address : *announced) {
-    if (copies_from(address)) break;
-  }
-  return last;
+  return result;
 }
 
 }  // namespace daybook::cluster

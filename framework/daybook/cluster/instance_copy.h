@@ -23,6 +23,8 @@ struct InstanceCopyOptions {
   std::string old_data_to = {};
   // Called on the calling thread as the data arrives.
   std::function<void(std::uint64_t bytes, std::uint64_t total_bytes)> on_progress = {};
+  // Checks the folder that has arrived. After an error, the next instance is asked. May be empty.
+  std::function<absl::Status(const std::string& folder)> verify = {};
 };
 
 // Fills the data directory of a new instance with the logs and read models of another one, so that it need not read the
@@ -35,7 +37,7 @@ struct InstanceCopyOptions {
 // Either all files are there afterwards, or none. What an interrupted call has left is removed by the next one.
 //
 // Thread safety: a free function. kNotFound: there is no other instance. kFailedPrecondition: another process fills the
-// same directory. Otherwise the error of the last one that was asked.
+// same directory. kDataLoss: a copy was damaged. Otherwise the error of the last one that was asked.
 absl::Status CopyFromInstance(const InstanceCopyOptions& options, bus::Bus& bus);
 
 }  // namespace daybook::cluster

@@ -8,6 +8,7 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/cluster/internal/replica_source.h"
 #include "daybook/runtime/last_recorded_at.h"
 
 namespace daybook::cluster {
@@ -122,8 +123,11 @@ void MovingCopy::RenewBarriers() {
 absl::Status MovingCopy::health() const {
   absl::MutexLock lock(&mu_);
   if (!failure_.ok() || copy_ == nullptr) return failure_;
-  return copy_->replica->health();
+  const absl::Status health = copy_->replica->health();
+  return health.ok() || damage().ok() ? health : absl::OkStatus();  // the other partitions continue meanwhile
 }
+
+absl::Status MovingCopy::damage() const { return copy_ == nullptr ? closed_damage_ : copy_->replica->damage(); }
 
 PartitionState MovingCopy::state() const {
   using Kind = forwarding::CopyState::Kind;
@@ -145,6 +149,8 @@ PartitionState MovingCopy::state() const {
   }
   state.partition = number();
   state.health = health();
+  absl::MutexLock lock(&mu_);
+  state.damage = damage();
   return state;
 }
 
@@ -159,12 +165,14 @@ void MovingCopy::Run(const std::stop_token& stop) {
     absl::Status done;
     const Step step = NextStep();
     if (step == Step::kGet) done = Get(stop);
+    if (step == Step::kReplace) done = Replace(stop);
     if (step == Step::kRemove) done = Remove();
     done.Update(cleaned);
     NoteMove(done);
     may_have_leftovers = step != Step::kNothing || !cleaned.ok();
 
     absl::MutexLock lock(&mu_);
+    if (step == Step::kReplace && done.ok()) continue;
     const bool is_calm = need_ == (copy_ == nullptr ? Need::kNone : Need::kNow);
     const auto has_news = [&, before = need_] {
       mu_.AssertReaderHeld();
@@ -194,8 +202,12 @@ MovingCopy::Step MovingCopy::NextStep() const {
   const bool has_settled = MonotonicNow() - needed_since_ >= options_.move_after;
   if (need_ == Need::kNone) {
     const bool is_free = copy_ == nullptr || (!assigned_ && !copy_->replica->is_owner());
-    return is_on_disk && has_settled && is_free ? Step::kRemove : Step::kNothing;
+    const bool is_sound = damage().ok();
+    // Until it is removed, it follows the journal, because it may become the last sound replica.
+    if (is_on_disk && is_sound && copy_ == nullptr) return Step::kGet;
+    return is_on_disk && (has_settled || !is_sound) && is_free ? Step::kRemove : Step::kNothing;
   }
+  if (!damage().ok()) return need_ == Need::kUnknown ? Step::kNothing : Step::kReplace;
   const bool is_due = need_ == Need::kNow || is_on_disk || (need_ == Need::kSoon && has_settled);
   return copy_ == nullptr && is_due ? Step::kGet : Step::kNothing;
 }
@@ -223,7 +235,9 @@ bool MovingCopy::CatchUp(Replica& replica, const std::function<bool()>& is_over)
   absl::Duration log_at = MonotonicNow() + kProgressInterval;
   for (; replica.health().ok() && !is_over(); daybook::internal::Sleep(kWhileReading)) {
     if (!end && replica.follower().has_caught_up()) end = replica.AskForAll();
-    if (end && replica.HasArrived(*end)) return true;
+    // A journal that was recreated a moment ago would give an empty replica, which must not lead.
+    if (end && replica.HasArrived(*end) && replica.follower().term().epoch >= owners_->TermOf(number()).epoch)
+      return true;
     if (MonotonicNow() < log_at) continue;
     log_at = MonotonicNow() + kProgressInterval;
     Log(LogLevel::kInfo, "reading the journal for a partition replica",
@@ -233,22 +247,34 @@ bool MovingCopy::CatchUp(Replica& replica, const std::function<bool()>& is_over)
   return false;
 }
 
+void MovingCopy::NoteFailure(const absl::Status& error, const absl::Status& damage) {
+  absl::MutexLock lock(&mu_);
+  if (!damage.ok() && options_.fetch && options_.folders.replace) {
+    closed_damage_ = damage;
+  } else {
+    failure_ = error;
+  }
+}
+
 absl::Status MovingCopy::Get(const std::stop_token& stop) {
+  const bool is_new = !options_.folders.has(number());
   const auto is_over = [&] {
     absl::MutexLock lock(&mu_);
-    return stop.stop_requested() || need_ == Need::kNone || !failure_.ok();
+    return stop.stop_requested() || (is_new && need_ == Need::kNone) || !failure_.ok();
   };
-  const bool is_new = !options_.folders.has(number());
   if (is_new && options_.fetch) {
     const absl::Status fetched = options_.fetch(is_over);
     if (!fetched.ok()) return is_over() ? absl::OkStatus() : fetched;
   }
   absl::StatusOr<std::shared_ptr<Copy>> opened = Open();
   if (!opened.ok()) {
-    if (absl::IsUnavailable(opened.status()) || absl::IsPermissionDenied(opened.status())) return opened.status();
-    absl::MutexLock lock(&mu_);
-    failure_ = opened.status();
-    return opened.status();
+    const absl::Status& error = opened.status();
+    if (internal::IsDamage(error)) {
+      NoteFailure(error, error);
+    } else if (!absl::IsUnavailable(error) && !absl::IsPermissionDenied(error)) {
+      NoteFailure(error, absl::OkStatus());
+    }
+    return error;
   }
   std::shared_ptr<Copy> copy = *std::move(opened);
   {
@@ -262,14 +288,15 @@ absl::Status MovingCopy::Get(const std::stop_token& stop) {
   });
   absl::Status health = copy->replica->health();
   if (health.ok() && is_complete) health = Use(copy);
+  if (!health.ok()) NoteFailure(health, copy->replica->damage());
   {
     absl::MutexLock lock(&mu_);
     next_ = nullptr;
-    if (!health.ok()) failure_ = health;
     if (copy_ != nullptr) return health;
   }
   Close(std::move(copy));
-  if (room.ok()) return health;
+  const bool is_abandoned = is_new && !stop.stop_requested() && this->health().ok() && is_over();
+  if (room.ok() && !is_abandoned) return health;
   DAYBOOK_RETURN_IF_ERROR(options_.folders.remove(number()));
   return room;
 }
@@ -288,6 +315,40 @@ absl::Status MovingCopy::Use(const std::shared_ptr<Copy>& copy) {
   return absl::OkStatus();
 }
 
+absl::Status MovingCopy::Replace(const std::stop_token& stop) {
+  owners_->Watch(number());
+  const auto close_if = [this](const auto& is_due) {
+    std::shared_ptr<Copy> copy;
+    {
+      absl::MutexLock lock(&mu_);
+      if (copy_ == nullptr || !is_due(*copy_->replica)) return absl::OkStatus();
+      closed_damage_ = damage();
+      copy.swap(copy_);
+      RenewBarriers();
+    }
+    return Release(std::move(copy));
+  };
+  DAYBOOK_RETURN_IF_ERROR(close_if([](const Replica& replica) { return !replica.health().ok(); }));
+  const auto is_over = [&] {
+    absl::MutexLock lock(&mu_);
+    return stop.stop_requested() || need_ == Need::kNone || !failure_.ok();
+  };
+  if (const absl::Status fetched = options_.fetch(is_over); !fetched.ok())
+    return is_over() ? absl::OkStatus() : fetched;
+  DAYBOOK_RETURN_IF_ERROR(close_if([](const Replica&) { return true; }));
+  DAYBOOK_RETURN_IF_ERROR(options_.folders.replace(number()));
+  absl::MutexLock lock(&mu_);
+  closed_damage_ = absl::OkStatus();
+  return absl::OkStatus();
+}
+
+absl::Status MovingCopy::Release(std::shared_ptr<Copy> copy) {
+  store_.Use(options_.elsewhere);
+  DAYBOOK_RETURN_IF_ERROR(partition_.Use(nullptr));
+  if (copy != nullptr) Close(std::move(copy));
+  return absl::OkStatus();
+}
+
 absl::Status MovingCopy::Remove() {
   if (options_.copies_elsewhere() < options_.copies) return absl::OkStatus();  // later
   // Without the copy, reads go to the owner that the watch knows. It has not looked since the copy was made.
@@ -298,12 +359,11 @@ absl::Status MovingCopy::Remove() {
     absl::MutexLock lock(&mu_);
     if (!failure_.ok()) return absl::OkStatus();
     if (need_ != Need::kNone || assigned_ || (copy_ != nullptr && copy_->replica->is_owner())) return absl::OkStatus();
+    closed_damage_ = absl::OkStatus();
     copy.swap(copy_);
     RenewBarriers();
   }
-  store_.Use(options_.elsewhere);
-  DAYBOOK_RETURN_IF_ERROR(partition_.Use(nullptr));
-  if (copy != nullptr) Close(std::move(copy));
+  DAYBOOK_RETURN_IF_ERROR(Release(std::move(copy)));
   DAYBOOK_RETURN_IF_ERROR(options_.folders.remove(number()));
   Log(LogLevel::kInfo, "this instance has removed its replica of a partition, which other instances hold",
       {{"partition", static_cast<std::int64_t>(number().value())}});

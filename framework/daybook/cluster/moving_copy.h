@@ -35,7 +35,8 @@ struct CopyFolders {
   std::function<absl::Status(PartitionId)> remove;
 
   // The rest may be empty. Replicas are then built from the journal.
-  // Lets `fill` write a peer's files into a new folder, which becomes the replica if it succeeds.
+  // Lets `fill` write a replica into a new folder, and verifies it; kDataLoss: it is damaged. The folder becomes the
+  // replica, or waits for `replace` if there is one already.
   std::function<absl::Status(PartitionId, const std::function<absl::Status(const std::string& folder)>& fill)> receive =
       {};
   // Returns a folder with the files of an open replica, which is removed with the last copy of the pointer.
@@ -43,6 +44,15 @@ struct CopyFolders {
   // Deletes what a failed or interrupted `remove` or `receive` has left.
   std::function<absl::Status(PartitionId)> remove_leftovers = {};
   std::function<std::uint64_t()> free_bytes = {};
+  // Opens a new store in the folder that `receive` has made.
+  std::function<absl::StatusOr<std::unique_ptr<store::EventStore>>(PartitionId, const std::string& folder)> open_in =
+      {};
+  // Puts the folder that has been received in the place of the closed replica.
+  std::function<absl::Status(PartitionId)> replace = {};
+  // Verifies the files of an open replica; kDataLoss: they are damaged. It ends when `pace` returns false.
+  std::function<absl::Status(store::EventStore&, const std::function<bool(std::uint64_t bytes_read)>& pace)> scrub = {};
+  // Returns the damage that `scrub` or any read has found in an open replica. It must not block.
+  std::function<absl::Status(store::EventStore&)> known_damage = {};
 };
 
 struct MovingCopyOptions {
@@ -50,9 +60,10 @@ struct MovingCopyOptions {
   CopyFolders folders;
   std::size_t copies = 2;  // so many other instances must have one before this one is removed
   absl::Duration move_after = absl::Minutes(5);
-  std::function<std::size_t()> copies_elsewhere;  // asks them now
+  std::function<std::size_t()> copies_elsewhere;  // counts their verified replicas now
   std::shared_ptr<store::EventStore> elsewhere;   // reads while there is no copy here
-  // Called before a new replica is opened. OK: a peer's files are in place, or the journal has all. May be empty.
+  // Called before a new replica is opened. OK: a peer's files are in place, or the journal has all. For a
+  // damaged replica, OK means that its replacement has been received. May be empty.
   std::function<absl::Status(const std::function<bool()>& is_over)> fetch = {};
   // Called while a new replica catches up. After an error, that replica is deleted. May be empty.
   std::function<absl::Status()> check_room = {};
@@ -60,7 +71,7 @@ struct MovingCopyOptions {
 
 // A partition of which this instance has a copy while it needs one. It gets the copy from a peer or the journal,
 // and uses it once it is complete: until then, the former owner continues. What is no longer needed is removed, but
-// only later, so that a restart of an instance moves nothing.
+// only later, so that a restart of an instance moves nothing. A damaged copy stays until its replacement is verified.
 //
 // Thread safety: every method from any thread. Everything given outlives it.
 class MovingCopy final : public HostedPartition {
@@ -96,7 +107,7 @@ class MovingCopy final : public HostedPartition {
   bool HasArrived(std::uint64_t asked) const override ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
-  enum class Step { kNothing, kGet, kRemove };
+  enum class Step { kNothing, kGet, kReplace, kRemove };
   struct Copy {
     std::unique_ptr<store::EventStore> store;
     std::unique_ptr<Replica> replica;  // uses the store
@@ -109,14 +120,19 @@ class MovingCopy final : public HostedPartition {
   void RenewBarriers() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   Step NextStep() const ABSL_LOCKS_EXCLUDED(mu_);
-  // Opens the copy, reads the journal to its end, and begins to use it, unless it is no longer needed.
+  // Opens the copy, reads the journal to its end, and begins to use it. A new one is dropped if the need ends.
   absl::Status Get(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   absl::StatusOr<std::shared_ptr<Copy>> Open() const;
   // Returns whether the replica is complete.
   bool CatchUp(Replica& replica, const std::function<bool()>& is_over) const;
   void NoteMove(const absl::Status& result) ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status Use(const std::shared_ptr<Copy>& copy) ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status Replace(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status Remove() ABSL_LOCKS_EXCLUDED(mu_);
+  // Switches the readers to a peer, and closes the copy that was in use. It may be null.
+  absl::Status Release(std::shared_ptr<Copy> copy) ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status damage() const ABSL_SHARED_LOCKS_REQUIRED(mu_);
+  void NoteFailure(const absl::Status& error, const absl::Status& damage) ABSL_LOCKS_EXCLUDED(mu_);
   // Ends it once nobody else uses it.
   static void Close(std::shared_ptr<Copy> copy);
 
@@ -136,6 +152,7 @@ class MovingCopy final : public HostedPartition {
   std::shared_ptr<Copy> copy_ ABSL_GUARDED_BY(mu_);         // complete
   std::shared_ptr<Copy> next_ ABSL_GUARDED_BY(mu_);         // still reads the journal
   absl::Status failure_ ABSL_GUARDED_BY(mu_);               // there can be no copy here
+  absl::Status closed_damage_ ABSL_GUARDED_BY(mu_);         // of files that cannot be used at all
   std::uint64_t moves_ ABSL_GUARDED_BY(mu_) = 0;            // changes of copy_
   std::uint64_t barrier_at_move_ ABSL_GUARDED_BY(mu_) = 0;  // replaces the barriers from before the last one
 

@@ -93,6 +93,10 @@ absl::Status Replica::health() const {
   return follower_->health();
 }
 
+absl::Status Replica::damage() const {
+  return options_.known_damage ? options_.known_damage(follower_->store()) : absl::OkStatus();
+}
+
 bool Replica::is_owner() const {
   absl::MutexLock lock(&mu_);
   return is_owner_;
@@ -109,7 +113,8 @@ PartitionState Replica::state() const {
                           .term = follower_->term(),
                           .copy = follower_->stats(),
                           .position = store().DurableWatermark(),
-                          .health = health()};
+                          .health = health(),
+                          .damage = damage()};
   absl::MutexLock lock(&mu_);
   if (assigned_.has_value()) state.copy.connection.Update(refusal_);
   return state;

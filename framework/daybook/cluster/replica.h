@@ -38,6 +38,8 @@ struct ReplicaOptions {
   std::function<bool()> may_lead = [] { return true; };
   // Whether an assigned instance may end this term of its own generation at once. It must not call the replica.
   std::function<bool(const Term&)> may_replace = [](const Term&) { return false; };
+  // As in CopyFolders. May be empty.
+  std::function<absl::Status(store::EventStore&)> known_damage = {};
 };
 
 // One partition on one instance: its copy, and, while this instance is the owner, the partition that decides.
@@ -86,6 +88,8 @@ class Replica final : public HostedPartition {
   bool HasArrived(std::uint64_t asked) const override { return follower_->HasReadTo(asked); }
   // OK, or why the copy has stopped. Then this instance cannot be the owner again before a restart.
   absl::Status health() const override;
+  // As in PartitionState.
+  absl::Status damage() const;
 
   // Ends the term and the copy. After Unassign the owner first waits for another instance to begin. `grace` is for
   // both.

@@ -176,7 +176,7 @@ bool HoldsCopies(const fs::path& entry) {
 
 bool IsMovingReplica(const fs::path& entry) {
   return entry.parent_path().filename() == kEventsFolder &&
-         (entry.extension() == ".arriving" || entry.extension() == ".removed");
+         (entry.extension() == ".arriving" || entry.extension() == ".removed" || entry.extension() == ".replacement");
 }
 
 absl::Status DataSource::SwitchTo(fs::path gathered) {

@@ -9,20 +9,25 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "daybook/app/build_id.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/app/engine.h"
+#include "daybook/app/internal/startup/store_repair.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/retention.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/instance_copy.h"
+#include "daybook/cluster/internal/instance_access.h"
 #include "daybook/cluster/internal/journal_checks.h"
+#include "daybook/cluster/internal/replica_source.h"
 #include "daybook/observe/lag_watch.h"
 #include "daybook/runtime/partition_set.h"
 #include "daybook/topics/cluster_import.h"
@@ -32,6 +37,7 @@
 #include "daybook/topics/internal/cluster/backup_catch_up.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
 #include "daybook/topics/internal/cluster/cluster_probes.h"
+#include "daybook/topics/internal/cluster/damaged_replicas.h"
 #include "daybook/topics/internal/cluster/expired_replica.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 #include "daybook/topics/internal/cluster/leave_cluster.h"
@@ -78,8 +84,11 @@ DAYBOOK_FLAG(
     int, copies, "Cluster", 0,
     "number of replicas of each partition, at least 2, spread evenly over the instances; 0 = one on every instance");
 DAYBOOK_FLAG(absl::Duration, copies_move_after, "Cluster", absl::Minutes(5),
-             "with --copies: how long membership must be stable before replicas are rebalanced; set it longer than a "
-             "restart takes");
+             "with --copies: how long a replica may be missing before it is replaced, and how long membership must be "
+             "stable before replicas are rebalanced; set it longer than a restart takes");
+DAYBOOK_FLAG(std::string, cluster_zone, "Cluster", "",
+             "with --copies: this instance's availability zone or rack; a partition's replicas go to different zones; "
+             "empty = a zone of its own");
 
 namespace daybook::topics {
 namespace {
@@ -94,6 +103,7 @@ absl::Status CheckFollowsJournal(const cluster::Instance& instance, std::deque<o
     follows.Update(known.copy.connection);
     follows.Update(watches[known.partition.value()].Check(read, read + known.copy.lag(), MonotonicNow()));
   }
+  for (PartitionId id; id.value() < watches.size(); id = id.Next()) follows.Update(instance.CheckCurrent(id));
   return follows;
 }
 
@@ -131,15 +141,18 @@ void AddExternalModels(const app::internal::ServiceParts& parts, cluster::Instan
   }
 }
 
-void WarnIfReplicasCanBeLost(const cluster::InstanceOptions& options) {
-  if (options.copies == 0 || options.retention == absl::InfiniteDuration()) return;
-  Log(LogLevel::kWarning,
-      "--copies with --cluster_retention can lose data. A damaged replica can replace a sound one, an instance can be "
-      "ready without its replicas, and an expired journal cannot rebuild them. Keep a verified backup that is younger "
-      "than the retention, and wait until /cluster shows all replicas before you replace an instance");
+absl::Status CheckCanBeCopied(const cluster::Instance& instance) {
+  for (const cluster::PartitionState& known : instance.Partitions()) DAYBOOK_RETURN_IF_ERROR(known.damage);
+  return instance.health();
 }
 
-class ClusterExtension final : public app::Extension {
+absl::Status ReplacementWaits() {
+  return WithReason(
+      absl::UnavailableError("a replica is damaged, and the next start will use its verified replacement"),
+      "RESTART_NEEDED");
+}
+
+class ClusterExtension final : public app::Extension, public app::internal::StoreRepair {
  public:
   void AdjustSettings(const App& /*app*/, app::Settings& settings) override {
     using enum app::internal::ProcessRole;
@@ -167,6 +180,7 @@ class ClusterExtension final : public app::Extension {
     options_.build = app::BuildId();
     options_.address = FlagValue(FLAGS_cluster_address);
     options_.advertised_address = FlagValue(FLAGS_cluster_advertised_address);
+    options_.zone = absl::AsciiStrToLower(absl::StripAsciiWhitespace(FlagValue(FLAGS_cluster_zone)));
     options_.session_timeout = FlagValue(FLAGS_cluster_session_timeout);
     options_.drain_timeout = settings.edges.drain_timeout;
     replication_ = FlagValue(FLAGS_cluster_replication);
@@ -209,7 +223,6 @@ class ClusterExtension final : public app::Extension {
     if (leaves_cluster_)
       return internal::LeaveCluster({options.data_dir, options.partitions, options.outcome_retention});
     if (options_.journal.empty()) return absl::OkStatus();
-    WarnIfReplicasCanBeLost(options_);
     DAYBOOK_ASSIGN_OR_RETURN(bus::Bus* const bus, internal::OpenHostedBus(kafka_, host));
     DAYBOOK_RETURN_IF_ERROR(internal::AwaitBrokers(*bus, kafka_.brokers, host));
     host.NoteStartStep("checking the journal " + options_.journal);
@@ -227,7 +240,11 @@ class ClusterExtension final : public app::Extension {
     const std::size_t partitions = plan.partitions;
     replicas_ = {options.data_dir, partitions, options.outcome_retention, options.stream_directory_bytes_max};
     options_.folders = CopyFoldersOf(replicas_);
-    if (!options.data_dir.empty()) options_.admission_file = options.data_dir + "/cluster-processes";
+    if (!options.data_dir.empty()) {
+      options_.admission_file = options.data_dir + "/cluster-processes";
+      options_.share_file = absl::StrCat(options.data_dir, "/", internal::kSharePendingFile);
+    }
+    DAYBOOK_RETURN_IF_ERROR(internal::AdoptReplacements(replicas_, options_));
     if (options.parts != nullptr) AddExternalModels(*options.parts, options_);
     const bool has_all = options_.copies == 0;
     if (has_all) {
@@ -253,12 +270,13 @@ class ClusterExtension final : public app::Extension {
   absl::Status Start(app::Engine& engine, app::Host& host) override {
     if (log_ == nullptr) return absl::OkStatus();
     const cluster::Instance& instance = *log_->instance();
-    folders_->Open(engine.directory().path, engine.stores(), [&instance] { return instance.health(); });
+    folders_->Open(engine.directory().path, engine.stores(), [&instance] { return CheckCanBeCopied(instance); });
     DAYBOOK_RETURN_IF_ERROR(internal::ServeClusterBackups(
         internal::BackupSourceOf(instance, options_.journal, replicas_, kafka_), engine, *log_, host));
     host.health().AddCheck("cluster", [&instance] { return instance.health(); });
     host.health().AddCheck("isolated", [&instance] { return instance.isolation(); });
     host.health().AddCheck("process_managers", [&instance] { return instance.admission(); });
+    host.health().AddCheck("replicas", [&instance] { return instance.share_readiness(); });
     host.health().AddNote("stalled_work", [&instance] { return instance.stalled_work().description; });
     log_->WatchTodoLists(engine.models());
     host.health().AddNote("journal", [&instance] { return std::string(instance.topic_health().message()); });
@@ -274,10 +292,22 @@ class ClusterExtension final : public app::Extension {
     const ClusterLook look = [&watch] { return watch.Look(); };
     ExposeCluster(look, log_->partitions(), host.metrics());
     host.AddRestartCheck([look] { return internal::CheckNeedsRestart(look()); });
+    host.AddRestartCheck([&instance] {
+      return cluster::internal::InstanceAccess::NeedsRestart(instance) ? ReplacementWaits() : absl::OkStatus();
+    });
     AddClusterPage(look, host.pages());
     Log(LogLevel::kInfo, "this instance is in the cluster",
         {{"journal", options_.journal}, {"address", instance.address()}});
     return absl::OkStatus();
+  }
+
+  absl::Status Repair(const absl::Status& failure, app::Host& host) override {
+    if (bus_ == nullptr || !cluster::internal::IsDamage(failure)) return failure;
+    host.NoteStartStep("verifying the replicas, and replacing the damaged ones");
+    const absl::StatusOr<int> received = internal::FetchReplacements(replicas_, options_, *bus_);
+    if (received.ok() && *received == 0) return failure;
+    Log(LogLevel::kError, "a replica is damaged", {{"error", failure.ToString()}});
+    return received.ok() ? ReplacementWaits() : received.status();
   }
 
  private:
@@ -292,6 +322,7 @@ class ClusterExtension final : public app::Extension {
     const bool is_new = !engine.data_dir.empty() && app::PartitionsIn(engine.data_dir) == 0;
     if (is_new && engine.must_exist) return absl::OkStatus();  // the engine refuses the directory
     cluster::InstanceCopyOptions copy = {options_.journal, plan.partitions, options_.tls, engine.data_dir};
+    copy.verify = internal::VerifyInstanceCopy;
     copy.on_progress = [&host](std::uint64_t bytes, std::uint64_t total) {
       host.NoteStartStep(absl::StrCat("copying a replica: ", bytes, " of ", total, " bytes"));
     };

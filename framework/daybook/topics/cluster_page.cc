@@ -1,10 +1,12 @@
 #include "daybook/topics/cluster_page.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstddef>
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -79,7 +81,7 @@ json::object JsonOf(const PartitionState& known, const ClusterReport::Partition&
           {"void_records", voids},
           {"state", partition.state},
           {"connected", known.copy.connection.ok()},
-          {"error", JsonOf(known.health)}};
+          {"error", JsonOf(known.health.ok() ? known.damage : known.health)}};
 }
 
 std::string JsonOf(const ClusterView& view, const ClusterReport& report) {
@@ -100,6 +102,19 @@ std::string JsonOf(const ClusterView& view, const ClusterReport& report) {
 }
 
 // --- Metrics ---------------------------------------------------------------------------------------------------------
+
+double CountMissingReplicas(const ClusterView& view, const ClusterReport& report) {
+  std::size_t missing = 0;
+  for (const ClusterReport::Partition& partition : report.partitions)
+    missing += view.shortage.needed - std::min(view.shortage.needed, partition.copies);
+  return static_cast<double>(missing);
+}
+
+double CountStalledPartitions(const ClusterView& view, const ClusterReport& /*report*/) {
+  std::set<PartitionId> stalled = view.stalled.without_progress;
+  for (const auto& [partition, work] : view.stalled.waiting) stalled.insert(partition);
+  return static_cast<double>(stalled.size());
+}
 
 // Metrics are read one after the other, and each needs the whole view.
 class RecentView {
@@ -167,6 +182,11 @@ void ExposeCluster(ClusterLook look, std::size_t partitions, observe::Metrics& m
       [](const PartitionState&, const Partition& partition) { return partition.has_owner ? 0 : 1; });
   sum("cluster_stopped_copies", "Partitions whose local replica has stopped",
       [](const PartitionState& known, const Partition&) { return known.health.ok() ? 0 : 1; });
+  sum("cluster_damaged_replicas", "Local replicas that are damaged, and wait for their replacement",
+      [](const PartitionState& known, const Partition&) { return known.damage.ok() ? 0 : 1; });
+  add("cluster_missing_replicas", "Sound replicas that the partitions lack, as this instance sees them", {},
+      CountMissingReplicas);
+  add("cluster_stalled_partitions", "Partitions whose leader cannot do all its work", {}, CountStalledPartitions);
   sum("cluster_copies_here", "Partitions with a replica on this instance",
       [](const PartitionState& known, const Partition&) { return known.kind == CopyState::Kind::kNone ? 0 : 1; });
   sum("cluster_void_records", "Void journal records ignored since the start",
@@ -175,7 +195,7 @@ void ExposeCluster(ClusterLook look, std::size_t partitions, observe::Metrics& m
     const observe::Labels labels = {{"partition", std::to_string(i)}};
     add("cluster_lag_records", "Journal records that the local replica has not applied", labels,
         [i](const ClusterView&, const ClusterReport& report) { return static_cast<double>(report.partitions[i].lag); });
-    add("cluster_copies", "Known replicas of the partition, including the local one", labels,
+    add("cluster_copies", "Known sound replicas of the partition, including the local one", labels,
         [i](const ClusterView&, const ClusterReport& report) {
           return static_cast<double>(report.partitions[i].copies);
         });

@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "daybook/base/reason.h"
 
 namespace daybook::topics {
@@ -23,12 +24,16 @@ bool HasOwner(const PartitionState& known, const ClusterView& view) {
   // With this instance's address, it is a term from before its restart.
   if (known.term.epoch == WriterEpoch() || known.term.address == view.address) return false;
   const auto owner = view.others.find(known.term.address);
-  return owner == view.others.end() || owner->second.ok();
+  if (owner == view.others.end()) return !known.term.address.empty();
+  if (!owner->second.ok()) return false;
+  // An instance with an empty disk can respond at the leader's address.
+  const std::size_t number = known.partition.value();
+  return number >= owner->second->size() || (*owner->second)[number].kind != CopyState::Kind::kNone;
 }
 
 std::size_t CopiesOf(const PartitionState& known, const ClusterView& view) {
   const auto counts = [](const CopyState& copy) { return copy.health.ok() && copy.kind != CopyState::Kind::kNone; };
-  std::size_t copies = counts({0, known.health, known.kind}) ? 1 : 0;
+  std::size_t copies = known.damage.ok() && counts({0, known.health, known.kind}) ? 1 : 0;
   for (const auto& [address, all] : view.others) {
     if (all.ok() && known.partition.value() < all->size() && counts((*all)[known.partition.value()])) ++copies;
   }
@@ -36,12 +41,15 @@ std::size_t CopiesOf(const PartitionState& known, const ClusterView& view) {
 }
 
 std::string StateOf(const PartitionState& known, const Partition& partition, const cluster::StalledWork& stalled) {
+  if (!known.damage.ok()) return "The local replica is damaged.";
   if (!known.health.ok()) return "The local replica has stopped.";
   if (!known.copy.connection.ok()) return "The local replica cannot reach Kafka.";
+  if (!partition.has_owner && partition.copies == 0) return "No running instance has a sound replica.";
   if (known.term.epoch == WriterEpoch()) return "It has had no leader yet.";
   if (stalled.leaderless.contains(known.partition)) return "No running instance has its process managers.";
   if (!partition.has_owner) return "Its leader does not respond.";
-  if (stalled.waiting.contains(known.partition)) return "Its leader cannot do all its work.";
+  if (stalled.waiting.contains(known.partition) || stalled.without_progress.contains(known.partition))
+    return "Its leader cannot do all its work.";
   if (known.kind == CopyState::Kind::kNone) {
     return known.copy.next == bus::Offset() ? "There is no local replica." : "A local replica is being created.";
   }
@@ -100,6 +108,12 @@ std::string FindTroubleHere(const ClusterView& view) {
   if (!view.move_error.ok()) {
     return absl::StrCat("This instance cannot create or delete its replica of ", view.move_error.message(), ".");
   }
+  for (const PartitionState& known : view.partitions) {
+    if (known.damage.ok()) continue;
+    return absl::StrCat("The replica of partition ", known.partition.value(), " is damaged here, and is being replaced",
+                        view.wanted_copies == 0 ? ", which ends with a restart" : "",
+                        ". Check the disk. The error: ", known.damage.message());
+  }
   if (!view.topic_health.ok()) return absl::StrCat("The journal is at risk: ", view.topic_health.message(), ".");
   return "";
 }
@@ -111,7 +125,8 @@ std::string FindTroubleElsewhere(const ClusterView& view) {
     for (const CopyState& copy : *copies) {
       if (copy.health.ok()) continue;
       return absl::StrCat("The instance at ", address,
-                          " has a stopped replica, so it leads no partition. The error: ", copy.health.message());
+                          " has a stopped replica, or a damaged one. Its /cluster has the next step. The error: ",
+                          copy.health.message());
     }
   }
   for (const auto& [address, copies] : view.others) {
@@ -152,7 +167,38 @@ std::string FindTrouble(const ClusterView& view, const std::vector<Partition>& p
                         " are behind, so this instance serves stale reads. Wait until they have caught up. If the lag "
                         "grows, this machine is too slow.");
   }
-  return FindTroubleElsewhere(view);
+  if (std::string trouble = FindTroubleElsewhere(view); !trouble.empty()) return trouble;
+  return view.currency.ok()
+             ? ""
+             : absl::StrCat("This instance may serve stale reads, because ", view.currency.message(), ".");
+}
+
+// "Partition 3 has", "Partitions 3, 4 have".
+std::string PartitionsHave(const std::vector<std::size_t>& numbers) {
+  return absl::StrCat(numbers.size() == 1 ? "Partition " : "Partitions ", absl::StrJoin(numbers, ", "),
+                      numbers.size() == 1 ? " has" : " have");
+}
+
+// Names the partitions without a replica, or else those that have had too few for longer than a restart takes.
+std::string DescribeShortage(const ClusterView& view, const std::vector<Partition>& partitions) {
+  if (!view.health.ok() || !view.isolation.ok()) return "";  // it does not see the others
+  std::vector<std::size_t> lost;
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    if (partitions[i].copies == 0 &&
+        (!partitions[i].has_owner || view.shortage.overdue.contains(i) || !view.partitions[i].damage.ok()))
+      lost.push_back(i);
+  }
+  if (!lost.empty()) {
+    return absl::StrCat(
+        PartitionsHave(lost),
+        " no sound replica on any reachable instance. Keep all data directories, and start the holders. If they are "
+        "lost and the journal has expired, start an instance on a restored backup.");
+  }
+  const std::set<std::size_t>& overdue = view.shortage.overdue;
+  if (overdue.empty()) return "";
+  return absl::StrCat(PartitionsHave({overdue.begin(), overdue.end()}), " had fewer than ", view.shortage.needed,
+                      " sound replicas for longer than --copies_move_after. Unless copies are in progress, add an "
+                      "instance or disk space.");
 }
 
 }  // namespace
@@ -161,13 +207,16 @@ ClusterReport ReportOn(const ClusterView& view) {
   ClusterReport report;
   for (const PartitionState& known : view.partitions) report.partitions.push_back(Describe(known, view));
   report.summary = FindTrouble(view, report.partitions);
-  if (!view.stalled.description.empty())
-    absl::StrAppend(&report.summary, report.summary.empty() ? "" : " ", view.stalled.description);
+  for (const std::string& more : {DescribeShortage(view, report.partitions), view.stalled.description}) {
+    if (more.empty()) continue;
+    if (!report.summary.empty()) report.summary += report.summary.ends_with('.') ? " " : ". ";
+    report.summary += more;
+  }
   report.is_well = report.summary.empty();
   if (report.is_well)
     report.summary = "The cluster is healthy. Every partition has a leader, and the replicas are up to date.";
   const auto lacks_replicas = [&](const Partition& partition) { return partition.copies < view.wanted_copies; };
-  if (report.is_well && std::ranges::any_of(report.partitions, lacks_replicas)) {  // no alert: every restart causes it
+  if (report.is_well && std::ranges::any_of(report.partitions, lacks_replicas)) {  // every restart causes this
     report.summary = absl::StrCat("Every partition has a leader, but some have fewer than ", view.wanted_copies,
                                   " replicas. Start the missing instances, or wait for --copies_move_after.");
   }

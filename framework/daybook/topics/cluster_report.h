@@ -33,6 +33,8 @@ struct ClusterView {
   absl::Status move_error = {};   // as in cluster::Instance
   std::size_t wanted_copies = 0;  // --copies
   cluster::StalledWork stalled = {};
+  cluster::ReplicaShortage shortage = {};
+  absl::Status currency = {};  // the first error of cluster::Instance::CheckCurrent
 };
 
 // The same for operators.
@@ -42,7 +44,7 @@ struct ClusterReport {
     std::uint64_t void_records = 0;  // of all kinds
     bool has_owner = false;          // that answers
     std::string state;               // one sentence
-    std::size_t copies = 0;          // that are complete, here and on the other instances that are known
+    std::size_t copies = 0;          // that are sound, here and on the other instances that are known
   };
 
   bool is_well = true;

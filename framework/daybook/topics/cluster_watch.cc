@@ -26,6 +26,9 @@ ClusterView ClusterWatch::Look() const {
   view.disagreement = instance_.disagreement();
   view.stalled = instance_.stalled_work();
   view.move_error = instance_.move_error();
+  view.shortage = instance_.shortage();
+  for (const cluster::PartitionState& known : view.partitions)
+    view.currency.Update(instance_.CheckCurrent(known.partition));
   view.wanted_copies = instance_.wanted_copies();
   absl::MutexLock lock(&mu_);
   view.lost = lost_;

@@ -15,10 +15,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/data_directory.h"
+#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/memory/memory_event_store.h"
+#include "daybook/store/rocks/internal/scrub.h"
 #include "daybook/store/rocks/rocks_event_store.h"
+#include "daybook/topics/internal/cluster/damaged_replicas.h"
 #include "daybook/topics/store_folders.h"
 
 namespace daybook::topics {
@@ -75,19 +78,53 @@ absl::Status RemoveCopy(const CopyFoldersOptions& options, PartitionId partition
   return RemoveFolder(removed);
 }
 
+absl::StatusOr<std::unique_ptr<store::EventStore>> OpenCopyIn(const CopyFoldersOptions& options, PartitionId partition,
+                                                              const fs::path& folder) {
+  std::error_code error;
+  store::internal::CreatePrivateFolders(folder.parent_path(), error);
+  if (error) return absl::UnavailableError(absl::StrCat(folder.string(), " cannot be created: ", error.message()));
+  store::RocksEventStoreOptions log;
+  log.path = folder.string();
+  log.partition = partition;
+  log.outcome_retention = options.outcome_retention;
+  log.block_cache_bytes /= options.partitions;
+  log.stream_directory_bytes_max = options.stream_directory_bytes_max / options.partitions;
+  log.durability = store::Durability::kUnsynced;
+  return store::OpenRocksEventStore(log);
+}
+
+// The next start finishes an interrupted call.
+absl::Status ReplaceCopy(const CopyFoldersOptions& options, PartitionId partition) {
+  DAYBOOK_ASSIGN_OR_RETURN(const fs::path folder, FolderOf(options, partition));
+  const fs::path replacement = folder.string() + internal::kReplacementSuffix;
+  const fs::path removed = folder.string() + kRemoved;
+  if (!store::internal::HasStore(replacement)) return absl::NotFoundError(replacement.string() + " is missing");
+  DAYBOOK_RETURN_IF_ERROR(RemoveFolder(removed));
+  if (std::error_code error; fs::exists(folder, error)) DAYBOOK_RETURN_IF_ERROR(RenameDurably(folder, removed));
+  DAYBOOK_RETURN_IF_ERROR(RenameDurably(replacement, folder));
+  Log(LogLevel::kWarning, "a damaged replica was replaced. Check the disk", {{"folder", folder.string()}});
+  return RemoveFolder(removed);
+}
+
 absl::Status ReceiveCopy(const CopyFoldersOptions& options, PartitionId partition,
                          const std::function<absl::Status(const std::string&)>& fill) {
   DAYBOOK_ASSIGN_OR_RETURN(const fs::path folder, FolderOf(options, partition));
   const fs::path arriving = folder.string() + kArriving;
   DAYBOOK_RETURN_IF_ERROR(RemoveFolder(arriving));
-  if (absl::Status filled = fill(arriving); !filled.ok()) {
+  absl::Status filled = fill(arriving);
+  if (filled.ok()) filled = internal::VerifyReplica(arriving);
+  if (!filled.ok()) {
     filled.Update(RemoveFolder(arriving));
     return filled;
   }
   std::error_code error;
   for (const auto& file : fs::directory_iterator(arriving, error)) DAYBOOK_RETURN_IF_ERROR(SyncEntry(file));
   DAYBOOK_RETURN_IF_ERROR(error ? FolderError(arriving, "read", error) : SyncEntry(arriving));
-  return RenameDurably(arriving, folder);
+  if (!fs::exists(folder, error)) return RenameDurably(arriving, folder);
+  const fs::path replacement = folder.string() + internal::kReplacementSuffix;
+  if (fs::exists(replacement, error)) return RemoveFolder(arriving);
+  DAYBOOK_RETURN_IF_ERROR(RenameDurably(arriving, replacement));
+  return store::internal::HasStore(folder) ? absl::OkStatus() : ReplaceCopy(options, partition);
 }
 
 // After an error, it returns the largest number.
@@ -135,17 +172,7 @@ cluster::CopyFolders CopiesInMemory() {
 
 absl::StatusOr<std::unique_ptr<store::EventStore>> OpenCopy(const CopyFoldersOptions& options, PartitionId partition) {
   DAYBOOK_ASSIGN_OR_RETURN(const fs::path folder, FolderOf(options, partition));
-  std::error_code error;
-  store::internal::CreatePrivateFolders(folder.parent_path(), error);
-  if (error) return absl::UnavailableError(absl::StrCat(folder.string(), " cannot be created: ", error.message()));
-  store::RocksEventStoreOptions log;
-  log.path = folder.string();
-  log.partition = partition;
-  log.outcome_retention = options.outcome_retention;
-  log.block_cache_bytes /= options.partitions;
-  log.stream_directory_bytes_max = options.stream_directory_bytes_max / options.partitions;
-  log.durability = store::Durability::kUnsynced;
-  return store::OpenRocksEventStore(log);
+  return OpenCopyIn(options, partition, folder);
 }
 
 cluster::CopyFolders CopyFoldersOf(const CopyFoldersOptions& options) {
@@ -160,12 +187,21 @@ cluster::CopyFolders CopyFoldersOf(const CopyFoldersOptions& options) {
                 std::error_code error;
                 return fs::exists(marks[partition.value()], error);
               },
-          .open = [options](PartitionId partition) { return OpenCopy(options, partition); },
+          .open =
+              [options](PartitionId partition) {
+                auto replica = OpenCopy(options, partition);
+                if (replica.ok()) store::internal::TreatAsReplica(**replica);
+                return replica;
+              },
           .remove = [options](PartitionId partition) { return RemoveCopy(options, partition); },
           .receive = std::bind_front(ReceiveCopy, options),
           .offer = std::bind_front(StoreFolders::MakeOf, options.data_dir),
           .remove_leftovers = std::bind_front(RemoveLeftovers, options),
-          .free_bytes = std::bind_front(FreeBytesIn, options.data_dir)};
+          .free_bytes = std::bind_front(FreeBytesIn, options.data_dir),
+          .open_in = std::bind_front(OpenCopyIn, options),
+          .replace = std::bind_front(ReplaceCopy, options),
+          .scrub = store::internal::ScrubLog,
+          .known_damage = store::internal::KnownDamage};
 }
 
 }  // namespace daybook::topics

@@ -179,15 +179,6 @@ def offsets(spec):
 while offsets(OffsetSpec.earliest()) != offsets(OffsetSpec.latest()):
     time.sleep(0.2)""")
 
-    def test_fewer_replicas_with_a_retention_warn_of_data_loss(self) -> None:
-        cases = {"both": ["--copies=2", "--cluster_retention=21d"], "copies": ["--copies=2"],
-                 "retention": ["--cluster_retention=21d"]}
-        for name, flags in cases.items():
-            with self.subTest(name), Service(BINARY, self.path(name), *self.cluster(name), "--cluster_partitions=1",
-                                             *flags, until=Service.SERVING) as service:
-                warnings = [line for line in service.lines if "--copies with --cluster_retention can lose data" in line]
-                self.assertEqual(len(warnings), 1 if name == "both" else 0, service.lines)
-
     def test_an_intended_retention(self) -> None:
         events = "beneficiary.beneficiary.events.v1"
         writes = f"--writes_address={free_ports(1)[0]}"

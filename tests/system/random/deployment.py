@@ -154,6 +154,8 @@ class Deployment(contextlib.ExitStack):
                       "cluster_retention": "21d" if has("retention") else None}
         if has("copies"):
             flags |= {"copies": 2, "copies_move_after": f"{2 * SESSION_S}s" if has("quick_moves") else None}
+        if has("zones"):
+            flags["cluster_zone"] = f"zone-{(self.instances + self.spares).index(node) % 2}"
         if has("listener"):
             flags["listen"] = ",".join(f"echo={one.address('grpc')}" for one in self.instances + self.spares)
             flags |= ({"listen_token_file": f"echo={self.folder}/token"} if has("tokens") else

@@ -53,6 +53,8 @@ class Liveness:
             client.history.hidden_since.setdefault(client.history.markers[erasure.wallet], time.monotonic())
         if self.has("replicated"):
             require(lambda: self.unready() or self._too_few_replicas(self.deployment.instances))
+        if self.has("zones") and self.has("quick_moves"):
+            require(self._in_one_zone)
         self._holders = self.deployment.live_holders()
         self.report.note("every process is ready and up to date")
 
@@ -98,6 +100,14 @@ class Liveness:
         holders = self.deployment.live_holders()
         few = {number: found for number, found in holders.items() if len(set(found) & set(nodes)) < 2}
         return f"these partitions lack replicas: {few}" if few else ""
+
+    def _in_one_zone(self) -> str:
+        def zones(nodes: list[Node]) -> set[object]:
+            return {node.flags["cluster_zone"] for node in nodes}
+
+        narrow = {number: found for number, found in self.deployment.live_holders().items()
+                  if zones(found) != zones(self.deployment.instances)}
+        return f"these partitions lack a zone: {narrow}" if narrow else ""
 
     def _check_wallet(self, wallet: str, away: set[Node], faults: Faults) -> None:
         client, lacking = self.client, faults.lacking

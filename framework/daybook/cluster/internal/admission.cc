@@ -19,7 +19,10 @@ bool KnowsRequirements(const v1::Share& own, const Shares& all, Heard heard) {
   for (int i = 0; i < own.partitions_size(); ++i) {
     if (absl::c_any_of(all, [i](const auto& one) { return one.second.partitions(i).is_complete(); })) {
       ++known;
-    } else if (absl::c_any_of(all, [i](const auto& one) { return one.second.partitions(i).has_files(); })) {
+    } else if (absl::c_any_of(all, [i](const auto& one) {
+                 const v1::Share::Partition& held = one.second.partitions(i);
+                 return held.has_files() && !held.is_damaged();
+               })) {
       return false;
     }
   }

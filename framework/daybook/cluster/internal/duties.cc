@@ -16,6 +16,7 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/fixed_input.h"
 #include "daybook/runtime/input_progress.h"
+#include "daybook/runtime/internal/leader_work.h"
 
 namespace daybook::cluster::internal {
 namespace {
@@ -119,12 +120,18 @@ std::set<std::string> MissingDuties(const v1::Share& instance, const Shares& all
       if (!absl::c_linear_search(instance.roles(), role) && !absl::c_linear_search(instance.retired(), role))
         missing.insert(role);
     }
+    for (const std::string& work : instance.turned_off()) {
+      if (absl::c_linear_search(other.work(), work)) missing.insert(work);
+    }
   }
   return missing;
 }
 
 // Listeners run on the leader of partition 0.
-bool Concerns(const std::string& duty, int partition) { return partition == 0 || !duty.starts_with("--listen"); }
+bool Concerns(const std::string& duty, int partition) {
+  return partition == 0 ||
+         (!duty.starts_with("--listen") && !duty.starts_with(runtime::internal::LeaderWork::kListenerPrefix));
+}
 
 void NoteStartedRoles(const Shares& all, v1::Share& own) {
   std::set<std::string> roles;
@@ -202,6 +209,13 @@ StalledWork FindStalledWork(const v1::Share& own, const Shares& all, Heard heard
                                              " has stopped. Its /readyz?verbose has the cause.");
       causes[cause].push_back(i);
       work.insert(list);
+    }
+    for (const std::string& name : leader->second.partitions(i).stalled()) {
+      const std::string cause =
+          absl::StrCat(name, " makes no progress at ", leader->first,
+                       ", whose log has the cause. A holder that can do the work will take over.");
+      causes[cause].push_back(i);
+      stalled.without_progress.insert(partition);
     }
     if (!work.empty()) stalled.waiting[partition] = std::move(work);
   }

@@ -20,6 +20,9 @@ namespace daybook::cluster::internal {
 
 using Shares = std::map<std::string, v1::Share>;  // by address
 
+// Returns whether a replica counts.
+inline bool IsSound(const v1::Share::Partition& held) { return held.is_complete() && !held.is_damaged(); }
+
 // Returns the process managers that a leader of this partition must run.
 absl::StatusOr<std::set<std::string>> RequiredProcesses(store::EventStore& log);
 

@@ -63,6 +63,11 @@ JournalWatch::Contact JournalWatch::contact() const {
   return contact_;
 }
 
+JournalWatch::SeenEnd JournalWatch::last_end(PartitionId partition) const {
+  absl::MutexLock lock(&mu_);
+  return last_ends_.contains(partition.value()) ? last_ends_.at(partition.value()) : SeenEnd();
+}
+
 void JournalWatch::Announce(std::string address, std::vector<std::string> history) {
   absl::MutexLock lock(&mu_);
   new_address_ = std::move(address);
@@ -132,7 +137,12 @@ absl::Status JournalWatch::CheckOffsets(std::size_t partitions, const std::vecto
   for (std::size_t i = 0; i < partitions && found.loss.empty(); ++i) {
     if (stop.stop_requested()) return absl::CancelledError("the instance is stopping");
     const bus::TopicPartition journal = {options_.topic, bus::BusPartition(static_cast<std::int32_t>(i))};
+    const absl::Duration asked_at = MonotonicNow();
     DAYBOOK_ASSIGN_OR_RETURN(const bus::OffsetRange range, consumer_->Offsets(journal, kWatchTimeout));
+    {
+      absl::MutexLock lock(&mu_);
+      last_ends_[i] = {range.end, asked_at};
+    }
     if (i >= ends_.size()) {
       if (range.end == bus::Offset()) continue;
       found.topic = absl::FailedPreconditionError(absl::StrCat(

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <stop_token>
 #include <string>
@@ -47,11 +48,18 @@ class JournalWatch {
     std::uint64_t checks = 0;  // how often they have
   };
 
+  // Where a partition ended at some time.
+  struct SeenEnd {
+    bus::Offset end;
+    absl::Duration at = -absl::InfiniteDuration();  // on the monotonic clock
+  };
+
   // Errors as bus::Bus::NewConsumer.
   static absl::StatusOr<std::unique_ptr<JournalWatch>> Start(Options options, bus::Bus& bus);
 
   Findings findings() const ABSL_LOCKS_EXCLUDED(mu_);
   Contact contact() const ABSL_LOCKS_EXCLUDED(mu_);
+  SeenEnd last_end(PartitionId partition) const ABSL_LOCKS_EXCLUDED(mu_);
   // From now on, the marker topic tells new instances that this one is at `address`. `history` has the values of
   // kHistoryHeader.
   void Announce(std::string address, std::vector<std::string> history) ABSL_LOCKS_EXCLUDED(mu_);
@@ -85,7 +93,8 @@ class JournalWatch {
   mutable absl::Mutex mu_;
   Findings findings_ ABSL_GUARDED_BY(mu_);
   Contact contact_ ABSL_GUARDED_BY(mu_);
-  std::string new_address_ ABSL_GUARDED_BY(mu_);  // until the thread takes it
+  std::map<std::size_t, SeenEnd> last_ends_ ABSL_GUARDED_BY(mu_);  // by partition
+  std::string new_address_ ABSL_GUARDED_BY(mu_);                   // until the thread takes it
   std::vector<std::string> history_ ABSL_GUARDED_BY(mu_);
   std::jthread thread_;
 };

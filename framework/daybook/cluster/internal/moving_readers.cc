@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 
 namespace daybook::cluster::internal {
@@ -16,6 +17,7 @@ namespace {
 constexpr std::uint64_t kFirstCursorPage = 16;
 constexpr std::uint64_t kCursorPageMax = 1024;
 constexpr std::uint64_t kCursorPageBytes = 1 << 20;
+constexpr absl::Duration kWhileDamaged = absl::Milliseconds(100);
 
 store::EventView ViewOf(const v1::ReadAnswer::Event& event) {
   return {event.stream(),
@@ -89,7 +91,9 @@ class MovingSubscription final : public store::Subscription {
     do {
       DAYBOOK_ASSIGN_OR_RETURN(store::Subscription* const local, OpenLocal());
       absl::StatusOr<Batch> events = local != nullptr ? local->NextBatch(limits, timeout) : ReadPeer(limits, timeout);
-      if (absl::IsCancelled(events.status())) {  // the replica was closed, unless OpenLocal says otherwise
+      const bool awaits_replacement = !events.ok() && ReasonOf(events.status()) == "REPLICA_DAMAGED";
+      if (awaits_replacement) waker_->SleepAtMost(std::min(timeout, kWhileDamaged));
+      if (awaits_replacement || absl::IsCancelled(events.status())) {  // closed, unless OpenLocal says otherwise
         const absl::MutexLock lock(&mu_);
         local_.reset();
       } else if (!events.ok() || !events->empty()) {

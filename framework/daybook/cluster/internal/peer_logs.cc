@@ -142,9 +142,26 @@ absl::StatusOr<LogPage> PeerLogs::ResultOf(const PageRequest& request) const {
   return request.result;
 }
 
-absl::Status PeerLogs::FailureAt(PartitionId partition, const std::string& address) const {
+void PeerLogs::SetStandIn(PartitionId partition, std::string leader, std::string holder) {
+  const absl::MutexLock lock(&mu_);
+  logs_[partition.value()].absent_leader = std::move(leader);
+  logs_[partition.value()].stand_in = std::move(holder);
+}
+
+std::string PeerLogs::SourceOf(PartitionId partition) const {
+  const std::string leader = options_.leaders[partition.value()].address();
   const absl::ReaderMutexLock lock(&mu_);
   const PeerLog& log = logs_[partition.value()];
+  return log.stand_in.empty() || leader != log.absent_leader ? leader : log.stand_in;
+}
+
+absl::Status PeerLogs::FailureAt(PartitionId partition, const std::string& address) const {
+  const std::string leader = options_.leaders[partition.value()].address();
+  const absl::ReaderMutexLock lock(&mu_);
+  const PeerLog& log = logs_[partition.value()];
+  if (address != leader && (log.address != address || log.end_at_address < log.end)) {
+    return PartitionUnavailable(partition, "its leader does not respond, and the other holder is behind");
+  }
   return log.address == address ? log.failure : absl::OkStatus();
 }
 
@@ -163,7 +180,7 @@ void PeerLogs::NoteFailedRead(PartitionId partition) {
 forwarding::CopyPlace PeerLogs::ResponsiveLeader(PartitionId partition) {
   forwarding::CopyPlace place;
   place.address = [self = shared_from_this(), partition] {
-    const std::string address = self->options_.leaders[partition.value()].address();
+    const std::string address = self->SourceOf(partition);
     const absl::Status failure = self->FailureAt(partition, address);
     return failure.ok() || failure == LeaderTooOld(partition) ? address : "";  // that release serves streams
   };
@@ -176,7 +193,7 @@ forwarding::CopyPlace PeerLogs::ResponsiveLeader(PartitionId partition) {
 
 absl::StatusOr<LogPage> PeerLogs::Query(const v1::LogQuery& query) {
   const PartitionId partition(query.partition());
-  const std::string address = options_.leaders[partition.value()].address();
+  const std::string address = SourceOf(partition);
   if (address.empty()) return PartitionUnavailable(partition, "its leader is not known");
   DAYBOOK_RETURN_IF_ERROR(FailureAt(partition, address));
   v1::LogQueries queries;
@@ -204,7 +221,7 @@ LogPage PeerLogs::RecentPage(PartitionId partition, Position position) const {
 void PeerLogs::WatchLeaders(const std::stop_token& stop) {
   do {
     for (PartitionId partition; partition.value() < options_.leaders.size(); partition = partition.Next()) {
-      NoteLeader(partition, options_.leaders[partition.value()].address());
+      NoteLeader(partition, SourceOf(partition));
     }
   } while (!daybook::internal::WaitForStop(stop, kLeaderCheckInterval));
 }
@@ -216,7 +233,7 @@ void PeerLogs::NoteLeader(PartitionId partition, const std::string& address) {
   PeerLog& log = logs_[partition.value()];
   if (std::exchange(log.is_reported, !reach.ok()) == reach.ok()) {
     Log(reach.ok() ? LogLevel::kInfo : LogLevel::kWarning,
-        reach.ok() ? "a partition can be read again" : "a partition cannot be read, so views and processes wait",
+        reach.ok() ? "a partition can be read again" : "a partition cannot be read, so the work that needs it waits",
         {{"partition", static_cast<std::int64_t>(partition.value())},
          {"leader", address},
          {"error", std::string(reach.message())}});
@@ -226,6 +243,7 @@ void PeerLogs::NoteLeader(PartitionId partition, const std::string& address) {
   if (is_stopped_ || log.replica != nullptr || address.empty()) return;
   if (log.address != address) {
     log.address = address;
+    log.end_at_address = Position();
     log.failure = absl::OkStatus();
     log.due = now;
     Reschedule(log);
@@ -374,6 +392,7 @@ std::vector<absl::StatusOr<LogPage>> PeerLogs::Call(const std::string& address, 
     if (!is_stopped_ && options_.clock != nullptr) options_.clock->SetForward(Timestamp::FromMicros(response.now_us()));
     PeerLog& log = logs_[partition.value()];
     log.end = std::max(log.end, Position(page->end()));
+    if (log.address == address) log.end_at_address = std::max(log.end_at_address, Position(page->end()));
     log.heard_at = std::max(log.heard_at, begun);  // a delayed reply says nothing about the time since
     if (page->events().empty() || !query.skipped_types().empty() || !query.index().empty()) continue;
     log.recent.emplace_front(begun + kRecentPageLifetime, page);

@@ -33,7 +33,7 @@ struct PageRequest {
   absl::StatusOr<LogPage> result = LogPage();
 };
 
-// Reads the logs of which this instance has no replica from their leaders (log_server.h).
+// Reads the logs of which this instance has no replica from their leaders or other holders (log_server.h).
 //
 // One thread polls each peer. A poll asks for the ends of all its logs, and for all pages and barriers that are due.
 // The number of calls therefore depends on neither the load nor the number of readers.
@@ -62,6 +62,9 @@ class PeerLogs : public std::enable_shared_from_this<PeerLogs> {
   void SetReplica(PartitionId partition, std::shared_ptr<store::EventStore> replica);
   std::shared_ptr<store::EventStore> replica(PartitionId partition) const;
 
+  // Reads from `holder` for as long as `leader` is the last known leader. An empty holder ends that.
+  void SetStandIn(PartitionId partition, std::string leader, std::string holder);
+
   // These are as in store::MovableLog and runtime::Partition.
   Position end(PartitionId partition) const;
   absl::Status CheckReachable(PartitionId partition) const;
@@ -74,7 +77,7 @@ class PeerLogs : public std::enable_shared_from_this<PeerLogs> {
   // Returns null until there are events.
   absl::StatusOr<LogPage> ResultOf(const PageRequest& request) const;
 
-  // Returns the leader for reads of single streams. It has no address while the leader is known not to respond, so that
+  // Returns the source for reads of single streams. It has no address while the source is known not to respond, so that
   // only the first read blocks its thread.
   forwarding::CopyPlace ResponsiveLeader(PartitionId partition);
   // Calls the leader on this thread. It fails at once while the leader is known not to respond.
@@ -87,6 +90,9 @@ class PeerLogs : public std::enable_shared_from_this<PeerLogs> {
     std::shared_ptr<store::EventStore> replica;
     std::string address;
     Position end;
+    Position end_at_address;  // less than `end` while a stand-in is behind the former source
+    std::string absent_leader;
+    std::string stand_in;
     absl::Duration heard_at = -absl::InfiniteDuration();  // when the latest successful call began
     absl::Duration due;                                   // of the next poll, if nobody needs one earlier
     absl::Status failure;                                 // of the last poll at `address`, or of a later read
@@ -108,6 +114,7 @@ class PeerLogs : public std::enable_shared_from_this<PeerLogs> {
   };
   struct Poll;
 
+  std::string SourceOf(PartitionId partition) const ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status FailureAt(PartitionId partition, const std::string& address) const ABSL_LOCKS_EXCLUDED(mu_);
   void NoteFailedRead(PartitionId partition) ABSL_LOCKS_EXCLUDED(mu_);
   void WatchLeaders(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);

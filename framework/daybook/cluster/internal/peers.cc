@@ -60,6 +60,7 @@ void Peers::SetShare(v1::Share share) {
 
 void Peers::Take(const v1::PeerReport& report, Peer& peer) {
   if (!peer.state.report || peer.state.report->share().sequence() != report.share().sequence()) on_share_();
+  has_met_any_ = true;
   peer.state.report = report;
   peer.state.is_older = !report.has_share();
   peer.heard_at = MonotonicNow();
@@ -146,6 +147,11 @@ v1::PeerReport Peers::Report() const {
     if (absl::c_linear_search(theirs->unreachable(), own_.address())) report.add_unreached_by(address);
   }
   return report;
+}
+
+bool Peers::can_lead() const {
+  const absl::MutexLock lock(&mu_);
+  return own_.can_lead();
 }
 
 PeerStates Peers::states() const {

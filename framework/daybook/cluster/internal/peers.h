@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_CLUSTER_INTERNAL_PEERS_H_
 #define DAYBOOK_CLUSTER_INTERNAL_PEERS_H_
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -57,6 +58,10 @@ class Peers {
   // Responds to a peer's poll.
   void Exchange(const v1::PeerReport& theirs, v1::PeerReport& ours);
   PeerStates states() const;
+  // Returns whether any peer has reported since the start.
+  bool has_met_any() const { return has_met_any_; }
+  // As in this instance's report.
+  bool can_lead() const;
   void Stop();
 
   // Between two polls of a peer.
@@ -77,6 +82,7 @@ class Peers {
   const absl::Duration timeout_;
   const std::function<void(absl::Duration)> pause_;
   const std::function<void()> on_share_;
+  std::atomic<bool> has_met_any_ = false;
   mutable absl::Mutex mu_;
   absl::Duration pause_requested_until_ ABSL_GUARDED_BY(mu_);
   bool is_stopped_ ABSL_GUARDED_BY(mu_) = false;

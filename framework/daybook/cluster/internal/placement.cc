@@ -27,15 +27,17 @@ class Planner {
       : shares_(shares), keepers_(static_cast<std::size_t>(shares.begin()->second.partitions_size())) {
     for (const auto& [address, share] : shares) {
       members_.push_back({address, &share, MissingDuties(share, shares)});
+      zones_.push_back(share.zone());
       copies_ = std::max<std::size_t>(copies_, share.copies());
     }
   }
 
-  v1::Placement Plan(Moves moves) {
+  v1::Placement Plan(Moves moves, const std::set<std::size_t>& overdue) {
     ChooseKeepers(moves);
     SpreadCosts leading;
     for (std::size_t partition = 0; partition < keepers_.size(); ++partition) {
       const std::vector<std::size_t> able = AbleToLead(partition);
+      if (overdue.contains(partition)) Repair(partition);
       KeepForLeader(partition, able, moves);
       KeepForDuties(partition, able, moves);
       leading.push_back(CostsOfLeading(partition, able));
@@ -72,13 +74,14 @@ class Planner {
     return absl::c_count_if(choice, [&](const auto& members) { return absl::c_linear_search(members, member); });
   }
   bool IsNew(std::size_t member) const {
-    return absl::c_none_of(members_[member].share->partitions(),
+    return members_[member].share->is_new() ||
+           absl::c_none_of(members_[member].share->partitions(),
                            [](const auto& held) { return held.is_wanted() || held.has_files(); });
   }
 
   int CostOfKeeping(std::size_t member, std::size_t partition) const {
     const v1::Share::Partition& held = Held(member, partition);
-    if (held.has_files()) return held.is_wanted() ? 0 : 1;
+    if (held.has_files() && !held.is_damaged()) return held.is_wanted() ? 0 : 1;
     if (held.is_wanted()) return kCostOfCopying;
     const std::uint64_t hash = Hash64(absl::StrCat(members_[member].address, "/", partition));
     return kCostOfCopying + static_cast<int>(kTieBreakers + hash % kTieBreakers);
@@ -98,7 +101,7 @@ class Planner {
       for (std::size_t partition = 0; partition < all.size(); ++partition) {
         for (const std::size_t member : tier) costs[partition][member] = CostOfKeeping(member, partition);
       }
-      const Choice more = Spread(costs, copies_ - all.front().size());
+      const Choice more = Spread(costs, copies_ - all.front().size(), zones_);
       for (std::size_t i = 0; i < all.size(); ++i) all[i].insert(all[i].end(), more[i].begin(), more[i].end());
     }
     return all;
@@ -116,6 +119,27 @@ class Planner {
     Choice balanced = Balance(moves);
     const auto gains = [&](std::size_t member) { return LoadOf(member, balanced) > 0; };
     if (moves == Moves::kAll || absl::c_any_of(new_members, gains)) keepers_ = std::move(balanced);
+  }
+
+  // Adds keepers until enough of them have a replica, or room for one.
+  void Repair(std::size_t partition) {
+    std::vector<std::size_t>& keepers = keepers_[partition];
+    const auto has_room = [&](std::size_t member) { return !Held(member, partition).lacks_room(); };
+    const auto rank = [&](std::size_t member) {
+      const v1::Share::Partition& held = Held(member, partition);
+      const auto shares_zone = [&](std::size_t other) {
+        return !zones_[other].empty() && zones_[other] == zones_[member];
+      };
+      return std::tuple(!held.has_files(), !held.is_wanted(), absl::c_count_if(keepers, shares_zone),
+                        LoadOf(member, keepers_));
+    };
+    while (std::cmp_less(absl::c_count_if(keepers, has_room), copies_) && keepers.size() < members_.size()) {
+      std::vector<std::size_t> others;
+      for (std::size_t member = 0; member < members_.size(); ++member) {
+        if (!Keeps(member, partition)) others.push_back(member);
+      }
+      keepers.push_back(std::ranges::min(others, {}, rank));
+    }
   }
 
   std::vector<std::size_t> AbleToLead(std::size_t partition) const {
@@ -162,14 +186,29 @@ class Planner {
     if (absl::c_any_of(missing, is_due)) keepers_[partition].push_back(best);
   }
 
+  // Returns how much of the partition's stalled work the member cannot do, and whether it should not take the partition
+  // merely to even out the load.
+  std::pair<std::ptrdiff_t, bool> RankByProgress(std::size_t member, std::size_t partition) const {
+    const v1::Share& share = *members_[member].share;
+    if (Held(member, partition).is_leader()) return {Held(member, partition).stalled_size(), false};
+    std::set<std::string> stalled;
+    for (std::size_t other = 0; other < members_.size(); ++other)
+      stalled.insert(Held(other, partition).stalled().begin(), Held(other, partition).stalled().end());
+    const auto is_unable = [&](const std::string& work) { return !absl::c_linear_search(share.able(), work); };
+    const auto has_stalled = [](const v1::Share::Partition& held) { return !held.stalled().empty(); };
+    return {absl::c_count_if(stalled, is_unable), !stalled.empty() || absl::c_any_of(share.partitions(), has_stalled)};
+  }
+
   SpreadCosts::value_type CostsOfLeading(std::size_t partition, std::vector<std::size_t> able) const {
     SpreadCosts::value_type costs(members_.size());
     std::erase_if(able, [&](std::size_t member) { return !Held(member, partition).is_complete(); });
     if (able.empty()) return costs;
     const auto rank = [&](std::size_t member) {
       const v1::Share::Partition& held = Held(member, partition);
-      return std::tuple(members_[member].missing_duties.size(), members_[member].share->stopped_size(),
-                        held.is_replaying(), !Keeps(member, partition));
+      const auto [undone, is_avoided] = RankByProgress(member, partition);
+      return std::tuple(held.is_damaged(), members_[member].missing_duties.size(),
+                        members_[member].share->stopped_size(), undone, held.is_replaying(), !Keeps(member, partition),
+                        is_avoided);
     };
     const auto best = rank(std::ranges::min(able, {}, rank));
     for (const std::size_t member : able) {
@@ -180,12 +219,15 @@ class Planner {
 
   const Shares& shares_;
   std::vector<Candidate> members_;
-  std::size_t copies_ = 0;  // 0 = every member keeps everything
+  std::vector<std::string> zones_;  // by member
+  std::size_t copies_ = 0;          // 0 = every member keeps everything
   Choice keepers_;
 };
 
 }  // namespace
 
-v1::Placement Place(const Shares& members, Moves moves) { return Planner(members).Plan(moves); }
+v1::Placement Place(const Shares& members, Moves moves, const std::set<std::size_t>& overdue) {
+  return Planner(members).Plan(moves, overdue);
+}
 
 }  // namespace daybook::cluster::internal

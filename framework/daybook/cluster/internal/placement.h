@@ -1,7 +1,9 @@
 #ifndef DAYBOOK_CLUSTER_INTERNAL_PLACEMENT_H_
 #define DAYBOOK_CLUSTER_INTERNAL_PLACEMENT_H_
 
+#include <cstddef>
 #include <cstdint>
+#include <set>
 
 #include "daybook/cluster/internal/duties.h"
 #include "daybook/v1/forwarding.pb.h"
@@ -23,7 +25,10 @@ enum class Moves : std::uint8_t {
 // Invariants:
 //   1. A leader has a complete replica, and every process manager that the partition requires.
 //   2. With kAll, the loads of members with equal duties differ by at most one, and as few replicas as possible move.
-v1::Placement Place(const Shares& members, Moves moves);
+//      Spreading each partition over the zones takes precedence.
+//   3. A partition that is `overdue` gets the replicas that it lacks, whatever `moves` is.
+//   4. Stalled work moves a partition only to a holder that reports that it can do this work.
+v1::Placement Place(const Shares& members, Moves moves, const std::set<std::size_t>& overdue = {});
 
 }  // namespace daybook::cluster::internal
 

@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -16,8 +17,8 @@ namespace {
 
 constexpr absl::Duration kStepWhileChanging = absl::Milliseconds(25);
 constexpr absl::Duration kStepWhileCalm = absl::Milliseconds(500);
-// After this time, a plan is made without the members that have not reported.
-constexpr absl::Duration kMembersWait = absl::Seconds(3);
+// After so many session timeouts, a plan is made without the members that have not reported.
+constexpr double kMembersWaitSessions = 0.5;
 // Added to the time in which a planner that is dead or cut off leaves the group. Then the group's assignment applies.
 constexpr absl::Duration kPlanWait = absl::Seconds(10);
 constexpr int kPlanWaitSessions = 4;
@@ -27,6 +28,7 @@ constexpr absl::Duration kHolderWait = absl::Seconds(20);
 v1::Share DutiesOf(const InstanceOptions& options) {
   v1::Share share;
   share.set_generation(-1);
+  share.set_zone(options.zone);
   share.set_copies(static_cast<std::uint32_t>(options.copies));
   for (const std::string& role : options.roles) share.add_roles(role);
   for (const std::string& process : options.retired_processes) share.add_retired(process);
@@ -49,7 +51,11 @@ void LearnLeaders(const v1::Share& share, OwnerWatch& owners) {
 }
 
 bool NeedsPlan(const Shares& all) {
+  // Release 0.4.0 reports no work, and would not plan for such a leader.
+  const bool all_report = absl::c_none_of(all, [](const auto& one) { return one.second.work().empty(); });
+  const auto is_unfit = [](const v1::Share::Partition& held) { return held.is_damaged() || !held.stalled().empty(); };
   return absl::c_any_of(all, [&](const auto& one) {
+    if (all_report && absl::c_any_of(one.second.partitions(), is_unfit)) return true;
     return one.second.copies() > 0 || !one.second.stopped().empty() || !MissingDuties(one.second, all).empty();
   });
 }
@@ -66,6 +72,7 @@ bool LeavesWorkUndone(const v1::Placement& plan, const Shares& members) {
 // The members' reports lag behind the plan. Planning from them would undo decisions that are in progress.
 Shares AsPlanned(Shares members, const v1::Placement& plan) {
   for (const std::string& address : plan.members()) {
+    members.at(address).set_is_new(false);
     for (int i = 0; i < plan.partitions_size(); ++i) {
       v1::Share::Partition& held = *members.at(address).mutable_partitions(i);
       held.set_is_wanted(absl::c_linear_search(plan.partitions(i).keepers(), address));
@@ -77,8 +84,14 @@ Shares AsPlanned(Shares members, const v1::Placement& plan) {
 
 }  // namespace
 
-Placer::Placer(const InstanceOptions& options, Peers& peers)
-    : options_(options), duties_(DutiesOf(options)), peers_(peers), own_(duties_), admission_(options.admission_file) {
+Placer::Placer(const InstanceOptions& options, Peers& peers, ProgressWatch& progress)
+    : options_(options),
+      duties_(DutiesOf(options)),
+      peers_(peers),
+      progress_(progress),
+      own_(duties_),
+      admission_(options.admission_file),
+      share_gate_(options.share_file) {
   peers_.SetShare(duties_);  // or the first response would look like an older release's
 }
 
@@ -94,6 +107,8 @@ absl::Status Placer::Start(std::string address, std::vector<HostedPartition*> pa
     DAYBOOK_RETURN_IF_ERROR(partitions_[id.value()]->partition().AtEachTerm(
         [this](runtime::Partition& term) { return PrepareTerm(term); }));
   }
+  DAYBOOK_ASSIGN_OR_RETURN(const bool is_new, share_gate_.Open(own_));
+  own_.set_is_new(is_new);
   Step();
   thread_ = daybook::internal::StartThread("placer", [this](const std::stop_token& stop) { Run(stop); });
   return absl::OkStatus();
@@ -149,6 +164,9 @@ void Placer::Step() {
     if (!peer.report || peer.report->share().partitions_size() != own_.partitions_size()) continue;
     heard.emplace(peer.report->address(), std::move(*peer.report->mutable_share()));
   }
+  progress_.Update(heard, peers_.can_lead() ? ProgressWatch::Journal::kUsable : ProgressWatch::Journal::kUnusable,
+                   own_);
+  TimeShortages(heard);
   TakeShares(heard);
   ReportDisagreement(heard);
   NoteStartedRoles(heard, own_);
@@ -162,7 +180,11 @@ void Placer::ObserveReplicas() {
     HostedPartition& hosted = *partitions_[id.value()];
     v1::Share::Partition& held = *own_.mutable_partitions(static_cast<int>(id.value()));
     const std::shared_ptr<store::EventStore> replica = hosted.copy();
-    const PartitionState state = replica == nullptr ? PartitionState() : hosted.state();
+    PartitionState state = hosted.state();
+    held.set_is_damaged(!state.damage.ok());
+    held.set_lacks_room(options_.copies > 0 &&
+                        absl::IsResourceExhausted(static_cast<MovingCopy&>(hosted).move_error()));
+    if (replica == nullptr) state = {};
     held.set_has_files(replica != nullptr || options_.folders.has(id));
     held.set_is_complete(replica != nullptr && state.health.ok());
     held.set_is_leader(state.is_owner);
@@ -178,6 +200,19 @@ void Placer::ObserveReplicas() {
     for (const std::string& process : RequiredProcesses(*replica).value_or(std::set<std::string>()))
       held.add_required(process);
   }
+}
+
+void Placer::TimeShortages(const Shares& heard) {
+  const Timestamp now = Clock::System().Now();
+  NoteShortages(heard, ReplicasNeeded(options_), now, own_);
+  std::set<std::size_t> overdue;
+  for (int i = 0; i < own_.partitions_size(); ++i) {
+    const std::int64_t since = own_.partitions(i).short_since_us();
+    if (since != 0 && absl::Microseconds(now.micros() - since) >= options_.copies_move_after)
+      overdue.insert(static_cast<std::size_t>(i));
+  }
+  const absl::MutexLock lock(&results_mu_);
+  overdue_ = std::move(overdue);
 }
 
 void Placer::TakeShares(const Shares& heard) {
@@ -206,7 +241,8 @@ void Placer::Decide(const Shares& heard, const PeerStates& peers) {
   if (has_older_member_) return FollowGroup();
 
   const bool needs_plan = own_.has_plan() || NeedsPlan(heard);
-  if (needs_plan && own_.partitions(0).is_proposed() && (has_heard_all || waited >= kMembersWait)) {
+  if (needs_plan && own_.partitions(0).is_proposed() &&
+      (has_heard_all || waited >= kMembersWaitSessions * options_.session_timeout)) {
     MakePlan();
     return FollowPlan(own_.plan());
   }
@@ -229,13 +265,15 @@ Moves Placer::AllowedMoves() const {
 
 void Placer::MakePlan() {
   const Moves moves = AllowedMoves();
-  std::string inputs = absl::StrCat(static_cast<int>(moves));
+  const std::set<std::size_t> to_repair = overdue();
+  std::string inputs = absl::StrCat(static_cast<int>(moves), ":", absl::StrJoin(to_repair, ","));
   for (const auto& [address, member] : members_) absl::StrAppend(&inputs, address, member.SerializeAsString());
   if (std::exchange(planned_for_, inputs) != inputs)
-    *own_.mutable_plan() = Place(AsPlanned(members_, own_.plan()), moves);
+    *own_.mutable_plan() = Place(AsPlanned(members_, own_.plan()), moves, to_repair);
 }
 
 void Placer::FollowPlan(const v1::Placement& plan) {
+  own_.set_is_new(false);
   std::vector<bool> is_led;
   std::vector<WriterEpoch> replaceable;
   for (const v1::Placement::Partition& placed : plan.partitions()) {
@@ -252,6 +290,7 @@ void Placer::FollowPlan(const v1::Placement& plan) {
 }
 
 void Placer::FollowGroup() {
+  own_.set_is_new(false);
   stalled_since_.reset();
   std::vector<bool> is_led;
   for (const v1::Share::Partition& held : own_.partitions()) is_led.push_back(held.is_proposed());
@@ -306,9 +345,10 @@ void Placer::ReportDisagreement(const Shares& heard) {
 }
 
 void Placer::ReportDuties(Shares heard) {
-  heard.insert(members_.begin(), members_.end());  // a silent member may still lead
   const Heard extent = HasHeardAllMembers() ? Heard::kAll : Heard::kSome;
-  if (has_older_member_) admission_.Admit(own_);  // that release reports no replicas
+  const absl::Status has_share = share_gate_.Check(own_, heard, extent);
+  heard.insert(members_.begin(), members_.end());  // a silent member may still lead
+  if (has_older_member_) admission_.Admit(own_);   // that release reports no replicas
   const absl::Status admitted = admission_.Check(own_, heard, extent);
   const StalledWork stalled = FindStalledWork(own_, heard, extent);
   for (PartitionId id; id.value() < partitions_.size(); id = id.Next())
@@ -316,6 +356,7 @@ void Placer::ReportDuties(Shares heard) {
 
   const absl::MutexLock lock(&results_mu_);
   admitted_ = admitted;
+  has_share_ = has_share;
   if (std::exchange(stalled_, stalled).description == stalled.description) return;
   if (stalled.description.empty()) return Log(LogLevel::kInfo, "no work of the cluster is known to wait any longer");
   Log(stalled.leaderless.empty() ? LogLevel::kWarning : LogLevel::kError, "work of the cluster has stalled",
@@ -335,6 +376,16 @@ std::string Placer::disagreement() const {
 absl::Status Placer::admission() const {
   const absl::MutexLock lock(&results_mu_);
   return admitted_;
+}
+
+absl::Status Placer::share_readiness() const {
+  const absl::MutexLock lock(&results_mu_);
+  return has_share_;
+}
+
+std::set<std::size_t> Placer::overdue() const {
+  const absl::MutexLock lock(&results_mu_);
+  return overdue_;
 }
 
 StalledWork Placer::stalled_work() const {

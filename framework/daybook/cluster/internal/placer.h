@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -18,6 +19,8 @@
 #include "daybook/cluster/internal/admission.h"
 #include "daybook/cluster/internal/peers.h"
 #include "daybook/cluster/internal/placement.h"
+#include "daybook/cluster/internal/progress_watch.h"
+#include "daybook/cluster/internal/redundancy.h"
 
 namespace daybook::cluster::internal {
 
@@ -37,8 +40,8 @@ class Placer {
   // Is told why a partition's commands must be refused, and OK when that ends. It must not block.
   using Refuse = std::function<void(PartitionId, const absl::Status&)>;
 
-  // The options outlive it, and the peers must be usable until Stop.
-  Placer(const InstanceOptions& options, Peers& peers);
+  // The options outlive it, and the rest must be usable until Stop.
+  Placer(const InstanceOptions& options, Peers& peers, ProgressWatch& progress);
 
   // The partitions must be usable until Stop. With options.copies, they are MovingCopies, and `owners` is set.
   absl::Status Start(std::string address, std::vector<HostedPartition*> partitions, OwnerWatch* owners, Refuse refuse);
@@ -57,12 +60,16 @@ class Placer {
   std::string disagreement() const ABSL_LOCKS_EXCLUDED(results_mu_);
   // As in Instance.
   absl::Status admission() const ABSL_LOCKS_EXCLUDED(results_mu_);
+  absl::Status share_readiness() const ABSL_LOCKS_EXCLUDED(results_mu_);
+  // Returns the partitions that have lacked a replica for longer than a restart takes.
+  std::set<std::size_t> overdue() const ABSL_LOCKS_EXCLUDED(results_mu_);
   StalledWork stalled_work() const ABSL_LOCKS_EXCLUDED(results_mu_);
 
  private:
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   void Step() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void ObserveReplicas() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void TimeShortages(const Shares& heard) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) ABSL_LOCKS_EXCLUDED(results_mu_);
   void TakeShares(const Shares& heard) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Decide(const Shares& heard, const PeerStates& peers) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool HasHeardAllMembers() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -81,6 +88,7 @@ class Placer {
   const InstanceOptions& options_;
   const v1::Share duties_;
   Peers& peers_;
+  ProgressWatch& progress_;
   std::string address_;
   std::vector<HostedPartition*> partitions_;
   OwnerWatch* owners_ = nullptr;
@@ -100,11 +108,14 @@ class Placer {
   std::optional<absl::Duration> stalled_since_ ABSL_GUARDED_BY(mu_);
   std::function<std::vector<std::string>()> stopped_lists_ ABSL_GUARDED_BY(mu_);  // may be empty
   Admission admission_ ABSL_GUARDED_BY(mu_);
+  ShareGate share_gate_ ABSL_GUARDED_BY(mu_);
 
   mutable absl::Mutex results_mu_;                                     // taken last
   std::vector<WriterEpoch> replaceable_ ABSL_GUARDED_BY(results_mu_);  // by partition; empty without a plan
   std::string disagreement_ ABSL_GUARDED_BY(results_mu_);
   absl::Status admitted_ ABSL_GUARDED_BY(results_mu_);
+  absl::Status has_share_ ABSL_GUARDED_BY(results_mu_);
+  std::set<std::size_t> overdue_ ABSL_GUARDED_BY(results_mu_);
   StalledWork stalled_ ABSL_GUARDED_BY(results_mu_);
 
   std::jthread thread_;

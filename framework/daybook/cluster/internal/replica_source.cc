@@ -4,21 +4,24 @@
 #include <limits>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/cluster/internal/copied_files.h"
 #include "daybook/forwarding/folder_copy.h"
 
 namespace daybook::cluster::internal {
 namespace {
 
 constexpr std::uint64_t kReserveBytes = std::uint64_t{256} << 20;  // for the replicas that are in use
-constexpr int kCopyFailuresMax = 3;
+constexpr int kDistrustSessions = 5;
 constexpr absl::Duration kWhileBusy = absl::Milliseconds(50);
 constexpr absl::Duration kRangeTimeout = absl::Seconds(5);
 
 }  // namespace
+
+bool IsDamage(const absl::Status& error) { return absl::IsDataLoss(error) || ReasonOf(error) == "REPLICA_DAMAGED"; }
 
 ReplicaSource::Attempts& ReplicaSource::AttemptsAt(PartitionId partition) {
   const absl::MutexLock lock(&mu_);
@@ -43,7 +46,7 @@ absl::Status ReplicaSource::CheckRoomLeft(PartitionId partition) {
   return CheckRoom(attempts.bytes_needed);
 }
 
-absl::Status ReplicaSource::Fetch(PartitionId partition, const std::function<bool()>& is_over) {
+absl::Status ReplicaSource::Fetch(PartitionId partition, Position known_end, const std::function<bool()>& is_over) {
   Attempts& attempts = AttemptsAt(partition);
   DAYBOOK_RETURN_IF_ERROR(CheckRoom(attempts.bytes_needed));
   attempts.bytes_free = FreeBytes();
@@ -58,29 +61,35 @@ absl::Status ReplicaSource::Fetch(PartitionId partition, const std::function<boo
   attempts.failures = 0;
   Log(LogLevel::kInfo, "a partition replica is built from the journal",
       {{"partition", static_cast<std::int64_t>(partition.value())}, {"reason", std::string(copied.message())}});
-  return absl::OkStatus();
+  if (!options_.folders.has(partition)) return absl::OkStatus();
+  return options_.folders.receive(
+      partition, [&](const std::string& folder) { return Replay(partition, known_end, folder, is_over); });
 }
 
-// The leader comes last, because a checkpoint delays its writes.
-std::vector<std::string> ReplicaSource::HoldersOf(PartitionId partition) const {
-  const auto number = static_cast<int>(partition.value());
-  std::vector<std::string> holders;
-  for (const auto& [address, peer] : peers_.states()) {
-    if (!peer.report || number >= peer.report->share().partitions_size()) continue;
-    const v1::Share::Partition& held = peer.report->share().partitions(number);
-    if (held.is_complete()) holders.insert(held.is_leader() ? holders.end() : holders.begin(), address);
-  }
-  return holders;
+absl::Status ReplicaSource::Replay(PartitionId partition, Position known_end, const std::string& folder,
+                                   const std::function<bool()>& is_over) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto store, options_.folders.open_in(partition, folder));
+  FollowerOptions options;
+  options.journal = {options_.journal, bus::BusPartition(static_cast<std::int32_t>(partition.value()))};
+  options.broker_timeout = kRangeTimeout;
+  options.journal_expires = options_.retention != absl::InfiniteDuration();
+  DAYBOOK_ASSIGN_OR_RETURN(const auto follower, Follower::Open(options, bus_, *store));
+  DAYBOOK_RETURN_IF_ERROR(follower->CatchUp(
+      [&] { return is_over() ? absl::CancelledError("the replica is no longer needed") : CheckRoomLeft(partition); }));
+  if (store->DurableWatermark() >= known_end) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the journal has fewer events than the damaged replica. Keep this data directory");
 }
 
 absl::Status ReplicaSource::CopyFromAny(PartitionId partition, const std::function<bool()>& is_over) {
   if (!options_.folders.receive) return absl::NotFoundError("this instance has no data directory");
-  const std::vector<std::string> holders = HoldersOf(partition);
-  absl::Status result = absl::NotFoundError("no running instance offers its files");
-  if (holders.empty()) return result;
+  const CopySources holders = holders_.find(partition);
+  absl::Status result = absl::NotFoundError("no running instance has a sound replica");
+  if (holders.addresses.empty()) return result;
   if (is_copying_.exchange(true)) return absl::AbortedError("another partition is being copied");
-  for (const std::string& address : holders) {
-    const absl::Status copied = Annotate(CopyFrom(address, partition, is_over), address);
+  for (const std::string& address : holders.addresses) {
+    const absl::Status copied = Annotate(
+        CopyFrom({address, options_.journal, options_.tls, holders.terms, partition}, partition, is_over), address);
     if (copied.ok() || absl::IsNotFound(result)) result = copied;
     if (copied.ok() || is_over()) break;
   }
@@ -88,23 +97,26 @@ absl::Status ReplicaSource::CopyFromAny(PartitionId partition, const std::functi
   return result;
 }
 
-absl::Status ReplicaSource::CopyFrom(const std::string& address, PartitionId partition,
+absl::Status ReplicaSource::CopyFrom(const forwarding::FolderCopyOptions& request, PartitionId partition,
                                      const std::function<bool()>& is_over) {
-  v1::LogName log;
-  terms_.Name(log);
-  const forwarding::FolderCopyOptions request = {
-      address, options_.journal, options_.tls, {log.terms().begin(), log.terms().end()}, partition};
+  const std::string& address = request.address;
   Attempts& attempts = AttemptsAt(partition);
-  DAYBOOK_RETURN_IF_ERROR(options_.folders.receive(partition, [&](const std::string& folder) {
-    CopiedFiles files(folder);
-    DAYBOOK_RETURN_IF_ERROR(forwarding::CopyFolder(request, [&](const forwarding::FolderPiece& piece) {
-      if (is_over()) return absl::CancelledError("the replica is no longer needed");
-      attempts.bytes_needed = piece.folder_bytes;
-      DAYBOOK_RETURN_IF_ERROR(CheckRoom(piece.folder_bytes - std::min(piece.folder_bytes, files.bytes())));
-      return files.Take(piece);
-    }));
-    return files.End();
-  }));
+  if (MonotonicNow() < attempts.distrusted_until[address]) return absl::NotFoundError("its copy was damaged");
+  std::uint64_t written = 0;
+  const auto on_progress = [&](std::uint64_t received, std::uint64_t total) {
+    if (is_over()) return absl::CancelledError("the replica is no longer needed");
+    attempts.bytes_needed = total;
+    return CheckRoom(total - std::min(total, std::exchange(written, received)));
+  };
+  const absl::Status received = options_.folders.receive(
+      partition, [&](const std::string& folder) { return CopyFiles(request, folder, on_progress).status(); });
+  if (absl::IsDataLoss(received)) {
+    Log(LogLevel::kError, "a copy of a partition is damaged, and was discarded",
+        {{"address", address}, {"error", received.ToString()}});
+    attempts.distrusted_until[address] = MonotonicNow() + kDistrustSessions * options_.session_timeout;
+    if (holders_.on_damage) holders_.on_damage(address, partition);
+  }
+  DAYBOOK_RETURN_IF_ERROR(received);
   Log(LogLevel::kInfo, "this instance has copied the files of a partition",
       {{"partition", static_cast<std::int64_t>(partition.value())},
        {"address", address},

@@ -4,11 +4,14 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/cluster/internal/progress_watch.h"
+#include "daybook/cluster/internal/redundancy.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
@@ -27,10 +30,10 @@ struct PlannedCluster {
     return share;
   }
   // Returns how many replicas were created.
-  int Apply(Moves moves) {
+  int Apply(Moves moves, const std::set<std::size_t>& overdue = {}) {
     int created = 0;
     for (int round = 0; round < 2; ++round) {  // replicas, then their leaders
-      const v1::Placement plan = internal::Place(members, moves);
+      const v1::Placement plan = internal::Place(members, moves, overdue);
       for (auto& [address, share] : members) {
         for (int i = 0; i < partitions; ++i) {
           v1::Share::Partition& held = *share.mutable_partitions(i);
@@ -67,6 +70,61 @@ struct PlannedCluster {
 void ExpectEven(const std::vector<int>& counts, int sum) {
   EXPECT_EQ(absl::c_accumulate(counts, 0), sum);
   EXPECT_LE(std::ranges::max(counts) - std::ranges::min(counts), 1) << ::testing::PrintToString(counts);
+}
+
+TEST(ReplicaPlanTest, EachZoneHasEveryPartition) {
+  PlannedCluster cluster;
+  for (const std::string name : {"a1", "a2", "b1", "b2"}) {
+    cluster.Add(name).set_zone(name.substr(0, 1));
+    cluster.Apply(Moves::kForNewMembers);
+  }
+  cluster.members.erase("a1");
+  cluster.members.erase("a2");
+  EXPECT_EQ(cluster.Apply(Moves::kForLeaders), 0);
+  EXPECT_THAT(cluster.led(), ElementsAre(6, 6));
+}
+
+TEST(ReplicaPlanTest, AShortageOutlivesRestartsAndIsRepairedWithoutARebalancing) {
+  PlannedCluster cluster = {3};
+  cluster.GrowTo(3);
+  cluster.members.erase("2");
+  const auto observe = [&](const std::string& name, std::int64_t now_us) {
+    v1::Share& own = cluster.members[name];
+    for (auto& held : *own.mutable_partitions()) held.clear_short_since_us();  // as after a restart
+    internal::NoteShortages(internal::Shares(cluster.members), 2, Timestamp::FromMicros(now_us), own);
+    return std::ranges::count(own.partitions(), 1, &v1::Share::Partition::short_since_us);
+  };
+  EXPECT_EQ(observe("0", 1), 2);
+  EXPECT_EQ(observe("1", 2), 2);
+  EXPECT_EQ(observe("0", 3), 2);
+  EXPECT_EQ(cluster.Apply(Moves::kForNewMembers), 0);
+  EXPECT_EQ(cluster.Apply(Moves::kForNewMembers, {0, 1, 2}), 2);
+  EXPECT_EQ(observe("0", 4), 0);
+}
+
+TEST(ReplicaPlanTest, ADamagedReplicaLeadsOnlyIfItIsTheLast) {
+  PlannedCluster cluster = {2};
+  cluster.GrowTo(2);
+  for (auto& held : *cluster.members["0"].mutable_partitions()) held.set_is_damaged(true);
+  cluster.Apply(Moves::kAll);
+  EXPECT_THAT(cluster.led(), ElementsAre(0, 2));
+  cluster.members.erase("1");
+  cluster.Apply(Moves::kAll);
+  EXPECT_THAT(cluster.led(), ElementsAre(2));
+}
+
+TEST(StallRecordTest, OnlyWorkThatDoesNotAdvanceStallsAndEachRelapseDoublesTheProbation) {
+  constexpr auto kNoProbe = internal::StallRecord::Probe::kNone;
+  const absl::Duration session = absl::Seconds(6);
+  internal::StallRecord record(session);
+  for (std::uint64_t done = 0; done <= 9; ++done) record.ObserveAsLeader({done, true}, kNoProbe, session);
+  EXPECT_FALSE(record.has_stalled());
+  for (const int probation : {10, 20, 40}) {
+    record.ObserveAsLeader({9, true}, kNoProbe, 2 * session);
+    int sessions = 0;
+    for (; record.has_stalled(); ++sessions) record.ObserveAsFollower(kNoProbe, session);
+    EXPECT_EQ(sessions, probation);
+  }
 }
 
 TEST(ReplicaPlanTest, EveryShapeIsEvenAndOnlyTheNewMemberCopies) {

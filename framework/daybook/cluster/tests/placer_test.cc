@@ -15,6 +15,7 @@
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/internal/duties.h"
+#include "daybook/cluster/internal/instance_access.h"
 #include "daybook/cluster/journal_topic.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/tests/account.h"
@@ -88,6 +89,7 @@ class PlacerTest : public ::testing::Test {
     }
     options_.folders = disks_[number].Folders();
     options_.admission_file = directory_.path() + "/" + std::to_string(number);
+    options_.share_file = options_.admission_file + ".share";
     node.instance =
         (options_.copies == 0 ? Instance::Open(options_, *bus_, full) : Instance::Open(options_, *bus_, moving))
             .value();
@@ -222,6 +224,39 @@ TEST_F(PlacerTest, WorkThatWaitsForARolloutIsNamedAndCopiesNothing) {
   EXPECT_EQ(Created(), 0);
 }
 
+TEST_F(PlacerTest, AnInstanceIsUnreadyUntilItHasItsShareEvenAfterARestart) {
+  const Instance& first = Start(0);
+  ASSERT_TRUE(testing::Eventually([&] { return first.share_readiness().ok(); }));
+  disks_[1].size = 0;
+  for (int start = 0; start < 2; ++start) {
+    const Instance& small = Start(1);
+    ASSERT_TRUE(testing::Eventually([&] { return absl::IsResourceExhausted(small.move_error()); }));
+    EXPECT_EQ(ReasonOf(small.share_readiness()), "REPLICAS_MISSING");
+    EXPECT_EQ(first.share_readiness(), absl::OkStatus());
+    disks_[1].has[0] = true;  // a part of the share
+  }
+  disks_[1].size = disks_[0].size.load();
+  ASSERT_TRUE(testing::Eventually([&] { return nodes_[1].instance->share_readiness().ok(); }));
+  EXPECT_EQ(Stored(), Counts(2, 12));
+}
+
+// Work that is due only in partition 0.
+struct FakeWork {
+  runtime::internal::LeaderWork Describe() {
+    const auto progress = [this](PartitionId id) {
+      return runtime::internal::WorkProgress{0, is_broken && id == PartitionId()};
+    };
+    const auto probe = [this] {
+      ++probes;
+      return is_broken ? absl::UnavailableError("broken") : absl::OkStatus();
+    };
+    return {"the listener mirror", progress, probe};
+  }
+
+  std::atomic<bool> is_broken = false;
+  std::atomic<int> probes = 0;
+};
+
 class MismatchTest : public PlacerTest, public ::testing::WithParamInterface<std::size_t> {
  protected:
   void SetUp() override {
@@ -259,6 +294,31 @@ TEST_P(MismatchTest, AnInstanceWithoutARoleLeadsOnlyIfNoneHasIt) {
   EXPECT_THAT(publisher.disagreement(), HasSubstr(lacking.address() + " lacks --publish_events"));
   nodes_.erase(1);
   EXPECT_TRUE(Reaches({12}));
+}
+
+TEST_P(MismatchTest, StalledWorkMovesItsPartitionOnlyToAHolderThatCanDoIt) {
+  options_.session_timeout = absl::Milliseconds(600);
+  UseJournal("small", 2);
+  std::map<int, FakeWork> work;
+  const auto first = internal::InstanceAccess::Watch(Start(0), work[0].Describe());
+  const auto second = internal::InstanceAccess::Watch(Start(1), work[1].Describe());
+  ASSERT_TRUE(Reaches({1, 1}));
+  const auto leads = [&](int number) { return nodes_[number].instance->Partitions()[0].is_owner; };
+  const int other = leads(0) ? 1 : 0;
+  work[0].is_broken = work[1].is_broken = true;
+  ASSERT_TRUE(testing::Eventually([&] { return work[other].probes > 10; }));
+  EXPECT_THAT(nodes_[other].instance->stalled_work().description,
+              HasSubstr("In partition 0, the listener mirror makes no progress"));
+  EXPECT_FALSE(leads(other));
+  work[other].is_broken = false;
+  EXPECT_TRUE(testing::Eventually([&] { return leads(other); }));
+}
+
+TEST_P(MismatchTest, WorkThatIsTurnedOffLeavesTheLeadershipToAnInstanceThatHasIt) {
+  FakeWork work;
+  const auto off = internal::InstanceAccess::Watch(Start(0), {work.Describe().name});
+  const auto on = internal::InstanceAccess::Watch(Start(1), work.Describe());
+  EXPECT_TRUE(Reaches({0, 12}));
 }
 
 TEST_P(MismatchTest, RollingUpgradesAddAndRetireAManager) {

@@ -27,6 +27,7 @@
 #include "daybook/topics/cluster_import.h"
 #include "daybook/topics/copy_folders.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
+#include "daybook/topics/internal/cluster/damaged_replicas.h"
 #include "daybook/topics/internal/cluster/expired_replica.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 #include "daybook/topics/internal/cluster/leave_cluster.h"
@@ -121,6 +122,7 @@ struct StartOptions {
   int replication = 1;
   absl::Duration retention = absl::InfiniteDuration();
   std::function<void(cluster::CopyFolders&)> adjust_folders = [](cluster::CopyFolders&) {};
+  absl::Duration move_after = absl::Minutes(5);
 };
 
 class ClusterRecoveryTest : public ::testing::Test {
@@ -152,6 +154,8 @@ class ClusterRecoveryTest : public ::testing::Test {
     options.replication = start.replication;
     options.folders = CopyFoldersOf({Path(name), plan.partitions, kRetention});
     start.adjust_folders(options.folders);
+    options.copies_move_after = start.move_after;
+    DAYBOOK_RETURN_IF_ERROR(internal::AdoptReplacements({Path(name), plan.partitions, kRetention}, options));
     const auto log = std::make_shared<internal::ClusterLog>(*bus_, options, plan.partitions);
     DAYBOOK_ASSIGN_OR_RETURN(auto engine, MakeApp(start.copies).Open({.data_dir = Path(name), .shared_log = log}));
     if (start.copies == 0) folders->Open(Path(name), engine->stores(), [] { return absl::OkStatus(); });

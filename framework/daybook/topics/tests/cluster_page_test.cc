@@ -63,6 +63,23 @@ TEST(ClusterReportTest, AnOwnerThatDoesNotAnswerIsNoOwner) {
   EXPECT_FALSE(report.partitions[1].has_owner);
 }
 
+TEST(ClusterReportTest, ALostPartitionIsNamedAlthoughItsLeadersAddressResponds) {
+  ClusterView view = Healthy();
+  view.partitions[1].kind = CopyState::Kind::kNone;
+  view.others[kOther] = std::vector(2, CopyState{0, {}, CopyState::Kind::kNone});
+  const ClusterReport report = ReportOn(view);
+  EXPECT_FALSE(report.is_well || report.partitions[1].has_owner);
+  EXPECT_THAT(report.summary, HasSubstr("Partition 1 has no sound replica"));
+}
+
+TEST(ClusterReportTest, HealthNeedsRecentEvidenceAndEnoughReplicas) {
+  ClusterView view = Healthy();
+  view.currency = absl::UnavailableError("no evidence");
+  view.shortage = {2, {0, 1}};
+  EXPECT_THAT(ReportOn(view).summary,
+              AllOf(HasSubstr("no evidence"), HasSubstr("Partitions 0, 1 have had fewer than 2")));
+}
+
 TEST(ClusterReportTest, AnIsolatedPeerIsNamedWithTheErrorOfItsLink) {
   ClusterView view = Healthy();
   view.isolated_peers = {"c:7000"};

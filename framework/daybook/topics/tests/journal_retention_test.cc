@@ -7,7 +7,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <fstream>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -216,6 +218,96 @@ TEST_F(MovedFilesTest, TheJournalIsReplayedIfCopiesKeepFailing) {
   const Node node = Join("b", partial_);
   AwaitReplicas(node);
   EXPECT_EQ(node.events(), 1U * kAccounts);
+}
+
+// --- Replicas that are damaged ---------------------------------------------------------------------------------------
+
+class MovedFilesDamageTest : public MovedFilesTest {
+ protected:
+  static constexpr std::string_view kDamage = "sixteen bad byte";
+
+  // A restart turns the write-ahead logs into tables.
+  Node JoinWithTables(const std::string& name) {
+    AwaitReplicas(Join(name, partial_));
+    Node node = Join(name, partial_);
+    AwaitReplicas(node);
+    return node;
+  }
+  // Overwrites the first block of a replica's largest table.
+  void Damage(const std::string& replica) const {
+    const auto size = [](const fs::directory_entry& file) {
+      return file.path().extension() == ".sst" ? file.file_size() : 0;
+    };
+    const std::vector<fs::directory_entry> files(fs::directory_iterator(Path(replica)), {});
+    ASSERT_TRUE(std::fstream(std::ranges::max(files, {}, size).path()).seekp(20) << kDamage);
+  }
+  bool IsSound(const std::string& replica) const {
+    std::error_code error;
+    for (const auto& file : fs::directory_iterator(Path(replica), error)) {
+      if (file.path().extension() != ".sst") continue;
+      if ((std::ostringstream() << std::ifstream(file.path()).rdbuf()).str().find(kDamage) != std::string::npos)
+        return false;
+    }
+    return !error;
+  }
+};
+
+TEST_F(MovedFilesDamageTest, GrowthNeitherCopiesDamageNorDeletesTheLastSoundReplica) {
+  partial_.move_after = absl::ZeroDuration();
+  const Node good = Join("good", partial_);
+  good.OpenAccounts();
+  const Node bad = JoinWithTables("bad");
+  const auto replica = [](const char* name, std::size_t i) { return absl::StrCat(name, "/events/", i, "-of-4"); };
+  for (std::size_t i = 0; i < kPartitions; ++i) Damage(replica("bad", i));
+  const Node third = Join("third", partial_);
+  const Node fourth = Join("fourth", partial_);
+  for (std::size_t i = 0; i < kPartitions; ++i) {
+    const auto names = {"good", "bad", "third", "fourth"};
+    EXPECT_TRUE(testing::Eventually([&] {
+      return std::ranges::count_if(names, [&](const char* name) { return fs::exists(Path(replica(name, i))); }) == 2 &&
+             std::ranges::count_if(names, [&](const char* name) { return IsSound(replica(name, i)); }) == 2;
+    })) << i;
+  }
+  fourth.DepositToAll();
+}
+
+TEST_F(MovedFilesDamageTest, TheOnlyReplicaIsRebuiltFromTheJournalAndKeptIfThatHasExpired) {
+  Join("a", partial_).OpenAccounts();
+  AwaitAnnouncement(JoinWithTables("a"), kJournal);
+  Damage("a/events/1-of-4");
+  {
+    const Node node = Join("a", partial_);
+    ASSERT_TRUE(testing::Eventually([&] { return IsSound("a/events/1-of-4"); }));
+    node.DepositToAll();
+  }
+  AwaitLeading(Join("a", partial_));
+  ExpireAll();
+  Damage("a/events/1-of-4");
+  const Node node = Join("a", partial_);
+  AwaitMoveError(node, "restored backup");
+  EXPECT_TRUE(fs::exists(Path("a/events/1-of-4/CURRENT")));
+  EXPECT_EQ(node.instance->health(), absl::OkStatus());
+}
+
+TEST_F(MovedFilesDamageTest, AFullInstanceRefusesADamagedCopyAndReplacesItsOwnAtTheNextStart) {
+  partial_.copies = 0;
+  Join("a", partial_).OpenAccounts();
+  std::optional<Node> node = JoinWithTables("a");
+  AwaitLeading(*node);
+  Damage("a/events/1-of-4");
+  const cluster::InstanceCopyOptions copy = {.journal = kJournal,
+                                             .partitions = kPartitions,
+                                             .tls = {},
+                                             .data_dir = Path("b"),
+                                             .verify = internal::VerifyInstanceCopy};
+  EXPECT_EQ(cluster::CopyFromInstance(copy, *bus_).code(), absl::StatusCode::kDataLoss);
+  const absl::Status scrubbed =
+      store::internal::ScrubLog(node->engine->partitions()[1]->store(), [](std::uint64_t) { return true; });
+  ASSERT_EQ(scrubbed.code(), absl::StatusCode::kDataLoss);
+  ASSERT_TRUE(testing::Eventually([&] { return cluster::internal::InstanceAccess::NeedsRestart(*node->instance); }));
+  node.reset();
+  Join("a", partial_).DepositToAll();
+  EXPECT_TRUE(IsSound("a/events/1-of-4"));
 }
 
 }  // namespace

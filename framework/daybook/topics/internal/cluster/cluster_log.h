@@ -15,10 +15,12 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/bus.h"
 #include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/instance_access.h"
 #include "daybook/cluster/moving_store.h"
 #include "daybook/process/todo_list.h"
 #include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/projector.h"
+#include "daybook/store/rocks/internal/scrub.h"
 
 namespace daybook::topics::internal {
 
@@ -43,6 +45,7 @@ class ClusterLog final : public app::SharedLog,
     options_.partition = each;
     options_.respond = std::bind_front(&ClusterLog::Respond, this);
     if (has_all_partitions()) {
+      for (store::EventStore* const log : stores) store::internal::TreatAsReplica(*log);
       DAYBOOK_ASSIGN_OR_RETURN(instance_, cluster::Instance::Open(options_, bus_, stores));
     } else {
       DAYBOOK_ASSIGN_OR_RETURN(instance_, cluster::Instance::Open(options_, bus_, moving_));
@@ -89,6 +92,10 @@ class ClusterLog final : public app::SharedLog,
     served.handler = std::move(handler);
   }
 
+  std::shared_ptr<void> Watch(runtime::internal::LeaderWork work) override {
+    return cluster::internal::InstanceAccess::Watch(*instance_, std::move(work));
+  }
+  absl::Status CheckCurrent(PartitionId partition) const override { return instance_->CheckCurrent(partition); }
   bool LeaderLacks(PartitionId partition, const std::string& model) const override {
     return instance_->stalled_work().waiting[partition].contains(RoleOfModel(model));
   }

@@ -10,12 +10,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/data_directory.h"
+#include "daybook/base/internal/text_file.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/journal_place.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/directory_check.h"
+#include "daybook/topics/internal/cluster/damaged_replicas.h"
 
 namespace daybook::topics::internal {
 namespace {
@@ -55,12 +57,12 @@ absl::StatusOr<std::string> FindMissedRecords(const cluster::InstanceCopyOptions
   return finding;
 }
 
-// Returns none if the directory is damaged or belongs to another journal, which the engine reports.
+// Returns none if the directory belongs to another journal, which the engine reports.
 std::vector<std::size_t> FindExpiredPartitions(const std::string& data_dir, const std::string& journal,
                                                const JournalPlan& plan) {
   const auto stored = store::internal::StoredLogs::Open(data_dir);
   std::vector<std::size_t> expired;
-  for (std::size_t i = 0; i < stored.logs.size() && stored.damage.ok(); ++i) {
+  for (std::size_t i = 0; i < stored.logs.size(); ++i) {
     if (stored.logs[i].reader == nullptr) continue;
     const std::optional<bus::Offset> next = NextOffsetOfLog(stored.logs[i].reader.get(), journal);
     if (!next || *next > plan.ranges[i].end) return {};
@@ -90,6 +92,7 @@ absl::Status RefillExpiredReplica(cluster::InstanceCopyOptions options, const Jo
   absl::Status copied = absl::FailedPreconditionError("a copy needs --data_dir");
   if (!options.data_dir.empty()) {
     options.journal_expires = true;
+    options.verify = VerifyInstanceCopy;
     options.old_data_to = NewExpiredReplicaFolder(options.data_dir);
     copied = cluster::CopyFromInstance(options, bus);
   }
@@ -113,6 +116,7 @@ absl::Status SetExpiredPartitionsAside(const std::string& data_dir, const std::s
   DAYBOOK_ASSIGN_OR_RETURN(const auto locks, store::internal::LockLogs(data_dir));
   const std::filesystem::path aside = NewExpiredReplicaFolder(data_dir);
   for (const std::size_t partition : FindExpiredPartitions(data_dir, journal, plan)) {
+    DAYBOOK_RETURN_IF_ERROR(daybook::internal::ReplaceFile(absl::StrCat(data_dir, "/", kSharePendingFile), ""));
     const std::filesystem::path to = aside / folders[partition];
     std::error_code error;
     store::internal::CreatePrivateFolders(to.parent_path(), error);

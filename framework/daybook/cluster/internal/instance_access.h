@@ -1,0 +1,21 @@
+#ifndef DAYBOOK_CLUSTER_INTERNAL_INSTANCE_ACCESS_H_
+#define DAYBOOK_CLUSTER_INTERNAL_INSTANCE_ACCESS_H_
+
+#include <memory>
+
+#include "daybook/cluster/instance.h"
+#include "daybook/runtime/internal/leader_work.h"
+
+namespace daybook::cluster::internal {
+
+// What the framework needs of an instance, beyond its public methods. Thread safety: as Instance.
+struct InstanceAccess {
+  // As ProgressWatch::Watch. The result may outlive the instance.
+  static std::shared_ptr<void> Watch(Instance& instance, runtime::internal::LeaderWork work);
+  // As ReplicaGuard::needs_restart.
+  static bool NeedsRestart(const Instance& instance);
+};
+
+}  // namespace daybook::cluster::internal
+
+#endif  // DAYBOOK_CLUSTER_INTERNAL_INSTANCE_ACCESS_H_

@@ -1,0 +1,89 @@
+#include "daybook/cluster/internal/redundancy.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <filesystem>
+#include <system_error>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "daybook/base/internal/text_file.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+#include "daybook/store/internal/data_layout.h"
+
+namespace daybook::cluster::internal {
+namespace {
+
+std::size_t CountSound(const Shares& all, int partition) {
+  return static_cast<std::size_t>(
+      absl::c_count_if(all, [partition](const auto& one) { return IsSound(one.second.partitions(partition)); }));
+}
+
+absl::Status ReplicasMissing(const std::string& why) {
+  return WithReason(absl::UnavailableError(why), "REPLICAS_MISSING");
+}
+
+}  // namespace
+
+void NoteShortages(const Shares& all, std::size_t wanted, Timestamp now, v1::Share& own) {
+  if (own.generation() < 0) return;
+  Shares members = all;  // an isolated instance's replicas fall behind, and it sees too few of the others'
+  std::erase_if(members, [](const auto& one) { return one.second.generation() < 0; });
+  for (int i = 0; i < own.partitions_size(); ++i) {
+    std::int64_t since = now.micros();
+    for (const auto& [address, member] : members) {
+      if (const std::int64_t theirs = member.partitions(i).short_since_us(); theirs != 0)
+        since = std::min(since, theirs);
+    }
+    own.mutable_partitions(i)->set_short_since_us(CountSound(members, i) < wanted ? since : 0);
+  }
+}
+
+absl::StatusOr<bool> ShareGate::Open(const v1::Share& own) {
+  has_share_ = own.copies() == 0;
+  if (has_share_) return false;
+  std::error_code error;
+  const bool is_marked = std::filesystem::exists(file_, error);
+  is_filling_ = is_marked || std::ranges::none_of(own.partitions(), &v1::Share::Partition::is_wanted);
+  if (is_filling_ && !is_marked && !file_.empty()) {
+    store::internal::CreatePrivateFolders(std::filesystem::path(file_).parent_path(), error);
+    DAYBOOK_RETURN_IF_ERROR(daybook::internal::ReplaceFile(file_, ""));
+  }
+  return is_filling_;
+}
+
+bool ShareGate::WaitsFor(int partition, const v1::Share& own, const Shares& all, Heard heard) const {
+  const v1::Share::Partition& held = own.partitions(partition);
+  const std::size_t sound = CountSound(all, partition);
+  if (held.is_wanted() && held.is_damaged()) return sound > 0 || heard == Heard::kSome;  // the last one still serves
+  if (held.is_wanted() && !held.is_complete()) return is_filling_ || held.has_files();
+  if (!is_filling_ || sound == 0) return false;
+  // Some of its predecessor's replicas may have gone to other members.
+  return sound < own.copies() && absl::c_any_of(all, [partition](const auto& one) {
+           const v1::Share::Partition& theirs = one.second.partitions(partition);
+           return theirs.is_wanted() && !IsSound(theirs);
+         });
+}
+
+absl::Status ShareGate::Check(const v1::Share& own, const Shares& all, Heard heard) {
+  if (has_share_) return absl::OkStatus();
+  if (own.is_new()) return ReplicasMissing("it has not been given its share of the replicas yet");
+  std::vector<int> missing;
+  for (int i = 0; i < own.partitions_size(); ++i) {
+    if (WaitsFor(i, own, all, heard)) missing.push_back(i);
+  }
+  if (!missing.empty()) {
+    return ReplicasMissing(absl::StrCat(
+        "it waits for replicas of ", missing.size() == 1 ? "partition " : "partitions ", absl::StrJoin(missing, ", "),
+        ". If that lasts, /cluster names the cause. Replace no other instance meanwhile"));
+  }
+  has_share_ = true;
+  std::error_code error;  // a file that stays only makes the next start wait for a plan
+  std::filesystem::remove(file_, error);
+  return absl::OkStatus();
+}
+
+}  // namespace daybook::cluster::internal

@@ -1,0 +1,49 @@
+#ifndef DAYBOOK_CLUSTER_INTERNAL_REDUNDANCY_H_
+#define DAYBOOK_CLUSTER_INTERNAL_REDUNDANCY_H_
+
+#include <cstddef>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "daybook/cluster/internal/duties.h"
+
+namespace daybook::cluster::internal {
+
+// Returns how many sound replicas each partition needs. A full cluster needs none unless its journal expires.
+inline std::size_t ReplicasNeeded(const InstanceOptions& options) {
+  return options.copies == 0 && options.retention != absl::InfiniteDuration() ? 2 : options.copies;
+}
+
+// Times each partition in `own` that has fewer than `wanted` sound replicas among `all`, which includes `own`. The
+// earliest time that a member reports counts, so no restart resets it.
+void NoteShortages(const Shares& all, std::size_t wanted, Timestamp now, v1::Share& own);
+
+// Decides whether a starting instance has its share of the replicas, so that a rollout waits until they exist.
+//
+// An instance that has had its share needs only its files. One that starts empty must get what the plan gives it. A
+// file marks that, because after a restart a part of the share would look like all of it.
+//
+// Thread safety: one thread at a time.
+// Invariant: once an instance has its share, nothing that happens to any replica changes the result.
+class ShareGate {
+ public:
+  // With an empty path, nothing is read or written.
+  explicit ShareGate(std::string file) : file_(std::move(file)) {}
+  // Call it before a replica is created. Returns whether the instance has never had its share.
+  absl::StatusOr<bool> Open(const v1::Share& own);
+  // `all` includes `own`. kUnavailable, reason REPLICAS_MISSING, names the partitions that it waits for.
+  absl::Status Check(const v1::Share& own, const Shares& all, Heard heard);
+
+ private:
+  bool WaitsFor(int partition, const v1::Share& own, const Shares& all, Heard heard) const;
+
+  const std::string file_;
+  bool is_filling_ = false;
+  bool has_share_ = false;
+};
+
+}  // namespace daybook::cluster::internal
+
+#endif  // DAYBOOK_CLUSTER_INTERNAL_REDUNDANCY_H_

@@ -148,13 +148,19 @@ void Service::WhenFresh(std::string_view model, const LogPlaces& places, absl::D
   pipeline_.WhenFresh(model, places, timeout, std::move(done));
 }
 
+absl::Status Service::CheckDetail(std::string_view id) const {
+  if (pipeline_.CheckModel(DetailProjection::kName).ok()) return absl::OkStatus();  // saves parsing the id
+  return pipeline_.CheckRow(DetailProjection::kName,
+                            StreamId(Beneficiary::kCategory, api::CanonicalUuid(id).value_or("")));
+}
+
 absl::Status Service::CheckParked(std::string_view id) const {
   if (models_.ParkedEvents(DetailProjection::kName) == 0) return absl::OkStatus();  // saves parsing the id
   return pipeline_.CheckParked(DetailProjection::kName, api::CanonicalUuid(id).value_or(""));
 }
 
 absl::StatusOr<ShownDetail> Service::Get(const app::Caller& caller, std::string_view id) const {
-  DAYBOOK_RETURN_IF_ERROR(pipeline_.CheckModel(DetailProjection::kName));
+  DAYBOOK_RETURN_IF_ERROR(CheckDetail(id));
   const absl::Status parked = CheckParked(id);
   while (true) {
     const std::string model = models_.ServedVersion(DetailProjection::kName);
@@ -171,7 +177,7 @@ absl::StatusOr<ShownDetail> Service::Get(const app::Caller& caller, std::string_
 }
 
 absl::StatusOr<std::string> Service::Validation(const app::Caller& caller, std::string_view id) const {
-  DAYBOOK_RETURN_IF_ERROR(pipeline_.CheckModel(DetailProjection::kName));
+  DAYBOOK_RETURN_IF_ERROR(CheckDetail(id));
   const absl::Status parked = CheckParked(id);
   absl::StatusOr<Warnings> found = queries_.detail().Validation(id);
   const std::string client_id = found.ok() ? found->client_id : "";

@@ -120,6 +120,7 @@ class Service {
   absl::StatusOr<CompatPage> CompatPageOf(const daybook::app::Caller& caller, const CompatRequest& request) const;
 
  private:
+  absl::Status CheckDetail(std::string_view id) const;
   absl::Status CheckParked(std::string_view id) const;
 
   const daybook::app::Pipeline pipeline_;

@@ -20,7 +20,7 @@ daybook_module(app
           internal/restart_watch.cc internal/role_settings.cc internal/roles.cc internal/service_parts.cc
           internal/admin/console_routes.cc internal/admin/process_routes.cc internal/admin/status_registry.cc
           internal/admin/upcast_page.cc internal/base64.cc internal/admin/operator_gate.cc
-          internal/admin/leader_calls.cc
+          internal/admin/leader_calls.cc internal/engine/peer_channel.cc
           internal/api/authentication.cc internal/api/caller_rules.cc internal/lists/external_scan.cc
           internal/api/access_checks.cc internal/api/access_rules.cc internal/api/api.cc internal/api/event_history.cc
           internal/api/grpc_api.cc internal/api/grpc_batch.cc internal/api/grpc_command.cc internal/api/grpc_history.cc
@@ -31,6 +31,7 @@ daybook_module(app
           internal/lists/list_cursors.cc internal/lists/list_fields.cc internal/lists/list_index.cc
           internal/lists/list_pages.cc internal/lists/list_scans.cc internal/lists/text_folding.cc
           internal/engine/command_gate.cc internal/engine/held_saga.cc internal/engine/ticker.cc
+          internal/engine/model_gates.cc
           internal/engine/local_log.cc internal/engine/log_backend.cc internal/engine/remote_log.cc
           internal/engine/replicated_log.cc internal/engine/stored_log.cc internal/engine/engine_core.cc
           internal/startup/assembly.cc internal/startup/listeners.cc internal/startup/model_lineage.cc

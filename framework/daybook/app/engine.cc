@@ -59,7 +59,9 @@ void Engine::Stop(absl::Duration grace) { core_->Stop(grace); }
 
 bool Engine::is_shared() const { return core_->backend().kind() != LogBackend::Kind::kLocal; }
 bool Engine::has_external_events() const { return core_->backend().kind() == LogBackend::Kind::kRemote; }
-bool Engine::has_whole_log() const { return core_->backend().has_whole_log(); }
+bool Engine::has_whole_log() const {
+  return !has_external_events() && core_->backend().kind() != LogBackend::Kind::kPartial;
+}
 const DataDirectory& Engine::directory() const { return core_->backend().opened().directory; }
 store::KeyValue& Engine::read_models() { return *core_->backend().opened().read_models; }
 std::vector<store::OpenStore> Engine::stores() const { return core_->backend().opened().stores; }
@@ -85,7 +87,7 @@ const std::vector<internal::AggregatePart>& Engine::aggregates() const { return 
 void Engine::WithholdReads() { core_->WithholdReads(); }
 void Engine::ResumeReads() { core_->ResumeReads(); }
 std::atomic<std::uint64_t>& Engine::rewrites() { return core_->rewrites(); }
-absl::Status Engine::CheckPartitions() const { return core_->CheckPartitions(); }
+absl::Status Engine::CheckPartitions() const { return core_->gates().CheckPartitions(); }
 absl::StatusOr<runtime::CommandOutcome> Engine::FindOutcome(PartitionId partition, CommandId id) {
   return core_->FindOutcome(partition, id);
 }

@@ -9,6 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "daybook/app/identifiers.h"
 #include "daybook/app/internal/api/access_rules.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/internal/engine/model_check.h"
 #include "daybook/app/key_reuse.h"
 #include "daybook/app/read_model_status.h"
@@ -278,9 +279,17 @@ absl::Status Pipeline::CheckModel(std::string_view model) const {
   return CheckCaughtUp(model);
 }
 
+absl::Status Pipeline::CheckRow(std::string_view model, const StreamId& stream) const {
+  absl::Status whole = CheckModel(model);
+  if (impl_->engine == nullptr) return whole;
+  internal::ModelGates& gates = internal::EngineCore::Of(*impl_->engine).gates();
+  if (!gates.MayServeRows(whole)) return whole;
+  return impl_->Reword(gates.CheckRow(model, stream), impl_->models.ServedVersion(model));
+}
+
 absl::Status Pipeline::CheckCaughtUp(std::string_view model) const {
-  if (impl_->engine != nullptr && !impl_->engine->has_whole_log() && impl_->models.External(model) == nullptr) {
-    DAYBOOK_RETURN_IF_ERROR(impl_->engine->CheckPartitions());
+  if (impl_->engine != nullptr) {
+    DAYBOOK_RETURN_IF_ERROR(internal::EngineCore::Of(*impl_->engine).gates().CheckPartitionsOf(model));
   }
   const auto flag = impl_->caught_up.find(model);
   const bool has_flag = flag != impl_->caught_up.end();  // a version that was removed has none

@@ -132,6 +132,9 @@ class Pipeline {
   // Returns CATCHING_UP, READ_MODEL_STOPPED or ERASURES_MISSING if the read model must not be read. Takes no lock while
   // all is well. Precondition (checked): the service has this read model.
   absl::Status CheckModel(std::string_view model) const;
+  // Like CheckModel, for a row that only the events of `stream` change. With --copies, CheckModel fails with
+  // PARTITION_UNAVAILABLE while any partition is unavailable, whereas this needs only the stream's partition.
+  absl::Status CheckRow(std::string_view model, const StreamId& stream) const;
   // Returns UNKNOWN_READ_MODEL unless callers can wait for each of these read models.
   absl::Status CheckModelNames(const std::vector<std::string>& names) const;
   // Returns CHANGES_PARKED if events of the aggregate `id` are parked. Call it before reading the row, but reveal the

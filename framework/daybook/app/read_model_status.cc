@@ -17,6 +17,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/process/todo_list.h"
+#include "daybook/projection/internal/partial_progress.h"
 
 namespace daybook::app {
 
@@ -174,7 +175,7 @@ absl::Status ReadinessForCallers(const projection::ProjectionRunner& runner) {
   if (!absl::IsUnavailable(all)) return all;  // ready, or one has stopped
   bool todo_list_is_behind = false;
   for (const projection::ProjectionStatus& status : runner.Status()) {
-    if (status.caught_up || !status.served || status.is_external) continue;
+    if (projection::internal::HasAllReachable(status) || !status.served || status.is_external) continue;
     if (!IsTodoList(status.name)) return all;
     todo_list_is_behind = true;
   }

@@ -89,8 +89,8 @@ absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Call
       impl_->waker, std::make_unique<internal::TodoScopes>(category, partition_, interval));
   DAYBOOK_RETURN_IF_ERROR(impl_->models.Follow(todo, news));
   kind->todo = todo;
-  kind->agenda.emplace(category, *kind->model, std::move(news), impl_->own, *impl_->options.clock,
-                       code.has_local_inputs ? Impl::Agenda::Order::kPerPartition : Impl::Agenda::Order::kCausal);
+  kind->agenda.emplace(category, *kind->model, std::move(news), impl_->own, *impl_->options.clock, code);
+  kind->progress = std::make_unique<internal::ProcessProgress>(*this, category);
   // Only a request tells the operations of the process's aggregate.
   const auto probe =
       runtime::internal::CaptureRequest(partition_, [&] { take("probe", v1::ProcessAnswer(), {}, nullptr); });
@@ -170,6 +170,7 @@ void ProcessRunner::Impl::Run(const std::stop_token& stop) {
     ++first_kind;
     for (std::size_t i = 0; i < kinds.size(); ++i) {
       const auto& kind = kinds[(first_kind + i) % kinds.size()];
+      kind->progress->NoteRound();
       if (kind->agenda->Update()) Look(*kind);
       AdvanceLanes(*kind);
       if (!own.has_any()) BeginAnew(*kind);  // the new leader reports what fails
@@ -195,6 +196,7 @@ void ProcessRunner::Impl::TakeResults() {
 }
 
 void ProcessRunner::Impl::TakeResult(Result result) {
+  if (result.target) --sending[*result.target];
   if (result.side == Side::kCalls) return TakeCallResult(std::move(result));
   Kind& kind = *result.kind;
   Turns& turns = kind.turns[static_cast<std::size_t>(result.side)];
@@ -392,9 +394,23 @@ void ProcessRunner::Impl::Launch() {
   ++in_flight;
 }
 
+absl::Status ProcessRunner::Impl::ReserveTarget(const StreamId& stream, Result& result) {
+  const absl::StatusOr<PartitionId> target = partition.PartitionOf(stream);
+  if (!target.ok()) return absl::OkStatus();  // the command fails by itself
+  if (sending[*target] >= options.in_flight_max) DAYBOOK_RETURN_IF_ERROR(own.missing().Check(*target));
+  ++sending[*target];
+  result.target = *target;
+  return absl::OkStatus();
+}
+
+// Commands that wait for a missing partition have their own limit, so that they do not block other work.
 bool ProcessRunner::Impl::IsFull() const {
+  std::size_t waiting = 0;
+  for (const PartitionId missing : own.missing().partitions()) {
+    if (const auto found = sending.find(missing); found != sending.end()) waiting += found->second;
+  }
   absl::MutexLock lock(&mu);
-  return in_flight >= options.in_flight_max;
+  return in_flight - std::min(in_flight, waiting) >= options.in_flight_max;
 }
 
 void ProcessRunner::Impl::Return(Result result) {
@@ -446,6 +462,8 @@ void ProcessRunner::Impl::SendCommand(Kind& kind, const std::string& name, const
     if (took_effect.ok()) result.answer = std::move(answer);
     return Return(std::move(result));
   }
+  result.status = ReserveTarget(command.stream, result);
+  if (!result.status.ok()) return Return(std::move(result));
   Launch();
   runtime::OutcomeHandler done = [this, result, answer](const absl::StatusOr<CommandOutcome>& outcome) mutable {
     if (!outcome.ok() && (IsTransient(outcome.status()) || IsUnknownElsewhere(outcome.status()))) {

@@ -1,14 +1,17 @@
 #ifndef DAYBOOK_PROCESS_SAGA_H_
 #define DAYBOOK_PROCESS_SAGA_H_
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 #include <variant>
 #include <vector>
 
 #include "daybook/core/reaction.h"
+#include "daybook/process/internal/saga_inputs.h"
 #include "daybook/process/internal/saga_machine.h"
 #include "daybook/process/saga_step.h"
 #include "daybook/v1/saga.pb.h"
@@ -141,6 +144,29 @@ class Saga {
   }
 };
 
+namespace internal {
+
+// This does not match a class that derives from a saga, which may have other routes.
+template <class Definition, class... Es, class... As>
+struct Slots<Saga<Definition>, std::variant<Es...>, As...> {
+  struct Derived : Saga<Definition> {};
+  template <class E>
+  static constexpr bool HasOwnRoute() {
+    if constexpr (daybook::internal::IsAlternativeOf<E, typename AwaitedEvents<Definition>::Type>::value)
+      return HasKeyOf<Definition, E>;
+    return false;
+  }
+
+  static std::vector<std::unique_ptr<InputSlot>> New() {
+    std::vector<std::unique_ptr<InputSlot>> slots = Slots<Derived, std::variant<Es...>, As...>::New();
+    if ((HasOwnRoute<Es>() || ...)) return slots;
+    const KeyedInputs inputs = {{std::string_view(As::kCategory)...}, std::is_void_v<typename Definition::CancelsOn>};
+    for (auto& slot : slots) slot = std::make_unique<KeyedSlot>(std::move(slot), inputs);
+    return slots;
+  }
+};
+
+}  // namespace internal
 }  // namespace daybook::process
 
 #endif  // DAYBOOK_PROCESS_SAGA_H_

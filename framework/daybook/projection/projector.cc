@@ -12,6 +12,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/packed_position.h"
+#include "daybook/projection/internal/partial_progress.h"
 #include "daybook/projection/internal/projector_impl.h"
 #include "daybook/projection/internal/worker.h"
 
@@ -24,6 +25,9 @@ absl::Status NoSuchProjection(std::string_view name) {
 }
 
 using internal::ProgressBoard;
+
+// After a start, every remote partition is unreachable until its holder first responds.
+constexpr absl::Duration kFirstResponseWait = absl::Seconds(10);
 
 // A projection's rows taken together: positions are numbers of events.
 struct Progress {
@@ -111,6 +115,7 @@ absl::Status ProjectionRunner::AddBody(std::unique_ptr<internal::ProjectionBody>
   body->SetPartitions(static_cast<std::uint32_t>(impl_->sources.size()));
   impl_->workers.push_back(std::make_unique<internal::Worker>(
       index, std::move(body), impl_->sources, impl_->options.partition, impl_->models, table, impl_->board));
+  impl_->was_ready.emplace_back(false);
   impl_->board.SetParked(index, impl_->workers.back()->parked());
   return absl::OkStatus();
 }
@@ -137,6 +142,7 @@ void ProjectionRunner::Index(std::string_view name, const internal::RowIndex& in
 void ProjectionRunner::Start() {
   DAYBOOK_CHECK(!impl_->started, "a runner starts once");
   impl_->started = true;
+  impl_->started_at = impl_->options.clock->Monotonic();
   internal::Worker::Settings settings;
   settings.limits = {impl_->options.batch_events_max, impl_->options.batch_bytes_max};
   settings.known_elsewhere = [impl = impl_.get()](std::string_view type) { return impl->KnownElsewhere(type); };
@@ -187,6 +193,20 @@ void ProjectionRunner::Impl::Expedite(const LogPlaces& places) const {
     store::MovableLog* const movable = log < owned_sources.size() ? owned_sources[log]->movable() : nullptr;
     if (movable != nullptr) movable->Expedite(place.position);
   }
+}
+
+absl::Status ProjectionRunner::Impl::OnlyUnreachable(std::span<const ProgressBoard::Row> rows) const {
+  absl::Status unreachable;
+  if (owned_sources.empty() || std::ranges::none_of(rows, &ProgressBoard::Row::CaughtUp)) return unreachable;
+  if (options.clock->Monotonic() - started_at < kFirstResponseWait) return unreachable;
+  for (const ProgressBoard::Row& row : rows) {
+    if (row.CaughtUp()) continue;
+    const store::MovableLog* const log = owned_sources[row.log]->movable();
+    const absl::Status reach = log == nullptr ? absl::OkStatus() : log->CheckReachable();
+    if (reach.ok() || !row.error.ok()) return absl::OkStatus();
+    unreachable.Update(reach);
+  }
+  return unreachable;
 }
 
 const internal::ParkedEvents* ProjectionRunner::Impl::ParkedOf(std::string_view name) const {
@@ -341,6 +361,10 @@ std::vector<ProjectionStatus> ProjectionRunner::Status() const {
       status.waiting = impl_->workers[i]->stall(*impl_->options.clock);
       if (status.waiting.ok()) status.waiting = impl_->workers[i]->waiting();
     }
+    if (!status.caught_up) {  // internal::HasAllReachable relies on this reason
+      if (internal::HasAllReachable(status)) status.waiting = WithReason(status.waiting, "CATCHING_UP");
+      if (absl::Status only = impl_->OnlyUnreachable(own); !only.ok()) status.waiting = std::move(only);
+    }
     status.parked = own.front().parked->Count();
     status.served = !impl_->versions.IsIdle(status.name);
     status.time_left = TimeLeft(row, log_end, *impl_->options.clock);
@@ -357,12 +381,14 @@ absl::Status ProjectionRunner::Readiness() const {
   const std::size_t logs = impl_->sources.size();
   for (std::size_t i = 0; i < impl_->workers.size(); ++i) {
     const std::string& name = rows[i * logs].name;
-    const Progress row = Sum(std::span(rows).subspan(i * logs, logs));
+    const std::span<const ProgressBoard::Row> own = std::span(rows).subspan(i * logs, logs);
+    const Progress row = Sum(own);
+    if (!row.caught_up && !impl_->OnlyUnreachable(own).ok()) impl_->was_ready[i] = true;
     if (impl_->versions.IsIdle(name)) continue;
     if (!row.error.ok()) {
       const std::string reason = ReasonOf(row.error);
       stopped.push_back(absl::StrCat(name, ": ", reason, reason.empty() ? "" : ": ", row.error.message()));
-    } else if (!row.caught_up) {
+    } else if (!row.caught_up && !impl_->was_ready[i]) {
       std::string why = row.started ? absl::StrCat(name, " is at ", row.position.value(), " of ", row.start_end.value())
                                     : absl::StrCat(name, " has not started");
       const absl::Status waiting = impl_->workers[i]->waiting();

@@ -100,7 +100,7 @@ absl::Status ErasureList::CatchUp(absl::Duration lag_max) {
 absl::Status ErasureList::CatchUp(PartitionId partition, absl::Duration lag_max) {
   if (!rules_.has_erasing_types()) return absl::OkStatus();
   store::EventStore& log = *logs_[partition.value()];
-  if (is_movable_) return SearchMovable(partition.value(), *store::MovableLog::Of(log), lag_max);
+  if (is_movable_) return SearchMovable(partition.value(), movable(partition.value()), lag_max);
   const Position end = log.DurableWatermark();
   if (searched_[partition.value()] >= end.value()) return absl::OkStatus();
   const absl::MutexLock lock(&search_mu_);

@@ -92,6 +92,8 @@ class ErasureList {
       ABSL_LOCKS_EXCLUDED(record_mu_);
   absl::StatusOr<std::vector<ErasureNote>> AllSwept() const;
   const std::vector<store::EventStore*>& logs() const { return logs_; }
+  // Precondition: the replicas come and go.
+  store::MovableLog& movable(std::size_t partition) const { return *store::MovableLog::Of(*logs_[partition]); }
 
  private:
   using Key = std::pair<std::int64_t, std::uint64_t>;  // the time and the packed place

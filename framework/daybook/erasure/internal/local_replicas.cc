@@ -38,7 +38,7 @@ absl::Status CheckNoLeftovers(const std::filesystem::path& folder,
 std::set<std::size_t> LocalReplicas::PartitionsOnDisk() const {
   std::set<std::size_t> partitions;
   for (std::size_t i = 0; i < list_.logs().size(); ++i) {
-    if (store::MovableLog::Of(*list_.logs()[i])->is_on_disk()) partitions.insert(i);
+    if (list_.movable(i).is_on_disk()) partitions.insert(i);
   }
   return partitions;
 }
@@ -68,10 +68,10 @@ absl::StatusOr<LocalReplicas::Held> LocalReplicas::HoldAndCompare() {
   Held held;
   std::set<std::size_t> arrived;
   for (std::size_t i = 0; i < compared_.size(); ++i) {
-    held.push_back(store::MovableLog::Of(*list_.logs()[i])->replica());
+    held.push_back(list_.movable(i).replica());
     // Locking the weak pointer could revive a replica that is being closed.
     const bool is_other = compared_[i].owner_before(held[i]) || held[i].owner_before(compared_[i]);
-    const bool has_left_unseen = unseen_.contains(i) && !store::MovableLog::Of(*list_.logs()[i])->is_on_disk();
+    const bool has_left_unseen = unseen_.contains(i) && !list_.movable(i).is_on_disk();
     if (held[i] != nullptr ? is_other : has_left_unseen) arrived.insert(i);
   }
   const std::uint64_t marks = list_.sweep_marks();

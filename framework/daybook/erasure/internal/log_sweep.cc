@@ -135,7 +135,7 @@ class LogSweep {
   // longer has its rows in the to-do lists.
   absl::Status CheckReplicasAreCurrent() const {
     for (std::size_t i = 0; i < held_.size(); ++i) {
-      const store::MovableLog& log = *store::MovableLog::Of(*list_.logs()[i]);
+      const store::MovableLog& log = list_.movable(i);
       const Position end = log.DurableWatermark();
       if (held_[i] == nullptr || (log.replica() == held_[i] && held_[i]->DurableWatermark() >= end)) continue;
       return absl::UnavailableError(absl::StrCat("the replica of partition ", i, " is moving"));

@@ -101,13 +101,12 @@ absl::Status ModelFeeds::Open(const std::vector<std::string>& models,
     origins[mark.partition][mark.model] = stored.value_or(Position());
   }
   for (std::uint32_t i = 0; i < origins.size(); ++i) {
-    store::MovableLog::Of(*list_.logs()[i])
-        ->WrapModelFeeds(
-            [this, models, i](const std::string& model, Position from, std::unique_ptr<store::Subscription> stored) {
-              if (std::ranges::count(models, model) == 0) return stored;
-              return std::unique_ptr<store::Subscription>(
-                  std::make_unique<Feed>(*this, model, LogPlace{PartitionId(i), from}, std::move(stored)));
-            });
+    list_.movable(i).WrapModelFeeds(
+        [this, models, i](const std::string& model, Position from, std::unique_ptr<store::Subscription> stored) {
+          if (std::ranges::count(models, model) == 0) return stored;
+          return std::unique_ptr<store::Subscription>(
+              std::make_unique<Feed>(*this, model, LogPlace{PartitionId(i), from}, std::move(stored)));
+        });
   }
   const absl::MutexLock lock(&mu_);
   origins_ = std::move(origins);

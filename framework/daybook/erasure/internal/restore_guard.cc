@@ -175,13 +175,15 @@ void RestoreGuard::Add(const std::vector<ErasureNote>& notes) {
 absl::Status RestoreGuard::Update() {
   if (path_.empty()) return absl::OkStatus();
   const absl::MutexLock lock(&update_mu_);
-  for (std::size_t left = std::min(watched_.size(), kWatchedPerUpdate); left > 0; --left) {
+  absl::Status watched;  // a stream that cannot be read does not keep new erasures from the register
+  for (std::size_t left = std::min(watched_.size(), kWatchedPerUpdate); left > 0 && watched.ok(); --left) {
     auto next = watched_.upper_bound(last_watched_);
     if (next == watched_.end()) next = watched_.begin();
     last_watched_ = next->first;
-    DAYBOOK_RETURN_IF_ERROR(Watch({last_watched_, next->second}));
+    watched = Watch({last_watched_, next->second});
   }
-  return WriteRegister();
+  DAYBOOK_RETURN_IF_ERROR(WriteRegister());
+  return watched;
 }
 
 absl::Status RestoreGuard::WriteRegister() {

@@ -22,6 +22,7 @@
 #include "daybook/erasure/internal/stream_search.h"
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/store/rocks/internal/directory_check.h"
+#include "daybook/v1/process.pb.h"
 
 namespace daybook::erasure::internal {
 namespace {
@@ -211,7 +212,7 @@ absl::StatusOr<Revision> TrackedLog::CutoffOf(std::string_view stream, ReadOf re
   if (!is_process && !rules_.IsErasable(stream)) return hidden_.Before(stream);
   if (!is_compared_) return absl::UnavailableError("The erasure register has not been compared with the log yet.");
   if (is_process) {
-    DAYBOOK_RETURN_IF_ERROR(list_.CatchUp(kRemoteLagMax));
+    DAYBOOK_RETURN_IF_ERROR(CatchUpFor(StreamId::Parse(stream).value_or(StreamId())));
     return hidden_.Before(stream);
   }
   DAYBOOK_ASSIGN_OR_RETURN(const PartitionId partition,
@@ -250,8 +251,24 @@ absl::StatusOr<bool> TrackedLog::Filters(const StreamId& stream) {
   return hidden_.Before(stream.text()) != Revision();
 }
 
+absl::Status TrackedLog::CatchUpFor(const StreamId& process) {
+  absl::Status all = list_.CatchUp(kRemoteLagMax);
+  if (!is_partial_ || !absl::IsUnavailable(all)) return all;
+  DAYBOOK_ASSIGN_OR_RETURN(const auto loaded, engine_.commander(process.category()).Load(process.key()));
+  const auto& state = dynamic_cast<const v1::ProcessState&>(*loaded);
+  // The state has the last input from each partition. An outbox has no inputs, and shares its aggregate's partition.
+  DAYBOOK_ASSIGN_OR_RETURN(const PartitionId own, engine_.partition().PartitionOf(process));
+  std::vector<PartitionId> sources = {own};
+  if (state.position() != 0) sources.emplace_back();
+  for (const std::uint64_t input : state.positions()) sources.push_back(Unpack(input).partition);
+  for (const PartitionId source : sources) {
+    DAYBOOK_RETURN_IF_ERROR(source.value() < list_.logs().size() ? list_.CatchUp(source, kRemoteLagMax) : all);
+  }
+  return absl::OkStatus();
+}
+
 bool TrackedLog::WithholdsCall(const StreamId& process, std::string_view call_id) {
-  return !is_compared_ || !list_.CatchUp(kRemoteLagMax).ok() || lost_.WithholdsCallsOf(process) ||
+  return !is_compared_ || !CatchUpFor(process).ok() || lost_.WithholdsCallsOf(process) ||
          processes_.IsStale(process, call_id);
 }
 

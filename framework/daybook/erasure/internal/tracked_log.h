@@ -88,6 +88,8 @@ class TrackedLog final : public app::internal::ErasedData {
   void OnRecording(const std::vector<ErasureNote>& erasures);
   // With --copies: searches only the partitions that can affect the stream.
   absl::StatusOr<Revision> CutoffOf(std::string_view stream, ReadOf read);
+  // Searches for erasures. It fails only for a partition from which the process instance may have values.
+  absl::Status CatchUpFor(const StreamId& process);
   bool WithholdsCall(const StreamId& process, std::string_view call_id);
   void Follow() ABSL_LOCKS_EXCLUDED(mu_);
   std::string DescribeLost() const;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -39,6 +40,8 @@ bool PartitionSync::awaits_leader() const {
 
 absl::Status PartitionSync::CheckLeader(const std::function<bool(PartitionId)>& lacks_model) {
   if (MonotonicNow() - moved_at_ < kFailoverPatience && !lacks_model(partition_)) return absl::OkStatus();
+  // Without the partition, the engine refuses just the reads that need it.
+  DAYBOOK_RETURN_IF_ERROR(app::internal::EngineCore::Of(model_.engine).backend().CheckReachable(partition_));
   highest_shown_ = std::max(highest_shown_.load(), KnownEnd().value());
   return absl::UnavailableError(
       absl::StrCat("the leader of partition ", partition_.value(),

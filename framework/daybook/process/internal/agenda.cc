@@ -24,18 +24,26 @@ Timestamp RecordedAt(std::string_view value) {
   return codec::DecodeEnvelope(todo.input().envelope()).value_or(EventMetadata()).recorded_at;
 }
 
+std::optional<KeyedInputs> KeyedInputsOf(const StepCode& code) {
+  if (code.new_slots == nullptr) return std::nullopt;
+  const auto slots = code.new_slots();
+  const auto* const keyed = slots.empty() ? nullptr : dynamic_cast<const KeyedSlot*>(slots.front().get());
+  return keyed == nullptr ? std::nullopt : std::optional(keyed->inputs());
+}
+
 }  // namespace
 
-Agenda::Agenda(std::string category, projection::ReadModel list, std::shared_ptr<ListNews> news,
-               const OwnProcesses& own, const Clock& clock, Order order)
+Agenda::Agenda(std::string category, projection::ReadModel list, std::shared_ptr<ListNews> news, OwnProcesses& own,
+               const Clock& clock, const StepCode& code)
     : category_(std::move(category)),
       list_(std::move(list)),
       news_(std::move(news)),
       own_(own),
-      order_(order),
+      order_(code.has_local_inputs ? Order::kPerPartition : Order::kCausal),
+      keyed_(KeyedInputsOf(code)),
       timers_(clock),
-      needed_(own.logs()) {
-  news_->SetOrdered(order == Order::kCausal);
+      needed_(own.logs(), own.missing()) {
+  news_->SetOrdered(order_ == Order::kCausal);
 }
 
 bool Agenda::Update() {
@@ -44,6 +52,7 @@ bool Agenda::Update() {
   for (const LogPlace& place : news.missed) RaiseTo(place, shown_);
   if (own_version_ && !news.missed.empty()) Begin(shown_);
   for (ListNews::Batch& batch : news.batches) Add(std::move(batch));
+  FollowMissing();
   news_->SetWaiting(own_.has_any() && IsWaitingForList());
   if (!own_.has_any() || !IsPast(stored_, own_.ends()) || !HasOwnRows()) return false;
   if (own_version_ != own_.version()) {
@@ -52,6 +61,27 @@ bool Agenda::Update() {
   }
   if (unread_ && IsPast(stored_, *unread_)) FindCallees();
   if (inputs_.size() > 1) FindWhatCanBeGiven();
+  return true;
+}
+
+void Agenda::FollowMissing() {
+  const bool has_returned = !std::ranges::includes(own_.missing().partitions(), missing_);
+  missing_ = own_.missing().partitions();
+  if (!has_returned) return;
+  given_.clear();
+  needed_.Forget();
+  if (has_held_back_) Begin(shown_);
+}
+
+bool Agenda::HoldsBack(std::string_view process_key) {
+  if (missing_.empty() || order_ == Order::kPerPartition) return false;
+  if (keyed_ && keyed_->has_revision) process_key = process_key.substr(0, process_key.rfind('/'));
+  const auto is_present = [&](std::string_view category) {
+    const absl::StatusOr<PartitionId> source = own_.partition().PartitionOf(StreamId(category, process_key));
+    return source.ok() && !missing_.contains(*source);
+  };
+  if (keyed_ && std::ranges::all_of(keyed_->categories, is_present)) return false;
+  has_held_back_ = true;
   return true;
 }
 
@@ -72,6 +102,7 @@ LogPlaces Agenda::StoredInFull() const {
 
 void Agenda::Begin(const LogPlaces& told) {
   ++begun_;
+  has_held_back_ = false;
   inputs_.clear();
   commands_.clear();
   calls_.clear();
@@ -227,8 +258,10 @@ std::optional<TodoRow> Agenda::NextDeadline(Timestamp now) {
     if (!key) break;
     if (!own_.Has(category_, ReadDeadlineKey(*key).process_key)) continue;
     if (!key->ends_with(kSagaTimeout)) return TodoRow{*std::move(key), ""};
+    if (HoldsBack(ReadDeadlineKey(*key).process_key)) continue;
     timeouts_.emplace_back(*std::move(key), EndsOf(own_.logs()));
   }
+  while (!timeouts_.empty() && HoldsBack(ReadDeadlineKey(timeouts_.front().first).process_key)) timeouts_.pop_front();
   if (timeouts_.empty() || !HasGivenInputsUpTo(timeouts_.front().second)) return std::nullopt;
   TodoRow row = {std::move(timeouts_.front().first), ""};
   timeouts_.pop_front();
@@ -237,6 +270,7 @@ std::optional<TodoRow> Agenda::NextDeadline(Timestamp now) {
 
 bool Agenda::HasGivenInputsUpTo(const LogPlaces& ends) const {
   return std::all_of(inputs_.begin(), inputs_.end(), [&](const Inputs& inputs) {
+    if (missing_.contains(inputs.partition)) return true;
     const Position end = In(inputs.partition, ends);
     if (const TodoRow* const row = inputs.rows.first()) return ReadPlace(row->key).position > end;
     return std::max(In(inputs.partition, shown_), In(inputs.partition, stored_)) >= end && inputs.rows.HasAllUpTo(end);
@@ -244,10 +278,12 @@ bool Agenda::HasGivenInputsUpTo(const LogPlaces& ends) const {
 }
 
 std::optional<TodoRow> Agenda::NextInput() {
+  if (!missing_.empty() && order_ == Order::kCausal && !keyed_) return std::nullopt;  // all instances wait
   while (Inputs* const inputs = FirstInput()) {
     TodoRow row = inputs->rows.Take();
     inputs->first_at.reset();
-    if (own_.Has(category_, ReadProcessKey(row.value))) return row;
+    const std::string_view key = ReadProcessKey(row.value);
+    if (own_.Has(category_, key) && !HoldsBack(key)) return row;
   }
   return std::nullopt;
 }
@@ -255,6 +291,7 @@ std::optional<TodoRow> Agenda::NextInput() {
 Agenda::Inputs* Agenda::FirstInput() {
   Inputs* first = nullptr;
   for (Inputs& inputs : inputs_) {
+    if (missing_.contains(inputs.partition)) continue;
     inputs.rows.Refill(list_, In(inputs.partition, stored_));
     const TodoRow* const row = inputs.rows.first();
     if (inputs_.size() == 1) return row == nullptr ? nullptr : &inputs;
@@ -273,8 +310,9 @@ bool Agenda::CanBeGiven(const Inputs& inputs) const {
 }
 
 bool Agenda::HasMoreInputs() {
-  return std::any_of(inputs_.begin(), inputs_.end(),
-                     [&](const Inputs& inputs) { return inputs.rows.MayHaveBehind(In(inputs.partition, given_)); });
+  return std::any_of(inputs_.begin(), inputs_.end(), [&](const Inputs& inputs) {
+    return !missing_.contains(inputs.partition) && inputs.rows.MayHaveBehind(In(inputs.partition, given_));
+  });
 }
 
 void Agenda::FindWhatCanBeGiven() {
@@ -291,7 +329,7 @@ void Agenda::FindWhatCanBeGiven() {
       needed_.Begin();
     }
     const LogPlaces* const needed = needed_.Ends();
-    if (needed == nullptr || !IsPast(shown_, *needed)) return;
+    if (needed == nullptr || !IsPast(shown_, own_.missing().RemoveFrom(*needed))) return;
     for (const LogPlace& place : next_) RaiseTo(place, given_);
     causes_ = *needed;
     needed_.Forget();

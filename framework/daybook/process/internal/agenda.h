@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -22,6 +23,7 @@
 #include "daybook/process/internal/list_front.h"
 #include "daybook/process/internal/list_news.h"
 #include "daybook/process/internal/own_processes.h"
+#include "daybook/process/internal/saga_inputs.h"
 #include "daybook/process/internal/todo.h"
 #include "daybook/projection/read_model.h"
 
@@ -34,14 +36,13 @@ namespace daybook::process::internal {
 //   while (std::optional<TodoRow> event = agenda.NextInput()) …
 //
 // Thread safety: one thread.
+// Invariant: an instance that can have an input in a missing partition gets no input and no step timeout. These stay
+// in the list, which is read again when a partition returns.
 class Agenda {
  public:
-  // The order in which it gives the events of several partitions.
-  enum class Order : bool { kCausal, kPerPartition };
-
   // `news` follows the list. `own` and `clock` outlive it.
-  Agenda(std::string category, projection::ReadModel list, std::shared_ptr<ListNews> news, const OwnProcesses& own,
-         const Clock& clock, Order order);
+  Agenda(std::string category, projection::ReadModel list, std::shared_ptr<ListNews> news, OwnProcesses& own,
+         const Clock& clock, const StepCode& code);
 
   // Takes the news. False: nothing can be given yet, because the list does not show what was done for these processes.
   bool Update();
@@ -72,6 +73,8 @@ class Agenda {
   bool is_waiting() const { return needed_.is_waiting(); }
 
  private:
+  // The order in which it gives the events of several partitions.
+  enum class Order : bool { kCausal, kPerPartition };
   // The events of one partition.
   struct Inputs {
     PartitionId partition;
@@ -98,6 +101,9 @@ class Agenda {
   Inputs* FirstInput();
   bool CanBeGiven(const Inputs& inputs) const;
   bool HasMoreInputs();
+  void FollowMissing();
+  // Returns whether the instance must wait for a missing partition. If so, its rows are read again afterwards.
+  bool HoldsBack(std::string_view process_key);
   bool HasGivenInputsUpTo(const LogPlaces& ends) const;
   // Moves `given_` on.
   void FindWhatCanBeGiven();
@@ -107,6 +113,7 @@ class Agenda {
   const std::shared_ptr<ListNews> news_;
   const OwnProcesses& own_;
   const Order order_;
+  const std::optional<KeyedInputs> keyed_;  // nullopt: a key does not tell where its inputs are
 
   int begun_ = 0;
   std::optional<std::uint64_t> own_version_;  // what it has begun for
@@ -127,6 +134,8 @@ class Agenda {
   LogPlaces causes_;  // all their causes are up to here
   LogPlaces next_;    // up to here once the list shows all that is `needed_`: then it has everything that came before
   CatchUp needed_;    // them, whatever the partition
+  std::set<PartitionId> missing_;  // `given_` says nothing of the causes in these
+  bool has_held_back_ = false;
 };
 
 }  // namespace daybook::process::internal

@@ -15,6 +15,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "daybook/process/internal/held_work.h"
+#include "daybook/process/internal/process_progress.h"
 #include "daybook/process/internal/todo.h"
 
 namespace daybook::process::internal {
@@ -26,6 +27,7 @@ struct QueuedCall {
   std::string destination;
   std::uint32_t failures = 0;
   HeldWork::Handle held;
+  ProcessProgress::Unanswered unanswered = {};
 };
 
 // Decides in which order the calls of one process manager to one name are made.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "daybook/base/clock.h"
+
 namespace daybook::process::internal {
 
 LogPlaces EndsOf(const std::vector<runtime::Partition*>& logs) {
@@ -22,6 +24,8 @@ bool IsPast(const LogPlaces& places, const LogPlaces& others) {
 }
 
 void CatchUp::Begin() {
+  constexpr absl::Duration kBarrierWait = absl::Seconds(5);
+  overdue_at_ = MonotonicNow() + kBarrierWait;
   ends_.reset();
   asked_.clear();
   for (runtime::Partition* const log : *logs_) asked_.push_back(log->AskForAll());
@@ -31,7 +35,10 @@ const LogPlaces* CatchUp::Ends() {
   if (!has_begun()) return nullptr;
   if (ends_.has_value()) return &*ends_;
   for (std::size_t i = 0; i < asked_.size(); ++i) {
-    if (!(*logs_)[i]->HasArrived(asked_[i])) return nullptr;
+    const runtime::Partition& log = *(*logs_)[i];
+    if (log.HasArrived(asked_[i]) || missing_->Has(log.options().partition)) continue;
+    if (MonotonicNow() >= overdue_at_) missing_->NoteOverdue(i, asked_[i]);
+    return nullptr;
   }
   ends_ = EndsOf(*logs_);
   return &*ends_;

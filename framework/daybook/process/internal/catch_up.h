@@ -5,7 +5,9 @@
 #include <optional>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "daybook/core/log_place.h"
+#include "daybook/process/internal/missing_logs.h"
 #include "daybook/runtime/partition.h"
 
 namespace daybook::process::internal {
@@ -17,7 +19,7 @@ LogPlaces EndsOf(const std::vector<runtime::Partition*>& logs);
 bool IsPast(const LogPlaces& places, const LogPlaces& others);
 
 // Waits, without a thread, until this instance has all that was committed at some moment, by any instance. Alone, it
-// has that at once.
+// has that at once. It does not wait for missing partitions, so their ends say nothing.
 //
 //   catch_up.Begin();
 //   …
@@ -26,8 +28,8 @@ bool IsPast(const LogPlaces& places, const LogPlaces& others);
 // Thread safety: one thread.
 class CatchUp {
  public:
-  // The logs outlive it.
-  explicit CatchUp(const std::vector<runtime::Partition*>& logs) : logs_(&logs) {}
+  // The arguments outlive it.
+  CatchUp(const std::vector<runtime::Partition*>& logs, MissingLogs& missing) : logs_(&logs), missing_(&missing) {}
 
   // Also anew.
   void Begin();
@@ -41,6 +43,8 @@ class CatchUp {
 
  private:
   const std::vector<runtime::Partition*>* logs_;
+  MissingLogs* missing_;
+  absl::Duration overdue_at_;         // monotonic
   std::vector<std::uint64_t> asked_;  // by partition
   std::optional<LogPlaces> ends_;
 };

@@ -91,6 +91,8 @@ void OutboxLane::TakeResults() {
     if (ticket == kCursorTicket) needs_store_ = true;
     Open* const open = Find(ticket);
     if (open == nullptr || open->stage != Stage::kInFlight) continue;  // an erasure has handed it over
+    // A failed call becomes pending only in the process manager, which retries it.
+    if (open->work.is_call()) setup_.progress.NoteCall(log_.options().partition, open->work.action.name, status);
     if (status.ok()) {
       Close(ticket);
     } else if (open->work.is_call()) {

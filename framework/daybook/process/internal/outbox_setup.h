@@ -20,6 +20,7 @@
 #include "daybook/process/internal/held_work.h"
 #include "daybook/process/internal/outbox_process.h"
 #include "daybook/process/internal/own_processes.h"
+#include "daybook/process/internal/process_progress.h"
 #include "daybook/runtime/internal/state_copies.h"
 
 namespace daybook::process::internal {
@@ -34,6 +35,7 @@ struct OutboxSetup {
   const OwnProcesses& own;
   CallDesk& desk;
   FailureReport& report;
+  ProcessProgress& progress;
   HeldWork& held;
   runtime::internal::StateCopies& copies;
   const std::shared_ptr<daybook::internal::Waker> waker;

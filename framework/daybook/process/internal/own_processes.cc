@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "daybook/core/stream_id.h"
@@ -9,7 +10,11 @@
 namespace daybook::process::internal {
 
 OwnProcesses::OwnProcesses(runtime::Partition& partition)
-    : partition_(partition), logs_(partition.parts()), states_(logs_.size()), catch_up_(logs_) {}
+    : partition_(partition),
+      logs_(partition.parts()),
+      states_(logs_.size()),
+      missing_(logs_),
+      catch_up_(logs_, missing_) {}
 
 void OwnProcesses::Look() {
   bool has_new = false;
@@ -20,6 +25,7 @@ void OwnProcesses::Look() {
     ++version_;
     has_new = has_new || term != 0;
   }
+  missing_.Look();  // after the terms, so that no partition of a new term is missing
   if (has_new) catch_up_.Begin();
   const LogPlaces* const ends = catch_up_.Ends();
   if (ends != nullptr) {
@@ -31,6 +37,7 @@ void OwnProcesses::Look() {
     ++version_;
     catch_up_.Forget();
   }
+  ends_ = missing_.RemoveFrom(std::move(ends_));  // they hold no step of these processes
   ready_ = static_cast<std::size_t>(
       std::count_if(states_.begin(), states_.end(), [](const Log& log) { return log.is_ready; }));
 }

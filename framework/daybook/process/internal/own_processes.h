@@ -37,6 +37,9 @@ class OwnProcesses {
   bool MayBeDone(const LogPlace& cause) const;
 
   const std::vector<runtime::Partition*>& logs() const { return logs_; }
+  const runtime::Partition& partition() const { return partition_; }
+  MissingLogs& missing() { return missing_; }
+  const MissingLogs& missing() const { return missing_; }
   bool is_waiting() const { return catch_up_.is_waiting(); }
 
  private:
@@ -52,6 +55,7 @@ class OwnProcesses {
   std::vector<Log> states_;
   std::size_t ready_ = 0;  // of them
   std::uint64_t version_ = 0;
+  MissingLogs missing_;
   CatchUp catch_up_;  // for those that are not ready
   LogPlaces ends_;    // when the last one became ready
 };

@@ -124,6 +124,7 @@ void ProcessRunner::Impl::BeginCall(Kind& kind, const std::string& to, QueuedCal
   todo.ParseFromString(row.value);
   call.row_value = std::move(row.value);
   if (IsWithheld(StreamId(kind.category, todo.process_key()), todo.call().id())) {
+    call.unanswered.reset();
     queue.AddAt(std::move(call), now + kWithheldPause);
     return waker->Wake();
   }
@@ -157,6 +158,8 @@ void ProcessRunner::Impl::MakeCall(Kind& kind, const std::string& row, const std
                  absl::StatusOr<OutsideAnswer> answer) mutable {
                const auto policy = answer.ok() ? std::nullopt : PolicyOf(*result.kind, made.to());
                if (!answer.ok()) result.kind->report.NoteCall(process, made.to(), answer.status(), policy);
+               result.unanswered = result.kind->progress->NoteCall(internal::ReadPlace(result.turn).partition,
+                                                                   made.to(), answer.status());
                if (internal::IsRetried(answer.status(), policy)) {
                  result.status = answer.status();
                  result.is_reported = policy.has_value();
@@ -171,6 +174,7 @@ void ProcessRunner::Impl::TakeCallResult(Result result) {
   Kind& kind = *result.kind;
   const auto found = kind.busy_calls.find(result.turn);
   if (found == kind.busy_calls.end()) return;
+  found->second.call.unanswered = std::move(result.unanswered);
   const std::string process_key(internal::ReadProcessKey(found->second.call.row_value));
   if (result.status.ok() && result.answer) {
     return Give(kind, Side::kCalls, result.turn, process_key, result.turn, *std::move(result.answer));

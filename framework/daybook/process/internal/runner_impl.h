@@ -72,6 +72,7 @@ struct ProcessRunner::Impl {
     runtime::internal::StateCopies copies;                // for call handlers
     internal::FailureReport report;
     internal::HeldWork held;
+    std::unique_ptr<internal::ProcessProgress> progress;
     std::unique_ptr<internal::OutboxSetup> outbox;  // set if this is the process manager of an outbox
     // The runner's thread only.
     std::vector<std::unique_ptr<internal::OutboxLane>> lanes;  // by log; null where another instance leads
@@ -93,6 +94,8 @@ struct ProcessRunner::Impl {
     absl::Status status;
     std::optional<Input> answer;  // for the process
     bool is_reported = false;     // the failure report has logged the status
+    internal::ProcessProgress::Unanswered unanswered = {};
+    std::optional<PartitionId> target = {};  // of a command that `sending` counts
   };
 
   Impl(runtime::Partition& p, const bus::CommandRouter& r, projection::ProjectionRunner& m, ProcessRunnerOptions o)
@@ -125,6 +128,8 @@ struct ProcessRunner::Impl {
   void Give(Kind& kind, Side side, const std::string& name, const std::string& process_key, std::string_view row,
             Input input);
   void SendCommand(Kind& kind, const std::string& name, const Turn& turn);
+  // Counts a command in `sending`. kUnavailable: too many wait for its partition.
+  absl::Status ReserveTarget(const StreamId& stream, Result& result);
   bool IsFull() const ABSL_LOCKS_EXCLUDED(mu);
   // Counts a command that is in flight until its Finish, and sees to it that not too many go together.
   void Launch() ABSL_LOCKS_EXCLUDED(mu);
@@ -179,6 +184,7 @@ struct ProcessRunner::Impl {
   // The thread's.
   std::optional<runtime::CommandBatch> batch;
   std::size_t batched = 0;
+  std::map<PartitionId, std::size_t> sending;  // the commands in flight, by the partition of their aggregate
   std::size_t waiting_bytes = 0;
   std::size_t first_kind = 0;
   bool is_ending = false;  // nothing new begins

@@ -75,8 +75,8 @@ absl::Status ProcessRunner::Impl::AttachOutbox(Kind& kind, const internal::Outbo
     Hold(kind, handle, internal::InputFrom(place), failure, status);
   };
   kind.outbox.reset(new internal::OutboxSetup{code, *source, partition, router, *options.clock, own, desk, kind.report,
-                                              kind.held, kind.copies, waker, std::bind_front(&Impl::IsWithheld, this),
-                                              hold});
+                                              *kind.progress, kind.held, kind.copies, waker,
+                                              std::bind_front(&Impl::IsWithheld, this), hold});
   kind.lanes.resize(own.logs().size());
   return partition.AtEachTerm(std::bind_front(DeclareOutbox, code.category));
 }

@@ -27,6 +27,8 @@ absl::StatusOr<bool> TookEffect(const bus::BusCommand& command, const LogPlace& 
   if (!own.MayBeDone(cause)) return false;
   DAYBOOK_ASSIGN_OR_RETURN(const bool is_remembered, IsRemembered(cause, own, now));
   if (is_remembered) return false;
+  if (const auto target = partition.PartitionOf(command.stream); target.ok())
+    DAYBOOK_RETURN_IF_ERROR(own.missing().Check(*target));
   const Position first = own.logs().size() == 1 ? cause.position : Position();  // positions of two logs do not compare
   const auto events = partition.store().ReadStream(command.stream, Revision(), store::Direction::kBackwards);
   while (true) {

@@ -21,6 +21,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/base/reason.h"
+#include "daybook/process/internal/process_progress.h"
 #include "daybook/process/internal/saga_machine.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/process/tests/bank.h"
@@ -189,6 +190,32 @@ TEST_F(CallTest, ARetryPolicyBacksOffAndStoresOnlyTheDefiniteResult) {
   EXPECT_EQ(bank.Process("ada").revision, Revision(2));
   EXPECT_EQ(bank.Status().calls_failed, 6u);
   EXPECT_EQ(bank.Status().calls_refused, 1u);
+}
+
+TEST_F(CallTest, WorkIsPendingOnlyWhileARetryWaitsForAPartnerThatDoesNotRespond) {
+  Bank bank(*events_, *models_, clock_);
+  bureau_.AnswerThe(bank.processes(), {.time_limit = absl::InfiniteDuration(), .retry = RetryPolicy()});
+  const runtime::internal::LeaderWork work = internal::LeaderWorkOf(bank.processes()).at(0);
+  EXPECT_EQ(work.name, "the process manager worth");
+  const auto progress = [&] { return work.progress(PartitionId()); };
+  const auto fail = [&](const std::string& key, const absl::Status& error) {
+    const std::size_t calls = bureau_.asked() + 1;
+    bank.Do(key, Open());
+    ASSERT_TRUE(Eventually([&] { return bureau_.asked() == calls; }));
+    bureau_.Answer(calls - 1, error);
+    ASSERT_TRUE(Eventually([&] { return bank.Status().held == calls; }));
+  };
+  const absl::Status silence = WithReason(absl::UnavailableError("cannot connect"), "NO_ANSWER");
+  fail("ada", silence);
+  EXPECT_TRUE(progress().is_pending);
+  EXPECT_EQ(progress().done, 0U);
+  fail("bob", absl::UnavailableError("status 503"));
+  EXPECT_FALSE(progress().is_pending);
+  EXPECT_EQ(progress().done, 1U);
+  fail("cy", silence);
+  EXPECT_TRUE(progress().is_pending);
+  bank.Do("cy", Deposit(1, "other step"));  // replaces the call by one that stays in flight
+  EXPECT_TRUE(Eventually([&] { return bureau_.asked() == 4 && !progress().is_pending; }));
 }
 
 TEST_F(CallTest, ACallThatIsCancelledInFlightIsNotRetried) {

@@ -1,8 +1,10 @@
 #ifndef DAYBOOK_PROJECTION_INTERNAL_PROJECTOR_IMPL_H_
 #define DAYBOOK_PROJECTION_INTERNAL_PROJECTOR_IMPL_H_
 
+#include <atomic>
 #include <deque>
 #include <memory>
+#include <span>
 #include <string_view>
 #include <thread>
 #include <utility>
@@ -72,6 +74,8 @@ struct ProjectionRunner::Impl {
 
   // Fetches the events of other instances up to these places at once.
   void Expedite(const LogPlaces& places) const;
+  // Returns the error of an unreachable partition if a projection has caught up in all reachable ones, but not in that.
+  absl::Status OnlyUnreachable(std::span<const internal::ProgressBoard::Row> rows) const;
   // Returns null if there is no such projection.
   const internal::ParkedEvents* ParkedOf(std::string_view name) const;
   const internal::ParkedEvents* ParkedOfServed(std::string_view name) const;
@@ -90,6 +94,10 @@ struct ProjectionRunner::Impl {
   std::vector<std::unique_ptr<internal::Worker>> workers;
   std::deque<ExternalEntry> externals;  // on the board, they follow the workers
   bool started = false;
+  absl::Duration started_at;  // monotonic
+
+  // By worker: it was ready without a partition, and stays ready while it catches up with that one.
+  std::deque<std::atomic<bool>> was_ready;
 
   internal::Versions versions;
   internal::ProgressBoard board;

@@ -9,11 +9,13 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/api/access_rules.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/read_model_status.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
-#include "daybook/store/movable_log.h"
 
 namespace daybook::app::internal {
 
@@ -102,25 +104,39 @@ absl::StatusOr<HistoryPage> ReadHistoryPage(Engine& engine, const HistoryRoute& 
   return page;
 }
 
+// Waits for the write in a service without read models. A remote partition may be read from a follower, which has only
+// reached the end that is known here.
+absl::Status AwaitLogEnds(Engine& engine, const LogPlaces& places) {
+  constexpr absl::Duration kWaitMax = absl::Milliseconds(200);  // other histories wait for this thread
+  constexpr absl::Duration kPollInterval = absl::Milliseconds(2);
+  const LogBackend& backend = EngineCore::Of(engine).backend();
+  const absl::Duration deadline = MonotonicNow() + kWaitMax;
+  for (const LogPlace& place : places) {
+    while (!backend.RequestUpTo(place)) {
+      DAYBOOK_RETURN_IF_ERROR(backend.CheckReachable(place.partition));
+      if (MonotonicNow() >= deadline) {
+        return WithReason(
+            absl::UnavailableError("This replica has not caught up with the consistency token. Try again."),
+            "NOT_YET_SHOWN");
+      }
+      daybook::internal::Sleep(kPollInterval);
+    }
+  }
+  return absl::OkStatus();
+}
+
 // Only a replica, or the source of a query service, can lack a write that was acknowledged.
 void WhenLogHas(const Api& api, const LogPlaces& places, absl::AnyInvocable<void(absl::Status)> done) {
   Engine& engine = api.engine;
   if (!engine.is_shared() || places.empty()) return done(absl::OkStatus());
-  const std::vector<std::string> models = NamesForCallers(engine.models());
   const LogPlaces ends = engine.LogEnds();
-  const auto is_there = [&](const LogPlace& place) {
-    const Position end = ends[place.partition.value()].position;
-    const bool is_read_from_leader =
-        models.empty() &&
-        (engine.has_external_events() ? end == Position()
-                                      : store::IsRemote(engine.partitions()[place.partition.value()]->store()));
-    return is_read_from_leader || end >= place.position;
-  };
+  const auto is_there = [&](const LogPlace& place) { return ends[place.partition.value()].position >= place.position; };
   if (std::ranges::all_of(places, is_there)) return done(absl::OkStatus());
+  const std::vector<std::string> models = NamesForCallers(engine.models());
   if (models.empty()) {
-    return done(
-        WithReason(absl::UnavailableError("This replica has not caught up with the consistency token. Try again."),
-                   "NOT_YET_SHOWN"));
+    return api.long_reads->Run([&engine, places, done = std::move(done)](const absl::Status& admitted) mutable {
+      done(admitted.ok() ? AwaitLogEnds(engine, places) : admitted);
+    });
   }
   // The log has the write once any read model has reached it.
   api.pipeline.WhenFresh(models.front(), places, Pipeline::kTokenWait,
@@ -136,8 +152,10 @@ void ReadHistory(const std::shared_ptr<const Api>& api, const HistoryRoute& rout
   if (const absl::Status checked = CheckHistoryRequest(*api, route, caller, request); !checked.ok()) {
     return done(checked);
   }
-  const absl::StatusOr<LogPlaces> places = api->pipeline.PlacesOf(tokens);
+  absl::StatusOr<LogPlaces> places = api->pipeline.PlacesOf(tokens);
   if (!places.ok()) return done(places.status());
+  const auto own = api->engine.partition().PartitionOf(StreamId(route.part->category, request.prefix.text));
+  std::erase_if(*places, [&](const LogPlace& place) { return own.ok() && place.partition != *own; });
   auto read = [api, &route, caller, request = std::move(request),
                done = std::move(done)](const absl::Status& admitted) mutable {
     if (!admitted.ok()) return done(admitted);

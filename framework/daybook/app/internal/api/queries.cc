@@ -9,6 +9,7 @@
 #include "daybook/app/internal/api/access_rules.h"
 #include "daybook/app/internal/api/grpc_command.h"
 #include "daybook/app/internal/api/query_rows.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 
@@ -64,10 +65,13 @@ class QueryCall : public std::enable_shared_from_this<QueryCall> {
 
   void Run(const Api& api, const QueryRoute& route) {
     const QueryPart& part = *route.part;
-    if (const absl::Status usable = api.pipeline.CheckModel(part.model); !usable.ok()) return Respond(usable);
+    const absl::Status whole = api.pipeline.CheckModel(part.model);
+    const ModelGates& gates = EngineCore::Of(api.engine).gates();
+    const bool has_some_rows = part.read && gates.MayServeRows(whole) && gates.HasStates(part.model);
+    if (!whole.ok() && !has_some_rows) return Respond(whole);
     missing_changes_ = api.pipeline.MissingChanges(part.model, caller_);
     try {
-      if (part.read) return Respond(ReadRows(api, route));
+      if (part.read) return Respond(ReadRows(api, route, whole));
       part.start(*request_, caller_,
                  [self = shared_from_this()](QueryPart::Result result) { self->RespondChecked(std::move(result)); });
     } catch (const std::exception& error) {
@@ -85,9 +89,9 @@ class QueryCall : public std::enable_shared_from_this<QueryCall> {
   }
 
  private:
-  QueryPart::Result ReadRows(const Api& api, const QueryRoute& route) const {
+  QueryPart::Result ReadRows(const Api& api, const QueryRoute& route, const absl::Status& whole) const {
     DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, api.engine.models().Model(route.part->model));
-    const CallerRows rows(model, route, caller_);
+    const CallerRows rows(model, route, caller_, EngineCore::Of(api.engine).gates(), whole);
     QueryPart::Result result = route.part->read(*request_, rows);
     DAYBOOK_RETURN_IF_ERROR(rows.status());
     return result;

@@ -30,6 +30,10 @@ absl::Status CallerRows::ScanInto(std::string_view begin, std::string_view end, 
 absl::StatusOr<bool> CallerRows::ReadOne(std::string_view key, Message& row) const {
   DAYBOOK_RETURN_IF_ERROR(CheckHasOwner(row));
   if (key.empty() || key.starts_with('\0')) return false;  // the framework's own
+  if (!whole_.ok()) {
+    const auto partition = gates_.PartitionOf(route_.part->model, key);
+    DAYBOOK_RETURN_IF_ERROR(partition ? partitions_[partition->value()] : whole_);
+  }
   std::string bytes;
   DAYBOOK_ASSIGN_OR_RETURN(const bool found, model_.AppendTo(key, bytes));
   DAYBOOK_RETURN_IF_ERROR(Count(bytes));
@@ -39,6 +43,7 @@ absl::StatusOr<bool> CallerRows::ReadOne(std::string_view key, Message& row) con
 
 absl::Status CallerRows::ReadRange(std::string_view begin, std::string_view end, Message& row, Visit visit) const {
   DAYBOOK_RETURN_IF_ERROR(CheckHasOwner(row));
+  DAYBOOK_RETURN_IF_ERROR(whole_);
   begin = std::max<std::string_view>(begin, "\1");
   if (!end.empty() && begin >= end) return absl::OkStatus();
   for (const auto rows = model_.Scan(begin, end);;) {

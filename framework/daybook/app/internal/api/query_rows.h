@@ -4,19 +4,29 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "daybook/app/internal/api/api.h"
+#include "daybook/app/internal/engine/model_gates.h"
 #include "daybook/app/query.h"
 #include "daybook/projection/read_model.h"
 
 // The rows that the handler of a declared query reads.
 namespace daybook::app::internal {
 
-// Thread safety: one thread. The route and the caller outlive it.
+// Thread safety: one thread. The route, the caller and the gates outlive it.
 class CallerRows final : public QueryRows {
  public:
-  CallerRows(const projection::ReadModel& model, const QueryRoute& route, const Caller& caller)
-      : model_(model.Snapshot()), route_(route), caller_(caller) {}
+  // `whole` is the result of CheckModel. If it is an error, the model must have states, and only Get can succeed.
+  CallerRows(const projection::ReadModel& model, const QueryRoute& route, const Caller& caller, ModelGates& gates,
+             absl::Status whole)
+      : partitions_(whole.ok() ? std::vector<absl::Status>() : gates.CheckEach(route.part->model)),
+        model_(model.Snapshot()),
+        route_(route),
+        caller_(caller),
+        gates_(gates),
+        whole_(std::move(whole)) {}
 
   const Caller& caller() const override { return caller_; }
   // Returns the first error of a read. It fails the request even if the handler has ignored it.
@@ -35,9 +45,12 @@ class CallerRows final : public QueryRows {
   // Parses a row, and returns whether the caller may read it.
   absl::StatusOr<bool> Load(std::string_view bytes, Message& row) const;
 
+  const std::vector<absl::Status> partitions_;  // checked before the snapshot is taken
   const projection::ReadModel model_;
   const QueryRoute& route_;
   const Caller& caller_;
+  ModelGates& gates_;
+  const absl::Status whole_;
   mutable std::size_t rows_read_ = 0;
   mutable std::size_t bytes_read_ = 0;
   mutable absl::Status status_;

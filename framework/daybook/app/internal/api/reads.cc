@@ -8,6 +8,7 @@
 #include "daybook/app/internal/api/api.h"
 #include "daybook/app/internal/api/path_template.h"
 #include "daybook/app/internal/api/stored_rows.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -62,6 +63,37 @@ std::string TagOfRow(Engine& engine, const ViewPart& view, std::string_view key,
   return engine.history().TagOf(streams, revision, model);
 }
 
+// A row's version is its ETag, so a row that has a revision of this stream changes only with the stream.
+bool IsRevisionOf(Engine& engine, const StreamId& stream, const Message& row) {
+  const Revision revision = RevisionOf(row).value_or(Revision());
+  return revision != Revision() && revision <= engine.store().Head(stream).value_or(store::StreamHead()).revision;
+}
+
+absl::StatusOr<ShownRow> ReadAllowedRow(const Api& api, const ViewRoute& route, const Caller& caller, const RowKey& key,
+                                        const WithheldRows& withheld, ExternalSnapshot external) {
+  const ViewPart& view = *route.part;
+  Engine& engine = api.engine;
+  const absl::Status parked = api.pipeline.CheckParked(view.model, key.text);
+  DAYBOOK_ASSIGN_OR_RETURN(const StoredRow stored, external != nullptr ? ReadExternal(external, view, key.text)
+                                                                       : ReadStored(engine, view, key.text));
+  ShownRow row;
+  if (stored.bytes) {
+    DAYBOOK_ASSIGN_OR_RETURN(row.message, ParseRow(view, *stored.bytes));
+    if (IsOfOtherPath(view, key, key.text, *row.message)) row.message.reset();
+  }
+  // A missing row counts as one without a client.
+  const Message& checked = row.message == nullptr ? *view.type : *row.message;
+  DAYBOOK_RETURN_IF_ERROR(CheckCaller(route.required.rules, caller, checked));
+  if (!IsAllowed(caller.readable, route.owner_field, checked)) return Denied();
+  if (withheld.Has(key.text)) return ErasuresMissing();
+  if (!parked.ok() && ShowsOneAggregate(view)) return parked;
+  if (row.message == nullptr) return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND");
+  if (const auto revision = RevisionOf(*row.message)) {
+    row.tag = TagOfRow(engine, view, key.text, *revision, stored.model);
+  }
+  return row;
+}
+
 }  // namespace
 
 absl::Status BadParameter(std::string_view name, std::string_view what) {
@@ -88,26 +120,20 @@ absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const C
   Engine& engine = api.engine;
   const WithheldRows withheld(engine, view);
   DAYBOOK_RETURN_IF_ERROR(withheld.CheckModel());
-  DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckCaughtUp(view.model));
-  const absl::Status parked = api.pipeline.CheckParked(view.model, key.text);
-  DAYBOOK_ASSIGN_OR_RETURN(const StoredRow stored, external != nullptr ? ReadExternal(external, view, key.text)
-                                                                       : ReadStored(engine, view, key.text));
-  ShownRow row;
-  if (stored.bytes) {
-    DAYBOOK_ASSIGN_OR_RETURN(row.message, ParseRow(view, *stored.bytes));
-    if (IsOfOtherPath(view, key, key.text, *row.message)) row.message.reset();
-  }
-  // A missing row counts as one without a client.
-  const Message& checked = row.message == nullptr ? *view.type : *row.message;
-  DAYBOOK_RETURN_IF_ERROR(CheckCaller(route.required.rules, caller, checked));
-  if (!IsAllowed(caller.readable, route.owner_field, checked)) return Denied();
-  if (withheld.Has(key.text)) return ErasuresMissing();
-  if (!parked.ok() && ShowsOneAggregate(view)) return parked;
-  if (row.message == nullptr) return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND");
-  if (const auto revision = RevisionOf(*row.message)) {
-    row.tag = TagOfRow(engine, view, key.text, *revision, stored.model);
-  }
-  return row;
+  const auto read = [&] { return ReadAllowedRow(api, route, caller, key, withheld, external); };
+  const absl::Status whole = api.pipeline.CheckCaughtUp(view.model);
+  if (whole.ok()) return read();
+
+  ModelGates& gates = EngineCore::Of(engine).gates();
+  const std::optional<StreamId> stream = gates.StreamOf(view.model, key.text);
+  if (!stream || !gates.MayServeRows(whole)) return whole;
+  const bool is_state = external != nullptr || gates.HasStates(view.model);
+  if (!is_state && !ShowsOneAggregate(view)) return whole;
+  DAYBOOK_RETURN_IF_ERROR(gates.CheckRow(view.model, *stream));
+  absl::StatusOr<ShownRow> row = read();
+  // In any other projection, an unavailable partition could create a row that is missing.
+  if (is_state || (row.ok() && IsRevisionOf(engine, *stream, *row->message))) return row;
+  return whole;
 }
 
 }  // namespace daybook::app::internal

@@ -7,35 +7,16 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/api/access_rules.h"
 #include "daybook/app/internal/engine/log_backend.h"
-#include "daybook/app/internal/engine/model_check.h"
 #include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/app/internal/startup/model_rebuilds.h"
 #include "daybook/app/internal/startup/row_schemas.h"
 #include "daybook/base/check.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/base/strings.h"
+#include "daybook/process/internal/process_progress.h"
 #include "daybook/projection/internal/external_model.h"
-#include "daybook/store/movable_log.h"
 
 namespace daybook::app::internal {
-namespace {
-
-absl::Status CatchingUp(std::string_view model) {
-  return WithRetryAfter(WithReason(absl::UnavailableError(absl::StrCat("The read model ", ToAbsl(model),
-                                                                       " is being built. Try again later.")),
-                                   "CATCHING_UP"),
-                        absl::Seconds(1));
-}
-
-absl::Status Stopped(std::string_view model) {
-  return WithReason(
-      absl::UnavailableError(absl::StrCat("The read model ", ToAbsl(model),
-                                          " has stopped, and lacks changes. An operator has to repair it.")),
-      "READ_MODEL_STOPPED");
-}
-
-}  // namespace
 
 EngineCore::EngineCore(std::unique_ptr<LogBackend> backend) : backend_(std::move(backend)) {}
 EngineCore::~EngineCore() = default;
@@ -52,7 +33,7 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
   DAYBOOK_RETURN_IF_ERROR(backend_->Open(parts, options, history_));
   partition_ = backend_->opened().partition;
   partitions_ = partition_->parts();
-  if (!backend_->has_whole_log())
+  if (!engine.has_whole_log())
     history_.LocateWith([this](const StreamId& stream) { return partition_->PartitionOf(stream); });
   for (const AggregatePart& aggregate : parts.aggregates) {
     commanders_.push_back({aggregate.category, aggregate.open(*partition_)});
@@ -68,9 +49,8 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
   RequestExternalRebuilds(engine);
   for (const std::string& name : models_->Names()) {
     DAYBOOK_RETURN_IF_ERROR(CheckAndRecordRowSchemas(parts, name, engine.read_models()));
-    gates_.push_back(std::make_unique<Gate>());
-    gates_.back()->model = name;
   }
+  gates_.Open(parts, *models_);
   process::ProcessRunnerOptions processes;
   processes.clock = options.clock;
   processes.inline_share = options.process_inline_share;
@@ -82,7 +62,11 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
   if (options.prepare_erasure) DAYBOOK_RETURN_IF_ERROR(options.prepare_erasure(engine));
   models_->Start();
   processes_->Start();
-  return backend_->Start(router_);
+  DAYBOOK_RETURN_IF_ERROR(backend_->Start(router_));
+  if (PeerChannel* const cluster = peers()) {
+    for (auto& work : process::internal::LeaderWorkOf(*processes_)) watches_.push_back(cluster->Watch(std::move(work)));
+  }
+  return absl::OkStatus();
 }
 
 PeerChannel* EngineCore::peers() const { return dynamic_cast<PeerChannel*>(backend_->cluster()); }
@@ -91,10 +75,9 @@ const projection::internal::ExternalWriters* EngineCore::writers() const {
   return dynamic_cast<const projection::internal::ExternalWriters*>(backend_->cluster());
 }
 
-absl::Status EngineCore::CheckPartitions() const {
-  if (backend_->has_whole_log()) return absl::OkStatus();
-  for (const auto& log : backend_->opened().events) DAYBOOK_RETURN_IF_ERROR(store::CheckReachable(*log));
-  return absl::OkStatus();
+std::string EngineCore::LeaderOf(PartitionId partition) const {
+  const std::vector<std::string> leaders = peers() == nullptr ? std::vector<std::string>() : peers()->Leaders();
+  return partition.value() < leaders.size() ? leaders[partition.value()] : "";
 }
 
 absl::StatusOr<runtime::CommandOutcome> EngineCore::FindOutcome(PartitionId partition, CommandId id) {
@@ -103,6 +86,7 @@ absl::StatusOr<runtime::CommandOutcome> EngineCore::FindOutcome(PartitionId part
 }
 
 void EngineCore::Stop(absl::Duration grace) {
+  watches_.clear();
   if (processes_ != nullptr) processes_->BeginStop();
   backend_->StopSharing(grace);
   if (processes_ != nullptr) processes_->Stop();
@@ -183,24 +167,7 @@ absl::Status CheckNotWithheld(const Engine& engine, const projection::Projection
 
 absl::Status EngineCore::CheckModel(const Engine& engine, std::string_view name) {
   DAYBOOK_RETURN_IF_ERROR(CheckNotWithheld(engine, *models_, name));
-  if (models_->External(name) == nullptr) DAYBOOK_RETURN_IF_ERROR(CheckPartitions());
-  const std::string served = models_->ServedVersion(name);
-  const auto gate = std::find_if(gates_.begin(), gates_.end(), [&](const auto& one) { return one->model == served; });
-  DAYBOOK_CHECK(gate != gates_.end(), "the service has such a read model");
-  return CheckServedModel(*models_, served, (*gate)->open);
-}
-
-absl::Status CheckServedModel(const projection::ProjectionRunner& models, std::string_view served,
-                              std::atomic<bool>& caught_up) {
-  const bool open = caught_up.load(std::memory_order_relaxed);
-  if (open && !models.AnyStopped()) return absl::OkStatus();
-  for (const projection::ProjectionStatus& status : models.Status()) {
-    if (status.name != served) continue;
-    if (!status.error.ok()) return Stopped(served);
-    if (!open && !status.caught_up) return CatchingUp(served);
-    caught_up.store(true, std::memory_order_relaxed);
-  }
-  return absl::OkStatus();
+  return gates_.CheckWhole(name);
 }
 
 }  // namespace daybook::app::internal

@@ -12,6 +12,8 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/app/engine.h"
+#include "daybook/app/internal/engine/log_backend.h"
+#include "daybook/app/internal/engine/model_gates.h"
 
 namespace daybook::projection::internal {
 class ExternalWriters;
@@ -19,7 +21,6 @@ class ExternalWriters;
 
 namespace daybook::app::internal {
 
-class LogBackend;
 class PeerChannel;
 
 // The state of an Engine, and the members that only the framework uses. No public header may include this file.
@@ -41,6 +42,9 @@ class EngineCore {
   void Stop(absl::Duration grace);
 
   LogBackend& backend() { return *backend_; }
+  ModelGates& gates() { return gates_; }
+  // Returns the address of the partition's last known leader in a cluster, or "". It does not block.
+  std::string LeaderOf(PartitionId partition) const;
   // Returns the channel to the other instances, or null outside a cluster.
   PeerChannel* peers() const;
   // Tells which leaders write each external read model. It is null outside a cluster.
@@ -60,7 +64,6 @@ class EngineCore {
   store::EventStore& store();
   store::EventStore& log(PartitionId partition);
   absl::StatusOr<runtime::CommandOutcome> FindOutcome(PartitionId partition, CommandId id);
-  absl::Status CheckPartitions() const;
   absl::Status CheckModel(const Engine& engine, std::string_view name);
 
   void HideErased(ErasedData& erased);
@@ -76,10 +79,6 @@ class EngineCore {
   struct Named {
     std::string category;
     std::unique_ptr<Commander> commander;
-  };
-  struct Gate {
-    std::string model;
-    std::atomic<bool> open = false;  // has caught up since the start
   };
 
   absl::Status CheckCreate(const StreamId& stream) const;
@@ -101,7 +100,8 @@ class EngineCore {
   bus::CommandRouter router_;
   std::unique_ptr<projection::ProjectionRunner> models_;
   std::unique_ptr<process::ProcessRunner> processes_;
-  std::vector<std::unique_ptr<Gate>> gates_;
+  ModelGates gates_{*backend_};
+  std::vector<std::shared_ptr<void>> watches_;  // they report the progress of processes_
 };
 
 }  // namespace daybook::app::internal

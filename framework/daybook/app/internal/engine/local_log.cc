@@ -62,7 +62,6 @@ std::unique_ptr<runtime::Partition> PartitionInConflict(const runtime::Partition
 class LocalLog final : public StoredLog {
  public:
   Kind kind() const override { return Kind::kLocal; }
-  bool has_whole_log() const override { return true; }
   CommandGate* gate() const override { return gate_.get(); }
 
   absl::Status Readiness() const override {

@@ -31,19 +31,27 @@ class LogBackend {
  public:
   enum class Kind {
     kLocal,       // this process is the only writer
-    kReplicated,  // several instances write, and this one has replicas
+    kReplicated,  // several instances write, and this one has all replicas
+    kPartial,     // --copies: like kReplicated, but this one has only some replicas, which come and go
     kRemote,      // another process holds the log, and this one has only read models
   };
 
   virtual ~LogBackend() = default;
 
   virtual Kind kind() const = 0;
-  virtual bool has_whole_log() const = 0;
   virtual LogPlaces Ends() const = 0;
   virtual absl::Status Readiness() const { return opened_.partition->health(); }
   virtual CommandGate* gate() const { return nullptr; }
   virtual SharedLog* cluster() const { return nullptr; }  // set if the log is replicated
   const OpenLog& opened() const { return opened_; }
+
+  // Prefer these questions about one partition to kind(). They do not block.
+  // Returns whether this process reads the partition from its own files or memory.
+  virtual bool IsLocal(PartitionId /*partition*/) const { return true; }
+  // Returns whether a read of a stream would see this acknowledged write. If not, it asks for the events.
+  virtual bool RequestUpTo(const LogPlace& /*place*/) const { return true; }
+  // Returns PARTITION_UNAVAILABLE if the partition is not local, and no holder responds. A query service never does.
+  virtual absl::Status CheckReachable(PartitionId /*partition*/) const { return absl::OkStatus(); }
 
   // Removes from `parts` what cannot run on this kind of log. `history` outlives the backend.
   virtual absl::Status Open(ServiceParts& parts, const EngineOptions& options, History& history) = 0;

@@ -14,7 +14,11 @@ class RemoteLog final : public LogBackend {
   explicit RemoteLog(std::shared_ptr<SharedLog> writes) : writes_(std::move(writes)) {}
 
   Kind kind() const override { return Kind::kRemote; }
-  bool has_whole_log() const override { return false; }
+  bool IsLocal(PartitionId /*partition*/) const override { return false; }
+  bool RequestUpTo(const LogPlace& place) const override {
+    const Position end = sources_[place.partition.value()]->end();
+    return end == Position() || end >= place.position;  // without a feed, it relies on reading from the leader
+  }
   LogPlaces Ends() const override {
     LogPlaces ends;
     for (std::uint32_t i = 0; i < sources_.size(); ++i) ends.push_back({PartitionId(i), sources_[i]->end()});

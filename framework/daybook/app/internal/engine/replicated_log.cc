@@ -5,6 +5,7 @@
 #include "daybook/app/internal/startup/model_lineage.h"
 #include "daybook/base/status.h"
 #include "daybook/runtime/stored_tags.h"
+#include "daybook/store/movable_log.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -25,8 +26,16 @@ class ReplicatedLog final : public StoredLog {
  public:
   explicit ReplicatedLog(std::shared_ptr<SharedLog> cluster) : cluster_(std::move(cluster)) {}
 
-  Kind kind() const override { return Kind::kReplicated; }
-  bool has_whole_log() const override { return cluster_->has_all_partitions(); }
+  Kind kind() const override { return cluster_->has_all_partitions() ? Kind::kReplicated : Kind::kPartial; }
+  bool IsLocal(PartitionId partition) const override { return !store::IsRemote(*opened_.events[partition.value()]); }
+  absl::Status CheckReachable(PartitionId partition) const override {
+    return store::CheckReachable(*opened_.events[partition.value()]);
+  }
+  bool RequestUpTo(const LogPlace& place) const override {
+    store::EventStore& log = *opened_.events[place.partition.value()];
+    if (store::MovableLog* const movable = store::MovableLog::Of(log)) movable->Expedite(place.position);
+    return log.DurableWatermark() >= place.position;
+  }
   SharedLog* cluster() const override { return cluster_.get(); }
 
   absl::Status Open(ServiceParts& parts, const EngineOptions& options, History& history) override {
@@ -51,10 +60,10 @@ class ReplicatedLog final : public StoredLog {
 
   absl::StatusOr<runtime::Partition*> StartPartitions(const ServiceParts& parts, const EngineOptions& /*options*/,
                                                       runtime::PartitionOptions each, History& /*history*/) override {
-    if (!has_whole_log()) DAYBOOK_RETURN_IF_ERROR(CheckProcessStarts(parts, *opened_.read_models));
+    if (kind() == Kind::kPartial) DAYBOOK_RETURN_IF_ERROR(CheckProcessStarts(parts, *opened_.read_models));
     each.prepare_term = runtime::TagAtTakeover(TaggedCategoriesOf(parts));
     DAYBOOK_ASSIGN_OR_RETURN(runtime::Partition* const all, cluster_->Open(each, logs()));
-    if (!has_whole_log()) return all;  // each projection compares its checkpoints once the partitions can be read
+    if (kind() == Kind::kPartial) return all;  // each projection compares its checkpoints once it can read
     // The replicas are up to date now. An instance in conflict exits, and leaves its share of the work to the others.
     DAYBOOK_RETURN_IF_ERROR(CheckModelLineage(parts, *opened_.read_models, opened_.events, opened_.directory.path));
     return all;

@@ -70,12 +70,13 @@ void WarnOfUnenforcedErasures(const std::vector<AggregatePart>& aggregates) {
 absl::Status StoredLog::Open(ServiceParts& parts, const EngineOptions& options, History& history) {
   DAYBOOK_RETURN_IF_ERROR(OpenStores(options));
   if (options.check_log) DAYBOOK_RETURN_IF_ERROR(options.check_log(opened_.directory, *opened_.events.front()));
-  if (has_whole_log()) DAYBOOK_RETURN_IF_ERROR(CheckSchemas(parts, options));
+  if (kind() != Kind::kPartial) DAYBOOK_RETURN_IF_ERROR(CheckSchemas(parts, options));
   if (!options.log_only) RecordObsoleteModels(parts, *opened_.read_models, opened_.directory.path);
   DAYBOOK_ASSIGN_OR_RETURN(runtime::PartitionOptions each, OptionsOfEach(parts, options));
   DAYBOOK_ASSIGN_OR_RETURN(opened_.partition, StartPartitions(parts, options, std::move(each), history));
   DAYBOOK_RETURN_IF_ERROR(FollowTimelines(history));
-  if (!has_whole_log()) DAYBOOK_RETURN_IF_ERROR(CheckSchemas(parts, options));  // its replicas are open only now
+  if (kind() == Kind::kPartial)
+    DAYBOOK_RETURN_IF_ERROR(CheckSchemas(parts, options));  // its replicas are open only now
   opened_.disabled_processes = WarnOfDisabledProcesses(parts, *opened_.read_models, opened_.events);
   return absl::OkStatus();
 }
@@ -117,7 +118,7 @@ absl::Status StoredLog::CheckSchemas(const ServiceParts& parts, const EngineOpti
   const absl::Duration deadline = MonotonicNow() + kPeersWait;
   for (const auto& log : opened_.events) {
     check.AddLog(*log, log->DurableWatermark());
-    if (!has_whole_log()) check.logs.back().find_end = [&log, deadline] { return AwaitEnd(*log, deadline); };
+    if (kind() == Kind::kPartial) check.logs.back().find_end = [&log, deadline] { return AwaitEnd(*log, deadline); };
   }
   return CheckAndRecordSchemas(parts.aggregates, check);
 }
@@ -144,7 +145,7 @@ absl::StatusOr<runtime::PartitionOptions> StoredLog::OptionsOfEach(const Service
 absl::Status StoredLog::FollowTimelines(History& history) const {
   for (std::uint32_t i = 0; i < opened_.events.size(); ++i) {
     const absl::StatusOr<store::internal::Timelines> timelines = store::internal::ReadTimelines(*opened_.events[i]);
-    if (!timelines.ok() && !has_whole_log()) continue;  // there is no replica here
+    if (!timelines.ok() && kind() == Kind::kPartial) continue;  // there is no replica here
     DAYBOOK_RETURN_IF_ERROR(timelines.status());
     history.Follow(PartitionId(i), *timelines, opened_.events[i].get());
   }

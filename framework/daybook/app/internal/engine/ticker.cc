@@ -5,9 +5,9 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/ticks.h"
 #include "daybook/base/status.h"
-#include "daybook/store/movable_log.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -36,7 +36,7 @@ absl::Status Ticker::Advance() {
   DAYBOOK_ASSIGN_OR_RETURN(const PartitionId number, engine_.partition().PartitionOf(stream_));
   runtime::Partition& partition = *engine_.partitions()[number.value()];
   const bool leads = partition.term() != 0;
-  if (!leads && (engine_.has_external_events() || store::IsRemote(partition.store()))) {
+  if (!leads && !EngineCore::Of(engine_).backend().IsLocal(number)) {
     const absl::MutexLock lock(&mu_);
     last_.reset();
     return absl::OkStatus();
@@ -51,8 +51,10 @@ absl::Status Ticker::Advance() {
   if (may_send) Send(head.revision, last);
   if (leads) return absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(engine_.CommandsReadiness());
+  const std::string leader = EngineCore::Of(engine_).LeaderOf(number);
   return absl::UnavailableError(absl::StrCat("check that the leader of partition ", number.value(),
-                                             " has this schedule, and that the instances' clocks agree"));
+                                             " has this schedule, and that the instances' clocks agree",
+                                             leader.empty() ? "" : ". The leader is ", leader));
 }
 
 // Executor::Load would replay the stream since its last snapshot.

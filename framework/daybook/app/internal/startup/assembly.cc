@@ -12,6 +12,7 @@
 #include "daybook/app/internal/api/grpc_api.h"
 #include "daybook/app/internal/api/openapi.h"
 #include "daybook/app/internal/api/rest_api.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/model_pages.h"
 #include "daybook/app/parked_letters.h"
 #include "daybook/app/read_model_status.h"
@@ -19,7 +20,6 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/process/internal/overdue.h"
-#include "daybook/store/movable_log.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -73,8 +73,8 @@ void ExposeUnreachablePartitions(Engine& engine, Host& host) {
   host.AddSharedCheck("follows", [&engine] { return engine.CheckPartitions(); });
   host.health().AddNote("partitions", [&engine] {
     std::vector<std::size_t> numbers;
-    for (std::size_t i = 0; i < engine.partitions().size(); ++i) {
-      if (!store::CheckReachable(engine.partitions()[i]->store()).ok()) numbers.push_back(i);
+    for (PartitionId one; one.value() < engine.partitions().size(); one = one.Next()) {
+      if (!EngineCore::Of(engine).backend().CheckReachable(one).ok()) numbers.push_back(one.value());
     }
     return numbers.empty() ? "" : absl::StrCat("these cannot be reached: ", absl::StrJoin(numbers, ", "));
   });
@@ -94,7 +94,7 @@ void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host) {
   ExposeReadModels(models, host.metrics());
   host.health().AddCheck("read_models", [&models] { return ReadinessForCallers(models); });
   host.health().AddNote("read_models", [&models] { return DescribeParked(models); });
-  if (!engine.has_whole_log() && !engine.has_external_events()) ExposeUnreachablePartitions(engine, host);
+  if (EngineCore::Of(engine).backend().kind() == LogBackend::Kind::kPartial) ExposeUnreachablePartitions(engine, host);
   AddModelPages(models, host.pages());
   host.AddDeadLetters(host.Keep(std::make_unique<ParkedLetters>(models)));
   AddModelStatus(models, lags, Clock::System(), host.status());

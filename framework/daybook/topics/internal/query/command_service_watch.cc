@@ -83,6 +83,11 @@ absl::Status OtherCluster(const std::string& address, const v1::LogName& log) {
       "WRONG_CLUSTER");
 }
 
+// An instance that cannot read all partitions still has those that it leads. Before release 0.4.0, it names no log.
+bool HasEventsOf(const v1::CommandSide& side, int partition) {
+  return side.has_whole_log() || (side.has_log() && side.partitions(partition).is_leader());
+}
+
 bool IsSchemaConflict(const absl::Status& status) { return ReasonOf(status) == "SCHEMA_INCOMPATIBLE"; }
 
 void AppendCause(const absl::Status& cause, std::string& causes) {
@@ -129,11 +134,11 @@ struct CommandServiceWatch::Instance {
     return error.empty() ? absl::OkStatus() : AcceptsNoCommands(address, error);
   }
 
-  absl::Status ServesEvents() const {
-    if (!status.ok() || accepted.command_side().has_whole_log()) return status;
-    return absl::UnavailableError(
-        absl::StrCat("the instance at ", address,
-                     " runs with --copies, and cannot read all partitions: see its /cluster page, or upgrade it"));
+  absl::Status ServesEvents(int partition) const {
+    if (!status.ok() || HasEventsOf(accepted.command_side(), partition)) return status;
+    return absl::UnavailableError(absl::StrCat(
+        "the instance at ", address, " runs with --copies, cannot read all partitions, and does not lead partition ",
+        partition, ": see its /cluster page, or upgrade it"));
   }
 
   std::string address;
@@ -298,7 +303,8 @@ absl::Status CommandServiceWatch::FollowTimelines(const v1::Copies& described) {
     // A log that is recovered from its topics gets a new identity, but the tokens of their readers stay valid.
     store::internal::LogIdentity identity;
     if (expected_.supplies_events) identity = {partition.log_id(), Position(partition.log_id_after())};
-    const bool is_complete = described.command_side().has_whole_log() || !expected_.supplies_events;
+    const bool is_complete =
+        HasEventsOf(described.command_side(), static_cast<int>(number.value())) || !expected_.supplies_events;
     if (partition.has_timelines() && is_complete) {
       DAYBOOK_RETURN_IF_ERROR(history_.FromCommandService(number, partition.timelines(), identity));
     }
@@ -341,7 +347,7 @@ void CommandServiceWatch::Choose(int partition) {
     }
   };
   improve(choices_[index].for_commands, [&](const Instance& one) { return one.TakesCommands(partition).ok(); });
-  improve(choices_[index].for_events, [](const Instance& one) { return one.ServesEvents().ok(); });
+  improve(choices_[index].for_events, [&](const Instance& one) { return one.ServesEvents(partition).ok(); });
 }
 
 Position CommandServiceWatch::EndOf(PartitionId partition) const {
@@ -386,7 +392,8 @@ std::uint64_t CommandServiceWatch::SessionOf(const std::string& address) const {
 absl::StatusOr<CommandServiceWatch::Route> CommandServiceWatch::EventsOf(PartitionId partition) const {
   const absl::ReaderMutexLock lock(&mu_);
   const Instance* const chosen = choices_[partition.value()].for_events;
-  if (chosen != nullptr && chosen->ServesEvents().ok()) {
+  const int number = static_cast<int>(partition.value());
+  if (chosen != nullptr && chosen->ServesEvents(number).ok()) {
     const v1::CommandSide& side = chosen->accepted.command_side();
     return Route{chosen->address, side.session(), side.loading()};
   }
@@ -395,7 +402,7 @@ absl::StatusOr<CommandServiceWatch::Route> CommandServiceWatch::EventsOf(Partiti
     // An address that has always been wrong says nothing about the log while the right ones are down.
     const bool matters = chosen == nullptr || instance->accepted.has_command_side();
     if (matters && absl::IsFailedPrecondition(instance->status)) return instance->status;
-    AppendCause(instance->ServesEvents(), causes);
+    AppendCause(instance->ServesEvents(number), causes);
   }
   return absl::UnavailableError(causes);
 }

@@ -6,6 +6,8 @@ imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 # Required: the program's name on the image's PATH, or its path.
 program: ""
+# The prefix of its environment variables, which its --help shows. Empty: the program's name in capitals.
+envPrefix: ""
 # Further settings of the program, without dashes, such as {log_level: debug}. Keep secrets in files or in `env`.
 settings: {}
 env: []
@@ -21,6 +23,8 @@ cluster:
   # A Secret with tls.crt, tls.key and ca.crt. The certificate is for *.RELEASE-pods.NAMESPACE.svc.DOMAIN, as a server
   # and as a client.
   tlsSecret: ""
+  # The pod's field that holds its zone, for --cluster_zone. Kubernetes 1.35 and later set this label. Empty: no zones.
+  zoneField: metadata.labels['topology.kubernetes.io/zone']
 
 kafka:
   brokers: ""
@@ -112,6 +116,8 @@ podAnnotations: {}
 nodeSelector: {}
 tolerations: []
 affinity: {}
+# If the pods cannot be spread evenly over zones: ScheduleAnyway or DoNotSchedule.
+zoneSpread: ScheduleAnyway
 extraContainers: []
 extraVolumes: []
 extraVolumeMounts: []

@@ -32,7 +32,7 @@ groups:
           runbook_url: docs/operate/monitor.md#alerts
 
       - alert: NotReady
-        expr: health_check{check!~"follows|events|starting|isolated"} == 0
+        expr: health_check{check!~"follows|events|starting|replicas|isolated"} == 0
         for: 2m
         labels: {severity: page}
         annotations:
@@ -94,8 +94,34 @@ groups:
           do: "Open http://{{ $labels.instance }}/cluster: it names the cause and the next step."
           runbook_url: docs/operate/monitor.md#alerts
 
+      # It counts the time across the whole cluster, because each restart would reset a `for` clause.
+      - alert: ReplicasMissing
+        expr: count_over_time((max by (job) (cluster_missing_replicas) > 0)[20m:15s]) >= 60
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.job }} has lacked replicas for 15 of the last 20 minutes"
+          do: "Open /cluster on any instance: it names the partitions. Stop no further instance, and keep all volumes."
+          runbook_url: docs/operate/monitor.md#alerts
+
+      - alert: ReplicaDamaged
+        expr: max_over_time(cluster_damaged_replicas[15m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }} at {{ $labels.instance }} has found a damaged replica"
+          do: "Check its disk. Its log names the file, and /cluster shows whether the replica has been replaced."
+          runbook_url: docs/operate/monitor.md#alerts
+
+      - alert: PartitionStalled
+        expr: max by (job) (cluster_stalled_partitions) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The leaders of {{ $value }} partitions of {{ $labels.job }} make no progress"
+          do: "Open /cluster on any instance: it names the work that waits. Check the system that this work needs."
+          runbook_url: docs/operate/monitor.md#alerts
+
       - alert: ClusterDegraded
-        expr: cluster_is_well == 0 unless on (job, instance) (cluster_partitions_without_owner > 0 or cluster_stopped_copies > 0 or cluster_journal_at_risk == 1 or cluster_isolated == 1)
+        expr: cluster_is_well == 0 unless on (job, instance) (cluster_partitions_without_owner > 0 or cluster_stopped_copies > 0 or cluster_journal_at_risk == 1 or cluster_isolated == 1 or cluster_missing_replicas > 0 or cluster_damaged_replicas > 0 or cluster_stalled_partitions > 0)
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -229,7 +255,7 @@ groups:
           runbook_url: docs/operate/monitor.md#alerts
 
       - alert: SlowStart
-        expr: health_check{check="starting"} == 0 unless on (job, instance) health_check{check="data_dir"} == 0
+        expr: min without (check) (health_check{check=~"starting|replicas"}) == 0 unless on (job, instance) health_check{check="data_dir"} == 0
         for: 10m
         labels: {severity: page}
         annotations:

@@ -22,10 +22,10 @@ spec:
       nodeSelector: {{ toJson .Values.nodeSelector }}
       affinity: {{ toJson .Values.affinity }}
       topologySpreadConstraints:
-        {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
-        - topologyKey: {{ . }}
+        {{- range $key, $action := dict "kubernetes.io/hostname" "" "topology.kubernetes.io/zone" .Values.zoneSpread }}
+        - topologyKey: {{ $key }}
           maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
+          whenUnsatisfiable: {{ $action | default "ScheduleAnyway" }}
           labelSelector:
             matchLabels: {{- include "daybook.selector" $ | nindent 14 }}
         {{- end }}
@@ -42,6 +42,11 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            {{- if and .Values.cluster.journal .Values.cluster.zoneField }}
+            # Releases before 0.5.0 ignore this variable, but would refuse the flag.
+            - name: {{ .Values.envPrefix | default (regexReplaceAll "[^A-Z0-9]" (base .Values.program | upper) "_") }}_CLUSTER_ZONE
+              valueFrom: {fieldRef: {fieldPath: {{ quote .Values.cluster.zoneField }}}}
+            {{- end }}
             {{- range .Values.env }}
             - {{ toJson . }}
             {{- end }}

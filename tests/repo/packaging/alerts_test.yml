@@ -366,3 +366,29 @@ tests:
           - {labels: '{alertname="SagasStuck", instance="d"}', value: 1}
           - {labels: '{alertname="CallsFail", instance="e"}', value: 1}
           - {labels: '{alertname="DiskAlmostFull", instance="f"}', value: 1}
+
+  - name: restarts neither raise nor reset the alerts on replicas
+    interval: 1m
+    input_series:
+      # Each restart gives the pod a new address, and the count is briefly zero.
+      - {series: 'cluster_missing_replicas{job="looping", instance="a"}', values: '2x5 stale'}
+      - {series: 'cluster_missing_replicas{job="looping", instance="b"}', values: '_x7 0 2x5 stale'}
+      - {series: 'cluster_missing_replicas{job="looping", instance="c"}', values: '_x14 0 2x5'}
+      - {series: 'cluster_missing_replicas{job="rollout"}', values: '4 0 4 0 4 0 4 0 4 0 4 0 4 0 4 0 4 0 4 0 4'}
+      - {series: 'cluster_missing_replicas{job="repairing"}', values: '0x11 4x8'}
+      - {series: 'cluster_is_well{job="repairing"}', values: '1x11 0x8'}
+      - {series: 'cluster_damaged_replicas{job="damaged"}', values: '0x10 1 stale _ 0x6'}
+      - {series: 'cluster_damaged_replicas{job="replaced"}', values: '1 0x19'}
+      - {series: 'cluster_stalled_partitions{job="stalled", instance="a"}', values: '1x17 0x2'}
+      - {series: 'cluster_stalled_partitions{job="stalled", instance="b"}', values: '0x17 1x2'}
+      - {series: 'health_check{job="copying", check="replicas"}', values: '_x14 0x6'}
+      - {series: 'health_check{job="slow", check="starting"}', values: '0x13 stale'}
+      - {series: 'health_check{job="slow", check="replicas"}', values: '_x14 0x6'}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ReplicasMissing", job="looping"}', value: 1}
+          - {labels: '{alertname="ReplicaDamaged", job="damaged"}', value: 1}
+          - {labels: '{alertname="PartitionStalled", job="stalled"}', value: 1}
+          - {labels: '{alertname="SlowStart", job="slow"}', value: 1}

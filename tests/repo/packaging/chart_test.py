@@ -54,6 +54,20 @@ class ValuesTest(unittest.TestCase):
                          ["--admin_address=0.0.0.0:9091", "--data_dir=/data/service", "--shutdown_delay=10s",
                           "--wait_for_data=true", "--in_flight_max=2000000", "--must_exist=false"])
 
+    def test_a_cluster_gets_its_zone_in_a_variable_that_older_programs_ignore(self) -> None:
+        cluster = {"program": "/bin/order-book", "cluster": {"journal": "j"}, "kafka": {"brokers": "k:1"}}
+        cases: list[tuple[dict[str, Any], list[str]]] = [
+            ({}, []),
+            (cluster, ["ORDER_BOOK_CLUSTER_ZONE"]),
+            (cluster | {"envPrefix": "SHOP"}, ["SHOP_CLUSTER_ZONE"]),
+            (cluster | {"cluster": {"journal": "j", "zoneField": ""}}, []),
+        ]
+        source = {"fieldRef": {"fieldPath": "metadata.labels['topology.kubernetes.io/zone']"}}
+        for values, names in cases:
+            container = render(values)["StatefulSet/accounts"]["spec"]["template"]["spec"]["containers"][0]
+            self.assertEqual(container["env"][1:], [{"name": name, "valueFrom": source} for name in names])
+            self.assertNotIn("cluster_zone", str(container["args"]))
+
     def test_the_rules_alert_only_on_their_own_release(self) -> None:
         objects = render(manual_values())
         job = objects["PodMonitor/accounts"]["spec"]["podMetricsEndpoints"][0]["relabelings"][0]["replacement"]
@@ -119,6 +133,8 @@ class ControlPlaneTest(unittest.TestCase):
 
         first = self.api.call("GET", f"{CORE}/pods/accounts-0")["spec"]
         self.assertFalse(first["enableServiceLinks"])
+        self.assertEqual({one["topologyKey"]: one["whenUnsatisfiable"] for one in first["topologySpreadConstraints"]},
+                         {"kubernetes.io/hostname": "ScheduleAnyway", "topology.kubernetes.io/zone": "DoNotSchedule"})
         self.assertIn(backup["volumes"][0], first["volumes"])
         self.assertIn(f"{first['hostname']}.{first['subdomain']}.{NAMESPACE}.svc.cluster.local:9091",
                       backup["containers"][0]["args"])

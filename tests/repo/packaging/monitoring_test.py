@@ -18,7 +18,7 @@ MANUAL = ROOT / "docs" / "operate" / "monitor.md"
 REMEDIES = ROOT / "examples" / "beneficiary" / "switch" / "diagnosis.cc"
 METRIC = re.compile(r"\b[a-z]+(?:_[a-z0-9]+)+\b")
 # Words of PromQL, labels, and what Prometheus adds.
-NO_METRIC = {"histogram_quantile", "answered_by"}
+NO_METRIC = {"histogram_quantile", "count_over_time", "max_over_time", "answered_by"}
 SUFFIX = re.compile(r"_(bucket|sum|count)$")
 
 

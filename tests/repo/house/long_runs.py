@@ -1,7 +1,7 @@
 """The long runs, which are too long for CI: kills and faults until rare bugs show.
 
 usage: ./dev test --long [NAME…] [--seed N] [--minutes N] [--transfers N] [--partitions N] [--instances N]
-                         [--steps STEP,…]
+                         [--steps STEP,…] [--old_build DIRECTORY]
 """
 
 import argparse
@@ -81,6 +81,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "20 seeds that cut single links of a cluster in one direction, and time the failover: 20 minutes",
         "tests/system/cluster/faults_test.py",
         [BENEFICIARY, CLUSTER / "journal_witness", "--link-seeds", 20],
+    ),
+    "upgrade": (
+        "a rolling upgrade of a cluster from the release in --old_build, without a failed request: 2 minutes",
+        "tests/system/cluster/upgrade_test.py",
+        [RELEASE],
     ),
     "alerts": (
         "the Helm chart's alerts in a real Prometheus, under each fault of an accounts cluster: 10 minutes",
@@ -178,7 +183,7 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
 
 # The options that only some of them take.
 OPTIONS = {"transfers": ("transfers",), "minutes": ("two-writers", "soak"), "partitions": ("failover",),
-           "instances": ("accounts", "erasure"), "steps": ("debian13", "conda")}
+           "instances": ("accounts", "erasure"), "steps": ("debian13", "conda"), "old_build": ("upgrade",)}
 NEED_ROOT = ("debian13", "conda")
 
 
@@ -210,6 +215,7 @@ def main(given: Sequence[str]) -> int:
     parser.add_argument("--partitions", type=int, help="of the log in failover (default: 6)")
     parser.add_argument("--instances", type=int, choices=(1, 3), help="of accounts and erasure; 3 runs a cluster")
     parser.add_argument("--steps", help="of debian13 and conda (default: clone,run,data,test,git,installed)")
+    parser.add_argument("--old_build", help="of upgrade: the build directory of an earlier release")
     parser.add_argument("--list", action="store_true", help="print the names of the chosen runs, and run none")
     arguments = parser.parse_args(given)
     unknown = [name for name in arguments.name if name not in RUNS]
@@ -222,6 +228,11 @@ def main(given: Sequence[str]) -> int:
                 parser.error(f"{name} needs root, for debootstrap and chroot: run it with sudo")
             print(f"{name} is skipped, because it needs root", file=sys.stderr)
             names.remove(name)
+    if "upgrade" in names and not arguments.old_build:
+        if arguments.name:
+            parser.error("upgrade needs --old_build, a directory in which an earlier release has built accounts")
+        print("upgrade is skipped, because it needs --old_build", file=sys.stderr)
+        names.remove("upgrade")
     if arguments.list:
         print(*names)
         return 0

@@ -4,90 +4,16 @@
 #include <memory>
 #include <optional>
 
-#include "absl/algorithm/container.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/forwarding/internal/page_writer.h"
 
 namespace daybook::cluster::internal {
 namespace {
 
 constexpr std::uint64_t kExaminedEventsMax = 8192;  // for one page
-constexpr std::uint64_t kPageBytesMax = 4 << 20;
 constexpr std::uint32_t kBarrierWaitMsMax = 500;
-
-// Fills one reply with events.
-class PageWriter {
- public:
-  PageWriter(store::EventStore& log, const v1::LogQuery& query, v1::LogReply& reply)
-      : log_(log), query_(query), reply_(reply) {}
-
-  absl::Status AddByType() {
-    const store::BatchLimits limits = {
-        query_.skipped_types().empty() ? std::min(query_.events_max(), kExaminedEventsMax) : kExaminedEventsMax,
-        bytes_max(), &codec::IsPart};
-    const auto reader = log_.Subscribe(Position(query_.after()).Next());
-    DAYBOOK_ASSIGN_OR_RETURN(const auto events, reader->NextBatch(limits, absl::ZeroDuration()));
-    const auto is_skipped = [this](const store::EventView& event) {
-      return absl::c_linear_search(query_.skipped_types(), event.type);
-    };
-    for (auto first = events.begin(); first != events.end();) {
-      const auto end = std::find_if(first + 1, events.end(), [](const auto& event) { return event.index == 0; });
-      if (end == events.end() || !std::all_of(first, end, is_skipped)) {
-        std::for_each(first, end, [this](const store::EventView& event) { Add(event); });
-      }
-      first = end;
-    }
-    return absl::OkStatus();
-  }
-
-  absl::Status AddByIndex(store::FeedIndex::Needed needed) {
-    needed.events.push_back(needed.until);
-    for (const Position position : needed.events) {
-      if (position <= last_) continue;
-      if (bytes_ >= bytes_max()) break;
-      DAYBOOK_RETURN_IF_ERROR(AddCommandAt(position));
-    }
-    return absl::OkStatus();
-  }
-
- private:
-  std::uint64_t bytes_max() const { return std::clamp<std::uint64_t>(query_.bytes_max(), 1, kPageBytesMax); }
-
-  absl::Status AddCommandAt(Position position) {
-    while (true) {
-      const auto reader = log_.Subscribe(position);
-      DAYBOOK_ASSIGN_OR_RETURN(const auto events, reader->NextBatch({.events_max = 1}, absl::ZeroDuration()));
-      if (events.empty()) return absl::UnavailableError("its replica is behind its read models");
-      if (events.front().index == 0) {
-        for (const store::EventView& event : events) Add(event);
-        return absl::OkStatus();
-      }
-      position = Position(position.value() - events.front().index);
-    }
-  }
-
-  void Add(const store::EventView& event) {
-    v1::ReadAnswer::Event& sent = *reply_.add_events();
-    sent.mutable_stream()->assign(event.stream);
-    sent.set_revision(event.revision.value());
-    sent.set_position(event.position.value());
-    sent.set_index(event.index);
-    sent.set_count(event.count);
-    sent.mutable_type()->assign(event.type);
-    sent.mutable_envelope()->assign(event.envelope);
-    sent.mutable_data()->assign(event.data);
-    bytes_ += event.envelope.size() + event.data.size();
-    last_ = event.position;
-  }
-
-  store::EventStore& log_;
-  const v1::LogQuery& query_;
-  v1::LogReply& reply_;
-  std::uint64_t bytes_ = 0;
-  Position last_;
-};
 
 std::shared_ptr<store::EventStore> ReplicaFor(const LogServer& server, const v1::LogQuery& query) {
   return query.partition() < server.partitions.size() ? server.partitions[query.partition()]->copy() : nullptr;
@@ -127,8 +53,12 @@ absl::Status Respond(const LogServer& server, const std::string& callers_build, 
   const bool shares_indexes = !server.stores.empty() && !server.build.empty() && callers_build == server.build;
   const auto index = shares_indexes ? server.stores[query.partition()]->FindIndex(query.index()) : nullptr;
   auto needed = index != nullptr ? index->NeededAfter(Position(query.after())) : std::nullopt;
-  PageWriter page(*replica, query, reply);
-  DAYBOOK_RETURN_IF_ERROR(needed ? page.AddByIndex(*std::move(needed)) : page.AddByType());
+  forwarding::LogPageWriter page(*replica, query.bytes_max(), *reply.mutable_events());
+  const std::uint64_t examined =
+      query.skipped_types().empty() ? std::min(query.events_max(), kExaminedEventsMax) : kExaminedEventsMax;
+  DAYBOOK_RETURN_IF_ERROR(
+      needed ? page.AddByIndex(*std::move(needed))
+             : page.AddAfter(Position(query.after()), examined, absl::ZeroDuration(), query.skipped_types()));
   if (!reply.events().empty()) reply.set_end(std::max(reply.end(), reply.events().rbegin()->position()));
   return absl::OkStatus();
 }

@@ -1,7 +1,5 @@
 #include "daybook/forwarding/internal/copy_reading.h"
 
-#include <algorithm>
-#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,26 +10,15 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/topic_tail.h"
-#include "daybook/codec/envelope.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/core/uuid.h"
+#include "daybook/forwarding/internal/page_writer.h"
 #include "daybook/store/internal/history.h"
 
 namespace daybook::forwarding {
 namespace {
 
-constexpr std::size_t kAnswerBytes = 4 << 20;                     // more comes with the next question
 constexpr absl::Duration kReadWaitMax = absl::Milliseconds(500);  // less than the server's drain time
-
-void CopyEvent(const store::EventView& event, v1::ReadAnswer::Event& read) {
-  read.set_revision(event.revision.value());
-  read.set_position(event.position.value());
-  read.set_index(event.index);
-  read.set_count(event.count);
-  read.set_type(std::string(event.type));
-  read.set_envelope(std::string(event.envelope));
-  read.set_data(std::string(event.data));
-}
 
 absl::StatusOr<bool> HasCallersEvent(store::EventStore& log, const v1::FetchRequest& request) {
   const Position after(request.after());
@@ -67,17 +54,15 @@ absl::Status ReadEvents(store::EventStore& copy, const v1::ReadRequest::Events& 
   const auto direction = question.backwards() ? store::Direction::kBackwards : store::Direction::kForwards;
   const StreamId stream = StreamId::Parse(question.stream()).value_or(StreamId());
   const std::unique_ptr<store::EventCursor> cursor = copy.ReadStream(stream, Revision(question.from()), direction);
-  std::size_t bytes = 0;
+  LogPageWriter page(copy, LogPageWriter::kBytesMax, *answer.mutable_events());
   while (true) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, cursor->Next());
     if (!more) return absl::OkStatus();
-    if (bytes >= kAnswerBytes || answer.events_size() >= static_cast<int>(question.events_max())) {
+    if (page.is_full() || answer.events_size() >= static_cast<int>(question.events_max())) {
       answer.set_has_more(true);
       return absl::OkStatus();
     }
-    const store::EventView& event = cursor->event();
-    CopyEvent(event, *answer.add_events());
-    bytes += event.envelope.size() + event.data.size();
+    page.AddUnnamed(cursor->event());
   }
 }
 
@@ -125,15 +110,8 @@ absl::Status ReadCopy(store::EventStore& copy, const v1::ReadRequest& question, 
 absl::Status FetchEvents(runtime::Partition& partition, const v1::FetchRequest& request, v1::FetchResponse& response) {
   DAYBOOK_RETURN_IF_ERROR(CheckFetchPosition(partition, request));
   if (request.events_max() > 0) {
-    const store::BatchLimits limits = {request.events_max(),
-                                       std::clamp<std::size_t>(request.bytes_max(), 1, kAnswerBytes), &codec::IsPart};
-    const auto subscription = partition.store().Subscribe(Position(request.after()).Next());
-    DAYBOOK_ASSIGN_OR_RETURN(const auto events, subscription->NextBatch(limits, kReadWaitMax));
-    for (const store::EventView& event : events) {
-      v1::ReadAnswer::Event& read = *response.add_events();
-      CopyEvent(event, read);
-      read.set_stream(std::string(event.stream));
-    }
+    LogPageWriter page(partition.store(), request.bytes_max(), *response.mutable_events());
+    DAYBOOK_RETURN_IF_ERROR(page.AddAfter(Position(request.after()), request.events_max(), kReadWaitMax));
   }
   response.set_end(partition.store().DurableWatermark().value());
   return absl::OkStatus();

@@ -1,13 +1,11 @@
 #include "daybook/erasure/internal/peer_survey.h"
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 
@@ -61,13 +59,9 @@ void PeerSurvey::Greet() {
   greeted_at_ = MonotonicNow();
 }
 
-absl::StatusOr<v1::ErasureReply> PeerSurvey::Call(const std::string& address, const std::string& query) {
-  const auto bytes =
-      channel_->Call(address, app::internal::PeerChannel::kErasure, query, kSurveyTimeout, stop_.get_token());
-  if (absl::IsUnimplemented(bytes.status())) return absl::UnavailableError("it must be upgraded");
-  DAYBOOK_RETURN_IF_ERROR(bytes.status());
+absl::StatusOr<v1::ErasureReply> PeerSurvey::Accept(const std::string& bytes) {
   v1::ErasureReply reply;
-  if (!reply.ParseFromString(*bytes)) return absl::DataLossError("its reply is malformed");
+  if (!reply.ParseFromString(bytes)) return absl::DataLossError("its reply is malformed");
   DAYBOOK_RETURN_IF_ERROR(roster_.Merge(reply.roster()));
   return reply;
 }
@@ -79,13 +73,15 @@ PeerSurvey::Replies PeerSurvey::CallAll(const std::string& query, std::set<std::
       if (is_active()) addresses.insert(other.address());
     }
     addresses.erase(channel_->address());
-    std::vector<std::jthread> calls;
+    std::map<std::string, std::string> requests;
     for (const std::string& address : addresses) {
-      if (replies.contains(address)) continue;
-      calls.push_back(daybook::internal::StartThread(
-          "erasure-survey", [this, &address, &query, &reply = replies[address]] { reply = Call(address, query); }));
+      if (!replies.contains(address)) requests[address] = query;
     }
-    if (calls.empty()) return replies;
+    if (requests.empty()) return replies;
+    const auto round =
+        AskAll(*channel_, app::internal::PeerChannel::kErasure, requests, kSurveyTimeout, stop_.get_token());
+    replies.insert(round.absent.begin(), round.absent.end());
+    for (const auto& [address, bytes] : round.replies) replies[address] = Accept(bytes);
   }
 }
 

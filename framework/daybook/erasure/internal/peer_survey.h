@@ -50,7 +50,8 @@ class PeerSurvey {
  private:
   using Replies = std::map<std::string, absl::StatusOr<v1::ErasureReply>>;  // by address
 
-  absl::StatusOr<v1::ErasureReply> Call(const std::string& address, const std::string& query);
+  // Parses a reply, and merges its roster.
+  absl::StatusOr<v1::ErasureReply> Accept(const std::string& bytes);
   Replies CallAll(const std::string& query, std::set<std::string> addresses);
   // Exchanges rosters when the cluster has changed.
   void Greet();

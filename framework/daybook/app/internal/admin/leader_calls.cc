@@ -63,45 +63,40 @@ void LeaderCalls::Stop() {
 
 absl::StatusOr<std::vector<boost::json::object>> LeaderCalls::Call(const Request& request) {
   const std::vector<std::string> leaders = peers_.Leaders();
-  std::map<std::string, Partitions> shares;
+  std::map<std::string, boost::json::array> shares;
+  std::map<PartitionId, std::string> firsts;  // each leader, by its first partition
   for (PartitionId partition; partition.value() < leaders.size(); partition = partition.Next()) {
     if (request.only.value_or(partition) != partition) continue;
     if (leaders[partition.value()].empty()) return LeaderUnavailable(partition, "its leader is not known");
-    shares[leaders[partition.value()]].insert(partition);
+    boost::json::array& share = shares[leaders[partition.value()]];
+    if (share.empty()) firsts[partition] = leaders[partition.value()];
+    share.push_back(partition.value());
   }
-  std::map<PartitionId, absl::StatusOr<boost::json::object>> results;  // by each leader's first partition
+  std::map<std::string, std::string> messages;
+  for (const auto& [address, share] : shares) {
+    messages[address] = boost::json::serialize(
+        boost::json::object{{"route", request.route}, {"query", request.query}, {"partitions", share}});
+  }
+  const auto own = messages.extract(peers_.address());
+  absl::StatusOr<std::string> own_reply;
+  PeerReplies all;
   {
-    std::vector<std::jthread> calls;
-    calls.reserve(shares.size());
-    for (const auto& share : shares) {
-      auto& result = results[*share.second.begin()];
-      calls.push_back(daybook::internal::StartThread("leader-call", [this, &share, &request, &result] {
-        result = CallLeader(share.first, request, share.second);
-      }));
-    }
+    std::jthread here;
+    if (own) here = daybook::internal::StartThread("leader-call", [&] { own_reply = Respond(own.mapped()); });
+    const absl::ReaderMutexLock lock(&calls_mu_);
+    if (stop_.stop_requested())
+      return LeaderUnavailable(request.only.value_or(PartitionId()), "this instance is stopping");
+    all = AskAll(peers_, PeerChannel::kProcesses, messages, request.timeout, stop_.get_token());
   }
+  if (own && own_reply.ok()) all.replies[own.key()] = *own_reply;
+  if (own && !own_reply.ok()) all.absent[own.key()] = own_reply.status();
   std::vector<boost::json::object> parts;
-  for (auto& [partition, result] : results) {
-    if (!result.ok()) return ErrorOfLeader(partition, result.status());
-    parts.push_back(*std::move(result));
+  for (const auto& [partition, address] : firsts) {
+    auto part = all.absent.contains(address) ? all.absent[address] : ParseLeaderMessage(all.replies[address]);
+    if (!part.ok()) return ErrorOfLeader(partition, part.status());
+    parts.push_back(*std::move(part));
   }
   return parts;
-}
-
-absl::StatusOr<boost::json::object> LeaderCalls::CallLeader(const std::string& address, const Request& request,
-                                                            const Partitions& partitions) {
-  boost::json::array numbers;
-  for (const PartitionId partition : partitions) numbers.push_back(partition.value());
-  const std::string message = boost::json::serialize(
-      boost::json::object{{"route", request.route}, {"query", request.query}, {"partitions", std::move(numbers)}});
-  absl::StatusOr<std::string> response = absl::UnavailableError("this instance is stopping");
-  if (address == peers_.address()) {
-    response = Respond(message);
-  } else if (const absl::ReaderMutexLock lock(&calls_mu_); !stop_.stop_requested()) {
-    response = peers_.Call(address, PeerChannel::kProcesses, message, request.timeout, stop_.get_token());
-  }
-  DAYBOOK_RETURN_IF_ERROR(response.status());
-  return ParseLeaderMessage(*response);
 }
 
 absl::StatusOr<std::string> LeaderCalls::Respond(const std::string& message) {

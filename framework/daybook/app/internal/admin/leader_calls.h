@@ -46,8 +46,6 @@ class LeaderCalls {
   void Stop();
 
  private:
-  absl::StatusOr<boost::json::object> CallLeader(const std::string& address, const Request& request,
-                                                 const Partitions& partitions);
   absl::StatusOr<std::string> Respond(const std::string& message);
   absl::Status CheckLeads(const Partitions& partitions) const;
 

@@ -162,8 +162,8 @@ BackupSource BackupSourceOf(const cluster::Instance& instance, std::string journ
           [&instance](absl::Duration time) { instance.RequestPause(time); }};
 }
 
-absl::Status ServeClusterBackups(const BackupSource& instance, const app::Engine& engine,
-                                 app::internal::PeerChannel& peers, app::Host& host) {
+absl::Status ServeClusterBackups(const BackupSource& instance, const app::Engine& engine, ClusterLog& peers,
+                                 app::Host& host) {
   ServeBackupCatchUp(instance, host, engine.has_whole_log() ? nullptr : &peers);
   if (engine.stores().empty()) return absl::OkStatus();
   LendReplicas(instance, engine.stores(), peers, host);
@@ -171,7 +171,7 @@ absl::Status ServeClusterBackups(const BackupSource& instance, const app::Engine
   return store::internal::MarkPartial(instance.replicas.data_dir, instance.journal, instance.replicas.partitions);
 }
 
-void ServeBackupCatchUp(BackupSource instance, app::Host& host, const app::internal::PeerChannel* peers) {
+void ServeBackupCatchUp(BackupSource instance, app::Host& host, const ClusterLog* peers) {
   BorrowedReplicas* const borrowed = peers == nullptr ? nullptr : &BorrowedReplicas::Start(*peers, host);
   BackupCatchUp& catch_up = host.Keep(std::make_unique<BackupCatchUp>(std::move(instance), borrowed, host.metrics()));
   host.AtStop([&catch_up] { catch_up.Stop(); });

@@ -10,12 +10,12 @@
 #include "absl/time/time.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
-#include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/bus/bus.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/topics/copy_folders.h"
 #include "daybook/topics/internal/cluster/checkpoint_advance.h"
+#include "daybook/topics/internal/cluster/cluster_log.h"
 
 // An instance's replicas lag by different amounts, so a checkpoint of them can hold an effect without its cause.
 // `daybook backup` therefore has the journal applied to the checkpoint, up to one instant.
@@ -27,11 +27,11 @@ BackupSource BackupSourceOf(const cluster::Instance& instance, std::string journ
 
 // Serves POST /checkpoints/{name}/catch_up until the host stops. With `peers`, it also gets the partitions that the
 // checkpoint lacks.
-void ServeBackupCatchUp(BackupSource instance, app::Host& host, const app::internal::PeerChannel* peers = nullptr);
+void ServeBackupCatchUp(BackupSource instance, app::Host& host, const ClusterLog* peers = nullptr);
 
 // Serves the backups of this instance and of its peers, and notes in the data directory whether it is partial.
-absl::Status ServeClusterBackups(const BackupSource& instance, const app::Engine& engine,
-                                 app::internal::PeerChannel& peers, app::Host& host);
+absl::Status ServeClusterBackups(const BackupSource& instance, const app::Engine& engine, ClusterLog& peers,
+                                 app::Host& host);
 
 }  // namespace daybook::topics::internal
 

@@ -28,9 +28,22 @@ constexpr absl::Duration kLeaseRenewal = absl::Seconds(1);
 constexpr absl::Duration kPeerCheckpointMax = absl::Minutes(20);
 constexpr absl::Duration kPeerPieceMax = absl::Seconds(50);
 
+using HeldCopies = absl::StatusOr<std::vector<forwarding::CopyState>>;  // of one instance, by partition
+
+// Returns whether this holder's replica has failed, while a peer has a sound one.
+bool HasBetterHolder(const HeldCopies& holder, std::uint32_t partition,
+                     const std::map<std::string, HeldCopies>& peers) {
+  const auto holds = [partition](const HeldCopies& copies) {
+    return copies.ok() && partition < copies->size() && (*copies)[partition].kind != forwarding::CopyState::Kind::kNone;
+  };
+  if (!holder.ok() || partition >= holder->size() || (*holder)[partition].health.ok()) return false;
+  return std::ranges::any_of(
+      peers, [&](const auto& peer) { return holds(peer.second) && (*peer.second)[partition].health.ok(); });
+}
+
 }  // namespace
 
-BorrowedReplicas& BorrowedReplicas::Start(const app::internal::PeerChannel& peers, app::Host& host) {
+BorrowedReplicas& BorrowedReplicas::Start(const ClusterLog& peers, app::Host& host) {
   BorrowedReplicas& self = host.Keep(std::unique_ptr<BorrowedReplicas>(new BorrowedReplicas(peers)));
   self.renewer_.emplace(kLeaseRenewal, [&self] { self.RenewOrRelease(); });
   host.BeforeStop([&self] {
@@ -51,15 +64,20 @@ BorrowedReplicas& BorrowedReplicas::Start(const app::internal::PeerChannel& peer
   return self;
 }
 
-absl::StatusOr<v1::BackupResponse> BorrowedReplicas::Call(const std::string& address, const v1::BackupRequest& request,
-                                                          absl::Duration timeout) const {
-  const auto bytes = peers_.Call(address, app::internal::PeerChannel::kBackup, request.SerializeAsString(), timeout,
-                                 stop_.get_token());
-  v1::BackupResponse response;
-  if (bytes.ok() && response.ParseFromString(*bytes)) return response;
-  const bool is_other_release = bytes.ok() || absl::IsUnimplemented(bytes.status());
-  return absl::UnavailableError(absl::StrCat(
-      "the instance ", address, " failed: ", is_other_release ? "it must be upgraded" : bytes.status().message()));
+absl::StatusOr<std::map<std::string, v1::BackupResponse>> BorrowedReplicas::Ask(const std::set<std::string>& addresses,
+                                                                                const v1::BackupRequest& request,
+                                                                                absl::Duration timeout) const {
+  std::map<std::string, std::string> requests;
+  for (const std::string& address : addresses) requests[address] = request.SerializeAsString();
+  auto all = AskAll(peers_, ClusterLog::kBackup, requests, timeout, stop_.get_token());
+  std::map<std::string, v1::BackupResponse> responses;
+  for (const auto& [address, bytes] : all.replies) {
+    if (!responses[address].ParseFromString(bytes)) all.absent[address] = absl::DataLossError("its reply is malformed");
+  }
+  if (all.absent.empty()) return responses;
+  return absl::UnavailableError(absl::StrJoin(all.absent, "; ", [](std::string* out, const auto& peer) {
+    absl::StrAppend(out, "the instance ", peer.first, " failed: ", peer.second.message());
+  }));
 }
 
 // Returns the lease.
@@ -78,20 +96,31 @@ absl::StatusOr<std::string> BorrowedReplicas::Register(const std::string& checkp
 absl::StatusOr<bool> BorrowedReplicas::Borrow(const std::string& checkpoint) {
   std::set<std::uint32_t> missing;
   const auto stored = store::internal::StoredLogs::Open(checkpoint);
+  const HeldCopies own = peers_.instance()->Copies();
+  std::map<std::string, HeldCopies> others = peers_.instance()->OtherCopies();
   for (std::uint32_t i = 0; i < stored.logs.size(); ++i) {
-    if (absl::IsNotFound(stored.logs[i].status)) missing.insert(i);
+    if (absl::IsNotFound(stored.logs[i].status) || HasBetterHolder(own, i, others)) missing.insert(i);
   }
   if (missing.empty()) return false;
   const std::set<std::string> peers = peers_.Peers();  // in a fixed order, so that backups can share their files
   v1::BackupRequest request;
   DAYBOOK_ASSIGN_OR_RETURN(*request.mutable_lease(), Register(checkpoint, peers));
+  for (const std::uint32_t partition : missing) {
+    std::error_code error;
+    std::filesystem::remove_all(std::filesystem::path(checkpoint) / stored.logs[partition].folder, error);
+    if (error)
+      return absl::UnavailableError(absl::StrCat(checkpoint, ": ", error.message(), ". Back up another instance."));
+  }
   std::string failures;
   for (const std::string& address : peers) {
-    request.mutable_hold()->mutable_partitions()->Assign(missing.begin(), missing.end());
-    const auto response = Call(address, request, kPeerCheckpointMax);
+    request.mutable_hold()->Clear();
+    for (const std::uint32_t partition : missing) {
+      if (!HasBetterHolder(others[address], partition, others)) request.mutable_hold()->add_partitions(partition);
+    }
+    const auto response = Ask({address}, request, kPeerCheckpointMax);
     if (!response.ok()) absl::StrAppend(&failures, "; ", response.status().message());
-    if (!response.ok() || response->held().empty()) continue;
-    for (const std::uint32_t partition : response->held()) missing.erase(partition);
+    if (!response.ok() || response->at(address).held().empty()) continue;
+    for (const std::uint32_t partition : response->at(address).held()) missing.erase(partition);
     const absl::MutexLock lock(&mu_);
     backups_[checkpoint].lenders.insert(address);
     if (missing.empty()) return true;
@@ -114,13 +143,13 @@ absl::StatusOr<boost::json::array> BorrowedReplicas::Advance(const std::string& 
   v1::BackupRequest::Advance& advance = *request.mutable_advance();
   for (const bus::Offset end : ends) advance.add_ends(end.value());
   boost::json::array files;
-  for (const std::string& address : backup.lenders) {
-    const auto response = Call(address, request, kPeerCheckpointMax);
-    if (!response.ok()) return Annotate(response.status(), "No backup was made, so repeat it");
-    if (!response->cause().empty())
-      reached.Update(absl::UnavailableError(absl::StrCat("on the instance ", address, ": ", response->cause())));
+  const auto responses = Ask(backup.lenders, request, kPeerCheckpointMax);
+  if (!responses.ok()) return Annotate(responses.status(), "No backup was made, so repeat it");
+  for (const auto& [address, response] : *responses) {
+    if (!response.cause().empty())
+      reached.Update(absl::UnavailableError(absl::StrCat("on the instance ", address, ": ", response.cause())));
     const absl::MutexLock lock(&mu_);
-    for (const v1::BackupResponse::File& file : response->files()) {
+    for (const v1::BackupResponse::File& file : response.files()) {
       backups_[checkpoint].files[file.path()] = address;
       files.push_back(
           boost::json::object{{"path", file.path()}, {"bytes", file.bytes()}, {"modified", file.modified_ns()}});
@@ -150,24 +179,24 @@ absl::StatusOr<std::string> BorrowedReplicas::ReadPiece(const http::Request& req
     }
   }
   if (lender.empty()) return absl::PermissionDeniedError("No running backup has this ticket and this file.");
-  DAYBOOK_ASSIGN_OR_RETURN(v1::BackupResponse response, Call(lender, read, kPeerPieceMax));
-  return std::move(*response.mutable_piece());
+  DAYBOOK_ASSIGN_OR_RETURN(auto responses, Ask({lender}, read, kPeerPieceMax));
+  return std::move(*responses[lender].mutable_piece());
 }
 
 void BorrowedReplicas::RenewOrRelease() {
-  std::vector<std::pair<std::string, v1::BackupRequest>> calls;
+  std::vector<std::pair<std::set<std::string>, v1::BackupRequest>> calls;
   {
     const absl::MutexLock lock(&mu_);
     for (auto backup = backups_.begin(); backup != backups_.end();) {
       v1::BackupRequest request;
       request.set_lease(backup->second.lease);
       if (std::error_code error; !std::filesystem::exists(backup->first, error)) request.set_release(true);
-      for (const std::string& address : backup->second.asked) calls.emplace_back(address, request);
+      calls.emplace_back(backup->second.asked, request);
       backup = request.release() ? backups_.erase(backup) : std::next(backup);
     }
   }
-  for (const auto& [address, request] : calls) {
-    [[maybe_unused]] const auto response = Call(address, request, kLeaseRenewal);  // otherwise the lease expires
+  for (const auto& [addresses, request] : calls) {
+    [[maybe_unused]] const auto responses = Ask(addresses, request, kLeaseRenewal);  // otherwise the lease expires
   }
 }
 

@@ -12,10 +12,10 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/host.h"
-#include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/app/long_reads.h"
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/bus/bus.h"
+#include "daybook/topics/internal/cluster/cluster_log.h"
 #include "daybook/v1/forwarding.pb.h"
 
 namespace daybook::topics::internal {
@@ -28,9 +28,10 @@ namespace daybook::topics::internal {
 class BorrowedReplicas {
  public:
   // Serves POST /checkpoints/{name}/peer_file. The host owns the result.
-  static BorrowedReplicas& Start(const app::internal::PeerChannel& peers, app::Host& host);
+  static BorrowedReplicas& Start(const ClusterLog& peers, app::Host& host);
 
   // Returns false if the checkpoint lacks nothing. kUnavailable names the partitions that no peer has.
+  // A failed replica is used only if no peer has a sound one.
   absl::StatusOr<bool> Borrow(const std::string& checkpoint) ABSL_LOCKS_EXCLUDED(mu_);
 
   // Advances the peers' checkpoints, and returns their files. It updates `reached` if one stays behind.
@@ -46,16 +47,18 @@ class BorrowedReplicas {
     std::map<std::string, std::string> files = {};  // each with its lender
   };
 
-  explicit BorrowedReplicas(const app::internal::PeerChannel& peers) : peers_(peers) {}
+  explicit BorrowedReplicas(const ClusterLog& peers) : peers_(peers) {}
 
-  absl::StatusOr<v1::BackupResponse> Call(const std::string& address, const v1::BackupRequest& request,
-                                          absl::Duration timeout) const;
+  // Returns the responses by address. kUnavailable names every peer that has failed.
+  absl::StatusOr<std::map<std::string, v1::BackupResponse>> Ask(const std::set<std::string>& addresses,
+                                                                const v1::BackupRequest& request,
+                                                                absl::Duration timeout) const;
   absl::StatusOr<std::string> Register(const std::string& checkpoint, const std::set<std::string>& peers)
       ABSL_LOCKS_EXCLUDED(mu_);
   absl::StatusOr<std::string> ReadPiece(const http::Request& request) ABSL_LOCKS_EXCLUDED(mu_);
   void RenewOrRelease() ABSL_LOCKS_EXCLUDED(mu_);
 
-  const app::internal::PeerChannel& peers_;
+  const ClusterLog& peers_;
   std::stop_source stop_;
   absl::Mutex mu_;
   std::map<std::string, Backup> backups_ ABSL_GUARDED_BY(mu_);  // by the path of the checkpoint

@@ -8,6 +8,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/app.h"
 #include "daybook/app/internal/engine/engine_core.h"
+#include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
 #include "daybook/postgres/internal/model.h"
@@ -118,6 +119,9 @@ class Database::Impl final : public app::Extension {
                                  {{"projection", name}},
                                  [&runner, name] { return DescribeTrouble(runner, name).empty() ? 0.0 : 1.0; });
       host.copies().push_back(CopyIn(internal::SchemaOf(service_, name)));
+      if (const auto* const model = static_cast<const internal::Model*>(runner.External(name))) {
+        app::internal::WatchUntilStop(model->AsLeaderWork(), engine, host);
+      }
     }
     const absl::MutexLock lock(&mu_);
     if (pool_ != nullptr) {

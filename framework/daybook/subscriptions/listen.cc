@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/engine.h"
+#include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/app/local_only.h"
 #include "daybook/app/status_json.h"
 #include "daybook/base/clock.h"
@@ -48,7 +49,9 @@ class ListenerExtension final : public app::Extension {
     if (!IsSubscriberName(part_.name)) return absl::InvalidArgumentError(absl::StrCat("kName must have ", kNameRule));
     DAYBOOK_ASSIGN_OR_RETURN(Connector connector, factory_(part_, host));
     const std::string note = absl::StrCat("listener_", part_.name);
+    runtime::internal::LeaderWork work = {runtime::internal::LeaderWork::kListenerPrefix + part_.name};
     if (!connector) {
+      app::internal::WatchUntilStop(std::move(work), engine, host);
       host.health().AddNote(note, [] { return "turned off by --listen"; });
       return absl::OkStatus();
     }
@@ -63,6 +66,9 @@ class ListenerExtension final : public app::Extension {
     host.health().AddNote(note, [&listener] { return listener.problem(); });
     host.AtStop([&listener] { listener.Stop(); });
     listener.Start();
+    work.progress = [&listener](PartitionId partition) { return listener.Progress(partition); };
+    work.probe = [&listener] { return listener.Probe(); };
+    app::internal::WatchUntilStop(std::move(work), engine, host);
     return absl::OkStatus();
   }
 

@@ -10,11 +10,12 @@ daybook_module(topics
           internal/cluster/checkpoint_advance.cc internal/cluster/cluster_probes.cc internal/cluster/expired_replica.cc
           internal/cluster/idle_processes.cc internal/cluster/journal_cut.cc internal/cluster/journal_start.cc
           internal/cluster/leave_cluster.cc internal/cluster/lent_replicas.cc internal/cluster/stopped_log_source.cc
+          internal/cluster/damaged_replicas.cc
           internal/compat/command_engine.cc internal/compat/command_program.cc internal/compat/command_side.cc
           internal/compat/query_program.cc
           internal/publish/command_role.cc internal/publish/consuming.cc internal/publish/forget_positions.cc
           internal/publish/publishing.cc internal/publish/stage_status.cc internal/publish/topic_settings.cc
-          internal/publish/topic_stages.cc
+          internal/publish/stage_work.cc internal/publish/topic_stages.cc
           internal/query/checked_events.cc internal/query/command_service_watch.cc internal/query/followed_history.cc
           internal/query/query_checks.cc internal/query/query_role.cc internal/query/query_settings.cc
           internal/query/query_source_file.cc internal/query/query_topics.cc internal/query/refilled_events.cc
@@ -52,9 +53,10 @@ if(DAYBOOK_BUILD_TESTS)
     SLOW *SplitTest.*:ClusterBackup*:ClusterRecovery*:*DamagedDirectory*:Journal*:MovedFiles*:PartialProcesses*)
   daybook_test(topics_listen_test SOURCES tests/listen_test.cc tests/publishing_test.cc tests/consuming_test.cc
                                           tests/command_role_test.cc tests/foreign_listen_test.cc
+                                          tests/leader_work_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook_subscriptions_test_proto
          daybook::topic_source daybook_test_proto
-    SLOW PublishingTest.ACluster*:ConsumingTest.ACluster*)
+    SLOW PublishingTest.ACluster*:ConsumingTest.ACluster*:TopicListenTest.ACluster*)
   daybook_test(partial_cluster_test SOURCES tests/partial_backup_test.cc tests/partial_erasure_test.cc
                                             tests/partial_reads_test.cc
     DEPS daybook::topics daybook::cluster daybook::erasure daybook::http_testing daybook::testing daybook_erasure_proto

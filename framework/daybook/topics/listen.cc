@@ -29,6 +29,7 @@ namespace {
 
 using subscriptions::internal::Connector;
 using subscriptions::internal::ListenerPart;
+using subscriptions::internal::Purpose;
 using subscriptions::internal::ReceivedBatch;
 using subscriptions::internal::ReceivedEvent;
 using subscriptions::internal::SourceReader;
@@ -80,14 +81,14 @@ std::string FormatCursor(const Places& places) {
 
 // The consumer would begin a partition that is not in the cursor with whatever is left of it. This adds it
 // if its first records have expired, and sets `expired`.
-absl::Status AddExpiredPartitions(bus::Consumer& consumer, const std::string& topic, Places& places,
-                                  absl::Status& expired) {
-  const absl::StatusOr<std::int32_t> count = consumer.PartitionCount(topic, kAssignTimeout);
+absl::Status AddExpiredPartitions(bus::Consumer& consumer, const std::string& topic, absl::Duration timeout,
+                                  Places& places, absl::Status& expired) {
+  const absl::StatusOr<std::int32_t> count = consumer.PartitionCount(topic, timeout);
   if (!absl::IsNotFound(count.status())) DAYBOOK_RETURN_IF_ERROR(count.status());
   for (std::int32_t number = 0; number < count.value_or(0); ++number) {
     const bus::TopicPartition partition = {topic, bus::BusPartition(number)};
     if (places.contains(partition)) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(const bus::OffsetRange range, consumer.Offsets(partition, kAssignTimeout));
+    DAYBOOK_ASSIGN_OR_RETURN(const bus::OffsetRange range, consumer.Offsets(partition, timeout));
     if (range.begin == bus::Offset()) continue;
     places[partition] = {partition, range.begin, std::nullopt};
     expired = AsLogReplaced(absl::FailedPreconditionError(absl::StrCat(
@@ -176,7 +177,7 @@ class TopicReader final : public SourceReader {
     }
     batch.cursor = FormatCursor(places_);
     batch.expired = expired_;
-    batch.is_caught_up = polled->empty();
+    batch.is_caught_up = polled->empty() && consumer_->CaughtUp() && consumer_->health().ok();
     batch.warning = Warning();
     return batch;
   }
@@ -204,16 +205,19 @@ absl::StatusOr<Connector> TopicConnector(const ListenerPart& listener, bus::Bus&
   std::sort(topics.begin(), topics.end());
   topics.erase(std::unique(topics.begin(), topics.end()), topics.end());
   return Connector([listener, &bus, topics = std::move(topics)](
-                       const std::string& cursor) -> absl::StatusOr<std::unique_ptr<SourceReader>> {
+                       const std::string& cursor, Purpose purpose) -> absl::StatusOr<std::unique_ptr<SourceReader>> {
+    const bool is_probe = purpose == Purpose::kProbe;
+    const absl::Duration timeout = is_probe ? subscriptions::internal::kListenerProbeTimeout : kAssignTimeout;
     DAYBOOK_ASSIGN_OR_RETURN(Places places, ParseCursor(cursor, topics));
-    DAYBOOK_ASSIGN_OR_RETURN(auto consumer, bus.NewConsumer({.name = "listener-" + listener.name}));
+    DAYBOOK_ASSIGN_OR_RETURN(auto consumer,
+                             bus.NewConsumer({.name = is_probe ? "probe" : "listener-" + listener.name}));
     absl::Status expired;
     for (const std::string& topic : topics) {
-      DAYBOOK_RETURN_IF_ERROR(AddExpiredPartitions(*consumer, topic, places, expired));
+      DAYBOOK_RETURN_IF_ERROR(AddExpiredPartitions(*consumer, topic, timeout, places, expired));
     }
     std::vector<bus::Start> starts;
     for (const auto& entry : places) starts.push_back(entry.second);
-    DAYBOOK_RETURN_IF_ERROR(AsLogReplaced(consumer->AssignTopics(topics, starts, kAssignTimeout)));
+    DAYBOOK_RETURN_IF_ERROR(AsLogReplaced(consumer->AssignTopics(topics, starts, timeout)));
     return std::make_unique<TopicReader>(listener, std::move(consumer), topics, std::move(places), std::move(expired));
   });
 }

@@ -1,17 +1,20 @@
 #!/usr/bin/env python3
-"""With --copies, both holders of some partitions lose a read model in PostgreSQL. Usage: leaders_test.py WALLETS"""
+"""Leaders lose a read model in PostgreSQL, or their link to the server. Usage: leaders_test.py WALLETS"""
 
 import contextlib
 import pathlib
+import struct
 import sys
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import scratch_folder
 from stack.kafka_cluster import Cluster
-from tests.system.postgres.wallets import Wallets, running_postgres
+from tests.system.postgres.wallets import WRITERS, Wallets, running_postgres
+from tests.system.random.machine import Machine
 from tests.system.service import wait_for
 
 WALLETS = 30
+ENTRIES = "wallets_totals_v1.entry"
 CAUSE = "work waits, because the leader lacks the read model balances.v1 and the read model totals.v1"
 
 
@@ -35,6 +38,37 @@ def check(start):
     wait_for(lambda: capable.admin("GET", "/cluster")["well"], "no work waits")
 
 
+def epochs(instance):
+    return [partition["epoch"] for partition in instance.admin("GET", "/cluster")["partitions"]]
+
+
+def check_handover(start, server, machine):
+    machine.intercept(server.port)
+    (proxy,) = struct.unpack_from("H", machine.file.read_bytes(), 2 * (2 + server.port))
+    sound = start("sound")
+    cut_off = start("cut", "--postgres_url=" + server.url("handover").replace(f":{server.port}/", f":{proxy}/"))
+    wait_for(lambda: all(one.metric_values("cluster_owned_partitions") == [3] for one in (sound, cut_off)), "both lead")
+    for wallet in range(WALLETS):
+        sound.deposit(wallet, 1)
+
+    before = epochs(sound)
+    server.sql(f"CREATE RULE slow AS ON INSERT TO {ENTRIES} DO ALSO SELECT pg_sleep(8)", "handover")
+    assert sound.total(sound.deposit("slow", 1)) == WALLETS + 1
+    assert epochs(sound) == before, "a slow statement has moved a partition"
+    server.sql(f"DROP RULE slow ON {ENTRIES}", "handover")
+
+    with server.session("handover") as run:
+        run("BEGIN; LOCK wallets_totals_v1.total IN SHARE MODE")
+        for wallet in range(WALLETS):
+            sound.deposit(wallet, 1, wait=0)
+        blocked = f"SELECT count(*) FROM {WRITERS} AND wait_event_type = 'Lock'"
+        wait_for(lambda: server.sql(blocked, "handover").strip() == "2", "both writers are inside a transaction")
+        with machine.cut([server.port]):
+            run("COMMIT")
+            wait_for(lambda: sound.total() == 2 * WALLETS + 1, "the other holder takes over")
+    assert cut_off.wait_caught_up().total() == 2 * WALLETS + 1
+
+
 def main():
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(scratch_folder("postgres-"))
@@ -44,7 +78,16 @@ def main():
         flags = [f"--postgres_url={server.url()}", f"--kafka_brokers={kafka.start().bootstrap}", "--partitions=6",
                  "--cluster=wallets.journal", "--cluster_replication=1", "--cluster_session_timeout=2s", "--copies=2",
                  "--copies_move_after=1h"]
-        check(lambda number, *more: stack.enter_context(Wallets(sys.argv[1], folder / f"data-{number}", *flags, *more)))
+
+        def start(name, *more):
+            return instances.enter_context(Wallets(sys.argv[1], folder / f"data-{name}", *flags, *more))
+
+        with contextlib.ExitStack() as instances:
+            check(start)
+        server.ensure_database("handover")
+        flags += ["--cluster=handover.journal", f"--postgres_url={server.url('handover')}"]
+        with contextlib.closing(Machine(folder / "machine")) as machine, contextlib.ExitStack() as instances:
+            check_handover(start, server, machine)
 
 
 if __name__ == "__main__":

@@ -70,6 +70,10 @@ absl::StatusOr<std::vector<ParkedReference>> Checkpoints::ReadParked(Connection&
   return all;
 }
 
+absl::Status Checkpoints::CheckWritable(Connection& database) const {
+  return database.Script("UPDATE " + checkpoints_ + " SET error = error WHERE false");
+}
+
 Statement Checkpoints::Replace(const Checkpoint& old, const Checkpoint& next) const {
   return {"UPDATE " + checkpoints_ +
               " SET mark = $4, parked_stamp = $5, events = $6, log_end = $7, error = $8"

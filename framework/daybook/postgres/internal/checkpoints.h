@@ -41,6 +41,8 @@ class Checkpoints {
   // kFailedPrecondition: they are missing or damaged, or were written for another number of partitions.
   absl::StatusOr<std::vector<Checkpoint>> Read(Connection& database) const;
   absl::StatusOr<std::vector<ParkedReference>> ReadParked(Connection& database, PartitionId partition) const;
+  // Changes nothing, but fails in a read-only database and without the right to write.
+  absl::Status CheckWritable(Connection& database) const;
 
   // These statements compare and set: they return no row if another writer has replaced `old`.
   Statement Replace(const Checkpoint& old, const Checkpoint& next) const;

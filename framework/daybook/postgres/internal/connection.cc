@@ -191,6 +191,7 @@ absl::StatusOr<Result> Connection::Collect() {
     }
   }
   if (PQstatus(connection_.get()) != CONNECTION_OK) return Lost();
+  if (on_response_) on_response_();
   DAYBOOK_RETURN_IF_ERROR(status);
   return last;
 }

@@ -68,6 +68,9 @@ class Connection {
   static absl::StatusOr<Connection> Open(const DatabaseOptions& options, const std::string& application,
                                          OnSilence on_silence);
 
+  // Calls `notify` after each response of the server.
+  void OnResponse(std::function<void()> notify) { on_response_ = std::move(notify); }
+
   // Executes any number of statements without parameters.
   absl::Status Script(const std::string& sql);
 
@@ -98,6 +101,7 @@ class Connection {
 
   std::unique_ptr<pg_conn, void (*)(pg_conn*)> connection_;
   OnSilence on_silence_;
+  std::function<void()> on_response_;  // may be empty
   absl::Status broken_;
   StringMap<std::string> prepared_;  // the names, by statement
   std::uint64_t names_used_ = 0;

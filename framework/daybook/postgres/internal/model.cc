@@ -18,6 +18,8 @@ constexpr absl::Duration kPollWhileAwaited = absl::Milliseconds(3);
 constexpr absl::Duration kPollWhileBehind = absl::Milliseconds(100);
 constexpr absl::Duration kPollWhileIdle = absl::Seconds(1);
 constexpr absl::Duration kSilenceReported = absl::Seconds(5);
+constexpr absl::Duration kSilenceCheckInterval = absl::Seconds(1);  // a multiple of the steps of Connection::OnSilence
+constexpr char kServerDiskFull[] = "53100";
 
 // A writer loads its states before it begins, so only a frozen or disconnected one keeps the server waiting.
 // idle_in_transaction_session_timeout would not end it in the middle of a pipeline.
@@ -43,7 +45,15 @@ Model::Model(Options options, std::unique_ptr<Translator> translator, app::Engin
       checkpoints_(schema_, engine.models().partitions()),
       translator_(std::move(translator)),
       engine_(engine),
-      highest_shown_(engine.models().partitions()) {}
+      highest_shown_(engine.models().partitions()),
+      watch_(options_.database, checkpoints_, engine.models().partitions()) {}
+
+runtime::internal::LeaderWork Model::AsLeaderWork() const {
+  const auto progress = [this](PartitionId partition) {
+    return watch_.Progress(partition, engine_.partitions()[partition.value()]->store().DurableWatermark());
+  };
+  return {"the read model " + options_.definition.name, progress, [this] { return watch_.Probe(); }};
+}
 
 void Model::Run(projection::internal::ExternalProgress& progress, const std::stop_token& stop) {
   progress_ = &progress;
@@ -58,9 +68,12 @@ void Model::Run(projection::internal::ExternalProgress& progress, const std::sto
     if (needs_repair) {
       for (PartitionSync& partition : partitions_) partition.ShowError(ended);
     }
+    const bool needs_operator = needs_repair || SqlStateOf(ended) == kServerDiskFull;
+    watch_.Set(needs_operator ? WriterWatch::State::kResting : WriterWatch::State::kFailing);
     SetWaiting(needs_repair ? absl::OkStatus() : ended);
     AnswerRequests(absl::UnavailableError(ended.message()));
   } while (!daybook::internal::WaitForStop(stop, backoff_.Next()));
+  watch_.Set(WriterWatch::State::kResting);
   partitions_.clear();
   translator_->Reset();
   {
@@ -78,10 +91,12 @@ absl::Status Model::RunSession(const std::stop_token& stop) {
       Connection::Open(options_.database, "daybook writer " + options_.catalog.service(), on_silence));
   DAYBOOK_RETURN_IF_ERROR(database.Script(
       "SET lock_timeout = '2s'; SET statement_timeout = 0; SET search_path = " + Quote(schema_) + ", public"));
+  DAYBOOK_RETURN_IF_ERROR(watch_.BeginSession(database));
   while (!stop.stop_requested() && !(is_removed_ && progress_->NoteRemoved())) {
     const absl::Status status = Step(database);
+    if (!status.ok() && !absl::IsAborted(status)) return status;
+    NoteWritten();
     if (status.ok()) continue;
-    if (!absl::IsAborted(status)) return status;
     SetWaiting(status);
     checkpoints_due_ = absl::ZeroDuration();
     DAYBOOK_RETURN_IF_ERROR(EndStalledWriters(database));
@@ -93,7 +108,10 @@ absl::Status Model::RunSession(const std::stop_token& stop) {
 
 absl::Status Model::OnSilence(absl::Duration silence, const std::stop_token& stop) {
   if (stop.stop_requested()) return absl::CancelledError("the service is stopping");
-  if (silence < kSilenceReported) return absl::OkStatus();
+  const bool is_check_due = engine_.is_shared() && silence % kSilenceCheckInterval == absl::ZeroDuration();
+  const absl::Duration before = MonotonicNow();
+  if (is_check_due) watch_.CheckSilence();
+  if (silence + (MonotonicNow() - before) < kSilenceReported) return absl::OkStatus();
   const absl::Status silent =
       absl::UnavailableError("PostgreSQL does not respond: check the server and pg_stat_activity");
   SetWaiting(silent);
@@ -121,12 +139,18 @@ absl::Status Model::Step(Connection& database) {
     if (!partition.has_work()) continue;
     DAYBOOK_ASSIGN_OR_RETURN(const bool has_more, partition.WriteBatch(database));
     has_backlog = has_backlog || has_more;
+    NoteWritten();
   }
   SetWaiting(leaders);
   backoff_.Reset();
   AnswerRequests(&database);
   if (!has_backlog) Pause();
   return absl::OkStatus();
+}
+
+void Model::NoteWritten() {
+  watch_.Set(WriterWatch::State::kWorking);
+  for (std::size_t i = 0; i < partitions_.size(); ++i) watch_.NoteWritten(i, partitions_[i].written());
 }
 
 void Model::Pause() {

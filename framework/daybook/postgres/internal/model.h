@@ -22,6 +22,7 @@
 #include "daybook/postgres/internal/checkpoints.h"
 #include "daybook/postgres/internal/partition_sync.h"
 #include "daybook/postgres/internal/translator.h"
+#include "daybook/postgres/internal/writer_watch.h"
 #include "daybook/projection/internal/external_model.h"
 
 namespace daybook::postgres::internal {
@@ -59,6 +60,9 @@ class Model final : public projection::internal::ExternalModel {
   // or that a partition's leader does not write.
   absl::Status BeginRead(Connection& database) const;
 
+  // The model outlives the result.
+  runtime::internal::LeaderWork AsLeaderWork() const;
+
  private:
   // An operator's request. It gets the connection, or the reason why there is none.
   using Request = absl::AnyInvocable<void(absl::StatusOr<Connection*>)>;
@@ -69,6 +73,7 @@ class Model final : public projection::internal::ExternalModel {
   absl::Status Step(Connection& database);
   absl::Status PollVersions(Connection& database);
   absl::Status PollCheckpoints(Connection& database);
+  void NoteWritten();
   void Pause();
   void SetWaiting(const absl::Status& why);
 
@@ -93,6 +98,7 @@ class Model final : public projection::internal::ExternalModel {
 
   std::vector<std::atomic<std::uint64_t>> highest_shown_;  // by partition
   std::atomic<int> open_requests_ = 0;
+  WriterWatch watch_;
 
   // Only Run's thread uses these.
   std::function<void()> on_rebuild_;

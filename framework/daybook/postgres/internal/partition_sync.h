@@ -43,6 +43,7 @@ class PartitionSync {
   // Shows an error, until Observe finds none.
   void ShowError(const absl::Status& error);
 
+  Position written() const { return writer_.checkpoint().mark.position; }
   bool leads() const { return term() != 0; }
   // Returns whether another process is expected to move the checkpoint.
   bool awaits_leader() const;

@@ -32,6 +32,8 @@ namespace {
 constexpr std::string_view kEventStream = "text/event-stream";
 constexpr int kWaitSecondsMax = 60;
 constexpr absl::Duration kReconnectDelay = absl::Seconds(1);
+// A client that polls with wait=0 until it has caught up would otherwise spin.
+constexpr absl::Duration kUnconfirmedWaitMin = absl::Seconds(1);
 
 struct PollRequest {
   v1::FollowRequest follow;
@@ -187,7 +189,7 @@ class PollCall final : public Subscriber {
         responder_(std::move(responder)),
         pages_(this->reader(), poll, request_),
         starts_at_end_(!this->reader().cursor().is_known()),
-        deadline_(MonotonicNow() + (starts_at_end_ ? std::max(poll.wait, absl::Seconds(2)) : poll.wait)) {}
+        deadline_(began_at_ + (starts_at_end_ ? std::max(poll.wait, absl::Seconds(2)) : poll.wait)) {}
 
   std::optional<Wait> Run(const absl::Status& stopping) override {
     const absl::StatusOr<std::optional<Wait>> wait = stopping.ok() ? SendPage() : stopping;
@@ -202,7 +204,9 @@ class PollCall final : public Subscriber {
     DAYBOOK_ASSIGN_OR_RETURN(const PageReader::End end, pages_.Read(events));
     // A client that starts at the end gets its cursor immediately. It would miss events if it had to ask again.
     const bool has_news = !events.empty() || (starts_at_end_ && reader().cursor().is_known());
-    if (!has_news && MonotonicNow() < deadline_) return WaitAfter(end, deadline_);
+    const absl::Duration deadline =
+        end == PageReader::End::kUnconfirmed ? std::max(deadline_, began_at_ + kUnconfirmedWaitMin) : deadline_;
+    if (!has_news && MonotonicNow() < deadline) return WaitAfter(end, deadline);
     DAYBOOK_ASSIGN_OR_RETURN(std::string page, pages_.Format(events, end));
     if (pages_.is_event_stream()) page.insert(0, StreamPreamble(request_, kReconnectDelay));
     const std::string_view type = pages_.is_event_stream() ? kEventStream : http::kJson;
@@ -214,6 +218,7 @@ class PollCall final : public Subscriber {
   http::Responder responder_;
   PageFormatter pages_;
   const bool starts_at_end_;
+  const absl::Duration began_at_ = MonotonicNow();
   const absl::Duration deadline_;
 };
 

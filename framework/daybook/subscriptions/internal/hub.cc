@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/engine.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -17,10 +18,13 @@ namespace {
 constexpr std::size_t kNamesMax = 1024;
 constexpr absl::Duration kIsolationPoll = absl::Milliseconds(200);
 
-// An isolated instance would tell its subscribers that they have caught up, while the log grows elsewhere.
-// Returns why this instance's events may be incomplete.
-absl::Status RefusalOf(const std::vector<runtime::Partition*>& partitions) {
+// Returns why subscribers should use another instance, or come back later.
+absl::Status RefusalOf(const std::vector<runtime::Partition*>& partitions, const app::internal::PeerChannel* cluster) {
   if (absl::Status health = partitions.front()->health(); ReasonOf(health) == "INSTANCE_ISOLATED") return health;
+  for (std::uint32_t i = 0; cluster != nullptr && i < partitions.size(); ++i) {
+    if (absl::Status current = cluster->CheckCurrent(PartitionId(i)); ReasonOf(current) == "INSTANCE_ISOLATED")
+      return current;
+  }
   for (runtime::Partition* const partition : partitions)
     DAYBOOK_RETURN_IF_ERROR(store::CheckReachable(partition->store()));
   return absl::OkStatus();
@@ -37,6 +41,7 @@ double LagOf(const Progress& progress, const std::vector<runtime::Partition*>& p
 
 Hub::Hub(app::Engine& engine, observe::Metrics& metrics, const Presenter& present)
     : partitions_(engine.partitions()),
+      cluster_(app::internal::EngineCore::Of(engine).peers()),
       metrics_(metrics),
       catalog_(engine.aggregates(), present),
       states_(&engine.rewrites()),
@@ -45,19 +50,19 @@ Hub::Hub(app::Engine& engine, observe::Metrics& metrics, const Presenter& presen
   metrics.AddCallback("subscribers", "Open subscriptions: gRPC streams and waiting HTTP requests", {},
                       [this] { return static_cast<double>(scheduler_.size()); });
   if (engine.is_shared())
-    isolation_poll_.emplace(kIsolationPoll, [this] { scheduler_.Refuse(RefusalOf(partitions_)); });
+    isolation_poll_.emplace(kIsolationPoll, [this] { scheduler_.Refuse(RefusalOf(partitions_, cluster_)); });
 }
 
 absl::StatusOr<PageReader> Hub::NewReader(const v1::FollowRequest& request) {
   if (!request.name().empty() && !IsSubscriberName(request.name())) {
     return BadParameter("name", absl::StrCat("expected ", kNameRule, "."));
   }
-  if (isolation_poll_) DAYBOOK_RETURN_IF_ERROR(RefusalOf(partitions_));
+  if (isolation_poll_) DAYBOOK_RETURN_IF_ERROR(RefusalOf(partitions_, cluster_));
   DAYBOOK_ASSIGN_OR_RETURN(Filter filter, Filter::Parse(request, catalog_));
   DAYBOOK_ASSIGN_OR_RETURN(Cursor cursor, Cursor::Parse(request.after(), partitions_));
   std::shared_ptr<Progress> progress;
   if (!request.name().empty()) progress = Track({request.name(), filter.SliceText()});
-  return PageReader(catalog_, states_, logs_, std::move(filter), std::move(cursor), std::move(progress));
+  return PageReader(catalog_, states_, logs_, cluster_, std::move(filter), std::move(cursor), std::move(progress));
 }
 
 std::shared_ptr<Progress> Hub::Track(const Name& name) {

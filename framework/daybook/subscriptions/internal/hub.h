@@ -47,7 +47,8 @@ class Hub {
   std::shared_ptr<Progress> Track(const Name& name) ABSL_LOCKS_EXCLUDED(mu_);
 
   const std::vector<runtime::Partition*> partitions_;
-  std::vector<store::EventStore*> logs_;  // by partition, without erased values
+  const app::internal::PeerChannel* const cluster_;  // may be null
+  std::vector<store::EventStore*> logs_;             // by partition, without erased values
   observe::Metrics& metrics_;
   const Catalog catalog_;
   StateCache states_;

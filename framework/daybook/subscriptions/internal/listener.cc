@@ -18,6 +18,7 @@ namespace {
 using Checkpoint = v1::ListenerCheckpoint;
 
 constexpr absl::Duration kListenerStopGrace = absl::Seconds(2);
+constexpr absl::Duration kSourceOverdue = absl::Seconds(6);      // an idle subscription has a heartbeat every 5 seconds
 constexpr absl::Duration kIdleWriteInterval = absl::Seconds(5);  // of a cursor that has passed only skipped events
 constexpr char kResumedCursor[] = "resumed";      // until the first batch after an operator has resumed the listener
 constexpr double kTrustedShareOfRetention = 0.9;  // leaves time for the batch, and for clock skew
@@ -114,6 +115,7 @@ void Listener::Run(const std::stop_token& stop) {
     const absl::Status ended = session.term == 0 ? absl::OkStatus() : Follow(session, stop);
     if (stop.stop_requested()) return;
     const bool has_failed = !ended.ok() && store_.CheckTerm(session.term).ok();
+    if (!has_failed || IsCursorRefused(ended)) StopAwaitingSource();
     if (has_failed) {
       ReportFailure(ended, session);
     } else {
@@ -132,12 +134,15 @@ absl::Status Listener::Follow(Session& session, const std::stop_token& stop) {
   }
   session.stored_cursor = session.checkpoint.cursor();
   const bool is_resumed = session.stored_cursor == kResumedCursor;
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<SourceReader> reader,
-                           connector_(is_resumed ? "" : session.stored_cursor));
+  std::string cursor = is_resumed ? "" : session.stored_cursor;
+  AwaitSource(absl::ZeroDuration());
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<SourceReader> reader, connector_(cursor, Purpose::kListen));
   while (!stop.stop_requested()) {
     DAYBOOK_RETURN_IF_ERROR(store_.CheckTerm(session.term));
+    AwaitSource(kSourceOverdue);
     DAYBOOK_ASSIGN_OR_RETURN(std::optional<ReceivedBatch> batch, reader->Read());
     if (!batch) continue;
+    if (batch->Advances(std::exchange(cursor, batch->cursor))) StopAwaitingSource();
     if (!is_resumed) DAYBOOK_RETURN_IF_ERROR(batch->expired);
     absl::MutexLock lock(&store_.mutex());
     if (session.resumes != resumes_) break;
@@ -270,6 +275,35 @@ void Listener::SetProblem(const absl::Status& problem) {
   if (problem.ok()) return Log(LogLevel::kInfo, "a listener's problem has ended", {{"listener", name_}});
   Log(IsCursorRefused(problem_) ? LogLevel::kError : LogLevel::kWarning, "a listener has a problem",
       {{"listener", name_}, {"problem", ProblemText(problem)}});
+}
+
+void Listener::AwaitSource(absl::Duration patience) {
+  absl::MutexLock lock(&mu_);
+  overdue_at_ = std::min(overdue_at_, MonotonicNow() + patience);
+}
+
+void Listener::StopAwaitingSource() {
+  absl::MutexLock lock(&mu_);
+  overdue_at_ = absl::InfiniteDuration();
+  ++waits_ended_;
+}
+
+runtime::internal::WorkProgress Listener::Progress(PartitionId partition) const {
+  absl::MutexLock lock(&mu_);
+  return {waits_ended_, partition == PartitionId(0) && MonotonicNow() >= overdue_at_};
+}
+
+absl::Status Listener::Probe() const {
+  const absl::Duration deadline = MonotonicNow() + kListenerProbeTimeout;
+  DAYBOOK_ASSIGN_OR_RETURN(const Checkpoint stored, store_.Read<Checkpoint>(""));
+  const std::string cursor = stored.cursor() == kResumedCursor ? "" : stored.cursor();
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<SourceReader> reader, connector_(cursor, Purpose::kProbe));
+  while (MonotonicNow() < deadline) {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::optional<ReceivedBatch> batch, reader->Read());
+    if (batch && !batch->warning.empty()) return absl::UnavailableError(batch->warning);
+    if (batch && batch->Advances(cursor)) return absl::OkStatus();
+  }
+  return absl::UnavailableError("its source does not respond, or is behind");
 }
 
 std::string Listener::problem() const {

@@ -15,6 +15,7 @@
 #include "daybook/app/engine.h"
 #include "daybook/base/internal/backoff.h"
 #include "daybook/observe/metrics.h"
+#include "daybook/runtime/internal/leader_work.h"
 #include "daybook/subscriptions/internal/dispatcher.h"
 #include "daybook/subscriptions/internal/listener_letters.h"
 #include "daybook/subscriptions/internal/listener_source.h"
@@ -44,6 +45,10 @@ class Listener {
   bus::DeadLetterBox& letters() { return letters_; }
   // Returns what operators should know; "" if all is well.
   std::string problem() const;
+  // Only a wait for the source is pending work. Commands depend on their own partitions, which report their commits.
+  runtime::internal::WorkProgress Progress(PartitionId partition) const;
+  // Returns OK if the source serves this instance at the stored cursor. It blocks for a few seconds at most.
+  absl::Status Probe() const;
 
   // After LOG_REPLACED, reads the source from its beginning. It skips the events that were recorded up to `after`, or
   // by default, up to the latest ones that it has seen. kFailedPrecondition: the source has not refused the cursor.
@@ -68,6 +73,9 @@ class Listener {
   absl::Status StoreCheckpoint(Session& session);
   void ReportFailure(const absl::Status& error, const Session& session);
   void SetProblem(const absl::Status& problem);
+  // The source is overdue after `patience`, or earlier if it is awaited already.
+  void AwaitSource(absl::Duration patience);
+  void StopAwaitingSource();
 
   // Constant, or with their own synchronization.
   const std::string name_;
@@ -79,15 +87,17 @@ class Listener {
   observe::Counter dead_lettered_;
   observe::Gauge has_problem_;
   observe::Gauge lag_;
+  const Connector connector_;
 
   std::uint64_t resumes_ = 0;  // guarded by the store's mutex
 
   // Used only by the thread.
-  Connector connector_;
   daybook::internal::Backoff backoff_{absl::Milliseconds(50), absl::Seconds(3)};
 
   mutable absl::Mutex mu_;
   absl::Status problem_ ABSL_GUARDED_BY(mu_);
+  std::uint64_t waits_ended_ ABSL_GUARDED_BY(mu_) = 0;
+  absl::Duration overdue_at_ ABSL_GUARDED_BY(mu_) = absl::InfiniteDuration();  // monotonic
 
   std::jthread thread_;
 };

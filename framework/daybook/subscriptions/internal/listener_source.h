@@ -48,6 +48,9 @@ struct ReceivedBatch {
   // An error if the source has lost events that this connection should have begun with. The batch is then refused,
   // unless an operator has just resumed the listener.
   absl::Status expired;
+
+  // Returns false if the source has neither sent anything after this cursor, nor confirmed that there is nothing.
+  bool Advances(const std::string& previous) const { return is_caught_up || !events.empty() || cursor != previous; }
 };
 
 // One connection to a source. Thread safety: one thread at a time.
@@ -60,8 +63,13 @@ class SourceReader {
   virtual absl::StatusOr<std::optional<ReceivedBatch>> Read() = 0;
 };
 
-// Opens a connection after a cursor; "" is the beginning. Errors as SourceReader::Read.
-using Connector = std::function<absl::StatusOr<std::unique_ptr<SourceReader>>(const std::string& cursor)>;
+// A probe gives up after kListenerProbeTimeout, and leaves the source's metrics alone.
+enum class Purpose : std::uint8_t { kListen, kProbe };
+inline constexpr absl::Duration kListenerProbeTimeout = absl::Seconds(3);
+
+// Opens a connection after a cursor; "" is the beginning. Errors as SourceReader::Read. Thread safety: any thread.
+using Connector =
+    std::function<absl::StatusOr<std::unique_ptr<SourceReader>>(const std::string& cursor, Purpose purpose)>;
 
 // Called when the service starts. Returns an empty connector if the listener is turned off.
 using ConnectorFactory = std::function<absl::StatusOr<Connector>(const ListenerPart& listener, app::Host& host)>;

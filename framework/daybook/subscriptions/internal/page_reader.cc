@@ -62,13 +62,22 @@ struct PageReader::Page {
 absl::StatusOr<PageReader::End> PageReader::Read(Commands commands, Sink sink) {
   DAYBOOK_ASSIGN_OR_RETURN(const bool is_verified, cursor_.Verify());
   if (!is_verified) return End::kReplicaBehind;
+  const bool is_current = IsCurrent();  // first, because later evidence could cover events that this page lacks
   Page page{commands, sink};
   for (std::size_t i = 0; i < cursor_.partitions() && !page.IsFull(); ++i) {
     DAYBOOK_RETURN_IF_ERROR(ReadPartition(page));
     if (!is_inside_command_) partition_ = (partition_ + 1) % cursor_.partitions();
   }
   if (progress_ != nullptr) progress_->store(cursor_.PositionSum(), std::memory_order_relaxed);
-  return page.IsFull() && !cursor_.IsAtEnd() ? End::kMore : End::kCaughtUp;
+  if (page.IsFull() && !cursor_.IsAtEnd()) return End::kMore;
+  return is_current ? End::kCaughtUp : End::kUnconfirmed;
+}
+
+bool PageReader::IsCurrent() const {
+  for (std::uint32_t i = 0; cluster_ != nullptr && i < logs_.size(); ++i) {
+    if (!cluster_->CheckCurrent(PartitionId(i)).ok()) return false;
+  }
+  return true;
 }
 
 absl::Status PageReader::ReadPartition(Page& page) {

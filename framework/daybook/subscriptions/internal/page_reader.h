@@ -13,6 +13,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/core/recorded.h"
 #include "daybook/subscriptions/internal/catalog.h"
 #include "daybook/subscriptions/internal/cursor.h"
@@ -48,16 +49,19 @@ class PageReader {
   enum class End : std::uint8_t {
     kReplicaBehind,  // the cursor is not verified yet, and nothing was read
     kMore,
+    kUnconfirmed,  // this instance has no more events, but lacks recent evidence that the cluster has none
     kCaughtUp,
   };
   using Sink = absl::FunctionRef<absl::Status(const PublishedEvent&)>;
 
-  // `logs` has Engine::log of each partition. `progress` may be null.
-  PageReader(const Catalog& catalog, StateCache& states, const std::vector<store::EventStore*>& logs, Filter filter,
-             Cursor cursor, std::shared_ptr<Progress> progress)
+  // `logs` has Engine::log of each partition. `cluster` and `progress` may be null.
+  PageReader(const Catalog& catalog, StateCache& states, const std::vector<store::EventStore*>& logs,
+             const app::internal::PeerChannel* cluster, Filter filter, Cursor cursor,
+             std::shared_ptr<Progress> progress)
       : catalog_(catalog),
         states_(states),
         logs_(logs),
+        cluster_(cluster),
         filter_(std::move(filter)),
         cursor_(std::move(cursor)),
         progress_(std::move(progress)) {}
@@ -81,6 +85,7 @@ class PageReader {
  private:
   struct Page;
 
+  bool IsCurrent() const;
   absl::Status ReadPartition(Page& page);
   absl::Status Deliver(const store::EventView& event, Page& page);
   absl::Status Present(const store::EventView& event, Page& page) const;
@@ -90,6 +95,7 @@ class PageReader {
   const Catalog& catalog_;
   StateCache& states_;
   const std::vector<store::EventStore*>& logs_;
+  const app::internal::PeerChannel* const cluster_;
   const Filter filter_;
   Cursor cursor_;
   const std::shared_ptr<Progress> progress_;

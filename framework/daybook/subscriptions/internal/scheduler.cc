@@ -13,6 +13,7 @@ namespace {
 
 constexpr int kWorkers = 2;
 constexpr absl::Duration kReplicaPoll = absl::Milliseconds(10);
+constexpr absl::Duration kEvidencePoll = absl::Milliseconds(500);
 constexpr absl::Duration kWatchTimeout = absl::Milliseconds(200);  // how soon a watcher notices the stop
 constexpr store::BatchLimits kWatchLimits = {.events_max = 4096};
 constexpr absl::Duration kBusyPause = absl::Milliseconds(5);
@@ -30,6 +31,9 @@ absl::Duration PauseAfter(std::size_t batch_events, std::uint64_t unread_events)
 
 Subscriber::Wait Subscriber::WaitAfter(PageReader::End end, absl::Duration deadline) {
   if (end == PageReader::End::kCaughtUp) return {.until = deadline, .for_events = true};
+  if (end == PageReader::End::kUnconfirmed) {
+    return {.until = std::min(deadline, MonotonicNow() + kEvidencePoll), .for_events = true};
+  }
   if (end == PageReader::End::kMore) return {.until = -absl::InfiniteDuration()};
   return {.until = std::min(deadline, MonotonicNow() + kReplicaPoll)};
 }

@@ -97,6 +97,7 @@ class Service {
     ASSERT_EQ(TryStart(std::move(listener)), absl::OkStatus());
   }
   void Stop() { running_.reset(); }
+  std::uint16_t http_port() const { return running_->http_port(); }
   const std::string& address() const { return settings.edges.grpc_address; }
 
   void Order(const std::string& key, int cents, const std::string& item = "tea", int times = 1,

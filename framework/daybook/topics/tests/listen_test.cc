@@ -51,6 +51,7 @@ class TopicListenTest : public ::testing::Test {
       cluster::InstanceOptions options;
       options.journal = request.topic;
       options.replication = 1;
+      options.session_timeout = absl::Seconds(2);
       options.drain_timeout = absl::ZeroDuration();
       engine.shared_log = std::make_shared<topics::internal::ClusterLog>(*bus_, options, plan->partitions);
     };
@@ -211,6 +212,24 @@ TEST_F(TopicListenTest, TheNextLeaderOfAClusterContinuesWithTheCursorAndTheDeadL
   has_bugs = false;
   EXPECT_EQ(follower.Send("POST", resend).status, 200);
   follower.AwaitDeposits("x", "7");
+}
+
+TEST_F(TopicListenTest, AClusterMovesTheListenerToTheInstanceThatHasItsSource) {
+  Service stopped;
+  stopped.Start();
+  stopped.Stop();
+  int round = 0;
+  for (const std::string& unusable : {std::string("off"), stopped.address()}) {
+    std::array<Service, 3> instances;  // two partitions, so the last one is not needed for an even spread
+    for (Service& instance : instances) {
+      absl::SetFlag(&FLAGS_listen, {"tabs=" + (&instance == &instances.back() ? tabs_.address() : unusable)});
+      MakeInstance(instance);
+      instance.Start(topics::Listen<OnTabs>());
+    }
+    const std::string key = absl::StrCat(++round);
+    tabs_.Order(key, 1);
+    instances.front().AwaitDeposits(key, "1");
+  }
 }
 
 }  // namespace

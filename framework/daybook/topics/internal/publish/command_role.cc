@@ -5,6 +5,7 @@
 
 #include "daybook/app/first_load.h"
 #include "daybook/app/internal/engine/command_gate.h"
+#include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/app/status_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
@@ -13,6 +14,7 @@
 #include "daybook/topics/command_metrics.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
 #include "daybook/topics/internal/publish/stage_status.h"
+#include "daybook/topics/internal/publish/stage_work.h"
 #include "daybook/topics/internal/query/writes_server.h"
 #include "daybook/topics/internal/topic_copies.h"
 
@@ -103,6 +105,16 @@ class CommandRole final : public app::Extension {
     AddPublishedCopies(bus_->admin(), service.routes, has_passed, host.copies());
   }
 
+  void WatchStages(const TopicStages& stages, app::Engine& engine, app::Host& host) const {
+    const CommandService& service = options_.stages.side.service;
+    if (const Consuming* const consuming = stages.consuming()) {
+      app::internal::WatchUntilStop(ConsumingWork(*consuming, service.command_topics, *bus_), engine, host);
+    }
+    if (const Publishing* const publishing = stages.publishing()) {
+      app::internal::WatchUntilStop(PublishingWork(*publishing, service.routes, *bus_), engine, host);
+    }
+  }
+
   absl::Status StartStages(app::Engine& engine, app::Host& host) {
     if (!engine.conflict().ok()) {  // this may be the wrong log, so the topics are left alone
       host.AddStatus("error", [&engine] { return app::ToJson(engine.conflict()); });
@@ -135,6 +147,7 @@ class CommandRole final : public app::Extension {
       AddConsumingChecks(*stages.consuming(), host.Keep(std::move(first_load_)), host);
     }
     if (options.publishes) AddPublishingChecks(*stages.publishing(), host);
+    WatchStages(stages, engine, host);
     AddCopies(stages, host);
     AddStageMetrics(stages, host.metrics());
     AddStageStatus(stages, letters, host.status());

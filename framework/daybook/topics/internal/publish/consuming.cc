@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
@@ -29,8 +30,13 @@ absl::StatusOr<std::unique_ptr<Consuming>> Consuming::Start(bus::CommandConsumer
                                                             runtime::Partition& partition,
                                                             const bus::CommandRouter& router) {
   options.isolation = kCommandTopicIsolation;
-  DAYBOOK_ASSIGN_OR_RETURN(auto consumer, bus::CommandConsumer::Start(std::move(options), bus, partition, router));
-  return std::unique_ptr<Consuming>(new Consuming(std::move(consumer)));
+  std::unique_ptr<Consuming> self(new Consuming());
+  options.decode = [&read = self->records_read_, decode = std::move(options.decode)](const bus::Record& record) {
+    read.fetch_add(1, std::memory_order_relaxed);
+    return decode(record);
+  };
+  DAYBOOK_ASSIGN_OR_RETURN(self->consumer_, bus::CommandConsumer::Start(std::move(options), bus, partition, router));
+  return self;
 }
 
 absl::Status Consuming::CheckLag(absl::Duration now) {

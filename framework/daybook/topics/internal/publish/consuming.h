@@ -1,9 +1,10 @@
 #ifndef DAYBOOK_TOPICS_INTERNAL_PUBLISH_CONSUMING_H_
 #define DAYBOOK_TOPICS_INTERNAL_PUBLISH_CONSUMING_H_
 
+#include <atomic>
+#include <cstdint>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -45,15 +46,18 @@ class Consuming {
 
   // For its readiness and statistics.
   const bus::CommandConsumer& consumer() const { return *consumer_; }
+  // Includes the records of other leaders' partitions.
+  std::uint64_t records_read() const { return records_read_; }
   // kUnavailable (reason FALLEN_BEHIND): a command has waited for too long. Call it regularly with the monotonic time.
   absl::Status CheckLag(absl::Duration now);
   // Returns OK once the commands of the gateways' first load have been executed.
   absl::Status CheckFirstLoad(app::FirstLoad& first_load, absl::Duration now) const;
 
  private:
-  explicit Consuming(std::unique_ptr<bus::CommandConsumer> consumer) : consumer_(std::move(consumer)) {}
+  Consuming() = default;
 
-  const std::unique_ptr<bus::CommandConsumer> consumer_;
+  std::atomic<std::uint64_t> records_read_ = 0;
+  std::unique_ptr<bus::CommandConsumer> consumer_;  // constant after Start
   observe::LagWatch lag_{"commands"};
 };
 

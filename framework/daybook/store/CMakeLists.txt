@@ -26,6 +26,7 @@ daybook_module(rocks
           rocks/internal/memtable.cc rocks/internal/purge.cc
           rocks/internal/directory_loader.cc rocks/internal/stream_directory.cc
           rocks/internal/first_damage.cc rocks/internal/scrub.cc rocks/internal/written_logs.cc
+          rocks/internal/table_footers.cc
   HOT rocks/internal/format.cc
   PUBLIC daybook::store
   PRIVATE ${daybook_rocksdb} absl::cleanup absl::flat_hash_map absl::inlined_vector absl::synchronization)

@@ -9,6 +9,7 @@
 #include "daybook/store/rocks/internal/families.h"
 #include "daybook/store/rocks/internal/log_tail.h"
 #include "daybook/store/rocks/internal/rocks_status.h"
+#include "daybook/store/rocks/internal/table_footers.h"
 
 namespace daybook::store::internal {
 namespace {
@@ -17,7 +18,7 @@ constexpr auto kIndex = static_cast<std::size_t>(Family::kIndex);
 
 // Whether RocksDB opens all other tables that are there.
 bool OpensWithoutIndex(const std::shared_ptr<rocksdb::FileSystem>& file_system, const std::string& path) {
-  const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(file_system);
+  const std::unique_ptr<rocksdb::Env> env = NewFooterCheckingEnv(file_system);
   rocksdb::DBOptions options = CommonOptions();
   options.env = env.get();
   options.info_log = std::make_shared<RocksLogger>(path);

@@ -19,6 +19,7 @@
 #include "daybook/store/rocks/internal/log_file.h"
 #include "daybook/store/rocks/internal/open.h"
 #include "daybook/store/rocks/internal/rocks_status.h"
+#include "daybook/store/rocks/internal/table_footers.h"
 
 namespace daybook::store::internal {
 namespace {
@@ -88,7 +89,7 @@ class OldestNeeded : public rocksdb::WalFilter {
 
 // 0 if the database cannot be read: opening it then says why.
 std::uint64_t OldestNeededLog(const std::shared_ptr<rocksdb::FileSystem>& file_system, const std::string& path) {
-  const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(file_system);
+  const std::unique_ptr<rocksdb::Env> env = NewFooterCheckingEnv(file_system);
   OldestNeeded oldest;
   rocksdb::DBOptions options = CommonOptions();
   options.env = env.get();

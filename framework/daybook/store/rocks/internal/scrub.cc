@@ -17,9 +17,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
-#include "daybook/base/strings.h"
 #include "daybook/store/rocks/internal/log_file.h"
 #include "daybook/store/rocks/internal/rocks_event_store_impl.h"
+#include "daybook/store/rocks/internal/table_footers.h"
 
 namespace daybook::store::internal {
 namespace {
@@ -32,8 +32,6 @@ using Pace = std::function<bool(std::uint64_t bytes)>;
 constexpr std::size_t kPaceBytes = 1 << 20;
 constexpr std::size_t kWindowBytes = 8 * kLogBlockBytes;
 constexpr std::size_t kDirectIoAlignment = 4096;
-constexpr std::size_t kFooterBytes = 53;
-constexpr std::size_t kFooterVersionOffset = 41;
 
 // Reads one file at a time from the disk, in aligned windows.
 class PacedReader {
@@ -239,9 +237,8 @@ class Scrub {
     DAYBOOK_RETURN_IF_ERROR(reader_.Open(path));
     DAYBOOK_ASSIGN_OR_RETURN(const std::uint64_t size, reader_.Size());
     if (size != table.size) return reader_.Damaged(absl::StrCat("it has ", size, " bytes instead of ", table.size));
-    DAYBOOK_RETURN_IF_ERROR(VerifyFooter(size));
     const auto paced = std::make_shared<PacedTable>(reader_, size);
-    const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(paced);
+    const std::unique_ptr<rocksdb::Env> env = NewFooterCheckingEnv(paced);
     rocksdb::Options options = table_options_;
     options.env = env.get();
     rocksdb::SstFileReader file(options);
@@ -249,24 +246,6 @@ class Scrub {
     if (status.ok()) status = file.VerifyChecksum();
     DAYBOOK_RETURN_IF_ERROR(paced->error());
     return status.ok() ? absl::OkStatus() : reader_.Damaged(status.ToString());
-  }
-
-  // In table format 5, the footer has no checksum, and RocksDB would allocate whatever size it finds there. After one
-  // byte, it holds the offsets and sizes of two blocks.
-  absl::Status VerifyFooter(std::uint64_t size) {
-    std::string footer;
-    while (footer.size() < kFooterBytes) {
-      DAYBOOK_ASSIGN_OR_RETURN(const std::string_view bytes, reader_.Read(size - kFooterBytes + footer.size()));
-      if (bytes.empty()) return reader_.Damaged("it is truncated");
-      footer.append(bytes);
-    }
-    if (footer[kFooterVersionOffset] != 5) return absl::OkStatus();
-    std::string_view handles = std::string_view(footer).substr(1);
-    for (int i = 0; i < 4; ++i) {
-      std::uint64_t number = 0;
-      if (!ConsumeVarint(handles, number) || number > size) return reader_.Damaged("its footer is not valid");
-    }
-    return absl::OkStatus();
   }
 
   static rocksdb::Options WithoutCache() {

@@ -22,6 +22,7 @@
 #include "daybook/store/rocks/internal/log_end.h"
 #include "daybook/store/rocks/internal/open.h"
 #include "daybook/store/rocks/internal/rocks_status.h"
+#include "daybook/store/rocks/internal/table_footers.h"
 #include "daybook/store/rocks/rocks_verification.h"
 
 namespace daybook::store {
@@ -128,7 +129,10 @@ void VerifyEventStore(const std::string& path, Verification& verification) {
 }
 
 absl::Status CheckTableFile(const std::string& file) {
-  rocksdb::SstFileReader reader{rocksdb::Options()};
+  const std::unique_ptr<rocksdb::Env> env = internal::NewFooterCheckingEnv(rocksdb::FileSystem::Default());
+  rocksdb::Options options;
+  options.env = env.get();
+  rocksdb::SstFileReader reader(options);
   rocksdb::Status read = reader.Open(file);
   if (read.ok()) read = reader.VerifyChecksum();
   return read.ok() ? absl::OkStatus()

@@ -17,6 +17,7 @@
 
 #include "daybook/base/reason.h"
 #include "daybook/store/rocks/internal/log_rewrite.h"
+#include "daybook/store/rocks/rocks_verification.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
 
 namespace daybook::store {
@@ -147,6 +148,8 @@ TEST_F(ScrubTest, FindsAFooterThatNamesAHugeBlock) {
   const fs::path table = TableOf(internal::Family::kEvents);
   std::fstream(table).seekp(-52, std::ios::end) << "\x01\xff\xff\xff\xff\xff\xff\xff\x01";
   ExpectFound(table);
+  EXPECT_PRED1(absl::IsDataLoss, Open());
+  EXPECT_PRED1(absl::IsDataLoss, CheckTableFile(table));
 }
 
 TEST_F(ScrubTest, FindsMissingAndTruncatedFiles) {

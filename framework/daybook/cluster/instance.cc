@@ -290,6 +290,9 @@ absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores)
     options.move_after = options_.copies_move_after;
     options.copies_elsewhere = [this, partition] { return guard_->CountVerifiedElsewhere(partition); };
     options.fetch = [this, partition](const auto& is_over) {
+      return guard_->source().Fetch(partition, std::nullopt, is_over);
+    };
+    options.fetch_replacement = [this, partition](const auto& is_over) {
       return guard_->source().Fetch(partition, peer_logs_->end(partition), is_over);
     };
     options.check_room = [this, partition] { return guard_->source().CheckRoomLeft(partition); };

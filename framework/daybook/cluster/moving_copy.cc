@@ -207,7 +207,7 @@ MovingCopy::Step MovingCopy::NextStep() const {
     if (is_on_disk && is_sound && copy_ == nullptr) return Step::kGet;
     return is_on_disk && (has_settled || !is_sound) && is_free ? Step::kRemove : Step::kNothing;
   }
-  if (!damage().ok()) return need_ == Need::kUnknown ? Step::kNothing : Step::kReplace;
+  if (!damage().ok()) return need_ == Need::kUnknown || !options_.fetch_replacement ? Step::kNothing : Step::kReplace;
   const bool is_due = need_ == Need::kNow || is_on_disk || (need_ == Need::kSoon && has_settled);
   return copy_ == nullptr && is_due ? Step::kGet : Step::kNothing;
 }
@@ -249,7 +249,7 @@ bool MovingCopy::CatchUp(Replica& replica, const std::function<bool()>& is_over)
 
 void MovingCopy::NoteFailure(const absl::Status& error, const absl::Status& damage) {
   absl::MutexLock lock(&mu_);
-  if (!damage.ok() && options_.fetch && options_.folders.replace) {
+  if (!damage.ok() && options_.fetch_replacement && options_.folders.replace) {
     closed_damage_ = damage;
   } else {
     failure_ = error;
@@ -328,12 +328,13 @@ absl::Status MovingCopy::Replace(const std::stop_token& stop) {
     }
     return Release(std::move(copy));
   };
-  DAYBOOK_RETURN_IF_ERROR(close_if([](const Replica& replica) { return !replica.health().ok(); }));
+  const bool has_vanished = !options_.folders.has(number());
+  DAYBOOK_RETURN_IF_ERROR(close_if([&](const Replica& replica) { return has_vanished || !replica.health().ok(); }));
   const auto is_over = [&] {
     absl::MutexLock lock(&mu_);
     return stop.stop_requested() || need_ == Need::kNone || !failure_.ok();
   };
-  if (const absl::Status fetched = options_.fetch(is_over); !fetched.ok())
+  if (const absl::Status fetched = options_.fetch_replacement(is_over); !fetched.ok())
     return is_over() ? absl::OkStatus() : fetched;
   DAYBOOK_RETURN_IF_ERROR(close_if([](const Replica&) { return true; }));
   DAYBOOK_RETURN_IF_ERROR(options_.folders.replace(number()));

@@ -47,7 +47,7 @@ struct CopyFolders {
   // Opens a new store in the folder that `receive` has made.
   std::function<absl::StatusOr<std::unique_ptr<store::EventStore>>(PartitionId, const std::string& folder)> open_in =
       {};
-  // Puts the folder that has been received in the place of the closed replica.
+  // Puts the folder that waits, if any, in the place of the closed replica.
   std::function<absl::Status(PartitionId)> replace = {};
   // Verifies the files of an open replica; kDataLoss: they are damaged. It ends when `pace` returns false.
   std::function<absl::Status(store::EventStore&, const std::function<bool(std::uint64_t bytes_read)>& pace)> scrub = {};
@@ -62,11 +62,12 @@ struct MovingCopyOptions {
   absl::Duration move_after = absl::Minutes(5);
   std::function<std::size_t()> copies_elsewhere;  // counts their verified replicas now
   std::shared_ptr<store::EventStore> elsewhere;   // reads while there is no copy here
-  // Called before a new replica is opened. OK: a peer's files are in place, or the journal has all. For a
-  // damaged replica, OK means that its replacement has been received. May be empty.
+  // Called before a new replica is opened. OK: a peer's files are in place, or the journal has all. May be empty.
   std::function<absl::Status(const std::function<bool()>& is_over)> fetch = {};
   // Called while a new replica catches up. After an error, that replica is deleted. May be empty.
   std::function<absl::Status()> check_room = {};
+  // Receives the replacement of a damaged replica. If it is empty, the replica stays.
+  std::function<absl::Status(const std::function<bool()>& is_over)> fetch_replacement = {};
 };
 
 // A partition of which this instance has a copy while it needs one. It gets the copy from a peer or the journal,

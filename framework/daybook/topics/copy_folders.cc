@@ -98,7 +98,7 @@ absl::Status ReplaceCopy(const CopyFoldersOptions& options, PartitionId partitio
   DAYBOOK_ASSIGN_OR_RETURN(const fs::path folder, FolderOf(options, partition));
   const fs::path replacement = folder.string() + internal::kReplacementSuffix;
   const fs::path removed = folder.string() + kRemoved;
-  if (!store::internal::HasStore(replacement)) return absl::NotFoundError(replacement.string() + " is missing");
+  if (!store::internal::HasStore(replacement)) return absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(RemoveFolder(removed));
   if (std::error_code error; fs::exists(folder, error)) DAYBOOK_RETURN_IF_ERROR(RenameDurably(folder, removed));
   DAYBOOK_RETURN_IF_ERROR(RenameDurably(replacement, folder));

@@ -212,8 +212,7 @@ StalledWork FindStalledWork(const v1::Share& own, const Shares& all, Heard heard
     }
     for (const std::string& name : leader->second.partitions(i).stalled()) {
       const std::string cause =
-          absl::StrCat(name, " makes no progress at ", leader->first,
-                       ", whose log has the cause. A holder that can do the work will take over.");
+          absl::StrCat(name, " makes no progress at ", leader->first, ", whose log has the cause.");
       causes[cause].push_back(i);
       stalled.without_progress.insert(partition);
     }

@@ -168,9 +168,10 @@ void ReplicaGuard::Scrub(PartitionId partition, const std::stop_token& stop) {
   }
   const absl::MutexLock lock(&mu_);
   Checks& checks = checks_[partition];
-  const auto replicas = static_cast<std::int64_t>(checks_.size());
-  checks.due =
-      MonotonicNow() + std::max(kScrubPauseSessions * options_.session_timeout, kScrubPauseFactor * replicas * paced);
+  checks.length = paced;
+  absl::Duration pass;
+  for (const auto& [id, each] : checks_) pass += each.length;
+  checks.due = MonotonicNow() + std::max(kScrubPauseSessions * options_.session_timeout, kScrubPauseFactor * pass);
   checks.replica = replica;
   checks.passed_from = result.ok() ? begun : -absl::InfiniteDuration();
   if (!result.ok()) checks.wanted_from = -absl::InfiniteDuration();
@@ -183,8 +184,11 @@ void ReplicaGuard::Repair(const std::stop_token& stop) {
     for (const HostedPartition* const hosted : partitions_) {
       const PartitionState state = hosted->state();
       if (state.damage.ok() || received.contains(state.partition) || ReasonOf(state.health) == "JOURNAL_LOST") continue;
+      // Files must not arrive in the folder of an open store, so the next start fetches a replica that has vanished.
       const absl::Status fetched =
-          source_.Fetch(state.partition, state.position, [&stop] { return stop.stop_requested(); });
+          !options_.folders.has(state.partition)
+              ? absl::OkStatus()
+              : source_.Fetch(state.partition, state.position, [&stop] { return stop.stop_requested(); });
       if (fetched.ok()) received.insert(state.partition);
       failed.Update(Annotate(fetched, absl::StrCat("partition ", state.partition.value())));
     }

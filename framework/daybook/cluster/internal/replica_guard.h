@@ -59,6 +59,7 @@ class ReplicaGuard {
     absl::Duration passed_from = -absl::InfiniteDuration();  // when that check began
     absl::Duration wanted_from = -absl::InfiniteDuration();  // a peer waits for one that begins after this
     absl::Duration due;
+    absl::Duration length;                                  // of the last check, at the bounded rate
     absl::Duration counted_at = -absl::InfiniteDuration();  // when it last asked the peers
     absl::Duration counting_since;
   };

@@ -46,7 +46,8 @@ absl::Status ReplicaSource::CheckRoomLeft(PartitionId partition) {
   return CheckRoom(attempts.bytes_needed);
 }
 
-absl::Status ReplicaSource::Fetch(PartitionId partition, Position known_end, const std::function<bool()>& is_over) {
+absl::Status ReplicaSource::Fetch(PartitionId partition, std::optional<Position> damaged_end,
+                                  const std::function<bool()>& is_over) {
   Attempts& attempts = AttemptsAt(partition);
   DAYBOOK_RETURN_IF_ERROR(CheckRoom(attempts.bytes_needed));
   attempts.bytes_free = FreeBytes();
@@ -61,9 +62,9 @@ absl::Status ReplicaSource::Fetch(PartitionId partition, Position known_end, con
   attempts.failures = 0;
   Log(LogLevel::kInfo, "a partition replica is built from the journal",
       {{"partition", static_cast<std::int64_t>(partition.value())}, {"reason", std::string(copied.message())}});
-  if (!options_.folders.has(partition)) return absl::OkStatus();
+  if (!damaged_end) return absl::OkStatus();
   return options_.folders.receive(
-      partition, [&](const std::string& folder) { return Replay(partition, known_end, folder, is_over); });
+      partition, [&](const std::string& folder) { return Replay(partition, *damaged_end, folder, is_over); });
 }
 
 absl::Status ReplicaSource::Replay(PartitionId partition, Position known_end, const std::string& folder,

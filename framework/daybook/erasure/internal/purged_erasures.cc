@@ -1,11 +1,13 @@
 #include "daybook/erasure/internal/purged_erasures.h"
 
+#include <algorithm>
 #include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/rocks_checkpoint.h"
 
 namespace daybook::erasure::internal {
@@ -20,6 +22,12 @@ absl::Status PurgedErasures::Add(std::vector<ErasureNote> erasures) {
   if (error && error != std::errc::no_such_file_or_directory) {
     return absl::FailedPreconditionError(absl::StrCat("cannot list ", folder.string(), ": ", error.message()));
   }
+  // Without --copies, the replacement of a damaged replica waits beside it for a restart.
+  for (const std::string& log : store::internal::DataLayout::Read(data_dir_).logs) {
+    if (replicas_ != nullptr) break;
+    for (const char* const suffix : {".arriving", ".replacement"})
+      purge.checkpoints.push_back(data_dir_ / (log + suffix));
+  }
   {
     const absl::MutexLock lock(&mu_);
     purges_.push_back(std::move(purge));
@@ -30,15 +38,15 @@ absl::Status PurgedErasures::Add(std::vector<ErasureNote> erasures) {
 absl::Status PurgedErasures::Update() {
   const absl::MutexLock lock(&mu_);
   for (auto purge = purges_.begin(); purge != purges_.end();) {
-    std::erase_if(purge->checkpoints, [](const std::filesystem::path& checkpoint) {
+    const auto held = std::ranges::find_if(purge->checkpoints, [](const std::filesystem::path& checkpoint) {
       std::error_code error;
-      return !std::filesystem::exists(checkpoint, error) && !error;
+      return std::filesystem::exists(checkpoint, error) || error;
     });
     absl::Status obstacle;
-    if (!purge->checkpoints.empty()) {
-      obstacle = absl::UnavailableError(absl::StrCat("the checkpoint ", purge->checkpoints.front().string(),
-                                                     " may still hold the values. It is removed when the ",
-                                                     "backup or the `daybook` command that reads it has ended"));
+    if (held != purge->checkpoints.end()) {
+      obstacle = absl::UnavailableError(
+          absl::StrCat("the checkpoint ", held->string(), " may still hold the values. It is removed when the ",
+                       "repair, the backup or the `daybook` command that reads it has ended"));
     } else if (const absl::Status files = replicas_ == nullptr ? absl::OkStatus() : replicas_->Check(); !files.ok()) {
       obstacle = absl::UnavailableError(files.message());
     }

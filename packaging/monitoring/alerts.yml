@@ -104,7 +104,7 @@ groups:
           runbook_url: docs/operate/monitor.md#alerts
 
       - alert: ReplicaDamaged
-        expr: max_over_time(cluster_damaged_replicas[15m]) > 0
+        expr: max_over_time(cluster_damaged_replicas[15m]) > 0 or time() - (cluster_replica_replaced_timestamp_seconds > 0) < 900
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.job }} at {{ $labels.instance }} has found a damaged replica"

@@ -150,8 +150,10 @@ void Assembly::ExposeLog() const {
 absl::StatusOr<app::internal::PublicAddresses> Assembly::StartEdges() {
   // Unless this is a query service, a declared route waits for its own read model only.
   std::function<absl::Status()> opens_when = external.opens_when;
-  if (!opens_when && !parts.DeclaresRoutes())
-    opens_when = [this] { return app::ReadinessForCallers(engine->models()); };
+  if (!opens_when && !parts.DeclaresRoutes()) {
+    opens_when = [this] { return app::internal::ReadinessForCustomRoutes(*engine); };
+    host.health().AddCheck("read_models", opens_when);
+  }
   app::internal::Routes routes = {app::MakeAdmission(settings.edges, std::move(opens_when), host)};
   const app::ApiContext context = {engine->models(), external.write_refusal.ok() ? engine : nullptr, routes.admission,
                                    &engine->history()};

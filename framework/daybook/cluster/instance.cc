@@ -582,6 +582,15 @@ absl::StatusOr<std::string> Instance::Ask(const std::string& address, const std:
   return links_->Ask(address, subject, body, timeout, stop);
 }
 
+std::map<std::string, std::string> Instance::Zones() const {
+  std::map<std::string, std::string> zones = {{address_, options_.zone}};
+  for (const auto& [address, peer] : peers_->states()) {
+    if (peer.report) zones[address] = peer.report->share().zone();
+  }
+  std::erase_if(zones, [](const auto& entry) { return entry.second.empty(); });
+  return zones;
+}
+
 std::vector<std::string> Instance::IsolatedPeers() const {
   std::vector<std::string> addresses;
   for (const auto& [address, peer] : peers_->states()) {

@@ -100,7 +100,7 @@ struct InstanceOptions {
   std::function<absl::StatusOr<std::string>(const std::string& subject, const std::string& body)> respond = nullptr;
   // Where it records the process managers with which it has passed Instance::admission. Empty: nowhere.
   std::string admission_file = {};
-  // With `copies`: this file exists until a new instance has passed Instance::share_readiness. Empty: there is none.
+  // With `copies`: where it lists its partitions, for Instance::share_readiness. Empty: nowhere.
   std::string share_file = {};
   // With `copies`: a partition's replicas go to different zones. Empty: the instance is a zone of its own.
   std::string zone = {};
@@ -203,6 +203,8 @@ class Instance {
   std::vector<forwarding::CopyState> Copies() const;
   // The last response of each other instance, by its address.
   std::map<std::string, absl::StatusOr<std::vector<forwarding::CopyState>>> OtherCopies() const;
+  // The zones that this instance and its peers name, by address.
+  std::map<std::string, std::string> Zones() const;
   // The addresses of the instances that report their isolation.
   std::vector<std::string> IsolatedPeers() const;
   // Internal to the framework: identifies the cluster.

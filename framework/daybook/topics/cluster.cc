@@ -242,7 +242,7 @@ class ClusterExtension final : public app::Extension, public app::internal::Stor
     options_.folders = CopyFoldersOf(replicas_);
     if (!options.data_dir.empty()) {
       options_.admission_file = options.data_dir + "/cluster-processes";
-      options_.share_file = absl::StrCat(options.data_dir, "/", internal::kSharePendingFile);
+      options_.share_file = options.data_dir + "/cluster-share";
     }
     DAYBOOK_RETURN_IF_ERROR(internal::AdoptReplacements(replicas_, options_));
     if (options.parts != nullptr) AddExternalModels(*options.parts, options_);
@@ -290,6 +290,9 @@ class ClusterExtension final : public app::Extension, public app::internal::Stor
         app::internal::SchemaHistoryOf(engine.aggregates(), engine.directory().path),
         internal::SchemaPublisher::IfMissing::kCreate));
     const ClusterLook look = [&watch] { return watch.Look(); };
+    host.metrics().AddCallback("cluster_replica_replaced_timestamp_seconds",
+                               "When this instance last replaced a damaged replica; 0 if it never has", {},
+                               std::bind_front(internal::LastReplacementIn, replicas_.data_dir));
     ExposeCluster(look, log_->partitions(), host.metrics());
     host.AddRestartCheck([look] { return internal::CheckNeedsRestart(look()); });
     host.AddRestartCheck([&instance] {

@@ -95,9 +95,11 @@ std::string JsonOf(const ClusterView& view, const ClusterReport& report) {
   for (const auto& [address, copies] : view.others) {
     if (!copies.ok()) unreachable[address] = JsonOf(copies.status());
   }
-  const json::object page = {{"address", view.address},    {"well", report.is_well},
-                             {"summary", report.summary},  {"lost", lost},
-                             {"unreachable", unreachable}, {"partitions", partitions}};
+  json::object zones;
+  for (const auto& [address, zone] : view.zones) zones[address] = zone;
+  const json::object page = {
+      {"address", view.address},    {"well", report.is_well}, {"summary", report.summary}, {"lost", lost},
+      {"unreachable", unreachable}, {"zones", zones},         {"partitions", partitions}};
   return ReplaceInvalidUtf8(json::serialize(page)) + "\n";
 }
 

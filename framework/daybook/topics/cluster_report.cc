@@ -71,12 +71,28 @@ Partition Describe(const PartitionState& known, const ClusterView& view) {
 // "1 partition", "3 partitions".
 std::string Partitions(std::size_t count) { return absl::StrCat(count, count == 1 ? " partition" : " partitions"); }
 
+// A store's advice is for a service that has no other replica.
+absl::string_view WithoutAdvice(const absl::Status& error) {
+  return error.message().substr(0, error.message().find(". Restore a backup"));
+}
+
+std::string DescribeDamage(const PartitionState& known, const ClusterView& view) {
+  const std::string finding = absl::StrCat("The replica of partition ", known.partition.value(),
+                                           " is damaged here: ", WithoutAdvice(known.damage), ". Check the disk. ");
+  if (!view.move_error.ok())
+    return absl::StrCat(finding, "There is no replacement yet for ", WithoutAdvice(view.move_error), ".");
+  return absl::StrCat(finding, "It is being replaced", view.wanted_copies == 0 ? ", which ends with a restart." : ".");
+}
+
 // What is wrong with this instance itself, and what to do. "" if nothing is.
 std::string FindTroubleHere(const ClusterView& view) {
   const std::string reason = ReasonOf(view.health);
   if (reason == "TOPICS_NOT_COMPARED") return absl::StrCat("On this instance, ", view.health.message(), ".");
   if (reason == "JOURNAL_LOST" || reason == "TOPIC_AHEAD_OF_LOG" || reason == "TOPIC_OF_ANOTHER_LOG") {
     return absl::StrCat("This instance refuses all writes, because ", view.health.message(), ".");
+  }
+  for (const PartitionState& known : view.partitions) {
+    if (!known.damage.ok()) return DescribeDamage(known, view);
   }
   const auto stopped = std::count_if(view.partitions.begin(), view.partitions.end(),
                                      [](const PartitionState& known) { return !known.health.ok(); });
@@ -108,12 +124,6 @@ std::string FindTroubleHere(const ClusterView& view) {
   if (!view.move_error.ok()) {
     return absl::StrCat("This instance cannot create or delete its replica of ", view.move_error.message(), ".");
   }
-  for (const PartitionState& known : view.partitions) {
-    if (known.damage.ok()) continue;
-    return absl::StrCat("The replica of partition ", known.partition.value(), " is damaged here, and is being replaced",
-                        view.wanted_copies == 0 ? ", which ends with a restart" : "",
-                        ". Check the disk. The error: ", known.damage.message());
-  }
   if (!view.topic_health.ok()) return absl::StrCat("The journal is at risk: ", view.topic_health.message(), ".");
   return "";
 }
@@ -126,7 +136,7 @@ std::string FindTroubleElsewhere(const ClusterView& view) {
       if (copy.health.ok()) continue;
       return absl::StrCat("The instance at ", address,
                           " has a stopped replica, or a damaged one. Its /cluster has the next step. The error: ",
-                          copy.health.message());
+                          WithoutAdvice(copy.health));
     }
   }
   for (const auto& [address, copies] : view.others) {

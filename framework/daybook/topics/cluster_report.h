@@ -34,7 +34,8 @@ struct ClusterView {
   std::size_t wanted_copies = 0;  // --copies
   cluster::StalledWork stalled = {};
   cluster::ReplicaShortage shortage = {};
-  absl::Status currency = {};  // the first error of cluster::Instance::CheckCurrent
+  absl::Status currency = {};                     // the first error of cluster::Instance::CheckCurrent
+  std::map<std::string, std::string> zones = {};  // by address
 };
 
 // The same for operators.

@@ -26,6 +26,7 @@ ClusterView ClusterWatch::Look() const {
   view.disagreement = instance_.disagreement();
   view.stalled = instance_.stalled_work();
   view.move_error = instance_.move_error();
+  view.zones = instance_.Zones();
   view.shortage = instance_.shortage();
   for (const cluster::PartitionState& known : view.partitions)
     view.currency.Update(instance_.CheckCurrent(known.partition));

@@ -99,6 +99,7 @@ absl::Status ReplaceCopy(const CopyFoldersOptions& options, PartitionId partitio
   const fs::path replacement = folder.string() + internal::kReplacementSuffix;
   const fs::path removed = folder.string() + kRemoved;
   if (!store::internal::HasStore(replacement)) return absl::OkStatus();
+  DAYBOOK_RETURN_IF_ERROR(internal::NoteReplacementIn(options.data_dir));
   DAYBOOK_RETURN_IF_ERROR(RemoveFolder(removed));
   if (std::error_code error; fs::exists(folder, error)) DAYBOOK_RETURN_IF_ERROR(RenameDurably(folder, removed));
   DAYBOOK_RETURN_IF_ERROR(RenameDurably(replacement, folder));

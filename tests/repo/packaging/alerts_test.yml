@@ -379,6 +379,8 @@ tests:
       - {series: 'cluster_is_well{job="repairing"}', values: '1x11 0x8'}
       - {series: 'cluster_damaged_replicas{job="damaged"}', values: '0x10 1 stale _ 0x6'}
       - {series: 'cluster_damaged_replicas{job="replaced"}', values: '1 0x19'}
+      - {series: 'cluster_replica_replaced_timestamp_seconds{job="replaced"}', values: '0 30x19'}
+      - {series: 'cluster_replica_replaced_timestamp_seconds{job="quick"}', values: '0x10 630x9'}
       - {series: 'cluster_stalled_partitions{job="stalled", instance="a"}', values: '1x17 0x2'}
       - {series: 'cluster_stalled_partitions{job="stalled", instance="b"}', values: '0x17 1x2'}
       - {series: 'health_check{job="copying", check="replicas"}', values: '_x14 0x6'}
@@ -390,5 +392,6 @@ tests:
         exp_samples:
           - {labels: '{alertname="ReplicasMissing", job="looping"}', value: 1}
           - {labels: '{alertname="ReplicaDamaged", job="damaged"}', value: 1}
+          - {labels: '{alertname="ReplicaDamaged", job="quick"}', value: 1}
           - {labels: '{alertname="PartitionStalled", job="stalled"}', value: 1}
           - {labels: '{alertname="SlowStart", job="slow"}', value: 1}

@@ -131,6 +131,8 @@ class Liveness:
                 needs[f"{route}_stops"] = self._unseen(route, write, "")
         if "table_stops" in needs:
             needs["total_stops"] = functools.partial(self._uncounted, write)
+            if "partition_without_leader" in self.report.tags:
+                del needs["table_stops"]  # any SQL can need any partition
         for suffix in effects_of(write):
             needs[f"{suffix[1:]}_stops"] = self._unseen("view", write, suffix)
         if write.effect("call") and not lacking["partner"]:

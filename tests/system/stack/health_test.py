@@ -201,10 +201,15 @@ class HealthTest(unittest.TestCase):
             self.stack.postgres.sql("SELECT pg_current_xact_id(), pg_switch_wal()")
         self.stack.postgres.sql("CHECKPOINT")
 
+    def is_behind_before(self, part):
+        """The switch blames the first service that is behind, so the load must not overwhelm an earlier one."""
+        earlier = list(SERVICES)[:list(SERVICES).index(part)] if part in SERVICES else []
+        return any("FALLEN_BEHIND" in self.readyz(name) for name in earlier)
+
     def check(self, part, fault, cell):
         self.wait_for(lambda: cell.alert not in self.prometheus.firing(), f"{cell.alert} of the cell before is over")
         begin = time.monotonic()
-        with (self.traffic.busy() if cell.busy else contextlib.nullcontext(),
+        with (self.traffic.busy(lambda: self.is_behind_before(part)) if cell.busy else contextlib.nullcontext(),
               cell.fault(self.parts[part], **self.options(part, fault, cell))):
             self.wait_for(lambda: cell.alert in self.prometheus.firing(), f"{part}, {fault}: {cell.alert} fires")
             after = time.monotonic() - begin

@@ -32,12 +32,21 @@ class Traffic:
             thread.join(60)
 
     @contextlib.contextmanager
-    def busy(self):
-        """As when a batch job runs in BOS."""
+    def busy(self, is_too_much=lambda: False):
+        """As when a batch job runs in BOS. The job pauses while is_too_much()."""
+        ended = threading.Event()
+
+        def regulate():
+            while not ended.wait(1):
+                self._rate = QUIET if is_too_much() else BUSY
+
         self._rate = BUSY
+        (regulator := threading.Thread(target=regulate, daemon=True)).start()
         try:
             yield
         finally:
+            ended.set()
+            regulator.join()
             self._rate = QUIET
 
     def _ask(self):

@@ -91,7 +91,9 @@ class MovingSubscription final : public store::Subscription {
     do {
       DAYBOOK_ASSIGN_OR_RETURN(store::Subscription* const local, OpenLocal());
       absl::StatusOr<Batch> events = local != nullptr ? local->NextBatch(limits, timeout) : ReadPeer(limits, timeout);
-      const bool awaits_replacement = !events.ok() && ReasonOf(events.status()) == "REPLICA_DAMAGED";
+      // An error would stop a read model, whereas other readers retry or have a caller.
+      const bool awaits_replacement =
+          !events.ok() && !filter_.model.empty() && ReasonOf(events.status()) == "REPLICA_DAMAGED";
       if (awaits_replacement) waker_->SleepAtMost(std::min(timeout, kWhileDamaged));
       if (awaits_replacement || absl::IsCancelled(events.status())) {  // closed, unless OpenLocal says otherwise
         const absl::MutexLock lock(&mu_);

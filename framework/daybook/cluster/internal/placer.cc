@@ -107,6 +107,7 @@ absl::Status Placer::Start(std::string address, std::vector<HostedPartition*> pa
     DAYBOOK_RETURN_IF_ERROR(partitions_[id.value()]->partition().AtEachTerm(
         [this](runtime::Partition& term) { return PrepareTerm(term); }));
   }
+  ObserveReplicas();
   DAYBOOK_ASSIGN_OR_RETURN(const bool is_new, share_gate_.Open(own_));
   own_.set_is_new(is_new);
   Step();

@@ -77,7 +77,7 @@ absl::Status ReadSources::CheckCurrent(PartitionId partition) const {
   if (is_alone_) return CutOff();
   return absl::UnavailableError(
       absl::StrCat("partition ", partition.value(), " has not been seen at the journal's end for over ",
-                   absl::FormatDuration(options_.evidence_lifetime), ". Check Kafka, and the replica's disk"));
+                   absl::FormatDuration(options_.evidence_lifetime), ". Check Kafka, and the partition's holders"));
 }
 
 absl::Status ReadSources::isolation() const {

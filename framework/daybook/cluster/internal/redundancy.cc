@@ -3,13 +3,16 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
+#include <set>
 #include <system_error>
 #include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "daybook/base/internal/text_file.h"
+#include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/store/internal/data_layout.h"
@@ -20,6 +23,14 @@ namespace {
 std::size_t CountSound(const Shares& all, int partition) {
   return static_cast<std::size_t>(
       absl::c_count_if(all, [partition](const auto& one) { return IsSound(one.second.partitions(partition)); }));
+}
+
+std::set<std::string> KeptPartitions(const v1::Share& own) {
+  std::set<std::string> numbers;
+  for (int i = 0; i < own.partitions_size(); ++i) {
+    if (own.partitions(i).is_wanted() && own.partitions(i).has_files()) numbers.insert(std::to_string(i));
+  }
+  return numbers;
 }
 
 absl::Status ReplicasMissing(const std::string& why) {
@@ -45,14 +56,25 @@ void NoteShortages(const Shares& all, std::size_t wanted, Timestamp now, v1::Sha
 absl::StatusOr<bool> ShareGate::Open(const v1::Share& own) {
   has_share_ = own.copies() == 0;
   if (has_share_) return false;
+  recorded_ = daybook::internal::ReadTextFile(file_).value_or("");
+  const std::set<std::string> listed = absl::StrSplit(recorded_, '\n', absl::SkipEmpty());
+  const std::set<std::string> kept = KeptPartitions(own);
+  is_filling_ = kept.empty() || !std::ranges::includes(kept, listed);
+  if (!is_filling_ || file_.empty()) return is_filling_;
+  recorded_ = "pending\n";  // no partition has this name
   std::error_code error;
-  const bool is_marked = std::filesystem::exists(file_, error);
-  is_filling_ = is_marked || std::ranges::none_of(own.partitions(), &v1::Share::Partition::is_wanted);
-  if (is_filling_ && !is_marked && !file_.empty()) {
-    store::internal::CreatePrivateFolders(std::filesystem::path(file_).parent_path(), error);
-    DAYBOOK_RETURN_IF_ERROR(daybook::internal::ReplaceFile(file_, ""));
-  }
-  return is_filling_;
+  store::internal::CreatePrivateFolders(std::filesystem::path(file_).parent_path(), error);
+  DAYBOOK_RETURN_IF_ERROR(daybook::internal::ReplaceFile(file_, recorded_));
+  return true;
+}
+
+void ShareGate::Record(const v1::Share& own) {
+  if (own.copies() == 0 || file_.empty()) return;
+  const std::string text = absl::StrJoin(KeptPartitions(own), "\n") + "\n";
+  if (std::exchange(recorded_, text) == text) return;
+  const absl::Status written = daybook::internal::ReplaceFile(file_, text);
+  if (!written.ok())
+    Log(LogLevel::kWarning, "this instance could not record its share", {{"error", written.ToString()}});
 }
 
 bool ShareGate::WaitsFor(int partition, const v1::Share& own, const Shares& all, Heard heard) const {
@@ -69,7 +91,10 @@ bool ShareGate::WaitsFor(int partition, const v1::Share& own, const Shares& all,
 }
 
 absl::Status ShareGate::Check(const v1::Share& own, const Shares& all, Heard heard) {
-  if (has_share_) return absl::OkStatus();
+  if (has_share_) {
+    Record(own);
+    return absl::OkStatus();
+  }
   if (own.is_new()) return ReplicasMissing("it has not been given its share of the replicas yet");
   std::vector<int> missing;
   for (int i = 0; i < own.partitions_size(); ++i) {
@@ -81,8 +106,7 @@ absl::Status ShareGate::Check(const v1::Share& own, const Shares& all, Heard hea
         ". If that lasts, /cluster names the cause. Replace no other instance meanwhile"));
   }
   has_share_ = true;
-  std::error_code error;  // a file that stays only makes the next start wait for a plan
-  std::filesystem::remove(file_, error);
+  Record(own);
   return absl::OkStatus();
 }
 

@@ -22,8 +22,8 @@ void NoteShortages(const Shares& all, std::size_t wanted, Timestamp now, v1::Sha
 
 // Decides whether a starting instance has its share of the replicas, so that a rollout waits until they exist.
 //
-// An instance that has had its share needs only its files. One that starts empty must get what the plan gives it. A
-// file marks that, because after a restart a part of the share would look like all of it.
+// An instance that still has all its files needs only those. Any other must get what the plan gives it. A file lists the
+// share, because after a restart a part of it would look like the whole.
 //
 // Thread safety: one thread at a time.
 // Invariant: once an instance has its share, nothing that happens to any replica changes the result.
@@ -31,15 +31,17 @@ class ShareGate {
  public:
   // With an empty path, nothing is read or written.
   explicit ShareGate(std::string file) : file_(std::move(file)) {}
-  // Call it before a replica is created. Returns whether the instance has never had its share.
+  // Call it before a replica is created. Returns whether the instance must be given a share.
   absl::StatusOr<bool> Open(const v1::Share& own);
   // `all` includes `own`. kUnavailable, reason REPLICAS_MISSING, names the partitions that it waits for.
   absl::Status Check(const v1::Share& own, const Shares& all, Heard heard);
 
  private:
+  void Record(const v1::Share& own);
   bool WaitsFor(int partition, const v1::Share& own, const Shares& all, Heard heard) const;
 
   const std::string file_;
+  std::string recorded_;  // the file's text
   bool is_filling_ = false;
   bool has_share_ = false;
 };

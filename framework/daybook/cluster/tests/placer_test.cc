@@ -238,6 +238,11 @@ TEST_F(PlacerTest, AnInstanceIsUnreadyUntilItHasItsShareEvenAfterARestart) {
   disks_[1].size = disks_[0].size.load();
   ASSERT_TRUE(testing::Eventually([&] { return nodes_[1].instance->share_readiness().ok(); }));
   EXPECT_EQ(Stored(), Counts(2, 12));
+  nodes_.erase(1);
+  disks_[1].has[3] = false;  // somebody has deleted a folder
+  const Instance& restarted = Start(1);
+  ASSERT_TRUE(testing::Eventually([&] { return restarted.share_readiness().ok(); }));
+  EXPECT_EQ(Stored(), Counts(2, 12));
 }
 
 // Work that is due only in partition 0.

@@ -135,6 +135,7 @@ async function clusterView() {
     return replica.copy === "none" ? "none" : number(replica.lag);
   };
   const others = Object.keys(partitions[0]?.other_copies ?? {});
+  const zoned = (name) => (cluster.zones?.[name] ? `${name} in ${cluster.zones[name]}` : name);
   const voids = (partition) => Object.values(partition.void_records).reduce((sum, value) => sum + value, 0);
   return [
     lostInstances(cluster), summary(cluster.well ? "good" : "bad", cluster.summary),
@@ -144,7 +145,7 @@ async function clusterView() {
       partitions.some(voids) &&
         note("Void records were ignored since this instance started. A few are normal after a failover.")),
     card("Replica lag in journal records",
-      table(["Partition", `${address} (here)`, ...others],
+      table(["Partition", `${zoned(address)} (here)`, ...others.map(zoned)],
             partitions.map((one) => [one.partition, lag(one), ...others.map((name) => lag(one.other_copies[name]))]))),
   ];
 }

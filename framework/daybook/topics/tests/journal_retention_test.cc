@@ -308,6 +308,7 @@ TEST_F(MovedFilesDamageTest, AFullInstanceRefusesADamagedCopyAndReplacesItsOwnAt
   node.reset();
   Join("a", partial_).DepositToAll();
   EXPECT_TRUE(IsSound("a/events/1-of-4"));
+  EXPECT_GT(internal::LastReplacementIn(Path("a")), 0);
 }
 
 }  // namespace

@@ -101,6 +101,19 @@ void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host) {
   ExposeStorage(engine, host);
 }
 
+absl::Status ReadinessForCustomRoutes(Engine& engine) {
+  DAYBOOK_RETURN_IF_ERROR(ReadinessForCallers(engine.models()));
+  for (const projection::ProjectionStatus& model : engine.models().Status()) {
+    if (model.caught_up || !model.served || model.is_external || model.name.starts_with(process::kTodoListPrefix))
+      continue;
+    for (const projection::PartitionProgress& one : model.partitions) {
+      if (one.position == Position())
+        DAYBOOK_RETURN_IF_ERROR(EngineCore::Of(engine).backend().CheckReachable(one.partition));
+    }
+  }
+  return absl::OkStatus();
+}
+
 void ExposeStalledProcesses(const ServiceParts& parts, Engine& engine, Host& host) {
   for (const std::string& name : engine.disabled_processes()) {
     host.health().AddNote("process." + name, [] {

@@ -68,6 +68,10 @@ Settings AdjustedSettings(const App& app, const std::vector<std::shared_ptr<Exte
 absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, Engine& engine,
                                const absl::Status& write_refusal, Routes& routes, Host& host);
 
+// Like ReadinessForCallers. A custom route may not check its read model, so one that has none of an unreachable
+// partition's events is not ready either.
+absl::Status ReadinessForCustomRoutes(Engine& engine);
+
 }  // namespace daybook::app::internal
 
 #endif  // DAYBOOK_APP_INTERNAL_STARTUP_ASSEMBLY_H_

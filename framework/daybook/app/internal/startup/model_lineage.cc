@@ -20,7 +20,8 @@ absl::StatusOr<std::string> DescribeLogAt(const projection::internal::ModelMark&
   if (model.partition >= logs.size()) return "the service has no such partition";
   store::EventStore& log = *logs[model.partition];
   const absl::StatusOr<store::internal::Lineage> lineage = store::internal::LineageOf(log, model.mark);
-  if (absl::IsDataLoss(lineage.status())) return "";  // damage is not a conflict; the projection reports it
+  // Damage is not a conflict; the projection reports it.
+  if (absl::IsDataLoss(lineage.status()) || ReasonOf(lineage.status()) == "REPLICA_DAMAGED") return "";
   DAYBOOK_RETURN_IF_ERROR(lineage.status());
   if (*lineage == store::internal::Lineage::kContinues) return "";
   return store::internal::DescribeEnd("the log", *lineage, log.DurableWatermark());

@@ -4,8 +4,11 @@
 #include <system_error>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/data_directory.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/internal/text_file.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/copier.h"
@@ -17,6 +20,8 @@
 
 namespace daybook::topics::internal {
 namespace {
+
+constexpr const char* kReplacedFile = "/replica-replaced";
 
 absl::Status FirstFault(void (*verify)(const std::string&, store::Verification&), const std::string& folder) {
   absl::Status first;
@@ -47,6 +52,17 @@ absl::Status RequestNewSweep(const std::vector<std::string>& folders, const Copy
 }
 
 }  // namespace
+
+absl::Status NoteReplacementIn(const std::string& data_dir) {
+  const absl::Duration now = absl::Microseconds(Clock::System().Now().micros());
+  return daybook::internal::ReplaceFile(data_dir + kReplacedFile, absl::StrCat(absl::ToInt64Seconds(now), "\n"));
+}
+
+double LastReplacementIn(const std::string& data_dir) {
+  double seconds = 0;
+  return absl::SimpleAtod(daybook::internal::ReadTextFile(data_dir + kReplacedFile).value_or(""), &seconds) ? seconds
+                                                                                                            : 0;
+}
 
 absl::Status VerifyReplica(const std::string& folder) {
   Log(LogLevel::kInfo, "verifying a replica", {{"folder", folder}});

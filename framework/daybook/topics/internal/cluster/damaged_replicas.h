@@ -17,6 +17,11 @@ namespace daybook::topics::internal {
 // Ends the name of a verified folder that waits to replace a damaged replica.
 inline constexpr const char* kReplacementSuffix = ".replacement";
 
+// Records the time of a replacement, so that its alert survives a restart.
+absl::Status NoteReplacementIn(const std::string& data_dir);
+// Returns that time in seconds since 1970, or 0.
+double LastReplacementIn(const std::string& data_dir);
+
 // Reads all of a log. kDataLoss names the first fault.
 absl::Status VerifyReplica(const std::string& folder);
 // As cluster::InstanceCopyOptions::verify. Damaged read models are dropped, because the logs can rebuild them.

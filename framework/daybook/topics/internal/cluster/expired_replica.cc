@@ -10,7 +10,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/data_directory.h"
-#include "daybook/base/internal/text_file.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/journal_checks.h"
@@ -116,7 +115,6 @@ absl::Status SetExpiredPartitionsAside(const std::string& data_dir, const std::s
   DAYBOOK_ASSIGN_OR_RETURN(const auto locks, store::internal::LockLogs(data_dir));
   const std::filesystem::path aside = NewExpiredReplicaFolder(data_dir);
   for (const std::size_t partition : FindExpiredPartitions(data_dir, journal, plan)) {
-    DAYBOOK_RETURN_IF_ERROR(daybook::internal::ReplaceFile(absl::StrCat(data_dir, "/", kSharePendingFile), ""));
     const std::filesystem::path to = aside / folders[partition];
     std::error_code error;
     store::internal::CreatePrivateFolders(to.parent_path(), error);

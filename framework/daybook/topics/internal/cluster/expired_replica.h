@@ -14,9 +14,6 @@
 // Thread safety: free functions. Call them before the data directory is opened.
 namespace daybook::topics::internal {
 
-// In the data directory; see cluster::InstanceOptions::share_file.
-inline constexpr const char* kSharePendingFile = "cluster-share-pending";
-
 // Returns whether the journal has lost its beginning, so that no replica can be built from it alone.
 bool HasExpiredRecords(const JournalPlan& plan);
 

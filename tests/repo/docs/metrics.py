@@ -26,8 +26,8 @@ HEAD = ("Metric", "Type", "Labels", "Meaning")
 SECTIONS = {
     FRAMEWORK: {"app/answer": "HTTP and gRPC", "app/partition": "Commands", "app/(read_model|lag)": "Read models",
                 "app/process_metrics": "Process managers", "app/app_every": "Ticks", "app/|observe/": "General",
-                "topics/cluster|cluster/": "Cluster", "topics/command": "Command service",
-                "topics/internal/(query|remote)": "Query service", "capture/": "Change data capture",
+                "topics/cluster|cluster/": "Cluster", "topics/(internal/compat/)?command": "Command service",
+                "topics/internal/query/": "Query service", "capture/": "Change data capture",
                 "bus/|topics/": "Kafka clients", "subscriptions/": "Subscriptions", "erasure/": "Erasure",
                 "postgres/": "Read models"},
     EXAMPLE: {"api/": "API", "screening/": "Screening", "write_back/": "Write-back", "switch/": "Switch"},
@@ -38,6 +38,7 @@ INDIRECT = {
     "bus_.*_total": ("counter", "client"),
     "bus_.*": ("gauge", "client"),
     "cluster_(copies|epoch|lag_records)": ("gauge", "partition"),
+    "cluster_(damaged_replicas|missing_replicas|stalled_partitions)": ("gauge", ""),
     "cluster_(copies_here|is_well|isolated|journal_at_risk|stopped_copies|void_records)": ("gauge", ""),
     "cluster_(owned_partitions|partitions_without_owner)": ("gauge", ""),
     "credentials_reload_failing": ("gauge", "source"),

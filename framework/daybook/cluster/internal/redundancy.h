@@ -22,8 +22,8 @@ void NoteShortages(const Shares& all, std::size_t wanted, Timestamp now, v1::Sha
 
 // Decides whether a starting instance has its share of the replicas, so that a rollout waits until they exist.
 //
-// An instance that still has all its files needs only those. Any other must get what the plan gives it. A file lists the
-// share, because after a restart a part of it would look like the whole.
+// An instance that still has all its files needs only those. Any other must get what the plan gives it. A file lists
+// the share, because after a restart a part of it would look like the whole.
 //
 // Thread safety: one thread at a time.
 // Invariant: once an instance has its share, nothing that happens to any replica changes the result.

@@ -61,7 +61,7 @@ class PublishingProgress {
     const bus::EventPublisher& publisher = publishing_.publisher(partition.value());
     const bus::EventPublisherStats stats = publisher.stats();
     const absl::MutexLock lock(&mu_);
-    Position& highest = highest_[partition];  // each failed attempt rereads the same events, which is no progress
+    Position& highest = highest_[partition];  // rereading events after a failure does not count as progress
     highest = std::max(highest, stats.published);
     return {highest.value() + stats.events + stats.states,
             stats.published < stats.durable && !AwaitsOthers(publisher.Readiness())};
@@ -73,7 +73,7 @@ class PublishingProgress {
   std::map<PartitionId, Position> highest_ ABSL_GUARDED_BY(mu_);
 };
 
-// A consumer that has started is not ready before the other leaders have caught up, but that is no fault of its own.
+// A starting consumer is unready until the other leaders have caught up. That does not count as its failure.
 absl::Status FaultOfConsumer(const bus::CommandConsumer& consumer) {
   const bus::CommandConsumerStats stats = consumer.stats();
   return !stats.has_caught_up && stats.lag_records > 0 ? absl::OkStatus() : consumer.Readiness();

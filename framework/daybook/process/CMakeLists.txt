@@ -1,18 +1,20 @@
 # Process managers: events in, commands out, and deadlines in between.
 daybook_module(process
-  HEADERS call.h internal/advance.h internal/call_desk.h internal/todo.h process_aggregate.h process_runner.h
-          internal/saga_commands.h internal/saga_machine.h internal/step_code.h internal/upcast_input.h saga.h
-          saga_step.h internal/saga_inputs.h
-          todo_list.h internal/outbox_process.h
-  SOURCES process_runner.cc internal/advance.cc internal/agenda.cc internal/call_desk.cc internal/catch_up.cc
-          internal/clock_watch.cc internal/deadline_timers.cc internal/due_deadlines.cc internal/list_front.cc
-          internal/list_news.cc internal/own_processes.cc internal/refusals.cc internal/todo.cc internal/trace_of.cc
-          call.cc internal/failure_report.cc internal/saga_machine.cc internal/todo_scopes.cc
-          internal/took_effect.cc internal/missing_logs.cc internal/process_progress.cc
-          internal/upcast_input.cc internal/inline_steps.cc internal/step_chain.cc internal/overdue.cc process_status.cc
-          internal/call_queue.cc internal/derived_data.cc internal/held_work.cc internal/runner_calls.cc
-          internal/saga_commands.cc internal/outbox_handovers.cc internal/outbox_lane.cc internal/outbox_process.cc
-          internal/outbox_reader.cc internal/runner_outboxes.cc
+  HEADERS call.h process_aggregate.h process_runner.h saga.h saga_step.h todo_list.h internal/advance.h
+          internal/step_code.h internal/todo.h internal/upcast_input.h internal/outbox/outbox_process.h
+          internal/runner/call_desk.h internal/saga/saga_commands.h internal/saga/saga_inputs.h
+          internal/saga/saga_machine.h
+  SOURCES call.cc process_runner.cc process_status.cc internal/advance.cc internal/refusals.cc internal/todo.cc
+          internal/upcast_input.cc internal/outbox/outbox_handovers.cc internal/outbox/outbox_lane.cc
+          internal/outbox/outbox_process.cc internal/outbox/outbox_reader.cc internal/runner/agenda.cc
+          internal/runner/call_desk.cc internal/runner/call_queue.cc internal/runner/catch_up.cc
+          internal/runner/clock_watch.cc internal/runner/deadline_timers.cc internal/runner/due_deadlines.cc
+          internal/runner/failure_report.cc internal/runner/held_work.cc internal/runner/inline_steps.cc
+          internal/runner/list_front.cc internal/runner/list_news.cc internal/runner/missing_logs.cc
+          internal/runner/overdue.cc internal/runner/own_processes.cc internal/runner/process_progress.cc
+          internal/runner/runner_calls.cc internal/runner/runner_outboxes.cc internal/runner/step_chain.cc
+          internal/runner/todo_scopes.cc internal/runner/took_effect.cc internal/runner/trace_of.cc
+          internal/saga/derived_data.cc internal/saga/saga_commands.cc internal/saga/saga_machine.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::projection daybook::proto daybook::runtime
   PRIVATE absl::synchronization)
 

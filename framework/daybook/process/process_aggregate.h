@@ -10,7 +10,7 @@
 #include "daybook/core/log_place.h"
 #include "daybook/core/reaction.h"
 #include "daybook/process/internal/advance.h"
-#include "daybook/process/internal/saga_commands.h"
+#include "daybook/process/internal/saga/saga_commands.h"
 #include "daybook/v1/process.pb.h"
 
 namespace daybook::process {

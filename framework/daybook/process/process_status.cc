@@ -5,10 +5,10 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/log.h"
 #include "daybook/codec/envelope.h"
-#include "daybook/process/internal/catch_up.h"
 #include "daybook/process/internal/refusals.h"
-#include "daybook/process/internal/runner_impl.h"
-#include "daybook/process/internal/saga_machine.h"
+#include "daybook/process/internal/runner/catch_up.h"
+#include "daybook/process/internal/runner/runner_impl.h"
+#include "daybook/process/internal/saga/saga_machine.h"
 
 namespace daybook::process {
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "daybook/core/reaction.h"
-#include "daybook/process/internal/saga_inputs.h"
-#include "daybook/process/internal/saga_machine.h"
+#include "daybook/process/internal/saga/saga_inputs.h"
+#include "daybook/process/internal/saga/saga_machine.h"
 #include "daybook/process/saga_step.h"
 #include "daybook/v1/saga.pb.h"
 

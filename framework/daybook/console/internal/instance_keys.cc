@@ -10,7 +10,7 @@
 #include "daybook/base/status.h"
 #include "daybook/console/internal/process_steps.h"
 #include "daybook/console/internal/scan.h"
-#include "daybook/process/internal/saga_machine.h"
+#include "daybook/process/internal/saga/saga_machine.h"
 #include "daybook/process/internal/todo.h"
 
 namespace daybook::console::internal {

@@ -19,7 +19,7 @@
 #include "daybook/console/internal/process_steps.h"
 #include "daybook/console/internal/scan.h"
 #include "daybook/process/internal/advance.h"
-#include "daybook/process/internal/saga_machine.h"
+#include "daybook/process/internal/saga/saga_machine.h"
 
 namespace daybook::console::internal {
 

@@ -12,7 +12,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/console/internal/process_steps.h"
-#include "daybook/process/internal/saga_machine.h"
+#include "daybook/process/internal/saga/saga_machine.h"
 
 namespace daybook::console::internal {
 namespace {

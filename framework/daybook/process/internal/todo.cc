@@ -6,7 +6,7 @@
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/process/internal/reserved_key.h"
-#include "daybook/process/internal/trace_of.h"
+#include "daybook/process/internal/runner/trace_of.h"
 
 namespace daybook::process::internal {
 

@@ -1,4 +1,4 @@
-#include "daybook/process/internal/call_queue.h"
+#include "daybook/process/internal/runner/call_queue.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "daybook/process/internal/due_deadlines.h"
+#include "daybook/process/internal/runner/due_deadlines.h"
 
 #include <gtest/gtest.h>
 

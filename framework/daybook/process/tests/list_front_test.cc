@@ -1,4 +1,4 @@
-#include "daybook/process/internal/list_front.h"
+#include "daybook/process/internal/runner/list_front.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "daybook/process/internal/overdue.h"
+#include "daybook/process/internal/runner/overdue.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/process/tests/bank.h"
 #include "daybook/runtime/noted_processes.h"

@@ -13,7 +13,7 @@
 #include "daybook/base/check.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/process/internal/process_progress.h"
+#include "daybook/process/internal/runner/process_progress.h"
 #include "daybook/projection/internal/external_model.h"
 
 namespace daybook::app::internal {

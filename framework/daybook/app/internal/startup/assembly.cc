@@ -19,7 +19,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/process/internal/overdue.h"
+#include "daybook/process/internal/runner/overdue.h"
 
 namespace daybook::app::internal {
 namespace {

@@ -1,0 +1,299 @@
+#include "daybook/process/internal/outbox/outbox_lane.h"
+
+#include <algorithm>
+#include <iterator>
+#include <vector>
+
+#include "daybook/base/internal/seeded_bugs.h"
+#include "daybook/base/internal/trace_context.h"
+#include "daybook/bus/command_record.h"
+#include "daybook/bus/internal/fixed_input.h"
+#include "daybook/process/internal/refusals.h"
+#include "daybook/process/internal/runner/took_effect.h"
+
+namespace daybook::process::internal {
+namespace {
+
+constexpr absl::Duration kOpenTimeMax = absl::Seconds(30);
+constexpr absl::Duration kOpenTimeMin = absl::Seconds(5);  // for old events, as after a restart
+constexpr absl::Duration kCursorInterval = absl::Seconds(1);
+constexpr std::size_t kOpenBytesMax = std::size_t{64} << 20U;
+constexpr std::size_t kFiringMax = 1024;
+constexpr Ticket kCursorTicket = 0;
+
+Timestamp TimeAfter(Timestamp time, absl::Duration delay) {
+  return Timestamp::FromMicros(time.micros() + absl::ToInt64Microseconds(delay));
+}
+
+OutsideCall CallOfWork(const OutboxWork& work) {
+  OutsideCall call = {work.id.ToString(), work.key, absl::ZeroDuration(), work.action.type, work.action.payload};
+  call.key = call.id;
+  return call;
+}
+
+}  // namespace
+
+OutboxLane::OutboxLane(OutboxSetup& setup, runtime::Partition& log, runtime::internal::OutboxCursors stored)
+    : setup_(setup), log_(log), cursors_(stored), handovers_(setup, log), reader_(setup, log, stored) {}
+
+OutboxLane::~OutboxLane() {
+  setup_.open_calls -= calls_.size();
+  setup_.open_timers -= timers_.size();
+  setup_.held.Release(reader_failure_);
+}
+
+void OutboxLane::Advance() {
+  now_ = setup_.clock.Now();
+  TakeResults();
+  StartWaitingCalls();
+  if (!IsFull()) TakeNews();
+  RingAlarms();
+  for (const Ticket ticket : handovers_.Advance()) {
+    cancelling_.erase(ticket);
+    Close(ticket);
+  }
+  if (MonotonicNow() >= next_store_) StoreCursors();
+}
+
+void OutboxLane::Finish() {
+  TakeResults();
+  const OutboxReader::News news = reader_.Take();
+  read_ = news.work.empty() ? news.read : Position(news.work.front().position.value() - 1);
+  StoreCursors();
+}
+
+bool OutboxLane::IsFull() const { return bytes_ >= kOpenBytesMax; }
+
+void OutboxLane::TakeNews() {
+  const Position end = log_.store().DurableWatermark();
+  OutboxReader::News news = reader_.Take();
+  for (OutboxWork& work : news.work) {
+    if (work.erasure) {
+      Erase(std::move(work));
+    } else if (work.is_call()) {
+      OfferCall(Add(std::move(work)));
+    } else {
+      ChangeTimer(std::move(work));
+    }
+  }
+  if (std::exchange(read_, news.read) != news.read && std::exchange(reader_attempts_, 0) > 0)
+    setup_.held.Release(reader_failure_);
+  if (!news.failure.ok()) {
+    setup_.hold(reader_failure_, {log_.options().partition, read_.Next()},
+                {news.failed_key, "", "", "", ++reader_attempts_, {}}, news.failure);
+  }
+  if (read_ >= next_read_until_.second) read_until_ = std::exchange(next_read_until_, {now_, end}).first;
+  if (read_ >= end) read_until_ = now_;
+}
+
+void OutboxLane::TakeResults() {
+  for (const auto& [ticket, status] : results_->Take()) {
+    if (ticket == kCursorTicket) needs_store_ = true;
+    Open* const open = Find(ticket);
+    if (open == nullptr || open->stage != Stage::kInFlight) continue;  // an erasure has handed it over
+    // A failed call becomes pending only in the process manager, which retries it.
+    if (open->work.is_call()) setup_.progress.NoteCall(log_.options().partition, open->work.action.name, status);
+    if (status.ok()) {
+      Close(ticket);
+    } else if (open->work.is_call()) {
+      FailCall(ticket, *open, status);
+    } else {
+      HandOver(ticket);
+    }
+  }
+}
+
+// ---- Open work ----
+
+Ticket OutboxLane::Add(OutboxWork&& work) {
+  const Timestamp limit = std::clamp(TimeAfter(work.cause.recorded_at, kOpenTimeMax), TimeAfter(now_, kOpenTimeMin),
+                                     TimeAfter(now_, kOpenTimeMax));
+  bytes_ += work.bytes();
+  ++(work.is_call() ? setup_.open_calls : setup_.open_timers);
+  std::map<Ticket, Open>& all = work.is_call() ? calls_ : timers_;
+  all.try_emplace(all.end(), ++last_ticket_, std::move(work), limit);
+  return last_ticket_;
+}
+
+OutboxLane::Open* OutboxLane::Find(Ticket ticket) {
+  if (const auto call = calls_.find(ticket); call != calls_.end()) return &call->second;
+  const auto timer = timers_.find(ticket);
+  return timer == timers_.end() ? nullptr : &timer->second;
+}
+
+void OutboxLane::Close(Ticket ticket) {
+  Open* const open = Find(ticket);
+  if (open == nullptr) return;
+  Leave(ticket, *open, open->stage);
+  bytes_ -= open->work.bytes();
+  --(open->work.is_call() ? setup_.open_calls : setup_.open_timers);
+  (open->work.is_call() ? calls_ : timers_).erase(ticket);
+}
+
+void OutboxLane::Leave(Ticket ticket, Open& open, Stage next) {
+  if (open.alarm) alarms_.erase({*open.alarm, ticket});
+  open.alarm.reset();
+  const Stage left = std::exchange(open.stage, next);
+  if (open.work.action.kind != Outgoing::Action::Kind::kSchedule) return;
+  if (left == Stage::kWaiting) named_.erase(Names(open.work.key, open.work.action.name));
+  if (left == Stage::kInFlight) --firing_;
+}
+
+void OutboxLane::SetAlarm(Ticket ticket, Open& open, Timestamp at) {
+  open.alarm = std::min(at, open.limit);
+  alarms_.emplace_hint(alarms_.end(), *open.alarm, ticket);
+}
+
+void OutboxLane::HandOver(Ticket ticket) {
+  Open& open = calls_.contains(ticket) ? calls_.at(ticket) : timers_.at(ticket);
+  using Timer = OutboxHandovers::Timer;
+  handovers_.Add(ticket, open.work, open.stage == Stage::kWaiting ? Timer::kPending : Timer::kFired);
+  Leave(ticket, open, Stage::kHandingOver);
+  if (daybook::internal::SeededBug("cursor_before_handover")) Close(ticket);
+}
+
+void OutboxLane::StoreCursors() {
+  next_store_ = MonotonicNow() + kCursorInterval;
+  const auto before_oldest = [this](const std::map<Ticket, Open>& all) {
+    return all.empty() ? read_ : Position(all.begin()->second.work.position.value() - 1);
+  };
+  const runtime::internal::OutboxCursors next = {std::max(cursors_.calls, before_oldest(calls_)),
+                                                 std::max(cursors_.timers, before_oldest(timers_))};
+  if (next == cursors_ && !needs_store_) return;
+  cursors_ = next;
+  needs_store_ = false;
+  bus::internal::StoreInputLater(log_, next.ToInput(setup_.code.category), [results = results_](const auto& stored) {
+    if (!stored.ok()) results->Put(kCursorTicket, stored.status());
+  });
+}
+
+// ---- Timers ----
+
+void OutboxLane::HandOverCancellation(OutboxWork&& work) {
+  const Ticket ticket = Add(std::move(work));
+  cancelling_.emplace(ticket, read_until_);
+  HandOver(ticket);
+}
+
+void OutboxLane::ChangeTimer(OutboxWork&& work) {
+  if (const auto earlier = named_.find(Names(work.key, work.action.name)); earlier != named_.end()) {
+    Close(earlier->second);
+  } else if (handovers_.MayHold(work.key)) {
+    OutboxWork cancellation = work;
+    cancellation.action = {Outgoing::Action::Kind::kCancel, work.action.name};
+    HandOverCancellation(std::move(cancellation));
+  }
+  if (work.action.kind == Outgoing::Action::Kind::kCancel) return;
+  const Ticket ticket = Add(std::move(work));
+  Open& open = timers_.rbegin()->second;
+  named_.emplace(Names(open.work.key, open.work.action.name), ticket);
+  SetAlarm(ticket, open, open.work.action.due);
+}
+
+// The process manager, and the sweep after it, decide which of the aggregate's pending work has erased data.
+void OutboxLane::Erase(OutboxWork&& work) {
+  std::vector<Ticket> pending;
+  for (const auto* const all : {&calls_, &timers_}) {
+    for (const auto& [ticket, open] : *all) {
+      if (open.stage != Stage::kHandingOver && open.work.key == work.key) pending.push_back(ticket);
+    }
+  }
+  for (const Ticket ticket : pending) HandOver(ticket);
+  if (handovers_.MayHold(work.key)) HandOverCancellation(std::move(work));
+}
+
+void OutboxLane::RingAlarms() {
+  while (!alarms_.empty() && firing_ < kFiringMax) {
+    const auto [at, ticket] = *alarms_.begin();
+    if (at > read_until_ && (!IsFull() || handovers_.has_backlog())) return;
+    const auto timer = timers_.find(ticket);
+    if (timer != timers_.end() && timer->second.work.action.due <= read_until_) {
+      Fire(ticket, timer->second);
+    } else {
+      HandOver(ticket);
+    }
+  }
+}
+
+void OutboxLane::Fire(Ticket ticket, Open& open) {
+  Leave(ticket, open, Stage::kInFlight);
+  ++firing_;
+  const OutboxWork& work = open.work;
+  bus::BusCommand command;
+  command.id = CommandId(work.id);
+  command.stream = work.action.stream;
+  command.type = work.action.type;
+  command.payload = work.action.payload;
+  const absl::StatusOr<bool> took_effect =
+      TookEffect(command, {log_.options().partition, work.position}, setup_.own, setup_.partition, now_);
+  if (!took_effect.ok() || *took_effect) return results_->Put(ticket, took_effect.status());
+  Cause cause = CauseOf(work.cause);
+  runtime::CommandOptions options;
+  options.id = command.id;
+  options.deadline = ToAbslTime(now_) + kOpenTimeMax;
+  options.actor = setup_.code.category;
+  options.correlation_id = std::move(cause.correlation_id);
+  options.causation_id = std::move(cause.causation_id);
+  const absl::Status sent = setup_.router.Execute(
+      command, std::move(options),
+      [results = results_, ticket](const auto& outcome) { results->Put(ticket, outcome.status()); });
+  if (!sent.ok()) results_->Put(ticket, sent);
+}
+
+// ---- Calls ----
+
+void OutboxLane::OfferCall(Ticket ticket) {
+  Open& open = calls_.at(ticket);
+  Destination to = {open.work.action.name, std::nullopt};
+  if (setup_.desk.Knows(to.first)) {
+    OutsideCall call = CallOfWork(open.work);
+    const std::string& destination = to.second.emplace(DestinationOf(setup_.desk.OptionsOf(to.first), call));
+    if (!queues_.contains(to) && setup_.desk.RoomOf(to.first, destination) > 0)
+      return StartCall(ticket, destination, std::move(call));
+  }
+  queues_[to].push_back(ticket);
+  SetAlarm(ticket, open, open.limit);
+}
+
+void OutboxLane::StartWaitingCalls() {
+  for (auto next = queues_.begin(); next != queues_.end();) {
+    const auto& [name, destination] = next->first;
+    std::deque<Ticket>& queue = next->second;
+    for (; !queue.empty(); queue.pop_front()) {
+      const Open* const open = Find(queue.front());
+      if (open == nullptr || open->stage != Stage::kWaiting) continue;
+      if (!destination && setup_.desk.Knows(name)) {
+        OfferCall(queue.front());
+      } else if (destination && setup_.desk.RoomOf(name, *destination) > 0) {
+        StartCall(queue.front(), *destination, CallOfWork(open->work));
+      } else {
+        break;
+      }
+    }
+    next = queue.empty() ? queues_.erase(next) : std::next(next);
+  }
+}
+
+void OutboxLane::StartCall(Ticket ticket, const std::string& destination, OutsideCall call) {
+  Open& open = calls_.at(ticket);
+  if (setup_.is_withheld(StreamId(setup_.code.category, open.work.key), open.work.id.raw())) return HandOver(ticket);
+  Leave(ticket, open, Stage::kInFlight);
+  const runtime::internal::StateCopies::Scope copies(&setup_.copies);
+  setup_.desk.Start(open.work.action.name, destination, std::move(call),
+                    daybook::internal::ReadTraceparent(open.work.cause.traceparent), setup_.clock.Monotonic(),
+                    [results = results_, ticket](const absl::StatusOr<OutsideAnswer>& response) {
+                      results->PutWithoutWaking(ticket, response.status());
+                    });
+}
+
+// The process manager calls at once, so the first backoff passes here.
+void OutboxLane::FailCall(Ticket ticket, Open& open, const absl::Status& error) {
+  const std::string& to = open.work.action.name;
+  const RetryPolicy policy = setup_.desk.OptionsOf(to).retry.value_or(RetryPolicy());
+  setup_.report.NoteCall(StreamId(setup_.code.category, open.work.key), to, error, policy);
+  if (!IsRetried(error, policy)) return Close(ticket);
+  Leave(ticket, open, Stage::kFailed);
+  SetAlarm(ticket, open, TimeAfter(now_, std::min(PolicyDelay(policy, 0, error), kOpenTimeMax)));
+}
+
+}  // namespace daybook::process::internal

@@ -1,0 +1,199 @@
+#include "daybook/process/internal/outbox/outbox_reader.h"
+
+#include <google/protobuf/descriptor.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/base/hash.h"
+#include "daybook/base/status.h"
+#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/personal_data.h"
+
+namespace daybook::process::internal {
+namespace {
+
+constexpr std::size_t kFoldedBytesMax = std::size_t{32} << 20U;  // for all partitions
+constexpr std::size_t kFoldedOverheadBytes = 512;
+constexpr std::size_t kUnmeasuredBytesMax = 4096;
+constexpr std::size_t kUntakenBytesMax = std::size_t{4} << 20U;
+
+// Receivers deduplicate by this id, so it can never change. `repeats` counts the event's earlier actions with this
+// name.
+Uuid OutboxIdOf(const Uuid& event_id, std::string_view category, std::string_view name, std::uint32_t repeats) {
+  const Uuid of_outbox = codec::EventIdOf(CommandId(event_id), static_cast<std::uint32_t>(Hash64(category)));
+  return codec::EventIdOf(CommandId(of_outbox), static_cast<std::uint32_t>(Hash64(name)) + repeats);
+}
+
+}  // namespace
+
+OutboxReader::OutboxReader(OutboxSetup& setup, runtime::Partition& log, runtime::internal::OutboxCursors from)
+    : setup_(setup),
+      log_(log),
+      from_(from),
+      news_{{}, from.oldest(), {}, {}},
+      thread_(daybook::internal::StartThread("outbox", [this](const std::stop_token& stop) { Run(stop); })) {}
+
+OutboxReader::~OutboxReader() {
+  thread_.request_stop();
+  const absl::MutexLock lock(&mu_);
+  is_stopping_ = true;
+}
+
+OutboxReader::News OutboxReader::Take() {
+  const absl::MutexLock lock(&mu_);
+  news_bytes_ = 0;
+  return std::exchange(news_, {{}, news_.read, {}, {}});
+}
+
+bool OutboxReader::HasRoom() const { return is_stopping_ || news_bytes_ < kUntakenBytesMax; }
+
+void OutboxReader::Publish(News& batch) {
+  const bool has_work = !batch.work.empty();
+  {
+    const absl::MutexLock lock(&mu_, absl::Condition(this, &OutboxReader::HasRoom));
+    for (const OutboxWork& work : batch.work) news_bytes_ += work.bytes();
+    news_.work.insert(news_.work.end(), std::make_move_iterator(batch.work.begin()),
+                      std::make_move_iterator(batch.work.end()));
+    news_.read = batch.read;
+    news_.failure = std::exchange(batch.failure, {});
+    news_.failed_key = std::exchange(batch.failed_key, {});
+  }
+  batch.work.clear();
+  if (has_work) setup_.waker->Wake();
+}
+
+void OutboxReader::Run(const std::stop_token& stop) {
+  News batch = {{}, from_.oldest(), {}, {}};
+  while (!stop.stop_requested()) {
+    batch.failure = Follow(stop, batch);
+    Publish(batch);
+    const absl::MutexLock lock(&mu_);
+    mu_.AwaitWithTimeout(absl::Condition(&is_stopping_), absl::Seconds(1));
+  }
+}
+
+absl::Status OutboxReader::Follow(const std::stop_token& stop, News& batch) {
+  const auto subscription = log_.store().Subscribe(batch.read.Next());
+  const std::stop_callback cancel(stop, [&] { subscription->Cancel(); });
+  while (true) {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto events, subscription->NextBatch({}, absl::Minutes(1)));
+    for (const store::EventView& event : events) {
+      const absl::Status read = event.stream.starts_with(prefix_) ? Read(event, batch.work) : absl::OkStatus();
+      if (!read.ok()) {
+        batch.failed_key = event.stream.substr(prefix_.size());
+        return Annotate(read, absl::StrCat("the outbox waits at position ", event.position.value(),
+                                           " until the program is corrected"));
+      }
+      batch.read = event.position;
+    }
+    Publish(batch);
+  }
+}
+
+OutboxReader::TypeFacts& OutboxReader::FactsOf(std::string_view type) {
+  if (const auto known = types_.find(type); known != types_.end()) return known->second;
+  const std::string name(type);
+  const auto* const descriptor = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(name);
+  return types_[name] = {.may_be_input = std::ranges::count(setup_.code.ignored_types, name) == 0,
+                         .erases = descriptor != nullptr && codec::internal::IsErasing(*descriptor)};
+}
+
+absl::Status OutboxReader::Read(const store::EventView& event, std::vector<OutboxWork>& work) {
+  TypeFacts& facts = FactsOf(event.type);
+  const auto cached = by_stream_.find(event.stream);
+  const bool is_cached = cached != by_stream_.end();
+  if (!is_cached && !facts.may_be_input && !facts.erases && event.revision != Revision(1)) return absl::OkStatus();
+  origin_.revision = event.revision;
+  origin_.place = {log_.options().partition, event.position};
+  DAYBOOK_RETURN_IF_ERROR(codec::DecodeEnvelopeInto(event.envelope, origin_.metadata));
+  if (is_cached) {
+    states_.splice(states_.begin(), states_, cached->second);
+  } else {
+    DAYBOOK_RETURN_IF_ERROR(Load(event));
+  }
+  Folded& folded = states_.front();
+  origin_.stream = folded.stream;
+  const OutboxInput input = {setup_.source, event, origin_, static_cast<std::uint32_t>(setup_.own.logs().size()),
+                             facts.decoded};
+  Outgoing out;
+  absl::Status applied;
+  const absl::Status guarded =
+      runtime::internal::GuardUserCode("On", [&] { applied = setup_.code.apply(input, *folded.state, out); });
+  applied.Update(guarded);
+  if (!applied.ok()) {
+    Forget(states_.begin());
+    return applied;
+  }
+  CountChange(folded, event.data.size());
+  if (facts.erases) AddWork(work).erasure = event.revision;
+  AddActions(std::move(out).actions(), folded, work);
+  return absl::OkStatus();
+}
+
+absl::Status OutboxReader::Load(const store::EventView& event) {
+  Folded folded = {StreamId(setup_.code.source, event.stream.substr(prefix_.size())), nullptr, kFoldedOverheadBytes};
+  if (event.revision == Revision(1)) {
+    folded.state = setup_.source.NewState();
+  } else {
+    const Revision before(event.revision.value() - 1);
+    DAYBOOK_ASSIGN_OR_RETURN(auto loaded,
+                             runtime::internal::LoadStateAt(log_.store(), setup_.source, folded.stream, before));
+    folded.state = std::move(loaded.state);
+    folded.bytes += setup_.source.StateBytes(*folded.state);
+  }
+  state_bytes_ += folded.bytes;
+  states_.push_front(std::move(folded));
+  by_stream_.emplace(states_.front().stream.text(), states_.begin());
+  return absl::OkStatus();
+}
+
+// Measuring a state costs more than changing it, so its events' sizes stand in until they have doubled it.
+void OutboxReader::CountChange(Folded& folded, std::size_t event_bytes) {
+  state_bytes_ -= folded.bytes;
+  folded.bytes += event_bytes + 1;
+  if (folded.bytes > 2 * folded.measured_bytes + kUnmeasuredBytesMax) {
+    folded.bytes = folded.measured_bytes = kFoldedOverheadBytes + setup_.source.StateBytes(*folded.state);
+  }
+  state_bytes_ += folded.bytes;
+  while (state_bytes_ > kFoldedBytesMax / setup_.own.logs().size() && states_.size() > 1)
+    Forget(std::prev(states_.end()));
+}
+
+void OutboxReader::Forget(States::iterator folded) {
+  state_bytes_ -= folded->bytes;
+  by_stream_.erase(folded->stream.text());
+  states_.erase(folded);
+}
+
+OutboxWork& OutboxReader::AddWork(std::vector<OutboxWork>& work) const {
+  OutboxWork& added = work.emplace_back();
+  added.key = origin_.stream.key();
+  added.position = origin_.place.position;
+  added.cause = origin_.metadata;
+  return added;
+}
+
+void OutboxReader::AddActions(std::vector<Outgoing::Action> actions, const Folded& folded,
+                              std::vector<OutboxWork>& work) {
+  repeats_.clear();
+  bool has_call = false;
+  for (Outgoing::Action& action : actions) {
+    const Uuid id = OutboxIdOf(origin_.metadata.event_id, setup_.code.category, action.name, repeats_[action.name]++);
+    const bool is_call = action.kind == Outgoing::Action::Kind::kCall;
+    if (origin_.place.position <= (is_call ? from_.calls : from_.timers)) continue;
+    has_call = has_call || is_call;
+    OutboxWork& added = AddWork(work);
+    added.action = std::move(action);
+    added.id = id;
+  }
+  if (!has_call || !setup_.copies.Wants(folded.bytes)) return;
+  runtime::internal::LoadedState copy = {
+      setup_.source.CloneState(*folded.state), origin_.revision, origin_.place.position, {}};
+  setup_.copies.Put(origin_.stream, {&setup_.source, std::move(copy), folded.bytes, durable_});
+}
+
+}  // namespace daybook::process::internal

@@ -1,0 +1,131 @@
+// How the runner adds outboxes, and keeps one lane of each for every partition that it leads.
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
+#include "daybook/base/log.h"
+#include "daybook/base/status.h"
+#include "daybook/bus/command_record.h"
+#include "daybook/bus/internal/fixed_input.h"
+#include "daybook/process/internal/runner/runner_impl.h"
+#include "daybook/runtime/internal/outbox_cursors.h"
+#include "daybook/runtime/noted_processes.h"
+
+namespace daybook::process {
+namespace {
+
+using runtime::internal::OutboxCursors;
+
+// Stores where a new outbox starts, before the partition executes any other command.
+absl::Status DeclareOutbox(const std::string& category, runtime::Partition& log) {
+  absl::Status status = OutboxCursors::Read(log.store(), category).status();
+  if (!absl::IsNotFound(status)) return status;
+  const Position end = log.store().DurableWatermark();
+  if (end != Position()) {
+    Log(LogLevel::kInfo, "an outbox starts at the end of the log, and ignores earlier events",
+        {{"outbox", category}, {"position", static_cast<std::int64_t>(end.value())}});
+  }
+  absl::Notification answered;
+  bus::internal::StoreInputLater(log, OutboxCursors{end, end}.ToInput(category), [&](const auto& stored) {
+    status = stored.status();
+    answered.Notify();
+  });
+  answered.WaitForNotification();
+  return status;
+}
+
+}  // namespace
+
+absl::Status ProcessRunner::AddOutbox(const internal::OutboxCode& code) {
+  const Take take = [&router = impl_->router, category = code.category](const std::string& key, Input input,
+                                                                        runtime::CommandOptions options,
+                                                                        runtime::OutcomeHandler done) {
+    const google::protobuf::Message& message = *runtime::internal::MessageIn(input);
+    bus::BusCommand command;
+    command.stream = StreamId(category, key);
+    command.type = message.GetTypeName();
+    command.payload = message.SerializeAsString();
+    const auto shared = std::make_shared<runtime::OutcomeHandler>(std::move(done));
+    const absl::Status sent =
+        router.Execute(command, std::move(options), [shared](auto outcome) { (*shared)(std::move(outcome)); });
+    if (!sent.ok()) (*shared)(sent);
+  };
+  DAYBOOK_RETURN_IF_ERROR(AddKind(code.category, std::string(kTodoListPrefix) + code.category, Calls::kTaken,
+                                  {.has_local_inputs = true}, take));
+  return impl_->AttachOutbox(*impl_->kinds.back(), code);
+}
+
+absl::Status ProcessRunner::Impl::AttachOutbox(Kind& kind, const internal::OutboxCode& code) {
+  const runtime::internal::AggregateOps* const source = kind.ops->registry->Find(code.source);
+  if (source == nullptr || source->type_tag() != code.source_tag) {
+    return absl::InvalidArgumentError(absl::StrCat("App::Outbox: ", code.category, " follows the aggregate ",
+                                                   code.source, ", which was not added with App::Add"));
+  }
+  const auto hold = [this, &kind](internal::HeldWork::Handle& handle, const LogPlace& place,
+                                  const ProcessFailure& failure, const absl::Status& status) {
+    if (!handle && IsWorthLogging(status) && !kind.report.IsLogLimited("outbox"))
+      LogFailure(kind, failure.process_key, status);
+    Hold(kind, handle, internal::InputFrom(place), failure, status);
+  };
+  kind.outbox.reset(new internal::OutboxSetup{code, *source, partition, router, *options.clock, own, desk, kind.report,
+                                              *kind.progress, kind.held, kind.copies, waker,
+                                              std::bind_front(&Impl::IsWithheld, this), hold});
+  kind.lanes.resize(own.logs().size());
+  return partition.AtEachTerm(std::bind_front(DeclareOutbox, code.category));
+}
+
+void ProcessRunner::Impl::WarnOfMissingOutboxes() const {
+  store::EventStore& log = own.logs().front()->store();
+  const absl::StatusOr<std::vector<std::string>> noted = runtime::NotedProcesses(log);
+  if (!noted.ok()) return;  // this instance does not store the partition
+  for (const std::string& category : *noted) {
+    if (Find(category) != nullptr || !OutboxCursors::Read(log, category).ok()) continue;
+    Log(LogLevel::kWarning,
+        "an outbox that has run on this log is not in the program, so its calls and timers wait until it is added "
+        "again",
+        {{"outbox", category}});
+  }
+}
+
+void ProcessRunner::Impl::AdvanceLanes(Kind& kind) {
+  for (std::size_t i = 0; i < kind.lanes.size(); ++i) {
+    std::unique_ptr<internal::OutboxLane>& lane = kind.lanes[i];
+    runtime::Partition& log = *own.logs()[i];
+    if (lane != nullptr && (!own.HasLog(i) || lane->term() != log.term())) lane.reset();
+    if (lane == nullptr && own.HasLog(i) && log.term() != 0) {
+      const absl::StatusOr<OutboxCursors> cursors = OutboxCursors::Read(log.store(), kind.category);
+      if (cursors.ok()) lane = std::make_unique<internal::OutboxLane>(*kind.outbox, log, *cursors);
+      if (!cursors.ok() && !kind.report.IsLogLimited("cursors")) {
+        Log(LogLevel::kError, "an outbox cannot read its cursors; retrying", {{"error", cursors.status().ToString()}});
+      }
+    }
+    if (lane != nullptr) lane->Advance();
+  }
+}
+
+Timestamp ProcessRunner::Impl::DeadlineTime(const Kind& kind) const {
+  Timestamp time = options.clock->Now();
+  for (std::size_t i = 0; i < kind.lanes.size(); ++i) {
+    if (!own.HasLog(i)) continue;
+    const internal::OutboxLane* const lane = kind.lanes[i].get();
+    const bool is_current = lane != nullptr && lane->term() == own.logs()[i]->term();
+    time = std::min(time, is_current ? lane->settled_until() : Timestamp());
+  }
+  return time;
+}
+
+void ProcessRunner::Impl::FinishLanes(Kind& kind) {
+  for (const std::unique_ptr<internal::OutboxLane>& lane : kind.lanes) {
+    if (lane != nullptr) lane->Finish();
+  }
+  kind.lanes.clear();
+}
+
+}  // namespace daybook::process

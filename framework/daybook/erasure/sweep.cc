@@ -5,10 +5,10 @@
 
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/erasure/internal/admin_pages.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/erasure/internal/stream_search.h"
-#include "daybook/erasure/internal/sweeper.h"
+#include "daybook/erasure/internal/sweep/admin_pages.h"
+#include "daybook/erasure/internal/sweep/sweeper.h"
 #include "daybook/erasure/internal/tracked_log.h"
 
 namespace daybook::erasure {

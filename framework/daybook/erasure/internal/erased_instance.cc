@@ -12,7 +12,7 @@
 #include "daybook/base/status.h"
 #include "daybook/codec/internal/personal_data.h"
 #include "daybook/codec/message_codec.h"
-#include "daybook/erasure/internal/rewrite.h"
+#include "daybook/erasure/internal/sweep/rewrite.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/todo.h"
 #include "daybook/process/todo_list.h"

@@ -19,7 +19,7 @@
 #include "daybook/erasure/internal/erasure_list.h"
 #include "daybook/erasure/internal/exposures.h"
 #include "daybook/erasure/internal/hidden_events.h"
-#include "daybook/erasure/internal/noted_exposures.h"
+#include "daybook/erasure/internal/peers/noted_exposures.h"
 
 namespace daybook::erasure::internal {
 

@@ -17,7 +17,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/core/log_place.h"
-#include "daybook/erasure/internal/note_store.h"
+#include "daybook/erasure/internal/peers/note_store.h"
 #include "daybook/erasure/internal/rules.h"
 #include "daybook/store/event_store.h"
 #include "daybook/store/movable_log.h"

@@ -8,7 +8,7 @@
 
 #include "daybook/base/status.h"
 #include "daybook/codec/message_codec.h"
-#include "daybook/erasure/internal/rewrite.h"
+#include "daybook/erasure/internal/sweep/rewrite.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/v1/process.pb.h"
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "daybook/app/answers.h"
-#include "daybook/erasure/internal/register_file.h"
+#include "daybook/erasure/internal/restore/register_file.h"
 #include "daybook/erasure/tests/patients.h"
 #include "daybook/subscriptions/serve.h"
 

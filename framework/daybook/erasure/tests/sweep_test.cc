@@ -8,6 +8,7 @@
 #include "daybook/erasure/internal/stream_search.h"
 #include "daybook/erasure/tests/patients.h"
 #include "daybook/process/saga.h"
+#include "daybook/projection/internal/rebuilds.h"
 #include "daybook/subscriptions/serve.h"
 #include "daybook/testing/seeded_bug.h"
 
@@ -46,6 +47,26 @@ TEST_F(SweepTest, RemovesOnlyTheEarlierValuesOfTheErasedStream) {
   EXPECT_TRUE(Admit("a", kName));  // its tag is gone
   Stop();
   EXPECT_THAT(app::Verify(PatientApp(), settings().data_dir).value().findings, IsEmpty());
+}
+
+TEST_F(SweepTest, WaitsForTheSecondTableOfARebuild) {
+  Start();
+  ASSERT_TRUE(Admit("a", kName));
+  auto& rebuilds = projection::internal::Rebuilds::Of(engine().models());
+  {
+    const projection::ReadModel keeps_the_old_table = engine().models().Model("patients.v1")->Snapshot();
+    std::shared_ptr<void> as_a_sweep = rebuilds.Hold();
+    EXPECT_EQ(Admin("PUT", "/models/patients.v1/rebuild?wrong").status, 200);
+    EXPECT_EQ(Api("GET", "/patients/a").status, 503);
+    as_a_sweep.reset();
+    EXPECT_TRUE(testing::Eventually([&] { return Api("GET", "/patients/a").status == 200; }));
+    Forget("a");
+    EXPECT_EQ(Admin("POST", "/erasures/sweep").status, 200);
+    EXPECT_TRUE(
+        testing::Eventually([&] { return absl::StrContains(Admin("GET", "/erasures").body, "being rebuilt"); }));
+  }
+  EXPECT_EQ(SweepNow().pending(), 0U);
+  EXPECT_THAT(Traces(), IsEmpty());
 }
 
 TEST_F(SweepTest, RewritesNothingUntilItIsTurnedOn) {
@@ -146,6 +167,21 @@ TEST_F(SweepTest, AnErasureWaitsWhileAReadModelHasParkedIt) {
   EXPECT_EQ(report.erasures(0).state(), "waiting");
   EXPECT_THAT(report.erasures(0).reason(), HasSubstr("patients.v1"));
   Start();
+  EXPECT_EQ(SweepNow().pending(), 0U);
+  EXPECT_THAT(Traces(), IsEmpty());
+}
+
+struct NeverDischarged : Patients {
+  using Patients::On;
+  static void On(const Recorded<pb::Discharged>& /*recorded*/, ViewWriter& out) { out.Fail("not now"); }
+};
+
+TEST_F(SweepTest, ADropStillAppliesAnErasureThatWaitsBehindTheFailedEvent) {
+  Start(PatientApp<Patient, NeverDischarged>());
+  ASSERT_TRUE(Admit("a", kName));
+  ASSERT_EQ(Api("DELETE", "/patients/a/stay").status / 100, 2);
+  Forget("a");
+  EXPECT_THAT(Admin("POST", "/models/patients.v1/parked:drop?all").body, HasSubstr(R"("applied":1)"));
   EXPECT_EQ(SweepNow().pending(), 0U);
   EXPECT_THAT(Traces(), IsEmpty());
 }

@@ -1,10 +1,13 @@
 // What becomes of the events that a projection has parked.
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/codec/internal/personal_data.h"
 #include "daybook/projection/internal/packed_position.h"
+#include "daybook/projection/internal/parking_rule.h"
 #include "daybook/projection/internal/worker.h"
 
 namespace daybook::projection::internal {
@@ -15,6 +18,13 @@ absl::Status NothingParked(std::string_view name, const std::optional<std::strin
   return WithReason(absl::NotFoundError(absl::StrCat("no events of ", ToAbsl(name), " are parked",
                                                      key ? absl::StrCat(" under the key ", *key) : "")),
                     "NOTHING_PARKED");
+}
+
+// A type without a descriptor was renamed, perhaps to one that erases.
+bool MayErase(const ParkedEvent& parked) {
+  const auto* const type =
+      google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(std::string(parked.event.type));
+  return type == nullptr || codec::internal::IsErasing(*type);
 }
 
 }  // namespace
@@ -98,10 +108,12 @@ absl::StatusOr<Unparked> Worker::ReleaseAll(Unpark how, const std::optional<std:
 }
 
 absl::Status Worker::ReleaseKey(Unpark how, const std::string& key, Unparked& out) {
-  while (true) {
-    DAYBOOK_ASSIGN_OR_RETURN(const bool more, ReleaseCommand(how, key, out));
+  for (ParkedCommand command = {.has_failed = true};; command.has_failed = false) {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::deque<ParkedEvent> events, parked_.OldestCommand(key, models_, table_));
+    command.erases = std::ranges::any_of(events, MayErase);
+    const Unpark step = FateOf(command, how) == Fate::kRetry ? Unpark::kRetry : Unpark::kDrop;
+    DAYBOOK_ASSIGN_OR_RETURN(const bool more, ReleaseCommand(step, key, out));
     if (!more) break;
-    if (how == Unpark::kSkip) how = Unpark::kRetry;
   }
   out.parked += parked_.EventsOf(key);
   return absl::OkStatus();

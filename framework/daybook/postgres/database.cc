@@ -9,6 +9,7 @@
 #include "daybook/app/app.h"
 #include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/internal/engine/peer_channel.h"
+#include "daybook/app/internal/upgrade/upgrade_planner.h"
 #include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
 #include "daybook/postgres/internal/model.h"
@@ -19,6 +20,8 @@
 namespace daybook::postgres {
 namespace {
 
+using app::internal::Finding;
+using app::internal::Findings;
 using app::internal::ServiceParts;
 using internal::Definition;
 
@@ -79,9 +82,46 @@ app::internal::DataCopy CopyIn(const std::string& schema) {
       .remedy = "Old row versions stay in its files until VACUUM FULL, and in its WAL and backups until they expire."};
 }
 
+// Adds what a start would do with one read model.
+absl::Status PlanModel(const DatabaseOptions& options, const std::string& name, const Definition& definition,
+                       const ServiceParts& parts, Findings& out) {
+  std::vector<std::unique_ptr<internal::StateTable>> owned;
+  internal::FoldRecord::Tables tables;
+  for (const app::internal::AggregatePart& aggregate : parts.aggregates) {
+    const auto input = std::ranges::find(definition.inputs, aggregate.category, &Definition::Input::category);
+    if (input == definition.inputs.end() || !input->has_table) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(owned.emplace_back(), internal::StateTable::Make(name, aggregate));
+    tables.push_back(owned.back().get());
+  }
+  const internal::SessionOptions session = {.application = "daybook plan", .only_reads = true};
+  DAYBOOK_ASSIGN_OR_RETURN(auto database, internal::Connection::OpenBriefly(options, session, options.query_timeout));
+  DAYBOOK_RETURN_IF_ERROR(database.BeginSnapshot(name));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto schema, internal::Schema::Read(database, name));
+  if (!schema.has_model()) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const auto record, internal::FoldRecord::Read(database, schema));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto difference, record.Compare(database, tables));
+  const std::string subject = "the read model " + definition.name + " in PostgreSQL";
+  if (difference) {
+    out.push_back({Finding::Action::kRebuild, subject + ": " + difference->why});
+    absl::Status obstacle = PlanRebuild(database, schema, definition, *difference).status();
+    if (!absl::IsFailedPrecondition(obstacle)) return obstacle;
+    out.push_back({Finding::Action::kWarn,
+                   absl::StrCat(subject, " would stop: ", obstacle.message(), ". ", internal::RebuildAdvice(name))});
+    return absl::OkStatus();
+  }
+  if (!record.exists() && !tables.empty()) {
+    out.push_back({Finding::Action::kWarn,
+                   subject + " has no record of its fold, so its rows are adopted. Rebuild it if Evolve has changed"});
+  }
+  if (HasChangedSchemaSql(schema, definition)) {
+    out.push_back({Finding::Action::kWarn, subject + " has another kSchema: give it a new name, or rebuild it"});
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
-class Database::Impl final : public app::Extension {
+class Database::Impl final : public app::Extension, public app::internal::UpgradePlanner {
  public:
   explicit Impl(OptionsSource options) : options_(std::move(options)) {}
 
@@ -95,6 +135,22 @@ class Database::Impl final : public app::Extension {
     // Tasks such as --verify need no database.
     const std::optional<DatabaseOptions> options = options_();
     return options && !options->url.empty() ? CheckOptions(*options) : absl::OkStatus();
+  }
+
+  absl::StatusOr<Findings> PlanUpgrade(const ServiceParts& parts) override {
+    const std::optional<DatabaseOptions> options = options_();
+    if (options) DAYBOOK_RETURN_IF_ERROR(CheckNames(service_, definitions_));
+    Findings findings;
+    for (const Definition& definition : definitions_) {
+      const absl::Status checked =
+          options && !options->url.empty()
+              ? PlanModel(*options, internal::SchemaOf(service_, definition.name), definition, parts, findings)
+              : absl::UnavailableError("pass --postgres_url");
+      if (checked.ok()) continue;
+      findings.push_back({Finding::Action::kWarn, absl::StrCat("the read model ", definition.name,
+                                                               " in PostgreSQL was not checked: ", checked.message())});
+    }
+    return findings;
   }
 
   absl::Status Configure(app::EngineOptions& engine_options, app::Host& /*host*/) override {

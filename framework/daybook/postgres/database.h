@@ -44,8 +44,8 @@ struct DatabaseOptions {
 //
 // Thread safety: copies share their state. Use them with one App, from one thread, and run one service of it at a time.
 // Invariants:
-//   1. Each event takes effect exactly once, and no transaction ends inside a command.
-//   2. Tables that were built from another history of the log are neither written nor served.
+//   1. Each event takes effect exactly once, and no transaction ends inside a command, unless a state row is refused.
+//   2. Tables that were built from another history of the log, or by another fold, are neither written nor served.
 //   3. Neither commands nor the service's readiness depend on the database.
 //   4. No error and no log line contains the password.
 class Database {

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Leaders lose a read model in PostgreSQL, or their link to the server. Usage: leaders_test.py WALLETS"""
+"""Leaders lose a read model in PostgreSQL, or their link to the server, or change their fold.
+
+Usage: leaders_test.py WALLETS
+"""
 
 import contextlib
 import pathlib
@@ -38,6 +41,17 @@ def check(start):
     wait_for(lambda: capable.admin("GET", "/cluster")["well"], "no work waits")
 
 
+def check_lost_partitions(start):
+    *lost, survivor = instances = [start(f"lost-{number}") for number in range(3)]
+    wait_for(lambda: all(one.metric_values("cluster_owned_partitions") == [2] for one in instances), "all lead")
+    wait_for(lambda: survivor.metric_values("cluster_copies_here") == [4], "the replicas are spread")
+    survivor.deposit(0, 1)
+    wait_for(lambda: survivor.total() == 1, "the tables have all events")
+    for one in lost:
+        one.process.kill()
+    wait_for(lambda: survivor.total() == "PARTITION_UNAVAILABLE", "a query needs all partitions")
+
+
 def epochs(instance):
     return [partition["epoch"] for partition in instance.admin("GET", "/cluster")["partitions"]]
 
@@ -69,6 +83,29 @@ def check_handover(start, server, machine):
     assert cut_off.wait_caught_up().total() == 2 * WALLETS + 1
 
 
+def check_rollout(start, server):
+    def cents():
+        return server.sql("SELECT cents, count(*) FROM wallets_balances_v1.wallet GROUP BY 1", "rollout").strip()
+
+    old = start("old").wait_caught_up()
+    new = start("new", "--doubles", "--raised")
+    new.wait_model("balances.v1", "waiting", "fold version")
+    wait_for(lambda: new.metric_values("cluster_owned_partitions") == [3], "both lead")
+    for wallet in range(WALLETS):
+        new.deposit(wallet, 1, wait=0)
+    wait_for(lambda: cents() == f"1|{WALLETS}", "the old release writes all partitions")
+    assert (old.first_served(0), new.cents(0)) == (1, "CATCHING_UP")
+    assert old.stop() == 0
+    assert (new.first_served(0), cents()) == (2, f"2|{WALLETS}")
+    assert (old.rebuilds(), new.rebuilds()) == (0, 1)
+
+    old = start("old")
+    old.wait_model("balances.v1", "waiting", "fold version")
+    assert (old.cents(0), new.cents(0)) == ("CATCHING_UP", 2)
+    assert new.stop() == 0
+    assert (old.first_served(0), cents()) == (1, f"1|{WALLETS}")
+
+
 def main():
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(scratch_folder("postgres-"))
@@ -84,10 +121,18 @@ def main():
 
         with contextlib.ExitStack() as instances:
             check(start)
+        server.ensure_database("lost")
+        flags += ["--cluster=lost.journal", f"--postgres_url={server.url('lost')}"]
+        with contextlib.ExitStack() as instances:
+            check_lost_partitions(start)
         server.ensure_database("handover")
         flags += ["--cluster=handover.journal", f"--postgres_url={server.url('handover')}"]
         with contextlib.closing(Machine(folder / "machine")) as machine, contextlib.ExitStack() as instances:
             check_handover(start, server, machine)
+        server.ensure_database("rollout")
+        flags += ["--cluster=rollout.journal", f"--postgres_url={server.url('rollout')}"]
+        with contextlib.ExitStack() as instances:
+            check_rollout(start, server)
 
 
 if __name__ == "__main__":

@@ -2,15 +2,19 @@
 """Read models in a real PostgreSQL, as callers and operators see them. Usage: models_test.py WALLETS [TEST…]"""
 
 import concurrent.futures
+import os
 import pathlib
 import shutil
 import signal
+import subprocess
 import sys
 import tempfile
 import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from stack import pgbouncer
 from stack.base import free_ports, scratch_folder
+from stack.postgres import BINARIES, Postgres
 from tests.data_fault import data_fault
 from tests.system.postgres.wallets import WRITERS, Wallets, running_postgres, signal_postgres
 from tests.system.service import run_program, wait_for
@@ -21,6 +25,7 @@ DETAILS = {
     "when": "2026-03-04T05:06:07.123456Z", "address": {"city": "Köln", "code": 2**64 - 1}, "labels": ["a", '"b"'],
     "counts": {"x": -2**63},
 }
+NEW_FOLD = ("--doubles", "--raised")
 TOO_LARGE = 2**40  # for the column entry.cents
 
 
@@ -110,7 +115,108 @@ class TablesTest(Case):
         self.assertNotRegex(self.sql("TABLE wallet"), f"Marker|{b'Marker'.hex()}")
 
 
+class UpgradeTest(Case):
+    def setUp(self):
+        super().setUp()
+        service = self.start("--partitions=2")
+        service.deposit("a", 5)
+        service.send("a", "describe", {"details": DETAILS})
+        service.stop()
+
+    def assert_release(self, cents, rebuilds, *flags):
+        service = self.start("--partitions=2", *flags)
+        self.assertEqual(service.first_served("a"), cents, data_fault("a row of another fold was served"))
+        service.stop()
+        self.assertEqual(service.rebuilds(), rebuilds)
+
+    def test_another_fold_version_rebuilds_once_and_keeps_views(self):
+        self.sql("CREATE VIEW public.report AS SELECT cents FROM wallet")
+        self.assert_release(10, 1, *NEW_FOLD)
+        self.assert_release(10, 0, *NEW_FOLD)
+        self.assert_release(5, 1)
+        self.assertEqual(self.sql("TABLE public.report"), "5")
+
+    def test_a_renamed_field_or_enum_value_rebuilds_but_an_added_one_does_not(self):
+        for name in ("user", "city", "TIER_GOLD"):
+            self.sql(f"UPDATE daybook_folds SET value = replace(value, '{name}', 'old')")
+            self.assert_release(5, 1)
+        self.sql("DELETE FROM daybook_folds WHERE value ~ 'city|GOLD'; UPDATE daybook_folds "
+                 "SET name = replace(name, 'Address', 'Place'), value = replace(value, 'Address', 'Place')")
+        self.assert_release(5, 0)
+
+    def test_tables_without_a_record_are_adopted_unless_their_rows_show_a_rename(self):
+        for rebuilds, change in [(0, ""), (1, 'ALTER TABLE wallet RENAME "user" TO old'),
+                                 (1, "UPDATE wallet SET tier = 'TIER_OLD'"),
+                                 (1, "UPDATE wallet SET address = replace(address::text, 'city', 'old')::jsonb")]:
+            self.sql("DROP TABLE daybook_folds; "
+                     f"UPDATE wallet SET daybook_state = overlay(daybook_state PLACING 'other' FROM 1); {change}")
+            self.assert_release(5, rebuilds)
+
+    def test_a_rebuild_that_would_drop_a_view_waits_for_the_operator(self):
+        self.sql("CREATE VIEW public.report AS TABLE wallet; UPDATE daybook_folds SET value = 'X' WHERE value ~ 'GOLD'")
+        service = self.start("--partitions=2")
+        service.wait_model("balances.v1", "error", "public.report")
+        self.assertEqual(service.cents("a"), "READ_MODEL_STOPPED")
+        self.sql("DROP VIEW public.report")
+        wait_for(lambda: service.cents("a") == 5, "the table is rebuilt")
+
+    def test_a_plan_names_the_rebuild_and_changes_nothing(self):
+        def plan(*flags):
+            return run_program(self.binary, f"--plan_upgrade={self.folder}/data", *flags).stdout
+
+        url = f"--postgres_url={self.server.url('test')}"
+        self.assertRegex(plan(url, *NEW_FOLD), "rebuild: .*balances.v1 in PostgreSQL.*fold version 0")
+        self.assertNotIn("PostgreSQL", plan(url))
+        for flags in ([], [url + "_missing"]):
+            self.assertRegex(plan(*flags), "warning: .*balances.v1 in PostgreSQL was not checked")
+
+    def test_a_new_fold_does_not_rebuild_the_tables_of_another_log(self):
+        self.start("--partitions=2", *NEW_FOLD, data="other").wait_model("balances.v1", "error", "ends before it")
+        self.assertEqual(self.sql("SELECT cents FROM wallet"), "5", data_fault("the last copy was deleted"))
+
+    def test_a_forgotten_fold_version_rebuilds_and_so_does_its_rollback(self):
+        notes = subprocess.check_output(["readelf", "-n", self.binary], text=True)
+        build = bytes.fromhex(notes.split("Build ID: ")[1].split()[0])
+        other = self.folder / "wallets"
+        other.write_bytes(pathlib.Path(self.binary).read_bytes().replace(build, build[::-1]))
+        other.chmod(0o755)
+        self.binary = other
+        service = self.start("--partitions=2", "--doubles")
+        wait_for(lambda: service.cents("a") == 10, "the sample finds the difference")
+        service.stop()
+        self.assert_release(10, 0, "--doubles")
+        self.binary = Case.binary
+        self.assertEqual(self.start("--partitions=2").first_served("a"), 5)
+
+
 class ParkingTest(Case):
+    def test_a_refused_row_holds_back_only_itself_in_atomic_commands(self):
+        service = self.start("--release=3").wait_caught_up()  # totals.v2 has both states and statements
+        tables = ("wallets_balances_v1.wallet", "wallets_totals_v2.wallet")
+        for table in tables:
+            self.sql(f"ALTER TABLE {table} ADD CONSTRAINT small CHECK (cents < 100)")
+        token = service.send("a1", "pay", {"to": "a0", "cents": 100})[1]
+        service.send("a0", "pay", {"to": "a2", "cents": 1})
+        service.send("a2", "pay", {"to": "a1", "cents": 2})
+        self.assertEqual(service.get("/wallet?id=a0", token), "CHANGES_PARKED")
+        for table, model in zip(tables, ("balances.v1", "totals.v2"), strict=True):
+            self.assertEqual(self.sql(f"SELECT id, cents FROM {table} ORDER BY 1").split(), ["a1|-98", "a2|-1"])
+            self.sql(f"ALTER TABLE {table} DROP CONSTRAINT small")
+            self.assertEqual(service.admin("POST", f"/models/{model}/parked:retry?key=wallet/a0")["applied"], 2)
+            self.assertEqual(self.sql(f"SELECT cents FROM {table} ORDER BY id").split(), ["99", "-98", "-1"])
+        self.assertEqual(service.get("/total", token)["deposits"], 6, data_fault("a part is lost or repeated"))
+        self.assertEqual(self.sql("SELECT partition FROM daybook_checkpoints"), "0")
+
+    def test_a_corrected_row_is_released_although_it_shares_commands_with_a_refused_one(self):
+        service = self.start().wait_caught_up()
+        for wallet in ("a1", "a2"):
+            service.send(wallet, "describe", {"details": {"user": "\0"}})
+        token = service.send("a1", "pay", {"to": "a2", "cents": 1})[1]
+        service.send("a1", "describe", {"details": {"user": "Ann"}})
+        retried = service.admin("POST", "/models/balances.v1/parked:retry?all")
+        self.assertEqual((retried["applied"], retried["parked"], service.cents("a1")), (3, 2, -1))
+        self.assertEqual(service.get("/wallet?id=a2", token), "CHANGES_PARKED")
+
     def test_a_drop_still_applies_an_erasure(self):
         service = self.start().wait_caught_up()
         service.send("a", "describe", {"details": {"user": "Marker"}})
@@ -249,7 +355,87 @@ class OutageTest(Case):
         self.assertEqual(service.total(service.deposit("a", 1)), 1)
 
 
+class SetupTest(Case):
+    @unittest.skipUnless(pgbouncer.PROGRAM, "PgBouncer is not installed")
+    def test_models_and_queries_work_through_a_pooler_in_transaction_mode(self):
+        self.sql("ALTER DATABASE test SET bytea_output = escape; ALTER DATABASE test SET TimeZone = 'Asia/Tokyo'")
+        self.start().wait_caught_up().stop()
+        pooler = pgbouncer.PgBouncer(self.server)
+        self.addCleanup(pooler.remove)
+        service = self.start("--release=2", url=pooler.start().url("test")).wait_caught_up()
+        service.deposit("b", TOO_LARGE)
+        for total in range(1, 21):
+            self.assertEqual(service.total(service.deposit("a", 1)), total)
+        service.send("a", "describe", {"details": DETAILS})
+        self.assertEqual(service.get("/wallet?id=a"), {"id": "a", "version": 21, "cents": 20, **DETAILS})
+        self.assertEqual(self.sql("TABLE wallets_totals_v2.total"), "20|20", data_fault("statements were mixed up"))
+        self.assertIn("wallet/b", str(service.admin("GET", "/models/totals.v1/parked")))
+        leaked = subprocess.check_output([BINARIES / "psql", "-XAt", pooler.url("test"), "-c", "SHOW lock_timeout"])
+        self.assertEqual(leaked.strip(), b"0")
+
+    def test_a_read_only_server_in_the_url_is_passed_over(self):
+        standby = Postgres(self.folder / "standby")
+        self.addCleanup(standby.remove)
+        standby.start().sql("CREATE DATABASE test; ALTER DATABASE test SET default_transaction_read_only = on")
+        service = self.start(url=self.server.url("test").replace("@", f"@127.0.0.1:{standby.port},"))
+        self.assertEqual(service.total(service.deposit("a", 1)), 1)
+
+    def test_schemas_of_an_administrator_are_used_if_empty_and_outlive_a_rebuild(self):
+        self.sql("CREATE USER guest")
+        for schema in ("wallets_daybook", "wallets_balances_v1", "wallets_totals_v2"):
+            self.sql(f"CREATE SCHEMA {schema}; GRANT USAGE, CREATE ON SCHEMA {schema} TO guest")
+        self.sql("CREATE TABLE other ()")
+        url = self.server.url("test") + "?user=guest"
+        service = self.start("--release=3", url=url)
+        service.wait_model("balances.v1", "error", "is not empty")
+        self.sql("DROP TABLE other")
+        service.deposit("a", 1)
+        service.wait_caught_up().stop()
+        self.sql("SET ROLE guest; SET search_path = wallets_totals_v2; CREATE TYPE mood AS ENUM (); "
+                 "CREATE TABLE own (id int GENERATED ALWAYS AS IDENTITY, m mood); "
+                 "CREATE STATISTICS s ON id, m FROM own; "
+                 "CREATE FUNCTION f(own, mood) RETURNS int RETURN 1; CREATE VIEW v AS TABLE own")  # as in a kSchema
+        service = self.start("--release=3", *NEW_FOLD, url=url).wait_caught_up()
+        self.assertEqual((service.total(), self.sql("SELECT cents FROM wallets_totals_v2.wallet")), (1, "2"))
+
+    def test_a_frozen_backend_is_replaced_and_a_stalled_writer_is_not_served(self):
+        service = self.start().wait_caught_up()
+        service.deposit("a", 1)
+        for pid in map(int, self.sql(f"SELECT pid FROM {WRITERS}").split()):
+            self.addCleanup(os.kill, pid, signal.SIGCONT)
+            wait_for(lambda pid=pid: self.freeze_if_idle(pid), "the backend is frozen")
+        with self.server.session("test") as run:
+            run("BEGIN; LOCK wallets_totals_v1.entry")
+            service.deposit("a", 2, wait=0)
+            self.wait_total(service, "CATCHING_UP")
+        self.wait_total(service, 3)
+
+    def freeze_if_idle(self, pid):
+        os.kill(pid, signal.SIGSTOP)
+        if self.sql(f"SELECT state, wait_event FROM pg_stat_activity WHERE pid = {pid}") == "idle|ClientRead":
+            return True
+        os.kill(pid, signal.SIGCONT)
+        return False
+
+
 class HistoryTest(Case):
+    def test_tables_from_before_a_sweep_are_rebuilt_only_if_they_may_keep_erased_values(self):
+        for wallet, values, rebuilds in [("a", [{"details": {"nickName": f"{sign}Marker"}} for sign in "+-"], 1),
+                                         ("b", [{}, {}], 0)]:
+            service = self.start("--erasure_sweep=24h").wait_caught_up()
+            service.send(wallet, "describe", values[0])
+            dump = subprocess.check_output([BINARIES / "pg_dump", "--clean", self.server.url("test")], text=True)
+            service.send(wallet, "describe", values[1])
+            service.send(wallet, "forget")
+            service.admin("POST", "/erasures/sweep")
+            wait_for(lambda one=service: {e["state"] for e in one.admin("GET", "/erasures")["erasures"]} == {"swept"},
+                     "it is swept")
+            service.stop()
+            self.server.sql(dump, "test")
+            (service := self.start("--erasure_sweep=24h")).wait_caught_up().stop()
+            self.assertNotIn("Marker", self.sql("TABLE entry; TABLE wallet"), data_fault("an erased value is back"))
+            self.assertEqual(service.rebuilds(), rebuilds)
+
     def twins(self, *flags):
         """Returns the total after two processes with the same log have raced to apply its only event."""
         service = self.start().wait_caught_up()

@@ -17,6 +17,8 @@
 
 // The declarations depend on these, so main looks for them before they are parsed.
 DAYBOOK_FLAG(int, release, "Test", 1, "0 has no tables, 1 has totals.v1, 2 adds totals.v2, and 3 has only that");
+DAYBOOK_FLAG(bool, doubles, "Test", false, "Evolve counts each deposit twice");
+DAYBOOK_FLAG(bool, raised, "Test", false, "the fold version is higher");
 DAYBOOK_FLAG(bool, seeded_bug, "Test", false, "commit without comparing the checkpoint");
 
 namespace wallets {
@@ -29,6 +31,9 @@ using daybook::postgres::Sql;
 
 struct Wallet {
   static constexpr std::string_view kCategory = "wallet";
+  // These are variables, so that a second release needs no second instance of the templates.
+  static inline int kFoldVersion = 0;
+  static inline int factor = 1;
   using State = v1::WalletState;
   using Command = std::variant<v1::Deposit, v1::Pay, v1::Describe, v1::Forget>;
   using Event = std::variant<v1::Deposited, v1::Described, v1::Forgotten>;
@@ -50,12 +55,14 @@ struct Wallet {
   }
   static Decision Decide(const State&, const v1::Describe& describe, const Context&) {
     v1::Described described;
-    *described.mutable_details() = describe.details();
+    if (describe.has_details()) *described.mutable_details() = describe.details();
     return Emit(described);
   }
   static Decision Decide(const State&, const v1::Forget&, const Context&) { return Emit(v1::Forgotten()); }
 
-  static void Evolve(State& state, const v1::Deposited& event) { state.set_cents(state.cents() + event.cents()); }
+  static void Evolve(State& state, const v1::Deposited& event) {
+    state.set_cents(state.cents() + factor * event.cents());
+  }
   static void Evolve(State& state, const v1::Described& event) { state.MergeFrom(event.details()); }
   static void Evolve(State& state, const v1::Forgotten&) { state = Of<State>(state.cents()); }
 
@@ -80,6 +87,12 @@ struct Totals {
     sql.Execute("UPDATE total SET cents = cents + $1, deposits = deposits + 1", deposit.event.cents());
     sql.Execute("INSERT INTO entry VALUES ($1, $2, $3)", deposit.stream.key(), deposit.revision.value(),
                 deposit.event.cents());
+  }
+  // The nickname "+x" stores a personal value, and "-x" deletes it.
+  static void On(const daybook::Recorded<v1::Described>& described, Sql& sql) {
+    const std::string& name = described.event.details().nickname();
+    if (name.starts_with('+')) sql.Execute("INSERT INTO entry VALUES ($1)", name.substr(1));
+    if (name.starts_with('-')) sql.Execute("DELETE FROM entry WHERE id = $1", name.substr(1));
   }
   static void On(const auto& /*any other event*/, Sql& /*sql*/) {}
 };
@@ -112,6 +125,8 @@ static int Main(int argc, char** argv) {
   const auto has = [&](std::string_view flag) { return std::count(argv, argv + argc, flag) > 0; };
   std::optional<daybook::testing::SeededBug> bug;
   if (has("--seeded_bug")) bug.emplace("checkpoint_not_compared");
+  if (has("--doubles")) Wallet::factor = 2;
+  if (has("--raised")) Wallet::kFoldVersion = 1;
 
   daybook::App app({.name = "wallets", .about = "Wallets, for tests.", .version = "0.1.0"});
   app.Add<Wallet>().History<Wallet>("/wallets/{id}/history");

@@ -70,6 +70,17 @@ class Wallets(Service):
         found = self.get("/total", token)
         return found["cents"] if isinstance(found, dict) else found
 
+    def cents(self, wallet):
+        found = self.get(f"/wallet?id={wallet}")
+        return found["cents"] if isinstance(found, dict) else found
+
+    def first_served(self, wallet):
+        """Returns the wallet's cents in the first response that does not wait for a rebuild."""
+        return wait_for(lambda: (found := self.cents(wallet)) != "CATCHING_UP" and found, "the table is served")
+
+    def rebuilds(self):
+        return sum("in PostgreSQL is being rebuilt" in line for line in self.lines)
+
     def admin(self, method, target):
         return json.loads(self.request(method, target, edge="admin")[2])
 

@@ -8,17 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/status.h"
+#include "daybook/postgres/internal/schema.h"
 
 namespace daybook::postgres::internal {
-namespace {
-
-absl::StatusOr<bool> HasTable(Connection& database, const std::string& qualified_name) {
-  DAYBOOK_ASSIGN_OR_RETURN(const Result found,
-                           database.Query("SELECT FROM pg_class WHERE oid = to_regclass($1)", qualified_name));
-  return found.rows() > 0;
-}
-
-}  // namespace
 
 std::string SchemaOf(std::string_view service, std::string_view model) {
   std::string schema = absl::AsciiStrToLower(absl::StrCat(ToAbsl(service), "_", ToAbsl(model)));
@@ -49,16 +41,18 @@ absl::StatusOr<std::vector<std::string>> Catalog::LiveVersions(Connection& datab
 }
 
 absl::Status Catalog::Change(Connection& database, absl::FunctionRef<absl::Status()> change) const {
-  DAYBOOK_RETURN_IF_ERROR(database.Script("BEGIN"));
+  DAYBOOK_RETURN_IF_ERROR(database.Begin());
   const absl::Status locked = database.Query(LockStatement(schema_)).status();
   return database.Finish(locked.ok() ? change() : locked);
 }
 
 absl::Status Catalog::Register(Connection& database) const {
-  DAYBOOK_ASSIGN_OR_RETURN(const bool exists, HasTable(database, schema_ + ".models"));
-  if (!exists) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Schema schema, Schema::Read(database, SchemaOf(service_, "daybook")));
+  // IF NOT EXISTS would need the right to create schemas in any case.
+  if (!schema.exists) DAYBOOK_RETURN_IF_ERROR(database.Script("CREATE SCHEMA " + schema_));
+  if (!schema.Has("models")) {
     DAYBOOK_RETURN_IF_ERROR(
-        database.Script("CREATE SCHEMA IF NOT EXISTS " + schema_ + "; CREATE TABLE " + schema_ +
+        database.Script("CREATE TABLE " + schema_ +
                         ".models (name text PRIMARY KEY, served bigint NOT NULL, is_removed boolean NOT NULL)"));
   }
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> live, LiveVersions(database));
@@ -81,15 +75,9 @@ absl::Status Catalog::Remove(Connection& database, const std::string& model) con
   const std::string update =
       "UPDATE " + schema_ + ".models SET is_removed = true WHERE name = $1 AND NOT is_removed RETURNING 1";
   DAYBOOK_ASSIGN_OR_RETURN(const Result updated, database.Query(update, model));
-  return updated.rows() > 0 ? DropSchema(database, model) : absl::OkStatus();
-}
-
-absl::Status Catalog::DropSchema(Connection& database, const std::string& model) const {
-  const std::string schema = Quote(SchemaOf(service_, model));
-  DAYBOOK_ASSIGN_OR_RETURN(const bool is_ours, HasTable(database, schema + ".daybook_checkpoints"));
-  if (!is_ours) return absl::OkStatus();
-  // Writers and queries lock the checkpoints first, so this order cannot deadlock with them.
-  return database.Script("LOCK " + schema + ".daybook_checkpoints; DROP SCHEMA " + schema + " CASCADE");
+  if (updated.rows() == 0) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const Schema schema, Schema::Read(database, SchemaOf(service_, model)));
+  return schema.Drop(database);
 }
 
 }  // namespace daybook::postgres::internal

@@ -42,8 +42,6 @@ class Catalog {
   absl::Status Serve(Connection& database, const std::string& model) const;
   // Does nothing if the database never had this model.
   absl::Status Remove(Connection& database, const std::string& model) const;
-  // Leaves a schema alone unless Daybook has created it.
-  absl::Status DropSchema(Connection& database, const std::string& model) const;
 
  private:
   const std::string service_;

@@ -7,6 +7,12 @@
 #include "daybook/postgres/sql.h"
 
 namespace daybook::postgres::internal {
+namespace {
+
+constexpr std::int64_t kFoldFence = -1;
+std::int64_t PartsFence(PartitionId partition) { return kFoldFence - 1 - std::int64_t{partition.value()}; }
+
+}  // namespace
 
 Checkpoints::Checkpoints(std::string_view schema, std::size_t partitions)
     : checkpoints_(Quote(schema) + ".daybook_checkpoints"),
@@ -24,14 +30,19 @@ absl::Status Checkpoints::Create(Connection& database) const {
       "CREATE TABLE " + parked_ +
       " (partition integer, command bigint, position bigint, stream bytea NOT NULL, key bytea NOT NULL, "
       "recorded_at_us bigint, why text NOT NULL, PRIMARY KEY (partition, command, position))"));
+  return Fill(database);
+}
+
+absl::Status Checkpoints::Fill(Connection& database) const {
   const std::string insert = "INSERT INTO " + checkpoints_ + " SELECT generate_series(0, $1 - 1), $2, 0, $3, NULL, ''";
   return database.Query(insert, partitions_, store::internal::LogMark().ToString(), NewStamp()).status();
 }
 
 absl::StatusOr<std::vector<Checkpoint>> Checkpoints::Read(Connection& database) const {
-  DAYBOOK_ASSIGN_OR_RETURN(const Result rows,
-                           database.Query("SELECT partition, mark, events, parked_stamp, log_end, error FROM " +
-                                          checkpoints_ + " ORDER BY 1"));
+  const std::string select =
+      "SELECT partition, mark, events, parked_stamp, log_end, error, pg_relation_filenode(tableoid) FROM " +
+      checkpoints_ + " WHERE partition >= 0 ORDER BY 1";
+  DAYBOOK_ASSIGN_OR_RETURN(const Result rows, database.Query(select));
   if (static_cast<std::size_t>(rows.rows()) != partitions_) {
     return absl::FailedPreconditionError(
         absl::StrCat("the tables were built from ", rows.rows(), " partitions, but the service has ", partitions_));
@@ -47,6 +58,7 @@ absl::StatusOr<std::vector<Checkpoint>> Checkpoints::Read(Connection& database) 
     checkpoint.parked_stamp = rows.text(row, 3);
     if (!rows.is_null(row, 4)) checkpoint.log_end = Position(rows.number(row, 4));
     checkpoint.error = rows.text(row, 5);
+    checkpoint.generation = rows.number(row, 6);
   }
   return all;
 }
@@ -71,7 +83,7 @@ absl::StatusOr<std::vector<ParkedReference>> Checkpoints::ReadParked(Connection&
 }
 
 absl::Status Checkpoints::CheckWritable(Connection& database) const {
-  return database.Script("UPDATE " + checkpoints_ + " SET error = error WHERE false");
+  return database.Query("UPDATE " + checkpoints_ + " SET error = error WHERE false").status();
 }
 
 Statement Checkpoints::Replace(const Checkpoint& old, const Checkpoint& next) const {
@@ -100,9 +112,21 @@ Statement Checkpoints::Unpark(PartitionId partition, Position command) const {
           ValuesOf(partition.value(), command.value())};
 }
 
-Statement Checkpoints::Explain(PartitionId partition, Position command, const std::string& why) const {
-  return {"UPDATE " + parked_ + " SET why = $3 WHERE partition = $1 AND command = $2",
-          ValuesOf(partition.value(), command.value(), why)};
+Statement Checkpoints::Fence(std::int64_t row, std::string_view why) const {
+  return {"INSERT INTO " + checkpoints_ + " VALUES ($1, '', 0, '', NULL, $2) ON CONFLICT DO NOTHING",
+          ValuesOf(row, why)};
+}
+
+Statement Checkpoints::FenceFold() const {
+  return Fence(kFoldFence, "closed to Daybook 0.4.0: the states have changed");
+}
+
+Statement Checkpoints::FenceParts(PartitionId partition) const {
+  return Fence(PartsFence(partition), "closed to Daybook 0.4.0: a part of a command is parked");
+}
+
+Statement Checkpoints::UnfenceParts(PartitionId partition) const {
+  return {"DELETE FROM " + checkpoints_ + " WHERE partition = $1", ValuesOf(PartsFence(partition))};
 }
 
 }  // namespace daybook::postgres::internal

@@ -27,6 +27,7 @@ struct Checkpoint {
   // The leader reports these to the other processes.
   std::optional<Position> log_end;
   std::string error;
+  std::uint64_t generation = 0;  // changes when the tables are emptied, created again, or loaded from a dump
 };
 
 // The tables daybook_checkpoints and daybook_parked (docs/internals/formats/postgres.md). They are in the read model's
@@ -38,6 +39,8 @@ class Checkpoints {
   static std::string NewStamp();
 
   absl::Status Create(Connection& database) const;
+  // Adds the checkpoints of an empty read model.
+  absl::Status Fill(Connection& database) const;
   // kFailedPrecondition: they are missing or damaged, or were written for another number of partitions.
   absl::StatusOr<std::vector<Checkpoint>> Read(Connection& database) const;
   absl::StatusOr<std::vector<ParkedReference>> ReadParked(Connection& database, PartitionId partition) const;
@@ -51,9 +54,16 @@ class Checkpoints {
 
   Statement Park(const ParkedReference& event) const;
   Statement Unpark(PartitionId partition, Position command) const;
-  Statement Explain(PartitionId partition, Position command, const std::string& why) const;
+
+  // A fence is a surplus row, which keeps release 0.4.0 from writing and serving the tables. That release would write
+  // states of another fold, and would repeat the applied part of a partition's partly parked command.
+  Statement FenceFold() const;
+  Statement FenceParts(PartitionId partition) const;
+  Statement UnfenceParts(PartitionId partition) const;
 
  private:
+  Statement Fence(std::int64_t row, std::string_view why) const;
+
   const std::string checkpoints_;  // qualified and quoted
   const std::string parked_;
   const std::size_t partitions_;

@@ -20,6 +20,7 @@ namespace daybook::postgres::internal {
 namespace {
 
 constexpr char kSqlStatePayload[] = "postgresql.org/sqlstate";
+constexpr char kBeginWriting[] = "BEGIN ISOLATION LEVEL READ COMMITTED";
 constexpr int kSilencePollMs = 100;
 constexpr char kHasNul[] = "text cannot contain NUL";
 // Bounds the memory of both sides if a projection builds its statements from its data.
@@ -55,7 +56,11 @@ absl::Status ErrorOf(const PGresult* result) {
   const char* const state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
   const char* const message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
   if (state == nullptr || message == nullptr) return absl::UnavailableError("PostgreSQL: the connection was lost");
-  return SqlError(state, message);
+  // PgBouncer reports all its failures as protocol violations, just before it closes the connection.
+  const char* const severity = PQresultErrorField(result, PG_DIAG_SEVERITY);
+  const bool is_from_pooler =
+      std::string_view(state) == "08P01" && severity != nullptr && std::string_view(severity) == "FATAL";
+  return SqlError(is_from_pooler ? "08006" : state, message);
 }
 
 // libpq would cut the text at the NUL.
@@ -116,11 +121,12 @@ std::string Result::bytes(int row, int column) const {
 Connection::Connection(pg_conn* owned, OnSilence on_silence)
     : connection_(owned, PQfinish), on_silence_(std::move(on_silence)) {}
 
-absl::StatusOr<Connection> Connection::Open(const DatabaseOptions& options, const std::string& application,
+absl::StatusOr<Connection> Connection::Open(const DatabaseOptions& options, SessionOptions session,
                                             OnSilence on_silence) {
   absl::StatusOr<std::string> password = std::string();
   if (!options.password_file.empty()) password = ReadSecretFile(options.password_file);
   if (!password.ok()) return absl::UnavailableError(password.status().message());
+  const bool takes_any_server = session.only_reads && options.url.find(',') == std::string::npos;
   // A later entry overrides an earlier one, unless it is empty.
   const std::initializer_list<std::pair<const char*, const char*>> settings = {
       {"connect_timeout", "5"},
@@ -128,10 +134,11 @@ absl::StatusOr<Connection> Connection::Open(const DatabaseOptions& options, cons
       {"keepalives_interval", "5"},
       {"keepalives_count", "3"},
       {"tcp_user_timeout", "30000"},
+      {"target_session_attrs", takes_any_server ? "" : "read-write"},
       {"dbname", options.url.c_str()},
       {"password", password->c_str()},
       {"client_encoding", "UTF8"},
-      {"application_name", application.c_str()},
+      {"application_name", session.application.c_str()},
       {nullptr, nullptr}};
   std::vector<const char*> names;
   std::vector<const char*> values;
@@ -144,10 +151,50 @@ absl::StatusOr<Connection> Connection::Open(const DatabaseOptions& options, cons
   if (PQstatus(raw) != CONNECTION_OK || PQsetnonblocking(raw, 1) != 0) return opened.Lost();
   const auto ignore = [](void* /*context*/, const char* /*notice*/) {};
   PQsetNoticeProcessor(raw, ignore, nullptr);  // the default prints to standard error
-  DAYBOOK_RETURN_IF_ERROR(opened.Script(
-      "SET TimeZone = 'UTC'; SET DateStyle = 'ISO, YMD'; SET bytea_output = 'hex'; SET extra_float_digits = 3;"
-      "SET standard_conforming_strings = on; SET default_transaction_isolation = 'read committed'"));
+  DAYBOOK_RETURN_IF_ERROR(opened.Configure(std::move(session)));
   return opened;
+}
+
+absl::StatusOr<Connection> Connection::OpenBriefly(const DatabaseOptions& options, SessionOptions session,
+                                                   absl::Duration silence_max) {
+  // The server would keep an abandoned session waiting for a lock.
+  session.settings.emplace_back("lock_timeout", absl::StrCat(absl::ToInt64Milliseconds(silence_max / 2)));
+  return Open(options, std::move(session), [silence_max](absl::Duration silence) {
+    return silence < silence_max ? absl::OkStatus() : absl::UnavailableError("PostgreSQL does not respond");
+  });
+}
+
+absl::Status Connection::Configure(SessionOptions session) {
+  // A pooler greets its clients with an invented process id, because it has to route their cancel requests.
+  DAYBOOK_ASSIGN_OR_RETURN(const Result process, Query("SELECT pg_backend_pid()"));
+  if (std::cmp_equal(process.number(0, 0), PQbackendPID(connection_.get()))) backend_ = process.number(0, 0);
+  session.settings.insert(session.settings.end(), {{"TimeZone", "UTC"},
+                                                   {"DateStyle", "ISO, YMD"},
+                                                   {"bytea_output", "hex"},
+                                                   {"extra_float_digits", "3"},
+                                                   {"standard_conforming_strings", "on"},
+                                                   {"default_transaction_isolation", "read committed"}});
+  std::string select;
+  for (const auto& [name, value] : session.settings) {
+    absl::StrAppend(&select, select.empty() ? "SELECT" : ",", " set_config('", name, "', '", value, "', ",
+                    backend_ ? "false" : "true", ")");
+  }
+  if (backend_) return Script(select);
+  local_settings_ = std::move(select);
+  return absl::OkStatus();
+}
+
+absl::Status Connection::Begin() { return Script(absl::StrCat(kBeginWriting, ";", local_settings_)); }
+
+absl::Status Connection::BeginSnapshot(std::string_view schema) {
+  return Script(absl::StrCat("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;", local_settings_,
+                             "; SET LOCAL search_path = ", Quote(schema), ", public"));
+}
+
+std::vector<Statement> Connection::BeginStatements() const {
+  std::vector<Statement> statements = {{kBeginWriting}};
+  if (!local_settings_.empty()) statements.push_back({local_settings_});
+  return statements;
 }
 
 absl::Status Connection::Lost() {
@@ -222,6 +269,11 @@ absl::Status Connection::Script(const std::string& sql) {
 absl::StatusOr<Result> Connection::Query(const Statement& statement) {
   DAYBOOK_RETURN_IF_ERROR(broken_);
   DAYBOOK_RETURN_IF_ERROR(CheckParameters(statement));
+  if (!local_settings_.empty() && PQtransactionStatus(connection_.get()) == PQTRANS_IDLE) {
+    DAYBOOK_RETURN_IF_ERROR(Pipeline(std::vector<Statement>{{local_settings_}, statement}));  // one transaction
+    DAYBOOK_ASSIGN_OR_RETURN(std::vector<Result> results, Sync());
+    return std::move(results.back());
+  }
   DAYBOOK_RETURN_IF_ERROR(Send(statement, ""));
   return Collect();
 }
@@ -233,7 +285,7 @@ absl::Status Connection::Pipeline(std::span<const Statement> statements) {
   if (PQenterPipelineMode(raw) == 0) return Lost();
   for (const Statement& statement : statements) {
     auto name = prepared_.find(statement.sql);
-    if (name == prepared_.end() && prepared_.size() < kPreparedMax) {
+    if (backend_ && name == prepared_.end() && prepared_.size() < kPreparedMax) {
       name = prepared_.emplace(statement.sql, absl::StrCat("s", ++names_used_)).first;
       if (PQsendPrepare(raw, name->second.c_str(), statement.sql.c_str(), 0, nullptr) == 0) return Lost();
       pipeline_.emplace_back(statement.sql);
@@ -264,8 +316,12 @@ absl::StatusOr<std::vector<Result>> Connection::Sync() {
 
 absl::Status Connection::Finish(const absl::Status& outcome) {
   if (outcome.ok()) return Script("COMMIT");
-  if (PQtransactionStatus(connection_.get()) != PQTRANS_IDLE) DAYBOOK_RETURN_IF_ERROR(Script("ROLLBACK"));
+  DAYBOOK_RETURN_IF_ERROR(Rollback());
   return outcome;
+}
+
+absl::Status Connection::Rollback() {
+  return PQtransactionStatus(connection_.get()) == PQTRANS_IDLE ? absl::OkStatus() : Script("ROLLBACK");
 }
 
 }  // namespace daybook::postgres::internal

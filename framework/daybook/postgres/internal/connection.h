@@ -52,11 +52,21 @@ class Result {
   std::unique_ptr<pg_result, void (*)(pg_result*)> result_;
 };
 
+// Thread safety: a value type.
+struct SessionOptions {
+  std::string application;                                         // identifies the session in pg_stat_activity
+  std::vector<std::pair<std::string, std::string>> settings = {};  // neither part has an apostrophe
+  bool only_reads = false;  // a read-only server will do, unless the URL offers several
+};
+
 // A session in UTF-8 and UTC. The code of an error says what the caller should do:
 //   kInvalidArgument     the data was refused, and would be refused again
 //   kFailedPrecondition  the statement, the tables or the rights are wrong
 //   kAborted             another transaction was in the way: retry
 //   any other            open a new connection
+//
+// Behind a pooler, each transaction may get another server process. So nothing is then left in the session: each
+// transaction repeats the settings, and no statement has a name.
 //
 // Thread safety: one thread at a time.
 class Connection {
@@ -64,14 +74,24 @@ class Connection {
   // Is called ten times a second while the server is silent. An error ends the wait, and the connection.
   using OnSilence = std::function<absl::Status(absl::Duration silence)>;
 
-  // `application` identifies the session in pg_stat_activity.
-  static absl::StatusOr<Connection> Open(const DatabaseOptions& options, const std::string& application,
-                                         OnSilence on_silence);
+  static absl::StatusOr<Connection> Open(const DatabaseOptions& options, SessionOptions session, OnSilence on_silence);
+  // Opens a connection for one short task. It gives up if the server is silent for `silence_max`.
+  static absl::StatusOr<Connection> OpenBriefly(const DatabaseOptions& options, SessionOptions session,
+                                                absl::Duration silence_max);
+
+  // Returns the session's process on the server; nullopt behind a pooler.
+  std::optional<std::uint64_t> backend() const { return backend_; }
 
   // Calls `notify` after each response of the server.
   void OnResponse(std::function<void()> notify) { on_response_ = std::move(notify); }
 
-  // Executes any number of statements without parameters.
+  // These begin a transaction. The second one only reads, from one snapshot, and looks for names in `schema`.
+  absl::Status Begin();
+  absl::Status BeginSnapshot(std::string_view schema);
+  // Returns the statements that do the same as Begin in a pipeline.
+  std::vector<Statement> BeginStatements() const;
+
+  // Executes any number of statements without parameters. They have the settings only within a transaction.
   absl::Status Script(const std::string& sql);
 
   absl::StatusOr<Result> Query(const Statement& statement);
@@ -87,10 +107,13 @@ class Connection {
 
   // Commits the open transaction if `outcome` is OK. Otherwise rolls it back, and returns `outcome`.
   absl::Status Finish(const absl::Status& outcome);
+  // Does nothing outside a transaction.
+  absl::Status Rollback();
 
  private:
   Connection(pg_conn* owned, OnSilence on_silence);
 
+  absl::Status Configure(SessionOptions session);
   // Both record the error in broken_.
   absl::Status Lost();
   absl::Status AwaitResult();
@@ -102,6 +125,8 @@ class Connection {
   std::unique_ptr<pg_conn, void (*)(pg_conn*)> connection_;
   OnSilence on_silence_;
   std::function<void()> on_response_;  // may be empty
+  std::optional<std::uint64_t> backend_;
+  std::string local_settings_;  // the statement that starts each transaction behind a pooler; otherwise empty
   absl::Status broken_;
   StringMap<std::string> prepared_;  // the names, by statement
   std::uint64_t names_used_ = 0;

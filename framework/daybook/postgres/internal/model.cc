@@ -17,6 +17,7 @@ constexpr absl::Duration kWriteInterval = absl::Milliseconds(20);
 constexpr absl::Duration kPollWhileAwaited = absl::Milliseconds(3);
 constexpr absl::Duration kPollWhileBehind = absl::Milliseconds(100);
 constexpr absl::Duration kPollWhileIdle = absl::Seconds(1);
+// After this time without progress, the writer counts as stalled.
 constexpr absl::Duration kSilenceReported = absl::Seconds(5);
 constexpr absl::Duration kSilenceCheckInterval = absl::Seconds(1);  // a multiple of the steps of Connection::OnSilence
 constexpr char kServerDiskFull[] = "53100";
@@ -57,7 +58,8 @@ runtime::internal::LeaderWork Model::AsLeaderWork() const {
 
 void Model::Run(projection::internal::ExternalProgress& progress, const std::stop_token& stop) {
   progress_ = &progress;
-  const ModelContext context = {options_.definition.name, schema_, engine_, *translator_, checkpoints_, progress};
+  const ModelContext context = {
+      options_.definition.name, schema_, engine_, *translator_, sweeps_, checkpoints_, progress};
   for (std::uint32_t i = 0; i < highest_shown_.size(); ++i)
     partitions_.emplace_back(context, PartitionId(i), highest_shown_[i]);
   do {
@@ -74,6 +76,7 @@ void Model::Run(projection::internal::ExternalProgress& progress, const std::sto
     AnswerRequests(absl::UnavailableError(ended.message()));
   } while (!daybook::internal::WaitForStop(stop, backoff_.Next()));
   watch_.Set(WriterWatch::State::kResting);
+  if (is_removed_) rows_ = Rows::kUnused;
   partitions_.clear();
   translator_->Reset();
   {
@@ -86,16 +89,18 @@ void Model::Run(projection::internal::ExternalProgress& progress, const std::sto
 absl::Status Model::RunSession(const std::stop_token& stop) {
   is_prepared_ = false;
   const auto on_silence = [this, &stop](absl::Duration silence) { return OnSilence(silence, stop); };
-  DAYBOOK_ASSIGN_OR_RETURN(
-      Connection database,
-      Connection::Open(options_.database, "daybook writer " + options_.catalog.service(), on_silence));
-  DAYBOOK_RETURN_IF_ERROR(database.Script(
-      "SET lock_timeout = '2s'; SET statement_timeout = 0; SET search_path = " + Quote(schema_) + ", public"));
-  DAYBOOK_RETURN_IF_ERROR(watch_.BeginSession(database));
+  const SessionOptions session = {
+      .application = "daybook writer " + options_.catalog.service(),
+      .settings = {{"lock_timeout", "2s"}, {"statement_timeout", "0"}, {"search_path", Quote(schema_) + ", public"}},
+      .only_reads = engine_.has_external_events()};
+  DAYBOOK_ASSIGN_OR_RETURN(Connection database, Connection::Open(options_.database, session, on_silence));
+  watch_.BeginSession(database, session);
+  claim_.clear();  // the other instances may have been unable to reject it
   while (!stop.stop_requested() && !(is_removed_ && progress_->NoteRemoved())) {
     const absl::Status status = Step(database);
+    if (!status.ok()) is_blocked_ = true;
     if (!status.ok() && !absl::IsAborted(status)) return status;
-    NoteWritten();
+    if (!difference_) NoteWritten();
     if (status.ok()) continue;
     SetWaiting(status);
     checkpoints_due_ = absl::ZeroDuration();
@@ -108,15 +113,15 @@ absl::Status Model::RunSession(const std::stop_token& stop) {
 
 absl::Status Model::OnSilence(absl::Duration silence, const std::stop_token& stop) {
   if (stop.stop_requested()) return absl::CancelledError("the service is stopping");
-  const bool is_check_due = engine_.is_shared() && silence % kSilenceCheckInterval == absl::ZeroDuration();
+  const absl::Duration interval = engine_.is_shared() ? kSilenceCheckInterval : kSilenceReported;
   const absl::Duration before = MonotonicNow();
-  if (is_check_due) watch_.CheckSilence();
+  const bool is_frozen = silence % interval == absl::ZeroDuration() && watch_.CheckSilence();
   if (silence + (MonotonicNow() - before) < kSilenceReported) return absl::OkStatus();
   const absl::Status silent =
       absl::UnavailableError("PostgreSQL does not respond: check the server and pg_stat_activity");
   SetWaiting(silent);
   // A batch may take any time, but an operator's request must not hang.
-  return open_requests_ > 0 ? silent : absl::OkStatus();
+  return is_frozen || open_requests_ > 0 ? silent : absl::OkStatus();
 }
 
 absl::Status Model::Step(Connection& database) {
@@ -124,13 +129,25 @@ absl::Status Model::Step(Connection& database) {
   for (PartitionSync& partition : partitions_) {
     if (partition.BeginTerm()) is_prepared_ = false;
   }
+  if (is_marked_wrong_) {
+    served_generation_ = 0;
+    is_marked_wrong_ = false;
+    is_prepared_ = false;
+  }
   if (!is_prepared_) DAYBOOK_RETURN_IF_ERROR(Prepare(database));
-  if (MonotonicNow() >= versions_due_) DAYBOOK_RETURN_IF_ERROR(PollVersions(database));
+  if (MonotonicNow() >= versions_due_) {
+    DAYBOOK_RETURN_IF_ERROR(PollVersions(database));
+    if (!is_removed_ && !difference_) DAYBOOK_RETURN_IF_ERROR(PollRecord(database));
+  }
   if (is_removed_) {  // this process may still have to switch to another version
     AnswerRequests(absl::NotFoundError(absl::StrCat("the data of ", options_.definition.name, " was removed")));
     daybook::internal::Sleep(kWriteInterval);
     return absl::OkStatus();
   }
+  if (!difference_ && !sweeps_.finding().empty()) {
+    difference_ = {.kind = Difference::Kind::kErasure, .why = sweeps_.finding(), .is_urgent = true};
+  }
+  if (difference_) return AwaitRebuild(database);
   if (MonotonicNow() >= checkpoints_due_) DAYBOOK_RETURN_IF_ERROR(PollCheckpoints(database));
   bool has_backlog = false;
   absl::Status leaders;
@@ -140,7 +157,10 @@ absl::Status Model::Step(Connection& database) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool has_more, partition.WriteBatch(database));
     has_backlog = has_backlog || has_more;
     NoteWritten();
+    if (!is_blocked_) advanced_at_ms_ = absl::ToInt64Milliseconds(MonotonicNow());
   }
+  is_blocked_ = false;
+  advanced_at_ms_ = absl::ToInt64Milliseconds(MonotonicNow());
   SetWaiting(leaders);
   backoff_.Reset();
   AnswerRequests(&database);
@@ -173,10 +193,22 @@ absl::Status Model::PollVersions(Connection& database) {
   return absl::OkStatus();
 }
 
-absl::Status Model::PollCheckpoints(Connection& database) {
+absl::StatusOr<std::vector<Checkpoint>> Model::ReadCheckpoints(Connection& database) {
   DAYBOOK_ASSIGN_OR_RETURN(std::vector<Checkpoint> stored, checkpoints_.Read(database));
+  if (stored.front().generation == generation_) return stored;
+  is_prepared_ = false;
+  return absl::AbortedError("the tables were replaced");
+}
+
+absl::Status Model::PollCheckpoints(Connection& database) {
+  DAYBOOK_ASSIGN_OR_RETURN(std::vector<Checkpoint> stored, ReadCheckpoints(database));
   for (std::size_t i = 0; i < stored.size(); ++i)
     DAYBOOK_RETURN_IF_ERROR(partitions_[i].Observe(database, std::move(stored[i])));
+  if (std::ranges::any_of(partitions_, &PartitionSync::has_conflict)) {
+    rows_ = Rows::kUnused;
+  } else if (std::ranges::all_of(partitions_, &PartitionSync::is_shown)) {
+    rows_ = Rows::kComparable;
+  }
   checkpoints_due_ = MonotonicNow() + kPollWhileIdle;
   return absl::OkStatus();
 }
@@ -198,10 +230,16 @@ absl::Status Model::waiting() const {
 }
 
 absl::Status Model::BeginRead(Connection& database) const {
-  const std::vector<std::uint64_t> shown(highest_shown_.begin(), highest_shown_.end());  // before the snapshot
-  DAYBOOK_RETURN_IF_ERROR(database.Script(
-      "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL search_path = " + Quote(schema_) + ", public"));
+  std::vector<std::uint64_t> shown(highest_shown_.begin(), highest_shown_.end());  // before the snapshot
+  if (MonotonicNow() - absl::Milliseconds(advanced_at_ms_.load()) > kSilenceReported) {
+    const LogPlaces ends = engine_.LogEnds();
+    for (std::size_t i = 0; i < shown.size(); ++i) shown[i] = std::max(shown[i], ends[i].position.value());
+  }
+  DAYBOOK_RETURN_IF_ERROR(database.BeginSnapshot(schema_));
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Checkpoint> stored, checkpoints_.Read(database));
+  if (is_marked_wrong_ || stored.front().generation != served_generation_) {
+    return absl::FailedPreconditionError("the tables may not fit this program");
+  }
   for (std::size_t i = 0; i < stored.size(); ++i) {
     if (stored[i].mark.position.value() < shown[i]) return absl::FailedPreconditionError("the tables lack events");
   }

@@ -20,6 +20,7 @@
 #include "daybook/postgres/database.h"
 #include "daybook/postgres/internal/catalog.h"
 #include "daybook/postgres/internal/checkpoints.h"
+#include "daybook/postgres/internal/fold_record.h"
 #include "daybook/postgres/internal/partition_sync.h"
 #include "daybook/postgres/internal/translator.h"
 #include "daybook/postgres/internal/writer_watch.h"
@@ -31,6 +32,9 @@ namespace daybook::postgres::internal {
 // for what other instances have written, and reconnects after any error.
 //
 // Thread safety: see ExternalModel. BeginRead from any thread.
+// Invariants:
+//   1. It writes and serves only a generation of the tables that it has compared with its program.
+//   2. Tables of another release are rebuilt only once no instance of that release rejects the claim to them.
 class Model final : public projection::internal::ExternalModel {
  public:
   struct Options {
@@ -52,12 +56,14 @@ class Model final : public projection::internal::ExternalModel {
   absl::Status waiting() const override;
   void ReadRows(projection::internal::RowsHandler read) const override { options_.read_rows(std::move(read)); }
   absl::StatusOr<std::vector<projection::ParkedMessage>> OldestParked(const projection::ParkedKey& key) const override;
+  absl::StatusOr<bool> HasOtherState(const StreamId& stream, const projection::internal::Refold& refold) const override;
+  absl::Status RebuildWrong(const std::string& category, const std::string& program) override;
   void Release(projection::Unpark how, std::optional<std::string> key, projection::UnparkedHandler done) override;
   void Serve(absl::Duration timeout, projection::ReachedHandler done) override;
   void RemoveVersion(projection::ReachedHandler done) override;
 
   // Opens a query's transaction. kFailedPrecondition: its snapshot lacks something that this process has shown,
-  // or that a partition's leader does not write.
+  // or that a stalled writer does not write, or the tables do not fit this program.
   absl::Status BeginRead(Connection& database) const;
 
   // The model outlives the result.
@@ -67,12 +73,17 @@ class Model final : public projection::internal::ExternalModel {
   // An operator's request. It gets the connection, or the reason why there is none.
   using Request = absl::AnyInvocable<void(absl::StatusOr<Connection*>)>;
 
+  // Whether the stored states can be compared with this log and this program.
+  enum class Rows : std::uint8_t { kUnchecked, kComparable, kUnused };
+
   // Returns OK after a stop, or once the version is removed.
   absl::Status RunSession(const std::stop_token& stop);
   absl::Status OnSilence(absl::Duration silence, const std::stop_token& stop);
   absl::Status Step(Connection& database);
   absl::Status PollVersions(Connection& database);
   absl::Status PollCheckpoints(Connection& database);
+  // kAborted: they belong to another generation, which has to be prepared.
+  absl::StatusOr<std::vector<Checkpoint>> ReadCheckpoints(Connection& database);
   void NoteWritten();
   void Pause();
   void SetWaiting(const absl::Status& why);
@@ -80,8 +91,19 @@ class Model final : public projection::internal::ExternalModel {
   // These are in model_schema.cc.
   absl::Status Prepare(Connection& database);
   absl::Status PrepareSchemas(Connection& database);
-  absl::Status CreateSchema(Connection& database);
-  absl::Status MigrateSchema(Connection& database);
+  absl::Status CreateTables(Connection& database);
+  absl::Status OpenTables(Connection& database, const Schema& schema);
+  // Adds this program's columns, and records it.
+  absl::Status JoinTables(Connection& database);
+  absl::Status WithAdvice(const absl::Status& error) const;
+
+  // These are in model_rebuild.cc.
+  const StateTable* TableOf(std::string_view category) const;
+  absl::Status PollRecord(Connection& database);
+  // Takes the place of Step's work while there is a difference.
+  absl::Status AwaitRebuild(Connection& database);
+  absl::StatusOr<bool> MayRebuild(Connection& database);
+  absl::Status Rebuild(Connection& database);
 
   // These are in model_requests.cc.
   void Submit(Request request);
@@ -98,14 +120,26 @@ class Model final : public projection::internal::ExternalModel {
 
   std::vector<std::atomic<std::uint64_t>> highest_shown_;  // by partition
   std::atomic<int> open_requests_ = 0;
+  std::atomic<std::uint64_t> served_generation_ = 0;  // 0 = none
+  std::atomic<Rows> rows_ = Rows::kUnchecked;
+  std::atomic<bool> is_marked_wrong_ = false;     // and Run has not seen that yet
+  std::atomic<std::int64_t> advanced_at_ms_ = 0;  // monotonic: when Run last wrote a batch, or found no work
   WriterWatch watch_;
 
   // Only Run's thread uses these.
+  SweepCheck sweeps_{options_.definition, engine_.aggregates()};
+  FoldRecord record_;
+  std::uint64_t generation_ = 0;
+  std::optional<Difference> difference_;
+  bool has_served_ = false;
+  std::string claim_;  // with the checkpoints at that time
+  absl::Duration claimed_at_;
   std::function<void()> on_rebuild_;
   projection::internal::ExternalProgress* progress_ = nullptr;
   std::deque<PartitionSync> partitions_;
   daybook::internal::Backoff backoff_{absl::Milliseconds(50), absl::Seconds(2)};
   bool is_prepared_ = false;  // in this session
+  bool is_blocked_ = false;   // the last step has failed, so writing only some partitions is no progress
   bool is_removed_ = false;
   absl::Duration versions_due_;  // monotonic; zero is at once
   absl::Duration checkpoints_due_;

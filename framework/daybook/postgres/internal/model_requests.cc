@@ -40,12 +40,14 @@ void Model::Release(projection::Unpark how, std::optional<std::string> key, proj
 
 absl::StatusOr<projection::Unparked> Model::ReleaseNow(Connection& database, projection::Unpark how,
                                                        const std::optional<std::string>& key) {
-  DAYBOOK_RETURN_IF_ERROR(PollCheckpoints(database));
+  if (difference_) return absl::UnavailableError("the read model awaits its rebuild, which retries all events");
+  const auto for_operator = [](const absl::Status& status) {
+    return absl::IsAborted(status) ? absl::UnavailableError(absl::StrCat(status.message(), ". Try again")) : status;
+  };
+  DAYBOOK_RETURN_IF_ERROR(for_operator(PollCheckpoints(database)));
   projection::Unparked out;
   for (PartitionSync& partition : partitions_) {
-    const absl::Status released = partition.Release(database, how, key, out);
-    if (absl::IsAborted(released)) return absl::UnavailableError(absl::StrCat(released.message(), ". Try again"));
-    DAYBOOK_RETURN_IF_ERROR(released);
+    DAYBOOK_RETURN_IF_ERROR(for_operator(partition.Release(database, how, key, out)));
   }
   if (out.applied + out.dropped + out.parked > 0) return out;
   return WithReason(absl::NotFoundError(absl::StrCat("no events of ", options_.definition.name, " are parked",

@@ -1,29 +1,23 @@
 // Creates and migrates a read model's schema, at the start of each session.
-#include <algorithm>
+#include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/base/hash.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/postgres/internal/model.h"
 
 namespace daybook::postgres::internal {
-namespace {
-
-// The schema's comment reveals a changed kSchema.
-std::string CommentOf(const Definition& definition) {
-  std::string sql = definition.schema_sql;
-  std::erase_if(sql, [](unsigned char letter) { return absl::ascii_isspace(letter); });
-  return absl::StrCat("Daybook read model ", definition.name, ", kSchema ", absl::Hex(Hash64(sql)));
-}
-
-}  // namespace
 
 absl::Status Model::Prepare(Connection& database) {
   DAYBOOK_RETURN_IF_ERROR(options_.catalog.Change(database, [&] { return PrepareSchemas(database); }));
   if (on_rebuild_) std::exchange(on_rebuild_, nullptr)();
   translator_->Reset();
+  if (has_served_ && served_generation_ != generation_) {
+    for (PartitionSync& partition : partitions_) partition.RequireLogEnd();
+  }
+  served_generation_ = difference_ ? 0 : generation_;
+  has_served_ = has_served_ || !difference_;
+  rows_ = Rows::kUnchecked;
   is_prepared_ = true;
   versions_due_ = absl::ZeroDuration();
   checkpoints_due_ = absl::ZeroDuration();
@@ -36,35 +30,63 @@ absl::Status Model::PrepareSchemas(Connection& database) {
   for (const std::string& replaced : options_.replaced) DAYBOOK_RETURN_IF_ERROR(catalog.Remove(database, replaced));
   DAYBOOK_RETURN_IF_ERROR(PollVersions(database));
   if (is_removed_) return absl::OkStatus();
-  if (on_rebuild_) DAYBOOK_RETURN_IF_ERROR(catalog.DropSchema(database, options_.definition.name));
-  DAYBOOK_ASSIGN_OR_RETURN(
-      const Result comment,
-      database.Query("SELECT obj_description(oid, 'pg_namespace') FROM pg_namespace WHERE nspname = $1", schema_));
-  if (comment.rows() == 0) return CreateSchema(database);
-  const absl::Status migrated = MigrateSchema(database);
-  if (absl::IsFailedPrecondition(migrated)) {
-    return absl::FailedPreconditionError(absl::StrCat(migrated.message(), ". ", RebuildAdvice(schema_)));
+  DAYBOOK_ASSIGN_OR_RETURN(Schema schema, Schema::Read(database, schema_));
+  if (!schema.is_empty && !schema.has_model()) {
+    return absl::FailedPreconditionError(
+        "the schema " + schema_ +
+        " is not empty, and has no table daybook_checkpoints: move its contents, or rename the read model");
   }
-  if (migrated.ok() && comment.text(0, 0) != CommentOf(options_.definition)) {
-    Log(LogLevel::kWarning, "kSchema has changed, but it runs only once: give the read model a new name, or rebuild it",
-        {{"projection", options_.definition.name}});
+  if (on_rebuild_ || schema.is_empty) {
+    DAYBOOK_RETURN_IF_ERROR(schema.Clear(database));
+    DAYBOOK_RETURN_IF_ERROR(CreateTables(database));
+    DAYBOOK_ASSIGN_OR_RETURN(schema, Schema::Read(database, schema_));
   }
-  return migrated;
+  return WithAdvice(OpenTables(database, schema));
 }
 
-absl::Status Model::CreateSchema(Connection& database) {
-  DAYBOOK_RETURN_IF_ERROR(database.Script(absl::StrCat("CREATE SCHEMA ", Quote(schema_), "; COMMENT ON SCHEMA ",
-                                                       Quote(schema_), " IS '", CommentOf(options_.definition), "'")));
+absl::Status Model::WithAdvice(const absl::Status& error) const {
+  if (!absl::IsFailedPrecondition(error)) return error;
+  return absl::FailedPreconditionError(absl::StrCat(error.message(), ". ", RebuildAdvice(schema_)));
+}
+
+absl::Status Model::CreateTables(Connection& database) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Schema schema, Schema::Read(database, schema_));
+  if (!schema.exists) DAYBOOK_RETURN_IF_ERROR(database.Script("CREATE SCHEMA " + schema.quoted));
+  if (!schema.exists || schema.is_owned) {
+    DAYBOOK_RETURN_IF_ERROR(
+        database.Script("COMMENT ON SCHEMA " + schema.quoted + " IS '" + CommentOf(options_.definition) + "'"));
+  }
   DAYBOOK_RETURN_IF_ERROR(checkpoints_.Create(database));
   for (const StateTable* const table : translator_->tables()) DAYBOOK_RETURN_IF_ERROR(table->Create(database));
-  DAYBOOK_RETURN_IF_ERROR(MigrateSchema(database));
+  DAYBOOK_RETURN_IF_ERROR(JoinTables(database));
   return Annotate(database.Script(options_.definition.schema_sql), "kSchema");
 }
 
-absl::Status Model::MigrateSchema(Connection& database) {
-  DAYBOOK_RETURN_IF_ERROR(checkpoints_.Read(database).status());
+absl::Status Model::OpenTables(Connection& database, const Schema& schema) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Checkpoint> stored, checkpoints_.Read(database));
+  // Only the log shows this difference, and perhaps only to an operator's retry.
+  const bool is_same = std::exchange(generation_, stored.front().generation) == stored.front().generation;
+  if (is_same && difference_ && difference_->kind == Difference::Kind::kErasure) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(record_, FoldRecord::Read(database, schema));
+  DAYBOOK_ASSIGN_OR_RETURN(difference_, record_.Compare(database, translator_->tables()));
+  if (difference_) return absl::OkStatus();
+  if (HasChangedSchemaSql(schema, options_.definition)) {
+    Log(LogLevel::kWarning, "kSchema has changed, but it runs only once: give the read model a new name, or rebuild it",
+        {{"projection", options_.definition.name}});
+  }
+  if (!engine_.has_external_events()) return JoinTables(database);
+  // A query service writes no rows, but its handlers need their columns.
   for (StateTable* const table : translator_->tables()) DAYBOOK_RETURN_IF_ERROR(table->Migrate(database));
   return absl::OkStatus();
+}
+
+absl::Status Model::JoinTables(Connection& database) {
+  for (StateTable* const table : translator_->tables()) DAYBOOK_RETURN_IF_ERROR(table->Migrate(database));
+  DAYBOOK_ASSIGN_OR_RETURN(const Schema schema, Schema::Read(database, schema_));
+  DAYBOOK_RETURN_IF_ERROR(sweeps_.Prepare(database, schema));
+  DAYBOOK_ASSIGN_OR_RETURN(record_, FoldRecord::Read(database, schema));
+  DAYBOOK_RETURN_IF_ERROR(record_.Join(database, schema, translator_->tables()));
+  return engine_.has_external_events() ? absl::OkStatus() : record_.AddWriter(database);
 }
 
 }  // namespace daybook::postgres::internal

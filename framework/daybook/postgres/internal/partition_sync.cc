@@ -28,6 +28,7 @@ std::uint64_t PartitionSync::term() const {
 
 bool PartitionSync::BeginTerm() {
   const std::uint64_t now = term();
+  if (now != begun_term_) writer_.NoteResumed();
   return std::exchange(begun_term_, now) != now && now != 0;
 }
 
@@ -42,7 +43,7 @@ absl::Status PartitionSync::CheckLeader(const std::function<bool(PartitionId)>& 
   if (MonotonicNow() - moved_at_ < kFailoverPatience && !lacks_model(partition_)) return absl::OkStatus();
   // Without the partition, the engine refuses just the reads that need it.
   DAYBOOK_RETURN_IF_ERROR(app::internal::EngineCore::Of(model_.engine).backend().CheckReachable(partition_));
-  highest_shown_ = std::max(highest_shown_.load(), KnownEnd().value());
+  RequireLogEnd();
   return absl::UnavailableError(
       absl::StrCat("the leader of partition ", partition_.value(),
                    " does not write it. Check that instance's /status, and that it has this read model and database"));
@@ -74,7 +75,7 @@ absl::Status PartitionSync::Verify() {
   if (lineage == Lineage::kBehind && model_.engine.is_shared()) return AwaitReplica();
   ahead_.reset();
   is_verified_ = lineage == Lineage::kContinues;
-  if (!is_verified_) conflict_ = Conflict(lineage);
+  if (!is_verified_) conflict_ = Conflict(lineage, written());
   return absl::OkStatus();
 }
 
@@ -83,7 +84,7 @@ absl::Status PartitionSync::AwaitReplica() {
   if (ahead_) {
     DAYBOOK_ASSIGN_OR_RETURN(const Lineage lineage, store::internal::LineageOf(log(), ahead_->mark));
     if (lineage == Lineage::kBehind) {
-      if (leads() && MonotonicNow() - ahead_since_ > kFailoverPatience) conflict_ = Conflict(lineage);
+      if (leads() && MonotonicNow() - ahead_since_ > kFailoverPatience) conflict_ = Conflict(lineage, written());
       return absl::OkStatus();
     }
     if (lineage == Lineage::kContinues) ShowPosition(*ahead_);
@@ -93,15 +94,27 @@ absl::Status PartitionSync::AwaitReplica() {
   return absl::OkStatus();
 }
 
-absl::Status PartitionSync::Conflict(Lineage lineage) const {
-  return WithReason(absl::FailedPreconditionError(
-                        absl::StrCat("the tables have reached position ", writer_.checkpoint().mark.position.value(),
-                                     " of partition ", partition_.value(), ", but the log ",
-                                     lineage == Lineage::kBehind ? "ends before it" : "has another event there",
-                                     ". The log was restored, or the database belongs to another deployment. The "
-                                     "tables may hold the last copy of lost "
-                                     "changes. ",
-                                     RebuildAdvice(model_.schema))),
+absl::Status PartitionSync::CheckHistory(const Checkpoint& stored) const {
+  DAYBOOK_RETURN_IF_ERROR(model_.engine.conflict());
+  if (!has_log())
+    return stored.error.starts_with("HISTORY_CONFLICT") ? absl::FailedPreconditionError(stored.error)
+                                                        : absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const Lineage lineage, store::internal::LineageOf(log(), stored.mark));
+  if (lineage == Lineage::kContinues) return absl::OkStatus();
+  if (lineage == Lineage::kBehind && !leads()) return absl::UnavailableError("this replica is behind the tables");
+  return Conflict(lineage, stored.mark.position);
+}
+
+void PartitionSync::RequireLogEnd() { highest_shown_ = std::max(highest_shown_.load(), KnownEnd().value()); }
+
+absl::Status PartitionSync::Conflict(Lineage lineage, Position reached) const {
+  return WithReason(absl::FailedPreconditionError(absl::StrCat(
+                        "the tables have reached position ", reached.value(), " of partition ", partition_.value(),
+                        ", but the log ", lineage == Lineage::kBehind ? "ends before it" : "has another event there",
+                        ". The log was restored, or the database belongs to another deployment. The "
+                        "tables may hold the last copy of lost "
+                        "changes. ",
+                        RebuildAdvice(model_.schema))),
                     "HISTORY_CONFLICT");
 }
 

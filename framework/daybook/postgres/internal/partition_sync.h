@@ -40,9 +40,15 @@ class PartitionSync {
   absl::StatusOr<bool> WriteBatch(Connection& database);
   absl::Status Release(Connection& database, projection::Unpark how, const std::optional<std::string>& key,
                        projection::Unparked& out);
+  // Returns OK unless a rebuild could destroy events that the log lacks. kUnavailable: this replica may be behind.
+  absl::Status CheckHistory(const Checkpoint& stored) const;
+  // Makes queries fail until the tables have everything that the log has now.
+  void RequireLogEnd();
   // Shows an error, until Observe finds none.
   void ShowError(const absl::Status& error);
 
+  bool is_shown() const { return shown_.has_value(); }
+  bool has_conflict() const { return !conflict_.ok(); }
   Position written() const { return writer_.checkpoint().mark.position; }
   bool leads() const { return term() != 0; }
   // Returns whether another process is expected to move the checkpoint.
@@ -59,7 +65,7 @@ class PartitionSync {
   // Compares the checkpoint with the log, and sets is_verified_ and conflict_.
   absl::Status Verify();
   absl::Status AwaitReplica();
-  absl::Status Conflict(store::internal::Lineage lineage) const;
+  absl::Status Conflict(store::internal::Lineage lineage, Position reached) const;
   absl::Status CurrentError() const;
   void Show();
   void ShowPosition(const Checkpoint& checkpoint);

@@ -131,7 +131,7 @@ void QueryPool::Work(const std::stop_token& stop) {
       const absl::Status thrown = runtime::internal::GuardUserCode("the query's handler", [&] { job->read(&reader); });
       if (!thrown.ok()) Log(LogLevel::kError, "a query failed", {{"error", StorableText(thrown)}});
     }
-    if (database && !absl::IsCancelled(database->Finish(absl::CancelledError()))) database.reset();
+    if (database && !database->Rollback().ok()) database.reset();
   }
 }
 
@@ -143,10 +143,12 @@ absl::Status QueryPool::Begin(const Model& model, const Connection::OnSilence& c
     if (absl::Status begun = model.BeginRead(*database); !absl::IsUnavailable(begun)) return begun;
     database.reset();
   }
-  DAYBOOK_ASSIGN_OR_RETURN(Connection opened, Connection::Open(options_, application_, check));
-  const std::int64_t timeout_ms = absl::ToInt64Milliseconds(options_.query_timeout);
-  DAYBOOK_RETURN_IF_ERROR(opened.Script(absl::StrCat("SET statement_timeout = ", timeout_ms,
-                                                     "; SET idle_in_transaction_session_timeout = ", timeout_ms)));
+  const std::string timeout_ms = absl::StrCat(absl::ToInt64Milliseconds(options_.query_timeout));
+  const SessionOptions session = {
+      .application = application_,
+      .settings = {{"statement_timeout", timeout_ms}, {"idle_in_transaction_session_timeout", timeout_ms}},
+      .only_reads = true};
+  DAYBOOK_ASSIGN_OR_RETURN(Connection opened, Connection::Open(options_, session, check));
   return model.BeginRead(database.emplace(std::move(opened)));
 }
 

@@ -1,5 +1,7 @@
 #include "daybook/postgres/internal/state_table.h"
 
+#include <google/protobuf/util/message_differencer.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -7,6 +9,8 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/postgres/sql.h"
+#include "daybook/runtime/internal/aggregate_ops.h"
 
 namespace daybook::postgres::internal {
 namespace {
@@ -15,18 +19,32 @@ constexpr std::size_t kOwnColumns = 3;
 // This comment tells the column of a removed field from one that a user has added.
 constexpr char kFieldComment[] = "Written by Daybook";
 
+// The bytes decide for NaN, and the differencer for the contents of an Any.
+bool AreEqual(const google::protobuf::Message& one, const google::protobuf::Message& other) {
+  return codec::SerializeDeterministically(one) == codec::SerializeDeterministically(other) ||
+         google::protobuf::util::MessageDifferencer::Equals(one, other);
+}
+
 }  // namespace
 
-StateTable::StateTable(std::string_view schema, std::string_view category, const google::protobuf::Message& empty,
+absl::StatusOr<std::unique_ptr<StateTable>> StateTable::Make(std::string_view schema,
+                                                             const app::internal::AggregatePart& aggregate) {
+  DAYBOOK_ASSIGN_OR_RETURN(std::vector<Column> columns, ColumnsOf(*aggregate.fold.empty->GetDescriptor()));
+  return std::unique_ptr<StateTable>(new StateTable(schema, aggregate, std::move(columns)));
+}
+
+StateTable::StateTable(std::string_view schema, const app::internal::AggregatePart& aggregate,
                        std::vector<Column> columns)
-    : name_(Quote(schema) + "." + Quote(category)),
-      empty_(empty),
+    : name_(Quote(schema) + "." + Quote(aggregate.category)),
+      aggregate_(aggregate),
+      empty_(*aggregate.fold.empty),
       columns_(std::move(columns)),
       arrays_{Array(Array::Form::kBinaryText), Array(), Array(Array::Form::kBinaryBytea)} {
   for (const Column& column : columns_) {
     arrays_.emplace_back(column.type == "text" ? Array::Form::kBinaryText : Array::Form::kText);
   }
-  AppendBigEndian64(fingerprint_, codec::SchemaFingerprint(*empty.GetDescriptor()));
+  AppendBigEndian64(fingerprint_, runtime::internal::StateFingerprint(codec::SchemaFingerprint(*empty_.GetDescriptor()),
+                                                                      aggregate.fold_version, aggregate.upcasters));
 }
 
 absl::Status StateTable::Create(Connection& database) const {
@@ -41,39 +59,43 @@ absl::Status StateTable::AddColumn(Connection& database, const Column& column) c
                                       Quote(column.name), " IS '", kFieldComment, "'"));
 }
 
-absl::Status StateTable::Migrate(Connection& database) {
+absl::StatusOr<StateTable::Layout> StateTable::ReadLayout(Connection& database) const {
   DAYBOOK_ASSIGN_OR_RETURN(
       const Result stored,
       database.Query("SELECT attname, format_type(atttypid, atttypmod), col_description(attrelid, attnum) "
                      "FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped",
                      name_));
-  if (stored.rows() == 0) return absl::FailedPreconditionError("the table " + name_ + " is missing");
-  std::vector<Column> missing = columns_;
-  std::vector<std::string> retired;
+  Layout layout = {columns_, {}, stored.rows() == 0 ? "the table " + name_ + " is missing" : ""};
   for (int row = 0; row < stored.rows(); ++row) {
     const std::string name(stored.text(row, 0));
-    const auto column = std::ranges::find(missing, name, &Column::name);
-    if (column != missing.end()) {
-      if (column->type != stored.text(row, 1)) {
-        return absl::FailedPreconditionError(absl::StrCat("the column ", name, " of ", name_, " is ",
-                                                          ToAbsl(stored.text(row, 1)), ", but its field needs ",
-                                                          column->type));
+    const std::string type(stored.text(row, 1));
+    const auto column = std::ranges::find(layout.missing, name, &Column::name);
+    if (column != layout.missing.end()) {
+      if (column->type != type) {
+        layout.misfit =
+            absl::StrCat("the column ", name, " of ", name_, " is ", type, ", but its field needs ", column->type);
       }
-      missing.erase(column);
+      layout.missing.erase(column);
     } else if (stored.text(row, 2) == kFieldComment) {
-      Log(LogLevel::kWarning,
-          "the state has no field for this column, so each written row loses its value. If the field was renamed, "
-          "rebuild the read model",
-          {{"table", name_}, {"column", name}});
-      retired.push_back(name);
+      layout.retired.push_back({name, type});
     }
   }
-  for (const Column& column : missing) DAYBOOK_RETURN_IF_ERROR(AddColumn(database, column));
-  upsert_sql_ = UpsertSql(retired);
+  return layout;
+}
+
+absl::Status StateTable::Migrate(Connection& database) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Layout layout, ReadLayout(database));
+  if (!layout.misfit.empty()) return absl::FailedPreconditionError(layout.misfit);
+  for (const Column& column : layout.retired) {
+    Log(LogLevel::kWarning, "the state has no field for this column, so each written row loses its value",
+        {{"table", name_}, {"column", column.name}});
+  }
+  for (const Column& column : layout.missing) DAYBOOK_RETURN_IF_ERROR(AddColumn(database, column));
+  upsert_sql_ = UpsertSql(layout.retired);
   return absl::OkStatus();
 }
 
-std::string StateTable::UpsertSql(const std::vector<std::string>& retired) const {
+std::string StateTable::UpsertSql(const std::vector<Column>& retired) const {
   std::string names = "id, version, daybook_state";
   std::string arrays = "unnest($1::text[]), unnest($2::bigint[]), unnest($3::bytea[])";
   std::string updates = "version = excluded.version, daybook_state = excluded.daybook_state";
@@ -84,7 +106,7 @@ std::string StateTable::UpsertSql(const std::vector<std::string>& retired) const
     absl::StrAppend(&updates, ", ", name, " = excluded.", name);
   }
   // Otherwise such a column would keep its value through an erasure.
-  for (const std::string& name : retired) absl::StrAppend(&updates, ", ", Quote(name), " = DEFAULT");
+  for (const Column& column : retired) absl::StrAppend(&updates, ", ", Quote(column.name), " = DEFAULT");
   return absl::StrCat("INSERT INTO ", name_, " AS stored (", names, ") SELECT ", arrays,
                       " ON CONFLICT (id) DO UPDATE SET ", updates);
 }
@@ -121,6 +143,62 @@ absl::Status StateTable::ReadSnapshots(Connection& database, std::span<const std
     visit(rows.text(row, 0), Revision(rows.number(row, 1)), std::string_view(snapshot).substr(fingerprint_.size()));
   }
   return absl::OkStatus();
+}
+
+std::unique_ptr<google::protobuf::Message> StateTable::Parse(std::string_view snapshot) const {
+  if (snapshot.size() < fingerprint_.size()) return nullptr;
+  std::unique_ptr<google::protobuf::Message> state(empty_.New());
+  if (!codec::ParseStrictly(snapshot.substr(fingerprint_.size()), *state).ok()) return nullptr;
+  state->DiscardUnknownFields();
+  return state;
+}
+
+absl::StatusOr<bool> StateTable::HasOtherState(Connection& database, std::string_view key,
+                                               const projection::internal::Refold& refold) const {
+  const absl::StatusOr<Result> row =
+      database.Query("SELECT version, daybook_state FROM " + name_ + " WHERE id = $1", key);
+  if (absl::IsInvalidArgument(row.status())) return false;  // no row can have this key
+  DAYBOOK_RETURN_IF_ERROR(row.status());
+  const auto stored = row->rows() == 0 ? nullptr : Parse(row->bytes(0, 1));
+  if (stored == nullptr) return false;
+  DAYBOOK_ASSIGN_OR_RETURN(const auto refolded, refold(Revision(row->number(0, 0))));
+  refolded->DiscardUnknownFields();
+  return !AreEqual(*stored, *refolded);
+}
+
+absl::StatusOr<std::string> StateTable::FindChangedColumn(Connection& database) const {
+  DAYBOOK_ASSIGN_OR_RETURN(const Layout layout, ReadLayout(database));
+  if (!layout.misfit.empty()) return layout.misfit;
+  std::string select = "SELECT daybook_state";
+  for (const Column& column : columns_) {
+    if (std::ranges::count(layout.missing, column.name, &Column::name) == 0) {
+      absl::StrAppend(&select, ", ", Quote(column.name));
+    } else if (const auto old = std::ranges::find(layout.retired, column.type, &Column::type);
+               old != layout.retired.end()) {
+      return absl::StrCat("the column ", old->name, " of ", name_, " may have been renamed to ", column.name);
+    }
+  }
+  // The serialized state has numbers where the columns have names. Release 0.4.0 left the fold out of the fingerprint.
+  std::string without_fold;
+  AppendBigEndian64(without_fold, codec::SchemaFingerprint(*empty_.GetDescriptor()));
+  absl::StrAppend(&select, " FROM (TABLE ", name_,
+                  " LIMIT 100000) AS sample WHERE substring(daybook_state FOR 8) NOT IN ($1, $2) LIMIT 1000");
+  DAYBOOK_ASSIGN_OR_RETURN(const Result rows, database.Query(select, Bytes(fingerprint_), Bytes(without_fold)));
+  for (int row = 0; row < rows.rows(); ++row) {
+    const auto state = Parse(rows.bytes(row, 0));
+    const std::unique_ptr<google::protobuf::Message> shown(empty_.New());
+    if (state == nullptr || !ReadRow(rows, row, *shown).ok())
+      return "a value in " + name_ + " no longer fits its field";
+    for (const Column& column : columns_) {
+      // A time loses its nanoseconds in the text, and a map has no order there.
+      if (FieldValue(*state, *column.field) == FieldValue(*shown, *column.field)) continue;
+      if (google::protobuf::util::MessageDifferencer().CompareWithFields(*state, *shown, {column.field},
+                                                                         {column.field}))
+        continue;
+      return absl::StrCat("the column ", column.name, " of ", name_, " differs from its field");
+    }
+  }
+  return std::string();
 }
 
 }  // namespace daybook::postgres::internal

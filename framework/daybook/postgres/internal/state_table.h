@@ -4,6 +4,7 @@
 #include <google/protobuf/message.h>
 
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -11,19 +12,23 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "daybook/app/internal/service_parts.h"
 #include "daybook/core/strong.h"
 #include "daybook/postgres/internal/columns.h"
 #include "daybook/postgres/internal/connection.h"
+#include "daybook/projection/internal/refold.h"
 
 namespace daybook::postgres::internal {
 
 // The table of one aggregate's states. Each row also holds its serialized state, because reading that is much faster
-// than replaying even a short stream. Thread safety: one thread at a time.
+// than replaying even a short stream. Thread safety: one thread at a time; const methods from any thread.
 class StateTable {
  public:
-  // `empty` is the state's default instance.
-  StateTable(std::string_view schema, std::string_view category, const google::protobuf::Message& empty,
-             std::vector<Column> columns);
+  // The aggregate outlives it. kInvalidArgument: a field's name cannot be used.
+  static absl::StatusOr<std::unique_ptr<StateTable>> Make(std::string_view schema,
+                                                          const app::internal::AggregatePart& aggregate);
+
+  const app::internal::AggregatePart& aggregate() const { return aggregate_; }
 
   // Creates the table without the fields' columns.
   absl::Status Create(Connection& database) const;
@@ -36,15 +41,34 @@ class StateTable {
   // Returns one statement that writes the added rows.
   Statement TakeUpsert();
 
-  // Visits the serialized states of these keys, except those of another message layout.
+  // Visits the serialized states of these keys, except those of another message layout or fold.
   using SnapshotVisitor = absl::FunctionRef<void(std::string_view key, Revision revision, std::string_view state)>;
   absl::Status ReadSnapshots(Connection& database, std::span<const std::string_view> keys, SnapshotVisitor visit) const;
 
+  // As ExternalModel::HasOtherState.
+  absl::StatusOr<bool> HasOtherState(Connection& database, std::string_view key,
+                                     const projection::internal::Refold& refold) const;
+  // For a table without a FoldRecord: returns how its columns, or a sample of its rows, contradict the state's fields.
+  // "" means that they do not.
+  absl::StatusOr<std::string> FindChangedColumn(Connection& database) const;
+
  private:
+  struct Layout {
+    std::vector<Column> missing;
+    std::vector<Column> retired;  // their fields were removed
+    std::string misfit;           // why adding columns is not enough, or ""
+  };
+
+  StateTable(std::string_view schema, const app::internal::AggregatePart& aggregate, std::vector<Column> columns);
+
+  absl::StatusOr<Layout> ReadLayout(Connection& database) const;
+  // Takes a value of daybook_state with any fingerprint. Returns null if it cannot be parsed.
+  std::unique_ptr<google::protobuf::Message> Parse(std::string_view snapshot) const;
   absl::Status AddColumn(Connection& database, const Column& column) const;
-  std::string UpsertSql(const std::vector<std::string>& retired) const;
+  std::string UpsertSql(const std::vector<Column>& retired) const;
 
   const std::string name_;  // qualified and quoted
+  const app::internal::AggregatePart& aggregate_;
   const google::protobuf::Message& empty_;
   const std::vector<Column> columns_;
   std::string fingerprint_;  // starts each serialized state

@@ -92,8 +92,7 @@ absl::StatusOr<std::unique_ptr<Translator>> Translator::Make(const Definition& d
     input.fold = aggregate->fold;
     if (declared.make_handler != nullptr) input.handler = declared.make_handler(aggregate->upcasters);
     if (!declared.has_table) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(std::vector<Column> columns, ColumnsOf(*input.fold.empty->GetDescriptor()));
-    input.table = std::make_unique<StateTable>(schema, declared.category, *input.fold.empty, std::move(columns));
+    DAYBOOK_ASSIGN_OR_RETURN(input.table, StateTable::Make(schema, *aggregate));
   }
   return made;
 }
@@ -136,10 +135,11 @@ absl::Status Translator::LoadStates(Connection& database, PartitionId partition,
   return absl::OkStatus();
 }
 
-absl::Status Translator::Translate(Connection& database, PartitionId partition, std::span<const Command> commands) {
+absl::Status Translator::Translate(Connection& database, PartitionId partition, std::span<const Command> commands,
+                                   Scope scope) {
   std::vector<Statement> unsent;
   for (const Command& command : commands) {
-    DAYBOOK_RETURN_IF_ERROR(TranslateOne(partition, command, unsent));
+    DAYBOOK_RETURN_IF_ERROR(TranslateOne(partition, command, scope, unsent));
     DAYBOOK_RETURN_IF_ERROR(CheckBatchSize(commands));
     if (changed_.size() + unsent.size() < kWritesPerSend && &command != &commands.back()) continue;
     WriteChangedStates(unsent);
@@ -197,14 +197,15 @@ absl::Status Translator::LoadStatesOf(const Input& input, Connection& database, 
   return absl::OkStatus();
 }
 
-absl::Status Translator::TranslateOne(PartitionId partition, Command command, std::vector<Statement>& out) {
+absl::Status Translator::TranslateOne(PartitionId partition, Command command, Scope scope,
+                                      std::vector<Statement>& out) {
   CollectedSql sql;
   const auto partitions = static_cast<std::uint32_t>(engine_.partitions().size());
   for (const store::EventView& event : command) {
     const Input* const input = InputOf(event);
     if (input == nullptr) continue;
     if (input->table != nullptr) DAYBOOK_RETURN_IF_ERROR(Evolve(*input, partition, event));
-    if (!input->handler) continue;
+    if (!input->handler || scope == Scope::kStateRows) continue;
     const auto handle = [&]() -> absl::Status {
       DAYBOOK_RETURN_IF_ERROR(codec::DecodeEnvelopeInto(event.envelope, metadata_));
       const StreamId stream = StreamOf(event);

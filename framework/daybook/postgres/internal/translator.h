@@ -2,6 +2,7 @@
 #define DAYBOOK_POSTGRES_INTERNAL_TRANSLATOR_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <string>
@@ -29,9 +30,11 @@ bool ContinuesPart(std::string_view part_envelope, const store::EventView& next)
 // Turns commands into a projection's statements. Nearby changes of a state are written once, unless one of the
 // projection's own statements comes in between.
 //
-// Thread safety: one thread at a time; Reads from any thread.
+// Thread safety: one thread at a time; tables and Reads from any thread.
 class Translator {
  public:
+  enum class Scope : std::uint8_t { kAll, kStateRows };
+
   // The engine outlives it. kInvalidArgument: an aggregate was not added, or a name cannot be used.
   static absl::StatusOr<std::unique_ptr<Translator>> Make(const Definition& definition, std::string_view schema,
                                                           app::Engine& engine);
@@ -47,7 +50,7 @@ class Translator {
   // LoadStates comes first. It may be slow, so call it before the transaction begins.
   absl::Status LoadStates(Connection& database, PartitionId partition, std::span<const Command> commands);
   // Adds the statements to the connection's pipeline. Call Reset unless they are committed.
-  absl::Status Translate(Connection& database, PartitionId partition, std::span<const Command> commands);
+  absl::Status Translate(Connection& database, PartitionId partition, std::span<const Command> commands, Scope scope);
   // Forgets all states.
   void Reset();
 
@@ -73,7 +76,7 @@ class Translator {
   State& StateOf(const Input& input, std::string_view stream);
   absl::Status LoadStatesOf(const Input& input, Connection& database, PartitionId partition,
                             std::span<const Command> commands);
-  absl::Status TranslateOne(PartitionId partition, Command command, std::vector<Statement>& out);
+  absl::Status TranslateOne(PartitionId partition, Command command, Scope scope, std::vector<Statement>& out);
   absl::Status Evolve(const Input& input, PartitionId partition, const store::EventView& event);
   absl::Status ReplayUpTo(PartitionId partition, const store::EventView& event, State& state);
   void WriteChangedStates(std::vector<Statement>& out);

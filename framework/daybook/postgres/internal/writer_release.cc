@@ -1,14 +1,16 @@
 // Retries, skips and drops parked commands.
 #include <algorithm>
 #include <deque>
+#include <map>
+#include <numeric>
 #include <set>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
-#include "daybook/codec/internal/personal_data.h"
 #include "daybook/postgres/internal/writer.h"
+#include "daybook/projection/internal/parking_rule.h"
 
 namespace daybook::postgres::internal {
 namespace {
@@ -16,19 +18,20 @@ namespace {
 // Copies of events that outlive their cursors.
 class CopiedEvents {
  public:
+  void BeginCommand() { commands_.emplace_back(); }
   void Add(store::EventView event) {
     for (std::string_view* const text : {&event.stream, &event.type, &event.envelope, &event.data}) {
       bytes_ += text->size();
       *text = texts_.emplace_back(*text);
     }
-    events_.push_back(event);
+    commands_.back().push_back(event);
   }
-  const std::vector<store::EventView>& events() const { return events_; }
+  std::vector<Command> commands() const { return {commands_.begin(), commands_.end()}; }
   std::size_t bytes() const { return bytes_; }
 
  private:
   std::deque<std::string> texts_;
-  std::vector<store::EventView> events_;
+  std::vector<std::vector<store::EventView>> commands_;
   std::size_t bytes_ = 0;
 };
 
@@ -42,6 +45,22 @@ template <class References>
 auto EventsOfCommand(References& parked, Position command) {
   return std::span(std::ranges::lower_bound(parked, command, {}, &ParkedReference::command),
                    std::ranges::upper_bound(parked, command, {}, &ParkedReference::command));
+}
+
+bool IsRefusal(const absl::Status& status) {
+  return absl::IsInvalidArgument(status) || absl::IsFailedPrecondition(status);
+}
+
+void AddKeys(std::span<const ParkedReference> events, StringSet& keys) {
+  for (const ParkedReference& event : events) keys.insert(event.key);
+}
+
+bool HasAnyKey(std::span<const ParkedReference> events, const StringSet& keys) {
+  return std::ranges::any_of(events, [&](const ParkedReference& event) { return keys.contains(event.key); });
+}
+
+bool HasKey(std::span<const ParkedReference> events, const std::string& key) {
+  return std::ranges::find(events, key, &ParkedReference::key) != events.end();
 }
 
 }  // namespace
@@ -63,25 +82,38 @@ absl::Status VisitCommand(store::EventStore& log, Position first,
 
 absl::Status Writer::Release(Connection& database, projection::Unpark how, const std::optional<std::string>& key,
                              projection::Unparked& out) {
-  const std::set<std::string> keys = key ? std::set{*key} : std::set(parked_keys_.begin(), parked_keys_.end());
   const absl::Cleanup index = [this] { IndexParked(); };
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Position> dropped, CommandsToDrop(how, keys));
-  if (!dropped.empty()) {
-    const std::size_t before = parked_.size();
-    DAYBOOK_RETURN_IF_ERROR(Unpark(database, dropped, {}));
-    out.dropped += before - parked_.size();
+  std::set<std::pair<Position, std::string>> erasures;
+  if (how == projection::Unpark::kDrop) {
+    DAYBOOK_ASSIGN_OR_RETURN(erasures, WaitingErasures());
   }
-  // A command with several keys can unblock a key whose turn has passed.
-  for (std::size_t before = 0; before != parked_.size();) {
-    before = parked_.size();
-    for (const std::string& one : keys) {
-      const absl::Status retried = Retry(database, ReadyCommands(one));
-      if (!absl::IsInvalidArgument(retried)) DAYBOOK_RETURN_IF_ERROR(retried);
+  std::vector<Unit> dropped;
+  std::vector<Unit> retried;
+  StringSet seen;
+  StringSet kept;
+  for (Unit& unit : Units()) {
+    projection::internal::ParkedCommand command;
+    for (const ParkedReference& event : unit) {
+      if (seen.insert(event.key).second && event.why != kWaitsForEarlier) command.has_failed = true;
+      if (erasures.contains({event.command, event.stream})) command.erases = true;
     }
-    out.applied += before - parked_.size();
+    const bool is_meant = !key || HasKey(unit, *key);
+    if (is_meant && FateOf(command, how) == projection::internal::Fate::kDrop) {
+      dropped.push_back(std::move(unit));
+    } else if (is_meant && !HasAnyKey(unit, kept)) {
+      retried.push_back(std::move(unit));
+    } else {
+      AddKeys(unit, kept);
+    }
   }
+  std::size_t before = parked_.size();
+  if (!dropped.empty()) DAYBOOK_RETURN_IF_ERROR(Unpark(database, dropped, {}));
+  out.dropped += before - parked_.size();
+  before = parked_.size();
+  DAYBOOK_RETURN_IF_ERROR(RetryAll(database, retried));
+  out.applied += before - parked_.size();
   for (const ParkedReference& event : parked_) {
-    if (!keys.contains(event.key)) continue;
+    if (key && event.key != *key) continue;
     ++out.parked;
     if (out.why.empty()) out.why = event.why;
   }
@@ -89,10 +121,9 @@ absl::Status Writer::Release(Connection& database, projection::Unpark how, const
 }
 
 // Nearby commands share a cursor, because a seek is slow.
-absl::StatusOr<std::set<Position>> Writer::ErasingCommands() const {
+absl::StatusOr<std::set<std::pair<Position, std::string>>> Writer::WaitingErasures() const {
   constexpr std::uint64_t kSkippedMax = 1024;
-  const auto* const types = google::protobuf::DescriptorPool::generated_pool();
-  std::set<Position> erasing;
+  std::set<std::pair<Position, std::string>> erasing;
   std::unique_ptr<store::EventCursor> cursor;
   Position next;
   for (const ParkedReference& event : parked_) {
@@ -105,93 +136,148 @@ absl::StatusOr<std::set<Position>> Writer::ErasingCommands() const {
       DAYBOOK_ASSIGN_OR_RETURN(const bool found, cursor->Next());
       if (!found) return MissingEvent(next);
       if (next < event.command) continue;
-      const auto* const type = types->FindMessageTypeByName(std::string(cursor->event().type));
-      if (type != nullptr && codec::internal::IsErasing(*type)) erasing.insert(event.command);
+      if (model_.sweeps.Erases(cursor->event())) erasing.emplace(event.command, cursor->event().stream);
     }
   }
   return erasing;
 }
 
-absl::StatusOr<std::vector<Position>> Writer::CommandsToDrop(projection::Unpark how,
-                                                             const std::set<std::string>& keys) const {
-  std::vector<Position> commands;
-  if (how == projection::Unpark::kRetry) return commands;
-  std::set<Position> erasing;
-  if (how == projection::Unpark::kDrop) {
-    DAYBOOK_ASSIGN_OR_RETURN(erasing, ErasingCommands());
+std::vector<Writer::Unit> Writer::Units() const {
+  std::vector<Unit> units;
+  const auto binds = [this](const auto& event) { return parked_keys_.at(event.key) == Hold::kWholeCommands; };
+  for (std::size_t next = 0; next < parked_.size();) {
+    const auto command = EventsOfCommand(parked_, parked_[next].command);
+    next += command.size();
+    const bool is_whole = std::ranges::any_of(command, binds);
+    std::map<std::string, Unit> parts;
+    for (const ParkedReference& event : command) parts[is_whole ? "" : event.key].push_back(event);
+    for (auto& [key, part] : parts) units.push_back(std::move(part));
   }
+  return units;
+}
+
+// Units are tried together first, because a later one may have replaced a state that was refused. Those that no key
+// connects are then tried apart, so that a row that is still refused does not hide the correction of another.
+absl::Status Writer::RetryAll(Connection& database, const std::vector<Unit>& units) {
+  std::vector<std::size_t> parents(units.size());  // a union-find forest
+  std::iota(parents.begin(), parents.end(), 0);
+  const auto root_of = [&](std::size_t unit) {
+    while (parents[unit] != unit) unit = parents[unit] = parents[parents[unit]];
+    return unit;
+  };
+  StringMap<std::size_t> first_units;  // by key
+  for (std::size_t i = 0; i < units.size(); ++i) {
+    for (const ParkedReference& event : units[i])
+      parents[root_of(i)] = root_of(first_units.emplace(event.key, i).first->second);
+  }
+  std::map<std::size_t, std::vector<Unit>> groups;
+  for (std::size_t i = 0; i < units.size(); ++i) groups[root_of(i)].push_back(units[i]);
+  if (groups.size() > 1) {  // a constraint may span their rows
+    if (absl::Status all = Apply(database, units); !IsRefusal(all)) return all;
+  }
+  StringSet stuck;
+  for (const auto& [root, group] : groups) DAYBOOK_RETURN_IF_ERROR(Retry(database, group, stuck));
+  return absl::OkStatus();
+}
+
+absl::Status Writer::Retry(Connection& database, std::span<const Unit> units, StringSet& stuck) {
+  // A unit that waits must hold back only those after it, so each run of ready units comes before the next one.
+  const auto waits = [&](const Unit& unit) { return HasAnyKey(unit, stuck); };
+  while (!units.empty()) {
+    const std::span<const Unit> ready(units.begin(), std::ranges::find_if(units, waits));
+    const absl::Status status =
+        ready.empty() ? absl::FailedPreconditionError(kWaitsForEarlier) : Apply(database, ready);
+    if (!IsRefusal(status)) {
+      DAYBOOK_RETURN_IF_ERROR(status);
+    } else if (ready.size() > 1) {
+      DAYBOOK_RETURN_IF_ERROR(Retry(database, ready.first(ready.size() / 2), stuck));
+      DAYBOOK_RETURN_IF_ERROR(Retry(database, ready.subspan(ready.size() / 2), stuck));
+    } else {
+      AddKeys(units.front(), stuck);
+    }
+    units = units.subspan(std::max<std::size_t>(ready.size(), 1));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Writer::Apply(Connection& database, std::span<const Unit> units) {
+  std::map<Position, StringSet> streams;  // by command
   StringSet seen;
-  for (const ParkedReference& event : parked_) {
-    const bool has_failed = seen.insert(event.key).second && event.why != kWaitsForEarlier;
-    if (!keys.contains(event.key)) continue;
-    // Without its erasing event, a row would keep personal values.
-    if (has_failed || (how == projection::Unpark::kDrop && !erasing.contains(event.command)))
-      commands.push_back(event.command);
+  for (auto unit = units.rbegin(); unit != units.rend(); ++unit) {
+    for (const ParkedReference& event : *unit) {
+      // A row needs only its last command, because the translator replays the earlier events.
+      if (model_.translator.has_own_statements() || seen.insert(event.stream).second)
+        streams[event.command].insert(event.stream);
+    }
   }
-  return commands;
+  CopiedEvents copies;
+  for (const auto& command : streams) {
+    if (copies.bytes() > model_.progress.options().batch_bytes_max)
+      return absl::InvalidArgumentError("the batch is too large");
+    copies.BeginCommand();
+    const std::size_t before = copies.bytes();
+    DAYBOOK_RETURN_IF_ERROR(VisitCommand(log(), command.first, [&](const store::EventView& event) {
+      if (command.second.contains(event.stream)) copies.Add(event);
+    }));
+    if (copies.bytes() == before) return MissingEvent(command.first);
+  }
+  const std::vector<Command> commands = copies.commands();
+  absl::Status status = Unpark(database, units, commands);
+  if (IsRefusal(status) && units.size() == 1)
+    DAYBOOK_RETURN_IF_ERROR(Explain(database, units.front(), commands.front(), status));
+  return status;
 }
 
-std::vector<Position> Writer::ReadyCommands(const std::string& key) const {
-  std::vector<Position> ready;
-  for (const ParkedReference& own : parked_) {
-    if (own.key != key || (!ready.empty() && ready.back() == own.command)) continue;
-    const auto command = EventsOfCommand(parked_, own.command);
-    for (const ParkedReference& other : command) {
-      const auto blocks = [&](const ParkedReference& earlier) {
-        return earlier.key == other.key && !std::ranges::binary_search(ready, earlier.command);
-      };
-      if (other.key != key && std::any_of(parked_.data(), command.data(), blocks)) return ready;
-    }
-    ready.push_back(own.command);
+absl::Status Writer::Unpark(Connection& database, std::span<const Unit> units, std::span<const Command> applied) {
+  std::map<Position, Unit> commands;
+  for (const Unit& unit : units) {
+    const auto all = EventsOfCommand(parked_, unit.front().command);
+    Unit& rest = commands.try_emplace(unit.front().command, all.begin(), all.end()).first->second;
+    std::erase_if(rest, [&](const ParkedReference& event) { return HasKey(unit, event.key); });
+    if (!rest.empty()) rest.back().place = all.back().place;  // the command's token still has to wait
   }
-  return ready;
+  return Repark(database, commands, applied);
 }
 
-// The commands are tried together first, because a later one may have replaced a state that was refused.
-absl::Status Writer::Retry(Connection& database, std::span<const Position> commands) {
-  while (!commands.empty()) {
-    CopiedEvents copies;
-    std::size_t count = 0;
-    while (count < commands.size() && copies.bytes() < model_.progress.options().batch_bytes_max) {
-      DAYBOOK_RETURN_IF_ERROR(VisitCommand(log(), commands[count++], [&](const auto& event) { copies.Add(event); }));
-    }
-    absl::Status status = Unpark(database, commands.first(count), SplitIntoCommands(copies.events()));
-    if (absl::IsInvalidArgument(status) || absl::IsFailedPrecondition(status)) {
-      if (count == 1) {
-        DAYBOOK_RETURN_IF_ERROR(Explain(database, commands.front(), StorableText(At(copies.events(), status))));
-        return absl::InvalidArgumentError(status.message());
-      }
-      count /= 2;
-      status = Retry(database, commands.first(count));
-    }
-    DAYBOOK_RETURN_IF_ERROR(status);
-    commands = commands.subspan(count);
+absl::Status Writer::Explain(Connection& database, const Unit& unit, Command events, const absl::Status& error) {
+  std::string why;
+  const auto has_same_key = [&](const ParkedReference& event) { return event.key == unit.front().key; };
+  if (absl::IsInvalidArgument(error) && std::ranges::all_of(unit, has_same_key)) {
+    DAYBOOK_ASSIGN_OR_RETURN(why, TryRows(database, events));
   }
-  return absl::OkStatus();
+  if (why.empty()) why = StorableText(At(events, error));
+  if (unit.front().why == why) return absl::OkStatus();
+  const auto all = EventsOfCommand(parked_, unit.front().command);
+  Unit explained(all.begin(), all.end());
+  for (ParkedReference& event : explained) {
+    if (HasKey(unit, event.key)) event.why = why;
+  }
+  return Repark(database, {{unit.front().command, explained}}, {});
 }
 
-absl::Status Writer::Unpark(Connection& database, std::span<const Position> removed, std::span<const Command> applied) {
-  std::vector<Statement> deletions;
-  for (const Position command : removed) deletions.push_back(model_.checkpoints.Unpark(partition_, command));
+absl::Status Writer::Repark(Connection& database, const std::map<Position, Unit>& commands,
+                            std::span<const Command> applied) {
+  std::vector<Statement> changes;
+  std::size_t removed = 0;
+  for (const auto& [command, events] : commands) {
+    changes.push_back(model_.checkpoints.Unpark(partition_, command));
+    for (const ParkedReference& event : events) changes.push_back(model_.checkpoints.Park(event));
+    const std::size_t released = EventsOfCommand(parked_, command).size() - events.size();
+    if (released > 0 && !events.empty()) changes.push_back(model_.checkpoints.FenceParts(partition_));
+    removed += released;
+  }
+  if (removed == parked_.size()) changes.push_back(model_.checkpoints.UnfenceParts(partition_));
   Checkpoint next = checkpoint_;
   next.parked_stamp = Checkpoints::NewStamp();
-  next.events += CountEvents(applied);
+  if (!applied.empty()) next.events += removed;
   DAYBOOK_RETURN_IF_ERROR(
-      Transact(database, model_.checkpoints.ReplaceStamp(checkpoint_, next), std::move(deletions), applied));
+      Transact(database, model_.checkpoints.ReplaceStamp(checkpoint_, next), std::move(changes), applied));
   checkpoint_ = std::move(next);
-  std::erase_if(parked_, [&](const auto& event) { return std::ranges::binary_search(removed, event.command); });
-  return absl::OkStatus();
-}
-
-absl::Status Writer::Explain(Connection& database, Position command, const std::string& why) {
-  const auto events = EventsOfCommand(parked_, command);
-  if (events.front().why == why) return absl::OkStatus();
-  Checkpoint next = checkpoint_;
-  next.parked_stamp = Checkpoints::NewStamp();
-  DAYBOOK_RETURN_IF_ERROR(Transact(database, model_.checkpoints.ReplaceStamp(checkpoint_, next),
-                                   {model_.checkpoints.Explain(partition_, command, why)}, {}));
-  checkpoint_ = std::move(next);
-  for (ParkedReference& event : events) event.why = why;
+  std::erase_if(parked_, [&](const ParkedReference& event) { return commands.contains(event.command); });
+  for (const auto& [command, events] : commands) {
+    parked_.insert(std::ranges::lower_bound(parked_, command, {}, &ParkedReference::command), events.begin(),
+                   events.end());
+  }
   return absl::OkStatus();
 }
 

@@ -4,6 +4,8 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -23,30 +25,32 @@ class WriterWatch {
  public:
   enum class State : std::uint8_t {
     kWorking,
-    kFailing,  // the last session has failed, and the next one has achieved nothing yet
-    kResting,  // the writer waits for an operator, or has ended
+    kFailing,   // the last session has failed, and the next one has achieved nothing yet
+    kExcluded,  // the tables do not fit this program, so another instance should lead
+    kResting,   // the writer waits for an operator, or has ended
   };
 
   WriterWatch(const DatabaseOptions& options, const Checkpoints& checkpoints, std::size_t partitions)
       : options_(options), checkpoints_(checkpoints), written_(partitions) {}
 
-  absl::Status BeginSession(Connection& database);
+  void BeginSession(Connection& database, const SessionOptions& session);
   void Set(State state) { state_ = state; }
   void NoteWritten(std::size_t partition, Position position) { written_[partition] = position.value(); }
   // Asks on a second connection whether the silent session is busy. It blocks like Probe.
-  void CheckSilence();
+  // Returns true if the server responds, but does not work for that session.
+  bool CheckSilence();
 
   runtime::internal::WorkProgress Progress(PartitionId partition, Position log_end) const;
   // Returns OK if the writer neither rests nor hangs, and a new session may write. It blocks for a few seconds.
   absl::Status Probe() const;
 
  private:
-  absl::StatusOr<Connection> Connect() const;
   void NoteStep();
 
   const DatabaseOptions& options_;
   const Checkpoints& checkpoints_;
-  std::uint64_t backend_ = 0;  // the session's process on the server
+  SessionOptions session_;
+  std::optional<std::uint64_t> backend_;
 
   std::vector<std::atomic<std::uint64_t>> written_;  // by partition
   std::atomic<std::uint64_t> steps_ = 0;

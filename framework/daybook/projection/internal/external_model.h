@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/core/log_place.h"
+#include "daybook/projection/internal/refold.h"
 #include "daybook/projection/parked.h"
 #include "daybook/projection/parked_messages.h"
 #include "daybook/projection/projector.h"
@@ -101,6 +102,17 @@ class ExternalModel {
 
   // Calls `read` on a thread that may block. Precondition: the model takes the place of an embedded one.
   virtual void ReadRows(RowsHandler read) const = 0;
+
+  // These two block for a bounded time. After an error, try again later.
+  // Returns whether the stream's stored state differs from the refolded one at its revision; false if none is stored.
+  virtual absl::StatusOr<bool> HasOtherState(const StreamId& /*stream*/, const Refold& /*refold*/) const {
+    return false;
+  }
+  // Rebuilds the model if it stores states of this category, at most once for each build id and across all instances.
+  // The decision is durable when it returns.
+  virtual absl::Status RebuildWrong(const std::string& /*category*/, const std::string& /*program*/) {
+    return absl::OkStatus();
+  }
 
   // These are the methods of ProjectionRunner, with effect on all instances.
   virtual void Release(Unpark how, std::optional<std::string> key, UnparkedHandler done) = 0;

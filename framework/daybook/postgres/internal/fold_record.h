@@ -1,0 +1,85 @@
+#ifndef DAYBOOK_POSTGRES_INTERNAL_FOLD_RECORD_H_
+#define DAYBOOK_POSTGRES_INTERNAL_FOLD_RECORD_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "daybook/postgres/internal/connection.h"
+#include "daybook/postgres/internal/definition.h"
+#include "daybook/postgres/internal/schema.h"
+#include "daybook/postgres/internal/state_table.h"
+
+namespace daybook::postgres::internal {
+
+// Why a program must rebuild a read model before it writes or serves it. Thread safety: a value type.
+struct Difference {
+  enum class Kind : std::uint8_t { kFold, kColumns, kErasure };
+
+  Kind kind;
+  std::string why;
+  bool is_urgent = false;  // the rebuild does not wait for the instances of another release to stop
+};
+
+// A copy of the table daybook_folds, which says what has written a read model's states
+// (docs/internals/formats/postgres.md). Change it within Catalog::Change. Thread safety: a value type.
+class FoldRecord {
+ public:
+  static constexpr std::string_view kTable = "daybook_folds";
+  using Entries = std::map<std::string, std::string>;
+  using Tables = std::vector<StateTable*>;
+
+  static absl::StatusOr<FoldRecord> Read(Connection& database, const Schema& schema);
+
+  bool exists() const { return exists_; }
+  // Returns whether the tables were ever rebuilt because the states had changed.
+  bool has_changed() const;
+  // Only reads. Added and removed fields are no difference. Without a record, it examines the tables themselves.
+  absl::StatusOr<std::optional<Difference>> Compare(Connection& database, const Tables& tables) const;
+
+  // Adds this program's folds and fields, and creates the table if it may. Precondition: there is no difference.
+  absl::Status Join(Connection& database, const Schema& schema, const Tables& tables);
+  // Notes that this build may write rows.
+  absl::Status AddWriter(Connection& database);
+  // Carries over what outlives a rebuild.
+  absl::Status Inherit(Connection& database, const FoldRecord& old, Difference::Kind cause);
+  // Makes Compare report a difference to all writers.
+  absl::Status MarkWrong(Connection& database, const std::string& category, const std::string& program);
+  bool WasMarkedBy(const std::string& program) const;
+
+  // These need no transaction. A program that differs claims the tables, and any that does not rejects the claim.
+  // Claim returns the same text for as long as nobody does so.
+  absl::StatusOr<std::string> Claim(Connection& database) const;
+  absl::Status RejectClaim(Connection& database) const;
+  struct News {
+    bool is_claimed = false;
+    bool is_wrong = false;
+  };
+  absl::StatusOr<News> Poll(Connection& database) const;
+
+ private:
+  absl::Status Store(Connection& database, const Entries& entries);
+
+  std::string table_;  // qualified and quoted
+  bool exists_ = false;
+  Entries entries_;
+};
+
+// Returns the comment of a read model's schema, which reveals a changed kSchema.
+std::string CommentOf(const Definition& definition);
+bool HasChangedSchemaSql(const Schema& schema, const Definition& definition);
+
+enum class RebuildMethod : std::uint8_t { kTruncate, kRecreate };
+
+// Only reads. kFailedPrecondition: the rebuild would drop what others have created.
+absl::StatusOr<RebuildMethod> PlanRebuild(Connection& database, const Schema& schema, const Definition& definition,
+                                          const Difference& difference);
+
+}  // namespace daybook::postgres::internal
+
+#endif  // DAYBOOK_POSTGRES_INTERNAL_FOLD_RECORD_H_

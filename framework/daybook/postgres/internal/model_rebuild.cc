@@ -1,0 +1,135 @@
+// Rebuilds tables that do not fit the program, or that may keep erased values.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
+#include "daybook/base/log.h"
+#include "daybook/base/status.h"
+#include "daybook/postgres/internal/model.h"
+
+namespace daybook::postgres::internal {
+namespace {
+
+// A running instance rejects a claim within a second, or within a few if it has to reconnect.
+constexpr absl::Duration kClaimPatience = absl::Seconds(8);
+constexpr absl::Duration kClaimInterval = absl::Milliseconds(250);
+constexpr absl::Duration kCheckSilenceMax = absl::Seconds(4);
+constexpr char kCheckName[] = "daybook check";
+
+}  // namespace
+
+const StateTable* Model::TableOf(std::string_view category) const {
+  for (const StateTable* const table : translator_->tables()) {
+    if (table->aggregate().category == category) return table;
+  }
+  return nullptr;
+}
+
+absl::StatusOr<bool> Model::HasOtherState(const StreamId& stream, const projection::internal::Refold& refold) const {
+  const StateTable* const table = TableOf(stream.category());
+  const Rows rows = rows_;
+  if (table == nullptr || rows == Rows::kUnused) return false;
+  if (rows == Rows::kUnchecked) return absl::UnavailableError("the tables have not been compared with the log yet");
+  DAYBOOK_ASSIGN_OR_RETURN(Connection database,
+                           Connection::OpenBriefly(options_.database, {kCheckName}, kCheckSilenceMax));
+  DAYBOOK_RETURN_IF_ERROR(BeginRead(database));
+  absl::StatusOr<bool> differs = table->HasOtherState(database, stream.key(), refold);
+  DAYBOOK_RETURN_IF_ERROR(database.Rollback());  // or else a pooler discards its connection
+  return differs;
+}
+
+absl::Status Model::RebuildWrong(const std::string& category, const std::string& program) {
+  if (TableOf(category) == nullptr) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(Connection database,
+                           Connection::OpenBriefly(options_.database, {kCheckName}, kCheckSilenceMax));
+  const auto mark = [&]() -> absl::Status {
+    DAYBOOK_ASSIGN_OR_RETURN(const Schema schema, Schema::Read(database, schema_));
+    if (!schema.has_model()) return absl::OkStatus();
+    DAYBOOK_ASSIGN_OR_RETURN(FoldRecord record, FoldRecord::Read(database, schema));
+    DAYBOOK_ASSIGN_OR_RETURN(const auto known, record.Compare(database, translator_->tables()));
+    if (known || record.WasMarkedBy(program)) return absl::OkStatus();
+    DAYBOOK_RETURN_IF_ERROR(record.Join(database, schema, translator_->tables()));
+    DAYBOOK_RETURN_IF_ERROR(record.MarkWrong(database, category, program));
+    is_marked_wrong_ = true;  // Run compares again once this transaction has released its lock
+    return absl::OkStatus();
+  };
+  return WithAdvice(options_.catalog.Change(database, mark));
+}
+
+absl::Status Model::PollRecord(Connection& database) {
+  DAYBOOK_ASSIGN_OR_RETURN(const FoldRecord::News news, record_.Poll(database));
+  if (news.is_wrong) return Prepare(database);
+  return news.is_claimed && !engine_.has_external_events() ? record_.RejectClaim(database) : absl::OkStatus();
+}
+
+absl::Status Model::AwaitRebuild(Connection& database) {
+  served_generation_ = 0;
+  rows_ = Rows::kUnused;
+  watch_.Set(WriterWatch::State::kExcluded);
+  const absl::StatusOr<bool> is_due = MayRebuild(database);
+  if (!is_due.ok() || *is_due) {
+    is_prepared_ = false;
+    DAYBOOK_RETURN_IF_ERROR(is_due.status());
+    const absl::Status rebuilt = options_.catalog.Change(database, [&] { return Rebuild(database); });
+    claim_.clear();
+    DAYBOOK_RETURN_IF_ERROR(WithAdvice(Annotate(rebuilt, difference_->why)));
+    Log(LogLevel::kWarning, "a read model in PostgreSQL is being rebuilt",
+        {{"projection", options_.definition.name}, {"cause", difference_->why}});
+    return absl::OkStatus();
+  }
+  SetWaiting(absl::UnavailableError(
+      difference_->why +
+      ". The tables are rebuilt once no instance of the other release runs: finish the rollout, or roll it back"));
+  AnswerRequests(&database);
+  daybook::internal::Sleep(kClaimInterval);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> Model::MayRebuild(Connection& database) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Checkpoint> stored, ReadCheckpoints(database));
+  if (engine_.has_external_events()) return false;
+  bool is_behind = false;
+  std::string marks;
+  for (std::size_t i = 0; i < stored.size(); ++i) {
+    watch_.NoteWritten(i, stored[i].mark.position);
+    marks += stored[i].mark.ToString();
+    const absl::Status history = partitions_[i].CheckHistory(stored[i]);
+    if (!history.ok() && !absl::IsUnavailable(history)) {
+      DAYBOOK_RETURN_IF_ERROR(record_.RejectClaim(database));  // an instance without this partition cannot know
+      return history;
+    }
+    is_behind = is_behind || !history.ok();
+  }
+  // Under load, a replica may always be behind, so the partitions that this instance leads have to suffice.
+  if (is_behind && std::ranges::none_of(partitions_, &PartitionSync::leads)) return false;
+  if (difference_->is_urgent || (!engine_.is_shared() && !has_served_)) return true;
+  // A writer that is too busy to reject the claim moves its checkpoints.
+  DAYBOOK_ASSIGN_OR_RETURN(std::string claim, record_.Claim(database));
+  claim += marks;
+  if (std::exchange(claim_, claim) != claim) claimed_at_ = MonotonicNow();
+  return MonotonicNow() - claimed_at_ >= kClaimPatience;
+}
+
+absl::Status Model::Rebuild(Connection& database) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Schema schema, Schema::Read(database, schema_));
+  DAYBOOK_RETURN_IF_ERROR(schema.Lock(database));
+  DAYBOOK_ASSIGN_OR_RETURN(const bool is_still_due, MayRebuild(database));
+  if (!is_still_due) return absl::AbortedError("another release still uses the tables");
+  DAYBOOK_ASSIGN_OR_RETURN(const FoldRecord old, FoldRecord::Read(database, schema));
+  DAYBOOK_ASSIGN_OR_RETURN(const RebuildMethod method,
+                           PlanRebuild(database, schema, options_.definition, *difference_));
+  if (method == RebuildMethod::kTruncate) {
+    DAYBOOK_RETURN_IF_ERROR(schema.Truncate(database));
+    DAYBOOK_RETURN_IF_ERROR(checkpoints_.Fill(database));
+    DAYBOOK_RETURN_IF_ERROR(JoinTables(database));
+  } else {
+    DAYBOOK_RETURN_IF_ERROR(schema.Clear(database));
+    DAYBOOK_RETURN_IF_ERROR(CreateTables(database));
+  }
+  DAYBOOK_RETURN_IF_ERROR(record_.Inherit(database, old, difference_->kind));
+  return record_.has_changed() ? database.Query(checkpoints_.FenceFold()).status() : absl::OkStatus();
+}
+
+}  // namespace daybook::postgres::internal

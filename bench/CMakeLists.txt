@@ -94,6 +94,11 @@ if(DAYBOOK_BUILD_EXAMPLES)
   endif()
 endif()
 
+# The cost of an outbox's stored timers.
+add_executable(stored_timers timers/main.cc)
+target_link_libraries(stored_timers PRIVATE daybook_warnings daybook::app)
+daybook_use_jemalloc(stored_timers)
+
 # The service of ./dev bench pages.
 daybook_add_protos(bench_listed_proto ROOT proto PROTOS daybook_bench/v1/listed.proto)
 add_executable(listed_accounts pages/main.cc)

@@ -32,12 +32,17 @@ daybook_module(app
           internal/lists/list_pages.cc internal/lists/list_scans.cc internal/lists/text_folding.cc
           internal/engine/command_gate.cc internal/engine/held_saga.cc internal/engine/ticker.cc
           internal/engine/model_gates.cc
+          internal/upgrade/fold_record.cc internal/upgrade/fold_sample.cc internal/upgrade/fold_watch.cc
+          internal/upgrade/late_checks.cc internal/upgrade/log_sample.cc internal/upgrade/placement_guard.cc
+          internal/upgrade/plan_upgrade.cc internal/upgrade/upgrade_check.cc
           internal/engine/local_log.cc internal/engine/log_backend.cc internal/engine/remote_log.cc
           internal/engine/replicated_log.cc internal/engine/stored_log.cc internal/engine/engine_core.cc
           internal/startup/assembly.cc internal/startup/listeners.cc internal/startup/model_lineage.cc
+          internal/startup/model_records.cc
           internal/startup/model_rebuilds.cc internal/startup/row_schemas.cc internal/startup/schema_check.cc
           internal/startup/schema_changes.cc internal/startup/schema_version.cc internal/startup/scratch_copy.cc
           internal/startup/startup_probes.cc internal/startup/core_count.cc
+          internal/upgrade/stored_work.cc internal/upgrade/work_record.cc internal/upgrade/waiting_work.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe
          daybook::process daybook::projection daybook::rocks daybook::runtime protobuf::libprotobuf
   PRIVATE daybook::console daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json

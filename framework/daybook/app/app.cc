@@ -13,6 +13,7 @@
 #include "daybook/app/internal/engine/held_saga.h"
 #include "daybook/app/internal/startup/assembly.h"
 #include "daybook/app/internal/startup/store_repair.h"
+#include "daybook/app/internal/upgrade/waiting_work.h"
 #include "daybook/app/lag_board.h"
 #include "daybook/app/partition_metrics.h"
 #include "daybook/app/process_metrics.h"
@@ -188,6 +189,8 @@ absl::Status Assembly::Start() {
   DAYBOOK_RETURN_IF_ERROR(StartEngine(active));
   host.NoteStartStep("starting the extensions and listeners");
   for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Start(*engine, host));
+  if (!open_log && !is_query_service())
+    DAYBOOK_RETURN_IF_ERROR(app::internal::CheckAndWatchHandlers(parts, settings.accept_schema_changes, *engine, host));
   app::internal::AddConsoleRoutes(parts, *engine, host);
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.edges.admin_address));
   if (open_log) return absl::OkStatus();
@@ -216,6 +219,9 @@ app::Settings app::internal::AdjustedSettings(const App& app, const Extensions& 
   EnableAuthentication(app.parts(), settings.edges.admission);
   for (const auto& extension : extensions) extension->AdjustSettings(app, settings);
   if (settings.verify) settings.roles.Declare(ProcessRole::kVerify, "verify");
+  if (!settings.plan_upgrade.empty()) settings.roles.Declare(ProcessRole::kPlanUpgrade, "plan_upgrade");
+  if (!settings.relocate_from.empty()) settings.roles.Declare(ProcessRole::kRelocate, "relocate_from");
+  if (!settings.keep_branches.empty()) settings.roles.Declare(ProcessRole::kChoosesBranches, "keep_branches");
   if (!settings.show_state.empty()) settings.roles.Declare(ProcessRole::kShowState, "show_state");
   return settings;
 }

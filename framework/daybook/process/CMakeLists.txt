@@ -15,6 +15,8 @@ daybook_module(process
           internal/runner/runner_calls.cc internal/runner/runner_outboxes.cc internal/runner/step_chain.cc
           internal/runner/todo_scopes.cc internal/runner/took_effect.cc internal/runner/trace_of.cc
           internal/saga/derived_data.cc internal/saga/saga_commands.cc internal/saga/saga_machine.cc
+          internal/pending_work.cc internal/outbox/outbox_holds.cc internal/runner/runner_access.cc
+          internal/runner/runner_kept.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::projection daybook::proto daybook::runtime
   PRIVATE absl::synchronization)
 

@@ -46,8 +46,10 @@ constexpr std::size_t kWaitingBytesMax = 64 * 1024 * 1024;      // of rows that 
 constexpr absl::Duration kRemoteInputsPoll = absl::Milliseconds(20);
 constexpr absl::Duration kUnexpectedInputsPoll = absl::Seconds(1);
 
-// The router here knows the command. So it is another instance, of an older release, that does not.
-bool IsUnknownElsewhere(const absl::Status& status) { return ReasonOf(status) == "UNKNOWN_COMMAND_TYPE"; }
+// The router here knows the command. So it is another instance, of another release, that does not.
+bool IsUnknownElsewhere(const absl::Status& status) {
+  return ReasonOf(status) == "UNKNOWN_COMMAND_TYPE" || ReasonOf(status) == "UNREADABLE_COMMAND";
+}
 
 bool IsDeadline(const TodoRow& row) { return row.key.starts_with(internal::kDeadlines); }
 
@@ -90,7 +92,7 @@ absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Call
   DAYBOOK_RETURN_IF_ERROR(impl_->models.Follow(todo, news));
   kind->todo = todo;
   kind->agenda.emplace(category, *kind->model, std::move(news), impl_->own, *impl_->options.clock, code);
-  kind->progress = std::make_unique<internal::ProcessProgress>(*this, category);
+  kind->progress = std::make_unique<internal::ProcessProgress>();
   // Only a request tells the operations of the process's aggregate.
   const auto probe =
       runtime::internal::CaptureRequest(partition_, [&] { take("probe", v1::ProcessAnswer(), {}, nullptr); });
@@ -206,6 +208,7 @@ void ProcessRunner::Impl::TakeResult(Result result) {
     return Give(kind, result.side, turn->first, turn->first, turn->second.row.key, *std::move(result.answer));
   }
   if (is_ending) return;
+  if (result.is_undeliverable) return KeepCommand(kind, turn, result.status);
   if (!result.status.ok()) return Fail(kind, result.side, turn->first, turn->second, result.status);
   Continue(kind, result.side, turn);
 }
@@ -272,6 +275,7 @@ void ProcessRunner::Impl::BeginAnew(Kind& kind) {
   kind.begun = kind.agenda->begun();
   kind.retries.clear();
   ForgetCalls(kind);
+  ForgetKept(kind);
   for (Turns& turns : kind.turns) {
     for (auto turn = turns.begin(); turn != turns.end();) {
       for (const TodoRow& row : turn->second.waiting) waiting_bytes -= row.value.size();
@@ -291,6 +295,7 @@ void ProcessRunner::Impl::Look(Kind& kind) {
   CancelCalls(kind);
   SkipRequestedBackoffs(kind);
   Retry(kind);
+  Revisit(kind);
   const Timestamp now = DeadlineTime(kind);
   OfferAll(kind, Side::kTakes, [&] { return kind.agenda->NextDeadline(now); });
   OfferAll(kind, Side::kSends, [&] { return kind.agenda->NextCommand(); });
@@ -317,8 +322,8 @@ void ProcessRunner::Impl::Offer(Kind& kind, Side side, std::string name, TodoRow
     Begin(kind, side, found->first, turn);
   } else if (turn.row.key == row.key) {
     return;  // it is given again
-  } else if (IsDeadline(row) && !row.key.ends_with(internal::kSagaTimeout)) {
-    QueueFirst(turn, std::move(row));
+  } else if (kind.outbox == nullptr && IsDeadline(row) && !row.key.ends_with(internal::kSagaTimeout)) {
+    QueueFirst(turn, std::move(row));  // an outbox has no inputs to overtake
   } else {
     if (waiting_bytes + row.value.size() > kWaitingBytesMax) std::string().swap(row.value);
     waiting_bytes += row.value.size();
@@ -327,6 +332,11 @@ void ProcessRunner::Impl::Offer(Kind& kind, Side side, std::string name, TodoRow
 }
 
 ProcessRunner::Impl::Start ProcessRunner::Impl::Begin(Kind& kind, Side side, const std::string& name, Turn& turn) {
+  if (side == Side::kTakes && kind.outbox != nullptr && HoldsTimers(kind, name)) {
+    turn.is_busy = false;
+    kind.paused.insert(name);
+    return Start::kLater;
+  }
   const bool is_in_list = side == Side::kSends || turn.row.key.starts_with(internal::kInputs);
   if (is_in_list && turn.row.value.empty()) {
     const Start read = Read(kind, side, name, turn);
@@ -468,6 +478,7 @@ void ProcessRunner::Impl::SendCommand(Kind& kind, const std::string& name, const
   runtime::OutcomeHandler done = [this, result, answer](const absl::StatusOr<CommandOutcome>& outcome) mutable {
     if (!outcome.ok() && (IsTransient(outcome.status()) || IsUnknownElsewhere(outcome.status()))) {
       result.status = outcome.status();
+      result.is_undeliverable = IsUnknownElsewhere(outcome.status());
       return Finish(std::move(result));
     }
     if (!outcome.ok()) *answer.mutable_refusal() = RefusalOf(outcome.status());
@@ -479,9 +490,17 @@ void ProcessRunner::Impl::SendCommand(Kind& kind, const std::string& name, const
                                  ? kind.send(StreamId(kind.category, name), command, std::move(how), std::move(done))
                                  : router.Execute(command, std::move(how), std::move(done));
   if (taken.ok()) return;
-  kind.report.NoteMisroutedCommand(StreamId(kind.category, name), command.stream.category(), command.type);
-  *answer.mutable_refusal() = RefusalOf(taken);
-  result.answer = std::move(answer);
+  if (!kind.kept.contains(turn.row.key)) {
+    kind.report.NoteMisroutedCommand(StreamId(kind.category, name), command.stream.category(), command.type);
+  }
+  // A process can react to its own mistake, but an earlier program's command may have been right.
+  result.is_undeliverable = kind.outbox != nullptr || own.MayBeDone(internal::ReadPlace(turn.row.key));
+  if (result.is_undeliverable) {
+    result.status = taken;
+  } else {
+    *answer.mutable_refusal() = RefusalOf(taken);
+    result.answer = std::move(answer);
+  }
   Finish(std::move(result));
 }
 

@@ -1,7 +1,7 @@
 # The kit that users get: given-when-then for aggregates, fakes for what base/ reads from the machine.
 daybook_module(testing
   HEADERS data_fault.h eventually.h fake_clock.h fake_ids.h process_spec.h projection_spec.h seeded_bug.h spec.h
-          internal/given_parts.h
+          outbox_spec.h internal/given_parts.h
   SOURCES internal/given_parts.cc projection_spec.cc spec.cc
   PUBLIC daybook::base protobuf::libprotobuf GTest::gtest
   PRIVATE daybook::codec)

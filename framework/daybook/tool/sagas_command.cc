@@ -41,6 +41,7 @@ Lists the failing and stuck sagas and other process instances of a running servi
 
 "done" says that the pending step has taken effect, and the saga continues. "failed" says that it has not: the saga then
 compensates, or skips this undo. Ask the partner first, because Daybook cannot check either. The log records both.
+To give up on commands that no aggregate accepts, use "failed" with the full name of their message as the step.
 
   --name=NAME           list, retry --all: only this saga or process manager
   --running             list: also the instances that do not fail

@@ -1,4 +1,4 @@
-// A saga that is held to the owner of its trigger.
+// A saga and an outbox that are held to the owners of their triggers.
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -8,6 +8,7 @@
 
 #include "daybook/app/tests/owned_accounts.h"
 #include "daybook/process/saga.h"
+#include "daybook/testing/fake_clock.h"
 
 namespace daybook::app::owned {
 namespace {
@@ -100,6 +101,47 @@ TEST_P(HeldSagaTest, ATriggerWithoutAnOwnerReachesOnlySharedAggregates) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Partitions, HeldSagaTest, ::testing::Values(1, 3));
+
+// Enables the account whose key is the new account's name: at once, and again with a timer that is stored.
+struct Enabling {
+  static constexpr std::string_view kCategory = "enabling";
+  using Input = std::variant<v1::Opened>;
+
+  static void On(const v1::AccountState& account, const Recorded<v1::Opened>& opened, Outgoing& out) {
+    const Timestamp now = opened.metadata.recorded_at;
+    const Timestamp later = Timestamp::FromMicros(now.micros() + absl::ToInt64Microseconds(absl::Hours(24)));
+    out.Schedule("now", now, {Account::kCategory, account.name()}, v1::Enable());
+    out.Schedule("later", later, {Account::kCategory, account.name()}, v1::Enable());
+  }
+};
+
+TEST(HeldOutboxTest, ItsTimersChangeOnlyItsOwnClientsAggregates) {
+  App app = NewApp();
+  app.OwnedBy("tenant").Add<Account>().Outbox<Enabling, Account>().HeldToOwner();
+  testing::FakeClock clock(Clock::System().Now());
+  EngineOptions options;
+  options.clock = &clock;
+  options.partitions = 3;
+  const std::unique_ptr<Engine> engine = app.Open(options).value();
+  for (const char* const tenant : {"acme", "other"}) {
+    v1::Open open;
+    open.set_tenant(tenant);
+    open.set_name("acme");
+    ASSERT_TRUE(engine->executor<Account>().ExecuteAndWait(tenant, open, {}).ok());
+  }
+  ASSERT_TRUE(testing::Eventually([&] {
+    clock.Advance(absl::Seconds(1));
+    return engine->processes().KeysWithDeadlines("enabling").size() == 2;
+  }));
+  clock.Advance(absl::Hours(24));
+  EXPECT_TRUE(testing::Eventually([&] {
+    // Each of the other client's commands is stored and refused, and one of them was a stored timer.
+    return engine->store().Head({"enabling", "other"})->revision == Revision(5) &&
+           engine->store().Head({"account", "acme"})->revision >= Revision(3);
+  }));
+  EXPECT_EQ(engine->store().Head({"account", "acme"})->revision, Revision(3));
+  EXPECT_THAT(app.Shared<Account>().Open({}).status().ToString(), HasSubstr("account starts the timers of enabling"));
+}
 
 TEST(HeldSagaDeclarationTest, MisuseIsRefusedAtStartup) {
   EXPECT_THAT(BasicApp().HeldToOwner().Open({}).status().ToString(), HasSubstr("must follow the Process"));

@@ -10,27 +10,19 @@
 #include "daybook/base/status.h"
 #include "daybook/console/internal/process_steps.h"
 #include "daybook/console/internal/scan.h"
+#include "daybook/process/internal/pending_work.h"
 #include "daybook/process/internal/saga/saga_machine.h"
-#include "daybook/process/internal/todo.h"
 
 namespace daybook::console::internal {
 namespace {
 
 namespace todo = process::internal;
+using todo::ListedWork;
+using todo::WorkKind;
 
 constexpr std::size_t kBusyRowsMax = 200'000;
 constexpr std::uint64_t kCountedWorkMax = 10'000;
-constexpr absl::Duration kSagaBackoffMax = absl::Minutes(61);
 constexpr absl::Duration kCountTime = absl::Milliseconds(50);
-
-// Calls `visit` with each row until it returns false.
-absl::Status VisitRows(const std::unique_ptr<store::KeyValueCursor>& rows,
-                       absl::FunctionRef<bool(std::string_view key, std::string_view value)> visit) {
-  while (true) {
-    DAYBOOK_ASSIGN_OR_RETURN(const bool more, rows->Next());
-    if (!more || !visit(rows->key(), rows->value())) return absl::OkStatus();
-  }
-}
 
 void KeepIfLowest(std::string_view key, const std::string& first, InstanceKeys& keys) {
   if (key < first || (keys.size() == kKeysAtOnce && key >= *keys.rbegin())) return;
@@ -38,22 +30,15 @@ void KeepIfLowest(std::string_view key, const std::string& first, InstanceKeys& 
   if (keys.size() > kKeysAtOnce) keys.erase(std::prev(keys.end()));
 }
 
-std::string InstanceInRow(std::string_view key, std::string_view value) {
-  return key.starts_with(todo::kDeadlines) ? todo::ReadDeadlineKey(key).process_key
-                                           : std::string(todo::ReadProcessKey(value));
-}
-
-bool IsBackoff(std::string_view name) { return name.ends_with(todo::kSagaStuck) || name.ends_with(todo::kSagaRetry); }
-
-// Returns the end of the deadlines that can be backoffs. After the clock was set back, events are ahead of it.
-absl::StatusOr<std::string> BackoffsEnd(const Source& source) {
+// After the clock was set back, events are ahead of it.
+absl::StatusOr<Timestamp> LatestTime(const Source& source) {
   Timestamp latest = Clock::System().Now();
   for (const auto& [partition, end] : EndOf(source)) {
     if (end == 0) continue;
     DAYBOOK_ASSIGN_OR_RETURN(const Entry last, ReadEntry(source, {partition, Position(end)}));
     latest = std::max(latest, last.metadata.recorded_at);
   }
-  return todo::DeadlinesFrom(latest.micros() + absl::ToInt64Microseconds(kSagaBackoffMax));
+  return latest;
 }
 
 }  // namespace
@@ -65,16 +50,14 @@ absl::StatusOr<InstanceKeys> FailingKeys(const Source& source, const std::string
   }
   if (!IsSaga(source, category)) return keys;
   const projection::ReadModel& list = source.todo_lists.at(category);
-  DAYBOOK_ASSIGN_OR_RETURN(const std::string end, BackoffsEnd(source));
-  DAYBOOK_RETURN_IF_ERROR(VisitRows(list.Scan(todo::kDeadlines, end), [&](auto key, auto value) {
-    if (IsBackoff(key)) KeepIfLowest(InstanceInRow(key, value), first, keys);
+  DAYBOOK_ASSIGN_OR_RETURN(const Timestamp latest, LatestTime(source));
+  DAYBOOK_RETURN_IF_ERROR(todo::VisitBackoffs(list, latest, [&](const ListedWork& work) {
+    KeepIfLowest(work.process_key, first, keys);
     return true;
   }));
-  const std::string never = todo::DeadlinesFrom(daybook::internal::kNever.micros());
-  std::size_t marks = 0;  // they are in the order of keys
-  DAYBOOK_RETURN_IF_ERROR(VisitRows(list.Scan(never + first, store::PrefixEnd(never)), [&](auto key, auto value) {
-    if (!key.ends_with(todo::kSagaStuckMark)) return true;
-    KeepIfLowest(InstanceInRow(key, value), first, keys);
+  std::size_t marks = 0;
+  DAYBOOK_RETURN_IF_ERROR(todo::VisitStuckSagas(list, first, [&](const ListedWork& work) {
+    KeepIfLowest(work.process_key, first, keys);
     return ++marks < kKeysAtOnce;
   }));
   return keys;
@@ -84,9 +67,9 @@ absl::StatusOr<InstanceKeys> BusyKeys(const Source& source, const std::string& c
   const projection::ReadModel list = source.todo_lists.at(category).Snapshot();
   InstanceKeys keys;
   std::size_t rows = 0;
-  for (const std::string_view kind : {todo::kCalls, todo::kCommands, todo::kDeadlines}) {
-    DAYBOOK_RETURN_IF_ERROR(VisitRows(list.ScanPrefix(kind), [&](auto key, auto value) {
-      KeepIfLowest(InstanceInRow(key, value), first, keys);
+  for (const WorkKind kind : {WorkKind::kCall, WorkKind::kCommand, WorkKind::kDeadline}) {
+    DAYBOOK_RETURN_IF_ERROR(todo::VisitWork(list, kind, [&](const ListedWork& work) {
+      KeepIfLowest(work.process_key, first, keys);
       return ++rows < kBusyRowsMax;
     }));
   }
@@ -96,8 +79,8 @@ absl::StatusOr<InstanceKeys> BusyKeys(const Source& source, const std::string& c
 
 absl::StatusOr<InstanceKeys> StartedKeys(const Source& source, const std::string& category, const std::string& first) {
   InstanceKeys keys;
-  DAYBOOK_RETURN_IF_ERROR(VisitRows(source.todo_lists.at(category).Scan("k" + first, "l"), [&](auto key, auto) {
-    keys.emplace(key.substr(1));
+  DAYBOOK_RETURN_IF_ERROR(todo::VisitStarted(source.todo_lists.at(category), first, [&](const ListedWork& work) {
+    keys.insert(work.process_key);
     return keys.size() < kKeysAtOnce;
   }));
   return keys;
@@ -110,45 +93,36 @@ const v1::SetDeadline* FindBackoff(const v1::ProcessState& state) {
   return nullptr;
 }
 
-// The snapshot hides the backoffs that follow from `visit`. A marked saga is visited at its mark, because the list may
-// lack its latest backoff.
+// The snapshot hides the backoffs that follow from `visit`.
 absl::Status ForEachBackoff(const Source& source, const std::string& category,
                             absl::FunctionRef<absl::Status(const StreamId&, const v1::SetDeadline&)> visit) {
   if (!IsSaga(source, category)) return absl::OkStatus();
   const projection::ReadModel list = source.todo_lists.at(category).Snapshot();
-  const std::string never = todo::DeadlinesFrom(daybook::internal::kNever.micros());
-  for (const auto rows = list.ScanPrefix(todo::kDeadlines);;) {
-    DAYBOOK_ASSIGN_OR_RETURN(const bool more, rows->Next());
-    if (!more) return absl::OkStatus();
-    const std::string key = todo::ReadDeadlineKey(rows->key()).process_key;
-    if (IsBackoff(rows->key())) {
-      DAYBOOK_ASSIGN_OR_RETURN(const auto mark, list.Get((never + key + '\0').append(todo::kSagaStuckMark)));
-      if (mark) continue;
-    } else if (!rows->key().ends_with(todo::kSagaStuckMark)) {
-      continue;
-    }
-    const StreamId stream(category, key);
-    if (!source.Covers(stream)) continue;
+  return todo::VisitRetryingSagas(list, [&](const ListedWork& work) -> absl::StatusOr<bool> {
+    const StreamId stream(category, work.process_key);
+    if (!source.Covers(stream)) return true;
     DAYBOOK_ASSIGN_OR_RETURN(const v1::ProcessState state, source.load_process(stream));
     if (const v1::SetDeadline* const backoff = FindBackoff(state)) DAYBOOK_RETURN_IF_ERROR(visit(stream, *backoff));
-  }
+    return true;
+  });
 }
 
 absl::StatusOr<std::map<std::string, std::uint64_t>> CountOwnRetries(const Source& source,
                                                                      const std::string& category) {
   std::map<std::string, std::uint64_t> counts;
   InstanceKeys seen;
-  for (const std::string_view kind : {todo::kDeadlines, todo::kCalls}) {
-    const auto rows = source.todo_lists.at(category).ScanPrefix(kind);
-    for (Budget budget(kKeysAtOnce, kCountTime); budget.Take();) {
-      DAYBOOK_ASSIGN_OR_RETURN(const bool more, rows->Next());
-      if (!more) break;
-      const StreamId stream(category, InstanceInRow(rows->key(), rows->value()));
-      if (!source.Covers(stream) || !seen.emplace(stream.key()).second) continue;
+  for (const WorkKind kind : {WorkKind::kDeadline, WorkKind::kCall}) {
+    Budget budget(kKeysAtOnce, kCountTime);
+    const auto count = [&](const ListedWork& work) -> absl::StatusOr<bool> {
+      if (!budget.Take()) return false;
+      const StreamId stream(category, work.process_key);
+      if (!source.Covers(stream) || !seen.insert(work.process_key).second) return true;
       DAYBOOK_ASSIGN_OR_RETURN(const v1::ProcessState state, source.load_process(stream));
       DAYBOOK_ASSIGN_OR_RETURN(const auto retried, OwnRetries(source, stream, state));
       for (const process::ProcessFailure& failure : retried) ++counts[failure.call];
-    }
+      return true;
+    };
+    DAYBOOK_RETURN_IF_ERROR(todo::VisitWork(source.todo_lists.at(category), kind, count));
   }
   return counts;
 }
@@ -156,22 +130,20 @@ absl::StatusOr<std::map<std::string, std::uint64_t>> CountOwnRetries(const Sourc
 absl::StatusOr<std::map<std::string, std::uint64_t>> CountWork(const Source& source, const std::string& category,
                                                                std::set<std::string> stuck) {
   const projection::ReadModel list = source.todo_lists.at(category).Snapshot();
-  const auto count = [&](std::string_view prefix, std::uint64_t& rows) {
-    return VisitRows(list.ScanPrefix(prefix), [&](std::string_view key, std::string_view value) {
-      std::string instance = InstanceInRow(key, value);
-      if (!source.Covers(StreamId(category, instance))) return true;
-      if (key.starts_with(todo::kDeadlines) && (key.ends_with(todo::kSagaStuckMark) || key.ends_with(todo::kSagaStuck)))
-        stuck.insert(std::move(instance));
-      return ++rows < kCountedWorkMax;
-    });
+  const auto into = [&](std::uint64_t& rows) {
+    return [&, count = &rows](const ListedWork& work) {
+      if (!source.Covers(StreamId(category, work.process_key))) return true;
+      if (work.is_stuck) stuck.insert(work.process_key);
+      return ++*count < kCountedWorkMax;
+    };
   };
   std::map<std::string, std::uint64_t> counts;
-  DAYBOOK_RETURN_IF_ERROR(count(todo::kInputs, counts["process_inputs_waiting"]));
-  DAYBOOK_RETURN_IF_ERROR(count(todo::kCommands, counts["process_commands_waiting"]));
-  DAYBOOK_RETURN_IF_ERROR(count(todo::kCalls, counts["process_calls_waiting"]));
-  DAYBOOK_RETURN_IF_ERROR(count(todo::kDeadlines, counts["process_deadlines"]));
+  DAYBOOK_RETURN_IF_ERROR(todo::VisitWork(list, WorkKind::kInput, into(counts["process_inputs_waiting"])));
+  DAYBOOK_RETURN_IF_ERROR(todo::VisitWork(list, WorkKind::kCommand, into(counts["process_commands_waiting"])));
+  DAYBOOK_RETURN_IF_ERROR(todo::VisitWork(list, WorkKind::kCall, into(counts["process_calls_waiting"])));
+  DAYBOOK_RETURN_IF_ERROR(todo::VisitWork(list, WorkKind::kDeadline, into(counts["process_deadlines"])));
   std::uint64_t marks = 0;  // they follow all other deadlines
-  DAYBOOK_RETURN_IF_ERROR(count(todo::DeadlinesFrom(daybook::internal::kNever.micros()), marks));
+  DAYBOOK_RETURN_IF_ERROR(todo::VisitStuckSagas(list, "", into(marks)));
   counts["process_sagas_stuck"] = stuck.size();
   return counts;
 }

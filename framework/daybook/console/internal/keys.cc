@@ -7,6 +7,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/console/internal/letter_case.h"
+#include "daybook/process/internal/pending_work.h"
 
 namespace daybook::console::internal {
 
@@ -40,11 +41,11 @@ absl::StatusOr<std::set<std::string>> ProcessKeys(const projection::ReadModel& t
                                                   std::size_t limit) {
   std::set<std::string> keys;
   for (const std::string& spelling : Spellings(prefix)) {
-    for (const auto rows = todo_list.ScanPrefix("k" + spelling); keys.size() < limit;) {
-      DAYBOOK_ASSIGN_OR_RETURN(const bool more, rows->Next());
-      if (!more) break;
-      keys.emplace(rows->key().substr(1));
-    }
+    DAYBOOK_RETURN_IF_ERROR(process::internal::VisitStarted(todo_list, spelling, [&](const auto& work) {
+      if (keys.size() >= limit || !work.process_key.starts_with(spelling)) return false;
+      keys.insert(work.process_key);
+      return true;
+    }));
   }
   return keys;
 }

@@ -19,6 +19,7 @@
 #include "daybook/console/internal/process_steps.h"
 #include "daybook/console/internal/scan.h"
 #include "daybook/process/internal/advance.h"
+#include "daybook/process/internal/pending_work.h"
 #include "daybook/process/internal/saga/saga_machine.h"
 
 namespace daybook::console::internal {
@@ -194,7 +195,7 @@ class InstanceList {
                         {"is_failing", one.is_failing() || !one.failures.empty()}};
     AddProblems(one, row);
     row["waits_for"] = WaitsJson(one.state);
-    row["state"] = InstanceJson(source_, category_, one.state.state());
+    row["state"] = InstanceJson(source_, category_, process::internal::OwnStateOf(one.state));
     return row;
   }
 

@@ -14,10 +14,9 @@
 #include "daybook/codec/message_codec.h"
 #include "daybook/erasure/internal/sweep/rewrite.h"
 #include "daybook/process/internal/advance.h"
-#include "daybook/process/internal/todo.h"
+#include "daybook/process/internal/pending_work.h"
 #include "daybook/process/todo_list.h"
 #include "daybook/projection/internal/model_marks.h"
-#include "daybook/runtime/internal/outbox_cursors.h"
 #include "daybook/store/movable_log.h"
 #include "daybook/v1/process.pb.h"
 
@@ -108,27 +107,21 @@ bool IsOutbox(const AggregatePart& process) {
   return process.fold.instance_state == &v1::OutboxState::default_instance();
 }
 
-// After a crash, the outbox reads the events after its cursors again, and needs their original values.
-absl::Status CheckOutboxHasPassed(app::Engine& engine, std::string_view outbox, const LogPlace& place) {
-  const auto cursors =
-      runtime::internal::OutboxCursors::Read(engine.partitions()[place.partition.value()]->store(), outbox);
-  if (absl::IsNotFound(cursors.status())) return absl::OkStatus();  // it will start at the end of the log
-  if (!cursors.ok() || cursors->oldest() >= place.position) return cursors.status();
-  return absl::UnavailableError(absl::StrCat("the outbox ", ToAbsl(outbox), " has not finished the stream's events"));
-}
-
 }  // namespace
 
 // An instance takes a stream's events in order, so only the last one matters. It may never have been an input.
 absl::Status CheckNoInputWaits(app::Engine& engine, const StreamId& instance, const Exposure& exposure) {
-  if (IsOutbox(*exposure.process)) return CheckOutboxHasPassed(engine, instance.category(), exposure.last_input);
+  if (IsOutbox(*exposure.process)) {  // it needs the original values of the events that it reads again
+    store::EventStore& log = engine.partitions()[exposure.last_input.partition.value()]->store();
+    return process::internal::CheckOutboxHasPassed(log, instance.category(), exposure.last_input.position);
+  }
   const std::string list = absl::StrCat(ToAbsl(process::kTodoListPrefix), ToAbsl(instance.category()));
   for (const std::string& name : {list, list + ".now"}) {
     const absl::StatusOr<projection::ReadModel> todo = engine.models().Model(name);
     if (!todo.ok()) continue;
     const bool is_complete = !engine.has_whole_log() || !projection::internal::LacksLocalRows(*todo);
     const bool is_listed = is_complete && engine.models().Pending({name}, LogPlaces{exposure.last_input}).empty();
-    DAYBOOK_ASSIGN_OR_RETURN(const auto waiting, todo->Get(process::internal::InputFrom(exposure.last_input)));
+    DAYBOOK_ASSIGN_OR_RETURN(const bool waiting, process::internal::HasInput(*todo, exposure.last_input));
     if (is_listed && !waiting) continue;
     return absl::UnavailableError(
         absl::StrCat("the process ", instance.text(), " has not handled the stream's events"));

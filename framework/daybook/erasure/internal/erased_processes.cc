@@ -100,6 +100,16 @@ absl::StatusOr<bool> ErasedProcesses::FailErasedCalls(Task& task, Revision bound
     Send(task.instance, answer);
     has_none = false;
   }
+  if (task.exposure.process->fold.instance_state != &v1::OutboxState::default_instance()) return has_none;
+  // An outbox keeps a command whose message the program no longer has, but nobody can tell whether it is personal.
+  for (const v1::SentCommand& command : dynamic_cast<const v1::ProcessState&>(*state).waiting()) {
+    if (google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(command.type()) != nullptr) continue;
+    v1::ProcessAnswer answer;
+    answer.set_command_id(command.id());
+    answer.mutable_refusal()->set_reason("DATA_ERASED");
+    Send(task.instance, answer);
+    has_none = false;
+  }
   return has_none;
 }
 

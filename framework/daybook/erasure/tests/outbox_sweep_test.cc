@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -15,8 +16,10 @@ namespace {
 struct Letters {
   static constexpr std::string_view kCategory = "letters";
   using Input = std::variant<pb::Admitted, pb::Forgotten>;
+  static inline std::atomic<bool> is_broken = false;  // for the patient "bad"
 
   static void On(const pb::PatientState& patient, const Recorded<pb::Admitted>& recorded, Outgoing& out) {
+    if (is_broken && recorded.stream.key() == "bad") throw std::runtime_error("no template");
     pb::Letter letter;
     letter.set_name(patient.name());
     out.Call("post", letter);
@@ -51,6 +54,32 @@ TEST_F(OutboxSweepTest, PendingWorkWithErasedValuesIsDroppedAndSwept) {
   SweepNow();
   Stop();
   EXPECT_THAT(Traces(), ::testing::IsEmpty());
+}
+
+TEST_F(OutboxSweepTest, AHeldAggregateDelaysOnlyItsOwnErasure) {
+  Letters::is_broken = true;
+  App app = PatientApp();
+  Start(std::move(app.Outbox<Letters, Patient>()));
+  std::atomic<bool> has_leaked = false;
+  engine().processes().AnswerCalls<pb::Letter, pb::Letter>(
+      "post", {}, [&](const auto& /*call*/, const pb::Letter& letter, auto done) {
+        if (letter.name() == kName) has_leaked = true;
+        done(pb::Letter());
+      });
+  constexpr const char* kOtherName = "Hw3tRb8NcY5d";
+  EXPECT_TRUE(Admit("bad", kName));
+  EXPECT_TRUE(Admit("good", kOtherName));
+  Forget("bad");
+  Forget("good");
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 1; }));
+  EXPECT_THAT(Report().DebugString(), ::testing::HasSubstr("the outbox letters has not finished"));
+  EXPECT_THAT(Admin("GET", "/readyz?verbose").body, ::testing::HasSubstr("cannot handle (1)"));
+  Letters::is_broken = false;
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  Stop();
+  EXPECT_FALSE(has_leaked);
+  EXPECT_THAT(Traces(), ::testing::IsEmpty());
+  EXPECT_THAT(Traces(kOtherName), ::testing::IsEmpty());
 }
 
 struct Curious : Patient {

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_RUNTIME_INTERNAL_OUTBOX_CURSORS_H_
 #define DAYBOOK_RUNTIME_INTERNAL_OUTBOX_CURSORS_H_
 
+#include <set>
 #include <string_view>
 
 #include "absl/status/statusor.h"
@@ -14,7 +15,7 @@ namespace daybook::runtime::internal {
 struct OutboxCursors {
   static constexpr std::string_view kSourcePrefix = "daybook.outbox/";  // followed by the outbox's category
 
-  // kDataLoss: the text is not two numbers.
+  // kDataLoss: the text is damaged.
   static absl::StatusOr<OutboxCursors> Parse(std::string_view text);
   // Also kNotFound: the outbox has never run on this log.
   static absl::StatusOr<OutboxCursors> Read(store::EventStore& log, std::string_view category);
@@ -25,6 +26,20 @@ struct OutboxCursors {
 
   Position calls;
   Position timers;
+};
+
+// The same input in full. Its cursors pass the events of held aggregates, while the OutboxCursors in the same text stop
+// before them. So a reader that ignores holds repeats work, but loses none. Thread safety: a value type.
+struct OutboxProgress {
+  // Errors as for OutboxCursors.
+  static absl::StatusOr<OutboxProgress> Parse(std::string_view text);
+  static absl::StatusOr<OutboxProgress> Read(store::EventStore& log, std::string_view category);
+  store::InputPosition ToInput(std::string_view category) const;
+
+  friend bool operator==(const OutboxProgress&, const OutboxProgress&) = default;
+
+  OutboxCursors cursors;
+  std::set<Position> held = {};  // the first unfinished event of each held aggregate
 };
 
 }  // namespace daybook::runtime::internal

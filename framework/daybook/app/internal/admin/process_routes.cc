@@ -356,6 +356,36 @@ class ProcessRoutes {
     return boost::json::object{{"done", true}, {"retried", retried}};
   }
 
+  // Only a command that no aggregate accepts may be ended, because any other may be in flight.
+  std::vector<v1::ProcessAnswer> RefusalsOfKept(const v1::ProcessState& state,
+                                                const v1::ProcessResolution& verdict) const {
+    std::vector<v1::ProcessAnswer> answers;
+    if (verdict.outcome() != v1::ProcessResolution::OUTCOME_FAILED) return answers;
+    for (const v1::SentCommand& command : state.waiting()) {
+      const auto accepts = [&](const AggregatePart& one) {
+        return command.stream().starts_with(one.category + "/") &&
+               std::ranges::count(one.command_types, command.type()) > 0;
+      };
+      if (command.type() != verdict.step() || std::ranges::any_of(engine_.aggregates(), accepts)) continue;
+      v1::ProcessAnswer& answer = answers.emplace_back();
+      answer.set_command_id(command.id());
+      answer.set_wall_us(verdict.wall_us());
+      answer.mutable_refusal()->set_code(static_cast<int>(Code::kFailedPrecondition));
+      answer.mutable_refusal()->set_reason("MARKED_AS_FAILED");
+      answer.mutable_refusal()->set_message("An operator has marked the command as failed.");
+    }
+    return answers;
+  }
+
+  Result EndKept(const StreamId& stream, const std::vector<v1::ProcessAnswer>& refusals, const std::string& actor) {
+    Revision revision;
+    for (const v1::ProcessAnswer& refusal : refusals) {
+      DAYBOOK_ASSIGN_OR_RETURN(const runtime::CommandOutcome outcome, Send(stream, refusal, actor).get());
+      revision = outcome.revision;
+    }
+    return boost::json::object{{"done", true}, {"revision", revision.value()}};
+  }
+
   Result Resolve(const http::Request& request, const http::Query& query) {
     DAYBOOK_ASSIGN_OR_RETURN(const StreamId stream, InstanceOf(query));
     DAYBOOK_ASSIGN_OR_RETURN(v1::ProcessResolution verdict, ReadVerdict(query));
@@ -365,13 +395,12 @@ class ProcessRoutes {
                             saga.pending().is_undo() == verdict.is_undo();
     const auto endpoint = is_pending ? FindJsonEndpoint(engine_, saga.pending().call()) : nullptr;
     DAYBOOK_RETURN_IF_ERROR(ReadVerdictBody(request.body(), endpoint.get(), verdict));
+    const std::string actor = OperatorOf(request) != nullptr ? OperatorOf(request)->name
+                                                             : absl::StrCat("an operator at ", ToAbsl(request.peer()));
+    if (const auto refusals = RefusalsOfKept(state, verdict); !refusals.empty())
+      return EndKept(stream, refusals, actor);
     const v1::ProcessInput command = process::internal::AsSagaCommand(verdict);
-    DAYBOOK_ASSIGN_OR_RETURN(
-        const runtime::CommandOutcome outcome,
-        Send(stream, command,
-             OperatorOf(request) != nullptr ? OperatorOf(request)->name
-                                            : absl::StrCat("an operator at ", ToAbsl(request.peer())))
-            .get());
+    DAYBOOK_ASSIGN_OR_RETURN(const runtime::CommandOutcome outcome, Send(stream, command, actor).get());
     if (const std::optional<Reject>& rejection = outcome.rejection) {
       const absl::StatusCode code = rejection->code == Code::kInvalidArgument ? absl::StatusCode::kInvalidArgument
                                                                               : absl::StatusCode::kFailedPrecondition;

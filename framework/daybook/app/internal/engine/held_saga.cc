@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -22,7 +23,7 @@ namespace {
 
 // The saga must not take such an error for a rejection.
 absl::Status HeldCommandWaits(const absl::Status& cause) {
-  return absl::UnavailableError(absl::StrCat("the saga's client cannot be checked yet: ", cause.message()));
+  return absl::UnavailableError(absl::StrCat("the trigger's client cannot be checked yet: ", cause.message()));
 }
 
 // A guard is asked before the command's id is looked up. If an owner has changed since an earlier attempt, the guard
@@ -35,7 +36,7 @@ absl::StatusOr<runtime::CommandOutcome> EarlierOutcomeOrRefusal(Engine& engine, 
   if (earlier.ok()) return earlier;
   if (!absl::IsNotFound(earlier.status())) return HeldCommandWaits(earlier.status());
   Log(LogLevel::kWarning,
-      "a saga's command is rejected, because its aggregate does not belong to the client that started the saga",
+      "the command of a saga or timer is rejected, because its aggregate does not belong to the trigger's client",
       {{"saga", saga.text()}, {"aggregate", target.text()}});
   return WithReason(absl::PermissionDeniedError("The aggregate belongs to another client, or it does not exist."),
                     "CLIENT_NOT_ALLOWED");
@@ -44,7 +45,8 @@ absl::StatusOr<runtime::CommandOutcome> EarlierOutcomeOrRefusal(Engine& engine, 
 // A ProcessRunner::CommandSender.
 class HeldSender {
  public:
-  HeldSender(Engine& engine, SagaPart saga, std::vector<std::string> starters)
+  // `saga` is nullopt for an outbox, whose instances have the keys of their aggregates.
+  HeldSender(Engine& engine, std::optional<SagaPart> saga, std::vector<std::string> starters)
       : engine_(engine), saga_(std::move(saga)), starters_(std::move(starters)) {}
 
   absl::Status operator()(const StreamId& process, const bus::BusCommand& command, runtime::CommandOptions options,
@@ -74,13 +76,14 @@ class HeldSender {
 
   // Returns the aggregates that may have started the run: exactly one, unless release 0.3.0 began it.
   absl::StatusOr<std::vector<Trigger>> TriggersOf(const StreamId& process) const {
-    DAYBOOK_ASSIGN_OR_RETURN(const auto instance, engine_.commander(saga_.category).Load(process.key()));
+    if (!saga_) return std::vector<Trigger>{{StreamId(starters_.front(), process.key()), Revision(1)}};
+    DAYBOOK_ASSIGN_OR_RETURN(const auto instance, engine_.commander(saga_->category).Load(process.key()));
     v1::SagaState state;
     if (!state.ParseFromString(static_cast<const v1::ProcessState&>(*instance).state())) {
       return absl::DataLossError("its state is damaged");
     }
     std::string_view key = process.key();
-    if (!saga_.is_cancellable) key = key.substr(0, key.rfind('/'));
+    if (!saga_->is_cancellable) key = key.substr(0, key.rfind('/'));
     std::vector<Trigger> triggers;
     for (const std::string& category : starters_) {
       if (state.run().sources().empty()) {
@@ -109,9 +112,26 @@ class HeldSender {
   }
 
   Engine& engine_;
-  SagaPart saga_;
+  std::optional<SagaPart> saga_;
   std::vector<std::string> starters_;
 };
+
+absl::Status CheckTriggerHasOwner(const AggregatePart& aggregate, const std::string& triggered, const Engine& engine) {
+  const auto& state = *aggregate.fold.empty->GetDescriptor();
+  if (OwnerFieldOf(state, engine.access().OwnerField(aggregate.category)) != nullptr) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("App::HeldToOwner: the aggregate ", aggregate.category, " starts the ", triggered,
+                   ", but it is shared or has no owner field. Give it an owner, or remove HeldToOwner"));
+}
+
+absl::Status HoldOutbox(const std::string& outbox, const std::string& source, Engine& engine) {
+  for (const AggregatePart& aggregate : engine.aggregates()) {
+    if (aggregate.category == source)
+      DAYBOOK_RETURN_IF_ERROR(CheckTriggerHasOwner(aggregate, "timers of " + outbox, engine));
+  }
+  engine.processes().SendCommandsThrough(outbox, HeldSender(engine, std::nullopt, {source}));
+  return absl::OkStatus();
+}
 
 // Returns the categories, out of those that the saga follows, whose events start it.
 absl::StatusOr<std::vector<std::string>> StartersOf(const SagaPart& saga, const std::vector<std::string>& followed,
@@ -123,12 +143,7 @@ absl::StatusOr<std::vector<std::string>> StartersOf(const SagaPart& saga, const 
   for (const AggregatePart& aggregate : engine.aggregates()) {
     if (std::ranges::count(followed, aggregate.category) == 0 || std::ranges::none_of(aggregate.events, starts))
       continue;
-    if (OwnerFieldOf(*aggregate.fold.empty->GetDescriptor(), engine.access().OwnerField(aggregate.category)) ==
-        nullptr) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("App::HeldToOwner: the aggregate ", aggregate.category, " starts the saga ", saga.category,
-                       ", but it is shared or has no owner field. Give it an owner, or remove HeldToOwner"));
-    }
+    DAYBOOK_RETURN_IF_ERROR(CheckTriggerHasOwner(aggregate, "saga " + saga.category, engine));
     starters.push_back(aggregate.category);
   }
   return starters;
@@ -138,11 +153,20 @@ absl::StatusOr<std::vector<std::string>> StartersOf(const SagaPart& saga, const 
 
 std::function<absl::Status(Engine&)> HoldLastSaga(const ServiceParts& parts) {
   std::vector<std::string> followed;
+  std::string last;
   for (const ModelPart& model : parts.models) {
-    if (parts.last_saga && model.process == parts.last_saga->category) followed = model.categories;
+    if (model.process.empty()) continue;
+    last = model.process;
+    followed = model.categories;
+  }
+  const auto added = std::ranges::find(parts.aggregates, last, &AggregatePart::category);
+  if (added != parts.aggregates.end() && added->fold.instance_state == &v1::OutboxState::default_instance()) {
+    return std::bind_front(HoldOutbox, last, followed.back());
   }
   return [saga = parts.last_saga, followed](Engine& engine) -> absl::Status {
-    if (!saga) return absl::InvalidArgumentError("App::HeldToOwner must follow the Process or ProcessIf of a Saga");
+    if (!saga)
+      return absl::InvalidArgumentError(
+          "App::HeldToOwner must follow the Process or ProcessIf of a Saga, or an Outbox");
     DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> starters, StartersOf(*saga, followed, engine));
     engine.processes().SendCommandsThrough(saga->category, HeldSender(engine, *saga, std::move(starters)));
     return absl::OkStatus();

@@ -6,7 +6,7 @@
 #include "absl/status/status.h"
 #include "daybook/app/internal/service_parts.h"
 
-// Holds a saga's commands to the client that owns its trigger's aggregate (App::HeldToOwner).
+// Holds the commands of a saga or an outbox to the client that owns its trigger's aggregate (App::HeldToOwner).
 //
 // Thread safety: a free function.
 // Invariants:
@@ -15,7 +15,7 @@
 namespace daybook::app::internal {
 
 // Returns an entry of ServiceParts::before_processes for the most recently added process manager. It fails with
-// kInvalidArgument if that is not a saga, or if an aggregate that starts the saga cannot have an owner.
+// kInvalidArgument if that is neither a saga nor an outbox, or if an aggregate that triggers it cannot have an owner.
 std::function<absl::Status(Engine&)> HoldLastSaga(const ServiceParts& parts);
 
 }  // namespace daybook::app::internal

@@ -6,9 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/message_codec.h"
-#include "daybook/process/internal/todo.h"
+#include "daybook/process/internal/pending_work.h"
 #include "daybook/process/todo_list.h"
 #include "daybook/projection/internal/model_marks.h"
+#include "daybook/projection/internal/rebuilds.h"
 #include "daybook/store/movable_log.h"
 
 namespace daybook::erasure::internal {
@@ -20,7 +21,10 @@ absl::Status Readers::Refresh() {
     if (log == nullptr || log->has_settled_readers()) continue;
     settled_ = absl::UnavailableError(absl::StrCat("the process managers have not finished moving partition ", i));
   }
+  const auto& rebuilds = projection::internal::Rebuilds::Of(models_);
+  settled_.Update(rebuilds.CheckNoSpareTable());
   statuses_ = models_.Status();  // first, so that the to-do lists have the inputs up to these positions
+  settled_.Update(rebuilds.CheckNoSpareTable());  // one may have begun before these positions
   inputs_.clear();
   for (const projection::ProjectionStatus& status : statuses_) {
     if (status.name.starts_with(process::kTodoListPrefix)) DAYBOOK_RETURN_IF_ERROR(ReadInputs(status.name));
@@ -65,14 +69,7 @@ absl::Status Readers::ReadInputs(const std::string& todo_list) {
   if (engine_.has_whole_log() && projection::internal::LacksLocalRows(model)) {
     settled_ = absl::UnavailableError(todo_list + " was written with --copies, and is being completed");
   }
-  const std::unique_ptr<store::KeyValueCursor> rows = model.ScanPrefix(process::internal::kInputs);
-  for (v1::TodoInput todo;;) {
-    DAYBOOK_ASSIGN_OR_RETURN(const bool has_row, rows->Next());
-    if (!has_row) return absl::OkStatus();
-    DAYBOOK_RETURN_IF_ERROR(codec::ParseStrictly(rows->value(), todo));
-    std::uint64_t& first = inputs_.try_emplace(todo.input().stream(), todo.input().revision()).first->second;
-    first = std::min(first, todo.input().revision());
-  }
+  return process::internal::FindFirstInputs(model, inputs_);
 }
 
 }  // namespace daybook::erasure::internal

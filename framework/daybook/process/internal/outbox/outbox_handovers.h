@@ -36,6 +36,7 @@ class OutboxHandovers {
   // Sends what can be sent, and returns the handovers that have become durable.
   std::vector<Ticket> Advance();
 
+  bool IsSending(const std::string& key) const { return lines_.contains(key); }
   bool has_backlog() const { return size_ >= kInFlightMax; }
 
  private:

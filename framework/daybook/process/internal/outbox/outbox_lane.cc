@@ -4,8 +4,10 @@
 #include <iterator>
 #include <vector>
 
+#include "daybook/base/check.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/internal/trace_context.h"
+#include "daybook/base/log.h"
 #include "daybook/bus/command_record.h"
 #include "daybook/bus/internal/fixed_input.h"
 #include "daybook/process/internal/refusals.h"
@@ -33,8 +35,14 @@ OutsideCall CallOfWork(const OutboxWork& work) {
 
 }  // namespace
 
-OutboxLane::OutboxLane(OutboxSetup& setup, runtime::Partition& log, runtime::internal::OutboxCursors stored)
-    : setup_(setup), log_(log), cursors_(stored), handovers_(setup, log), reader_(setup, log, stored) {}
+OutboxLane::OutboxLane(OutboxSetup& setup, runtime::Partition& log, runtime::internal::OutboxProgress stored,
+                       HeldEvents held)
+    : setup_(setup),
+      log_(log),
+      stored_(std::move(stored)),
+      holds_(setup, log.options().partition, held),
+      handovers_(setup, log),
+      reader_(setup, log, stored_.cursors, std::move(held)) {}
 
 OutboxLane::~OutboxLane() {
   setup_.open_calls -= calls_.size();
@@ -58,7 +66,11 @@ void OutboxLane::Advance() {
 void OutboxLane::Finish() {
   TakeResults();
   const OutboxReader::News news = reader_.Take();
-  read_ = news.work.empty() ? news.read : Position(news.work.front().position.value() - 1);
+  for (const OutboxWork& work : news.work) {
+    if (work.is_resumed()) holds_.Open(work);
+  }
+  for (const OutboxReader::HoldChange& change : news.holds) holds_.Apply(change);
+  read_ = news.work.empty() ? news.read : news.work.front().cursor;
   StoreCursors();
 }
 
@@ -76,6 +88,7 @@ void OutboxLane::TakeNews() {
       ChangeTimer(std::move(work));
     }
   }
+  for (const OutboxReader::HoldChange& change : news.holds) holds_.Apply(change);
   if (std::exchange(read_, news.read) != news.read && std::exchange(reader_attempts_, 0) > 0)
     setup_.held.Release(reader_failure_);
   if (!news.failure.ok()) {
@@ -111,6 +124,8 @@ Ticket OutboxLane::Add(OutboxWork&& work) {
   bytes_ += work.bytes();
   ++(work.is_call() ? setup_.open_calls : setup_.open_timers);
   std::map<Ticket, Open>& all = work.is_call() ? calls_ : timers_;
+  DAYBOOK_CHECK(all.empty() || all.rbegin()->second.work.cursor <= work.cursor, "the first ticket limits the cursor");
+  if (work.is_resumed()) holds_.Open(work);
   all.try_emplace(all.end(), ++last_ticket_, std::move(work), limit);
   return last_ticket_;
 }
@@ -125,6 +140,7 @@ void OutboxLane::Close(Ticket ticket) {
   Open* const open = Find(ticket);
   if (open == nullptr) return;
   Leave(ticket, *open, open->stage);
+  if (open->work.is_resumed()) holds_.Close(open->work);
   bytes_ -= open->work.bytes();
   --(open->work.is_call() ? setup_.open_calls : setup_.open_timers);
   (open->work.is_call() ? calls_ : timers_).erase(ticket);
@@ -146,6 +162,7 @@ void OutboxLane::SetAlarm(Ticket ticket, Open& open, Timestamp at) {
 
 void OutboxLane::HandOver(Ticket ticket) {
   Open& open = calls_.contains(ticket) ? calls_.at(ticket) : timers_.at(ticket);
+  DAYBOOK_CHECK(open.stage != Stage::kHandingOver, "work is handed over once");
   using Timer = OutboxHandovers::Timer;
   handovers_.Add(ticket, open.work, open.stage == Stage::kWaiting ? Timer::kPending : Timer::kFired);
   Leave(ticket, open, Stage::kHandingOver);
@@ -155,12 +172,14 @@ void OutboxLane::HandOver(Ticket ticket) {
 void OutboxLane::StoreCursors() {
   next_store_ = MonotonicNow() + kCursorInterval;
   const auto before_oldest = [this](const std::map<Ticket, Open>& all) {
-    return all.empty() ? read_ : Position(all.begin()->second.work.position.value() - 1);
+    return all.empty() ? read_ : all.begin()->second.work.cursor;
   };
-  const runtime::internal::OutboxCursors next = {std::max(cursors_.calls, before_oldest(calls_)),
-                                                 std::max(cursors_.timers, before_oldest(timers_))};
-  if (next == cursors_ && !needs_store_) return;
-  cursors_ = next;
+  DAYBOOK_CHECK(calls_.empty() || stored_.cursors.calls <= before_oldest(calls_), "the cursor has passed no open call");
+  const runtime::internal::OutboxProgress next = {{std::max(stored_.cursors.calls, before_oldest(calls_)),
+                                                   std::max(stored_.cursors.timers, before_oldest(timers_))},
+                                                  holds_.Positions()};
+  if (next == stored_ && !needs_store_) return;
+  stored_ = next;
   needs_store_ = false;
   bus::internal::StoreInputLater(log_, next.ToInput(setup_.code.category), [results = results_](const auto& stored) {
     if (!stored.ok()) results->Put(kCursorTicket, stored.status());
@@ -186,7 +205,8 @@ void OutboxLane::ChangeTimer(OutboxWork&& work) {
   if (work.action.kind == Outgoing::Action::Kind::kCancel) return;
   const Ticket ticket = Add(std::move(work));
   Open& open = timers_.rbegin()->second;
-  named_.emplace(Names(open.work.key, open.work.action.name), ticket);
+  const bool is_new = named_.emplace(Names(open.work.key, open.work.action.name), ticket).second;
+  DAYBOOK_CHECK(is_new, "a name has one waiting timer");
   SetAlarm(ticket, open, open.work.action.due);
 }
 
@@ -207,7 +227,8 @@ void OutboxLane::RingAlarms() {
     const auto [at, ticket] = *alarms_.begin();
     if (at > read_until_ && (!IsFull() || handovers_.has_backlog())) return;
     const auto timer = timers_.find(ticket);
-    if (timer != timers_.end() && timer->second.work.action.due <= read_until_) {
+    if (timer != timers_.end() && timer->second.work.action.due <= read_until_ &&
+        !holds_.IsBehind(timer->second.work.key)) {
       Fire(ticket, timer->second);
     } else {
       HandOver(ticket);
@@ -216,6 +237,7 @@ void OutboxLane::RingAlarms() {
 }
 
 void OutboxLane::Fire(Ticket ticket, Open& open) {
+  DAYBOOK_CHECK(open.stage == Stage::kWaiting, "a timer fires once, and not after its handover");
   Leave(ticket, open, Stage::kInFlight);
   ++firing_;
   const OutboxWork& work = open.work;
@@ -234,9 +256,10 @@ void OutboxLane::Fire(Ticket ticket, Open& open) {
   options.actor = setup_.code.category;
   options.correlation_id = std::move(cause.correlation_id);
   options.causation_id = std::move(cause.causation_id);
-  const absl::Status sent = setup_.router.Execute(
-      command, std::move(options),
-      [results = results_, ticket](const auto& outcome) { results->Put(ticket, outcome.status()); });
+  const auto done = [results = results_, ticket](const auto& outcome) { results->Put(ticket, outcome.status()); };
+  const absl::Status sent =
+      setup_.send ? setup_.send(StreamId(setup_.code.category, work.key), command, std::move(options), done)
+                  : setup_.router.Execute(command, std::move(options), done);
   if (!sent.ok()) results_->Put(ticket, sent);
 }
 
@@ -250,6 +273,11 @@ void OutboxLane::OfferCall(Ticket ticket) {
     const std::string& destination = to.second.emplace(DestinationOf(setup_.desk.OptionsOf(to.first), call));
     if (!queues_.contains(to) && setup_.desk.RoomOf(to.first, destination) > 0)
       return StartCall(ticket, destination, std::move(call));
+  } else if (setup_.desk.is_complete()) {
+    return HandOver(ticket);  // the runner reports it
+  } else if (!queues_.contains(to) && !setup_.own.MayBeDone({log_.options().partition, open.work.position})) {
+    Log(LogLevel::kWarning, "an outbox's call waits, because its name has no handler yet",
+        {{"outbox", setup_.code.category}, {"to", to.first}});
   }
   queues_[to].push_back(ticket);
   SetAlarm(ticket, open, open.limit);
@@ -262,7 +290,7 @@ void OutboxLane::StartWaitingCalls() {
     for (; !queue.empty(); queue.pop_front()) {
       const Open* const open = Find(queue.front());
       if (open == nullptr || open->stage != Stage::kWaiting) continue;
-      if (!destination && setup_.desk.Knows(name)) {
+      if (!destination && (setup_.desk.Knows(name) || setup_.desk.is_complete())) {
         OfferCall(queue.front());
       } else if (destination && setup_.desk.RoomOf(name, *destination) > 0) {
         StartCall(queue.front(), *destination, CallOfWork(open->work));

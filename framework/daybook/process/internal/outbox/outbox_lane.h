@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "daybook/process/internal/outbox/outbox_handovers.h"
+#include "daybook/process/internal/outbox/outbox_holds.h"
 #include "daybook/process/internal/outbox/outbox_reader.h"
 #include "daybook/process/internal/outbox/outbox_setup.h"
 #include "daybook/runtime/internal/outbox_cursors.h"
@@ -27,15 +28,15 @@ namespace daybook::process::internal {
 //
 // Thread safety: the runner's thread only.
 // Invariants:
-//   1. A cursor passes an event only when its work has finished, or its handover is durable. The next lane reads the
-//      log from the cursors, so it repeats work, but never loses any.
+//   1. A cursor passes an event only when its work has finished, its handover is durable, or its aggregate is stored as
+//      held in the same write. The next lane reads the log from there, so it repeats work, but never loses any.
 //   2. A timer fires only after the lane has read every event that was durable when the timer became due. For the
-//      process manager's timers, the runner ensures this with settled_until().
+//      process manager's timers, the runner ensures this with settled_until() and HoldsTimersOf().
 //   3. A timer's name is set in memory or in the process manager. Setting it here cancels it there.
 //   4. At the memory limit, the lane stops reading and hands over early. So one destination never blocks another.
 class OutboxLane {
  public:
-  OutboxLane(OutboxSetup& setup, runtime::Partition& log, runtime::internal::OutboxCursors stored);
+  OutboxLane(OutboxSetup& setup, runtime::Partition& log, runtime::internal::OutboxProgress stored, HeldEvents held);
   ~OutboxLane();
 
   // Does all that is possible now, without blocking.
@@ -46,6 +47,10 @@ class OutboxLane {
   std::uint64_t term() const { return term_; }
   // The process manager has the cancellations of all events that were durable at this time.
   Timestamp settled_until() const { return cancelling_.empty() ? read_until_ : cancelling_.begin()->second; }
+  // Returns whether this aggregate is an exception to settled_until(), because it is or was held.
+  bool HoldsTimersOf(const std::string& key) const {
+    return holds_.IsBehind(key) || (holds_.Lists(key) && handovers_.IsSending(key));
+  }
 
  private:
   enum class Stage : std::uint8_t { kWaiting, kInFlight, kFailed, kHandingOver };
@@ -89,7 +94,7 @@ class OutboxLane {
   runtime::Partition& log_;
   const std::uint64_t term_ = log_.term();
   const std::shared_ptr<ResultBox<Ticket>> results_ = std::make_shared<ResultBox<Ticket>>(setup_.waker);
-  runtime::internal::OutboxCursors cursors_;
+  runtime::internal::OutboxProgress stored_;
   absl::Duration next_store_;
   bool needs_store_ = false;  // the last attempt has failed
 
@@ -104,12 +109,13 @@ class OutboxLane {
   std::map<Destination, std::deque<Ticket>> queues_;  // they may still name calls that were handed over
 
   Timestamp now_;
-  Position read_ = cursors_.oldest();
+  Position read_ = stored_.cursors.oldest();
   Timestamp read_until_;                            // all events that were durable at this time have been read
   std::pair<Timestamp, Position> next_read_until_;  // a later time, and the end of the log then
   HeldWork::Handle reader_failure_;
   std::uint32_t reader_attempts_ = 0;
 
+  OutboxHolds holds_;
   OutboxHandovers handovers_;
   OutboxReader reader_;
 };

@@ -8,52 +8,98 @@
 namespace daybook::process::internal {
 namespace {
 
-// Each step costs time in proportion to the instance's pending work.
 constexpr int kHandedOverCallsMax = 10'000;
+
+template <class Entry>
+const std::string& SortKeyOf(const Entry& entry) {
+  if constexpr (requires { entry.id(); }) {
+    return entry.id();
+  } else {
+    return entry.name();
+  }
+}
+
+template <class List>
+int SortedIndexOf(const List& list, const std::string& key) {
+  const auto is_before = [&](const auto& entry) { return SortKeyOf(entry) < key; };
+  return static_cast<int>(std::partition_point(list.begin(), list.end(), is_before) - list.begin());
+}
+
+template <class List>
+const typename List::value_type* FindSorted(const List& list, const std::string& key) {
+  const int index = SortedIndexOf(list, key);
+  return index < list.size() && SortKeyOf(list[index]) == key ? &list[index] : nullptr;
+}
+
+// These two move the list's pointers as one block.
+template <class List>
+void EraseSorted(List& list, const std::string& key) {
+  if (FindSorted(list, key) == nullptr) return;
+  auto** const begin = &*list.pointer_begin();
+  auto** const at = begin + SortedIndexOf(list, key);
+  std::rotate(at, at + 1, begin + list.size());
+  list.DeleteSubrange(list.size() - 1, 1);
+}
+
+template <class List>
+typename List::value_type& PutSorted(List& list, const typename List::value_type& entry) {
+  const int index = SortedIndexOf(list, SortKeyOf(entry));
+  if (index == list.size() || SortKeyOf(list[index]) != SortKeyOf(entry)) {
+    list.Add();
+    auto** const begin = &*list.pointer_begin();
+    std::rotate(begin + index, begin + list.size() - 1, begin + list.size());
+  }
+  return list[index] = entry;
+}
+
+// A message that the program no longer has may have had personal fields.
+bool MayBePersonal(const v1::SentCommand& command) {
+  return google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(command.type()) == nullptr ||
+         codec::internal::HasPersonalValues(command.type(), command.payload());
+}
 
 // Builds the next event of an instance.
 class OutboxStep {
  public:
-  explicit OutboxStep(const v1::ProcessState& process) : process_(process) { state_.ParseFromString(process.state()); }
+  explicit OutboxStep(const v1::ProcessState& process) : process_(process) {}
 
-  template <class Predicate>
-  void CancelTimers(const Predicate& matches) {
-    auto& timers = *state_.mutable_timers();
-    for (const v1::OutboxTimer& timer : timers) {
-      if (matches(timer)) Describe(timer, *event.add_cancelled());
-    }
-    timers.erase(std::remove_if(timers.begin(), timers.end(), matches), timers.end());
-  }
   void CancelTimer(const std::string& name) {
-    CancelTimers([&](const v1::OutboxTimer& timer) { return timer.name() == name; });
+    if (const v1::OutboxTimer* const timer = FindSorted(process_.timers(), name))
+      Describe(*timer, *event.add_cancelled());
   }
 
   void SetTimer(const v1::OutboxTimer& timer) {
     CancelTimer(timer.name());
-    *state_.add_timers() = timer;
-    *added_.add_timers() = timer;
+    *written_.add_timers() = timer;
     Describe(timer, *event.add_deadlines());
   }
 
-  // Precondition: the timer is set.
-  void Fire(const std::string& name) {
-    auto& timers = *state_.mutable_timers();
-    const auto timer = std::find_if(timers.begin(), timers.end(), [&](const auto& one) { return one.name() == name; });
-    Describe(*timer, *event.mutable_reached());
-    Send(timer->command());
-    timers.erase(timer);
+  void Fire(const v1::OutboxTimer& timer) {
+    Describe(timer, *event.mutable_reached());
+    Send(timer.command());
   }
 
   void Send(const v1::SentCommand& command) {
-    if (FindWaiting(process_, command.id()) == nullptr) *event.add_commands() = command;
+    if (FindSorted(process_.waiting(), command.id()) == nullptr) *event.add_commands() = command;
+  }
+
+  void Erase(const v1::ProcessErasure& erasure) {
+    *event.mutable_erasure() = erasure;
+    for (const v1::OutboxTimer& timer : process_.timers()) {
+      if (MayBePersonal(timer.command())) {
+        Describe(timer, *event.add_cancelled());
+      } else {
+        *written_.add_timers() = timer;
+      }
+    }
   }
 
   Decision<HandedOverWork::Event> Finish() {
-    const int answered = event.answered().empty() && event.call_answered().empty() ? 0 : 1;
-    const int pending = state_.timers_size() + process_.calls_size() + event.calls_size() + process_.waiting_size() +
-                        event.commands_size() - event.calls_cancelled_size() - answered;
-    event.set_ended(pending == 0);
-    event.set_state((event.has_erasure() ? state_ : added_).SerializeAsString());
+    const bool ends_one = event.has_reached() || !event.answered().empty() || !event.call_answered().empty();
+    const int before = process_.timers_size() + process_.calls_size() + process_.waiting_size();
+    const int added = event.deadlines_size() + event.calls_size() + event.commands_size();
+    event.set_ended(before + added == event.cancelled_size() + event.calls_cancelled_size() + (ends_one ? 1 : 0));
+    event.set_state(written_.SerializeAsString());
     return Emit(std::move(event));
   }
 
@@ -66,20 +112,15 @@ class OutboxStep {
   }
 
   const v1::ProcessState& process_;
-  v1::OutboxState state_;
-  v1::OutboxState added_;
+  v1::OutboxState written_;
 };
-
-bool HasPersonalCommand(const v1::OutboxTimer& timer) {
-  return codec::internal::HasPersonalValues(timer.command().type(), timer.command().payload());
-}
 
 }  // namespace
 
 auto HandedOverWork::Decide(const State& process, const v1::OutboxHandover& handover, const Context& /*context*/)
     -> Decision<Event> {
   OutboxStep step(process);
-  if (handover.has_call() && FindCall(process, handover.call().id()) == nullptr)
+  if (handover.has_call() && FindSorted(process.calls(), handover.call().id()) == nullptr)
     *step.event.add_calls() = handover.call();
   if (process.calls_size() + step.event.calls_size() > kHandedOverCallsMax) {
     return Reject{Code::kFailedPrecondition,
@@ -90,10 +131,7 @@ auto HandedOverWork::Decide(const State& process, const v1::OutboxHandover& hand
   if (handover.has_timer()) step.SetTimer(handover.timer());
   if (handover.has_command()) step.Send(handover.command());
   if (handover.has_cancelled_timer()) step.CancelTimer(handover.cancelled_timer());
-  if (handover.has_erasure()) {
-    step.CancelTimers(HasPersonalCommand);
-    *step.event.mutable_erasure() = handover.erasure();
-  }
+  if (handover.has_erasure()) step.Erase(handover.erasure());
   if (step.event.ByteSizeLong() == 0) return Unchanged{};
   step.event.set_position(handover.position());
   return step.Finish();
@@ -101,7 +139,7 @@ auto HandedOverWork::Decide(const State& process, const v1::OutboxHandover& hand
 
 auto HandedOverWork::Decide(const State& process, const v1::ProcessAnswer& answer, const Context& /*context*/)
     -> Decision<Event> {
-  if (FindWaiting(process, answer.command_id()) == nullptr) return Unchanged{};
+  if (FindSorted(process.waiting(), answer.command_id()) == nullptr) return Unchanged{};
   OutboxStep step(process);
   step.event.set_answered(answer.command_id());
   step.event.set_failure_reason(answer.refusal().reason());
@@ -110,15 +148,16 @@ auto HandedOverWork::Decide(const State& process, const v1::ProcessAnswer& answe
 
 auto HandedOverWork::Decide(const State& process, const v1::ProcessDeadline& deadline, const Context& /*context*/)
     -> Decision<Event> {
-  if (!IsSet(process, deadline)) return Unchanged{};
+  const v1::OutboxTimer* const timer = FindSorted(process.timers(), deadline.name());
+  if (timer == nullptr || timer->due_us() != deadline.due_us()) return Unchanged{};
   OutboxStep step(process);
-  step.Fire(deadline.name());
+  step.Fire(*timer);
   return step.Finish();
 }
 
 auto HandedOverWork::Decide(const State& process, const v1::ProcessCallAnswer& answer, const Context& /*context*/)
     -> Decision<Event> {
-  if (FindCall(process, answer.call_id()) == nullptr) return Unchanged{};
+  if (FindSorted(process.calls(), answer.call_id()) == nullptr) return Unchanged{};
   OutboxStep step(process);
   step.event.set_call_answered(answer.call_id());
   step.event.set_failure_reason(answer.failure().reason());
@@ -145,21 +184,29 @@ auto HandedOverWork::Decide(const State& process, const v1::ProcessInput& input,
 }
 
 void HandedOverWork::Evolve(State& process, const v1::ProcessAdvanced& event) {
-  std::string kept = event.has_erasure() ? "" : std::move(*process.mutable_state());
-  if (event.has_reached() || event.cancelled_size() > 0) {
-    const auto has_ended = [&](const v1::OutboxTimer& timer) {
-      const auto is_it = [&](const v1::SetDeadline& deadline) { return deadline.name() == timer.name(); };
-      return (event.has_reached() && is_it(event.reached())) ||
-             std::any_of(event.cancelled().begin(), event.cancelled().end(), is_it);
-    };
-    v1::OutboxState state;
-    state.ParseFromString(kept);
-    auto& timers = *state.mutable_timers();
-    timers.erase(std::remove_if(timers.begin(), timers.end(), has_ended), timers.end());
-    kept = state.SerializeAsString();
-  }
-  internal::Evolve(process, event);
-  process.set_state(std::move(kept) + event.state());  // protobuf merges concatenated messages
+  v1::ProcessAdvanced common;  // what changes none of the sorted lists
+  common.set_position(event.position());
+  common.set_ended(event.ended());
+  if (event.has_erasure()) *common.mutable_erasure() = event.erasure();
+  internal::Evolve(process, common);
+
+  EraseSorted(*process.mutable_waiting(), event.answered());
+  for (const v1::SentCommand& command : event.commands())
+    PutSorted(*process.mutable_waiting(), command).clear_payload();
+  EraseSorted(*process.mutable_calls(), event.call_answered());
+  for (const std::string& id : event.calls_cancelled()) EraseSorted(*process.mutable_calls(), id);
+  for (const v1::SentCall& call : event.calls()) PutSorted(*process.mutable_calls(), call).clear_payload();
+
+  const auto end_timer = [&](const v1::SetDeadline& deadline) {
+    EraseSorted(*process.mutable_deadlines(), deadline.name());
+    EraseSorted(*process.mutable_timers(), deadline.name());
+  };
+  if (event.has_reached()) end_timer(event.reached());
+  for (const v1::SetDeadline& deadline : event.cancelled()) end_timer(deadline);
+  for (const v1::SetDeadline& deadline : event.deadlines()) PutSorted(*process.mutable_deadlines(), deadline);
+  v1::OutboxState written;
+  written.ParseFromString(event.state());
+  for (const v1::OutboxTimer& timer : written.timers()) PutSorted(*process.mutable_timers(), timer);
 }
 
 }  // namespace daybook::process::internal

@@ -27,7 +27,10 @@ namespace daybook::process::internal {
 // runner and the console treat it like one. An instance has the key of its aggregate, and ends when it has no work.
 // An event's `state` has only the timers that it adds. An erasure has all, because a sweep clears the earlier states.
 //
-// Invariant: repeating the latest handovers of an instance, in their order, leaves it with the same timers.
+// Invariants:
+//   1. Repeating the latest handovers of an instance, in their order, leaves it with the same timers.
+//   2. The state's timers and deadlines are sorted by name, and its commands and calls by id. So no step scans them,
+//      except for an erasure or a verdict.
 struct HandedOverWork {
   using State = v1::ProcessState;
   using InstanceState = v1::OutboxState;

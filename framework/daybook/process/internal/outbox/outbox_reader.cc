@@ -20,6 +20,10 @@ constexpr std::size_t kFoldedBytesMax = std::size_t{32} << 20U;  // for all part
 constexpr std::size_t kFoldedOverheadBytes = 512;
 constexpr std::size_t kUnmeasuredBytesMax = 4096;
 constexpr std::size_t kUntakenBytesMax = std::size_t{4} << 20U;
+constexpr std::size_t kHeldAggregatesMax = 10'000;  // each is stored with the cursors
+constexpr std::size_t kResumedWorkAtOnce = 1024;
+constexpr absl::Duration kHeldRetryInterval = absl::Seconds(1);
+constexpr absl::Duration kHeldRetryTime = absl::Milliseconds(50);  // in each interval
 
 // Receivers deduplicate by this id, so it can never change. `repeats` counts the event's earlier actions with this
 // name.
@@ -30,10 +34,24 @@ Uuid OutboxIdOf(const Uuid& event_id, std::string_view category, std::string_vie
 
 }  // namespace
 
-OutboxReader::OutboxReader(OutboxSetup& setup, runtime::Partition& log, runtime::internal::OutboxCursors from)
+absl::StatusOr<HeldEvents> ReadHeldEvents(store::EventStore& log, const std::set<Position>& positions) {
+  HeldEvents held;
+  for (const Position position : positions) {
+    const auto events = log.ReadAll(position);
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_found, events->Next());
+    if (!is_found) return absl::DataLossError("an outbox waits for an event that the log lacks; restore a backup");
+    const store::EventView& event = events->event();
+    held.emplace(event.stream.substr(event.stream.find('/') + 1), HeldEvent{position, event.revision});
+  }
+  return held;
+}
+
+OutboxReader::OutboxReader(OutboxSetup& setup, runtime::Partition& log, runtime::internal::OutboxCursors from,
+                           HeldEvents held)
     : setup_(setup),
       log_(log),
       from_(from),
+      held_(std::move(held)),
       news_{{}, from.oldest(), {}, {}},
       thread_(daybook::internal::StartThread("outbox", [this](const std::stop_token& stop) { Run(stop); })) {}
 
@@ -58,11 +76,14 @@ void OutboxReader::Publish(News& batch) {
     for (const OutboxWork& work : batch.work) news_bytes_ += work.bytes();
     news_.work.insert(news_.work.end(), std::make_move_iterator(batch.work.begin()),
                       std::make_move_iterator(batch.work.end()));
+    news_bytes_ += batch.holds.size() * sizeof(OutboxWork);
+    news_.holds.insert(news_.holds.end(), batch.holds.begin(), batch.holds.end());
     news_.read = batch.read;
     news_.failure = std::exchange(batch.failure, {});
     news_.failed_key = std::exchange(batch.failed_key, {});
   }
   batch.work.clear();
+  batch.holds.clear();
   if (has_work) setup_.waker->Wake();
 }
 
@@ -80,17 +101,59 @@ absl::Status OutboxReader::Follow(const std::stop_token& stop, News& batch) {
   const auto subscription = log_.store().Subscribe(batch.read.Next());
   const std::stop_callback cancel(stop, [&] { subscription->Cancel(); });
   while (true) {
-    DAYBOOK_ASSIGN_OR_RETURN(const auto events, subscription->NextBatch({}, absl::Minutes(1)));
+    if (!held_.empty()) RetryHeld(stop, batch);
+    DAYBOOK_ASSIGN_OR_RETURN(const auto events,
+                             subscription->NextBatch({}, held_.empty() ? absl::Minutes(1) : kHeldRetryInterval));
     for (const store::EventView& event : events) {
-      const absl::Status read = event.stream.starts_with(prefix_) ? Read(event, batch.work) : absl::OkStatus();
-      if (!read.ok()) {
-        batch.failed_key = event.stream.substr(prefix_.size());
-        return Annotate(read, absl::StrCat("the outbox waits at position ", event.position.value(),
-                                           " until the program is corrected"));
-      }
+      if (event.stream.starts_with(prefix_)) DAYBOOK_RETURN_IF_ERROR(ReadOrHold(event, batch));
       batch.read = event.position;
     }
     Publish(batch);
+  }
+}
+
+absl::Status OutboxReader::ReadOrHold(const store::EventView& event, News& batch) {
+  const std::string_view key = event.stream.substr(prefix_.size());
+  const auto held = held_.find(key);
+  if (held != held_.end() && held->second.position <= event.position) return absl::OkStatus();
+  absl::Status read = Read(event, batch);
+  if (read.ok()) return read;
+  if (held == held_.end() && held_.size() >= kHeldAggregatesMax) {
+    batch.failed_key = key;
+    return Annotate(read, absl::StrCat("10,000 aggregates are held, so the whole outbox waits at position ",
+                                       event.position.value(), " until the program is corrected"));
+  }
+  held_[std::string(key)] = {event.position, event.revision};
+  batch.holds.push_back({std::string(key), event.position, std::move(read)});
+  return absl::OkStatus();
+}
+
+void OutboxReader::RetryHeld(const std::stop_token& stop, News& batch) {
+  // Up to the cursors, the events of an aggregate that is no longer held would count as finished.
+  if (batch.read < std::max(from_.calls, from_.timers) || MonotonicNow() < next_retry_) return;
+  const absl::Duration end = MonotonicNow() + kHeldRetryTime;
+  for (std::size_t left = held_.size(); left > 0 && !stop.stop_requested(); --left) {
+    auto held = held_.upper_bound(last_retried_);
+    if (held == held_.end()) held = held_.begin();
+    last_retried_ = held->first;
+    const absl::Status resumed = Resume(held->first, held->second, batch);
+    batch.holds.push_back({held->first, held->second.position, resumed});
+    if (resumed.ok()) held_.erase(held);
+    if (MonotonicNow() >= end) break;
+  }
+  Publish(batch);
+  next_retry_ = MonotonicNow() + kHeldRetryInterval;
+}
+
+absl::Status OutboxReader::Resume(const std::string& key, HeldEvent& next, News& batch) {
+  const StreamId stream(setup_.code.source, key);
+  for (const auto events = log_.store().ReadStream(stream, next.revision, store::Direction::kForwards);;) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool has_event, events->Next());
+    if (!has_event || events->event().position > batch.read) return absl::OkStatus();
+    next = {events->event().position, events->event().revision};
+    DAYBOOK_RETURN_IF_ERROR(Read(events->event(), batch));
+    next.revision = next.revision.Next();
+    if (batch.work.size() >= kResumedWorkAtOnce) Publish(batch);
   }
 }
 
@@ -102,7 +165,7 @@ OutboxReader::TypeFacts& OutboxReader::FactsOf(std::string_view type) {
                          .erases = descriptor != nullptr && codec::internal::IsErasing(*descriptor)};
 }
 
-absl::Status OutboxReader::Read(const store::EventView& event, std::vector<OutboxWork>& work) {
+absl::Status OutboxReader::Read(const store::EventView& event, News& batch) {
   TypeFacts& facts = FactsOf(event.type);
   const auto cached = by_stream_.find(event.stream);
   const bool is_cached = cached != by_stream_.end();
@@ -129,8 +192,8 @@ absl::Status OutboxReader::Read(const store::EventView& event, std::vector<Outbo
     return applied;
   }
   CountChange(folded, event.data.size());
-  if (facts.erases) AddWork(work).erasure = event.revision;
-  AddActions(std::move(out).actions(), folded, work);
+  if (facts.erases) AddWork(batch).erasure = event.revision;
+  AddActions(std::move(out).actions(), folded, batch);
   return absl::OkStatus();
 }
 
@@ -169,28 +232,29 @@ void OutboxReader::Forget(States::iterator folded) {
   states_.erase(folded);
 }
 
-OutboxWork& OutboxReader::AddWork(std::vector<OutboxWork>& work) const {
-  OutboxWork& added = work.emplace_back();
+OutboxWork& OutboxReader::AddWork(News& batch) const {
+  OutboxWork& added = batch.work.emplace_back();
   added.key = origin_.stream.key();
   added.position = origin_.place.position;
+  added.cursor = batch.read;
   added.cause = origin_.metadata;
   return added;
 }
 
-void OutboxReader::AddActions(std::vector<Outgoing::Action> actions, const Folded& folded,
-                              std::vector<OutboxWork>& work) {
+void OutboxReader::AddActions(std::vector<Outgoing::Action> actions, const Folded& folded, News& batch) {
+  const bool is_resumed = origin_.place.position <= batch.read;
   repeats_.clear();
   bool has_call = false;
   for (Outgoing::Action& action : actions) {
     const Uuid id = OutboxIdOf(origin_.metadata.event_id, setup_.code.category, action.name, repeats_[action.name]++);
     const bool is_call = action.kind == Outgoing::Action::Kind::kCall;
-    if (origin_.place.position <= (is_call ? from_.calls : from_.timers)) continue;
+    if (!is_resumed && origin_.place.position <= (is_call ? from_.calls : from_.timers)) continue;
     has_call = has_call || is_call;
-    OutboxWork& added = AddWork(work);
+    OutboxWork& added = AddWork(batch);
     added.action = std::move(action);
     added.id = id;
   }
-  if (!has_call || !setup_.copies.Wants(folded.bytes)) return;
+  if (!has_call || is_resumed || !setup_.copies.Wants(folded.bytes)) return;
   runtime::internal::LoadedState copy = {
       setup_.source.CloneState(*folded.state), origin_.revision, origin_.place.position, {}};
   setup_.copies.Put(origin_.stream, {&setup_.source, std::move(copy), folded.bytes, durable_});

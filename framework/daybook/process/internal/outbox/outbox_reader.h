@@ -2,9 +2,12 @@
 #define DAYBOOK_PROCESS_INTERNAL_OUTBOX_OUTBOX_READER_H_
 
 #include <cstddef>
+#include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -29,28 +32,48 @@ struct OutboxWork {
   Uuid id;                          // the call's idempotency key, or the command's id
   std::string key;                  // of the aggregate
   Position position;
+  Position cursor;  // how far a cursor may advance while this is open
   EventMetadata cause;
 
   bool is_call() const { return !erasure && action.kind == Outgoing::Action::Kind::kCall; }
+  // Whether its event was held, so that the cursors may have passed it.
+  bool is_resumed() const { return position <= cursor; }
   std::size_t bytes() const { return sizeof(OutboxWork) + key.size() + action.name.size() + action.payload.size(); }
 };
+
+// The first event of an aggregate that the outbox has not handled.
+struct HeldEvent {
+  Position position;
+  Revision revision;
+};
+using HeldEvents = std::map<std::string, HeldEvent, std::less<>>;  // by the aggregate's key
+
+// Finds the events at the positions of OutboxProgress::held.
+absl::StatusOr<HeldEvents> ReadHeldEvents(store::EventStore& log, const std::set<Position>& positions);
 
 // Follows one partition's durable log on its own thread, and runs the outbox's On for the events after its cursors.
 //
 // Thread safety: use it from one thread.
 // Invariants:
 //   1. On sees the state right after its event, however far the stream has moved on.
-//   2. No event is skipped. One that fails is retried every second, and later events wait.
+//   2. No event is skipped. One that fails is retried, and the later events of its aggregate wait in the log.
+//   3. Other aggregates wait only while 10,000 are held.
 class OutboxReader {
  public:
+  struct HoldChange {
+    std::string key;
+    Position position;
+    absl::Status failure;  // OK: the aggregate has caught up
+  };
   struct News {
-    std::vector<OutboxWork> work;  // in log order
-    Position read;                 // all work up to this position has been returned
+    std::vector<OutboxWork> work;  // in log order for each aggregate
+    Position read;                 // all work up to this position has been returned, except that of held aggregates
     absl::Status failure;          // of the next event
     std::string failed_key;
+    std::vector<HoldChange> holds = {};  // in order
   };
 
-  OutboxReader(OutboxSetup& setup, runtime::Partition& log, runtime::internal::OutboxCursors from);
+  OutboxReader(OutboxSetup& setup, runtime::Partition& log, runtime::internal::OutboxCursors from, HeldEvents held);
   ~OutboxReader();
 
   // The reader pauses while much work has not been taken.
@@ -72,14 +95,18 @@ class OutboxReader {
 
   void Run(const std::stop_token& stop);
   absl::Status Follow(const std::stop_token& stop, News& batch);
-  absl::Status Read(const store::EventView& event, std::vector<OutboxWork>& work);
+  absl::Status ReadOrHold(const store::EventView& event, News& batch);
+  void RetryHeld(const std::stop_token& stop, News& batch);
+  // Reads the aggregate's events from `next` up to the batch's position, and leaves `next` at the one that fails.
+  absl::Status Resume(const std::string& key, HeldEvent& next, News& batch);
+  absl::Status Read(const store::EventView& event, News& batch);
   TypeFacts& FactsOf(std::string_view type);
   // Adds the state before this event.
   absl::Status Load(const store::EventView& event);
   void CountChange(Folded& folded, std::size_t event_bytes);
   void Forget(States::iterator folded);
-  OutboxWork& AddWork(std::vector<OutboxWork>& work) const;
-  void AddActions(std::vector<Outgoing::Action> actions, const Folded& folded, std::vector<OutboxWork>& work);
+  OutboxWork& AddWork(News& batch) const;
+  void AddActions(std::vector<Outgoing::Action> actions, const Folded& folded, News& batch);
   void Publish(News& batch) ABSL_LOCKS_EXCLUDED(mu_);
   bool HasRoom() const ABSL_SHARED_LOCKS_REQUIRED(mu_);
 
@@ -91,6 +118,9 @@ class OutboxReader {
   const std::shared_ptr<const std::atomic<bool>> durable_ = std::make_shared<std::atomic<bool>>(true);
 
   // The reader's thread only.
+  HeldEvents held_;
+  std::string last_retried_;
+  absl::Duration next_retry_;
   States states_;
   absl::flat_hash_map<std::string_view, States::iterator> by_stream_;
   std::size_t state_bytes_ = 0;

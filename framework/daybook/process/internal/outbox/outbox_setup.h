@@ -31,6 +31,7 @@ struct OutboxSetup {
   const runtime::internal::AggregateOps& source;
   runtime::Partition& partition;
   const bus::CommandRouter& router;
+  const ProcessRunner::CommandSender& send;  // null: the router
   const Clock& clock;
   const OwnProcesses& own;
   CallDesk& desk;
@@ -46,9 +47,10 @@ struct OutboxSetup {
   // The work that all lanes have in memory.
   std::atomic<std::uint64_t> open_calls = 0;
   std::atomic<std::uint64_t> open_timers = 0;
+  std::atomic<std::uint64_t> held_aggregates = 0;
 };
 
-// Identifies open work within a lane. Tickets rise with the positions of their events.
+// Identifies open work within a lane. Tickets rise with OutboxWork::cursor.
 using Ticket = std::uint64_t;
 
 // Brings the results of calls and commands to the runner's thread. Their handlers share it, because they may outlive

@@ -81,6 +81,13 @@ void CallDesk::Add(std::string_view to, CallOptions options, CallHandler handler
   callee.handler = std::move(handler);
 }
 
+std::vector<std::string> CallDesk::Names() const {
+  const absl::MutexLock lock(&state_->mu);
+  std::vector<std::string> names;
+  for (const auto& [name, callee] : state_->callees) names.push_back(name);
+  return names;
+}
+
 bool CallDesk::Knows(std::string_view to) const {
   absl::MutexLock lock(&state_->mu);
   return state_->callees.contains(to);

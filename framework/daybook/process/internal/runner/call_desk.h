@@ -1,11 +1,13 @@
 #ifndef DAYBOOK_PROCESS_INTERNAL_RUNNER_CALL_DESK_H_
 #define DAYBOOK_PROCESS_INTERNAL_RUNNER_CALL_DESK_H_
 
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "daybook/process/call.h"
@@ -25,6 +27,11 @@ class CallDesk {
   // Whoever carries out the calls to this name; it replaces the one before.
   void Add(std::string_view to, CallOptions options, CallHandler handler);
 
+  // Notes that the service has started, so that a missing handler is probably a mistake.
+  void NoteComplete() { is_complete_ = true; }
+  bool is_complete() const { return is_complete_; }
+
+  std::vector<std::string> Names() const;
   bool Knows(std::string_view to) const;
   // How many more calls may be in flight to this name and destination.
   std::size_t RoomOf(std::string_view to, std::string_view destination) const;
@@ -44,6 +51,7 @@ class CallDesk {
 
  private:
   struct State;
+  std::atomic<bool> is_complete_ = false;
   std::shared_ptr<State> state_;  // handlers have it too: they may answer after this object is gone
 };
 

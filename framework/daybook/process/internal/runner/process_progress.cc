@@ -1,27 +1,14 @@
 #include "daybook/process/internal/runner/process_progress.h"
 
-#include <functional>
-#include <utility>
-
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
+#include "daybook/process/internal/runner/runner_access.h"
 
 namespace daybook::process::internal {
 namespace {
 
 constexpr absl::Duration kRoundHangs = absl::Seconds(5);
-
-// The process managers of all runners in this program.
-struct ReportingProcesses {
-  static ReportingProcesses& All() {
-    static auto* const all = new ReportingProcesses;
-    return *all;
-  }
-
-  absl::Mutex mu;
-  std::map<std::pair<const ProcessRunner*, std::string>, const ProcessProgress*> by_category ABSL_GUARDED_BY(mu);
-};
 
 // The reasons are those of http::FailureReason.
 bool LacksResponse(const absl::Status& result) {
@@ -32,18 +19,6 @@ bool LacksResponse(const absl::Status& result) {
 }
 
 }  // namespace
-
-ProcessProgress::ProcessProgress(const ProcessRunner& runner, const std::string& category) {
-  ReportingProcesses& all = ReportingProcesses::All();
-  const absl::MutexLock lock(&all.mu);
-  all.by_category[{&runner, category}] = this;
-}
-
-ProcessProgress::~ProcessProgress() {
-  ReportingProcesses& all = ReportingProcesses::All();
-  const absl::MutexLock lock(&all.mu);
-  std::erase_if(all.by_category, [this](const auto& entry) { return entry.second == this; });
-}
 
 ProcessProgress::Unanswered ProcessProgress::NoteCall(PartitionId partition, const std::string& to,
                                                       const absl::Status& result) {
@@ -76,14 +51,7 @@ runtime::internal::WorkProgress ProcessProgress::Of(PartitionId partition) const
 }
 
 std::vector<runtime::internal::LeaderWork> LeaderWorkOf(const ProcessRunner& runner) {
-  std::vector<runtime::internal::LeaderWork> work;
-  ReportingProcesses& all = ReportingProcesses::All();
-  const absl::MutexLock lock(&all.mu);
-  for (const auto& [key, progress] : all.by_category) {
-    if (key.first == &runner)
-      work.push_back({"the process manager " + key.second, std::bind_front(&ProcessProgress::Of, progress)});
-  }
-  return work;
+  return RunnerAccess::LeaderWork(runner);
 }
 
 }  // namespace daybook::process::internal

@@ -29,12 +29,6 @@ class ProcessProgress {
   // Keeps a partition pending while it exists, and until any call to the same name gets a response.
   using Unanswered = std::shared_ptr<const void>;
 
-  // LeaderWorkOf finds it under `runner` while it exists.
-  ProcessProgress(const ProcessRunner& runner, const std::string& category);
-  ~ProcessProgress();
-  ProcessProgress(const ProcessProgress&) = delete;
-  ProcessProgress& operator=(const ProcessProgress&) = delete;
-
   // Notes how an attempt has ended. The caller keeps the result for as long as it retries the call.
   Unanswered NoteCall(PartitionId partition, const std::string& to, const absl::Status& result);
   // The runner's thread calls it in each of its rounds.

@@ -67,7 +67,7 @@ bool ProcessRunner::Impl::CheckHandler(Kind& kind, const std::string& to, Callee
   if (callee.is_unhandled || !kind.agenda->HasCall(to)) return callee.is_unhandled;
   const absl::Duration now = options.clock->Monotonic();
   callee.unhandled_since = std::min(callee.unhandled_since, now);
-  if (now - callee.unhandled_since < kHandlerWait) return false;
+  if (now - callee.unhandled_since < kHandlerWait && !(kind.outbox != nullptr && desk.is_complete())) return false;
   Log(LogLevel::kError, "the calls of a process instance cannot be made, and stay pending",
       {{"process", kind.category}, {"to", to}, {"why", std::string(NoHandlerError(kind, to).message())}});
   callee.is_unhandled = true;

@@ -5,6 +5,7 @@
 #include <list>
 #include <map>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <thread>
 
@@ -59,6 +60,13 @@ struct ProcessRunner::Impl {
     bool is_cancelled = false;
   };
 
+  // A command that this program, or its aggregate's leader, cannot read. It stays on the to-do list.
+  struct KeptCommand {
+    internal::HeldWork::Handle held;
+    std::uint32_t attempts = 0;
+    bool is_in_turn = true;
+  };
+
   struct Kind {
     std::string category;
     std::string todo;  // the name of its to-do list
@@ -80,8 +88,13 @@ struct ProcessRunner::Impl {
     std::array<Turns, kSidesWithTurns> turns;
     std::multimap<absl::Duration, std::pair<Side, std::string>> retries;
     std::map<std::string, Callee, std::less<>> callees;
-    StringMap<BusyCall> busy_calls;  // by the key of their row
+    StringMap<BusyCall> busy_calls;           // by the key of their row
+    std::map<std::string, KeptCommand> kept;  // by the key of their row
+    std::string last_revisited;               // of these
+    absl::Duration next_revisit;
+    std::set<std::string> paused;  // the turns whose timers wait for a held aggregate
     // Under mu.
+    std::size_t kept_count = 0;
     std::string last_error;
     std::vector<std::string> unhandled;
   };
@@ -96,6 +109,7 @@ struct ProcessRunner::Impl {
     bool is_reported = false;     // the failure report has logged the status
     internal::ProcessProgress::Unanswered unanswered = {};
     std::optional<PartitionId> target = {};  // of a command that `sending` counts
+    bool is_undeliverable = false;
   };
 
   Impl(runtime::Partition& p, const bus::CommandRouter& r, projection::ProjectionRunner& m, ProcessRunnerOptions o)
@@ -147,12 +161,20 @@ struct ProcessRunner::Impl {
   void MakeCall(Kind& kind, const std::string& row, const std::string& destination, v1::TodoCall todo);
   void TakeCallResult(Result result);
 
-  // In runner_outboxes.cc. The last three are the thread's.
+  // The thread's, in runner_kept.cc.
+  void KeepCommand(Kind& kind, Turns::iterator turn, const absl::Status& why);
+  // Once a second, retries kept commands and paused turns.
+  void Revisit(Kind& kind) ABSL_LOCKS_EXCLUDED(mu);
+  void RevisitCommands(Kind& kind);
+  void ForgetKept(Kind& kind) ABSL_LOCKS_EXCLUDED(mu);
+
+  // In runner_outboxes.cc. The last four are the thread's.
   absl::Status AttachOutbox(Kind& kind, const internal::OutboxCode& code);
   void WarnOfMissingOutboxes() const;
   void AdvanceLanes(Kind& kind);
   // Returns the time up to which deadlines may fire. It is now, unless an outbox is behind its log.
   Timestamp DeadlineTime(const Kind& kind) const;
+  bool HoldsTimers(const Kind& kind, const std::string& key) const;
   static void FinishLanes(Kind& kind);
 
   // The thread's, in process_status.cc.

@@ -41,6 +41,14 @@ absl::Status DeclareOutbox(const std::string& category, runtime::Partition& log)
   return status;
 }
 
+absl::Status OpenLane(internal::OutboxSetup& setup, runtime::Partition& log,
+                      std::unique_ptr<internal::OutboxLane>& lane) {
+  DAYBOOK_ASSIGN_OR_RETURN(auto stored, runtime::internal::OutboxProgress::Read(log.store(), setup.code.category));
+  DAYBOOK_ASSIGN_OR_RETURN(internal::HeldEvents held, internal::ReadHeldEvents(log.store(), stored.held));
+  lane = std::make_unique<internal::OutboxLane>(setup, log, std::move(stored), std::move(held));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status ProcessRunner::AddOutbox(const internal::OutboxCode& code) {
@@ -74,8 +82,8 @@ absl::Status ProcessRunner::Impl::AttachOutbox(Kind& kind, const internal::Outbo
       LogFailure(kind, failure.process_key, status);
     Hold(kind, handle, internal::InputFrom(place), failure, status);
   };
-  kind.outbox.reset(new internal::OutboxSetup{code, *source, partition, router, *options.clock, own, desk, kind.report,
-                                              *kind.progress, kind.held, kind.copies, waker,
+  kind.outbox.reset(new internal::OutboxSetup{code, *source, partition, router, kind.send, *options.clock, own, desk,
+                                              kind.report, *kind.progress, kind.held, kind.copies, waker,
                                               std::bind_front(&Impl::IsWithheld, this), hold});
   kind.lanes.resize(own.logs().size());
   return partition.AtEachTerm(std::bind_front(DeclareOutbox, code.category));
@@ -100,10 +108,9 @@ void ProcessRunner::Impl::AdvanceLanes(Kind& kind) {
     runtime::Partition& log = *own.logs()[i];
     if (lane != nullptr && (!own.HasLog(i) || lane->term() != log.term())) lane.reset();
     if (lane == nullptr && own.HasLog(i) && log.term() != 0) {
-      const absl::StatusOr<OutboxCursors> cursors = OutboxCursors::Read(log.store(), kind.category);
-      if (cursors.ok()) lane = std::make_unique<internal::OutboxLane>(*kind.outbox, log, *cursors);
-      if (!cursors.ok() && !kind.report.IsLogLimited("cursors")) {
-        Log(LogLevel::kError, "an outbox cannot read its cursors; retrying", {{"error", cursors.status().ToString()}});
+      const absl::Status opened = OpenLane(*kind.outbox, log, lane);
+      if (!opened.ok() && !kind.report.IsLogLimited("cursors")) {
+        Log(LogLevel::kError, "an outbox cannot read its cursors; retrying", {{"error", opened.ToString()}});
       }
     }
     if (lane != nullptr) lane->Advance();
@@ -119,6 +126,13 @@ Timestamp ProcessRunner::Impl::DeadlineTime(const Kind& kind) const {
     time = std::min(time, is_current ? lane->settled_until() : Timestamp());
   }
   return time;
+}
+
+bool ProcessRunner::Impl::HoldsTimers(const Kind& kind, const std::string& key) const {
+  const std::size_t log =
+      kind.lanes.size() == 1 ? 0 : partition.PartitionOf(StreamId(kind.category, key)).value_or(PartitionId()).value();
+  const internal::OutboxLane* const lane = kind.lanes[log].get();
+  return lane == nullptr || lane->term() != own.logs()[log]->term() || lane->HoldsTimersOf(key);
 }
 
 void ProcessRunner::Impl::FinishLanes(Kind& kind) {

@@ -1,0 +1,101 @@
+#include "daybook/app/internal/upgrade/stored_work.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+
+#include "daybook/base/log.h"
+#include "daybook/base/status.h"
+#include "daybook/projection/internal/model_marks.h"
+#include "daybook/runtime/internal/outbox_cursors.h"
+#include "daybook/store/movable_log.h"
+
+namespace daybook::app::internal {
+namespace {
+
+using process::internal::ListedWork;
+using process::internal::WorkKind;
+
+constexpr std::uint64_t kUnlistedEventsMax = 1'000'000;  // of one log; a running list lags by about two seconds
+
+absl::Status AddKeysAfter(store::EventStore& log, Position seen, const std::string& category,
+                          std::set<std::string>& keys) {
+  const std::string prefix = category + "/";
+  for (const auto events = log.ReadAll(seen.Next());;) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool has_event, events->Next());
+    if (!has_event) return absl::OkStatus();
+    const store::EventView& event = events->event();
+    if (event.stream.starts_with(prefix)) keys.emplace(event.stream.substr(prefix.size()));
+    if (event.position.value() - seen.value() < kUnlistedEventsMax) continue;
+    Log(LogLevel::kWarning, "a to-do list is far behind its log, so only part of its work is compared with the program",
+        {{"category", category}});
+    return absl::OkStatus();
+  }
+}
+
+absl::Status VisitListedWork(const StoredWork& work, WorkKind kind, absl::FunctionRef<void(const ListedWork&)> visit) {
+  DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, work.tables.OpenTable(work.list));
+  return process::internal::VisitWork(projection::ReadModel(work.tables, table), kind, [&](const ListedWork& listed) {
+    visit(listed);
+    return true;
+  });
+}
+
+absl::Status VisitStoredInstances(const StoredWork& work, const std::vector<WorkKind>& kinds,
+                                  StoredWork::Visitor visit) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto marks, projection::internal::ReadModelMarks(work.tables));  // before the rows
+  std::set<std::string> listed;
+  const auto add = [&](const ListedWork& one) { listed.insert(one.process_key); };
+  for (const WorkKind kind : kinds) DAYBOOK_RETURN_IF_ERROR(VisitListedWork(work, kind, add));
+  for (std::size_t partition = 0; partition < work.logs.size(); ++partition) {
+    store::EventStore& log = *work.logs[partition];
+    if (store::IsRemote(log)) continue;
+    const auto mark = std::ranges::find_if(
+        marks, [&](const auto& one) { return one.model == work.list && one.partition == partition; });
+    std::set<std::string> keys = listed;
+    DAYBOOK_RETURN_IF_ERROR(
+        AddKeysAfter(log, mark == marks.end() ? Position() : mark->mark.position, work.category, keys));
+    for (const std::string& key : keys) {
+      const StreamId instance(work.category, key);
+      DAYBOOK_ASSIGN_OR_RETURN(const auto found, process::internal::ReadInstanceWork(log, instance, work.kind));
+      visit(instance, found);
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status StoredWork::Visit(Visitor visit) const {
+  std::vector<WorkKind> kinds = {WorkKind::kCommand, WorkKind::kCall};
+  if (kind == process::internal::InstanceKind::kOutbox) kinds.push_back(WorkKind::kDeadline);
+  return VisitStoredInstances(*this, kinds, visit);
+}
+
+absl::StatusOr<std::set<std::string>> StoredWork::BusyKeys(const std::string& source) const {
+  std::set<std::string> busy;
+  std::map<std::string, LogPlaces> inputs;
+  DAYBOOK_RETURN_IF_ERROR(VisitListedWork(*this, WorkKind::kInput,
+                                          [&](const ListedWork& one) { RaiseTo(one.input, inputs[one.process_key]); }));
+  const std::vector<WorkKind> kinds = {WorkKind::kCommand, WorkKind::kCall, WorkKind::kDeadline};
+  DAYBOOK_RETURN_IF_ERROR(VisitStoredInstances(*this, kinds, [&](const StreamId& instance, const auto& work) {
+    if (work.has_deadlines || !work.commands.empty() || !work.calls.empty()) busy.emplace(instance.key());
+    const auto listed = inputs.find(std::string(instance.key()));
+    if (listed == inputs.end()) return;
+    LogPlaces needed = work.handled;
+    for (const LogPlace& input : listed->second) RaiseTo(input, needed);
+    if (needed == work.handled) inputs.erase(listed);  // the list is behind
+  }));
+  for (const auto& [key, places] : inputs) busy.insert(key);
+  for (store::EventStore* const log : logs) {
+    if (source.empty() || store::IsRemote(*log)) continue;
+    const auto cursors = runtime::internal::OutboxCursors::Read(*log, category);
+    if (absl::IsNotFound(cursors.status())) continue;
+    DAYBOOK_RETURN_IF_ERROR(cursors.status());
+    DAYBOOK_RETURN_IF_ERROR(AddKeysAfter(*log, cursors->oldest(), source, busy));
+  }
+  return busy;
+}
+
+}  // namespace daybook::app::internal

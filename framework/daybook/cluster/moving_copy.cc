@@ -258,13 +258,16 @@ void MovingCopy::NoteFailure(const absl::Status& error, const absl::Status& dama
 
 absl::Status MovingCopy::Get(const std::stop_token& stop) {
   const bool is_new = !options_.folders.has(number());
+  bool may_abandon = is_new;
   const auto is_over = [&] {
     absl::MutexLock lock(&mu_);
-    return stop.stop_requested() || (is_new && need_ == Need::kNone) || !failure_.ok();
+    return stop.stop_requested() || (may_abandon && need_ == Need::kNone) || !failure_.ok();
   };
   if (is_new && options_.fetch) {
     const absl::Status fetched = options_.fetch(is_over);
     if (!fetched.ok()) return is_over() ? absl::OkStatus() : fetched;
+    // A peer's files may have events that the journal has lost, so only Remove deletes them, after its checks.
+    may_abandon = !options_.folders.has(number());
   }
   absl::StatusOr<std::shared_ptr<Copy>> opened = Open();
   if (!opened.ok()) {
@@ -295,7 +298,7 @@ absl::Status MovingCopy::Get(const std::stop_token& stop) {
     if (copy_ != nullptr) return health;
   }
   Close(std::move(copy));
-  const bool is_abandoned = is_new && !stop.stop_requested() && this->health().ok() && is_over();
+  const bool is_abandoned = may_abandon && !stop.stop_requested() && this->health().ok() && is_over();
   if (room.ok() && !is_abandoned) return health;
   DAYBOOK_RETURN_IF_ERROR(options_.folders.remove(number()));
   return room;

@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "daybook/base/internal/text_file.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -69,12 +70,16 @@ absl::StatusOr<bool> ShareGate::Open(const v1::Share& own) {
 }
 
 void ShareGate::Record(const v1::Share& own) {
-  if (own.copies() == 0 || file_.empty()) return;
+  if (own.copies() == 0 || file_.empty() || is_writing_) return;
   const std::string text = absl::StrJoin(KeptPartitions(own), "\n") + "\n";
   if (std::exchange(recorded_, text) == text) return;
-  const absl::Status written = daybook::internal::ReplaceFile(file_, text);
-  if (!written.ok())
-    Log(LogLevel::kWarning, "this instance could not record its share", {{"error", written.ToString()}});
+  is_writing_ = true;
+  writer_ = daybook::internal::StartThread("record-share", [this, text] {
+    const absl::Status written = daybook::internal::ReplaceFile(file_, text);
+    if (!written.ok())
+      Log(LogLevel::kWarning, "this instance could not record its share", {{"error", written.ToString()}});
+    is_writing_ = false;
+  });
 }
 
 bool ShareGate::WaitsFor(int partition, const v1::Share& own, const Shares& all, Heard heard) const {

@@ -1,8 +1,10 @@
 #ifndef DAYBOOK_CLUSTER_INTERNAL_REDUNDANCY_H_
 #define DAYBOOK_CLUSTER_INTERNAL_REDUNDANCY_H_
 
+#include <atomic>
 #include <cstddef>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -44,6 +46,8 @@ class ShareGate {
   std::string recorded_;  // the file's text
   bool is_filling_ = false;
   bool has_share_ = false;
+  std::atomic<bool> is_writing_ = false;
+  std::jthread writer_;  // a hanging disk must not block the caller
 };
 
 }  // namespace daybook::cluster::internal

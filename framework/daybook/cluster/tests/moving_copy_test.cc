@@ -322,6 +322,26 @@ TEST_F(OneMovingCopyTest, TheStoresNeedNoBusOnceTheInstanceIsGone) {
   EXPECT_EQ(ReasonOf(store_.Head(StreamId("payee", "1")).status()), "LINK_BROKEN");
 }
 
+TEST_F(OneMovingCopyTest, APeersFilesAreKeptUntilEnoughOtherReplicasAreVerified) {
+  BeginTermAt("peer");
+  std::optional<MovingCopy> copy;
+  MovingCopyOptions options;
+  options.replica.follower.journal = Journal();
+  options.folders = folders_.Folders();
+  options.copies_elsewhere = [] { return 0; };
+  options.elsewhere = store::NewMemoryEventStore();
+  options.fetch = [&](const auto& /*is_over*/) {
+    copy->SetNeed(MovingCopy::Need::kNone);
+    return folders_.Folders().open(PartitionId()).status();
+  };
+  const std::unique_ptr<bus::Producer> producer = *bus_.NewProducer({.name = "journal"});
+  copy.emplace(options, bus_, *producer, *OwnerWatch::Start(bus_, Journal().topic, 1), store_);
+  copy->SetNeed(MovingCopy::Need::kNow);
+  EXPECT_TRUE(testing::Eventually([&] { return copy->copy() != nullptr; }));
+  copy.reset();
+  EXPECT_EQ(folders_.count(), 1U);
+}
+
 TEST_F(OneMovingCopyTest, TheOwnerIsNotForgottenWithTheCopy) {
   BeginTermAt("former");
   MovingCopyOptions options;

@@ -23,10 +23,11 @@ absl::Status PurgedErasures::Add(std::vector<ErasureNote> erasures) {
     return absl::FailedPreconditionError(absl::StrCat("cannot list ", folder.string(), ": ", error.message()));
   }
   // Without --copies, the replacement of a damaged replica waits beside it for a restart.
-  for (const std::string& log : store::internal::DataLayout::Read(data_dir_).logs) {
-    if (replicas_ != nullptr) break;
-    for (const char* const suffix : {".arriving", ".replacement"})
-      purge.checkpoints.push_back(data_dir_ / (log + suffix));
+  if (replicas_ == nullptr) {
+    for (const std::string& log : store::internal::DataLayout::Read(data_dir_).logs) {
+      for (const char* const suffix : {".arriving", ".replacement"})
+        purge.checkpoints.push_back(data_dir_ / (log + suffix));
+    }
   }
   {
     const absl::MutexLock lock(&mu_);

@@ -96,11 +96,15 @@ struct Context {
   //   return Emit(enrolled);
   //
   // The part's events are committed with this decision's events, and are discarded if it emits none. A command has at
-  // most 16 parts, each for a different aggregate. A part may call Read, but not Try. With several partitions, all
+  // most 256 parts, each for a different aggregate. A part may call Read, but not Try. With several partitions, all
   // aggregates of a command must have the same PlacementOf value.
   template <class A>
   [[nodiscard]] std::optional<Reject> Try(std::string_view key, const typename A::Command& command,
                                           Acting acting = Acting::kAsCaller) const;
+
+  // Declares that this command may name an aggregate repeatedly, as a basket may list an item twice. Each later Read and
+  // Try sees the events of the earlier parts. Only the lead can declare it.
+  void AllowRepeats() const;
 
   // Whether the service runs the process manager of this category. Settings can switch one off (App::ProcessIf), and a
   // decision must not leave work to a process manager that will not do it.

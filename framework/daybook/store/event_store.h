@@ -167,7 +167,7 @@ enum class Direction { kForwards, kBackwards };
 struct BatchLimits {
   std::size_t events_max = 1024;  // a command's events are never divided, so it can be exceeded by one command
   std::size_t bytes_max = 4 * 1024 * 1024;
-  // If set, a full batch does not end after an append whose last envelope passes this test. It takes up to 16 more
+  // If set, a full batch does not end after an append whose last envelope passes this test. It takes up to 256 more
   // appends instead. With codec::IsPart, that keeps the streams of an atomic command together.
   bool (*more_follows)(std::string_view envelope) = nullptr;
 };

@@ -38,6 +38,13 @@ std::vector<std::string> TagsOfAll(const std::vector<typename A::Event>& events)
 template <class A>
 inline constexpr char kTypeTag = 0;
 
+// Tells whether any Decide of this program calls Read<A> or Try<A>. Their instantiation sets it before main.
+template <class A>
+struct UseByOthers {
+  static inline bool exists = false;
+  static inline const bool kNoted = (exists = true);
+};
+
 // The events that another aggregate has emitted in Context::Try.
 class Part {
  public:
@@ -49,12 +56,21 @@ class Part {
   virtual const void* events() const = 0;
   virtual std::vector<std::string> Tags() const = 0;
 
-  // For testing::Spec, which does not know A. `state` is an A::State, or null for the empty state.
+  // For callers that do not know A. `state` is an A::State, or null for the empty state.
   virtual std::shared_ptr<const void> Evolved(const void* state) const = 0;
   virtual SerializedEvents Serialize() const = 0;
 
   StreamId stream;
   CommandId id;
+
+ private:
+  friend class Parts;
+
+  Revision revision_;  // after its events
+  // The state before its events, or after them once is_evolved_ is set. Null stands for the state before the command.
+  // Only a stream's last part keeps it.
+  std::shared_ptr<const void> state_;
+  bool is_evolved_ = false;
 };
 
 template <class A>
@@ -93,7 +109,7 @@ class PartOf final : public Part {
 //   2. After the first failure, nothing more is read or accepted.
 class Parts {
  public:
-  static constexpr std::size_t kPartsMax = 16;
+  static constexpr std::size_t kPartsMax = 256;  // a part's id has one byte for its index
   static constexpr std::size_t kReadsMax = 1000;
 
   using PlacementFunction = std::string (*)(std::string_view key);
@@ -106,17 +122,23 @@ class Parts {
     lead_ = &lead;
     placement_ = placement;
     reads_ = 0;
+    allows_repeats_ = false;
+    lent_.clear();
     inside_part_.reset();
     tried_.clear();
     accepted_.clear();
     failure_.reset();
   }
 
+  void AllowRepeats() { allows_repeats_ = allows_repeats_ || !inside_part_; }
+
   template <class A>
   const typename A::State& Read(std::string_view key, Acting acting) {
     const StreamId stream(A::kCategory, key);
     CheckRead(stream);
-    return StateOf<A>(Open<A>(stream, nullptr, inside_part_ == Acting::kAsService ? *inside_part_ : acting));
+    Found found = Open<A>(stream, nullptr, inside_part_ == Acting::kAsService ? *inside_part_ : acting);
+    if (const Part* const earlier = AddEarlierParts(stream, found)) lent_.push_back(earlier->state_);
+    return StateOf<A>(found);
   }
 
   template <class A>
@@ -125,8 +147,9 @@ class Parts {
     Context context = {lead.now,       {},  lead.actor, StreamId(A::kCategory, key), {}, lead.ids, lead.tagged,
                        lead.processes, this};
     CheckTry(context.stream);
-    const Found found = Open<A>(context.stream, &command, acting);
+    Found found = Open<A>(context.stream, &command, acting);
     if (failure_) return failure_;
+    Part* const earlier = AddEarlierParts(context.stream, found);
     context.command_id = IdOfPart(lead.command_id, static_cast<std::uint8_t>(tried_.size()));
     context.revision = found.revision;
     tried_.push_back(context.stream);
@@ -136,9 +159,12 @@ class Parts {
     if (failure_) return failure_;
     if (decision.rejected()) return decision.rejection();
     if (decision.unchanged()) return std::nullopt;
+    const Revision revision = found.revision.Plus(decision.events().size());
     Part& part = *accepted_.emplace_back(std::make_unique<PartOf<A>>(std::move(decision.events())));
     part.stream = std::move(context.stream);
     part.id = context.command_id;
+    part.revision_ = revision;
+    if (earlier != nullptr) part.state_ = std::move(earlier->state_);
     return std::nullopt;
   }
 
@@ -183,20 +209,36 @@ class Parts {
 
   template <class A>
   Found Open(const StreamId& stream, const void* command, Acting acting) {
+    static_cast<void>(&UseByOthers<A>::kNoted);
     if (!stream.IsValid()) {
       Fail("The key of the " + std::string(A::kCategory) + " must be 1 to 255 bytes without control characters.",
            "BAD_STREAM_KEY");
     } else if (placement_ != nullptr && placement_(lead_->stream.key()) != PlacementOf<A>(stream.key())) {
       Fail("One command cannot use both " + lead_->stream.text() + " and " + stream.text() +
-               ", because they may be in different partitions. Give them the same PlacementOf value, or use a saga.",
+               ", because they may be in different partitions. Use a saga. Or give them the same PlacementOf value, "
+               "and move the stored aggregates with --relocate_from.",
            "ACROSS_PARTITIONS", Code::kFailedPrecondition);
     }
     return failure_ ? Found() : Find({stream, &kTypeTag<A>, command, acting});
   }
 
+  // Moves `found` past the stream's accepted parts, and returns the last of them, or null.
+  Part* AddEarlierParts(const StreamId& stream, Found& found) {
+    if (!allows_repeats_ || failure_) return nullptr;
+    const auto last =
+        std::find_if(accepted_.rbegin(), accepted_.rend(), [&](const auto& one) { return one->stream == stream; });
+    if (last == accepted_.rend()) return nullptr;
+    Part& part = **last;
+    if (!part.is_evolved_) part.state_ = part.Evolved(part.state_ == nullptr ? found.state : part.state_.get());
+    part.is_evolved_ = true;
+    found = {part.state_.get(), part.revision_};
+    return &part;
+  }
+
   void CheckRead(const StreamId& stream) {
     if (++reads_ > kReadsMax)
       Fail("A command can read at most 1,000 aggregates. Split the request.", "TOO_MANY_AGGREGATES");
+    if (allows_repeats_) return;
     if (std::any_of(accepted_.begin(), accepted_.end(), [&](const auto& part) { return part->stream == stream; })) {
       Fail("The command reads " + stream.text() +
                " after it has changed it. Name another aggregate, or call Read before Try.",
@@ -207,9 +249,10 @@ class Parts {
   void CheckTry(const StreamId& stream) {
     if (inside_part_) Fail("a part calls Context::Try for " + stream.text() + "; only the lead's Decide may call it");
     if (tried_.size() == kPartsMax) {
-      Fail("A command can change at most 16 other aggregates. Split the request.", "TOO_MANY_AGGREGATES");
+      Fail("A command can make at most 256 changes to other aggregates. Split the request.", "TOO_MANY_AGGREGATES");
     }
-    if (stream == lead_->stream || std::find(tried_.begin(), tried_.end(), stream) != tried_.end()) {
+    if (stream == lead_->stream ||
+        (!allows_repeats_ && std::find(tried_.begin(), tried_.end(), stream) != tried_.end())) {
       Fail("The command uses " + stream.text() + " twice. Name each aggregate once.", "AGGREGATE_REPEATED");
     }
   }
@@ -220,7 +263,7 @@ class Parts {
       const std::vector<std::string> tags = part->Tags();
       if (std::find_first_of(tags.begin(), tags.end(), claimed.begin(), claimed.end()) != tags.end()) {
         Fail("The command gives " + part->stream.text() +
-                 " and another aggregate the same indexed value (a tag). Send separate commands.",
+                 " an indexed value (a tag) that another of its changes has too. Send separate commands.",
              "BAD_TAG");
       }
       claimed.insert(claimed.end(), tags.begin(), tags.end());
@@ -230,6 +273,8 @@ class Parts {
   const Context* lead_ = nullptr;
   PlacementFunction placement_ = nullptr;
   std::size_t reads_ = 0;
+  bool allows_repeats_ = false;
+  std::vector<std::shared_ptr<const void>> lent_;  // states that Read has returned
   std::optional<Acting> inside_part_;
   std::vector<StreamId> tried_;
   std::vector<std::unique_ptr<Part>> accepted_;
@@ -237,6 +282,8 @@ class Parts {
 };
 
 }  // namespace internal
+
+inline void Context::AllowRepeats() const { parts->AllowRepeats(); }
 
 template <class A>
 const typename A::State& Context::Read(std::string_view key, Acting acting) const {

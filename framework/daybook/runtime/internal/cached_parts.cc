@@ -61,6 +61,7 @@ absl::StatusOr<CachedState*> CachedParts::FindAllowed(const Use& use) const {
 }
 
 absl::Status CachedParts::Encode() {
+  encoded_.resize(std::max(encoded_.size(), accepted().size()));
   for (std::size_t i = 0; i < accepted().size(); ++i) {
     const daybook::internal::Part& part = *accepted()[i];
     Encoded& out = encoded_[i];

@@ -53,8 +53,8 @@ class CachedParts final : public daybook::internal::Parts {
   const Load load_;
   const Request* request_ = nullptr;
   absl::Status error_;
-  std::vector<CachedState*> targets_;                               // of this command's calls to Try
-  std::vector<Encoded> encoded_ = std::vector<Encoded>(kPartsMax);  // reused, to keep the events' memory
+  std::vector<CachedState*> targets_;  // of this command's calls to Try
+  std::vector<Encoded> encoded_;       // reused, to keep the events' memory
 };
 
 }  // namespace daybook::runtime::internal

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
+#include "daybook/codec/envelope.h"
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/runtime/tests/named.h"
 #include "daybook/store/rocks/rocks_file_system.h"
@@ -84,6 +85,37 @@ TEST_F(PartsTest, ARejectionDiscardsTheAcceptedParts) {
   ExpectNoTrace();
 }
 
+TEST_F(PartsTest, RepeatedPartsSeeEachOther) {
+  const auto withdraw = [](std::uint64_t times) {
+    return [times](const Context& context) -> std::optional<Reject> {
+      context.AllowRepeats();
+      for (std::uint64_t i = 0; i < times; ++i) {
+        const pb::AccountState& before = context.Read<Account>("a");
+        if (std::optional<Reject> refusal = context.Try<Account>("a", Withdraw(4))) return refusal;
+        EXPECT_EQ(context.Read<Account>("a").balance(), before.balance() - 4);
+      }
+      return std::nullopt;
+    };
+  };
+  EXPECT_EQ(Lead(withdraw(3), IdOf(2))->rejection.value().reason, "OVERDRAWN");
+  EXPECT_EQ(Lead(withdraw(2), IdOf(3))->position, Position(6));
+  EXPECT_EQ(Do("a", Withdraw(3))->result, Result::kRejected);
+  EXPECT_EQ(Do("a", Withdraw(2))->revision, Revision(5));
+  EXPECT_EQ(ReasonOf(Lead([](const Context& c) {
+                       return c.Try<Account>("a", Deposit(1)) ? std::nullopt : Payment(1)(c);
+                     }).status()),
+            "AGGREGATE_REPEATED");
+}
+
+TEST_F(PartsTest, AReaderGetsTheLargestCommandInOneBatch) {
+  const Outcome outcome = Lead([](const Context& context) {
+    for (int i = 0; i < 256; ++i) EXPECT_FALSE(context.Try<Account>(absl::StrCat(i), runtime::Open()));
+    return std::nullopt;
+  });
+  ASSERT_EQ(outcome.status(), absl::OkStatus());
+  EXPECT_EQ(store_->Subscribe(Position(4))->NextBatch({1, 1, &codec::IsPart}, absl::Minutes(1))->size(), 257U);
+}
+
 TEST_F(PartsTest, AFailingPartLeavesNoTrace) {
   for (const char* const note : {"throw in decide", "throw in evolve", "not utf-8"}) {
     EXPECT_TRUE(absl::IsInternal(Lead(Payment(4, "b", note)).status())) << note;
@@ -100,8 +132,8 @@ TEST_F(PartsTest, ABrokenRuleFailsTheCommandEvenIfDecideIgnoresIt) {
         .status();
   };
   const auto open_accounts = [](const Context& context) {
-    for (int i = 0; i <= 16; ++i)
-      EXPECT_EQ(context.Try<Account>(absl::StrCat(i), runtime::Open()).has_value(), i == 16);
+    for (int i = 0; i <= 256; ++i)
+      EXPECT_EQ(context.Try<Account>(absl::StrCat(i), runtime::Open()).has_value(), i == 256);
   };
   const auto claim_the_leads_tag = [](const Context& context) { return context.Try<Named>("1", runtime::Open()); };
   EXPECT_EQ(ReasonOf(error_of(Payment(1, "a"))), "AGGREGATE_REPEATED");

@@ -39,7 +39,7 @@ class BatchEnd {
 
  private:
   // An import into more partitions can leave any number of parts without their lead.
-  static constexpr std::size_t kExtraAppendsMax = 16;
+  static constexpr std::size_t kExtraAppendsMax = 256;
 
   const BatchLimits limits_;
   std::size_t events_ = 0;

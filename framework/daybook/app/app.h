@@ -337,6 +337,9 @@ App& App::Add(AggregateOptions options) {
   part.schemas = app::internal::SchemasOf(static_cast<const typename A::Event*>(nullptr));
   part.events = app::internal::EventPartsOf<A>(static_cast<const typename A::Event*>(nullptr));
   part.command_types = app::internal::TypeNamesOf(static_cast<const typename A::Command*>(nullptr));
+  part.commands = app::internal::DefaultsOf(static_cast<const typename A::Command*>(nullptr));
+  part.fold_version = runtime::internal::FoldVersionOf<A>();
+  part.is_used_by_others = daybook::internal::UseByOthers<A>::exists;
   part.public_types = app::internal::PublicTypesOf<A>();
   if constexpr (kHasTags<A>) part.tags = runtime::TaggedCategoryOf<A>(options.upcasters);
   part.placement = runtime::PlacementOf<A>();

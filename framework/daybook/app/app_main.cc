@@ -6,6 +6,7 @@
 #include "daybook/app/data_directory.h"
 #include "daybook/app/data_wait.h"
 #include "daybook/app/internal/startup/assembly.h"
+#include "daybook/app/internal/upgrade/plan_upgrade.h"
 #include "daybook/app/state_page.h"
 #include "daybook/app/verify.h"
 #include "daybook/base/status.h"
@@ -19,9 +20,15 @@ absl::Status App::Run(const app::Settings& settings) const {
     return app::PrintState(parts_.aggregates, settings.data_dir, settings.show_state, settings.show_state_at,
                            std::cout);
   }
+  if (!settings.plan_upgrade.empty()) return app::internal::PrintUpgradePlan(parts_, extensions_, settings, std::cout);
   DAYBOOK_RETURN_IF_ERROR(app::CheckIsNoBackup(settings.data_dir));  // before an extension creates topics or files
   for (const auto& extension : extensions_) {
     if (const std::optional<absl::Status> done = extension->RunInstead(*this, settings)) return *done;
+  }
+  if (!settings.relocate_from.empty()) {
+    return absl::InvalidArgumentError(
+        "--relocate_from uses the cluster's import. Link daybook::topics, and add "
+        "app.With(daybook::topics::Cluster()). It needs no Kafka");
   }
   const app::Settings adjusted = app::internal::AdjustedSettings(*this, extensions_, settings);
   const app::DataWait wait = {adjusted.wait_for_data ? adjusted.data_dir : "", adjusted.edges.admin_address, {}};

@@ -123,7 +123,8 @@ absl::StatusOr<http::Response> Checkpoints::Impl::Make() {
   if (history.ok() && (history->starts_timeline || !history->logs.empty())) {
     DAYBOOK_RETURN_IF_ERROR(store::internal::WriteHistoryFile(path, *history));
   }
-  for (const char* const file : {codec::kSchemasFile, store::internal::kObsoleteModelsFile}) {
+  for (const char* const file :
+       {codec::kSchemasFile, store::internal::kObsoleteModelsFile, store::internal::kFoldsFile}) {
     std::error_code none;  // not every process keeps it
     fs::copy_file(folder.parent_path() / file, fs::path(path) / file, none);
   }

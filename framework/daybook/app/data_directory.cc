@@ -78,6 +78,9 @@ absl::StatusOr<DataDirectory> OpenDataDirectory(const std::string& path, const s
     }
   }
   if (directory.is_new) DAYBOOK_RETURN_IF_ERROR(CheckHoldsNoBackups(directory.path));
+  if (directory.is_new && fs::exists(fs::path(directory.path) / store::internal::kRelocatingFolder, error)) {
+    return absl::FailedPreconditionError(directory.path + " holds an unfinished copy. Run --relocate_from again");
+  }
   if (directory.is_new && if_new == NewDirectory::kRefuse) return NoData(directory);
   for (const std::string& store : stores) {
     store::internal::CreatePrivateFolders((fs::path(directory.path) / store).parent_path(), error);

@@ -7,6 +7,7 @@
 #include "daybook/app/internal/engine/command_gate.h"
 #include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/internal/engine/log_backend.h"
+#include "daybook/app/internal/upgrade/placement_guard.h"
 #include "daybook/base/status.h"
 
 namespace daybook::app {
@@ -70,7 +71,10 @@ const std::string& Engine::cursor_secret() const { return core_->backend().opene
 const std::vector<std::string>& Engine::disabled_processes() const {
   return core_->backend().opened().disabled_processes;
 }
-absl::Status Engine::CommandsReadiness() const { return core_->backend().Readiness(); }
+absl::Status Engine::CommandsReadiness() const {
+  if (const auto& placement = core_->backend().opened().placement) DAYBOOK_RETURN_IF_ERROR(placement->refusal());
+  return core_->backend().Readiness();
+}
 internal::CommandGate* Engine::gate() const { return core_->backend().gate(); }
 bool Engine::may_fork() const { return gate() != nullptr && gate()->may_fork(); }
 LogPlaces Engine::LogEnds() const { return core_->backend().Ends(); }

@@ -16,7 +16,7 @@ DAYBOOK_FLAG(
     absl::Duration, outcome_retention, "Data", absl::Hours(168),
     "how long outcomes are kept for deduplication: within this time, a retried command gets the same response");
 DAYBOOK_FLAG(std::vector<std::string>, accept_schema_changes, "Data", {},
-             "full names of fields, enum values or event types whose change may misread stored events; needed once");
+             "changes that you intend although they refuse the start, by the names in that refusal; needed once");
 DAYBOOK_FLAG(int, partitions, "Data", 1,
              "number of partitions, each with its own log and command thread; cannot be changed once there is data");
 DAYBOOK_FLAG(int, state_cache_mib, "Caches", 256, "memory for the states of recently used aggregates, in MiB");
@@ -28,6 +28,12 @@ DAYBOOK_FLAG(int, spill_file_mib, "Caches", 1024,
 DAYBOOK_FLAG(
     bool, verify, "Instead of serving", false,
     "check that the log in data_dir is complete, and that each read model equals a rebuild; the exit code is 0 or 1");
+DAYBOOK_FLAG(std::string, plan_upgrade, "Instead of serving", "",
+             "print what this program would rebuild or refuse in this backup; the exit code is 0 if it would start");
+DAYBOOK_FLAG(std::string, relocate_from, "Instead of serving", "",
+             "copy this stopped directory or backup into a new data_dir, with each stream where PlacementOf puts it");
+DAYBOOK_FLAG(std::string, keep_branches, "Instead of serving", "",
+             "with relocate_from or cluster_import: a file with a line STREAM PARTITION for each split stream");
 DAYBOOK_FLAG(std::string, show_state, "Instead of serving", "",
              "print the state of an aggregate in data_dir, or in a backup, as JSON: payee/7");
 DAYBOOK_FLAG(std::string, show_state_at, "Instead of serving", "",
@@ -75,6 +81,9 @@ absl::StatusOr<Settings> ReadSettings(const std::string& service) {
   DAYBOOK_ASSIGN_OR_RETURN(settings.read_model_cache_bytes_max,
                            BytesOfSetting(FLAGS_read_model_cache_mib, "read_model_cache_mib", 1));
   settings.verify = FlagValue(FLAGS_verify);
+  settings.plan_upgrade = FlagValue(FLAGS_plan_upgrade);
+  settings.relocate_from = FlagValue(FLAGS_relocate_from);
+  settings.keep_branches = FlagValue(FLAGS_keep_branches);
   settings.show_state = FlagValue(FLAGS_show_state);
   settings.show_state_at = FlagValue(FLAGS_show_state_at);
   return settings;

@@ -35,6 +35,9 @@ struct Settings {
   std::size_t spill_bytes_max = std::size_t{1} << 30;
   internal::ProcessRoles roles = {};  // internal to the framework
   std::size_t read_model_cache_bytes_max = std::size_t{64} << 20;
+  std::string plan_upgrade = {};   // a backup to compare with this program, instead of serving
+  std::string relocate_from = {};  // a directory to copy into data_dir by this program's placement, instead of serving
+  std::string keep_branches = {};  // a file that chooses the branches of split streams for such a copy
 
   // Returns settings for tests, with the given directory and free local ports.
   static Settings ForTests(std::string data_dir);

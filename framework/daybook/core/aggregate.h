@@ -148,8 +148,8 @@ inline constexpr bool kHasPlacement = internal::HasPlacement<A>;
 //   2. Evolve is total: it accepts every event ever written, in any state, and never throws.
 //   3. State and every event survive a round trip through their wire form.
 //   4. TagsOf reads nothing but the event. An event without an overload has no tags.
-// And one that nothing checks: PlacementOf reads nothing but the key, and gives the same for ever, as the streams are
-// stored where it says.
+// PlacementOf reads nothing but the key. Streams are stored where it says, so an App refuses to start after a change
+// that would move one (docs/guides/changes.md).
 template <class A>
 concept Aggregate = internal::HasAggregateTypes<A> && internal::CheckCommands<A, typename A::Command>::value &&
     internal::CheckEvents<A, typename A::Event>::value;

@@ -94,7 +94,7 @@ Problem ProblemOf(const absl::Status& status) {
   const bool reused = reason == "COMMAND_ID_REUSED";
   Problem problem(reused ? StatusCode::kUnprocessableContent : HttpStatusOf(status.code()),
                   std::string(status.message()));
-  if (problem.status == StatusCode::kInternalServerError) problem.detail.clear();
+  if (problem.status == StatusCode::kInternalServerError && reason != "STREAM_MISPLACED") problem.detail.clear();
   if (problem.status == StatusCode::kTooManyRequests || problem.status == StatusCode::kServiceUnavailable) {
     problem.retry_after = RetryAfterOf(status).value_or(absl::Seconds(1));
   }

@@ -1,6 +1,7 @@
 daybook_module(store
   HEADERS event_store.h key_value.h movable_log.h memory/memory_event_store.h memory/memory_key_value.h
   SOURCES event_store.cc key_value.cc internal/batch_checks.cc internal/data_layout.cc internal/durable_watermark.cc
+          internal/split_streams.cc
           internal/history.cc internal/history_file.cc internal/log_subscription.cc memory/memory_event_store.cc
           memory/memory_key_value.cc
   PUBLIC daybook::base

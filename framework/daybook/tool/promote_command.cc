@@ -53,7 +53,7 @@ bool IsEmptyDataDirectory(const fs::path& directory) {
     const std::string name = entry.path().filename().string();
     const bool holds_no_store = store::internal::IsLostAndFound(entry.path()) ||
                                 name == store::internal::kSupersededFolder || name == codec::kSchemasFile ||
-                                name == store::internal::kObsoleteModelsFile ||
+                                name == store::internal::kObsoleteModelsFile || name == store::internal::kFoldsFile ||
                                 name.starts_with(store::internal::kHistoryFile) ||
                                 (entry.is_directory(error) && fs::is_empty(entry.path(), error));
     if (!holds_no_store) return false;

@@ -14,6 +14,7 @@
 #include "absl/strings/str_replace.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/store/internal/split_streams.h"
 #include "daybook/store/rocks/rocks_verification.h"
 #include "daybook/tool/arguments.h"
 #include "daybook/tool/backup_list.h"
@@ -40,8 +41,8 @@ a running service, the data directory of a stopped one, or a backup.
   daybook verify /backup/payees
 
 It checks the checksums of all files, events and rows, that no position or revision is missing, and that the index leads
-to every event. It also checks that the log has the last event that the read models and the directory have recorded. It
-changes nothing. The exit code is 0 if everything is sound, and 1 if not.
+to every event. It also checks that the log has the last event that the read models and the directory have recorded, and
+that no stream is split between partitions. It changes nothing. The exit code is 0 if everything is sound, and else 1.
 
 The service's own program can also compare its read models with a rebuild: --verify.
 )";
@@ -136,6 +137,27 @@ absl::StatusOr<std::vector<std::string>> FaultsOfBackup(const std::string& name)
   return CheckBackup(*backup);
 }
 
+// Damage is left to the checks of the stores.
+store::internal::SplitStreams SplitStreamsIn(const DataSource& source) {
+  const auto stored = store::internal::StoredLogs::Open(source.directory());
+  const auto read = [&](std::size_t partition) {
+    const auto& log = stored.logs[partition].reader;
+    return log == nullptr ? nullptr : log->ReadAll(Position(1));
+  };
+  return store::internal::FindSplitStreams(stored.logs.size(), read).value_or(store::internal::SplitStreams());
+}
+
+boost::json::array JsonOf(const store::internal::SplitStreams& splits) {
+  boost::json::array all;
+  for (const auto& [stream, branches] : splits) {
+    boost::json::array each;
+    for (const auto& [partition, events] : branches)
+      each.push_back(boost::json::object{{"partition", partition}, {"events", events}});
+    all.push_back(boost::json::object{{"stream", ReplaceInvalidUtf8(stream)}, {"branches", std::move(each)}});
+  }
+  return all;
+}
+
 absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& out) {
   DAYBOOK_ASSIGN_OR_RETURN(const Arguments call, Arguments::Parse("verify", arguments, {"json"}));
   if (call.words().size() != 1) {
@@ -150,6 +172,7 @@ absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& 
     for (const std::string& file : files) out << file << "\n";
   }
   Progress progress("checked", BytesIn(source->directory()));
+  const store::internal::SplitStreams splits = SplitStreamsIn(*source);
   boost::json::array stores;
   for (const StoreFolder& store : source->stores()) {
     Checked checked;
@@ -159,7 +182,7 @@ absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& 
     if (call.Has("json")) {
       stores.push_back(JsonOf(checked));
     } else {
-      PrintChecked(checked, history.conflicts.empty() ? "sound" : "no damaged files", out);
+      PrintChecked(checked, history.conflicts.empty() && splits.empty() ? "sound" : "no damaged files", out);
     }
   }
   const absl::StatusOr<FoundBackup> backup = FindBackup(name);
@@ -167,20 +190,26 @@ absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& 
     out << "Warning: this backup is " << store::internal::kPossiblyInconsistent << ".\n";
   }
   const std::string advice = backup.ok() ? "Use another backup, and keep this one" : history.advice;
-  if (!call.Has("json")) PrintHistory(*source, history, advice, out);
-  if (call.Has("json")) {
+  if (!call.Has("json")) {
+    PrintHistory(*source, history, advice, out);
+    for (const auto& split : splits) out << store::internal::DescribeSplit(split) << "\n";
+  } else {
     boost::json::array damaged(files.begin(), files.end());
     boost::json::array conflicts(history.conflicts.begin(), history.conflicts.end());
     out << boost::json::serialize(
                boost::json::object{{"taken_at", source->taken_at()},
-                                   {"sound", faults == 0 && history.conflicts.empty()},
+                                   {"sound", faults == 0 && history.conflicts.empty() && splits.empty()},
+                                   {"split_streams", JsonOf(splits)},
                                    {"conflicts", std::move(conflicts)},
                                    {"damaged_files", std::move(damaged)},
                                    {"logs_elsewhere", boost::json::value_from(source->logs_elsewhere())},
                                    {"stores", std::move(stores)}})
         << "\n";
   }
-  if (faults == 0 && history.conflicts.empty()) return absl::OkStatus();
+  if (faults == 0 && history.conflicts.empty()) {
+    if (splits.empty()) return absl::OkStatus();
+    return absl::DataLossError(absl::StrCat(name, " has split streams. ", store::internal::kSplitAdvice));
+  }
   if (faults == 0)
     return absl::DataLossError(absl::StrCat(name, " is not sound: ", history.conflicts[0], ". ", advice));
   return absl::DataLossError(

@@ -24,7 +24,7 @@ std::vector<RoleRule> RoleRules() {
       "executes the gateway's commands with --consume_commands";
   return {
       {.roles = {kPublisher, kConsumer, kTopicTask, kCommandSideOption, kVerify, kShowState, kCluster, kLeavesCluster,
-                 kListener, kTopicListener, kCapture, kMissingRows, kDryRun},
+                 kListener, kTopicListener, kCapture, kMissingRows, kDryRun, kPlanUpgrade, kRelocate},
        .with = {kQueryService},
        .message =
            "$role cannot be combined with $with, because a query service has no log. Set it on the command side"},
@@ -32,6 +32,16 @@ std::vector<RoleRule> RoleRules() {
       {.roles = {kVerify, kShowState, kImport, kDryRun, kMissingRows}, .with = {kTopicTask}, .message = one_task},
       {.roles = {kDryRun, kMissingRows}, .with = {kVerify}, .message = one_task},
       {.roles = {kDryRun}, .with = {kMissingRows}, .message = one_task},
+      {.roles = {kPlanUpgrade, kRelocate},
+       .with = {kVerify, kShowState, kImport, kTopicTask, kDryRun, kMissingRows},
+       .message = one_task},
+      {.roles = {kPlanUpgrade}, .with = {kRelocate}, .message = one_task},
+      {.roles = {kRelocate},
+       .with = {kCluster},
+       .message = "$role cannot be combined with $with. Use --cluster_import, with a new topic"},
+      {.roles = {kChoosesBranches},
+       .unless = {kRelocate, kImport},
+       .message = "$role needs --relocate_from or --cluster_import"},
       // An import only copies the log, so it may run with the settings of the old service.
       {.roles = {kCapture}, .with = {kCluster}, .unless = {kDryRun, kImport}, .message = needs_gateway},
       {.roles = {kCapture}, .with = {kConsumer}, .unless = {kDryRun}, .message = needs_gateway},

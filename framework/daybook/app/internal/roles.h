@@ -32,6 +32,9 @@ enum class ProcessRole {
   kTopicTask,
   kDryRun,
   kMissingRows,
+  kPlanUpgrade,
+  kRelocate,
+  kChoosesBranches,  // an option of kRelocate and kImport
 };
 
 // The roles of a process. Each extension declares its own in AdjustSettings, so that none reads another's settings.

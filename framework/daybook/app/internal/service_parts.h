@@ -63,13 +63,17 @@ class Commander {
 
   // The state as of the durable log.
   virtual absl::StatusOr<std::unique_ptr<Message>> Load(std::string_view key) = 0;
+
+  virtual const runtime::internal::AggregateOps* ops() const { return nullptr; }
 };
 
 template <Aggregate A>
 class CommanderOf final : public Commander {
  public:
   CommanderOf(runtime::Partition& partition, typename runtime::Executor<A>::Options options)
-      : executor_(partition, std::move(options)) {}
+      : ops_(
+            partition.Register(std::make_unique<runtime::internal::TypedOps<A>>(options.snapshots, options.upcasters))),
+        executor_(partition, std::move(options)) {}
 
   template <class C>
   static void ExecuteAs(Commander& commander, std::string_view key, Message& command, runtime::CommandOptions&& options,
@@ -80,6 +84,7 @@ class CommanderOf final : public Commander {
   }
 
   runtime::Executor<A>& executor() { return executor_; }
+  const runtime::internal::AggregateOps* ops() const override { return &ops_; }
   void AddTo(bus::CommandRouter& router) override { router.Add(executor_); }
 
   absl::StatusOr<std::unique_ptr<Message>> Load(std::string_view key) override {
@@ -89,6 +94,7 @@ class CommanderOf final : public Commander {
   }
 
  private:
+  const runtime::internal::AggregateOps& ops_;  // the executor gets the same ones
   runtime::Executor<A> executor_;
 };
 
@@ -127,6 +133,11 @@ std::vector<std::string> TypeNamesOf(const std::variant<Ms...>*) {
   return {std::string(codec::TypeName<Ms>())...};
 }
 
+template <class... Ms>
+std::vector<const Message*> DefaultsOf(const std::variant<Ms...>*) {
+  return {&Ms::default_instance()...};
+}
+
 template <Aggregate A>
 StateFold StateFoldOf(codec::Upcasters upcasters) {
   using State = typename A::State;
@@ -156,6 +167,9 @@ struct AggregatePart {
   std::function<void(projection::ProjectionRunner&)> recognise;
   decltype(process::internal::StepCode::new_slots) process_inputs = nullptr;  // set if it is a process manager
   std::vector<std::string> command_types = {};
+  std::uint64_t fold_version = 0;             // its kFoldVersion
+  std::vector<const Message*> commands = {};  // the default instances
+  bool is_used_by_others = false;             // a Decide of the program reads or changes it
 };
 
 struct CommandPart {

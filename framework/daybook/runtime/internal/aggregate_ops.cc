@@ -119,6 +119,11 @@ Fingerprint FingerprintOf(const StreamId& stream, std::string_view given, const 
   return fingerprint;
 }
 
+void AggregateOps::CorrectFold(std::uint64_t correction) const {
+  correction_ = correction;
+  ++registry->corrections;
+}
+
 std::uint64_t StateFingerprint(std::uint64_t schema, std::uint64_t fold_version, const codec::Upcasters& upcasters) {
   std::string content;
   AppendBigEndian64(content, schema);

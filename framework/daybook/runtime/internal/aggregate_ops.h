@@ -120,7 +120,7 @@ class AggregateOps {
   virtual std::string_view category() const = 0;
   // Tells two types behind one category apart.
   virtual const void* type_tag() const = 0;
-  // Of the state's schema and the fold's version.
+  // Of the state's schema, the fold's version and its correction.
   virtual std::uint64_t state_fingerprint() const = 0;
   virtual const SnapshotPolicy& snapshots() const = 0;
 
@@ -144,7 +144,13 @@ class AggregateOps {
   virtual const void* ValueOf(const StateBox& state) const = 0;
   virtual daybook::internal::Parts::PlacementFunction placement() const = 0;
 
+  // Changes the fingerprint as a raised fold version would, so that no stored or cached state is used again.
+  void CorrectFold(std::uint64_t correction) const;
+
   const OpsRegistry* registry = nullptr;  // that owns it
+
+ protected:
+  mutable std::atomic<std::uint64_t> correction_ = 0;
 };
 
 // The aggregate types of a partition. Thread safety: every method from any thread.
@@ -157,6 +163,10 @@ class OpsRegistry {
 
   // Set by a PartitionSet that spreads these aggregates over several partitions.
   mutable std::atomic<bool> is_partitioned = false;
+  // Counts the calls of CorrectFold.
+  mutable std::atomic<std::uint64_t> corrections = 0;
+  // Refuses the streams that no command may use. It may be empty, and is set before the first command.
+  mutable std::function<absl::Status(const StreamId&)> check_stream;
 
  private:
   mutable absl::Mutex mu_;
@@ -224,7 +234,7 @@ class TypedOps final : public AggregateOps {
 
   std::string_view category() const override { return A::kCategory; }
   const void* type_tag() const override { return TypeTag(); }
-  std::uint64_t state_fingerprint() const override { return fingerprint_; }
+  std::uint64_t state_fingerprint() const override { return fingerprint_ ^ correction_.load(); }
   const SnapshotPolicy& snapshots() const override { return snapshots_; }
   const codec::EventCodec<Event>& codec() const { return codec_; }
 

@@ -56,6 +56,10 @@ void Decider::BeginChunk(std::uint64_t chunk, std::uint64_t durable_chunk) {
   monotonic_now_ = options_.clock->Monotonic();
   ForgetStaged(durable_chunk);
   tags_.Forget(durable_chunk);
+  if (registry_ != nullptr && registry_->corrections != corrections_) {
+    corrections_ = registry_->corrections;
+    any_broken_ = cache_.BreakOutdated() || any_broken_;
+  }
   cache_.Shrink(durable_chunk);
   spare_.Refill();
 }
@@ -288,6 +292,9 @@ absl::StatusOr<CachedState*> Decider::FindState(const Request& request) {
     DAYBOOK_CHECK(cached->staged_in <= durable_chunk_, "a state is reloaded only when all its events are durable");
     cache_.Erase(*cached);
   }
+  registry_ = request.ops->registry;
+  if (registry_->check_stream) DAYBOOK_RETURN_IF_ERROR(registry_->check_stream(request.stream));
+  const std::uint64_t fingerprint = request.ops->state_fingerprint();
   DAYBOOK_ASSIGN_OR_RETURN(LoadedState loaded, cache_.Load(store_, *request.ops, request.stream));
   states_loaded_.fetch_add(1, std::memory_order_relaxed);
   snapshots_ignored_.fetch_add(loaded.snapshots_ignored, std::memory_order_relaxed);
@@ -298,6 +305,7 @@ absl::StatusOr<CachedState*> Decider::FindState(const Request& request) {
   state.revision = loaded.revision;
   state.position = loaded.position;
   state.snapshot_revision = loaded.snapshot_revision;
+  state.fingerprint = fingerprint;
   state.loaded_at = monotonic_now_;
   return cache_.Insert(std::move(state));
 }
@@ -437,6 +445,7 @@ void Decider::EndChunk(Work& work) {
     if (state->broken) continue;
     SnapshotJob& job = work.snapshots.emplace_back();
     job.ops = state->ops;
+    job.fingerprint = state->fingerprint;
     job.stream = state->stream;
     job.revision = state->revision;
     job.position = state->position;

@@ -119,9 +119,11 @@ class Decider {
 
   std::uint64_t chunk_ = 0;
   std::uint64_t durable_chunk_ = 0;
-  bool any_broken_ = false;     // a state may be broken: user code has thrown
-  Timestamp now_;               // for events
-  absl::Time deadlines_until_;  // have passed
+  const OpsRegistry* registry_ = nullptr;  // of the cached states
+  std::uint64_t corrections_ = 0;          // of that registry, as of this chunk
+  bool any_broken_ = false;                // a state may be broken
+  Timestamp now_;                          // for events
+  absl::Time deadlines_until_;             // have passed
   absl::Duration monotonic_now_;
 
   std::deque<StagedOutcome> staged_;                         // oldest first

@@ -64,6 +64,7 @@ void SnapshotWriter::Run() {
     }
     for (const SnapshotJob& job : jobs) {
       rows.push_back(MakeSnapshot(*job.ops, job.stream, job.revision, job.position, *job.state));
+      if (rows.back().fingerprint != job.fingerprint) rows.pop_back();  // the fold was corrected meanwhile
     }
     Write(rows);
     jobs.clear();

@@ -56,8 +56,7 @@ absl::StatusOr<LoadedState> StateCache::Load(store::EventStore& store, const Agg
 void StateCache::Spill(const CachedState& state) {
   if (!spill_ || state.revision == Revision()) return;
   if (state.broken && !daybook::internal::SeededBug("broken_state_spilled")) return;
-  const SpilledHeader header = {state.revision, state.position, state.snapshot_revision,
-                                state.ops->state_fingerprint()};
+  const SpilledHeader header = {state.revision, state.position, state.snapshot_revision, state.fingerprint};
   spilled_.assign(reinterpret_cast<const char*>(&header), sizeof(header));
   spilled_.append(state.ops->SerializeState(*state.state));
   spill_->Put(state.stream.text(), spilled_);
@@ -89,6 +88,16 @@ void StateCache::Changed(CachedState& state, std::size_t event_bytes) {
   state.changed = true;  // the first change makes a new state as large as its events
   state.estimated = 0;
   Count(state, Measure(state));
+}
+
+bool StateCache::BreakOutdated() {
+  bool has_any = false;
+  for (CachedState& state : by_age_) {
+    if (state.fingerprint == state.ops->state_fingerprint()) continue;
+    state.broken = true;
+    has_any = true;
+  }
+  return has_any;
 }
 
 void StateCache::Erase(CachedState& state) {

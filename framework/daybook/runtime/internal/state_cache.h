@@ -32,13 +32,14 @@ struct CachedState {
   Revision revision;
   Position position;                          // of the last event
   std::uint64_t staged_in = 0;                // the chunk that changed it last
-  bool broken = false;                        // user code threw in it: not to be used again
+  bool broken = false;                        // user code threw in it, or it is outdated: do not use it
   std::size_t bytes = 0;                      // as counted against the limit
   bool changed = false;                       // since it is here
   std::size_t estimated = 0;                  // of `bytes`: what was added since they were measured
   Revision snapshot_revision;                 // what a load would begin from
   absl::Duration loaded_at;                   // monotonic
   std::optional<absl::Duration> snapshot_at;  // monotonic; of the last one taken since the load
+  std::uint64_t fingerprint = 0;              // of `ops`, before the load
   bool snapshot_due = false;
   bool used = false;  // since the cache last looked at it
 };
@@ -64,6 +65,8 @@ class StateCache {
   // Counts its size again after events of `event_bytes`. That is an estimate most of the time: measuring after each
   // change would cost more than the change.
   void Changed(CachedState& state, std::size_t event_bytes);
+  // Marks the states as broken that were loaded before a correction of their fold. Returns whether there are any.
+  bool BreakOutdated();
   void Erase(CachedState& state);
   void Clear();
   // Drops until the limit holds, or the rest is staged in a chunk after `durable_chunk`.

@@ -22,6 +22,7 @@ struct SnapshotJob {
   Revision revision;
   Position position;
   std::unique_ptr<const StateBox> state;
+  std::uint64_t fingerprint = 0;  // of `ops`, when the state was loaded
 };
 
 template <class T>

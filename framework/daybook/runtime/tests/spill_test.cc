@@ -303,6 +303,7 @@ class SpilledMismatchTest : public RuntimeTest {
         {.state_cache_bytes_max = 0, .spill_directory = directory_.path(), .spill_bytes_max = 1 << 20});
     internal::CachedState state = {StreamId("account", "a"), &ops_, ops_.NewState(), head.revision, head.position};
     internal::TypedOps<Account>::Of(*state.state).set_balance(1000);
+    state.fingerprint = ops_.state_fingerprint();
     cache.Insert(std::move(state));
     cache.Shrink(0);
     return internal::TypedOps<Account>::Of(*cache.Load(*store_, ops, StreamId("account", "a"))->state).balance();

@@ -16,6 +16,8 @@ namespace daybook::store::internal {
 inline constexpr char kEventsFolder[] = "events";
 inline constexpr char kReadModelsFolder[] = "read-models";
 inline constexpr char kSupersededFolder[] = "superseded";  // what `daybook promote` has moved aside
+inline constexpr char kRelocatingFolder[] = "relocating";  // the logs, until --relocate_from has finished
+inline constexpr char kFoldsFile[] = "folds";
 inline constexpr char kHistoryFile[] = "history";
 inline constexpr char kObsoleteModelsFile[] = "obsolete-models";
 inline constexpr char kQuerySourceFile[] = "query-source";

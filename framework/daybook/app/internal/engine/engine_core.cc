@@ -9,7 +9,7 @@
 #include "daybook/app/internal/engine/log_backend.h"
 #include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/app/internal/startup/model_rebuilds.h"
-#include "daybook/app/internal/startup/row_schemas.h"
+#include "daybook/app/internal/upgrade/late_checks.h"
 #include "daybook/base/check.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -35,21 +35,14 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
   partitions_ = partition_->parts();
   if (!engine.has_whole_log())
     history_.LocateWith([this](const StreamId& stream) { return partition_->PartitionOf(stream); });
-  for (const AggregatePart& aggregate : parts.aggregates) {
-    commanders_.push_back({aggregate.category, aggregate.open(*partition_)});
-    commanders_.back().commander->AddTo(router_);
-  }
-  DAYBOOK_RETURN_IF_ERROR(DropModelsToRebuild(engine));
+  OpenAggregates(engine, parts);
   projection::ProjectorOptions projector;
   projector.clock = options.clock;
   projector.on_shown = std::move(options.on_shown);
   models_ = backend_->NewRunner(std::move(projector));
-  DAYBOOK_RETURN_IF_ERROR(AddModels(parts, engine.read_models(), *models_));
+  DAYBOOK_RETURN_IF_ERROR(AddPlannedModels(parts, engine));
   for (const auto& add : options.add_external_models) DAYBOOK_RETURN_IF_ERROR(add(engine));
   RequestExternalRebuilds(engine);
-  for (const std::string& name : models_->Names()) {
-    DAYBOOK_RETURN_IF_ERROR(CheckAndRecordRowSchemas(parts, name, engine.read_models()));
-  }
   gates_.Open(parts, *models_);
   process::ProcessRunnerOptions processes;
   processes.clock = options.clock;
@@ -63,10 +56,23 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
   models_->Start();
   processes_->Start();
   DAYBOOK_RETURN_IF_ERROR(backend_->Start(router_));
+  late_checks_->Start();
   if (PeerChannel* const cluster = peers()) {
     for (auto& work : process::internal::LeaderWorkOf(*processes_)) watches_.push_back(cluster->Watch(std::move(work)));
   }
   return absl::OkStatus();
+}
+
+void EngineCore::OpenAggregates(Engine& engine, const ServiceParts& parts) {
+  const std::shared_ptr<PlacementGuard>& placement = backend_->opened().placement;
+  for (const AggregatePart& aggregate : parts.aggregates) {
+    commanders_.push_back({aggregate.category, aggregate.open(*partition_)});
+    commanders_.back().commander->AddTo(router_);
+    const auto* const ops = commanders_.back().commander->ops();
+    if (ops != nullptr && placement != nullptr)
+      ops->registry->check_stream = std::bind_front(&PlacementGuard::CheckStream, placement);
+  }
+  late_checks_ = std::make_unique<LateChecks>(parts, engine, placement);
 }
 
 PeerChannel* EngineCore::peers() const { return dynamic_cast<PeerChannel*>(backend_->cluster()); }
@@ -86,6 +92,7 @@ absl::StatusOr<runtime::CommandOutcome> EngineCore::FindOutcome(PartitionId part
 }
 
 void EngineCore::Stop(absl::Duration grace) {
+  if (late_checks_ != nullptr) late_checks_->Stop();
   watches_.clear();
   if (processes_ != nullptr) processes_->BeginStop();
   backend_->StopSharing(grace);
@@ -144,6 +151,7 @@ absl::Status EngineCore::CheckReads() const {
 }
 
 absl::Status EngineCore::CheckStream(const StreamId& stream) const {
+  if (const auto& placement = backend_->opened().placement) DAYBOOK_RETURN_IF_ERROR(placement->CheckStream(stream));
   const std::shared_ptr<const Withheld> now = withheld();
   return now != nullptr && now->streams.contains(stream.text()) ? ErasuresMissing() : absl::OkStatus();
 }

@@ -21,6 +21,7 @@ class ExternalWriters;
 
 namespace daybook::app::internal {
 
+class LateChecks;
 class PeerChannel;
 
 // The state of an Engine, and the members that only the framework uses. No public header may include this file.
@@ -43,6 +44,7 @@ class EngineCore {
 
   LogBackend& backend() { return *backend_; }
   ModelGates& gates() { return gates_; }
+  const LateChecks& late_checks() const { return *late_checks_; }
   // Returns the address of the partition's last known leader in a cluster, or "". It does not block.
   std::string LeaderOf(PartitionId partition) const;
   // Returns the channel to the other instances, or null outside a cluster.
@@ -81,6 +83,7 @@ class EngineCore {
     std::unique_ptr<Commander> commander;
   };
 
+  void OpenAggregates(Engine& engine, const ServiceParts& parts);
   absl::Status CheckCreate(const StreamId& stream) const;
 
   // Each member depends on the members above it.
@@ -102,6 +105,7 @@ class EngineCore {
   std::unique_ptr<process::ProcessRunner> processes_;
   ModelGates gates_{*backend_};
   std::vector<std::shared_ptr<void>> watches_;  // they report the progress of processes_
+  std::unique_ptr<LateChecks> late_checks_;
 };
 
 }  // namespace daybook::app::internal

@@ -11,6 +11,8 @@
 
 namespace daybook::app::internal {
 
+class PlacementGuard;
+
 // What a backend has opened. It is constant once the engine is open.
 struct OpenLog {
   DataDirectory directory;
@@ -21,6 +23,7 @@ struct OpenLog {
   std::string cursor_secret;                // "" = the log has it
   std::vector<std::string> disabled_processes;
   absl::Status conflict;
+  std::shared_ptr<PlacementGuard> placement;  // set if the log is stored, and has several partitions
 };
 
 // The part of an engine that depends on where its log is.

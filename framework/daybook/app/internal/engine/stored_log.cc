@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <thread>
 #include <utility>
 
@@ -9,6 +10,8 @@
 #include "daybook/app/internal/api/sealed_cursor.h"
 #include "daybook/app/internal/startup/model_lineage.h"
 #include "daybook/app/internal/startup/schema_check.h"
+#include "daybook/app/internal/upgrade/upgrade_check.h"
+#include "daybook/app/internal/upgrade/waiting_work.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/rising_clock.h"
@@ -70,13 +73,14 @@ void WarnOfUnenforcedErasures(const std::vector<AggregatePart>& aggregates) {
 absl::Status StoredLog::Open(ServiceParts& parts, const EngineOptions& options, History& history) {
   DAYBOOK_RETURN_IF_ERROR(OpenStores(options));
   if (options.check_log) DAYBOOK_RETURN_IF_ERROR(options.check_log(opened_.directory, *opened_.events.front()));
-  if (kind() != Kind::kPartial) DAYBOOK_RETURN_IF_ERROR(CheckSchemas(parts, options));
+  if (kind() == Kind::kLocal) DAYBOOK_RETURN_IF_ERROR(CheckProgram(parts, options));
+  // Before the replicas catch up with events that this release may have written elsewhere.
+  if (kind() == Kind::kReplicated) DAYBOOK_RETURN_IF_ERROR(CheckSchemas(parts, options));
   if (!options.log_only) RecordObsoleteModels(parts, *opened_.read_models, opened_.directory.path);
   DAYBOOK_ASSIGN_OR_RETURN(runtime::PartitionOptions each, OptionsOfEach(parts, options));
   DAYBOOK_ASSIGN_OR_RETURN(opened_.partition, StartPartitions(parts, options, std::move(each), history));
   DAYBOOK_RETURN_IF_ERROR(FollowTimelines(history));
-  if (kind() == Kind::kPartial)
-    DAYBOOK_RETURN_IF_ERROR(CheckSchemas(parts, options));  // its replicas are open only now
+  if (kind() != Kind::kLocal) DAYBOOK_RETURN_IF_ERROR(CheckProgram(parts, options));  // the replicas are current now
   opened_.disabled_processes = WarnOfDisabledProcesses(parts, *opened_.read_models, opened_.events);
   return absl::OkStatus();
 }
@@ -111,6 +115,18 @@ absl::Status StoredLog::OpenLogs(Logs which, store::Durability durability, const
     log.durability = durability;
   }
   return OpenTogether(to_open, opened_.events);
+}
+
+absl::Status StoredLog::CheckProgram(const ServiceParts& parts, const EngineOptions& options) {
+  const std::vector<std::string>& accepted = options.accept_schema_changes;
+  if (opened_.events.size() > 1)
+    opened_.placement = std::make_shared<PlacementGuard>(parts.aggregates, logs(), accepted, ProgramId());
+  store::KeyValue* const lists = options.log_only ? nullptr : opened_.read_models.get();
+  const UpgradeCheck check = {parts, opened_.directory.path, logs(), lists, accepted, opened_.placement.get()};
+  DAYBOOK_ASSIGN_OR_RETURN(const Findings findings, check.PlanLogs());
+  DAYBOOK_RETURN_IF_ERROR(Enforce(findings));
+  if (kind() != Kind::kReplicated) DAYBOOK_RETURN_IF_ERROR(CheckSchemas(parts, options));
+  return lists == nullptr ? absl::OkStatus() : RecordWaitingWork(parts, check.data_dir, check.logs, *lists, accepted);
 }
 
 absl::Status StoredLog::CheckSchemas(const ServiceParts& parts, const EngineOptions& options) const {
@@ -158,6 +174,10 @@ std::unique_ptr<projection::ProjectionRunner> StoredLog::NewRunner(projection::P
 
 absl::Status StoredLog::Prepare(const ServiceParts& parts, const EngineOptions& options) {
   if (options.parts != nullptr && !options.prepare_erasure) WarnOfUnenforcedErasures(parts.aggregates);
+  if (opened_.placement != nullptr) {
+    DAYBOOK_RETURN_IF_ERROR(
+        opened_.partition->AtEachTerm(std::bind_front(&PlacementGuard::BeginTerm, opened_.placement)));
+  }
   return parts.DeclaresLists() ? opened_.partition->parts().front()->AtEachTerm(EnsureCursorSecret) : absl::OkStatus();
 }
 

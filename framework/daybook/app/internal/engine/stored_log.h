@@ -37,6 +37,7 @@ class StoredLog : public LogBackend {
 
  private:
   absl::Status OpenStores(const EngineOptions& options);
+  absl::Status CheckProgram(const ServiceParts& parts, const EngineOptions& options);
   absl::Status CheckSchemas(const ServiceParts& parts, const EngineOptions& options) const;
   absl::StatusOr<runtime::PartitionOptions> OptionsOfEach(const ServiceParts& parts, const EngineOptions& options);
   absl::Status FollowTimelines(History& history) const;

@@ -13,6 +13,7 @@
 #include "daybook/app/internal/api/openapi.h"
 #include "daybook/app/internal/api/rest_api.h"
 #include "daybook/app/internal/engine/engine_core.h"
+#include "daybook/app/internal/upgrade/late_checks.h"
 #include "daybook/app/model_pages.h"
 #include "daybook/app/parked_letters.h"
 #include "daybook/app/read_model_status.h"
@@ -85,6 +86,7 @@ void ExposeUnreachablePartitions(Engine& engine, Host& host) {
 void ExposeStorage(Engine& engine, Host& host) {
   ExposeDataDirectory(engine.directory(), host.metrics());
   for (store::OpenStore& store : engine.stores()) host.AddStore(engine.directory().path, std::move(store));
+  host.health().AddNote("upgrade", [&engine] { return EngineCore::Of(engine).late_checks().report(); });
   host.AddStatus("data_dir", [&engine] { return ToJson(engine.directory()); });
   if (std::ranges::any_of(engine.stores(), &store::OpenStore::events)) AddUpcastPage(engine, host.pages());
 }

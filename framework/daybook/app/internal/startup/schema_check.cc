@@ -246,7 +246,7 @@ absl::Status CheckAndRecordSchemas(const std::vector<AggregatePart>& aggregates,
     Log(LogLevel::kWarning, "the schemas cannot be stored, so the next start is not checked against them",
         {{"error", written.ToString()}});
   } else if (!check.accepted.empty()) {
-    Log(LogLevel::kWarning, "no schema has changed. Remove --accept_schema_changes, which would hide a later change");
+    Log(LogLevel::kWarning, "remove --accept_schema_changes after this start, because it would hide a later change");
   }
   return absl::OkStatus();
 }

@@ -1,0 +1,37 @@
+#include "daybook/app/internal/upgrade/fold_record.h"
+
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "daybook/base/hash.h"
+#include "daybook/base/internal/text_file.h"
+#include "daybook/store/internal/data_layout.h"
+
+namespace daybook::app::internal {
+
+FoldRecord FoldRecord::Read(const std::string& data_dir) {
+  const std::string text = daybook::internal::ReadTextFile(data_dir + "/" + store::internal::kFoldsFile).value_or("");
+  FoldRecord record;
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    const std::vector<std::string> words = absl::StrSplit(line, absl::MaxSplits(' ', 2));
+    if (words.size() == 2 && words[0] == "sampled") record.sampled_by = words[1];
+    if (words.size() == 3 && words[0] == "corrected") record.corrected_by[words[2]] = words[1];
+  }
+  return record;
+}
+
+absl::Status FoldRecord::Write(const std::string& data_dir) const {
+  std::string text;
+  for (const auto& [category, program] : corrected_by)
+    absl::StrAppend(&text, "corrected ", program, " ", category, "\n");
+  return daybook::internal::ReplaceFile(data_dir + "/" + store::internal::kFoldsFile,
+                                        absl::StrCat(text, "sampled ", sampled_by, "\n"));
+}
+
+std::uint64_t FoldRecord::CorrectionOf(const std::string& category) const {
+  const auto found = corrected_by.find(category);
+  return found == corrected_by.end() ? 0 : Hash64(found->second);
+}
+
+}  // namespace daybook::app::internal

@@ -1,0 +1,27 @@
+#ifndef DAYBOOK_APP_INTERNAL_UPGRADE_FOLD_RECORD_H_
+#define DAYBOOK_APP_INTERNAL_UPGRADE_FOLD_RECORD_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "absl/status/status.h"
+
+namespace daybook::app::internal {
+
+// The file in which a data directory records its last FoldSample. Thread safety: a value type.
+struct FoldRecord {
+  // A missing or damaged file gives an empty record, so the sample is taken again.
+  static FoldRecord Read(const std::string& data_dir);
+  absl::Status Write(const std::string& data_dir) const;
+
+  // Returns the argument of AggregateOps::CorrectFold.
+  std::uint64_t CorrectionOf(const std::string& category) const;
+
+  std::string sampled_by;                           // the program that has finished a sample
+  std::map<std::string, std::string> corrected_by;  // by category, the last program that has found a difference
+};
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_UPGRADE_FOLD_RECORD_H_

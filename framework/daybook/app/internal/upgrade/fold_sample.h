@@ -1,0 +1,45 @@
+#ifndef DAYBOOK_APP_INTERNAL_UPGRADE_FOLD_SAMPLE_H_
+#define DAYBOOK_APP_INTERNAL_UPGRADE_FOLD_SAMPLE_H_
+
+#include <functional>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "daybook/app/internal/service_parts.h"
+#include "daybook/core/stream_id.h"
+#include "daybook/projection/internal/refold.h"
+#include "daybook/runtime/internal/aggregate_ops.h"
+#include "daybook/store/event_store.h"
+
+namespace daybook::app::internal {
+
+// Refolds a bounded sample of an aggregate's streams, to notice an Evolve that has changed without its kFoldVersion.
+// Erased streams are left out, because their stored states may come from values that are gone.
+//
+// Thread safety: one thread at a time.
+struct FoldSample {
+  // A read model that may store the aggregate's states.
+  struct Rows {
+    std::string model;
+    std::function<absl::StatusOr<bool>(const StreamId&, const projection::internal::Refold&)> has_other_state;
+  };
+
+  // Describes the first stored state that differs; "" if none does. An error means that nothing differs in the part
+  // that could be read.
+  absl::StatusOr<std::string> FindDifference(const std::stop_token& stop) const;
+
+  const AggregatePart& aggregate;
+  const runtime::internal::AggregateOps& ops;
+  std::vector<store::EventStore*> logs;
+  std::vector<Rows> rows = {};
+  std::function<bool(const StreamId&)> skips = {};  // may be empty
+};
+
+// Returns the names of the embedded read models that store the aggregate's states.
+std::vector<std::string> ModelsFolding(const ServiceParts& parts, const std::string& category);
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_UPGRADE_FOLD_SAMPLE_H_

@@ -1,0 +1,102 @@
+#include "daybook/app/internal/upgrade/fold_watch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "daybook/app/internal/startup/model_rebuilds.h"
+#include "daybook/app/internal/upgrade/fold_sample.h"
+#include "daybook/base/log.h"
+#include "daybook/base/status.h"
+#include "daybook/projection/internal/external_model.h"
+
+namespace daybook::app::internal {
+
+FoldWatch::FoldWatch(const ServiceParts& parts, Engine& engine, std::string program)
+    : engine_(engine), program_(std::move(program)), record_(FoldRecord::Read(engine.directory().path)) {
+  const bool is_empty = engine.directory().is_new && !engine.is_shared();
+  for (const AggregatePart& aggregate : parts.aggregates) {
+    const auto* const ops = engine.commander(aggregate.category).ops();
+    if (ops == nullptr || aggregate.fold.instance_state != nullptr) continue;  // the framework folds processes
+    ops->CorrectFold(record_.CorrectionOf(aggregate.category));
+    if (!is_empty) unchecked_[aggregate.category] = ModelsFolding(parts, aggregate.category);
+  }
+}
+
+absl::Status FoldWatch::Check(const std::stop_token& stop) {
+  // After a conflict, a read model may hold the last copy of changes.
+  if (record_.sampled_by == program_ || !engine_.conflict().ok()) return absl::OkStatus();
+  absl::Status all;
+  // This program writes states from now on, so the earlier one must sample again after a rollback.
+  if (!std::exchange(record_.sampled_by, "").empty()) all = record_.Write(engine_.directory().path);
+  for (const AggregatePart& aggregate : engine_.aggregates()) {
+    if (!unchecked_.contains(aggregate.category)) continue;
+    const absl::Status checked = CheckAggregate(aggregate, stop);
+    if (checked.ok()) unchecked_.erase(aggregate.category);
+    all.Update(checked);
+  }
+  DAYBOOK_RETURN_IF_ERROR(all);
+  DAYBOOK_RETURN_IF_ERROR((FoldRecord{program_, record_.corrected_by}.Write(engine_.directory().path)));
+  record_.sampled_by = program_;
+  return absl::OkStatus();
+}
+
+absl::Status FoldWatch::CheckAggregate(const AggregatePart& aggregate, const std::stop_token& stop) {
+  const auto corrected = record_.corrected_by.find(aggregate.category);
+  if (corrected == record_.corrected_by.end() || corrected->second != program_) {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, FindDifference(aggregate, stop));
+    if (difference.empty()) return absl::OkStatus();
+    DAYBOOK_RETURN_IF_ERROR(Correct(aggregate.category, difference));
+  }
+  absl::Status all;
+  for (const std::string& model : engine_.models().Names()) {
+    if (auto* const external = engine_.models().External(model))
+      all.Update(external->RebuildWrong(aggregate.category, program_));
+  }
+  return all;
+}
+
+absl::StatusOr<std::string> FoldWatch::FindDifference(const AggregatePart& aggregate,
+                                                      const std::stop_token& stop) const {
+  FoldSample sample = {aggregate, *engine_.commander(aggregate.category).ops(), {}};
+  for (PartitionId one; one.value() < engine_.partitions().size(); one = one.Next())
+    sample.logs.push_back(&engine_.log(one));
+  sample.skips = [this](const StreamId& stream) { return !engine_.CheckStream(stream).ok(); };
+  for (const std::string& model : engine_.models().Names()) {
+    const auto* const external = engine_.models().External(model);
+    if (external == nullptr && std::ranges::count(unchecked_.at(aggregate.category), model) == 0) continue;
+    const auto differs = [&, external, model](const StreamId& stream, const projection::internal::Refold& refold) {
+      return external != nullptr ? external->HasOtherState(stream, refold)
+                                 : HasOtherState(engine_, model, stream, *aggregate.fold.empty, refold);
+    };
+    sample.rows.push_back({model, differs});
+  }
+  const absl::Status reached = engine_.CheckPartitions();  // a log that was never reached looks empty
+  DAYBOOK_ASSIGN_OR_RETURN(std::string difference, sample.FindDifference(stop));
+  if (difference.empty()) DAYBOOK_RETURN_IF_ERROR(reached);
+  return difference;
+}
+
+absl::Status FoldWatch::Correct(const std::string& category, const std::string& difference) {
+  Log(LogLevel::kWarning, "rebuilding " + difference);
+  FoldRecord corrected = record_;
+  corrected.corrected_by[category] = program_;
+  for (const std::string& model : engine_.models().Names()) {
+    if (std::ranges::count(unchecked_.at(category), model) > 0)
+      DAYBOOK_RETURN_IF_ERROR(RebuildWrongModel(engine_, model));
+  }
+  engine_.commander(category).ops()->CorrectFold(corrected.CorrectionOf(category));
+  record_ = std::move(corrected);
+  {
+    const absl::MutexLock lock(&mu_);
+    differences_.insert("this start has rebuilt " + difference);
+  }
+  return record_.Write(engine_.directory().path);
+}
+
+std::string FoldWatch::report() const {
+  const absl::MutexLock lock(&mu_);
+  return absl::StrJoin(differences_, "; ");
+}
+
+}  // namespace daybook::app::internal

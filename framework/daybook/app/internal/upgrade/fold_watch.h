@@ -1,0 +1,50 @@
+#ifndef DAYBOOK_APP_INTERNAL_UPGRADE_FOLD_WATCH_H_
+#define DAYBOOK_APP_INTERNAL_UPGRADE_FOLD_WATCH_H_
+
+#include <map>
+#include <set>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "daybook/app/engine.h"
+#include "daybook/app/internal/upgrade/fold_record.h"
+
+namespace daybook::app::internal {
+
+// Takes a FoldSample of each aggregate when a new program runs on a data directory. A difference is handled like a
+// raised kFoldVersion, at most once per program.
+//
+// Thread safety: Check from one thread at a time, and report() from any. The engine outlives it.
+class FoldWatch {
+ public:
+  // Applies the recorded corrections, so create it before any state is loaded. `program` identifies the build.
+  FoldWatch(const ServiceParts& parts, Engine& engine, std::string program);
+
+  // Call it again after an error. It skips what it has finished.
+  absl::Status Check(const std::stop_token& stop);
+  // Describes the differences for an operator; "" if there were none.
+  std::string report() const ABSL_LOCKS_EXCLUDED(mu_);
+
+ private:
+  absl::Status CheckAggregate(const AggregatePart& aggregate, const std::stop_token& stop);
+  absl::StatusOr<std::string> FindDifference(const AggregatePart& aggregate, const std::stop_token& stop) const;
+  absl::Status Correct(const std::string& category, const std::string& difference) ABSL_LOCKS_EXCLUDED(mu_);
+
+  Engine& engine_;
+  const std::string program_;
+  FoldRecord record_;
+  std::map<std::string, std::vector<std::string>>
+      unchecked_;  // the categories, with the embedded models that fold them
+
+  mutable absl::Mutex mu_;
+  std::set<std::string> differences_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_UPGRADE_FOLD_WATCH_H_

@@ -1,0 +1,42 @@
+#ifndef DAYBOOK_APP_INTERNAL_UPGRADE_LATE_CHECKS_H_
+#define DAYBOOK_APP_INTERNAL_UPGRADE_LATE_CHECKS_H_
+
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <thread>
+
+#include "absl/status/status.h"
+#include "daybook/app/engine.h"
+#include "daybook/app/internal/upgrade/fold_watch.h"
+#include "daybook/app/internal/upgrade/placement_guard.h"
+
+namespace daybook::app::internal {
+
+// Finishes the comparison of a program with its data in the background: the placement in logs that the start could not
+// reach, and the sample of folds.
+//
+// Thread safety: Start and Stop from one thread; the other methods from any. The engine outlives it.
+class LateChecks {
+ public:
+  // Create it before any state is loaded. `placement` may be null.
+  LateChecks(const ServiceParts& parts, Engine& engine, std::shared_ptr<PlacementGuard> placement);
+
+  void Start();
+  void Stop() { thread_ = {}; }
+
+  // Describes what the checks have found, for an operator; "" if nothing.
+  std::string report() const;
+
+ private:
+  absl::Status Check(const std::stop_token& stop);
+
+  const std::shared_ptr<PlacementGuard> placement_;
+  std::optional<FoldWatch> folds_;  // unless the log is in memory or in another service
+  std::jthread thread_;
+};
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_APP_INTERNAL_UPGRADE_LATE_CHECKS_H_

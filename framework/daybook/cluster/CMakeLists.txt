@@ -25,7 +25,7 @@ endif()
 daybook_module(cluster_data
   HEADERS journal_import.h
   SOURCES internal/import_history.cc internal/import_target.cc internal/merged_logs.cc internal/split_plan.cc
-          journal_import.cc
+          internal/branch_choice.cc journal_import.cc
   PUBLIC daybook::cluster daybook::rocks
   PRIVATE daybook::bus_runtime daybook::codec daybook::proto protobuf::libprotobuf)
 

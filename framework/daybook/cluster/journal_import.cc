@@ -16,14 +16,17 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/answered_offsets.h"
+#include "daybook/cluster/internal/branch_choice.h"
 #include "daybook/cluster/internal/import_history.h"
 #include "daybook/cluster/internal/import_target.h"
 #include "daybook/cluster/internal/merged_logs.h"
+#include "daybook/cluster/internal/relocation.h"
 #include "daybook/cluster/internal/split_plan.h"
 #include "daybook/cluster/journal_place.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/runtime/internal/outbox_cursors.h"
 #include "daybook/store/internal/history.h"
+#include "daybook/store/internal/split_streams.h"
 #include "daybook/v1/outcome.pb.h"
 #include "daybook/v1/process.pb.h"
 
@@ -54,20 +57,24 @@ class Import {
  public:
   Import(const ImportOptions& options, const std::vector<const store::RocksEventReader*>& logs, std::size_t partitions)
       : options_(options), logs_(logs), partitions_(partitions), history_(partitions) {
-    if (!logs.empty() && partitions > logs.size() && partitions % logs.size() == 0)
+    if (!logs.empty() && partitions >= logs.size() && partitions % logs.size() == 0)
       split_.emplace(logs.size(), partitions);
   }
 
   // Reads everything before anything is written.
   absl::Status CheckLogs();
-  absl::Status Open(bus::Bus& bus, const std::vector<store::EventStore*>& copies);
+  // Without a bus, it writes only to the copies.
+  absl::Status Open(bus::Bus* bus, const std::vector<store::EventStore*>& copies);
   absl::Status Write();
   // Compares, and lets the instances begin.
   absl::StatusOr<ImportReport> Finish();
 
  private:
+  absl::StatusOr<bool> AreAllInPlace() const;
   absl::Status CheckLog(std::size_t number);
+  absl::Status PlanMerge();
   absl::Status CheckProcesses() const;
+  absl::StatusOr<bool> IsOutdated(const v1::Outcome& outcome, std::size_t log) const;
   absl::Status CheckOutboxes(const store::RocksEventReader& log) const;
   absl::Status CheckPlacement() const;
   absl::Status CheckTags(const store::RocksEventReader& log, const std::vector<store::InputPosition>& inputs) const;
@@ -89,6 +96,7 @@ class Import {
   const std::size_t partitions_;
   internal::ImportHistory history_;
   std::optional<internal::SplitPlan> split_;
+  internal::BranchChoice branches_;
   std::unique_ptr<bus::Producer> producer_;
   std::vector<std::unique_ptr<ImportTarget>> targets_;  // by partition
   std::uint64_t events_ = 0;                            // of all logs
@@ -100,8 +108,10 @@ class Import {
   std::map<std::string, std::vector<store::InputPosition>> command_positions_;  // of all logs, by source
 };
 
-absl::Status Import::Open(bus::Bus& bus, const std::vector<store::EventStore*>& copies) {
-  DAYBOOK_ASSIGN_OR_RETURN(producer_, bus.NewProducer({.name = "journal", .topics = {options_.journal}}));
+absl::Status Import::Open(bus::Bus* bus, const std::vector<store::EventStore*>& copies) {
+  if (bus != nullptr) {
+    DAYBOOK_ASSIGN_OR_RETURN(producer_, bus->NewProducer({.name = "journal", .topics = {options_.journal}}));
+  }
   for (store::EventStore* const copy : copies) {
     const bus::BusPartition partition(static_cast<std::int32_t>(targets_.size()));
     const ImportTarget::Options target = {{options_.journal, partition},
@@ -109,7 +119,9 @@ absl::Status Import::Open(bus::Bus& bus, const std::vector<store::EventStore*>& 
                                           options_.catch_up_timeout,
                                           options_.clock,
                                           partitions_};
-    DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<ImportTarget> opened, ImportTarget::Open(target, bus, *producer_, *copy));
+    DAYBOOK_ASSIGN_OR_RETURN(
+        std::unique_ptr<ImportTarget> opened,
+        bus == nullptr ? ImportTarget::OpenDirect(target, *copy) : ImportTarget::Open(target, *bus, *producer_, *copy));
     if (!keeps_positions_) DAYBOOK_RETURN_IF_ERROR(history_.CheckIdentity(*copy));
     targets_.push_back(std::move(opened));
   }
@@ -120,18 +132,45 @@ absl::Status Import::CheckLogs() {
   for (const store::RocksEventReader* const log : logs_) events_ += log->end().value();
   told_at_ = options_.clock->Monotonic();
   DAYBOOK_RETURN_IF_ERROR(CheckPlacement());
-  keeps_positions_ = logs_.size() == partitions_;
+  DAYBOOK_ASSIGN_OR_RETURN(branches_, internal::BranchChoice::Make(logs_, options_.kept_branches));
+  if (logs_.size() == partitions_ && branches_.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(keeps_positions_, AreAllInPlace());
+  }
+  if (keeps_positions_) split_.reset();
   for (std::size_t i = 0; i < logs_.size(); ++i) DAYBOOK_RETURN_IF_ERROR(CheckLog(i));
   if (keeps_positions_) return absl::OkStatus();
   if (split_) {
     DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> idle,
                              options_.idle_processes ? options_.idle_processes() : std::vector<std::string>());
     DAYBOOK_RETURN_IF_ERROR(split_->Finish(std::move(idle)));
+    if (split_->mixes_logs()) DAYBOOK_RETURN_IF_ERROR(PlanMerge());
   } else {
     for (const store::RocksEventReader* const log : logs_) DAYBOOK_RETURN_IF_ERROR(CheckOutboxes(*log));
   }
   history_.Repartition(split_ ? split_->markers() : 0);
   return absl::OkStatus();
+}
+
+absl::StatusOr<bool> Import::AreAllInPlace() const {
+  bool are_in_place = true;
+  for (std::size_t i = 0; i < logs_.size() && are_in_place && partitions_ > 1; ++i) {
+    DAYBOOK_RETURN_IF_ERROR(store::internal::ForEachEvent(*logs_[i]->ReadAll(Position(1)), [&](const auto& event) {
+      are_in_place = event.revision != Revision(1) || PartitionOf(event, i).value_or(partitions_) == i;
+      return are_in_place;
+    }));
+  }
+  return are_in_place;
+}
+
+absl::Status Import::PlanMerge() {
+  MergedLogs events(logs_);
+  while (true) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool more, events.Next());
+    if (!more) return absl::OkStatus();
+    if (branches_.LeavesOut(events.event().stream, events.log())) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partition, PartitionOf(events.event(), events.log()));
+    split_->Merge(events.event(), events.log(), partition);
+  }
 }
 
 // Without a split, the cursors are not imported, so each outbox starts again at the end of the new partitions.
@@ -170,8 +209,11 @@ absl::Status Import::CheckLog(std::size_t number) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, cursor->Next());
     if (!more) return absl::OkStatus();
     const store::EventView& event = cursor->event();
+    if (branches_.LeavesOut(event.stream, number)) {
+      if (split_) split_->LeaveOut(event);
+      continue;
+    }
     DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partition, PartitionOf(event, number));
-    keeps_positions_ = keeps_positions_ && partition == number;
     for (const std::size_t target : TargetsOf(event, partition)) history_.AddEvent(event.position, target);
     if (split_) DAYBOOK_RETURN_IF_ERROR(split_->AddEvent(event, partition));
     bytes_ += event.envelope.size() + event.data.size();
@@ -201,7 +243,7 @@ absl::Status Import::CheckProcesses() const {
   return absl::FailedPreconditionError(
       absl::StrCat("the log has events of the process manager ", process_,
                    ", which remembers their positions: begin again with a new topic and --partitions=", logs_.size(),
-                   " or a multiple of it, and change no PlacementOf"));
+                   " or a multiple of it"));
 }
 
 // Events from before their aggregate had TagsOf get their tags when a single instance starts.
@@ -244,7 +286,8 @@ absl::Status Import::Write() {
   const auto is_finished = [](const auto& target) { return target->is_finished(); };
   if (std::all_of(targets_.begin(), targets_.end(), is_finished)) return absl::OkStatus();
   for (const auto& target : targets_) DAYBOOK_RETURN_IF_ERROR(target->Begin());
-  Log(LogLevel::kInfo, "the journal is closed to instances until it holds the whole log",
+  Log(LogLevel::kInfo,
+      producer_ == nullptr ? "copying the log" : "the journal is closed to instances until it holds the whole log",
       {{"journal", options_.journal},
        {"events", static_cast<std::int64_t>(events_)},
        {"estimated_seconds", static_cast<std::int64_t>(1 + events_ / kEventsPerSecond + bytes_ / kBytesPerSecond)}});
@@ -286,6 +329,7 @@ absl::Status Import::AddEvents(std::string_view what) {
     DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partition, PartitionOf(events.event(), events.log()));
     DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> tags, events.Tags());
     store::EventView event = events.event();
+    if (branches_.LeavesOut(event.stream, events.log())) continue;
     if (split_) DAYBOOK_RETURN_IF_ERROR(split_->Translate(event, translated));
     for (const std::size_t target : TargetsOf(event, partition))
       DAYBOOK_RETURN_IF_ERROR(targets_[target]->Add(event, tags));
@@ -315,15 +359,30 @@ absl::Status Import::AddCommandPositions() {
   return absl::OkStatus();
 }
 
+// A command that went to another branch, or missed its stream, is decided again if it is retried.
+absl::StatusOr<bool> Import::IsOutdated(const v1::Outcome& outcome, std::size_t log) const {
+  if (branches_.LeavesOut(outcome.stream(), log)) return true;
+  const std::optional<StreamId> stream = StreamId::Parse(outcome.stream());
+  for (std::size_t other = 0; other < logs_.size() && stream && outcome.revision() == 0 && !keeps_positions_; ++other) {
+    if (other == log || branches_.LeavesOut(outcome.stream(), other)) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_there, internal::HasStream(*logs_[other], *stream));
+    if (is_there) return true;
+  }
+  return false;
+}
+
 absl::Status Import::AddRows(std::size_t log) {
   DAYBOOK_RETURN_IF_ERROR(logs_[log]->ForEachOutcome([&](const store::OutcomeRow& row) -> absl::Status {
     v1::Outcome outcome;
     DAYBOOK_RETURN_IF_ERROR(codec::ParseStrictly(row.value, outcome));
     DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partition, PartitionOf(outcome.stream()));
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_outdated, IsOutdated(outcome, log));
+    if (is_outdated) return absl::OkStatus();
     ++report_.outcomes;
     return targets_[partition]->Add(row.command_id, std::move(outcome));
   }));
   DAYBOOK_RETURN_IF_ERROR(logs_[log]->ForEachDeadline([&](const store::DeadlineRow& row) -> absl::Status {
+    if (branches_.LeavesOut(row.owner, log)) return absl::OkStatus();
     if (!StreamId::Parse(row.owner)) return TargetOf(log).Add(row);
     DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partition, PartitionOf(row.owner));
     return targets_[partition]->Add(row);
@@ -331,7 +390,8 @@ absl::Status Import::AddRows(std::size_t log) {
   DAYBOOK_ASSIGN_OR_RETURN(const store::StoredRows rows, logs_[log]->CountRows());
   for (const store::InputPosition& input : rows.inputs) {
     if (input.source == kJournalInput || input.source.starts_with(kTagNotes)) continue;
-    if (internal::ImportHistory::Translates(input.source)) continue;
+    if (internal::ImportHistory::Translates(input.source) || input.source == store::internal::kPlacementSource)
+      continue;
     if (!keeps_positions_ && CommandOffsetOf(input)) continue;
     DAYBOOK_RETURN_IF_ERROR(AddInput(log, input));
   }
@@ -350,6 +410,17 @@ absl::Status Import::AddInput(std::size_t log, const store::InputPosition& input
   return absl::OkStatus();
 }
 
+absl::StatusOr<ImportReport> RunImport(
+    const ImportOptions& options, bus::Bus* bus, const std::vector<const store::RocksEventReader*>& logs,
+    std::size_t partitions, absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_copies) {
+  Import import(options, logs, partitions);
+  DAYBOOK_RETURN_IF_ERROR(import.CheckLogs());
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<store::EventStore*> copies, open_copies());
+  DAYBOOK_RETURN_IF_ERROR(import.Open(bus, copies));
+  DAYBOOK_RETURN_IF_ERROR(import.Write());
+  return import.Finish();
+}
+
 }  // namespace
 
 absl::StatusOr<ImportReport> ImportLogs(const ImportOptions& options, bus::Bus& bus,
@@ -361,12 +432,13 @@ absl::StatusOr<ImportReport> ImportLogs(const ImportOptions& options, bus::Bus& 
 absl::StatusOr<ImportReport> ImportLogs(
     const ImportOptions& options, bus::Bus& bus, const std::vector<const store::RocksEventReader*>& logs,
     std::size_t partitions, absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_copies) {
-  Import import(options, logs, partitions);
-  DAYBOOK_RETURN_IF_ERROR(import.CheckLogs());
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<store::EventStore*> copies, open_copies());
-  DAYBOOK_RETURN_IF_ERROR(import.Open(bus, copies));
-  DAYBOOK_RETURN_IF_ERROR(import.Write());
-  return import.Finish();
+  return RunImport(options, &bus, logs, partitions, open_copies);
+}
+
+absl::StatusOr<ImportReport> internal::RelocateLogs(
+    const ImportOptions& options, const std::vector<const store::RocksEventReader*>& logs, std::size_t partitions,
+    absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_stores) {
+  return RunImport(options, nullptr, logs, partitions, open_stores);
 }
 
 }  // namespace daybook::cluster

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,6 +36,8 @@ struct ImportOptions {
   // Called before a split. Returns the categories of the running process managers, without the outboxes, or an error
   // if one of them has pending inputs. Without it, a log with process managers cannot be split.
   std::function<absl::StatusOr<std::vector<std::string>>()> idle_processes = nullptr;
+  // For each stream that has events in several logs, the log whose branch is imported.
+  std::map<std::string, std::size_t> kept_branches = {};
 };
 
 struct ImportReport {
@@ -49,7 +52,8 @@ struct ImportReport {
 //   DAYBOOK_ASSIGN_OR_RETURN(const ImportReport done, ImportLogs(options, bus, {log.get()}, copies));
 //
 // Events keep everything but their positions, and those too if each log becomes one partition. Process managers need
-// that, or a split into a multiple of the partitions. Repeated commands get their first outcome, with another position.
+// that, or a multiple of the old number of partitions. Repeated commands get their first outcome, with another
+// position.
 // Deadlines, inputs and timelines are kept. Snapshots are left out. At the end, the journal is compared with the logs.
 //
 // If it is interrupted, call it again with the same logs and copies, or with empty ones: it continues. Until it has

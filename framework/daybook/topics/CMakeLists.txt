@@ -10,7 +10,7 @@ daybook_module(topics
           internal/cluster/checkpoint_advance.cc internal/cluster/cluster_probes.cc internal/cluster/expired_replica.cc
           internal/cluster/idle_processes.cc internal/cluster/journal_cut.cc internal/cluster/journal_start.cc
           internal/cluster/leave_cluster.cc internal/cluster/lent_replicas.cc internal/cluster/stopped_log_source.cc
-          internal/cluster/damaged_replicas.cc
+          internal/cluster/damaged_replicas.cc internal/cluster/import_source.cc internal/cluster/relocate.cc
           internal/compat/command_engine.cc internal/compat/command_program.cc internal/compat/command_side.cc
           internal/compat/query_program.cc
           internal/publish/command_role.cc internal/publish/consuming.cc internal/publish/forget_positions.cc
@@ -47,7 +47,7 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(topics_test SOURCES tests/cluster_page_test.cc tests/cluster_recovery_test.cc tests/command_side_test.cc
                                    tests/cluster_probes_test.cc tests/damaged_directory_test.cc tests/recovery_test.cc
                                    tests/cluster_backup_test.cc tests/split_test.cc tests/partial_processes_test.cc
-                                   tests/journal_retention_test.cc
+                                   tests/journal_retention_test.cc tests/second_release_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook::testing_bus
          daybook::topic_source daybook_test_proto daybook_tool_parts
     SLOW *SplitTest.*:ClusterBackup*:ClusterRecovery*:*DamagedDirectory*:Journal*:MovedFiles*:PartialProcesses*)

@@ -41,6 +41,7 @@
 #include "daybook/topics/internal/cluster/expired_replica.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 #include "daybook/topics/internal/cluster/leave_cluster.h"
+#include "daybook/topics/internal/cluster/relocate.h"
 #include "daybook/topics/internal/hosted_bus.h"
 #include "daybook/topics/internal/schemas_topic.h"
 #include "daybook/topics/internal/topic_copies.h"
@@ -215,6 +216,7 @@ class ClusterExtension final : public app::Extension, public app::internal::Stor
   }
 
   std::optional<absl::Status> RunInstead(const App& app, const app::Settings& settings) override {
+    if (!settings.relocate_from.empty()) return internal::Relocate(app, settings);
     if (import_from_.empty()) return std::nullopt;
     return Import(app, settings);
   }

@@ -15,7 +15,7 @@ struct ClusterImport {
   std::string from;  // the data directory of a stopped service or instance, or a backup
   std::string journal;
   // The journal's number of partitions. 0 keeps the number of an existing topic; a new topic then gets as many as
-  // `from` has, or 16 for a single log.
+  // `from` has, or 16 for a single log, unless atomic commands use an aggregate without PlacementOf.
   std::size_t partitions = 0;
   int replication = 3;        // the replication factor of a new topic
   bool is_published = false;  // event topics hold the log's positions, so a single log stays one partition

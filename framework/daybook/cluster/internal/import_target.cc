@@ -40,21 +40,25 @@ absl::StatusOr<std::unique_ptr<ImportTarget>> ImportTarget::Open(const Options& 
         absl::StrCat("the journal ", options.journal.ToString(),
                      " has records of a service: name a topic that is empty or does not exist"));
   }
-  return std::unique_ptr<ImportTarget>(new ImportTarget(options, producer, copy, std::move(follower)));
+  return std::unique_ptr<ImportTarget>(new ImportTarget(options, &producer, copy, std::move(follower)));
 }
 
-ImportTarget::ImportTarget(const Options& options, bus::Producer& producer, store::EventStore& copy,
+std::unique_ptr<ImportTarget> ImportTarget::OpenDirect(const Options& options, store::EventStore& copy) {
+  return std::unique_ptr<ImportTarget>(new ImportTarget(options, nullptr, copy, nullptr));
+}
+
+ImportTarget::ImportTarget(const Options& options, bus::Producer* producer, store::EventStore& copy,
                            std::unique_ptr<Follower> follower)
     : options_(options), producer_(producer), copy_(copy), follower_(std::move(follower)) {}
 
-bool ImportTarget::is_finished() const { return IsFinished(follower_->term()); }
+bool ImportTarget::is_finished() const { return follower_ != nullptr && IsFinished(follower_->term()); }
 
 absl::Status ImportTarget::BeginTerm(bus::Generation generation) {
   JournalCommitPointOptions options;
   options.generation = generation;
   options.clock = options_.clock;
   options.partitions = options_.partitions;
-  commit_point_ = std::make_unique<JournalCommitPoint>(options, *follower_, producer_);
+  commit_point_ = std::make_unique<JournalCommitPoint>(options, *follower_, *producer_);
   return Explain(commit_point_->Begin().status());
 }
 
@@ -65,9 +69,10 @@ absl::Status ImportTarget::Explain(const absl::Status& written) const {
                                                     ": begin again with a new topic and a new data directory"));
 }
 
-absl::Status ImportTarget::Begin() { return BeginTerm(kImportGeneration); }
+absl::Status ImportTarget::Begin() { return follower_ == nullptr ? absl::OkStatus() : BeginTerm(kImportGeneration); }
 
 absl::Status ImportTarget::Finish() {
+  if (follower_ == nullptr) return absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(BeginTerm(bus::Generation(-1)));
   return follower_->ReadToEnd(options_.catch_up_timeout);
 }
@@ -81,6 +86,9 @@ void ImportTarget::Restart(Pass pass) {
 }
 
 absl::Status ImportTarget::Differs(std::string_view what) const {
+  if (follower_ == nullptr)
+    return absl::DataLossError(
+        absl::StrCat("the copy differs from its source: ", ToAbsl(what), ". Check the disk, and begin again"));
   return absl::FailedPreconditionError(
       absl::StrCat("the journal ", options_.journal.ToString(), " differs from the data directory: ", ToAbsl(what),
                    ". It was filled from another directory, or the service has run since. Begin again with a new topic "
@@ -96,6 +104,10 @@ absl::Status ImportTarget::Need(std::size_t bytes, std::string_view what) {
 
 absl::Status ImportTarget::Write() {
   if (bytes_ == 0) return absl::OkStatus();
+  if (follower_ == nullptr) {
+    bytes_ = 0;
+    return copy_.Append(std::exchange(batch_, {})).status();
+  }
   batch_.epoch = commit_point_->epoch();
   DAYBOOK_RETURN_IF_ERROR(Explain(commit_point_->Commit(batch_).status()));
   batch_ = store::Batch();
@@ -186,7 +198,7 @@ absl::Status ImportTarget::Add(const store::InputPosition& input) {
 
 absl::Status ImportTarget::End() {
   DAYBOOK_RETURN_IF_ERROR(Write());
-  return follower_->ReadToEnd(options_.catch_up_timeout);
+  return follower_ == nullptr ? absl::OkStatus() : follower_->ReadToEnd(options_.catch_up_timeout);
 }
 
 }  // namespace daybook::cluster::internal

@@ -47,6 +47,9 @@ class ImportTarget {
   static absl::StatusOr<std::unique_ptr<ImportTarget>> Open(const Options& options, bus::Bus& bus,
                                                             bus::Producer& producer, store::EventStore& copy);
 
+  // Writes straight to an empty store, without a journal.
+  static std::unique_ptr<ImportTarget> OpenDirect(const Options& options, store::EventStore& copy);
+
   // Whether an import into this partition has ended.
   bool is_finished() const;
   // Keeps instances out until Finish.
@@ -69,7 +72,7 @@ class ImportTarget {
   absl::Status End();
 
  private:
-  ImportTarget(const Options& options, bus::Producer& producer, store::EventStore& copy,
+  ImportTarget(const Options& options, bus::Producer* producer, store::EventStore& copy,
                std::unique_ptr<Follower> follower);
 
   absl::Status BeginTerm(bus::Generation generation);
@@ -81,7 +84,7 @@ class ImportTarget {
   absl::Status Differs(std::string_view what) const;
 
   const Options options_;
-  bus::Producer& producer_;
+  bus::Producer* const producer_;  // null without a journal, like follower_
   store::EventStore& copy_;
   const std::unique_ptr<Follower> follower_;
   std::unique_ptr<JournalCommitPoint> commit_point_;

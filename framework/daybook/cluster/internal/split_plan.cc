@@ -34,7 +34,7 @@ absl::Status CannotSplit(const Parts&... why) {
 
 std::vector<std::size_t> SplitPlan::ChildrenOf(std::size_t log) const {
   std::vector<std::size_t> children;
-  for (std::size_t child = log; child < positions_.size(); child += logs_) children.push_back(child);
+  for (std::size_t child = log; child < children_.size(); child += logs_) children.push_back(child);
   return children;
 }
 
@@ -52,7 +52,9 @@ absl::Status SplitPlan::AddLog(const std::vector<store::InputPosition>& inputs, 
     const std::string outbox = input.source.substr(OutboxCursors::kSourcePrefix.size());
     outboxes_.insert(outbox);
     DAYBOOK_ASSIGN_OR_RETURN(const OutboxCursors cursors, OutboxCursors::Parse(input.value));
-    if (cursors.oldest() < end) open_work_.insert(outbox);
+    if (cursors.oldest() >= end) continue;
+    behind_ = outbox;
+    open_work_.insert(outbox);
   }
   return absl::OkStatus();
 }
@@ -64,10 +66,11 @@ absl::Status SplitPlan::AddEvent(const store::EventView& event, std::size_t home
   }
   if (part_home_.value_or(home) != home) separates_parts_ = true;
   part_home_ = codec::IsPart(event.envelope) ? std::optional(home) : std::nullopt;
-  if (home % logs_ == ends_.size() - 1) {
-    for (const std::size_t target : TargetsOf(event, home)) positions_[target].Add(event.position);
-  } else {
-    misplaced_ = event.stream;
+  const std::size_t log = ends_.size() - 1;
+  if (home % logs_ != log) misplaced_ = event.stream;
+  for (const std::size_t target : TargetsOf(event, home)) {
+    children_[target].shares[log].from.Add(event.position);
+    ++children_[target].events;
   }
   return IsStep(event) || IsDeclaration(event) ? AddProcessEvent(event) : absl::OkStatus();
 }
@@ -97,10 +100,10 @@ absl::Status SplitPlan::Finish(std::vector<std::string> idle) {
         "the log has events of the process manager ", manager,
         ", which is turned off, so its inputs cannot be checked. Give the import the settings that turn it on");
   }
-  if (!misplaced_.empty() && !(idle.empty() && outboxes_.empty())) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the placement of ", misplaced_,
-                     " has changed, and process managers and outboxes cannot follow that. Restore its PlacementOf"));
+  if (mixes_logs() && !behind_.empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the outbox ", behind_, " has calls or timers that it has not stored yet, and they cannot follow ", misplaced_,
+        " into another partition. Run the last release for a minute without requests, stop it, and begin again"));
   }
   for (const LogPlace& input : last_inputs_) {
     if (input.partition.value() < logs_ && input.position <= ends_[input.partition.value()]) continue;
@@ -119,14 +122,14 @@ absl::Status SplitPlan::Finish(std::vector<std::string> idle) {
 
 absl::Status SplitPlan::WriteMarkers(std::size_t partition, ImportTarget& target) const {
   v1::ProcessDeclared marker;
-  marker.set_handled_until(markers() + positions_[partition].size());
+  marker.set_handled_until(markers() + children_[partition].events);
   const std::string data = codec::SerializeDeterministically(marker);
   for (const std::string& category : marked_) {
     const std::string stream = category + kMarkerSuffix;
     EventMetadata metadata;  // an import that resumes must produce the same bytes
     metadata.recorded_at = first_time_.value_or(Timestamp());
-    metadata.command_id = CommandId(Uuid(
-        Hash128(absl::StrCat(stream, " ", partition, " ", positions_.size(), " ", metadata.recorded_at.micros()))));
+    metadata.command_id = CommandId(
+        Uuid(Hash128(absl::StrCat(stream, " ", partition, " ", children_.size(), " ", metadata.recorded_at.micros()))));
     metadata.event_id = codec::EventIdOf(metadata.command_id, 0);
     std::string envelope;
     codec::EncodeEnvelope(metadata, envelope);
@@ -137,8 +140,15 @@ absl::Status SplitPlan::WriteMarkers(std::size_t partition, ImportTarget& target
   return absl::OkStatus();
 }
 
-Position SplitPlan::NewPosition(std::size_t child, Position old) const {
-  return Position(markers() + positions_[child].CountUpTo(old));
+void SplitPlan::Merge(const store::EventView& event, std::size_t log, std::size_t home) {
+  for (const std::size_t target : TargetsOf(event, home))
+    children_[target].shares[log].to.Add(Position(++children_[target].merged));
+}
+
+Position SplitPlan::NewPosition(std::size_t child, const LogPlace& old) const {
+  const Share& share = children_[child].shares[old.partition.value()];
+  const std::uint64_t count = share.from.CountUpTo(old.position);
+  return (mixes_logs() ? share.to.Nth(count) : Position(count)).Plus(markers());
 }
 
 absl::Status SplitPlan::Translate(store::EventView& event, std::string& buffer) const {
@@ -147,15 +157,19 @@ absl::Status SplitPlan::Translate(store::EventView& event, std::string& buffer) 
   DAYBOOK_RETURN_IF_ERROR(codec::ParseStrictly(event.data, step));
   if (step.position() == 0) return absl::OkStatus();
   const LogPlace old = Unpack(step.position());
-  for (const std::size_t child : ChildrenOf(old.partition.value())) {
-    if (!positions_[child].Has(old.position)) continue;
-    step.set_position(Pack({PartitionId(static_cast<std::uint32_t>(child)), NewPosition(child, old.position)}));
-    buffer = codec::SerializeDeterministically(step);
-    event.data = buffer;
-    return absl::OkStatus();
+  step.clear_position();
+  for (std::uint32_t child = 0; child < children_.size(); ++child) {
+    if (!children_[child].shares[old.partition.value()].from.Has(old.position)) continue;
+    step.set_position(Pack({PartitionId(child), NewPosition(child, old)}));
+    break;
   }
-  return absl::DataLossError(
-      absl::StrCat("a step of ", ToAbsl(event.stream), " names an input that is not in the log"));
+  if (step.position() == 0 && !mixes_logs()) {  // otherwise it is in a branch that is left out
+    return absl::DataLossError(
+        absl::StrCat("a step of ", ToAbsl(event.stream), " names an input that is not in the log"));
+  }
+  buffer = codec::SerializeDeterministically(step);
+  event.data = buffer;
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::optional<store::InputPosition>> SplitPlan::Inherit(const store::InputPosition& input,
@@ -163,7 +177,11 @@ absl::StatusOr<std::optional<store::InputPosition>> SplitPlan::Inherit(const sto
   if (input.source.starts_with(kProcessNotes)) return input;
   if (!input.source.starts_with(OutboxCursors::kSourcePrefix)) return std::nullopt;
   DAYBOOK_ASSIGN_OR_RETURN(const OutboxCursors old, OutboxCursors::Parse(input.value));
-  const OutboxCursors translated = {NewPosition(child, old.calls), NewPosition(child, old.timers)};
+  const auto translate = [&](Position cursor) {
+    if (mixes_logs()) return Position(markers() + children_[child].events);
+    return NewPosition(child, {PartitionId(static_cast<std::uint32_t>(child % logs_)), cursor});
+  };
+  const OutboxCursors translated = {translate(old.calls), translate(old.timers)};
   return translated.ToInput(input.source.substr(OutboxCursors::kSourcePrefix.size()));
 }
 

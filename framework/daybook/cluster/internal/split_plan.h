@@ -17,18 +17,22 @@
 
 namespace daybook::cluster::internal {
 
-// Carries process managers and outboxes through an import into a multiple of the old number of partitions.
+// Carries process managers and outboxes through an import into a multiple of the old number of partitions, or
+// into another placement.
 //
-// Call AddLog for each log and AddEvent for each of its events, then Finish, then the const methods.
+// Call AddLog for each log and AddEvent for each of its events, then Finish, then Merge if needed, then the const
+// methods.
 //
 // Thread safety: one thread at a time.
 // Invariants:
-//   1. Partition p has only events of the log p % logs, in their order. So translated positions keep their order.
+//   1. Unless mixes_logs(), partition p has only events of the log p % logs, in their order, so an outbox's cursors can
+//      be translated. Otherwise they must be at the end of their logs.
 //   2. Each partition starts with one marker for each process manager, which says that the imported events are handled.
 //      Otherwise a new to-do list would deliver events that a single log has ignored.
 class SplitPlan {
  public:
-  SplitPlan(std::size_t logs, std::size_t partitions) : logs_(logs), positions_(partitions) {}
+  SplitPlan(std::size_t logs, std::size_t partitions)
+      : logs_(logs), children_(partitions, {std::vector<Share>(logs)}) {}
 
   // Returns the new partitions that come from this log.
   std::vector<std::size_t> ChildrenOf(std::size_t log) const;
@@ -37,8 +41,14 @@ class SplitPlan {
 
   absl::Status AddLog(const std::vector<store::InputPosition>& inputs, Position end);
   absl::Status AddEvent(const store::EventView& event, std::size_t home);
+  // Replaces AddEvent for an event that is not imported.
+  void LeaveOut(const store::EventView& event) { misplaced_ = event.stream; }
   // `idle` are the process managers that are known to have no pending input. kFailedPrecondition: work would be lost.
   absl::Status Finish(std::vector<std::string> idle);
+
+  bool mixes_logs() const { return !misplaced_.empty(); }
+  // If it mixes logs, call this for all imported events, in the order in which they are written.
+  void Merge(const store::EventView& event, std::size_t log, std::size_t home);
 
   std::size_t markers() const { return marked_.size(); }
   absl::Status WriteMarkers(std::size_t partition, ImportTarget& target) const;
@@ -49,19 +59,31 @@ class SplitPlan {
                                                               std::size_t child) const;
 
  private:
+  // The events that go from one log to one new partition.
+  struct Share {
+    SplitPositions from;
+    SplitPositions to;  // without the markers; only if mixes_logs()
+  };
+  struct Child {
+    std::vector<Share> shares;  // by log
+    std::uint64_t events = 0;
+    std::uint64_t merged = 0;
+  };
+
   absl::Status AddProcessEvent(const store::EventView& event);
-  Position NewPosition(std::size_t child, Position old) const;
+  Position NewPosition(std::size_t child, const LogPlace& old) const;
 
   const std::size_t logs_;
-  std::vector<SplitPositions> positions_;  // by new partition
-  std::vector<Position> ends_;             // of the logs so far
-  LogPlaces last_inputs_;                  // that any step has taken
+  std::vector<Child> children_;  // by new partition
+  std::vector<Position> ends_;   // of the logs so far
+  LogPlaces last_inputs_;        // that any step has taken
   std::optional<Timestamp> first_time_;
   std::set<std::string> managers_;  // that have events, without the outboxes
   std::set<std::string> outboxes_;
   std::set<std::string> open_work_;  // outboxes that are behind their log, and their running instances
+  std::string behind_;               // an outbox that is behind its log
   std::vector<std::string> marked_;
-  std::string misplaced_;                 // a stream that breaks invariant 1
+  std::string misplaced_;                 // a stream that is left out, or goes to no child of its log
   std::optional<std::size_t> part_home_;  // set if the previous event is a part of an atomic command
   bool separates_parts_ = false;
 };

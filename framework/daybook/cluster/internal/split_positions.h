@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_CLUSTER_INTERNAL_SPLIT_POSITIONS_H_
 #define DAYBOOK_CLUSTER_INTERNAL_SPLIT_POSITIONS_H_
 
+#include <algorithm>
 #include <bit>
 #include <cstdint>
 #include <vector>
@@ -28,6 +29,13 @@ class SplitPositions {
   }
   bool Has(Position position) const {
     return position != Position() && CountUpTo(position) > CountUpTo(Position(position.value() - 1));
+  }
+  // Returns the position up to which there are `count`. Precondition: 0 < count <= size().
+  Position Nth(std::uint64_t count) const {
+    const auto block = std::ranges::lower_bound(blocks_, count, {}, &Block::before) - 1;
+    std::uint64_t bits = block->bits;
+    for (std::uint64_t i = block->before + 1; i < count; ++i) bits &= bits - 1;
+    return Position(static_cast<std::uint64_t>((block - blocks_.begin()) * 64 + std::countr_zero(bits)));
   }
 
  private:

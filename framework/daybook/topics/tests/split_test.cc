@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,16 +20,21 @@
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/topics/cluster_import.h"
 #include "daybook/topics/internal/cluster/leave_cluster.h"
+#include "daybook/topics/internal/cluster/relocate.h"
 
 namespace daybook::topics::split_test {
 namespace {
 
 namespace pb = runtime::pb;
 using process::From;
-using runtime::Account;
 using ::testing::HasSubstr;
 
 constexpr int kAccounts = 16;
+
+struct Account : runtime::Account {
+  static inline std::string salt;  // stands for a release's placement
+  static std::string PlacementOf(std::string_view key) { return salt + std::string(key); }
+};
 
 // Adds up an account's deposits from its first withdrawal on. Its key puts it into another partition.
 struct Tally {
@@ -63,6 +69,7 @@ struct Bonuses {
 class SplitTest : public ::testing::TestWithParam<From> {
  protected:
   void SetUp() override {
+    Account::salt = "";
     app_.Add<Account>().ProcessIf<Tally, Account>([this] { return from_; }).Outbox<Bonuses, Account>();
     Open();
     for (int i = 0; i < kAccounts; ++i) Do(i, runtime::Open());
@@ -129,15 +136,34 @@ TEST_P(SplitTest, ProcessesTakeEachNewInputAndNoOldOne) {
   EXPECT_THAT(Split(8).ToString(), HasSubstr("--partitions=6 or a multiple"));
 }
 
-TEST_P(SplitTest, TheTimersOfAnOutboxSurvive) {
+TEST_P(SplitTest, TimersAndProcessesSurviveASplitAndAChangedPlacement) {
+  const auto all_have_one_timer = [&] {
+    auto& stored = engine_->executor<process::internal::OutboxProcess<Bonuses, Account>>();
+    for (int i = kAccounts; i < 2 * kAccounts; ++i) {
+      if (stored.Load(absl::StrCat(i))->state.deadlines_size() != 1) return false;
+      if (engine_->executor<Account>().Load(absl::StrCat(i))->state.balance() != 5) return false;
+    }
+    return true;
+  };
   for (int i = kAccounts; i < 2 * kAccounts; ++i) Do(i, runtime::Open("bonus"));
-  ASSERT_EQ(Split(4), absl::OkStatus());
-  auto& stored = engine_->executor<process::internal::OutboxProcess<Bonuses, Account>>();
-  for (int i = kAccounts; i < 2 * kAccounts; ++i) {
-    const std::string key = absl::StrCat(i);
-    ASSERT_TRUE(testing::Eventually([&] { return engine_->executor<Account>().Load(key)->state.balance() == 5; }));
-    ASSERT_TRUE(testing::Eventually([&] { return stored.Load(key)->state.deadlines_size() == 1; }));
-  }
+  ASSERT_EQ(Split(2), absl::OkStatus());
+  ASSERT_TRUE(testing::Eventually(all_have_one_timer));
+  const auto is_idle = [&](const LogPlace& end) {
+    return engine_->log(end.partition).FindInputPosition("daybook.outbox/bonuses").value() ==
+           absl::StrCat(end.position.value(), " ", end.position.value());
+  };
+  ASSERT_TRUE(testing::Eventually([&] { return std::ranges::all_of(engine_->LogEnds(), is_idle); }));
+  app::Settings settings;
+  settings.relocate_from = Path(2);
+  settings.data_dir = Path(4);
+  settings.partitions = partitions_ = 4;
+  engine_.reset();
+  Account::salt = "moved";
+  ASSERT_EQ(internal::Relocate(app_, settings), absl::OkStatus());
+  Open();
+  DepositToAll();
+  EXPECT_TRUE(AllTalliesReach(2)) << Total();
+  EXPECT_TRUE(all_have_one_timer());
 }
 
 TEST_P(SplitTest, GoesRedWhenInputPositionsAreKept) {

@@ -1,0 +1,36 @@
+#ifndef DAYBOOK_TOPICS_INTERNAL_CLUSTER_IMPORT_SOURCE_H_
+#define DAYBOOK_TOPICS_INTERNAL_CLUSTER_IMPORT_SOURCE_H_
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "daybook/app/app.h"
+#include "daybook/cluster/journal_import.h"
+#include "daybook/store/rocks/internal/directory_check.h"
+
+namespace daybook::topics::internal {
+
+// The logs of a backup, or of a stopped service, which cannot start while this lives. Thread safety: const.
+struct ImportSource {
+  static absl::StatusOr<ImportSource> Open(const std::string& from);
+
+  // Compares the program with the logs, and returns the options for copying them into so many partitions. This object
+  // and the arguments outlive the result. kFailedPrecondition: the program would lose something.
+  absl::StatusOr<cluster::ImportOptions> Prepare(const App& app, const app::Settings& settings,
+                                                 std::size_t partitions) const;
+
+  std::vector<std::shared_ptr<void>> locks;
+  store::internal::StoredLogs stored;
+  std::vector<const store::RocksEventReader*> readers;
+  store::internal::ForkPlan fork;
+};
+
+// Returns an aggregate that other aggregates' decisions use, and that has no PlacementOf; "" if there is none.
+std::string UnplacedPartOf(const App& app);
+
+}  // namespace daybook::topics::internal
+
+#endif  // DAYBOOK_TOPICS_INTERNAL_CLUSTER_IMPORT_SOURCE_H_

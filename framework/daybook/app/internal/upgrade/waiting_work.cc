@@ -364,6 +364,7 @@ absl::Status RecordWaitingWork(const ServiceParts& parts, const std::string& /*d
 
 absl::Status CheckAndWatchHandlers(const ServiceParts& parts, const std::vector<std::string>& accepted, Engine& engine,
                                    Host& host) {
+  if (!engine.conflict().ok()) return absl::OkStatus();  // nothing can be stored, so extensions may omit their handlers
   const v1::SchemaVersion program = HandledCallsOf(engine);
   std::vector<store::EventStore*> logs;
   for (runtime::Partition* const partition : engine.partitions()) logs.push_back(&partition->store());
